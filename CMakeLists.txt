@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(quadrille VERSION 0.1.0 LANGUAGES CXX DESCRIPTION "Event-sourced choreography for sagas over NATS JetStream and PostgreSQL")
 
-list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
+list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/setup/cmake)
 include(QuadrilleBuild)
 include(QuadrilleContract)
 include(QuadrilleVersion)

@@ -2,8 +2,8 @@
 FROM debian:12-slim AS build
 SHELL ["/bin/bash", "-euo", "pipefail", "-c"]
 WORKDIR /source
-COPY tools/lib/setup.sh tools/lib/setup.sh
-RUN . tools/lib/setup.sh \
+COPY tools/setup/lib/setup.sh tools/setup/lib/setup.sh
+RUN . tools/setup/lib/setup.sh \
  && apt-get update -q \
  && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${build_packages[@]}"
 COPY . .

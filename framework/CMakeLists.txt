@@ -1,5 +1,5 @@
 # One folder, one target. Who may link whom is the direction rule of DESIGN.md: adapters know core, never each other;
-# runtime joins them in compose.cpp alone.
+# app joins them.
 
 # The public headers: what a service author and generated code see, without anything behind them.
 add_library(quadrille_api INTERFACE)
@@ -14,8 +14,9 @@ add_subdirectory(postgres)
 add_subdirectory(telemetry)
 add_subdirectory(http)
 add_subdirectory(memory)
-add_subdirectory(casefile)
-add_subdirectory(orchestrator)
+add_subdirectory(recordings/casefile)
+add_subdirectory(orchestration)
 add_subdirectory(runtime)
 add_subdirectory(testing)
-add_subdirectory(rerun)
+add_subdirectory(recordings/rerun)
+add_subdirectory(app)

@@ -18,6 +18,3 @@ set_target_properties(quadrille_orchestrated_shop PROPERTIES UNITY_BUILD OFF)  #
 foreach(name checkout till shelf parcels)
   quadrille_program(orchestrated-${name} SOURCES orchestrated/${name}_main.cpp DEPS quadrille::orchestrated_shop quadrille::framework)
 endforeach()
-
-# Not a participant: it reads what all of them say.
-quadrille_program(quadrille-tracker SOURCES tracker/main.cpp DEPS quadrille::tracker)

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-/// The port to the broker. Two implementations pass tests/contract/broker: framework/jetstream and framework/memory.
+/// The port to the broker. Two implementations pass tests/ports/broker: framework/jetstream and framework/memory.
 namespace quadrille {
 
 /// What is on the wire: names and values as any client of the broker sees them.

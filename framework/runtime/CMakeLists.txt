@@ -1,18 +1,44 @@
 # Of the command line alone, so that what generates code can have a manual too without waiting for the rest.
-quadrille_library(manual SOURCES manual.cpp DEPS CLI11::CLI11)
+quadrille_library(manual SOURCES config/manual.cpp DEPS CLI11::CLI11)
 
 # The loops, over the ports alone.
 quadrille_library(runtime
-  SOURCES acts.cpp batch.cpp beginning.cpp common_options.cpp configuration.cpp control.cpp control_messages.cpp database_probe.cpp desk.cpp dispatcher.cpp edge_service.cpp event_handler.cpp fault_point.cpp gate.cpp hand.cpp lease_keeper.cpp lease_round.cpp loops.cpp metered_broker.cpp part.cpp questions.cpp
-          patience.cpp personal_text.cpp registrar.cpp relay.cpp service.cpp settings.cpp step_context.cpp store_clock.cpp supervision.cpp sweeper.cpp tally.cpp unit_of_work.cpp vitals.cpp waiting_room.cpp
+  SOURCES
+    commands/edge_service.cpp
+    common/fault_point.cpp
+    config/common_options.cpp
+    config/configuration.cpp
+    config/settings.cpp
+    control/acts.cpp
+    control/control.cpp
+    control/control_messages.cpp
+    control/database_probe.cpp
+    control/desk.cpp
+    control/questions.cpp
+    control/registrar.cpp
+    control/vitals.cpp
+    delivery/batch.cpp
+    delivery/beginning.cpp
+    delivery/dispatcher.cpp
+    delivery/gate.cpp
+    delivery/waiting_room.cpp
+    leases/lease_keeper.cpp
+    leases/lease_round.cpp
+    outbox/relay.cpp
+    service/loops.cpp
+    service/metered_broker.cpp
+    service/service.cpp
+    service/store_clock.cpp
+    steps/event_handler.cpp
+    steps/hand.cpp
+    steps/part.cpp
+    steps/patience.cpp
+    steps/personal_text.cpp
+    steps/step_context.cpp
+    steps/supervision.cpp
+    steps/tally.cpp
+    steps/unit_of_work.cpp
+    timers/sweeper.cpp
   DEPS quadrille::api quadrille::core quadrille::contract quadrille::telemetry quadrille::http Threads::Threads
   PRIVATE quadrille::version quadrille::manual CLI11::CLI11)
 target_compile_definitions(quadrille_runtime PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" $<$<BOOL:${QUADRILLE_FAULT_POINTS}>:QUADRILLE_FAULT_POINTS>)
-
-# What a service links: run() joins the ports with their adapters.
-quadrille_library(framework
-  SOURCES compose.cpp
-  INCLUDE ${PROJECT_SOURCE_DIR}/framework/include
-  DEPS quadrille::api
-  PRIVATE quadrille::orchestrator quadrille::runtime quadrille::rerun quadrille::postgres quadrille::jetstream
-          ${quadrille_allocator})

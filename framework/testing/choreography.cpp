@@ -1,7 +1,7 @@
 #include "quadrille/testing/choreography.hpp"
 
 #include "core/random.hpp"
-#include "runtime/acts.hpp"
+#include "runtime/control/acts.hpp"
 #include "testing/saga_state.hpp"
 #include "testing/world.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "core/event.hpp"
 #include "quadrille/testing/choreography.hpp"
-#include "runtime/part.hpp"
+#include "runtime/steps/part.hpp"
 
 #include <set>
 #include <span>

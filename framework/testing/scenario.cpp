@@ -3,8 +3,8 @@
 #include "core/uuid.hpp"
 #include "memory/memory_store.hpp"
 #include "quadrille/testing.hpp"
-#include "runtime/part.hpp"
-#include "runtime/unit_of_work.hpp"
+#include "runtime/steps/part.hpp"
+#include "runtime/steps/unit_of_work.hpp"
 #include "testing/witness.hpp"
 
 #include <google/protobuf/util/message_differencer.h>

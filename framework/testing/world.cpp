@@ -4,7 +4,7 @@
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/edge.hpp"
-#include "runtime/edge_service.hpp"
+#include "runtime/commands/edge_service.hpp"
 
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>

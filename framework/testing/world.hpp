@@ -2,9 +2,9 @@
 
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
-#include "runtime/loops.hpp"
-#include "runtime/part.hpp"
-#include "runtime/polling_source.hpp"
+#include "runtime/outbox/polling_source.hpp"
+#include "runtime/service/loops.hpp"
+#include "runtime/steps/part.hpp"
 #include "telemetry/instruments.hpp"
 #include "telemetry/log.hpp"
 #include "testing/virtual_clock.hpp"

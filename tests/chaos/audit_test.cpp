@@ -1,6 +1,6 @@
 // The audit that every suite trusts: a sound shop passes it, and each way of losing, doubling or reordering that is
 // done to the databases behind its back is named.
-#include "choreography/shop_fixture.hpp"
+#include "sagas/shop_fixture.hpp"
 
 #include <gmock/gmock.h>
 #include <pqxx/pqxx>

@@ -2,10 +2,10 @@
 // lost, doubled or reordered, money and stock are conserved, every saga ends.
 #include "chaos/faults.hpp"
 #include "chaos/watch.hpp"
-#include "choreography/test_seed.hpp"
-#include "embedded/probe.hpp"
-#include "shop/audit.hpp"
-#include "shop/load.hpp"
+#include "local_servers/embedded/probe.hpp"
+#include "local_servers/shop/audit.hpp"
+#include "local_servers/shop/load.hpp"
+#include "sagas/test_seed.hpp"
 
 #include <gtest/gtest.h>
 

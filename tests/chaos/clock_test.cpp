@@ -1,10 +1,10 @@
 // Machines whose clocks are wrong, or set while they work.
-#include "dev/system.hpp"
-#include "embedded/nats_server.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/dev/system.hpp"
+#include "local_servers/embedded/nats_server.hpp"
+#include "local_servers/embedded/probe.hpp"
+#include "recordings/traffic/ndjson.hpp"
 #include "support/happened.hpp"
 #include "support/places.hpp"
-#include "traffic/ndjson.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>

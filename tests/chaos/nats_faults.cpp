@@ -1,8 +1,8 @@
 #include "chaos/faults.hpp"
 #include "core/time_text.hpp"
-#include "embedded/probe.hpp"
 #include "jetstream/server_api.hpp"
-#include "shop/audit.hpp"
+#include "local_servers/embedded/probe.hpp"
+#include "local_servers/shop/audit.hpp"
 #include "support/places.hpp"
 
 #include <nlohmann/json.hpp>

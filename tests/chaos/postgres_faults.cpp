@@ -1,5 +1,5 @@
 #include "chaos/faults.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/probe.hpp"
 
 #include <pqxx/pqxx>
 

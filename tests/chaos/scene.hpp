@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/clock.hpp"
-#include "dev/system.hpp"
+#include "local_servers/dev/system.hpp"
 #include "support/places.hpp"
 #include "support/small_disk.hpp"
 #include "support/tcp_link.hpp"

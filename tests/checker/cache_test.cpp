@@ -1,9 +1,9 @@
+#include "bench/estate/estate.hpp"
 #include "checker/check.hpp"
 #include "checker/load.hpp"
 #include "checker/load_cached.hpp"
 #include "checker/report.hpp"
-#include "embedded/child_process.hpp"
-#include "estate/estate.hpp"
+#include "local_servers/embedded/child_process.hpp"
 
 #include <gtest/gtest.h>
 

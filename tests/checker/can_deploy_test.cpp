@@ -1,5 +1,5 @@
 // `quadrille can-deploy` as a user runs it: the shop against edited copies of itself.
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/program.hpp"
 
 #include <gmock/gmock.h>
@@ -97,7 +97,7 @@ TEST_F(CanDeploy, KeepsAnEventThatASagaNeeds) {
 }
 
 TEST_F(CanDeploy, HoldsNothingAgainstACandidateThatRunsAlready) {
-  const auto faulty = root() / "tests/checker/rules/QDR101/faulty";
+  const auto faulty = root() / "tools/checker/examples/QDR101/faulty";
   EXPECT_EQ(tool({"check", faulty.string()}).exit_code, 1);
   EXPECT_EQ(ask(faulty, faulty).output, "nothing to deploy: no participant changed\nyes: it can be deployed\n");
 }

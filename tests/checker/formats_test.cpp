@@ -1,6 +1,6 @@
 // Every format is taken by its real reader: the shop's, and that of contracts whose names are reserved words, markup
 // and worse.
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/program.hpp"
 #include "support/validators.hpp"
 

@@ -1,10 +1,10 @@
 // One fault of each kind, planted into random well-formed sagas: exactly its rule reports it. Seeds are fixed and
 // printed; QUADRILLE_SEED tries another series.
+#include "bench/estate/estate.hpp"
 #include "checker/check.hpp"
 #include "checker/load.hpp"
 #include "checker/report.hpp"
-#include "embedded/child_process.hpp"
-#include "estate/estate.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "mutations.hpp"
 
 #include <gtest/gtest.h>

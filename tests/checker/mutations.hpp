@@ -1,7 +1,7 @@
 #pragma once
 
+#include "bench/estate/estate.hpp"
 #include "contract/model.hpp"
-#include "estate/estate.hpp"
 
 #include <string>
 #include <vector>

@@ -1,5 +1,5 @@
 // No command destroys what it reads, nor what somebody has for what it could not do.
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/program.hpp"
 
 #include <gmock/gmock.h>

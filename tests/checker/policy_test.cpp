@@ -1,6 +1,6 @@
 #include "checker/policy.hpp"
 
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// tests/checker/rules/<CODE>/faulty triggers exactly that rule; its repaired neighbour triggers nothing.
+// tools/checker/examples/<CODE>/faulty triggers exactly that rule; its repaired neighbour triggers nothing.
 #include "checker/check.hpp"
 #include "checker/load.hpp"
 #include "checker/report.hpp"
@@ -16,7 +16,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-fs::path rules() { return root() / "tests" / "checker" / "rules"; }
+fs::path rules() { return root() / "tools" / "checker" / "examples"; }
 
 std::vector<Finding> findings_of(const fs::path& folder) { return check(Contracts({folder}, {}).reading()); }
 

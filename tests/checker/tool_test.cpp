@@ -1,5 +1,5 @@
 // The built tool, as a user runs it: exit codes, messages, golden drawings.
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/program.hpp"
 
 #include <gtest/gtest.h>
@@ -27,8 +27,8 @@ void expect_golden(const std::string& name, const std::string& actual) {
 TEST(Tool, SaysGoodFaultyAndImpossibleByItsExitCode) {
   EXPECT_EQ(tool({"check", "contracts/shop"}).exit_code, 0);
   EXPECT_EQ(tool({"check", "tests/checker/textbook"}).exit_code, 1);
-  EXPECT_EQ(tool({"check", "tests/checker/rules/QDR172/faulty"}).exit_code, 0);
-  EXPECT_EQ(tool({"check", "--strict", "tests/checker/rules/QDR172/faulty"}).exit_code, 1);
+  EXPECT_EQ(tool({"check", "tools/checker/examples/QDR172/faulty"}).exit_code, 0);
+  EXPECT_EQ(tool({"check", "--strict", "tools/checker/examples/QDR172/faulty"}).exit_code, 1);
   EXPECT_EQ(tool({"check", "tests/checker/cases/QDR172_key/faulty"}).exit_code, 1) << "nobody hides a key";
   const auto nowhere = tool({"check", "no/such/folder"});
   EXPECT_EQ(nowhere.exit_code, 2);
@@ -163,7 +163,7 @@ TEST(Tool, PassesOnWhatTheParserSays) {
 /// What the tool says where a name in contracts clears the terminal, in two spellings.
 std::string said_of_hostile(const std::string& name, std::vector<std::string> arguments) {
   const embedded::TemporaryFolder folder;
-  auto text = content(root() / "tests/checker/rules/QDR102/faulty/shop.proto");
+  auto text = content(root() / "tools/checker/examples/QDR102/faulty/shop.proto");
   const auto quoted = "\"" + name + "\"";
   for (auto at = text.find(quoted); at != std::string::npos; at = text.find(quoted, at + 1))
     text.insert(at + quoted.size() - 1, "\\033[2J\\302\\2332J");
@@ -189,7 +189,7 @@ TEST(Tool, KnowsNothingAsLongAsContractsCannotBeRead) {
   const embedded::TemporaryFolder folder;
   const auto contracts = folder.path() / "shop";
   const auto known = folder.path() / "known.json";
-  fs::copy(root() / "tests/checker/rules/QDR102/faulty", contracts);
+  fs::copy(root() / "tools/checker/examples/QDR102/faulty", contracts);
   auto text = content(contracts / "shop.proto");
   text.replace(text.find("kind: QUERY"), 11, "");
   std::ofstream(contracts / "shop.proto") << text;
@@ -295,13 +295,13 @@ TEST(Tool, DrawsTheParticipantsAFindingIsAbout) {
   EXPECT_EQ(circle.exit_code, 0);
   EXPECT_NE(circle.output.find("|\"PaymentCaptured\"|"), std::string::npos) << circle.output;
   const auto field =
-      tool({"graph", "tests/checker/rules/QDR172/faulty", "--view", "finding:QDR172", "--format", "mermaid"});
+      tool({"graph", "tools/checker/examples/QDR172/faulty", "--view", "finding:QDR172", "--format", "mermaid"});
   EXPECT_EQ(field.exit_code, 2) << field.output;
   EXPECT_NE(field.output.find("there is nothing to draw"), std::string::npos) << field.output;
 }
 
 TEST(Tool, DrawsAnEventForAnybodyOnlyWhereItIsPublic) {
-  const auto unheard = tool({"graph", "tests/checker/rules/QDR102/faulty", "--format", "mermaid"}).output;
+  const auto unheard = tool({"graph", "tools/checker/examples/QDR102/faulty", "--format", "mermaid"}).output;
   EXPECT_NE(unheard.find("\"nobody (hears it)\""), std::string::npos) << unheard;
   EXPECT_EQ(unheard.find("anybody"), std::string::npos) << unheard;
 }

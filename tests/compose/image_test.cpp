@@ -57,7 +57,7 @@ TEST(Image, OfANewProjectHasEverythingThatParticipantsAreLinkedWith) {
 TEST(Image, IsBuiltWithThePackagesThatTheSetUpInstalls) {
   EXPECT_NE(content(compose("Dockerfile")).find("install -q -y --no-install-recommends \"${build_packages[@]}\""),
             std::string::npos);
-  const auto list = run({"/bin/bash", "-c", ". tools/lib/setup.sh; echo \"${build_packages[@]}\""});
+  const auto list = run({"/bin/bash", "-c", ". tools/setup/lib/setup.sh; echo \"${build_packages[@]}\""});
   EXPECT_EQ(list.exit_code, 0);
   EXPECT_TRUE(words(list.output).contains("libnats-dev")) << list.output;
 }

@@ -2,9 +2,9 @@
 // prepare step, and the shop with the settings of its secrets.
 #include "compose_tree.hpp"
 #include "core/uuid.hpp"
-#include "embedded/postgres_server.hpp"
-#include "embedded/probe.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "local_servers/embedded/postgres_server.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "quadrille/error.hpp"
 #include "support/places.hpp"
 

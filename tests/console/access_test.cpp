@@ -1,7 +1,7 @@
 // Who may ask what, without a server.
 #include "tracker/access.hpp"
 
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "quadrille/error.hpp"
 #include "tracker/token.hpp"
 

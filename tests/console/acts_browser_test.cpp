@@ -2,8 +2,8 @@
 #include "browser.hpp"
 #include "console_system.hpp"
 #include "core/time_text.hpp"
-#include "embedded/probe.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "support/prometheus.hpp"
 
 #include <gmock/gmock.h>

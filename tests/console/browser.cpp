@@ -1,7 +1,7 @@
 #include "browser.hpp"
 
-#include "embedded/probe.hpp"
-#include "traffic/base64.hpp"
+#include "local_servers/embedded/probe.hpp"
+#include "recordings/traffic/base64.hpp"
 
 #include <fcntl.h>
 #include <fstream>

@@ -1,7 +1,7 @@
 // The console in a real browser, over a shop that runs.
 #include "browser.hpp"
 #include "console_system.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/probe.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // A hundred thousand sagas: the page stays as quick as with ten.
 #include "browser.hpp"
 #include "console_system.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/probe.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

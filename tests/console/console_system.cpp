@@ -1,6 +1,6 @@
 #include "console_system.hpp"
 
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "support/places.hpp"
 
 #include <httplib.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "dev/system.hpp"
-#include "shop/load.hpp"
+#include "local_servers/dev/system.hpp"
+#include "local_servers/shop/load.hpp"
 
 #include <nlohmann/json.hpp>
 

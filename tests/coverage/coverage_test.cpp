@@ -1,8 +1,8 @@
 // What tests took of the declared ways: the shop's tests as they run, the built tool as a user runs it.
 #include "checker/load.hpp"
-#include "coverage/record.hpp"
-#include "coverage/report.hpp"
-#include "coverage/skeleton.hpp"
+#include "scaffold/coverage/record.hpp"
+#include "scaffold/coverage/report.hpp"
+#include "scaffold/coverage/skeleton.hpp"
 #include "support/program.hpp"
 
 #include <gmock/gmock.h>

@@ -1,6 +1,6 @@
 // framework/docs: commands run, snippets are those of files that are compiled or run, links lead somewhere, and the
 // reference is what the programs say.
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "page_blocks.hpp"
 #include "support/places.hpp"
 #include "telemetry/metrics.hpp"

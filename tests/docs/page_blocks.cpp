@@ -1,6 +1,6 @@
 #include "page_blocks.hpp"
 
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/places.hpp"
 
 #include <gtest/gtest.h>

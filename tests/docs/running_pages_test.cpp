@@ -1,7 +1,7 @@
 // framework/docs where commands ask a running system: one shop, in which one order asks for a nonsensical amount and is
 // stuck, and a second one after it.
-#include "embedded/child_process.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/child_process.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "page_blocks.hpp"
 #include "support/places.hpp"
 

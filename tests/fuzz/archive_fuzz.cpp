@@ -1,10 +1,10 @@
 // Archives as others send them. Their frames have checksums, which no mutation would get past: so an input is what is
 // in the frames, and they are packed around it. Records up to the first that is none, then a directory and one page of
 // the index, each with its length before it in two bytes.
-#include "archive/archive.hpp"
-#include "archive/scan.hpp"
 #include "fuzz/memory_file.hpp"
 #include "fuzz/quiet.hpp"
+#include "recordings/archive/archive.hpp"
+#include "recordings/archive/scan.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,9 +1,9 @@
 // Case files as others send them: once as they are, and once with the checksums put right, which no mutation would get
 // past.
-#include "casefile/case_events.hpp"
-#include "casefile/case_file.hpp"
 #include "fuzz/promise.hpp"
 #include "fuzz/quiet.hpp"
+#include "recordings/casefile/case_events.hpp"
+#include "recordings/casefile/case_file.hpp"
 
 #include <cstdint>
 #include <sstream>

@@ -2,7 +2,7 @@
 #include "checker/policy.hpp"
 #include "fuzz/memory_file.hpp"
 #include "fuzz/promise.hpp"
-#include "runtime/settings.hpp"
+#include "runtime/config/settings.hpp"
 
 #include <array>
 #include <cstdint>

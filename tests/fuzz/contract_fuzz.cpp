@@ -2,13 +2,13 @@
 // text of .proto files, imports first; a line `// file NAME` begins each.
 #include "checker/check.hpp"
 #include "checker/load.hpp"
-#include "export/export.hpp"
+#include "diagrams/export/export.hpp"
+#include "diagrams/graph/drawing.hpp"
+#include "diagrams/graph/scenario.hpp"
+#include "diagrams/report/report.hpp"
 #include "fuzz/quiet.hpp"
-#include "graph/drawing.hpp"
-#include "graph/scenario.hpp"
 #include "quadrille/v1/options.pb.h"
 #include "quadrille/v1/orchestration.pb.h"
-#include "report/report.hpp"
 
 #include <google/protobuf/compiler/parser.h>
 #include <google/protobuf/descriptor.pb.h>

@@ -4,8 +4,8 @@
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
 #include "order/order_service.hpp"
-#include "runtime/polling_source.hpp"
-#include "runtime/service.hpp"
+#include "runtime/outbox/polling_source.hpp"
+#include "runtime/service/service.hpp"
 #include "support/raw_client.hpp"
 
 #include <cstdint>

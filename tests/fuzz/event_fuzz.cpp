@@ -6,8 +6,8 @@
 #include "memory/memory_store.hpp"
 #include "payment/payment_service.hpp"
 #include "quadrille/error.hpp"
-#include "replay/decode.hpp"
-#include "runtime/event_handler.hpp"
+#include "recordings/replay/decode.hpp"
+#include "runtime/steps/event_handler.hpp"
 
 #include <cstdint>
 

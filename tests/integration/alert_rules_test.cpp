@@ -1,5 +1,5 @@
 // Alert rules derived from contracts, as Prometheus itself reads and runs them.
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/places.hpp"
 
 #include <gtest/gtest.h>

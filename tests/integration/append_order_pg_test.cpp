@@ -1,6 +1,6 @@
 // Positions are taken before commit: a reader by position alone would skip what commits late.
 #include "core/uuid.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "postgres/event_copy.hpp"
 #include "postgres/postgres_store.hpp"
 #include "quadrille/error.hpp"

@@ -1,14 +1,14 @@
 // What an operator sees and does over NATS alone, with the rights derived from the contracts and no database.
-#include "asking/asker.hpp"
 #include "checker/load.hpp"
-#include "deploy/permissions.hpp"
-#include "dev/system.hpp"
-#include "embedded/probe.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "jetstream/server_api.hpp"
+#include "local_servers/dev/system.hpp"
+#include "local_servers/embedded/probe.hpp"
+#include "local_servers/shop/audit.hpp"
+#include "local_servers/shop/load.hpp"
+#include "operations/asking/asker.hpp"
+#include "operations/deploy/permissions.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
-#include "shop/audit.hpp"
-#include "shop/load.hpp"
 #include "support/places.hpp"
 
 #include <gmock/gmock.h>

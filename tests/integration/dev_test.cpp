@@ -1,6 +1,6 @@
 // `quadrille dev`: what a developer starts first, and stops by Ctrl-C.
-#include "embedded/child_process.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/child_process.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "support/places.hpp"
 
 #include <gtest/gtest.h>

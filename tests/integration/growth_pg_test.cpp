@@ -1,7 +1,7 @@
 // A statement is planned once a connection, perhaps when its tables were nearly empty. What it looks up costs the same
 // when they have grown.
 #include "core/uuid.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "postgres/postgres_store.hpp"
 #include "support/happened.hpp"
 #include "support/temporary_database.hpp"

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/uuid.hpp"
-#include "embedded/nats_server.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "local_servers/embedded/nats_server.hpp"
 #include "quadrille/error.hpp"
 
 #include <gtest/gtest.h>

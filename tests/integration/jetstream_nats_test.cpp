@@ -1,7 +1,7 @@
-#include "embedded/probe.hpp"
 #include "integration/jetstream_fixture.hpp"
 #include "jetstream/ack_subject.hpp"
 #include "jetstream/stream_follower.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "support/raw_client.hpp"
 
 #include <fstream>

@@ -1,6 +1,6 @@
 // What is asked of PostgreSQL together, and fails on the way.
 #include "core/uuid.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "postgres/plain_connection.hpp"
 #include "postgres/postgres_store.hpp"
 #include "quadrille/error.hpp"

@@ -1,9 +1,9 @@
 // Recorded sagas run again in scratch copies of a real database.
-#include "casefile/case_events.hpp"
-#include "casefile/report_text.hpp"
 #include "payment/payment_service.hpp"
 #include "postgres/scratch_copies.hpp"
-#include "rerun/rerun.hpp"
+#include "recordings/casefile/case_events.hpp"
+#include "recordings/casefile/report_text.hpp"
+#include "recordings/rerun/rerun.hpp"
 #include "support/temporary_database.hpp"
 #include "walkthrough/recorded_shop.hpp"
 

@@ -1,8 +1,8 @@
 // TLS to both servers, in both directions, with certificates made here: who is right gets in, nobody else.
-#include "embedded/nats_server.hpp"
-#include "embedded/postgres_server.hpp"
-#include "embedded/probe.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "local_servers/embedded/nats_server.hpp"
+#include "local_servers/embedded/postgres_server.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "migrate/migrate.hpp"
 #include "postgres/postgres_store.hpp"
 #include "quadrille/error.hpp"

@@ -1,7 +1,7 @@
 // Streams and consumers as contracts want them, whoever else makes, changes or deletes them.
-#include "embedded/nats_cluster.hpp"
-#include "embedded/probe.hpp"
 #include "integration/jetstream_fixture.hpp"
+#include "local_servers/embedded/nats_cluster.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "quadrille/exit_code.hpp"
 #include "support/program.hpp"
 

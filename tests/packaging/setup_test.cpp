@@ -1,4 +1,4 @@
-// tools/lib/setup.sh, which installs and builds for the scripts in tools/, and what tools/demo refuses.
+// tools/setup/lib/setup.sh, which installs and builds for the scripts in tools/, and what tools/demo refuses.
 #include "support/program.hpp"
 
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@ namespace quadrille {
 namespace {
 
 Answer with_set_up(const std::string& script, const std::string& argument = {}) {
-  return run({"/bin/bash", "-c", "exec 2>/dev/null; . tools/lib/setup.sh; " + script, "bash", argument});
+  return run({"/bin/bash", "-c", "exec 2>/dev/null; . tools/setup/lib/setup.sh; " + script, "bash", argument});
 }
 
 TEST(SetUp, LetsServersStartAgainWhereItIsInterrupted) {

@@ -1,7 +1,7 @@
 // The framework installed somewhere, and framework/TUTORIAL.md followed there word by word: the project that comes of
 // it stands on what was installed and on nothing of this tree.
-#include "embedded/child_process.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/child_process.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "support/places.hpp"
 #include "support/validators.hpp"
 

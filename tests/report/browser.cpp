@@ -1,6 +1,6 @@
 #include "browser.hpp"
 
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/places.hpp"
 
 #include <httplib.h>

@@ -1,8 +1,8 @@
 // The report in a real browser, as its reader has it.
 #include "browser.hpp"
 #include "checker/check.hpp"
-#include "embedded/child_process.hpp"
-#include "report/report.hpp"
+#include "diagrams/report/report.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/places.hpp"
 
 #include <gmock/gmock.h>

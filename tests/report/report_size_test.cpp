@@ -1,6 +1,6 @@
 // Estates of hundreds of services: what cannot be drawn is listed, and nothing takes long.
 #include "browser.hpp"
-#include "report/report.hpp"
+#include "diagrams/report/report.hpp"
 
 #include <gtest/gtest.h>
 

@@ -3,8 +3,8 @@
 #include "contract/model.hpp"
 #include "core/random.hpp"
 #include "core/subject.hpp"
-#include "coverage/report.hpp"
-#include "runtime/dispatcher.hpp"
+#include "runtime/delivery/dispatcher.hpp"
+#include "scaffold/coverage/report.hpp"
 #include "simulation/stage.hpp"
 
 #include <algorithm>

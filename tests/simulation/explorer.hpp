@@ -1,6 +1,6 @@
 #pragma once
 
-#include "coverage/branches.hpp"
+#include "scaffold/coverage/branches.hpp"
 #include "simulation/cast.hpp"
 #include "simulation/decision.hpp"
 #include "simulation/flaw.hpp"

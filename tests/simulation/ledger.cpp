@@ -1,8 +1,8 @@
 #include "simulation/ledger.hpp"
 
 #include "core/subject.hpp"
-#include "runtime/dispatcher.hpp"
-#include "runtime/relay.hpp"
+#include "runtime/delivery/dispatcher.hpp"
+#include "runtime/outbox/relay.hpp"
 
 #include <algorithm>
 #include <span>

@@ -2,7 +2,7 @@
 
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
-#include "runtime/part.hpp"
+#include "runtime/steps/part.hpp"
 #include "simulation/ledger.hpp"
 #include "testing/saga_state.hpp"
 

@@ -1,7 +1,7 @@
 #include "support/certificates.hpp"
 
-#include "embedded/child_process.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/child_process.hpp"
+#include "local_servers/embedded/probe.hpp"
 
 #include <ctime>
 #include <stdexcept>

@@ -5,7 +5,7 @@
 #include "orchestrated/parcels.hpp"
 #include "orchestrated/shelf.hpp"
 #include "orchestrated/till.hpp"
-#include "runtime/acts.hpp"
+#include "runtime/control/acts.hpp"
 #include "testing/world.hpp"
 
 #include <stdexcept>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 
 #include <filesystem>
 #include <optional>

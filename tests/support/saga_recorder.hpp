@@ -3,8 +3,8 @@
 #include "core/event.hpp"
 #include "memory/memory_store.hpp"
 #include "quadrille/participant.hpp"
-#include "runtime/part.hpp"
-#include "runtime/unit_of_work.hpp"
+#include "runtime/steps/part.hpp"
+#include "runtime/steps/unit_of_work.hpp"
 
 #include <google/protobuf/message.h>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "embedded/postgres_server.hpp"
+#include "local_servers/embedded/postgres_server.hpp"
 
 #include <string>
 

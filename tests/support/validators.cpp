@@ -1,7 +1,7 @@
 #include "support/validators.hpp"
 
 #include "core/sha256.hpp"
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/places.hpp"
 
 #include <fstream>

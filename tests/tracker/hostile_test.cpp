@@ -1,8 +1,8 @@
 // What a participant that was taken over can do to the tracker, with the rights the broker gives it: nothing to others.
 #include "core/envelope.hpp"
-#include "embedded/nats_server.hpp"
-#include "embedded/probe.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "local_servers/embedded/nats_server.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "support/shop_traffic.hpp"
 #include "support/temporary_database.hpp"

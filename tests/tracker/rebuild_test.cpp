@@ -1,10 +1,10 @@
 // Rebuilds: one that was interrupted goes on where it was, and none loses what the stream has forgotten.
 #include "core/clock.hpp"
 #include "core/envelope.hpp"
-#include "embedded/nats_server.hpp"
-#include "embedded/probe.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "jetstream/server_api.hpp"
+#include "local_servers/embedded/nats_server.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "postgres/session.hpp"
 #include "support/temporary_database.hpp"
 #include "tracker/engine.hpp"

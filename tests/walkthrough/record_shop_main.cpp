@@ -1,4 +1,4 @@
-#include "traffic/ndjson.hpp"
+#include "recordings/traffic/ndjson.hpp"
 #include "walkthrough/double_void.hpp"
 #include "walkthrough/recorded_shop.hpp"
 

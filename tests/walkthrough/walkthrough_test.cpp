@@ -1,5 +1,5 @@
 #include "docs/page_blocks.hpp"
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/places.hpp"
 
 #include <gtest/gtest.h>
@@ -40,7 +40,7 @@ class Walkthrough : public ::testing::Test {
   /// The shell blocks of the page, in its order.
   static std::vector<Command> commands() {
     std::vector<Command> commands;
-    std::ifstream page(root() / "tools/replay/WALKTHROUGH.md");
+    std::ifstream page(root() / "tools/recordings/replay/WALKTHROUGH.md");
     std::string* into = nullptr;
     for (std::string line; std::getline(page, line);) {
       if (line == "```sh")

@@ -1,17 +1,17 @@
 // Events of old, by their bytes, read by a participant of today: from its event store, from the broker, and from a
 // case.
-#include "casefile/case_events.hpp"
-#include "casefile/report_text.hpp"
 #include "core/short_name.hpp"
 #include "core/uuid.hpp"
 #include "legacy/v1/legacy.pb.h"
 #include "memory/memory_store.hpp"
 #include "payment/payment_service.hpp"
 #include "quadrille/error.hpp"
-#include "rerun/rerun.hpp"
-#include "runtime/event_handler.hpp"
-#include "runtime/part.hpp"
-#include "runtime/unit_of_work.hpp"
+#include "recordings/casefile/case_events.hpp"
+#include "recordings/casefile/report_text.hpp"
+#include "recordings/rerun/rerun.hpp"
+#include "runtime/steps/event_handler.hpp"
+#include "runtime/steps/part.hpp"
+#include "runtime/steps/unit_of_work.hpp"
 
 #include <gtest/gtest.h>
 

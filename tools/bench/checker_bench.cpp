@@ -1,11 +1,11 @@
 // Measures the checker on estates nobody has. The limit beside each figure is what protobuf alone takes to build the
 // descriptors of the same contracts, in the same run.
+#include "bench/estate/estate.hpp"
 #include "checker/check.hpp"
 #include "checker/load.hpp"
 #include "checker/load_cached.hpp"
 #include "checker/sarif.hpp"
-#include "embedded/child_process.hpp"
-#include "estate/estate.hpp"
+#include "local_servers/embedded/child_process.hpp"
 
 #include <CLI/CLI.hpp>
 #include <google/protobuf/compiler/importer.h>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/broker.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/probe.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,7 +1,7 @@
 // One order flow, choreographed and orchestrated, over the same servers' programs: what each costs in messages and
 // transactions, counted in the databases, and how fast it goes.
-#include "dev/system.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/dev/system.hpp"
+#include "local_servers/embedded/probe.hpp"
 
 #include <CLI/CLI.hpp>
 #include <httplib.h>

@@ -5,12 +5,12 @@
 #include "core/envelope.hpp"
 #include "core/time_text.hpp"
 #include "core/uuid.hpp"
-#include "dev/system.hpp"
-#include "embedded/private_file.hpp"
-#include "embedded/probe.hpp"
 #include "jetstream/stream_follower.hpp"
-#include "saga/tracker_client.hpp"
-#include "shop/load.hpp"
+#include "local_servers/dev/system.hpp"
+#include "local_servers/embedded/private_file.hpp"
+#include "local_servers/embedded/probe.hpp"
+#include "local_servers/shop/load.hpp"
+#include "operations/saga/tracker_client.hpp"
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>

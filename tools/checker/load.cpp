@@ -1,7 +1,7 @@
 #include "checker/load.hpp"
 
 #include "checker/proto_files.hpp"
-#include "data/data_folder.hpp"
+#include "support/data/data_folder.hpp"
 
 #include <google/protobuf/compiler/importer.h>
 #include <google/protobuf/descriptor.pb.h>

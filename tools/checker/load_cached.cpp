@@ -5,7 +5,7 @@
 #include "checker/load.hpp"
 #include "checker/proto_files.hpp"
 #include "quadrille/cache/v1/model.pb.h"
-#include "temporary/output_file.hpp"
+#include "support/temporary/output_file.hpp"
 
 #include <algorithm>
 #include <cctype>

@@ -1,6 +1,6 @@
 #include "checker/report.hpp"
 
-#include "terminal/table.hpp"
+#include "support/terminal/table.hpp"
 
 namespace quadrille::checker {
 namespace {

@@ -2,10 +2,10 @@
 
 #include "core/redact.hpp"
 #include "core/sha256.hpp"
-#include "data/data_folder.hpp"
 #include "migrate/connect.hpp"
 #include "postgres/connection.hpp"
 #include "quadrille/error.hpp"
+#include "support/data/data_folder.hpp"
 
 #include <libpq-fe.h>
 #include <pqxx/pqxx>

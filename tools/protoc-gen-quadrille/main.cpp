@@ -1,7 +1,7 @@
 // protoc plugin: for each file that declares a participant, the header with the base class of its steps.
 //   protoc --plugin=protoc-gen-quadrille --quadrille_out=OUT -I contracts contracts/shop/payment/v1/payment.proto
 #include "generator.hpp"
-#include "runtime/manual.hpp"
+#include "runtime/config/manual.hpp"
 
 #include <google/protobuf/compiler/plugin.h>
 

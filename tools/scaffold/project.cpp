@@ -1,7 +1,7 @@
 #include "scaffold/project.hpp"
 
-#include "data/data_folder.hpp"
 #include "scaffold/words.hpp"
+#include "support/data/data_folder.hpp"
 
 #include <algorithm>
 #include <fstream>

@@ -23,3 +23,5 @@ quadrille_library(tracker
   DEPS quadrille::traffic quadrille::checker quadrille::deploy quadrille::postgres quadrille::telemetry quadrille::http quadrille::graph nlohmann_json::nlohmann_json
   PRIVATE quadrille::asking quadrille::replay quadrille::runtime CLI11::CLI11 PkgConfig::prometheus OpenSSL::Crypto quadrille_tracker_messages)
 target_compile_definitions(quadrille_tracker PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
+
+quadrille_program(quadrille-tracker SOURCES main.cpp DEPS quadrille::tracker)

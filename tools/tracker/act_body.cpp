@@ -2,7 +2,7 @@
 
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
-#include "runtime/hand.hpp"
+#include "runtime/steps/hand.hpp"
 #include "tracker/question.hpp"
 
 #include <algorithm>

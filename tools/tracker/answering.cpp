@@ -3,7 +3,7 @@
 #include "core/timestamp.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
-#include "runtime/control_messages.hpp"
+#include "runtime/control/control_messages.hpp"
 
 #include <algorithm>
 #include <condition_variable>

@@ -1,7 +1,7 @@
 #include "tracker/choreographies.hpp"
 
 #include "core/timestamp.hpp"
-#include "deploy/registry.hpp"
+#include "operations/deploy/registry.hpp"
 #include "quadrille/error.hpp"
 
 #include <optional>

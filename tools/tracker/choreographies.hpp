@@ -3,7 +3,7 @@
 #include "checker/graph.hpp"
 #include "checker/load.hpp"
 #include "quadrille/v1/registration.pb.h"
-#include "traffic/declared.hpp"
+#include "recordings/traffic/declared.hpp"
 
 #include <map>
 #include <memory>

@@ -1,7 +1,7 @@
 #include "tracker/console_routes.hpp"
 
 #include "core/sha256.hpp"
-#include "graph/svg.hpp"
+#include "diagrams/graph/svg.hpp"
 #include "http/body.hpp"
 #include "tracker/console_files.hpp"
 

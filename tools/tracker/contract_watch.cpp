@@ -2,8 +2,8 @@
 
 #include "core/broker.hpp"
 #include "core/timestamp.hpp"
-#include "deploy/registry.hpp"
-#include "deploy/retire.hpp"
+#include "operations/deploy/registry.hpp"
+#include "operations/deploy/retire.hpp"
 #include "postgres/array_text.hpp"
 #include "postgres/session.hpp"
 

@@ -1,7 +1,7 @@
 #include "tracker/control_client.hpp"
 
-#include "asking/asker.hpp"
 #include "core/subject.hpp"
+#include "operations/asking/asker.hpp"
 #include "quadrille/error.hpp"
 
 #include <future>

@@ -5,9 +5,9 @@
 #include "core/timestamp.hpp"
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
+#include "recordings/traffic/base64.hpp"
 #include "tracker/causes.hpp"
 #include "tracker/question.hpp"
-#include "traffic/base64.hpp"
 
 #include <algorithm>
 

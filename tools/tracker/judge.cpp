@@ -1,9 +1,9 @@
 // judge(): from a saga's events to where it stands.
 #include "checker/saga_flow.hpp"
-#include "replay/timeline.hpp"
+#include "recordings/replay/timeline.hpp"
+#include "recordings/traffic/instances.hpp"
 #include "tracker/standing.hpp"
 #include "tracker/supervision.hpp"
-#include "traffic/instances.hpp"
 
 #include <algorithm>
 #include <set>

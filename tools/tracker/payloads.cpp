@@ -1,7 +1,7 @@
 #include "tracker/payloads.hpp"
 
 #include "core/broker.hpp"
-#include "traffic/base64.hpp"
+#include "recordings/traffic/base64.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -2,8 +2,8 @@
 
 #include "core/time_text.hpp"
 #include "quadrille/exit_code.hpp"
-#include "runtime/common_options.hpp"
-#include "runtime/configuration.hpp"
+#include "runtime/config/common_options.hpp"
+#include "runtime/config/configuration.hpp"
 
 namespace quadrille::tracker {
 namespace {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "graph/drawing.hpp"
+#include "diagrams/graph/drawing.hpp"
 #include "tracker/engine.hpp"
 #include "tracker/list.hpp"
 #include "tracker/payloads.hpp"

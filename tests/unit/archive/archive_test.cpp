@@ -1,10 +1,10 @@
-#include "archive/archive.hpp"
+#include "recordings/archive/archive.hpp"
 
-#include "archive/index_runs.hpp"
-#include "archive/scan.hpp"
-#include "archive/writer.hpp"
 #include "core/uuid.hpp"
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
+#include "recordings/archive/index_runs.hpp"
+#include "recordings/archive/scan.hpp"
+#include "recordings/archive/writer.hpp"
 #include "support/places.hpp"
 
 #include <gtest/gtest.h>

@@ -1,10 +1,10 @@
 // Recorded traffic of the shop, written by hand: one fault each, found by exactly its rule.
 #include "checker/report.hpp"
-#include "conform/conformance.hpp"
-#include "conform/overlay.hpp"
+#include "recordings/conform/conformance.hpp"
+#include "recordings/conform/overlay.hpp"
+#include "recordings/traffic/ndjson.hpp"
 #include "support/places.hpp"
 #include "support/shop_traffic.hpp"
-#include "traffic/ndjson.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

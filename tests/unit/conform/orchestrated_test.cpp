@@ -1,6 +1,6 @@
 // What the conducted shop records is what its contracts declare.
 #include "checker/load.hpp"
-#include "conform/conformance.hpp"
+#include "recordings/conform/conformance.hpp"
 #include "support/conducted_shop.hpp"
 #include "support/places.hpp"
 

@@ -1,5 +1,5 @@
 // quadrille_contract() in a project of its own: what is generated, where, and when it is generated again.
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/places.hpp"
 
 #include <gtest/gtest.h>
@@ -19,7 +19,7 @@ add_executable(quadrille::protoc-gen-quadrille IMPORTED)
 set_target_properties(quadrille::protoc-gen-quadrille PROPERTIES IMPORTED_LOCATION ${PROGRAMS}/protoc-gen-quadrille)
 add_library(quadrille::api INTERFACE IMPORTED)
 set(QUADRILLE_CONTRACTS_DIR ${TREE}/contracts)
-include(${TREE}/tools/cmake/QuadrilleContract.cmake)
+include(${TREE}/tools/setup/cmake/QuadrilleContract.cmake)
 quadrille_contract(desk PROTOS contracts/test/desk_events.proto IMPORT_DIR ${CMAKE_CURRENT_SOURCE_DIR}/contracts)
 quadrille_contract(hall PROTOS contracts/test/hall.proto IMPORT_DIR contracts)
 )";

@@ -1,7 +1,7 @@
 #include "contract/fingerprint.hpp"
 
 #include "checker/load.hpp"
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 
 #include <google/protobuf/descriptor.h>
 #include <gtest/gtest.h>

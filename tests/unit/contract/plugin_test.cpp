@@ -1,5 +1,5 @@
 // protoc with our plugin, as the build runs it.
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/places.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 #include "checker/load.hpp"
 #include "contract/model.hpp"
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "shop/payment/v1/payment.pb.h"
 #include "support/places.hpp"
 

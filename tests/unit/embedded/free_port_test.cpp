@@ -1,5 +1,5 @@
-#include "embedded/child_process.hpp"
 #include "http/http_server.hpp"
+#include "local_servers/embedded/child_process.hpp"
 
 #include <gtest/gtest.h>
 

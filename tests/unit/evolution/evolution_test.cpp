@@ -1,10 +1,10 @@
-// tests/checker/rules/<CODE>/before against faulty and repaired, and the shop against edited copies of itself.
-#include "evolution/evolution.hpp"
+// tools/checker/examples/<CODE>/before against faulty and repaired, and the shop against edited copies of itself.
+#include "checker/evolution/evolution.hpp"
 
 #include "checker/load.hpp"
 #include "checker/report.hpp"
 #include "checker/rule_book.hpp"
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "support/places.hpp"
 
 #include <gmock/gmock.h>
@@ -34,7 +34,7 @@ std::vector<Finding> changes(const Contracts& before, const Contracts& after) {
 class Rule : public ::testing::TestWithParam<std::string> {};
 
 TEST_P(Rule, FindsItsChangeAndAcceptsTheRepairedOne) {
-  const auto folder = root() / "tests" / "checker" / "rules" / GetParam();
+  const auto folder = root() / "tools" / "checker" / "examples" / GetParam();
   const Contracts before({folder / "before"}, {});
   const auto faulty = changes(before, Contracts({folder / "faulty"}, {}));
   ASSERT_EQ(faulty.size(), 1U) << checker::as_text(faulty, false);

@@ -1,4 +1,4 @@
-#include "graph/layout.hpp"
+#include "diagrams/graph/layout.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "graph/layers.hpp"
+#include "diagrams/graph/layers.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "graph/drawing.hpp"
+#include "diagrams/graph/drawing.hpp"
 
 #include <gtest/gtest.h>
 

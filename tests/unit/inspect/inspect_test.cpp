@@ -1,5 +1,5 @@
 // Facts of servers, written by hand: one difference each.
-#include "inspect/inspect.hpp"
+#include "operations/inspect/inspect.hpp"
 
 #include "checker/load.hpp"
 #include "checker/report.hpp"

@@ -1,5 +1,5 @@
 // Each row is a story: what a saga hears, and what it says to each of it.
-#include "orchestrator/engine.hpp"
+#include "orchestration/engine.hpp"
 
 #include <gtest/gtest.h>
 

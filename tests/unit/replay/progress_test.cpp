@@ -1,4 +1,4 @@
-#include "terminal/progress.hpp"
+#include "support/terminal/progress.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
-#include "replay/stepper.hpp"
+#include "recordings/replay/stepper.hpp"
 
-#include "replay/mermaid.hpp"
+#include "recordings/replay/mermaid.hpp"
 #include "shop/order/v1/order_events.pb.h"
 
 #include <gtest/gtest.h>

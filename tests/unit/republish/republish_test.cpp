@@ -1,9 +1,9 @@
 #include "core/envelope.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
-#include "republish/pace.hpp"
-#include "republish/renew.hpp"
-#include "republish/republisher.hpp"
+#include "recordings/republish/pace.hpp"
+#include "recordings/republish/renew.hpp"
+#include "recordings/republish/republisher.hpp"
 
 #include <gtest/gtest.h>
 

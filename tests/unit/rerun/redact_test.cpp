@@ -1,9 +1,9 @@
-#include "cases/redact.hpp"
+#include "recordings/cases/redact.hpp"
 
-#include "cases/descriptors.hpp"
-#include "embedded/child_process.hpp"
-#include "replay/personal.hpp"
-#include "replay/stepper.hpp"
+#include "local_servers/embedded/child_process.hpp"
+#include "recordings/cases/descriptors.hpp"
+#include "recordings/replay/personal.hpp"
+#include "recordings/replay/stepper.hpp"
 
 #include <google/protobuf/dynamic_message.h>
 #include <gtest/gtest.h>

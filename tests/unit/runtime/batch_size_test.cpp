@@ -1,4 +1,4 @@
-#include "runtime/batch_size.hpp"
+#include "runtime/common/batch_size.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "runtime/settings.hpp"
+#include "runtime/config/settings.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,8 +1,8 @@
 // What people ask a running participant, and what it does when they say so, over ports in memory.
-#include "asking/asker.hpp"
+#include "operations/asking/asker.hpp"
 #include "payment_bench.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
-#include "runtime/database_probe.hpp"
+#include "runtime/control/database_probe.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -4,8 +4,8 @@
 #include "memory/memory_store.hpp"
 #include "order/order_service.hpp"
 #include "personal_field.hpp"
-#include "runtime/polling_source.hpp"
-#include "runtime/service.hpp"
+#include "runtime/outbox/polling_source.hpp"
+#include "runtime/service/service.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>

@@ -1,4 +1,4 @@
-#include "runtime/part.hpp"
+#include "runtime/steps/part.hpp"
 
 #include "payment_bench.hpp"
 

@@ -7,8 +7,8 @@
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
 #include "payment/payment.hpp"
-#include "runtime/polling_source.hpp"
-#include "runtime/service.hpp"
+#include "runtime/outbox/polling_source.hpp"
+#include "runtime/service/service.hpp"
 #include "shop/payment/v1/payment.quadrille.hpp"
 
 #include <gtest/gtest.h>

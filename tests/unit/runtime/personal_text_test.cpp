@@ -1,4 +1,4 @@
-#include "runtime/personal_text.hpp"
+#include "runtime/steps/personal_text.hpp"
 
 #include <google/protobuf/type.pb.h>
 #include <google/protobuf/wrappers.pb.h>

@@ -1,4 +1,4 @@
-#include "runtime/registrar.hpp"
+#include "runtime/control/registrar.hpp"
 
 #include "payment_bench.hpp"
 #include "support/scripted_broker.hpp"

@@ -1,9 +1,9 @@
 // The relay's promises, seen from a broker that answers as a test wants.
-#include "runtime/relay.hpp"
+#include "runtime/outbox/relay.hpp"
 
 #include "memory/memory_store.hpp"
 #include "quadrille/error.hpp"
-#include "runtime/polling_source.hpp"
+#include "runtime/outbox/polling_source.hpp"
 #include "support/happened.hpp"
 #include "support/scripted_broker.hpp"
 

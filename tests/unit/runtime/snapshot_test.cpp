@@ -1,7 +1,7 @@
 // States that can be stored, and aggregates that are kept in memory: what a step decides on is the same with them and
 // without, and a long stream is not read from its beginning each time.
 #include "memory/memory_store.hpp"
-#include "runtime/unit_of_work.hpp"
+#include "runtime/steps/unit_of_work.hpp"
 #include "shop/payment/v1/payment.quadrille.hpp"
 
 #include <google/protobuf/wrappers.pb.h>

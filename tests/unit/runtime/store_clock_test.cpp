@@ -1,4 +1,4 @@
-#include "runtime/store_clock.hpp"
+#include "runtime/service/store_clock.hpp"
 
 #include "memory/memory_store.hpp"
 

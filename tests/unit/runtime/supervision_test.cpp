@@ -1,8 +1,8 @@
 // What is stuck says so, and goes on when a person has decided.
 #include "payment_bench.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
-#include "runtime/acts.hpp"
-#include "runtime/retry_policy.hpp"
+#include "runtime/control/acts.hpp"
+#include "runtime/steps/retry_policy.hpp"
 
 namespace quadrille {
 namespace {

@@ -1,5 +1,5 @@
 // What a running instance tells about itself: /metrics, /live, /ready.
-#include "runtime/vitals.hpp"
+#include "runtime/control/vitals.hpp"
 
 #include "payment_bench.hpp"
 #include "telemetry/heartbeats.hpp"

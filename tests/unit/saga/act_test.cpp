@@ -1,4 +1,4 @@
-#include "saga/act.hpp"
+#include "operations/saga/act.hpp"
 
 #include "http/http_server.hpp"
 

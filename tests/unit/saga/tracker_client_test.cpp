@@ -1,4 +1,4 @@
-#include "saga/tracker_client.hpp"
+#include "operations/saga/tracker_client.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

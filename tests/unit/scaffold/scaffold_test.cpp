@@ -1,4 +1,4 @@
-#include "embedded/child_process.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "scaffold/step.hpp"
 #include "scaffold/words.hpp"
 

@@ -2,7 +2,7 @@
 #include "contract/fingerprint.hpp"
 #include "orchestrated/checkout.hpp"
 #include "quadrille/error.hpp"
-#include "runtime/part.hpp"
+#include "runtime/steps/part.hpp"
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>

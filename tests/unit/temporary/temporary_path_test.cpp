@@ -1,5 +1,5 @@
-#include "embedded/child_process.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/child_process.hpp"
+#include "local_servers/embedded/probe.hpp"
 
 #include <gtest/gtest.h>
 

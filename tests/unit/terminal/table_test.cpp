@@ -1,5 +1,5 @@
 // What others have written is shown, and steers nothing.
-#include "terminal/table.hpp"
+#include "support/terminal/table.hpp"
 
 #include "telemetry/log.hpp"
 

@@ -6,10 +6,10 @@
 #include "core/subject.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
-#include "embedded/probe.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "postgres/replication/tailing_source.hpp"
-#include "runtime/polling_source.hpp"
-#include "runtime/unit_of_work.hpp"
+#include "runtime/outbox/polling_source.hpp"
+#include "runtime/steps/unit_of_work.hpp"
 
 #include <algorithm>
 #include <iostream>

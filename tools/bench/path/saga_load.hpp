@@ -5,9 +5,9 @@
 #include "path/participants.hpp"
 #include "path/stand.hpp"
 #include "postgres/postgres_store.hpp"
-#include "runtime/lease_keeper.hpp"
-#include "runtime/part.hpp"
-#include "runtime/relay.hpp"
+#include "runtime/leases/lease_keeper.hpp"
+#include "runtime/outbox/relay.hpp"
+#include "runtime/steps/part.hpp"
 #include "telemetry/instruments.hpp"
 #include "telemetry/log.hpp"
 

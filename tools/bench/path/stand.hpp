@@ -1,7 +1,7 @@
 #pragma once
 
-#include "dev/system.hpp"
-#include "embedded/child_process.hpp"
+#include "local_servers/dev/system.hpp"
+#include "local_servers/embedded/child_process.hpp"
 #include "path/figures.hpp"
 
 #include <cstddef>

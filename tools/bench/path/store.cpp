@@ -1,8 +1,8 @@
 #include "core/envelope.hpp"
 #include "core/uuid.hpp"
 #include "path/measurements.hpp"
-#include "runtime/batch.hpp"
-#include "runtime/retry_policy.hpp"
+#include "runtime/delivery/batch.hpp"
+#include "runtime/steps/retry_policy.hpp"
 
 #include <atomic>
 #include <thread>

@@ -1,19 +1,19 @@
 // Measures reading recorded events, each figure beside what nats.c or PostgreSQL alone take in the same run.
-#include "archive/archive.hpp"
-#include "archive/writer.hpp"
 #include "bench/process_memory.hpp"
-#include "cases/collect.hpp"
 #include "core/envelope.hpp"
-#include "embedded/nats_server.hpp"
-#include "embedded/postgres_server.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "local_servers/embedded/nats_server.hpp"
+#include "local_servers/embedded/postgres_server.hpp"
 #include "migrate/migrate.hpp"
 #include "payment/payment.hpp"
 #include "postgres/postgres_store.hpp"
+#include "recordings/archive/archive.hpp"
+#include "recordings/archive/writer.hpp"
+#include "recordings/cases/collect.hpp"
+#include "recordings/traffic/sources.hpp"
 #include "replay/raw.hpp"
 #include "replay/synthetic.hpp"
 #include "telemetry/instruments.hpp"
-#include "traffic/sources.hpp"
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>

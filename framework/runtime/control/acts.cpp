@@ -1,0 +1,131 @@
+#include "runtime/control/acts.hpp"
+
+#include "contract/orchestration.hpp"
+#include "core/utf8.hpp"
+#include "core/uuid.hpp"
+#include "quadrille/error.hpp"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <string_view>
+
+namespace quadrille::runtime {
+namespace {
+
+constexpr std::size_t longest_text = 200;
+constexpr std::size_t most_armed = 1'000;
+constexpr std::array<std::string_view, 3> own_acts{"retry", "discard", "cancel"};
+
+void check_text(const std::string& what, const std::string& text) {
+  if (text.find_first_not_of(" \t\r\n") == std::string::npos || text.size() > longest_text || !is_text(text))
+    throw Error(Disposition::park,
+                "an act needs " + what + ": text of at most " + std::to_string(longest_text) + " bytes");
+}
+
+}  // namespace
+
+Acts::Acts(Store& store, const Clock& clock, Speaker speaker, Hand hand)
+    : store_(store), clock_(clock), speaker_(std::move(speaker)), hand_(std::move(hand)) {
+  check(hand_);
+}
+
+bool Acts::retry(const std::string& message_id, const Edit& edit) {
+  const auto transaction = store_.begin();
+  auto message = transaction->inbox().find_waiting(speaker_.participant, message_id);
+  if (!message || !message->stuck) return false;
+  std::string original;
+  if (edit) {
+    original = message->message.payload;
+    message->message.payload = edit(*message);
+  }
+  message->state = Waiting::retry;
+  message->attempts = 0;
+  message->due_at = TimePoint{};  // now, whatever the clocks of two machines say
+  transaction->inbox().put_waiting(speaker_.participant, std::span(&*message, 1));
+  if (const auto stuck = stuck_step(*message)) say_act(*transaction, speaker_, *stuck, "retry", hand_, clock_.now());
+  record(*transaction, "retry", message_id, original);
+  transaction->commit();
+  store_.ring();
+  return true;
+}
+
+bool Acts::discard(const std::string& message_id) {
+  const auto transaction = store_.begin();
+  auto& inbox = transaction->inbox();
+  const auto& participant = speaker_.participant;
+  const auto message = inbox.find_waiting(participant, message_id);
+  if (!message || !message->stuck) return false;
+  // What was left to a newer version, its stream has passed.
+  if (!message->stream.category.empty() && message->left_type.empty()) {
+    const auto applied = inbox.applied(participant, std::span(&message->stream, 1));  // locks the gate
+    if (inbox.oldest_waiting(participant, message->stream) != message->version) throw StillBehind(message->stream);
+    if (!applied.contains(message->stream) || applied.at(message->stream) < message->version)
+      inbox.set_applied(participant, {{message->stream, message->version}});
+  }
+  inbox.remove_waiting(participant, std::span(&message_id, 1));
+  if (const auto stuck = stuck_step(*message)) {
+    say_act(*transaction, speaker_, *stuck, "discard", hand_, clock_.now());
+    say_resumed(*transaction, speaker_, *stuck, v1::StepResumed::DISCARDED, hand_.why, clock_.now());
+  }
+  record(*transaction, "discard", message_id);
+  transaction->commit();
+  store_.ring();
+  return true;
+}
+
+bool Acts::fire_timer(const std::string& saga_id, const std::string& step, const std::string& act) {
+  const auto transaction = store_.begin();
+  // What is tried again has failed: another timer of the same step runs for what the saga waits for by now.
+  const std::uint32_t failures = act == "retry" ? 1 : 0;
+  const auto armed = transaction->deadlines().hurry(saga_id, step, clock_.now(), failures);
+  if (armed.empty()) return false;
+  finish(*transaction, armed.front(), act);
+  return true;
+}
+
+bool Acts::give_up(const std::string& saga_id, const std::string& step) {
+  const auto transaction = store_.begin();
+  // Its time-outs stay as they are: one that runs early changes nothing, and would not come again.
+  auto armed = transaction->deadlines().armed(saga_id, most_armed);
+  const auto timer = std::ranges::find(armed, step, &Deadline::step);
+  if (timer == armed.end()) return false;
+  auto asked = *timer;
+  asked.id = new_uuid();
+  asked.step = contract::continue_step;
+  asked.due_at = clock_.now();
+  asked.attempts = 0;
+  transaction->deadlines().arm(std::span(&asked, 1));
+  finish(*transaction, *timer, "cancel");
+  return true;
+}
+
+void Acts::finish(Transaction& transaction, const Deadline& timer, const std::string& act) {
+  auto about = stuck_step(timer);
+  about.message_id.clear();  // the act is about the saga
+  say_act(transaction, speaker_, about, act, hand_, clock_.now());
+  record(transaction, act, timer.saga_id);
+  transaction.commit();
+  store_.ring();
+}
+
+void Acts::note(const std::string& saga_id, const std::string& act) {
+  check_text("a saga", saga_id);
+  check_text("what is declared", act);
+  if (std::ranges::find(own_acts, act) != own_acts.end())
+    throw Error(Disposition::park, "'" + act + "' is an act of its own and cannot be declared only");
+  const auto transaction = store_.begin();
+  StuckStep saga;
+  saga.cause.saga_id = saga_id;
+  say_act(*transaction, speaker_, saga, act, hand_, clock_.now());
+  record(*transaction, act, saga_id);
+  transaction->commit();
+  store_.ring();
+}
+
+void Acts::record(Transaction& transaction, const std::string& act, const std::string& about,
+                  const std::string& original) const {
+  transaction.audit().record({hand_.who, act, speaker_.participant, about, hand_.why, {}, original});
+}
+
+}  // namespace quadrille::runtime

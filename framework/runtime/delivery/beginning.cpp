@@ -1,0 +1,75 @@
+#include "runtime/delivery/beginning.hpp"
+
+#include "core/subject.hpp"
+#include "core/time_text.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace quadrille::runtime {
+namespace {
+
+/// A server that was started again may say a little differently when a consumer was made: it has written it down a
+/// moment later.
+bool same_begin(const std::string& first, const std::string& other) {
+  if (first == other) return true;
+  const auto one = from_rfc3339(first);
+  const auto two = from_rfc3339(other);
+  return one && two && std::chrono::abs(*one - *two) < std::chrono::seconds(1);
+}
+
+}  // namespace
+
+void begin_where_it_did(Store& store, Topology& topology) {
+  std::map<std::string, std::string> unknown;
+  for (const auto& consumer : topology.consumers) unknown[consumer.name] = "";
+  const auto transaction = store.begin();  // not committed: nothing is noted
+  const auto since = transaction->inbox().note_durables(unknown);
+  for (auto& consumer : topology.consumers) consumer.since = since.at(consumer.name);
+}
+
+void Beginning::note() {
+  if (noted_ || part_.declared().from_beginning || !broker_.connected()) return;
+  std::vector<std::string> names;
+  for (const auto& context : part_.declared().hears)
+    for (std::uint32_t lane = 0; lane < lane_count; ++lane) names.push_back(consumer_name(part_.name(), context, lane));
+  std::map<std::string, std::string> made;
+  for (const auto& progress : broker_.progress(names)) made[progress.name] = progress.since;
+  if (!made.empty()) {
+    const auto transaction = store_.begin();
+    const auto first = transaction->inbox().note_durables(made);
+    transaction->commit();
+    for (const auto& [name, time] : made)
+      if (!same_begin(first.at(name), time))
+        log_.warn("consumer " + name + " begins at " + time + ", and this participant began at " + first.at(name) +
+                  ": what was published in between is not heard, and streams that begin with a gap there are parked");
+  }
+  noted_ = true;
+}
+
+Beginning::Answer Beginning::ask(const WaitingMessage& message) {
+  if (!broker_.connected()) return Answer::not_yet;
+  const auto durable = consumer_of(part_.name(), message.message.subject);
+  const auto found = broker_.progress(std::span(&durable, 1));
+  if (found.empty()) return Answer::not_yet;
+  const auto& progress = found.front();
+  if (made_anew(progress)) return Answer::not_told;
+  // Acknowledged is what was committed. Where the place is not known, or old servers do not move their floor past what
+  // was delivered twice, it also tells when nothing is in anybody's hands.
+  const bool taken = (message.sequence != 0 && progress.ack_floor >= message.sequence) ||
+                     (progress.unacknowledged == 0 && progress.delivered >= message.sequence);
+  return taken ? Answer::here : Answer::not_yet;
+}
+
+bool Beginning::made_anew(const ConsumerProgress& progress) {
+  const auto transaction = store_.begin();
+  const auto first = transaction->inbox().note_durables({{progress.name, progress.since}});
+  transaction->commit();
+  return !same_begin(first.at(progress.name), progress.since);
+}
+
+}  // namespace quadrille::runtime

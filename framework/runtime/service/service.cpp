@@ -1,0 +1,60 @@
+#include "runtime/service/service.hpp"
+
+#include "contract/topology.hpp"
+#include "runtime/delivery/beginning.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+
+Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource& source, Broker& broker,
+                 const Clock& clock, const telemetry::Log& log, telemetry::Instruments& instruments, Stopper& stopper,
+                 const Settings& settings)
+    : settings_(settings), metered_(broker, instruments.metrics) {
+  auto topology = contract::topology_of(part.declared());
+  topology.replicas = settings.replicas;
+  begin_where_it_did(store, topology);
+  broker.ensure(topology);
+  loops_.emplace(
+      part, Loops::Ports{store, source, broker, metered_, clock}, log, instruments, stopper,
+      Loops::Settings{.instance = settings.instance,
+                      .lease_time = settings.lease_time,
+                      .stop_timeout = settings.stop_timeout,
+                      .retry = {.max_attempts = settings.max_attempts, .backoff = {.first = settings.first_retry}},
+                      .batch = settings.batch,
+                      .max_hops = settings.max_hops});
+  registrar_.emplace(part, broker, log, settings.instance);
+  edge_.emplace(
+      part, edge, store, loops_->relay(), clock, log, instruments.metrics,
+      EdgeService::Settings{.caller_header = settings.http_caller,
+                            .limits = {.max_message_bytes = broker.max_message_bytes(), .max_hops = settings.max_hops},
+                            .most_at_once = std::max(1, settings.database_connections / 2)});
+  vitals_.emplace(store, broker, loops_->leases(), instruments);
+  control_.emplace(part, store, source, broker, loops_->leases(), *vitals_, clock, log,
+                   Control::Instance{settings.instance, settings.relay});
+  open_servers();
+}
+
+void Service::open_servers() {
+  if (!settings_.http.empty()) {
+    http_.emplace(http::Tls{}, http::Limits{.requests_per_second = settings_.http_rate});
+    edge_->serve(*http_);
+    vitals_->serve(*http_);
+    metrics_port_ = http_port_ = http_->start(settings_.http, "http");
+    if (settings_.metrics_listen.empty()) return;
+  }
+  metrics_.emplace();
+  vitals_->serve(*metrics_);
+  const auto address = settings_.metrics_listen.empty() ? "127.0.0.1:0" : settings_.metrics_listen;
+  metrics_port_ = metrics_->start(address, "metrics_listen");
+}
+
+Service::~Service() {
+  http_.reset();
+  metrics_.reset();
+  control_.reset();
+  registrar_.reset();
+  loops_.reset();
+}
+
+}  // namespace quadrille::runtime

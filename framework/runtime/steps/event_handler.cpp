@@ -1,0 +1,73 @@
+#include "runtime/steps/event_handler.hpp"
+
+#include "core/key.hpp"
+#include "core/trace_context.hpp"
+#include "runtime/steps/personal_text.hpp"
+
+#include <algorithm>
+#include <exception>
+
+namespace quadrille::runtime {
+
+std::set<std::string> EventHandler::keys(const Event& event) const {
+  std::set<std::string> keys;
+  if (!may_start_something(event)) return keys;
+  try {
+    for (const auto& message : part_.read(event.type, event.payload))
+      if (const auto key = part_.key_of(*message); !part_.started_by(message->GetTypeName()).empty() && is_key(key))
+        keys.insert(key);
+  } catch (const std::exception&) {  // an upcaster may throw anything
+    return {};                       // handle() says so, where it is isolated from the rest of its batch
+  }
+  return keys;
+}
+
+void EventHandler::handle(const Event& event, UnitOfWork& unit, std::uint32_t attempt) const {
+  if (!may_start_something(event)) return;
+  for (auto& message : part_.read(event.type, event.payload))
+    for (const auto* step : part_.started_by(message->GetTypeName())) run(*step, *message, event, attempt, unit);
+}
+
+std::string EventHandler::shown(std::string error, const Event& event) const {
+  try {
+    for (const auto& message : part_.read(event.type, event.payload)) error = without_personal(error, *message);
+  } catch (const std::exception&) {
+    return error;  // what cannot be read has not got as far as a step
+  }
+  return error;
+}
+
+void EventHandler::run(const PlannedStep& step, const google::protobuf::Message& message, const Event& event,
+                       std::uint32_t attempt, UnitOfWork& unit) const {
+  const auto key = part_.key_of(message);
+  MessagePtr own(message.New());
+  own->CopyFrom(message);
+  const auto trigger = part_.trigger_for(step, std::move(own));
+  const auto result = unit.run(
+      step, *trigger, {key, event.saga_id, event.id, event.hops, event.traceparent, event.recorded_at, attempt});
+  log_.debug(result.recorded.empty() ? "step had nothing new to say" : "step decided",
+             {.saga = event.saga_id,
+              .step = step.declared->name,
+              .event = event.id,
+              .type = event.type,
+              .trace = trace_id(event.traceparent)});
+}
+
+bool EventHandler::compensates(const Event& event) const {
+  const auto compensated_by = [&](const std::string& type) {
+    return std::ranges::any_of(part_.started_by(type), [](const auto* step) { return step->is_compensation(); });
+  };
+  if (!part_.upcasts(event.type)) return compensated_by(event.type);
+  try {
+    return std::ranges::any_of(part_.read(event.type, event.payload),
+                               [&](const auto& message) { return compensated_by(message->GetTypeName()); });
+  } catch (const std::exception&) {
+    return false;
+  }
+}
+
+bool EventHandler::may_start_something(const Event& event) const {
+  return part_.upcasts(event.type) || !part_.started_by(event.type).empty();
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,51 @@
+#pragma once
+
+#include "core/event.hpp"
+#include "runtime/steps/part.hpp"
+#include "runtime/steps/unit_of_work.hpp"
+#include "telemetry/log.hpp"
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quadrille::runtime {
+
+/// Runs every step that an event starts, or that what it says today does. Thread-safe but for know_newer().
+class EventHandler {
+ public:
+  EventHandler(const Part& part, const telemetry::Log& log)
+      : part_(part), log_(log), heard_types_(part.heard_types()) {}
+
+  /// The keys of the aggregates that will decide about the event; empty when it starts no step or cannot be read.
+  [[nodiscard]] std::set<std::string> keys(const Event& event) const;
+  /// `attempt`: how often the event was delivered or tried, this time included. Throws what a step throws.
+  void handle(const Event& event, UnitOfWork& unit, std::uint32_t attempt = 1) const;
+  /// True when the event starts a compensation: that is tried for ever.
+  [[nodiscard]] bool compensates(const Event& event) const;
+  /// What went wrong with the event, as it may be shown, logged and published: without the personal data in it.
+  [[nodiscard]] std::string shown(std::string error, const Event& event) const;
+
+  /// To which types of events something here reacts.
+  [[nodiscard]] const std::vector<std::string>& heard_types() const { return heard_types_; }
+  /// `types` of events for which newer versions of the participant have steps.
+  void know_newer(std::set<std::string> types) { newer_types_ = std::move(types); }
+  /// Nothing here reacts to the event, and a newer version does: it is kept for that one.
+  [[nodiscard]] bool leaves(const Event& event) const {
+    return newer_types_.contains(event.type) && !may_start_something(event);
+  }
+
+ private:
+  [[nodiscard]] bool may_start_something(const Event& event) const;
+  void run(const PlannedStep& step, const google::protobuf::Message& message, const Event& event, std::uint32_t attempt,
+           UnitOfWork& unit) const;
+
+  const Part& part_;
+  const telemetry::Log& log_;
+  const std::vector<std::string> heard_types_;
+  std::set<std::string> newer_types_;
+};
+
+}  // namespace quadrille::runtime

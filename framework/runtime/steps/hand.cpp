@@ -1,0 +1,33 @@
+#include "runtime/steps/hand.hpp"
+
+#include "core/utf8.hpp"
+#include "quadrille/error.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+namespace quadrille::runtime {
+namespace {
+
+constexpr int fewest_letters_of_a_name = 2;
+constexpr int fewest_letters_of_a_reason = 5;
+constexpr std::size_t longest_name = 200;
+constexpr std::size_t longest_reason = 2'000;
+
+void check(const std::string& name, const std::string& text, int fewest_letters, std::size_t longest) {
+  // Each character beyond ASCII begins with a byte from 0xC0 on.
+  const auto letters = std::ranges::count_if(text, [](unsigned char c) { return std::isalpha(c) != 0 || c >= 0xC0; });
+  if (letters < fewest_letters || text.size() > longest || !is_text(text))
+    throw Error(Disposition::park, name + " needs at least " + std::to_string(fewest_letters) +
+                                       " letters, and at most " + std::to_string(longest) +
+                                       " bytes: it stays in the audit trail");
+}
+
+}  // namespace
+
+void check(const Hand& hand) {
+  check("who", hand.who, fewest_letters_of_a_name, longest_name);
+  check("why", hand.why, fewest_letters_of_a_reason, longest_reason);
+}
+
+}  // namespace quadrille::runtime

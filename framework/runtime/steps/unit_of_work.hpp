@@ -1,0 +1,103 @@
+#pragma once
+
+#include "core/store.hpp"
+#include "runtime/steps/folded.hpp"
+#include "runtime/steps/part.hpp"
+#include "runtime/steps/tally.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quadrille::runtime {
+
+/// What led to a run of a step.
+struct Cause {
+  std::string key;      ///< of the aggregate that decides
+  std::string saga_id;  ///< empty for a command: its START event begins one
+  std::string id;       ///< event, deadline; becomes the causation id
+  std::uint32_t hops = 0;
+  std::string traceparent;
+  std::optional<TimePoint> recorded_at = {};  ///< of the event; empty where none started the step
+  std::uint32_t attempt = 1;
+};
+
+/// What no event may exceed.
+struct Limits {
+  std::size_t max_message_bytes = 1 << 20;
+  std::uint32_t max_hops = 64;
+};
+
+/// What a step led to.
+struct StepResult {
+  std::string saga_id;
+  std::vector<std::string> recorded;  ///< ids of the events; empty when there was nothing new to say
+};
+
+/// Runs steps of one participant inside one transaction: folds the aggregates they decide for, collects what they say,
+/// records it all at the end. Used by one thread; the transaction outlives it and is committed by its owner.
+class UnitOfWork {
+ public:
+  UnitOfWork(const Part& part, Transaction& transaction, Limits limits, TimePoint now);
+
+  /// Loads the aggregates of these keys in one query, as fold() does; others are loaded one by one before their step.
+  void load(const std::set<std::string>& keys);
+  /// Takes what is known of the aggregates of these keys, and answers what else there is to load for fold().
+  [[nodiscard]] std::vector<StreamRest> recall(const std::set<std::string>& keys, KnownAggregates& known);
+  /// Takes the streams as loaded; those absent from the histories have no more events. An aggregate that cannot take in
+  /// its events is loaded again by its step, and is that step's failure alone.
+  void fold(std::span<const StreamRest> streams, const std::map<StreamName, History>& histories);
+  /// Folds no further, only reads. nullptr where the aggregate has no events.
+  [[nodiscard]] const Aggregate* state(const std::string& key);
+  /// Runs a step. What it says is folded into its aggregate at once, for later steps of this unit. Throws what the step
+  /// throws; the whole unit is then void.
+  StepResult run(const PlannedStep& step, const google::protobuf::Message& trigger, Cause cause);
+  /// Appends all events and arms all deadlines, of what ran since the last time, and throws what would else make the
+  /// commit fail. VersionConflict when an aggregate has moved; the unit is void.
+  void flush();
+  /// The same where nothing but the end of the transaction follows: what flush() throws may come from a later call of
+  /// the transaction instead, its commit at the latest.
+  void flush_last();
+
+  /// What was said and is not appended yet, by key.
+  [[nodiscard]] const std::map<std::string, std::vector<Event>>& said() const { return events_; }
+  /// The step that runs, that has thrown, or that ran last before a flush that failed; empty between steps.
+  [[nodiscard]] const std::string& running_step() const { return running_step_; }
+  /// What to report once the transaction is committed.
+  [[nodiscard]] Tally& tally() { return tally_; }
+  /// Its aggregates as they are now, by key: to be remembered once the transaction is committed.
+  [[nodiscard]] std::map<std::string, Folded> take_aggregates() { return std::exchange(loaded_, {}); }
+
+ private:
+  [[nodiscard]] std::vector<Event> take_events();
+  [[nodiscard]] std::vector<StreamRest> rest_of(const std::string& key);
+  void take_in(const StreamRest& stream, const std::map<StreamName, History>& histories);
+  void keep_snapshots();
+  Folded& loaded(const std::string& key);
+  void count(const PlannedStep& step, const contract::EventType& type, const std::string& saga_id);
+  std::string record(const PlannedStep& step, google::protobuf::Message& message, const Cause& cause,
+                     std::string& saga_id);
+  /// Of the timer of a saga that is conducted. What it commands again is as far from the beginning as it was the first
+  /// time: a command is repeated for as long as the answer is no.
+  [[nodiscard]] std::uint32_t hops_before_commands(const Cause& cause, const StepResult& result) const;
+  void arm(const PlannedStep& step, const Cause& cause, const StepResult& result,
+           const std::map<std::string, std::chrono::milliseconds>& chosen);
+
+  const Part& part_;
+  Transaction& transaction_;
+  Limits limits_;
+  TimePoint now_;
+  std::map<std::string, Folded> loaded_;
+  std::map<std::string, std::vector<Event>> events_;  ///< by key, so that a stream's are contiguous
+  std::vector<Deadline> deadlines_;
+  std::string running_step_;
+  std::string last_step_;
+  Tally tally_;
+};
+
+}  // namespace quadrille::runtime

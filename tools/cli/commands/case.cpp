@@ -1,0 +1,152 @@
+#include "cli/commands/case_options.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/source_arguments.hpp"
+#include "recordings/casefile/case_file.hpp"
+#include "recordings/cases/collect.hpp"
+#include "recordings/cases/descriptors.hpp"
+#include "recordings/cases/redact.hpp"
+#include "recordings/cases/show.hpp"
+#include "support/temporary/output_file.hpp"
+#include "support/terminal/progress.hpp"
+
+#include <algorithm>
+#include <iostream>
+#include <memory>
+#include <optional>
+
+namespace quadrille::tool {
+namespace {
+
+using casefile::v1::Case;
+
+struct CaseExportOptions {
+  traffic::Source source;
+  archive::Window began;
+  std::vector<std::filesystem::path> contracts;
+  std::string saga;
+  bool all = false;
+  bool with_personal_data = false;
+  std::filesystem::path output;
+};
+
+void finish(Case& one, const CaseExportOptions& options, const checker::Contracts& contracts) {
+  auto& header = *one.mutable_header();
+  header.set_exported_by("quadrille " QUADRILLE_VERSION);
+  header.set_source(options.source.text());
+  cases::describe(one, contracts);
+  if (options.with_personal_data)
+    header.set_personal_data(casefile::v1::KEPT);
+  else
+    cases::redact(one, *cases::pool_of(one));
+}
+
+int export_all(const CaseExportOptions& options, const checker::Contracts& contracts) {
+  OutputFile output(options.output, inputs(options.source, options.contracts), Readers::owner);
+  std::size_t count = 0;
+  std::optional<terminal::Progress> progress;
+  std::optional<Case> last;  // whether more come is known when the next one does
+  const auto write_last = [&](bool more) {
+    if (!last) return;
+    last->mutable_header()->set_more(more);
+    casefile::write(*last, output.stream());
+  };
+  cases::collect_all(options.source, options.began, [&](Case one, std::uint64_t sagas) {
+    if (!progress) progress.emplace("sagas", sagas);
+    finish(one, options, contracts);
+    write_last(true);
+    last = std::move(one);
+    progress->at(++count);
+  });
+  write_last(false);
+  progress.reset();
+  output.finish();
+  std::cout << options.output.string() << ": " << count << " sagas\n";
+  return 0;
+}
+
+int export_one(const CaseExportOptions& options, const checker::Contracts& contracts) {
+  auto one = cases::collect(options.source, options.saga);
+  if (one.event().empty()) {
+    std::cerr << "quadrille: no event of saga " << options.saga << " in " << options.source.text()
+              << "; is the id complete, and has the source kept it?\n";
+    return 1;
+  }
+  finish(one, options, contracts);
+  auto name = options.saga + ".case";
+  std::ranges::replace(name, '/', '_');  // the id is whatever participants have said, and no path
+  const auto file = options.output.empty() ? std::filesystem::path(name) : options.output;
+  OutputFile output(file, inputs(options.source, options.contracts), Readers::owner);
+  casefile::write(one, output.stream());
+  output.finish();
+  std::cout << file.string() << ": " << one.event_size() << " events"
+            << (one.header().personal_data() == casefile::v1::REDACTED ? ", personal data redacted\n" : "\n");
+  return 0;
+}
+
+int export_case(const CaseExportOptions& options) {
+  const auto contracts = contracts_for(options.contracts, options.source);
+  if (report_faults(contracts)) return 2;
+  return options.all ? export_all(options, contracts) : export_one(options, contracts);
+}
+
+void add_export_case(CLI::App& cases, int& exit_code) {
+  auto options = std::make_shared<CaseExportOptions>();
+  auto* command = cases.add_subcommand(
+      "export",
+      "Writes a recorded saga into a file that says all it takes to look at it and to run it again: events with their\n"
+      "envelopes, contracts, checksums. What contracts mark as direct personal data is replaced by pseudonyms.\n\n"
+      "  quadrille case export --saga 7f3c... --nats-url nats://127.0.0.1:4222\n"
+      "  quadrille case export --saga 7f3c... --file traffic.ndjson --contracts contracts/shop --output double.case\n"
+      "  quadrille case export --saga 7f3c... --archive november.qarc --contracts contracts/shop\n\n"
+      "A participant's database holds what that participant recorded, not what it heard: export from NATS or NDJSON "
+      "what is to be run again.");
+  add_source(*command, options->source);
+  auto* saga = command->add_option("--saga", options->saga, "Id of the saga");
+  auto* all = command->add_flag("--all", options->all, "Every saga of the source, into one file")->excludes(saga);
+  command
+      ->add_option("--contracts", options->contracts,
+                   "Folders of .proto files, a descriptor set, or nats://HOST; default: what runs at --nats-url")
+      ->envname("QUADRILLE_CONTRACTS");
+  add_window(*command, options->began, "With --all: sagas that began");
+  command->add_flag("--with-personal-data", options->with_personal_data, "Keeps direct personal data as it is");
+  command->add_option("-o,--output", options->output, "File to write; default: <saga>.case");
+  command->callback([=, &exit_code] {
+    if (saga->empty() == all->empty()) throw CLI::ValidationError("case export", "needs --saga ID or --all");
+    if (options->all && options->output.empty()) throw CLI::ValidationError("--all", "needs --output FILE");
+    need_source(options->source);
+    exit_code = export_case(*options);
+  });
+}
+
+void add_show_case(CLI::App& cases, int& exit_code) {
+  struct Options {
+    std::vector<std::string> files;
+    std::string format = "text";
+  };
+  auto options = std::make_shared<Options>();
+  auto* command = cases.add_subcommand("show", "Tells what case files hold: origin, contracts, timeline, contents");
+  command->add_option("files", options->files, "Case files")->required()->check(CLI::ExistingFile);
+  command->add_option("--format", options->format, "text or json")
+      ->check(CLI::IsMember({"text", "json"}))
+      ->capture_default_str();
+  command->callback([options, &exit_code] {
+    for (const auto& file : options->files)
+      for_each_case(file, [&](const Case& one) {
+        std::cout << (options->format == "json" ? cases::as_json(one) : cases::as_text(one));
+      });
+    exit_code = 0;
+  });
+}
+
+}  // namespace
+
+void add_case(CLI::App& app, int& exit_code) {
+  auto* cases = app.add_subcommand("case", "Recorded sagas as files: exported, shown, run again, turned into tests");
+  cases->require_subcommand(1);
+  add_export_case(*cases, exit_code);
+  add_show_case(*cases, exit_code);
+  add_case_runs(*cases, exit_code);
+}
+
+}  // namespace quadrille::tool

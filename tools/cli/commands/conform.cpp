@@ -1,0 +1,114 @@
+#include "checker/report.hpp"
+#include "checker/sarif.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/source_arguments.hpp"
+#include "contract/fingerprint.hpp"
+#include "recordings/conform/overlay.hpp"
+#include "recordings/traffic/ndjson.hpp"
+#include "support/temporary/output_file.hpp"
+#include "support/terminal/table.hpp"
+
+#include <algorithm>
+#include <iostream>
+#include <memory>
+#include <optional>
+
+namespace quadrille::tool {
+namespace {
+
+struct ConformOptions {
+  ContractArguments contracts;
+  traffic::Source traffic;
+  std::string format = "text";
+  std::filesystem::path graph;
+  std::filesystem::path save;
+  std::string saga;
+};
+
+std::set<std::string> fingerprints(const checker::Contracts& contracts) {
+  std::set<std::string> known;
+  for (const auto& participant : contracts.reading().model.participants)
+    if (!participant.external)
+      known.insert(contract::fingerprint(*contracts.pool().FindServiceByName(participant.service)));
+  return known;
+}
+
+void draw(const ConformOptions& options, const checker::Graph& graph, const std::vector<checker::SagaView>& sagas,
+          const conform::Report& report) {
+  const auto saga = std::ranges::find_if(
+      sagas, [&](const checker::SagaView& view) { return options.saga.empty() || view.name == options.saga; });
+  if (saga == sagas.end()) throw std::runtime_error("--saga " + options.saga + ": no contract declares it");
+  const auto drawing = conform::overlay(graph, *saga, report);
+  const auto read = inputs(options.traffic, options.contracts.paths);
+  const auto extension = options.graph.extension();
+  if (extension == ".svg")
+    write_output(options.graph, graph::as_svg(drawing), read);
+  else if (extension == ".dot")
+    write_output(options.graph, graph::as_dot(drawing), read);
+  else if (extension == ".mmd")
+    write_output(options.graph, graph::as_mermaid(drawing), read);
+  else
+    throw std::runtime_error("--graph " + options.graph.string() + ": name it .svg, .dot or .mmd");
+}
+
+int run(const ConformOptions& options) {
+  const auto contracts = options.contracts.load();
+  if (report_faults(contracts)) return 1;
+  const checker::Graph graph(contracts.reading().model);
+  const auto sagas = checker::sagas(graph);
+  conform::Conformance conformance(graph, sagas, fingerprints(contracts));
+  const auto read = inputs(options.traffic, options.contracts.paths);
+  std::optional<OutputFile> save;
+  if (!options.save.empty()) save.emplace(options.save, read, Readers::owner);
+  traffic::read(options.traffic, [&](const Event& event) {
+    if (save) save->stream() << traffic::to_ndjson(event) << "\n";
+    conformance.take(event);
+  });
+  if (save) save->finish();
+  const auto report =
+      conformance.finish(std::chrono::time_point_cast<TimePoint::duration>(std::chrono::system_clock::now()));
+  if (!options.graph.empty()) draw(options, graph, sagas, report);
+  if (options.format == "json")
+    std::cout << conform::as_json(report, graph);
+  else if (options.format == "sarif")
+    std::cout << checker::as_sarif(report.findings, QUADRILLE_VERSION);
+  else
+    std::cout << terminal::printable_lines(conform::as_text(report, graph))
+              << checker::as_text(report.findings, colour_on_output());
+  return std::ranges::any_of(report.findings,
+                             [](const auto& finding) { return finding.severity == checker::Severity::error; })
+             ? 1
+             : 0;
+}
+
+}  // namespace
+
+void add_conform(CLI::App& app, int& exit_code) {
+  auto options = std::make_shared<ConformOptions>();
+  auto* command = app.add_subcommand(
+      "conform",
+      "Holds recorded traffic against the declared graph: events and reactions nobody declared, edges never taken, "
+      "sagas past their\n"
+      "deadline or with two ends, compensations past the pivot or missing, events handled out of order; with the times "
+      "each reaction\n"
+      "took, and how sagas went.\n\n"
+      "  quadrille conform contracts/shop --nats-url nats://127.0.0.1:4222\n"
+      "  quadrille conform contracts/shop --nats-url ... --save traffic.ndjson --graph checkout.svg\n"
+      "  quadrille conform contracts/shop --file traffic.ndjson --format json\n\n"
+      "Exit code: 0 as declared, 1 not, 2 it could not be told.");
+  options->contracts.add_to(*command);
+  add_source(*command, options->traffic);
+  command->add_option("--format", options->format, "text, json or sarif")
+      ->check(CLI::IsMember({"text", "json", "sarif"}))
+      ->capture_default_str();
+  command->add_option("--graph", options->graph, "Also draws a saga with counts and times (.svg, .dot or .mmd)");
+  command->add_option("--saga", options->saga, "The saga to draw; default: the first");
+  command->add_option("--save", options->save, "Also writes the events read, one a line (NDJSON)");
+  command->callback([options, &exit_code] {
+    need_source(options->traffic);
+    exit_code = run(*options);
+  });
+}
+
+}  // namespace quadrille::tool

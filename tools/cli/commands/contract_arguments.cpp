@@ -1,0 +1,112 @@
+#include "cli/commands/contract_arguments.hpp"
+
+#include "checker/check.hpp"
+#include "checker/report.hpp"
+#include "cli/commands/nats_arguments.hpp"
+#include "core/redact.hpp"
+#include "jetstream/tool_settings.hpp"
+#include "operations/deploy/registry.hpp"
+#include "support/temporary/output_file.hpp"
+#include "support/terminal/table.hpp"
+
+#include <cstdlib>
+#include <iostream>
+#include <stdexcept>
+#include <unistd.h>
+#include <utility>
+
+namespace quadrille::tool {
+
+void ContractArguments::add_to(CLI::App& command) {
+  command
+      .add_option("contracts", paths,
+                  "Folders, .proto files, one descriptor set (.binpb: protoc --descriptor_set_out --include_imports "
+                  "--include_source_info), or nats://HOST: what runs there")
+      ->required();
+  command
+      .add_option("-I,--import-root", import_roots, "What imports are relative to; default: found by looking upwards")
+      ->check(CLI::ExistingDirectory);
+  runtime::add_nats_login(command, flags_of(login), "contracts");
+}
+
+namespace {
+
+bool is_server(const std::string& path) { return path.starts_with("nats://") || path.starts_with("tls://"); }
+
+std::vector<v1::Registration> read_running(const ContractArguments& arguments, const std::string& url) {
+  auto server = arguments.login;
+  server.url = url;
+  return deploy::read_registry(jetstream::settings_of_tool(server));
+}
+
+checker::Contracts newest(const std::vector<v1::Registration>& registrations, const std::string& url) {
+  for (const auto& registration : registrations)
+    std::cerr << terminal::printable("running: " + registration.participant() + " " +
+                                     registration.fingerprint().substr(0, 12) + " (" + registration.instance() +
+                                     ", framework " + registration.framework() + ")")
+              << "\n";
+  return {deploy::newest_contracts(registrations), without_password(url)};
+}
+
+}  // namespace
+
+checker::Contracts ContractArguments::load() const {
+  const auto first = paths.front().string();
+  if (is_server(first) && paths.size() > 1)
+    throw std::runtime_error("what runs at " + without_password(first) +
+                             " is read by itself: give no other contracts beside it");
+  auto contracts =
+      is_server(first) ? newest(read_running(*this, first), first) : checker::Contracts(paths, import_roots);
+  if (contracts.reading().faults.empty() && contracts.reading().model.participants.empty())
+    throw std::runtime_error(
+        without_password(first) +
+        " declares no participant; a steps file has option (quadrille.v1.participant). Is it the right folder?");
+  return contracts;
+}
+
+std::vector<checker::Contracts> ContractArguments::load_older() const {
+  std::vector<checker::Contracts> older;
+  if (!is_server(paths.front().string())) return older;
+  std::string participant;
+  for (const auto& registration : read_running(*this, paths.front().string()))
+    if (std::exchange(participant, registration.participant()) == registration.participant())
+      older.emplace_back(registration.contract(), registration.participant() + " " + registration.fingerprint());
+  return older;
+}
+
+checker::Contracts contracts_for(const std::vector<std::filesystem::path>& given, const traffic::Source& source) {
+  ContractArguments arguments;
+  arguments.paths = given;
+  arguments.login = source.nats;
+  if (given.empty() && !source.archive.empty())
+    if (const archive::Archive archive(source.archive); archive.header().descriptors().file_size() > 0)
+      return {archive.header().descriptors(), source.archive};
+  if (given.empty() && !source.nats.url.empty())
+    return {deploy::newest_contracts(read_running(arguments, source.nats.url)), without_password(source.nats.url)};
+  if (given.empty())
+    throw std::runtime_error(
+        "--contracts is missing: only the contracts say what events hold; give the folder of the .proto files, or "
+        "nats://HOST where they run");
+  return arguments.load();
+}
+
+bool report_faults(const checker::Contracts& contracts) {
+  if (contracts.reading().faults.empty()) return false;
+  std::cerr << checker::as_text(checker::check(contracts.reading()), false);
+  return true;
+}
+
+bool colour_on_output() { return isatty(STDOUT_FILENO) != 0 && std::getenv("NO_COLOR") == nullptr; }
+
+void write_output(const std::filesystem::path& file, const std::string& content,
+                  const std::vector<std::filesystem::path>& inputs) {
+  if (file.empty()) {
+    std::cout << content;
+    return;
+  }
+  OutputFile output(file, inputs);
+  output.stream() << content;
+  output.finish();
+}
+
+}  // namespace quadrille::tool

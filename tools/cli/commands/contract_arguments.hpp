@@ -1,0 +1,44 @@
+#pragma once
+
+#include "checker/load.hpp"
+#include "recordings/traffic/sources.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace quadrille::tool {
+
+/// The contracts a command works on, as every command takes them.
+struct ContractArguments {
+  std::vector<std::filesystem::path> paths;
+  std::vector<std::filesystem::path> import_roots;
+  jetstream::JetStreamSettings login;  ///< for the registry of a running system
+
+  void add_to(CLI::App& command);
+  /// Reads them. Throws std::runtime_error when there is nothing to read or no participant in it.
+  [[nodiscard]] checker::Contracts load() const;
+  /// Where the contracts are what runs at a server: older versions that still run beside the newest, one a participant
+  /// and version. Empty otherwise.
+  [[nodiscard]] std::vector<checker::Contracts> load_older() const;
+};
+
+/// For recorded events: contracts as they were given; else what the archive brings along, or what runs at the server
+/// they are from. Throws std::runtime_error where nothing says them.
+[[nodiscard]] checker::Contracts contracts_for(const std::vector<std::filesystem::path>& given,
+                                               const traffic::Source& source);
+
+/// Tells on standard error what could not be read; true when that was anything.
+[[nodiscard]] bool report_faults(const checker::Contracts& contracts);
+
+/// Colour is for people: standard output is a terminal, and NO_COLOR is not set.
+[[nodiscard]] bool colour_on_output();
+
+/// To a file, or to standard output where `file` is empty. Throws std::runtime_error when it cannot be written, or is
+/// one of `inputs`, the files that the command reads.
+void write_output(const std::filesystem::path& file, const std::string& content,
+                  const std::vector<std::filesystem::path>& inputs);
+
+}  // namespace quadrille::tool

@@ -1,0 +1,90 @@
+#include "checker/check.hpp"
+#include "checker/load.hpp"
+#include "checker/report.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/commands/nats_arguments.hpp"
+#include "contract/topology.hpp"
+#include "jetstream/jetstream_broker.hpp"
+
+#include <algorithm>
+#include <iostream>
+#include <iterator>
+#include <memory>
+#include <sstream>
+#include <stdexcept>
+
+namespace quadrille::tool {
+namespace {
+
+struct DeployOptions {
+  std::vector<std::filesystem::path> contracts;
+  std::vector<std::filesystem::path> import_roots;
+  jetstream::JetStreamSettings nats{
+      .url = "nats://127.0.0.1:4222", .client_name = "deployer", .connect_timeout = std::chrono::seconds(5)};
+  std::uint32_t replicas = Topology{}.replicas;
+  std::string participant;
+  std::uint64_t from_message = 0;
+};
+
+int run(const DeployOptions& options) {
+  const checker::Contracts contracts(options.contracts, options.import_roots);
+  if (!contracts.reading().faults.empty()) {
+    std::cerr << checker::as_text(checker::check(contracts.reading()), false);
+    return 1;
+  }
+  const auto broker = jetstream::connect(options.nats);
+  Topology all{.replicas = options.replicas, .from_message = options.from_message, .begin_with_young_stream = true};
+  std::ostringstream done;
+  for (const auto& participant : contracts.reading().model.participants) {
+    if (!options.participant.empty() && participant.name != options.participant) continue;
+    auto consumers = contract::topology_of(participant).consumers;
+    done << participant.name << ": stream " << all.stream << ", " << consumers.size()
+         << " consumers are as its contract wants them\n";
+    std::ranges::move(consumers, std::back_inserter(all.consumers));
+  }
+  if (done.view().empty() && !options.participant.empty())
+    throw std::runtime_error("--participant " + options.participant + ": no contract given declares it");
+  broker->ensure(all);
+  std::cout << done.view();
+  return 0;
+}
+
+}  // namespace
+
+void add_deploy(CLI::App& app, int& exit_code) {
+  auto options = std::make_shared<DeployOptions>();
+  auto* command =
+      app.add_subcommand("deploy",
+                         "Creates the stream and the consumers that the contracts ask for, or compares those that are "
+                         "there; a difference is named\n"
+                         "and changes nothing. Run it as an identity that may, before services that may not.\n\n"
+                         "  QUADRILLE_NATS_URL=nats://deployer:...@host quadrille deploy contracts/shop\n"
+                         "  QUADRILLE_NATS_URL=nats://deployer:...@a,nats://deployer:...@b,nats://deployer:...@c \\\n"
+                         "    quadrille deploy contracts/shop --replicas 3\n"
+                         "  quadrille deploy contracts/cinema --participant ratings_2 --from-message 1200000");
+  command->add_option("contracts", options->contracts, "Folders or .proto files")->required();
+  command
+      ->add_option("-I,--import-root", options->import_roots,
+                   "What imports are relative to; default: found by looking upwards")
+      ->check(CLI::ExistingDirectory);
+  runtime::add_nats_options(*command, flags_of(options->nats));
+  command
+      ->add_option(
+          "--replicas", options->replicas,
+          "Servers of the cluster that keep a copy of the streams; the services' setting `replicas` has to say "
+          "the same")
+      ->envname("QUADRILLE_REPLICAS")
+      ->check(CLI::Range(1, 5))
+      ->capture_default_str();
+  auto* participant = command->add_option("--participant", options->participant, "Only the consumers of this one");
+  command
+      ->add_option(
+          "--from-message", options->from_message,
+          "Those of its consumers that are not there yet begin with this message of the stream, to make a read "
+          "model anew from there on; its contract says start_from: NEW")
+      ->check(CLI::PositiveNumber)
+      ->needs(participant);
+  command->callback([options, &exit_code] { exit_code = run(*options); });
+}
+
+}  // namespace quadrille::tool

@@ -1,0 +1,28 @@
+#include "cli/commands/nats_arguments.hpp"
+
+#include "jetstream/tool_settings.hpp"
+
+namespace quadrille::tool {
+
+runtime::NatsFlags flags_of(jetstream::JetStreamSettings& settings) {
+  return {settings.url,    settings.credentials_file, settings.nkey,   settings.nkey_seed_file,
+          settings.tls_ca, settings.tls_certificate,  settings.tls_key};
+}
+
+CLI::Option* NatsArguments::add_to(CLI::App& command) {
+  auto* where = runtime::add_nats_options(command, flags_of(given));
+  command
+      .add_option("--as", as,
+                  "User of the server's permissions, to whose inbox (_INBOX_<user>) answers come; default: the one in "
+                  "the URL, or operator")
+      ->envname("QUADRILLE_NATS_USER");
+  return where;
+}
+
+jetstream::JetStreamSettings NatsArguments::settings() const {
+  auto settings = jetstream::settings_of_tool(given);
+  if (!as.empty()) settings.client_name = as;
+  return settings;
+}
+
+}  // namespace quadrille::tool

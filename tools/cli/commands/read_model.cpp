@@ -1,0 +1,74 @@
+#include "cli/commands/read_model.hpp"
+
+#include "operations/admin/survey.hpp"
+#include "support/terminal/progress.hpp"
+#include "support/terminal/table.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <iostream>
+#include <numeric>
+#include <optional>
+#include <stdexcept>
+#include <thread>
+
+namespace quadrille::tool {
+namespace {
+
+using Steady = std::chrono::steady_clock;
+
+admin::Member find(const NatsArguments& nats, const std::string& participant) {
+  const auto all = admin::members(nats.settings());
+  const auto found = std::ranges::find(all, participant, &admin::Member::participant);
+  if (found == all.end() || found->consumers.empty())
+    throw std::runtime_error("--participant " + participant + ": the broker has no consumers of it; start it");
+  return *found;
+}
+
+/// Messages that its consumers have not handled; nothing where the broker does not answer for each.
+std::optional<std::uint64_t> left(Broker& broker, const std::vector<std::string>& consumers) {
+  const auto all = broker.progress(consumers);
+  if (all.size() < consumers.size()) return std::nullopt;
+  return std::accumulate(all.begin(), all.end(), std::uint64_t{0}, [](std::uint64_t sum, const ConsumerProgress& one) {
+    return sum + one.pending + one.unacknowledged;
+  });
+}
+
+}  // namespace
+
+int follow_read_model(const NatsArguments& nats, const std::string& participant) {
+  constexpr std::chrono::milliseconds between{300};
+  constexpr std::chrono::minutes patience{1};
+  const auto member = find(nats, participant);
+  std::vector<std::string> consumers;
+  for (const auto& consumer : member.consumers) consumers.push_back(consumer.name);
+  const auto broker = jetstream::connect(nats.settings());
+  const auto start = Steady::now();
+  auto heard = start;
+  std::uint64_t first = 0;
+  std::uint64_t done = 0;
+  std::optional<terminal::Progress> progress;
+  for (;; std::this_thread::sleep_for(between)) {
+    const auto rest = left(*broker, consumers);
+    if (!rest) {
+      if (Steady::now() - heard > patience)
+        throw std::runtime_error("NATS does not say how far the consumers of " + participant + " are");
+      continue;
+    }
+    heard = Steady::now();
+    if (*rest == 0) break;
+    if (!progress) progress.emplace("messages", first = *rest);
+    done = std::max(done, first - std::min(first, *rest));  // others go on talking to it meanwhile
+    progress->at(done);
+  }
+  progress.reset();
+  std::cout << participant << " has heard all there is, the last " << first << " messages in "
+            << terminal::age_text(std::chrono::duration_cast<std::chrono::microseconds>(Steady::now() - start)) << "\n";
+  const auto all = admin::survey(*broker, {member});
+  const auto health = std::ranges::find(all, participant, &admin::Health::participant);
+  if (health == all.end() || health->stuck == 0) return 0;
+  std::cout << health->stuck << " of them are stuck: quadrille parked list --participant " << participant << "\n";
+  return 1;
+}
+
+}  // namespace quadrille::tool

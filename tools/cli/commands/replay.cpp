@@ -1,0 +1,266 @@
+#include "checker/load.hpp"
+#include "cli/commands/case_options.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/source_arguments.hpp"
+#include "core/time_text.hpp"
+#include "jetstream/stream_follower.hpp"
+#include "jetstream/tool_settings.hpp"
+#include "recordings/archive/archive.hpp"
+#include "recordings/casefile/case_events.hpp"
+#include "recordings/cases/descriptors.hpp"
+#include "recordings/replay/mermaid.hpp"
+#include "recordings/replay/personal.hpp"
+#include "recordings/replay/stepper.hpp"
+#include "recordings/replay/stream_history.hpp"
+#include "recordings/replay/timeline.hpp"
+#include "support/terminal/table.hpp"
+
+#include <cstdlib>
+#include <functional>
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <unistd.h>
+
+namespace quadrille::tool {
+namespace {
+
+struct ReplayOptions {
+  traffic::Source source;
+  std::string saga;
+  std::string stream;
+  std::vector<std::filesystem::path> contracts;
+  std::string format = "text";
+  std::string case_file;
+  std::string as_of;
+  bool step = false;
+  bool follow = false;
+  bool personal = false;
+};
+
+/// Everything the stream holds and what comes, until `go_on` says false.
+void follow_events(const traffic::Source& source, const std::function<bool(const Event&)>& go_on) {
+  jetstream::StreamFollower follower(jetstream::settings_of_tool(source.nats), "EVT", "evt.>");
+  static_cast<void>(follower.look());  // says so where there is no such stream
+  follower.start_at(source.first_sequence);
+  for (bool on = true; on;)
+    static_cast<void>(follower.read(500, std::chrono::milliseconds(500),
+                                    [&](std::uint64_t, const Event& event) { on = on && go_on(event); }));
+}
+
+/// The events of the case, and the contracts it brings along.
+std::vector<Event> read_case(const ReplayOptions& options, std::optional<checker::Contracts>& contracts) {
+  std::vector<Event> events;
+  std::size_t cases = 0;
+  for_each_case(options.case_file, [&](const casefile::v1::Case& one) {
+    events = casefile::events_of(one);
+    if (one.header().descriptors().file_size() > 0) contracts.emplace(one.header().descriptors(), options.case_file);
+    ++cases;
+  });
+  if (cases != 1)
+    throw std::runtime_error("--case " + options.case_file + " holds " + std::to_string(cases) +
+                             " cases; export the one to look at");
+  return events;
+}
+
+/// Every event of the source that `wanted` picks.
+std::vector<Event> read_events(const ReplayOptions& options, const std::function<bool(const Event&)>& wanted) {
+  std::vector<Event> events;
+  traffic::read(options.source, [&](const Event& event) {
+    if (wanted(event)) events.push_back(event);
+  });
+  return events;
+}
+
+std::vector<Event> read_saga(const ReplayOptions& options) {
+  if (!options.source.archive.empty()) return archive::Archive(options.source.archive).saga(options.saga);
+  return read_events(options, [&](const Event& event) { return event.saga_id == options.saga; });
+}
+
+std::vector<Event> read_stream(const ReplayOptions& options, const StreamName& name) {
+  if (!options.source.archive.empty()) return archive::Archive(options.source.archive).stream(name);
+  return read_events(options, [&](const Event& event) { return event.stream == name; });
+}
+
+void keep_as_of(const std::string& time, std::vector<Event>& events) {
+  if (time.empty()) return;
+  const auto until = from_rfc3339(time);
+  if (!until)
+    throw std::runtime_error("--as-of '" + time + "' is not a time in UTC such as 2026-12-01T10:48:11.000123Z");
+  std::erase_if(events, [&](const Event& event) { return event.recorded_at > *until; });
+}
+
+/// Where the saga stood, and each of its streams.
+std::string standing(const ReplayOptions& options, const std::vector<Event>& events,
+                     const checker::Contracts& contracts) {
+  std::string ended = "had not ended";
+  for (const auto& event : events)
+    if (const auto* type = contracts.reading().model.find_event(event.type); type != nullptr && cases::ends_saga(*type))
+      ended = "had ended by " + type->short_name;
+  return "\nat " + options.as_of + " it " + ended + "\n" + replay::standing(events, contracts.pool(), options.personal);
+}
+
+int tell_saga(const ReplayOptions& options, const std::string& saga, const std::vector<Event>& events,
+              const std::optional<checker::Contracts>& contracts) {
+  if (options.step) {
+    const bool person = isatty(STDIN_FILENO) != 0;
+    const bool understood = replay::Stepper(events, contracts->pool(), contracts->reading().model, options.personal)
+                                .run(std::cin, std::cout, person);
+    return understood || person ? 0 : 2;
+  }
+  const auto entries = replay::timeline(events);
+  std::vector<nlohmann::ordered_json> contents;
+  if (contracts)
+    for (const auto& entry : entries)
+      contents.push_back(replay::content_of(entry.event, contracts->pool(), options.personal));
+  if (options.format == "json") {
+    auto json = replay::as_json(entries);
+    for (std::size_t i = 0; i < contents.size(); ++i) json[i]["content"] = contents[i];
+    std::cout << terminal::printable_json(json.dump(2)) << "\n";
+  } else if (options.format == "mermaid") {
+    std::cout << replay::as_mermaid(entries);
+  } else if (options.format == "html") {
+    std::cout << replay::as_html("saga " + saga, entries, contents);
+  } else {
+    std::cout << terminal::printable_lines("saga " + saga + "\n") << replay::as_text(entries);
+    if (contracts && !options.as_of.empty()) std::cout << standing(options, events, *contracts);
+  }
+  return 0;
+}
+
+/// What events hold, where it is needed or can be told. A timeline alone needs no contracts.
+std::optional<checker::Contracts> find_contracts(const ReplayOptions& options) {
+  const bool timeline_alone = !options.step && options.as_of.empty() &&
+                              (options.format == "text" || options.format == "mermaid") && !options.follow;
+  if (timeline_alone) return std::nullopt;
+  try {
+    return contracts_for(options.contracts, options.source);
+  } catch (const std::exception& error) {
+    if (options.step || !options.contracts.empty()) throw;
+    std::cerr << "quadrille: told without what the events hold: " << error.what() << "\n";
+    return std::nullopt;
+  }
+}
+
+int replay_saga(const ReplayOptions& options) {
+  std::optional<checker::Contracts> contracts;
+  std::vector<Event> events;
+  if (options.case_file.empty()) {
+    contracts = find_contracts(options);
+    events = read_saga(options);
+  } else {
+    if (!options.contracts.empty()) contracts = contracts_for(options.contracts, {});
+    events = read_case(options, contracts);
+    if (!contracts && options.step)
+      throw std::runtime_error("--step: " + options.case_file + " brings no contracts along; export it again");
+  }
+  keep_as_of(options.as_of, events);
+  const auto where = options.case_file.empty() ? options.source.text() : options.case_file;
+  if (events.empty()) {
+    std::cerr << "quadrille: no event of saga " << options.saga << " at " << where
+              << (options.as_of.empty() ? "; is the id complete, and has the stream kept it?\n"
+                                        : " by " + options.as_of + "\n");
+    return 1;
+  }
+  return tell_saga(options, options.saga.empty() ? events.front().saga_id : options.saga, events, contracts);
+}
+
+/// From its beginning on, as its events come, until one of them ends it.
+int follow_saga(const ReplayOptions& options) {
+  const auto contracts = find_contracts(options);
+  if (!contracts) std::cerr << "quadrille: so it is not known which event ends the saga; stop with Ctrl-C\n";
+  replay::Story story;
+  if (options.format != "json") std::cout << replay::line_heading() << std::endl;
+  follow_events(options.source, [&](const Event& event) {
+    if (event.saga_id != options.saga || story.has(event.id)) return true;
+    const auto entry = story.add(event);
+    if (options.format == "json")
+      std::cout << replay::as_json({entry}).front().dump() << std::endl;
+    else
+      std::cout << replay::as_line(entry) << std::endl;
+    const auto* type = contracts ? contracts->reading().model.find_event(event.type) : nullptr;
+    return type == nullptr || !cases::ends_saga(*type);
+  });
+  return 0;
+}
+
+int replay_stream(const ReplayOptions& options) {
+  const auto name = StreamName::parse(options.stream);
+  if (options.step || options.format == "mermaid" || options.format == "html")
+    throw std::runtime_error("--stream is told as text or json; --step, mermaid and html tell a saga");
+  const auto contracts = contracts_for(options.contracts, options.source);
+  auto events = read_stream(options, name);
+  keep_as_of(options.as_of, events);
+  if (events.empty()) {
+    std::cerr << "quadrille: no event of stream " << options.stream << " at " << options.source.text()
+              << "; stream names are <aggregate>-<key>\n";
+    return 1;
+  }
+  const auto versions = replay::history(events, contracts.pool(), options.personal);
+  if (options.format == "json")
+    std::cout << terminal::printable_json(replay::as_json(versions).dump(2)) << "\n";
+  else
+    std::cout << "stream " << options.stream << "\n" << replay::as_text(versions);
+  return 0;
+}
+
+}  // namespace
+
+void add_replay(CLI::App& app, int& exit_code) {
+  auto options = std::make_shared<ReplayOptions>();
+  auto* command = app.add_subcommand(
+      "replay",
+      "Tells from the recorded events what happened: to a saga (time, delta, participant, event, "
+      "version, cause), or to a\n"
+      "stream (what is known after each version, as JSON, and what changed). Reads only. Where events are from NATS, "
+      "or "
+      "from an archive of it, also how long each took to be published after its commit, and its cause to be handled "
+      "after that; and what was not as usual: attempts, publications.\n\n"
+      "  quadrille replay 7f3c... --nats-url nats://127.0.0.1:4222\n"
+      "  quadrille replay --stream payment-42 --contracts contracts/shop --as-of 2026-12-01T10:48:11Z\n"
+      "  quadrille replay --case double.case --step\n"
+      "  quadrille replay --saga 7f3c... --archive november.qarc\n"
+      "  quadrille replay --saga 7f3c... --follow\n\n"
+      "Where no source is given: nats://127.0.0.1:4222, or QUADRILLE_NATS_URL. --step walks event by event, with "
+      "commands from the terminal or a script on standard input; "
+      "`help` lists them.");
+  auto* saga = command->add_option("--saga", options->saga,
+                                   "Id of a saga: in every log line and in the answer to the request that began it");
+  auto* id = command->add_option("id", options->saga, "The same as --saga")->excludes(saga);
+  command->add_option("--stream", options->stream, "Name of a stream, <aggregate>-<key>")->excludes(saga)->excludes(id);
+  command->add_option("--case", options->case_file, "The saga of a case file, instead of one at --nats-url")
+      ->check(CLI::ExistingFile)
+      ->excludes(saga)
+      ->excludes(id);
+  command->add_option("--as-of", options->as_of, "Only what was recorded by then, RFC 3339 in UTC");
+  command->add_flag("--follow", options->follow,
+                    "Tells the saga as its events come, until one ends it; with --format json one object a line");
+  command->add_flag("--step", options->step, "Walks through the saga event by event");
+  command->add_flag("--personal", options->personal, "With personal data, which is hidden otherwise");
+  command
+      ->add_option("--contracts", options->contracts,
+                   "Folders of .proto files, a descriptor set, or nats://HOST: what events hold; default: what the "
+                   "archive brings along, or what runs at --nats-url")
+      ->envname("QUADRILLE_CONTRACTS");
+  command->add_option("--format", options->format, "text or json; of a saga also mermaid or html")
+      ->check(CLI::IsMember({"text", "json", "mermaid", "html"}))
+      ->capture_default_str();
+  add_source(*command, options->source);
+  command->callback([options, &exit_code] {
+    const bool saga_told = !options->saga.empty() || !options->case_file.empty();
+    if (!find_source(options->source)) options->source.nats.url = "nats://127.0.0.1:4222";
+    if (options->follow) {
+      if (options->saga.empty() || options->source.nats.url.empty() || options->step || !options->as_of.empty())
+        throw CLI::ValidationError("--follow", "follows one --saga at --nats-url, without --step and --as-of");
+      exit_code = follow_saga(*options);
+      return;
+    }
+    if (saga_told != options->stream.empty())
+      throw CLI::ValidationError("replay", "needs one of --saga, --case and --stream");
+    exit_code = saga_told ? replay_saga(*options) : replay_stream(*options);
+  });
+}
+
+}  // namespace quadrille::tool

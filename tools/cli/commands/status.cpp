@@ -1,0 +1,58 @@
+#include "cli/commands/commands.hpp"
+#include "cli/commands/nats_arguments.hpp"
+#include "operations/admin/survey.hpp"
+#include "support/terminal/watch.hpp"
+
+#include <chrono>
+#include <memory>
+
+namespace quadrille::tool {
+namespace {
+
+struct StatusOptions {
+  NatsArguments nats;
+  std::string format;
+  bool watch = false;
+  admin::Limits limits;
+};
+
+int run(const StatusOptions& options) {
+  const auto broker = jetstream::connect(options.nats.settings());
+  return terminal::show(options.watch, [&]() -> terminal::Look {
+    const auto now = SystemClock().now();
+    const auto all = admin::survey(*broker, admin::members(options.nats.settings()));
+    const auto problems = admin::problems(all, options.limits, now);
+    return {terminal::as_table(options.format) ? admin::as_table(all, problems, now)
+                                               : admin::as_json(all, problems, now).dump(options.watch ? -1 : 2) + "\n",
+            problems.empty() ? 0 : 1};
+  });
+}
+
+}  // namespace
+
+void add_status(CLI::App& app, int& exit_code) {
+  auto options = std::make_shared<StatusOptions>();
+  auto* command = app.add_subcommand(
+      "status",
+      "How every participant and instance is: ready, version, contract, lanes, outbox, slot, how far behind, what is "
+      "stuck. Asks over\n"
+      "NATS. Who is registered and does not answer is SILENT. The tracker is among them where one runs.\n\n"
+      "  quadrille status --watch\n"
+      "  quadrille status --format json --max-lag 100 || page somebody\n\n"
+      "Exit code: 0 all is well, 1 something is wrong (SILENT, not ready, stuck, or over a limit), 2 could not ask.");
+  options->nats.add_to(*command);
+  command->add_option("--format", options->format, "table or json; default: a table on a terminal, else JSON")
+      ->check(CLI::IsMember({"table", "json"}));
+  command->add_flag("--watch", options->watch, "Again every two seconds, until it is ended");
+  command->add_option("--max-lag", options->limits.lag, "Messages a participant may be behind")->capture_default_str();
+  command
+      ->add_option_function<std::int64_t>(
+          "--max-outbox-age",
+          [options](std::int64_t seconds) { options->limits.outbox_age = std::chrono::seconds(seconds); },
+          "Seconds an event may be in an outbox")
+      ->check(CLI::NonNegativeNumber)
+      ->default_str("60");
+  command->callback([options, &exit_code] { exit_code = run(*options); });
+}
+
+}  // namespace quadrille::tool

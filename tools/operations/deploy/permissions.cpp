@@ -1,0 +1,168 @@
+#include "operations/deploy/permissions.hpp"
+
+#include "contract/topology.hpp"
+#include "core/subject.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <set>
+#include <vector>
+
+namespace quadrille::deploy {
+namespace {
+
+using Lines = std::vector<std::string>;
+
+/// Whose account has the streams. Nobody else is in it.
+constexpr const char* owner = "deployer";
+
+/// A user and the account that it has for itself. The server checks what a user publishes and never where it wants the
+/// answer, which JetStream then sends with rights of its own: in an account with the streams
+/// `$JS.API.STREAM.DELETE.EVT` would be an address as good as any. In one without, an answer gets no further than what
+/// the account imports.
+struct User {
+  std::string name;
+  Lines publish = {};
+  Lines subscribe = {};
+  Lines imports = {};
+  Lines exports = {};
+};
+
+std::string inbox(const std::string& user) { return "_INBOX_" + user + ".>"; }
+
+std::string service(const std::string& account, const std::string& subject) {
+  return "{ service: { account: \"" + account + "\", subject: \"" + subject + "\" } }";
+}
+
+std::string stream(const std::string& account, const std::string& subject) {
+  return "{ stream: { account: \"" + account + "\", subject: \"" + subject + "\" } }";
+}
+
+void let_use_streams(User& user, const Lines& subjects) {
+  // An account without streams has the whole API all the same, answering to each request that there are none: this
+  // stands in its place.
+  user.imports.push_back("{ service: { account: \"" + std::string(owner) +
+                         "\", subject: \"quadrille.nothing.>\" }, to: \"$JS.API.>\" }");
+  for (const auto& subject : subjects) {
+    user.publish.push_back(subject);
+    user.imports.push_back(service(owner, subject));
+  }
+}
+
+void let_answer(User& user, const std::string& asker, const Lines& subjects) {
+  user.publish.push_back(inbox(asker));
+  user.imports.push_back(service(asker, inbox(asker)));
+  for (const auto& subject : subjects) user.imports.push_back(stream(asker, subject));
+}
+
+/// What the participant may say, and what reading its durables takes.
+Lines says(const contract::Model& model, const contract::Participant& participant) {
+  std::set<std::string> contexts;
+  for (const auto& step : participant.steps)
+    for (const auto& event : step.emits()) contexts.insert(model.events.at(event).context);
+  Lines subjects;
+  for (const auto& context : contexts) subjects.push_back("evt.*." + context + ".>");
+  subjects.push_back("evt.*.supervision." + participant.name + ".>");  // that a step of its own is stuck
+  const auto topology = contract::topology_of(participant);
+  subjects.push_back("$JS.API.STREAM.INFO." + topology.stream);
+  subjects.push_back("$JS.API.STREAM.INFO.KV_" + topology.registry);
+  subjects.push_back(bucket_subject(topology.registry, participant.name + ".*"));
+  for (const auto& consumer : topology.consumers) {
+    const auto durable = topology.stream + "." + consumer.name;
+    subjects.push_back("$JS.API.CONSUMER.INFO." + durable);
+    subjects.push_back("$JS.API.CONSUMER.MSG.NEXT." + durable);
+    subjects.push_back("$JS.ACK." + durable + ".>");
+    subjects.push_back("$JS.ACK.*.*." + durable + ".>");  // the newer form, with domain and account
+  }
+  return subjects;
+}
+
+/// What reading everything takes. It is meant for consumers without a name, which vanish by themselves; but nats-server
+/// lets whoever may make those change a durable by naming it there (threat-model.md).
+Lines reads() {
+  const Topology topology;
+  Lines subjects{"$JS.FC.>"};  // flow control of an ordered consumer
+  for (const auto& stream : {topology.stream, "KV_" + topology.registry}) {
+    for (const auto* call :
+         {"STREAM.INFO.", "STREAM.MSG.GET.", "DIRECT.GET.", "CONSUMER.CREATE.", "CONSUMER.NAMES.", "CONSUMER.LIST."})
+      subjects.push_back(std::string("$JS.API.") + call + stream);
+    subjects.push_back("$JS.API.DIRECT.GET." + stream + ".>");
+    subjects.push_back("$JS.API.CONSUMER.INFO." + stream + ".*");
+  }
+  return subjects;
+}
+
+/// Who reads everything and asks everybody, at the subjects given.
+User asker(const std::string& name, const Lines& asks) {
+  User user{.name = name, .publish = asks, .subscribe = {inbox(name)}};
+  let_use_streams(user, reads());
+  user.imports.push_back(stream(owner, inbox(name)));  // where its consumers deliver
+  user.exports.push_back("{ service: \"" + inbox(name) + "\" }");
+  for (const auto& subject : asks) user.exports.push_back("{ stream: \"" + subject + "\" }");
+  return user;
+}
+
+User participant_user(const contract::Model& model, const contract::Participant& participant) {
+  const auto& name = participant.name;
+  User user{.name = name, .subscribe = {inbox(name), control_subject(name), act_subject(name), instances_subject}};
+  let_use_streams(user, says(model, participant));
+  let_answer(user, "operator", {control_subject(name), instances_subject, act_subject(name)});
+  let_answer(user, "tracker", {control_subject(name), instances_subject});
+  return user;
+}
+
+std::string list(const std::string& indent, const Lines& lines) {
+  std::string text = "[";
+  for (const auto& line : lines) text += "\n" + indent + "  " + line;
+  return text + "\n" + indent + "]";
+}
+
+std::string quoted(const std::string& indent, Lines subjects) {
+  for (auto& subject : subjects) subject = "\"" + subject + "\"";
+  return list(indent, subjects);
+}
+
+std::string account(const User& user) {
+  const std::string indent(8, ' ');
+  return "  " + user.name + ": {\n    users: [ {\n      user: \"" + user.name + "\", password: $" +
+         password_variable(user.name) +
+         ",\n      permissions: {\n        publish: { allow: " + quoted(indent, user.publish) +
+         " }\n        subscribe: { allow: " + quoted(indent, user.subscribe) +
+         " }\n      }\n    } ]\n    imports: " + list("    ", user.imports) +
+         (user.exports.empty() ? "" : "\n    exports: " + list("    ", user.exports)) + "\n  }\n";
+}
+
+std::string owners_account() {
+  Lines exports;
+  for (const auto* subject : {"quadrille.nothing.>", "evt.>", "$KV.>", "$JS.ACK.>", "$JS.FC.>", "$JS.API.STREAM.INFO.*",
+                              "$JS.API.STREAM.MSG.GET.*", "$JS.API.DIRECT.GET.>", "$JS.API.CONSUMER.CREATE.*",
+                              "$JS.API.CONSUMER.NAMES.*", "$JS.API.CONSUMER.LIST.*", "$JS.API.CONSUMER.INFO.*.*"})
+    exports.push_back(std::string("{ service: \"") + subject + "\" }");
+  // Many answers to a request, which ends after half a minute; what the server keeps for them goes after a whole one.
+  exports.emplace_back("{ service: \"$JS.API.CONSUMER.MSG.NEXT.*.*\", response: stream, threshold: \"1m\" }");
+  for (const auto* reader : {"operator", "tracker"}) exports.push_back("{ stream: \"" + inbox(reader) + "\" }");
+  return std::string("  ") + owner + ": {\n    jetstream: enabled\n    users: [ { user: \"" + owner +
+         "\", password: $" + password_variable(owner) + " } ]\n    exports: " + list("    ", exports) + "\n  }\n";
+}
+
+}  // namespace
+
+std::string password_variable(const std::string& user) {
+  std::string name = user + "_PASSWORD";
+  std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+  return name;
+}
+
+std::string nats_permissions(const contract::Model& model) {
+  auto tracker = asker("tracker", {"quadrille.control.>"});
+  tracker.subscribe.push_back(control_subject("tracker"));
+  tracker.publish.push_back(inbox("tracker"));  // who asks it as the same user
+  let_answer(tracker, "operator", {control_subject("tracker")});
+  std::string text = "# Derived from the contracts by `quadrille export`; do not edit.\naccounts {\n" +
+                     owners_account() + account(asker("operator", {"quadrille.control.>", "quadrille.act.>"})) +
+                     account(tracker);
+  for (const auto& participant : model.participants) text += account(participant_user(model, participant));
+  return text + "}\n";
+}
+
+}  // namespace quadrille::deploy

@@ -1,0 +1,116 @@
+# Sourced by tools/demo and tools/test: installs what is missing and builds. Leaves services, ports and users as they are.
+
+say() { printf '%s\n' "$*" >&2; }
+
+# What the programs are built with, by Debian package; compose/Dockerfile installs these.
+build_packages=(
+  g++ cmake ninja-build pkg-config ca-certificates
+  protobuf-compiler libprotobuf-dev libprotoc-dev
+  libnats-dev libpqxx-dev libpq-dev
+  libspdlog-dev prometheus-cpp-dev libcli11-dev nlohmann-json3-dev libcpp-httplib-dev
+  libboost-dev libssl-dev uuid-dev libjemalloc-dev zlib1g-dev libbrotli-dev libzstd-dev
+)
+
+# What a first build, the demo and the packages need besides.
+packages=(
+  "${build_packages[@]}"
+  nats-server postgresql graphviz
+  libgtest-dev libgmock-dev libbenchmark-dev
+  ccache mold dpkg-dev file curl
+)
+
+# What the tests need besides: much, for a browser is among it.
+test_packages=("${packages[@]}" chromium openssl prometheus man-db mandoc doxygen systemd)
+
+# The real readers of some formats come from npm; wherever node is from, it is good enough.
+command -v npm >/dev/null || test_packages+=(nodejs npm)
+
+missing_packages() {
+  local package
+  for package in "$@"; do
+    [ "$(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || printf '%s\n' "$package"
+  done
+}
+
+as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
+
+# hold_off FILE LINE ...: holds off what a package does by itself, unless somebody else's file is there. It goes at the end of the
+# script at the latest, however that comes.
+held_off=()
+hold_off() {
+  local file=$1
+  shift
+  [ ! -e "$file" ] || return 0
+  held_off+=("$file")
+  printf '%s\n' "$@" | as_root install -D -m 755 /dev/stdin "$file"
+}
+
+let_go() {
+  [ "${#held_off[@]}" -eq 0 ] || as_root rm -f "${held_off[@]}" || say "Remove these, or servers will not start: ${held_off[*]}"
+  held_off=()
+}
+
+# Debian starts a server when its package is installed, and whenever the machine starts; PostgreSQL gets a database cluster.
+install_quietly() {
+  local server status=0
+  [ "$(id -u)" -eq 0 ] || command -v sudo >/dev/null ||
+    { say "Packages are missing and there is neither root nor sudo. As root: apt-get install $*"; return 2; }
+  hold_off /usr/sbin/policy-rc.d '#!/bin/sh' 'exit 101'
+  hold_off /etc/postgresql-common/createcluster.conf 'create_main_cluster = false'
+  {
+    as_root env DEBIAN_FRONTEND=noninteractive apt-get update -q &&
+      as_root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends \
+        -o Dpkg::Options::=--force-confold -o DPkg::Lock::Timeout=600 "$@"
+  } >"$setup_log" 2>&1 </dev/null || status=$?
+  let_go
+  for server in nats-server prometheus; do
+    case " $* " in *" $server "*) as_root systemctl disable "$server" >/dev/null 2>&1 || true ;; esac
+  done
+  [ "$status" -eq 0 ] || { tail -n 15 "$setup_log" >&2; say "apt-get failed (above). Mend it and run this again."; return 2; }
+}
+
+# alone COMMAND ...: after any other script that installs or builds in this tree; they would break each other's build.
+alone() {
+  mkdir -p build
+  {
+    flock -n 9 || { say "Waiting for another script that builds here ..."; flock 9; }
+    "$@" 9>&-
+  } 9>build/lock
+}
+
+# install_missing PACKAGE ...
+install_missing() { alone install_those_missing "$@"; }
+install_those_missing() {
+  local missing
+  mapfile -t missing < <(missing_packages "$@")
+  [ "${#missing[@]}" -gt 0 ] || return 0
+  [ -r /etc/debian_version ] || { say "This is made for Debian 12 and 13; install by hand: ${missing[*]}"; return 2; }
+  say "Installing ${#missing[@]} Debian packages: ${missing[*]}"
+  install_quietly "${missing[@]}"
+}
+
+# build PRESET [TARGET ...]: progress on a terminal as ninja shows it, one line in a log.
+build() { alone build_now "$@"; }
+build_now() {
+  local preset=$1
+  shift
+  say "Building ($preset) with $(nproc) cores ..."
+  local unity=()
+  # See tools/setup/cmake/QuadrilleBuild.cmake. A folder that somebody has configured keeps what he chose; packages have libraries of
+  # which a program links only what it uses.
+  [ -e "build/$preset/CMakeCache.txt" ] || [ "$preset" = package ] || unity=(-DCMAKE_UNITY_BUILD=ON)
+  cmake --preset "$preset" "${unity[@]}" >"$setup_log" 2>&1 || { tail -n 30 "$setup_log" >&2; say "cmake failed (above)."; return 2; }
+  if [ -t 2 ]; then
+    ninja -C "build/$preset" "$@" >&2 || return 2
+  else
+    ninja -C "build/$preset" "$@" >"$setup_log" 2>&1 || { grep -vE '^\[[0-9]+/[0-9]+\] (Building|Linking)' "$setup_log" | tail -n 60 >&2; say "The build failed (above)."; return 2; }
+  fi
+}
+
+# Everything temporary is below one folder, so that nothing stays behind even when a program is killed. PostgreSQL may run as
+# another user, who has to be able to enter it.
+workspace=$(mktemp -d)
+chmod 755 "$workspace"
+export TMPDIR=$workspace
+setup_log=$workspace/setup.log
+trap 'let_go; rm -rf "$workspace"' EXIT
