@@ -42,6 +42,11 @@ class SignalStopper final : public runtime::Stopper {
     fatal_ = true;
     ::kill(::getpid(), SIGTERM);
   }
+  void steps_still_run() override {
+    log_.warn("stopped without waiting for steps that hang");
+    // During unwinding the instance was about to restart, so its supervisor has to do that.
+    std::_Exit(fatal_ ? set_up_is_wrong : std::uncaught_exceptions() > 0 ? 1 : 0);
+  }
   [[nodiscard]] bool fatal() const { return fatal_; }
 
  private:

@@ -75,7 +75,7 @@ enum class Published {
   refused,  ///< the broker forbids the subject: publishing again cannot help
 };
 
-/// Reads from several durables at once. Used by one thread.
+/// Reads from several durables at once. One thread listens and receives; any thread may answer deliveries.
 class Receiver {
  public:
   virtual ~Receiver() = default;

@@ -3,6 +3,8 @@
 #include "core/broker.hpp"
 #include "core/clock.hpp"
 #include "core/event.hpp"
+#include "core/idempotency_keys.hpp"
+#include "core/key_locks.hpp"
 #include "core/stream_name.hpp"
 #include "quadrille/error.hpp"
 
@@ -151,7 +153,7 @@ class Inbox {
                                                              std::span<const std::string> reacts = {}) = 0;
   /// Adds, or replaces by message id.
   virtual void put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) = 0;
-  /// The heads of their streams that can be handled now: those that are due or, where there are none, next in version.
+  /// The heads of their streams that can be handled now: those that are due, then those next in version.
   /// Locked; skips what others hold. `reacts`: as above.
   [[nodiscard]] virtual std::vector<WaitingMessage> take_due(std::string_view consumer, TimePoint now,
                                                              std::size_t limit,
@@ -218,6 +220,8 @@ class Deadlines {
   /// What is due of these steps, or of all where none is named, oldest first; locked; skips what others hold.
   [[nodiscard]] virtual std::vector<Deadline> take_due(TimePoint now, std::size_t limit,
                                                        std::span<const std::string> steps = {}) = 0;
+  /// Those that are still armed, locked until the transaction ends.
+  [[nodiscard]] virtual std::vector<Deadline> find(std::span<const std::string> ids) = 0;
   virtual void remove(std::string_view id) = 0;
   /// Of a saga, the next one first.
   [[nodiscard]] virtual std::vector<Deadline> armed(std::string_view saga_id, std::size_t limit) = 0;
@@ -292,23 +296,6 @@ class Leases {
   virtual void release(std::string_view owner) = 0;
 };
 
-/// The store behind the Idempotency-Key of an edge (IETF draft-ietf-httpapi-idempotency-key-header).
-class IdempotencyKeys {
- public:
-  virtual ~IdempotencyKeys() = default;
-  struct Entry {
-    std::string request_hash;
-    bool done = false;  ///< false: IN_PROGRESS in another transaction
-    int status = 0;
-    std::string response;
-  };
-  /// Claims the key for this transaction (empty answer), or tells what is known of it. Expired keys are claimed anew:
-  /// by the store's clock, as one of a machine that is wrong would have a command done twice.
-  [[nodiscard]] virtual std::optional<Entry> claim(std::string_view scope, std::string_view key,
-                                                   std::string_view request_hash, std::chrono::milliseconds keep) = 0;
-  virtual void complete(std::string_view scope, std::string_view key, int status, std::string_view response) = 0;
-};
-
 /// What people did. Never changed or removed.
 class AuditTrail {
  public:
@@ -360,6 +347,7 @@ class Transaction {
   virtual Quantities& quantities() = 0;
   virtual Leases& leases() = 0;
   virtual IdempotencyKeys& idempotency() = 0;
+  virtual KeyLocks& key_locks() = 0;
   virtual AuditTrail& audit() = 0;
   /// Leases::verify, Inbox::claim, applied and waiting_streams, EventLog::load_rest: where the store is another
   /// process, in one way there and back.

@@ -1,6 +1,7 @@
 #include "memory/memory_store.hpp"
 
 #include "memory/memory_inbox.hpp"
+#include "memory/memory_keys.hpp"
 #include "memory/memory_leases.hpp"
 #include "memory/tables.hpp"
 #include "quadrille/error.hpp"
@@ -145,6 +146,12 @@ class MemoryDeadlines final : public Deadlines {
     if (due.size() > limit) due.resize(limit);
     return due;
   }
+  [[nodiscard]] std::vector<Deadline> find(std::span<const std::string> ids) override {
+    std::vector<Deadline> found;
+    for (const auto& id : ids)
+      if (const auto row = tables_.deadlines->find(id); row != tables_.deadlines->end()) found.push_back(row->second);
+    return found;
+  }
   void remove(std::string_view id) override { tables_.deadlines.change().erase(std::string(id)); }
   [[nodiscard]] std::vector<Deadline> armed(std::string_view saga_id, std::size_t limit) override {
     std::vector<Deadline> found;
@@ -230,28 +237,6 @@ class MemoryQuantities final : public Quantities {
   Tables& tables_;
 };
 
-class MemoryIdempotencyKeys final : public IdempotencyKeys {
- public:
-  MemoryIdempotencyKeys(Tables& tables, TimePoint now) : tables_(tables), now_(now) {}
-  [[nodiscard]] std::optional<Entry> claim(std::string_view scope, std::string_view key, std::string_view request_hash,
-                                           std::chrono::milliseconds keep) override {
-    auto [row, fresh] = tables_.keys.change().try_emplace({std::string(scope), std::string(key)});
-    if (!fresh && row->second.expires_at > now_) return row->second.entry;
-    row->second = {{std::string(request_hash), false, 0, {}}, now_ + keep};
-    return std::nullopt;
-  }
-  void complete(std::string_view scope, std::string_view key, int status, std::string_view response) override {
-    auto& entry = tables_.keys.change().at({std::string(scope), std::string(key)}).entry;
-    entry.done = true;
-    entry.status = status;
-    entry.response = response;
-  }
-
- private:
-  Tables& tables_;
-  TimePoint now_;
-};
-
 class MemoryAuditTrail final : public AuditTrail {
  public:
   MemoryAuditTrail(Tables& tables, TimePoint now) : tables_(tables), now_(now) {}
@@ -285,6 +270,7 @@ class MemoryTransaction final : public Transaction {
   Quantities& quantities() override { return quantities_; }
   Leases& leases() override { return leases_; }
   IdempotencyKeys& idempotency() override { return keys_; }
+  KeyLocks& key_locks() override { return key_locks_; }
   AuditTrail& audit() override { return audit_; }
   std::vector<SqlRow> sql(std::string_view, std::span<const std::string>) override {
     throw Error(Disposition::stop, "the store in memory has no SQL; test steps that use step.sql() on PostgreSQL");
@@ -306,7 +292,7 @@ class MemoryTransaction final : public Transaction {
 
  private:
   MemoryStore& store_;
-  std::unique_lock<std::mutex> alone_;
+  std::unique_lock<MemoryStore::Turn> alone_;
   Tables tables_;
   TimePoint now_;
   MemoryEventLog events_{tables_, now_};
@@ -316,6 +302,7 @@ class MemoryTransaction final : public Transaction {
   MemoryQuantities quantities_{tables_};
   MemoryLeases leases_{tables_, now_};
   MemoryIdempotencyKeys keys_{tables_, now_};
+  MemoryKeyLocks key_locks_{tables_, now_};
   MemoryAuditTrail audit_{tables_, now_};
 };
 

@@ -56,8 +56,27 @@ class MemoryStore final : public Store {
  private:
   friend class MemoryTransaction;
 
+  /// A mutex that another thread may unlock: the step engine rolls back the transaction of a step that hangs.
+  class Turn {
+   public:
+    void lock() {
+      std::unique_lock guard(mutex_);
+      freed_.wait(guard, [this] { return !std::exchange(taken_, true); });
+    }
+    void unlock() {
+      const std::scoped_lock guard(mutex_);
+      taken_ = false;
+      freed_.notify_one();
+    }
+
+   private:
+    std::mutex mutex_;
+    std::condition_variable freed_;
+    bool taken_ = false;
+  };
+
   const Clock& clock_;
-  std::mutex one_transaction_;
+  Turn one_transaction_;
   std::mutex mutex_;
   std::condition_variable rung_;
   bool bell_ = false;

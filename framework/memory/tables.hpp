@@ -62,6 +62,7 @@ struct Tables {
     TimePoint expires_at{};
   };
   Shared<std::map<std::pair<std::string, std::string>, KeyRow>> keys;  ///< scope, key
+  Shared<std::map<std::string, KeyLocks::Attempt>> attempts;
   Shared<std::vector<AuditTrail::Entry>> audit;
   std::string refused_key;  ///< a fault of the test
 };

@@ -4,16 +4,24 @@ namespace quadrille::postgres {
 
 BatchStart start_batch(Session& session, const BatchStart::Question& question) {
   // In this order: nothing is looked at before what protects it is locked.
-  const auto answers =
-      session.run_all({ask_leases(question.leases, question.owner), ask_claims(question.consumer, question.keys),
-                       ask_applied(question.consumer, question.heard),
-                       ask_waiting_streams(question.consumer, question.heard, question.reacts),
-                       ask_histories(question.aggregates, question.shape)});
-  return {.leases_held = read_leases(answers[0], question.leases),
-          .claimed = read_claims(answers[1], question.keys),
-          .applied = read_applied(answers[2]),
-          .waiting = read_waiting_streams(answers[3]),
-          .histories = read_histories(answers[4])};
+  std::vector<Command> commands;
+  if (!question.leases.empty()) commands.push_back(ask_leases(question.leases, question.owner));
+  if (!question.keys.empty()) commands.push_back(ask_claims(question.consumer, question.keys));
+  if (!question.heard.empty()) {
+    commands.push_back(ask_applied(question.consumer, question.heard));
+    commands.push_back(ask_waiting_streams(question.consumer, question.heard, question.reacts));
+  }
+  commands.push_back(ask_histories(question.aggregates, question.shape));
+  const auto answers = session.run_all(std::move(commands));
+  auto answer = answers.begin();
+  BatchStart start{.leases_held = question.leases.empty() || read_leases(*answer++, question.leases)};
+  if (!question.keys.empty()) start.claimed = read_claims(*answer++, question.keys);
+  if (!question.heard.empty()) {
+    start.applied = read_applied(*answer++);
+    start.waiting = read_waiting_streams(*answer++);
+  }
+  start.histories = read_histories(*answer);
+  return start;
 }
 
 }  // namespace quadrille::postgres

@@ -15,6 +15,7 @@ class PostgresDeadlines final : public Deadlines {
   bool put_off(const Deadline& deadline) override;
   [[nodiscard]] std::vector<Deadline> take_due(TimePoint now, std::size_t limit,
                                                std::span<const std::string> steps) override;
+  [[nodiscard]] std::vector<Deadline> find(std::span<const std::string> ids) override;
   void remove(std::string_view id) override;
   [[nodiscard]] std::vector<Deadline> armed(std::string_view saga_id, std::size_t limit) override;
   std::vector<Deadline> hurry(std::string_view saga_id, std::string_view step, TimePoint now,
@@ -59,9 +60,19 @@ class PostgresLeases final : public Leases {
 class PostgresIdempotencyKeys final : public IdempotencyKeys {
  public:
   explicit PostgresIdempotencyKeys(Session& session) : session_(session) {}
-  [[nodiscard]] std::optional<Entry> claim(std::string_view scope, std::string_view key, std::string_view request_hash,
-                                           std::chrono::milliseconds keep) override;
-  void complete(std::string_view scope, std::string_view key, int status, std::string_view response) override;
+  [[nodiscard]] Entries find(std::span<const Name> names) override;
+  void put(const Entries& entries, std::chrono::milliseconds retention) override;
+
+ private:
+  Session& session_;
+};
+
+class PostgresKeyLocks final : public KeyLocks {
+ public:
+  explicit PostgresKeyLocks(Session& session) : session_(session) {}
+  [[nodiscard]] State lock(std::span<const std::string> keys) override;
+  void begin(std::span<const Attempt> attempts) override;
+  void end(std::span<const Attempt> attempts) override;
 
  private:
   Session& session_;

@@ -35,6 +35,10 @@ constexpr Statement take_deadlines_of{
     "ORDER BY quadrille.deadlines.due_at LIMIT $2::bigint FOR UPDATE SKIP LOCKED) AS d (id, step, key, saga_id, "
     "causation_id, hops, traceparent, due, attempts) ORDER BY d.due LIMIT $2::bigint"};
 
+constexpr Statement lock_deadlines{"lock deadlines",
+                                   "SELECT " DEADLINE_COLUMNS
+                                   "FROM quadrille.deadlines WHERE id = ANY ($1::uuid[]) ORDER BY id FOR UPDATE"};
+
 constexpr Statement remove_deadline{"remove a deadline", "DELETE FROM quadrille.deadlines WHERE id = $1::uuid"};
 
 constexpr Statement find_armed{"find deadlines of a saga", "SELECT " DEADLINE_COLUMNS
@@ -88,6 +92,10 @@ std::vector<Deadline> PostgresDeadlines::take_due(TimePoint now, std::size_t lim
                                                   std::span<const std::string> steps) {
   if (steps.empty()) return to_deadlines(session_.run(take_deadlines, {micros(now), std::to_string(limit)}));
   return to_deadlines(session_.run(take_deadlines_of, {micros(now), std::to_string(limit), array_of(steps)}));
+}
+
+std::vector<Deadline> PostgresDeadlines::find(std::span<const std::string> ids) {
+  return to_deadlines(session_.run(lock_deadlines, {array_of(ids)}));
 }
 
 void PostgresDeadlines::remove(std::string_view id) { session_.later(remove_deadline, {std::string(id)}); }

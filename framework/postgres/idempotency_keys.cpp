@@ -1,48 +1,57 @@
+#include "postgres/array_text.hpp"
 #include "postgres/coordination.hpp"
+
+#include <array>
 
 namespace quadrille::postgres {
 namespace {
 
-// Held until the transaction ends: tells "being served now" without waiting for it.
-constexpr Statement lock_key{"lock an idempotency key",
-                             "SELECT pg_try_advisory_xact_lock(hashtextextended($1 || chr(31) || $2, 0))"};
+constexpr Statement read_responses{
+    "read idempotency keys",
+    "SELECT k.scope, k.key, k.request_hash, k.status, k.response FROM unnest($1::text[], $2::text[]) AS g (scope, key) "
+    "CROSS JOIN LATERAL (SELECT * FROM quadrille.idempotency_keys k WHERE k.scope = g.scope AND k.key = g.key OFFSET "
+    "0) AS k "
+    "WHERE k.expires_at > clock_timestamp() AND k.status IS NOT NULL",
+    Statement::Effect::reads};
 
-constexpr Statement claim_key{"claim an idempotency key",
-                              "INSERT INTO quadrille.idempotency_keys AS k (scope, key, request_hash, expires_at) "
-                              "VALUES ($1, $2, $3, clock_timestamp() + $4::interval) "
-                              "ON CONFLICT (scope, key) DO UPDATE SET request_hash = excluded.request_hash, status = "
-                              "NULL, response = NULL, expires_at = excluded.expires_at "
-                              "WHERE k.expires_at <= clock_timestamp() RETURNING k.key"};
-
-constexpr Statement read_key{"read an idempotency key",
-                             "SELECT request_hash, status IS NOT NULL, coalesce(status, 0), coalesce(response, '') "
-                             "FROM quadrille.idempotency_keys "
-                             "WHERE scope = $1 AND key = $2"};
-
-constexpr Statement complete_key{
-    "complete an idempotency key",
-    "UPDATE quadrille.idempotency_keys SET status = $3::integer, response = $4 WHERE scope = $1 AND key = $2"};
+// The NULL that replaces the hash of a key in use violates its constraint.
+constexpr Statement write_responses{
+    "write idempotency keys",
+    "INSERT INTO quadrille.idempotency_keys AS k (scope, key, request_hash, status, response, expires_at) "
+    "SELECT g.*, clock_timestamp() + $1::bigint * interval '1 millisecond' "
+    "FROM unnest($2::text[], $3::text[], $4::text[], $5::integer[], $6::text[]) AS g "
+    "ON CONFLICT (scope, key) DO UPDATE SET status = excluded.status, response = excluded.response, "
+    "expires_at = excluded.expires_at, "
+    "request_hash = CASE WHEN k.expires_at <= clock_timestamp() THEN excluded.request_hash END"};
 
 }  // namespace
 
-std::optional<IdempotencyKeys::Entry> PostgresIdempotencyKeys::claim(std::string_view scope, std::string_view key,
-                                                                     std::string_view request_hash,
-                                                                     std::chrono::milliseconds keep) {
-  const std::string in_scope(scope);
-  const std::string name(key);
-  // Somebody else's request of the same key runs now; its hash cannot be seen yet, so it is taken for ours.
-  if (!session_.run(lock_key, {in_scope, name}).truth(0, 0)) return Entry{std::string(request_hash), false, 0, {}};
-  if (!session_
-           .run(claim_key, {in_scope, name, std::string(request_hash), std::to_string(keep.count()) + " milliseconds"})
-           .empty())
-    return std::nullopt;
-  const auto rows = session_.run(read_key, {in_scope, name});
-  return Entry{rows.text(0, 0), rows.truth(0, 1), static_cast<int>(rows.number(0, 2)), rows.text(0, 3)};
+IdempotencyKeys::Entries PostgresIdempotencyKeys::find(std::span<const Name> names) {
+  ArrayText scopes;
+  ArrayText keys;
+  for (const auto& name : names) {
+    scopes.add(name.scope);
+    keys.add(name.key);
+  }
+  const auto rows = session_.run(read_responses, {scopes.str(), keys.str()});
+  Entries found;
+  for (std::size_t i = 0; i < rows.size(); ++i)
+    found[{rows.text(i, 0), rows.text(i, 1)}] = {rows.text(i, 2), static_cast<int>(rows.number(i, 3)), rows.text(i, 4)};
+  return found;
 }
 
-void PostgresIdempotencyKeys::complete(std::string_view scope, std::string_view key, int status,
-                                       std::string_view response) {
-  session_.later(complete_key, {std::string(scope), std::string(key), std::to_string(status), std::string(response)});
+void PostgresIdempotencyKeys::put(const Entries& entries, std::chrono::milliseconds retention) {
+  std::array<ArrayText, 5> columns;
+  for (const auto& [name, entry] : entries) {
+    columns[0].add(name.scope);
+    columns[1].add(name.key);
+    columns[2].add(entry.request_hash);
+    columns[3].add(entry.status);
+    columns[4].add(entry.response);
+  }
+  std::vector<std::string> parameters{std::to_string(retention.count())};
+  append_to(parameters, columns);
+  session_.later(write_responses, std::move(parameters));
 }
 
 }  // namespace quadrille::postgres

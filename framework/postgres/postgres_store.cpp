@@ -20,7 +20,7 @@ namespace quadrille::postgres {
 namespace {
 
 /// The newest migration of framework/ this program relies on.
-constexpr const char* needed_migration = "framework/0014_waiting_room.sql";
+constexpr const char* needed_migration = "framework/0015_attempts.sql";
 
 constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM quadrille.migrations WHERE name = $1"};
 constexpr Statement tell_time{"tell the time", "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
@@ -35,6 +35,9 @@ constexpr Statement forget_keys{"forget expired idempotency keys",
 constexpr Statement forget_instances{"forget instances that are gone",
                                      "DELETE FROM quadrille.leases WHERE starts_with(name, 'instance/') AND expires_at "
                                      "< clock_timestamp() - interval '1 hour'"};
+
+constexpr Statement forget_attempts{"forget attempts that were never resumed",
+                                    "DELETE FROM quadrille.attempts WHERE expires_at < now() - interval '8 days'"};
 
 constexpr Statement rest_behind{
     "rest what waits behind others",
@@ -69,6 +72,7 @@ class PostgresTransaction final : public Transaction {
   Quantities& quantities() override { return quantities_; }
   Leases& leases() override { return leases_; }
   IdempotencyKeys& idempotency() override { return idempotency_; }
+  KeyLocks& key_locks() override { return key_locks_; }
   AuditTrail& audit() override { return audit_; }
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); });
@@ -95,6 +99,7 @@ class PostgresTransaction final : public Transaction {
   PostgresQuantities quantities_{session_};
   PostgresLeases leases_{session_};
   PostgresIdempotencyKeys idempotency_{session_};
+  PostgresKeyLocks key_locks_{session_};
   PostgresAuditTrail audit_{session_};
 };
 
@@ -120,6 +125,7 @@ class PostgresStore final : public Store {
     alone(maintain_inbox, {std::to_string(inbox_days_)});
     while (alone(forget_keys).count(0, 0) > 0) continue;
     alone(forget_instances);
+    alone(forget_attempts);
     alone(forget_left, {std::to_string(inbox_days_)});  // nobody has come for it
   }
   void rest_what_is_behind() override { Session(pool_).run_and_commit({.statement = &rest_behind}); }

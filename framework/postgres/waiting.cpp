@@ -214,9 +214,13 @@ std::vector<WaitingMessage> PostgresInbox::take_due(std::string_view consumer, T
                                                     std::span<const std::string> reacts) {
   const std::vector<std::string> parameters{std::string(consumer), micros(now), std::to_string(limit),
                                             array_of(reacts)};
+  std::vector<Command> commands;
   for (const auto* statement : {&take, &take_left, &take_gaps})
-    if (auto due = to_waiting(session_.run(*statement, parameters)); !due.empty()) return due;
-  return {};
+    commands.push_back({.statement = statement, .parameters = parameters});
+  std::vector<WaitingMessage> due;
+  for (const auto& rows : session_.run_all(std::move(commands)))
+    for (std::size_t i = 0; i < rows.size() && due.size() < limit; ++i) due.push_back(to_waiting(rows, i));
+  return due;
 }
 
 void PostgresInbox::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {

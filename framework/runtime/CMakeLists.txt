@@ -4,11 +4,13 @@ quadrille_library(manual SOURCES config/manual.cpp DEPS CLI11::CLI11)
 # The loops, over the ports alone.
 quadrille_library(runtime
   SOURCES
+    commands/command_runner.cpp
     commands/edge_service.cpp
     common/fault_point.cpp
     config/common_options.cpp
     config/configuration.cpp
     config/settings.cpp
+    config/step_limit_text.cpp
     control/acts.cpp
     control/control.cpp
     control/control_messages.cpp
@@ -17,11 +19,19 @@ quadrille_library(runtime
     control/questions.cpp
     control/registrar.cpp
     control/vitals.cpp
-    delivery/batch.cpp
     delivery/beginning.cpp
     delivery/dispatcher.cpp
-    delivery/gate.cpp
+    delivery/message_jobs.cpp
     delivery/waiting_room.cpp
+    engine/engine.cpp
+    engine/gate.cpp
+    engine/key_guard.cpp
+    engine/scheduler.cpp
+    engine/step_profiles.cpp
+    engine/step_session.cpp
+    engine/step_transaction.cpp
+    engine/watchdog.cpp
+    engine/worker_pool.cpp
     leases/lease_keeper.cpp
     leases/lease_round.cpp
     outbox/relay.cpp
@@ -30,6 +40,7 @@ quadrille_library(runtime
     service/service.cpp
     service/store_clock.cpp
     steps/event_handler.cpp
+    steps/failure.cpp
     steps/hand.cpp
     steps/part.cpp
     steps/patience.cpp
@@ -39,6 +50,7 @@ quadrille_library(runtime
     steps/tally.cpp
     steps/unit_of_work.cpp
     timers/sweeper.cpp
+    timers/timer_job.cpp
   DEPS quadrille::api quadrille::core quadrille::contract quadrille::telemetry quadrille::http Threads::Threads
   PRIVATE quadrille::version quadrille::manual CLI11::CLI11)
 target_compile_definitions(quadrille_runtime PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" $<$<BOOL:${QUADRILLE_FAULT_POINTS}>:QUADRILLE_FAULT_POINTS>)

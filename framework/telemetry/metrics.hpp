@@ -15,6 +15,7 @@ enum class Counter {
   sagas_finished,        ///< saga, state
   steps_done,            ///< step, event
   step_retries,          ///< reason
+  step_timeouts,         ///< step
   messages_parked,       ///< reason
   messages_resumed,      ///< how
   inbox_duplicates,      //
@@ -43,6 +44,9 @@ enum class Gauge {
   consumer_pending,   ///< context
   broker_connected,   //
   leases_current,     //
+  steps_running,      ///< step
+  steps_hanging,      ///< step
+  jobs_queued,        //
 };
 enum class Histogram {
   saga_duration,         ///< saga

@@ -3,8 +3,6 @@
 #include "contract/topology.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
-#include "quadrille/edge.hpp"
-#include "runtime/commands/edge_service.hpp"
 
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
@@ -15,6 +13,14 @@
 #include <tuple>
 
 namespace quadrille::testing {
+namespace {
+
+TimePoint next_job(const World::Instance& instance) {
+  const auto next = instance.loops ? instance.loops->engine().next_start() : std::nullopt;
+  return next ? VirtualClock::time_of(*next) : TimePoint::max();
+}
+
+}  // namespace
 
 Role::Role(Participant& participant, const std::map<std::string, std::chrono::milliseconds>& timeouts)
     : witness(participant),
@@ -62,7 +68,8 @@ void World::start(Instance& instance) {
                                .retry = settings_.retry,
                                .batch = settings_.batch,
                                .poll = std::chrono::milliseconds(0),
-                               .drive = runtime::Drive::steps});
+                               .drive = runtime::Drive::steps,
+                               .trial_runs = settings_.trial_runs});
   instance.due.fill(TimePoint{});
   instance.frozen = false;
 }
@@ -120,7 +127,7 @@ bool World::has_work(const Instance& instance, Loop loop) {
       return instance.due[0] <= clock_.now() &&
              (has_work(instance, Loop::dispatcher) || has_work(instance, Loop::relay));
     case Loop::dispatcher:
-      return actor.store.has_waiting_due(actor.role.part.name()) ||
+      return next_job(instance) <= clock_.now() || actor.store.has_waiting_due(actor.role.part.name()) ||
              broker_.has_delivery_for(actor.role.part.name() + "-");
     case Loop::sweeper:
       return actor.store.next_timer().value_or(TimePoint::max()) <= clock_.now();
@@ -165,6 +172,7 @@ std::optional<TimePoint> World::next_moment() {
   for (const auto& instance : instances_) {
     if (!instance->loops || instance->busy || instance->frozen) continue;
     note(instance->due[static_cast<std::size_t>(Loop::dispatcher)]);
+    note(next_job(*instance));
     // What could be done now and is not waits for a lease, or for another try.
     const bool to_publish = has_work(*instance, Loop::relay);
     if (to_publish) note(instance->due[static_cast<std::size_t>(Loop::relay)]);
@@ -188,14 +196,8 @@ std::string World::command(const google::protobuf::Message& command) {
           std::ranges::find_if(actor->instances, [&](auto i) { return instances_[i]->loops != nullptr; });
       if (place == actor->instances.end())
         throw std::runtime_error("when: " + actor->role.part.name() + " is away and takes no command");
-      const Edge none;
-      runtime::EdgeService edge(actor->role.part, none, store_of(*instances_[*place]),
-                                instances_[*place]->loops->relay(), clock_, actor->role.log,
-                                actor->role.instruments.metrics, {});
-      const std::unique_ptr<google::protobuf::Message> own(command.New());
-      own->CopyFrom(command);
-      const auto answer = edge.run_once(actor->role.part.step(step.name), *own, new_uuid(), command.SerializeAsString(),
-                                        next_traceparent(""));
+      const auto answer = instances_[*place]->loops->commands().run(actor->role.part.step(step.name), command,
+                                                                    {new_uuid(), type, next_traceparent("")});
       google::protobuf::Struct body;
       if (answer.status != 201 || !google::protobuf::util::JsonStringToMessage(answer.body, &body).ok())
         throw std::runtime_error("when: " + type + " was not taken: " + answer.body);

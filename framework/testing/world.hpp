@@ -45,6 +45,7 @@ class World : public runtime::Stopper {
     std::chrono::milliseconds lease_time{10'000};
     runtime::RetryPolicy retry;
     std::size_t batch = 100;
+    std::uint32_t trial_runs = runtime::Engine::Settings{}.trial_runs;
   };
   enum class Loop { leases, dispatcher, sweeper, relay };
   static constexpr std::array all_loops{Loop::leases, Loop::dispatcher, Loop::sweeper, Loop::relay};

@@ -21,7 +21,7 @@ void decide(const Event& event) {
   static const telemetry::Log log("payment", telemetry::Level::off, telemetry::Format::text);
   static const SystemClock clock;
   const runtime::EventHandler handler(part, log);
-  static_cast<void>(handler.keys(event));
+  static_cast<void>(handler.targets(event));
   static_cast<void>(handler.shown("it failed", event));
   memory::MemoryStore store(clock);
   const auto transaction = store.begin();

@@ -40,8 +40,9 @@ class Growth : public ::testing::Test {
       const std::vector<Deadline> deadlines{
           {.id = new_uuid(), .step = "Late", .key = key, .saga_id = key, .due_at = now}};
       step->deadlines().arm(deadlines);
-      EXPECT_EQ(step->idempotency().claim("scope", key, "hash", std::chrono::hours(1)), std::nullopt);
-      step->idempotency().complete("scope", key, 200, "{}");
+      EXPECT_TRUE(step->key_locks().lock(std::vector{key}).busy.empty());
+      EXPECT_TRUE(step->idempotency().find(std::vector<IdempotencyKeys::Name>{{"scope", key}}).empty());
+      step->idempotency().put({{{"scope", key}, {"hash", 200, "{}"}}}, std::chrono::hours(1));
       for (const auto& entry : step->commit()) positions.push_back(entry.position);
     }
     {

@@ -212,20 +212,15 @@ TEST(Postgres, AWrongStatementOfAServiceConcernsItsStepOnly) {
   }
 }
 
-TEST(Postgres, TellsThatAnIdempotencyKeyIsBeingServedInsteadOfWaitingForIt) {
+TEST(Postgres, ReportsALockedKeyInsteadOfWaitingForIt) {
   const support::TemporaryDatabase database;
   const auto store = postgres::connect({.url = database.service_url(), .application_name = "test"});
-  const auto claim = [&](Transaction& transaction) {
-    return transaction.idempotency().claim("Place", "k", "hash", std::chrono::hours(1));
-  };
+  using Keys = std::vector<std::string>;
   const auto first = store->begin();
-  EXPECT_FALSE(claim(*first));
-  const auto second = claim(*store->begin());
-  ASSERT_TRUE(second);
-  EXPECT_FALSE(second->done);
-  first->idempotency().complete("Place", "k", 201, "{}");
+  EXPECT_TRUE(first->key_locks().lock(Keys{"a"}).busy.empty());
+  EXPECT_EQ(store->begin()->key_locks().lock(Keys{"a", "b"}).busy, std::set<std::string>{"a"});
   first->commit();
-  EXPECT_TRUE(claim(*store->begin())->done);
+  EXPECT_TRUE(store->begin()->key_locks().lock(Keys{"a", "b"}).busy.empty());
 }
 
 TEST(Postgres, MakesAndDropsPartitionsOfTheInboxAsAService) {

@@ -224,41 +224,40 @@ TEST_P(StoreContract, TakesOverALeaseThatHasRunOut) {
   EXPECT_EQ(taken[0].epoch, 2U);
 }
 
-TEST_P(StoreContract, AnswersARepeatedRequestWithWhatTheFirstGot) {
-  const auto claim = [&](const std::string& hash) {
-    std::optional<IdempotencyKeys::Entry> entry;
+TEST_P(StoreContract, KeepsACommittedResponseUntilItExpires) {
+  const std::vector<IdempotencyKeys::Name> names{{"Place", "key-1"}};
+  const auto put = [&](const std::string& hash, milliseconds retention) {
     commit([&](Transaction& transaction) {
-      entry = transaction.idempotency().claim("Place", "key-1", hash, hours(1));
-      if (!entry) transaction.idempotency().complete("Place", "key-1", 201, "{\"key\":\"" + hash + "\"}");
+      transaction.idempotency().put({{names[0], {hash, 201, "{}"}}}, retention);
     });
-    return entry;
   };
-  EXPECT_FALSE(claim("h1"));
-  const auto known = claim("h1");
-  ASSERT_TRUE(known);
-  EXPECT_TRUE(known->done);
-  EXPECT_EQ(known->status, 201);
-  EXPECT_EQ(known->response, "{\"key\":\"h1\"}");
-  EXPECT_EQ(claim("h2")->request_hash, "h1");
+  const auto found = [&] { return store().begin()->idempotency().find(names); };
+  store().begin()->idempotency().put({{names[0], {"rolled back", 201, "{}"}}}, hours(1));
+  put("expired", milliseconds(0));
+  EXPECT_TRUE(found().empty());
+  put("first", hours(1));
+  EXPECT_THROW(put("second", hours(1)), Error);
+  const auto entry = found().at(names[0]);
+  EXPECT_EQ(entry.request_hash, "first");
+  EXPECT_EQ(entry.status, 201);
+  EXPECT_EQ(entry.response, "{}");
 }
 
-TEST_P(StoreContract, GivesAnExpiredIdempotencyKeyToAnybody) {
-  const auto claim = [&](const std::string& hash) {
-    std::optional<IdempotencyKeys::Entry> known;
-    commit([&](Transaction& transaction) {
-      known = transaction.idempotency().claim("Place", "key-1", hash, milliseconds(0));
-    });
-    return known;
-  };
-  EXPECT_FALSE(claim("h1"));
-  EXPECT_FALSE(claim("h2"));
-}
-
-TEST_P(StoreContract, GivesAnIdempotencyKeyBackWhenItsTransactionFails) {
-  look([&](Transaction& transaction) { return transaction.idempotency().claim("Place", "key-1", "h", hours(1)); });
+TEST_P(StoreContract, AnAttemptRunsWhileItsOwnerLivesAndEndsOnlyByItsOwner) {
+  using Attempts = std::vector<KeyLocks::Attempt>;
+  const Attempts attempts{{"key", "job", "one", 2, store().now() + hours(1)}};
+  const auto found = [&] { return store().begin()->key_locks().lock(std::vector<std::string>{"key"}).attempts; };
   commit([&](Transaction& transaction) {
-    EXPECT_FALSE(transaction.idempotency().claim("Place", "key-1", "h", hours(1)));
+    EXPECT_EQ(transaction.leases().acquire(std::vector<std::string>{"instance/one"}, "one", hours(1)).size(), 1U);
+    transaction.key_locks().begin(attempts);
+    transaction.key_locks().end(Attempts{{"key", "job", "another"}});
   });
+  EXPECT_TRUE(found().at("key").running);
+  EXPECT_EQ(found().at("key").starts, 2U);
+  commit([&](Transaction& transaction) { transaction.leases().release("one"); });
+  EXPECT_FALSE(found().at("key").running);
+  commit([&](Transaction& transaction) { transaction.key_locks().end(attempts); });
+  EXPECT_TRUE(found().empty());
 }
 
 TEST_P(StoreContract, RingsAcrossThreads) {

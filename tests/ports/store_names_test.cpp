@@ -44,8 +44,7 @@ TEST_P(StoreContract, KeepsHostileNamesOfWhatIsHeldArmedAndAsked) {
     transaction.deadlines().arm(std::span(&deadline, 1));
     EXPECT_TRUE(transaction.quantities().add(hostile, 5));
     EXPECT_TRUE(transaction.quantities().hold(hostile, hostile, 5, now));
-    EXPECT_FALSE(transaction.idempotency().claim("Place", hostile, hostile, std::chrono::hours(1)));
-    transaction.idempotency().complete("Place", hostile, 201, hostile);
+    transaction.idempotency().put({{{"Place", hostile}, {hostile, 201, hostile}}}, std::chrono::hours(1));
     EXPECT_EQ(transaction.leases().acquire(std::span(&hostile, 1), hostile, std::chrono::seconds(10)).size(), 1U);
   });
   commit([&](Transaction& transaction) {
@@ -54,9 +53,8 @@ TEST_P(StoreContract, KeepsHostileNamesOfWhatIsHeldArmedAndAsked) {
     EXPECT_EQ(due[0].key, hostile);
     EXPECT_EQ(transaction.deadlines().armed(hostile, 10).size(), 1U);
     EXPECT_EQ(transaction.quantities().release(hostile, hostile), 5);
-    const auto known = transaction.idempotency().claim("Place", hostile, hostile, std::chrono::hours(1));
-    ASSERT_TRUE(known);
-    EXPECT_EQ(known->response, hostile);
+    const IdempotencyKeys::Name name{"Place", hostile};
+    EXPECT_EQ(transaction.idempotency().find(std::span(&name, 1)).at(name).response, hostile);
     EXPECT_TRUE(transaction.leases().acquire(std::span(&hostile, 1), "another", std::chrono::seconds(10)).empty());
   });
 }

@@ -14,12 +14,13 @@ enum class Flaw {
   early_ack,      ///< acknowledged when received, before anything of it is committed
   early_removal,  ///< out of the outbox before the broker has it
   no_token,       ///< whoever had a lease is taken to have it still
+  no_attempt,     ///< steps that run outside a transaction are invisible
 };
-inline constexpr std::array all_flaws{Flaw::no_claim, Flaw::no_fence, Flaw::early_ack, Flaw::early_removal,
-                                      Flaw::no_token};
+inline constexpr std::array all_flaws{Flaw::no_claim,      Flaw::no_fence, Flaw::early_ack,
+                                      Flaw::early_removal, Flaw::no_token, Flaw::no_attempt};
 
 [[nodiscard]] inline std::string name_of(Flaw flaw) {
-  constexpr std::array names{"none", "no_claim", "no_fence", "early_ack", "early_removal", "no_token"};
+  constexpr std::array names{"none", "no_claim", "no_fence", "early_ack", "early_removal", "no_token", "no_attempt"};
   return names.at(static_cast<std::size_t>(flaw));
 }
 inline std::ostream& operator<<(std::ostream& out, Flaw flaw) { return out << name_of(flaw); }

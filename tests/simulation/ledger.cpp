@@ -19,10 +19,32 @@ void Ledger::check(quadrille::Transaction& transaction, const std::string& owner
     history_.find(participant_ + " has lost count of " + difference);
   if (work.outbox_removed) check_lease(transaction.leases(), owner, quadrille::runtime::Relay::lease_name);
   std::set<std::string> lanes;
-  for (const auto& id : work.claimed)
-    if (const auto event = history_.events.find(id); event != history_.events.end())
-      lanes.insert(quadrille::runtime::lane_lease(quadrille::lane_of(event->second.stream.key)));
+  for (const auto& id : work.claimed) {
+    const auto event = history_.events.find(id);
+    if (event == history_.events.end()) continue;
+    const auto& key = event->second.stream.key;
+    const auto& attempt = work.attempts[key];
+    if (attempt.owner != owner || attempt.job != id)
+      lanes.insert(quadrille::runtime::lane_lease(quadrille::lane_of(key)));
+  }
   for (const auto& lane : lanes) check_lease(transaction.leases(), owner, lane);
+  for (const auto& event : work.said)
+    if (const auto& attempt = work.attempts[event.stream.key];
+        !owner.empty() && attempt.running && attempt.owner != owner)
+      history_.find(owner + " overtakes a running step of " + attempt.owner + " on " + event.stream.key);
+  add_earlier_runs(owner);
+}
+
+void Ledger::add_earlier_runs(const std::string& owner) {
+  const auto& earlier = runs[owner];
+  for (const auto& event : work.said) {
+    const auto returned_it = [&](const auto& run) {
+      return run.saga_id == event.saga_id && std::ranges::count(run.said, event.type) > 0;
+    };
+    if (std::ranges::any_of(work.runs, returned_it)) continue;
+    if (const auto run = std::find_if(earlier.rbegin(), earlier.rend(), returned_it); run != earlier.rend())
+      work.runs.push_back(*run);
+  }
 }
 
 void Ledger::check_lease(quadrille::Leases& leases, const std::string& owner, const std::string& lease) {

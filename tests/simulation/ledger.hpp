@@ -38,11 +38,14 @@ class Ledger {
     std::vector<std::string> done_waiting;
     std::vector<quadrille::Event> said;
     std::vector<quadrille::testing::StepRun> runs;
+    std::map<std::string, quadrille::KeyLocks::Attempt> attempts;  ///< as it found them
     bool outbox_removed = false;
     Books books;  ///< as they are after it
   };
   Books books;
   Work work;
+  /// By owner. A later transaction than the one that ran a step may record its events.
+  std::map<std::string, std::vector<quadrille::testing::StepRun>> runs;
   std::map<std::string, std::map<std::string, std::uint64_t>> epochs;  ///< by owner and lease, given last
 
   /// What has to hold within the transaction that is about to be committed by `owner`; empty: no instance.
@@ -53,6 +56,7 @@ class Ledger {
 
  private:
   void check_lease(quadrille::Leases& leases, const std::string& owner, const std::string& lease);
+  void add_earlier_runs(const std::string& owner);
   void handle(const std::vector<std::string>& message_ids);
 
   const std::string participant_;

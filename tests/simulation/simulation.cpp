@@ -9,7 +9,7 @@ namespace simulation {
 
 Outcome simulate(Cast& cast, std::uint64_t seed, const Schedule& schedule, Flaw flaw) {
   const quadrille::SeededRandom random(seed);
-  Stage stage(cast, flaw);
+  Stage stage(cast, flaw, seed % 2 == 0 ? 100 : 0);  // half of the schedules treat every step as slow
   try {
     for (const auto& decision : schedule) {
       stage.perform(decision);

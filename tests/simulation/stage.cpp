@@ -19,11 +19,14 @@ using namespace quadrille;
 using namespace quadrille::testing;
 using std::chrono::milliseconds;
 
-Stage::Stage(Cast& cast, Flaw flaw) : flaw_(flaw) {
+Stage::Stage(Cast& cast, Flaw flaw, std::uint32_t trial_runs) : World({.trial_runs = trial_runs}), flaw_(flaw) {
   for (std::size_t i = 0; i < participants; ++i) {
     ledgers_.push_back(std::make_unique<Ledger>(cast.roles[i].part.name(), history_));
     auto& ledger = *ledgers_.back();
-    cast.roles[i].witness.on_run([&ledger](const StepRun& run) { ledger.work.runs.push_back(run); });
+    cast.roles[i].witness.on_run([this, &ledger](const StepRun& run) {
+      ledger.work.runs.push_back(run);
+      ledger.runs[acting() ? owner() : ""].push_back(run);
+    });
     add(cast.roles[i], instances_of_each);
     actors()[i]->store.on_moment([this, &ledger](memory::MemoryStore::Moment moment) {
       if (moment == memory::MemoryStore::Moment::after_commit) ledger.committed();

@@ -165,6 +165,23 @@ class WatchedLeases final : public Leases {
   const Flaw flaw_;
 };
 
+class WatchedKeyLocks final : public KeyLocks {
+ public:
+  WatchedKeyLocks(KeyLocks& inner, Ledger& ledger, Flaw flaw) : inner_(inner), ledger_(ledger), flaw_(flaw) {}
+  [[nodiscard]] State lock(std::span<const std::string> keys) override {
+    auto state = inner_.lock(keys);
+    ledger_.work.attempts = state.attempts;
+    return flaw_ == Flaw::no_attempt ? State{} : state;
+  }
+  void begin(std::span<const Attempt> attempts) override { inner_.begin(attempts); }
+  void end(std::span<const Attempt> attempts) override { inner_.end(attempts); }
+
+ private:
+  KeyLocks& inner_;
+  Ledger& ledger_;
+  const Flaw flaw_;
+};
+
 }  // namespace
 
 class WatchedTransaction final : public Transaction {
@@ -180,6 +197,7 @@ class WatchedTransaction final : public Transaction {
   Quantities& quantities() override { return inner_->quantities(); }
   Leases& leases() override { return leases_; }
   IdempotencyKeys& idempotency() override { return inner_->idempotency(); }
+  KeyLocks& key_locks() override { return key_locks_; }
   AuditTrail& audit() override { return inner_->audit(); }
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return inner_->sql(statement, parameters);
@@ -195,6 +213,7 @@ class WatchedTransaction final : public Transaction {
   WatchedEvents events_{inner_->events(), store_.ledger_};
   WatchedOutbox outbox_{inner_->outbox(), store_.ledger_};
   WatchedInbox inbox_{inner_->inbox(), store_.ledger_, store_.history_, store_.flaw_};
+  WatchedKeyLocks key_locks_{inner_->key_locks(), store_.ledger_, store_.flaw_};
   WatchedLeases leases_{inner_->leases(), store_.ledger_, store_.flaw_};
 };
 

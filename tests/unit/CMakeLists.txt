@@ -7,7 +7,7 @@ quadrille_test(services_test
   SOURCES services/inventory_test.cpp services/order_test.cpp services/payment_test.cpp services/reminder_test.cpp services/shipping_test.cpp
   DEPS reminder_contract quadrille::testing quadrille::shop_order quadrille::shop_payment quadrille::shop_inventory quadrille::shop_shipping LABELS unit)
 quadrille_test(runtime_test
-  SOURCES runtime/batch_size_test.cpp runtime/configuration_test.cpp runtime/control_test.cpp runtime/dispatcher_test.cpp runtime/edge_test.cpp runtime/lease_round_test.cpp runtime/part_test.cpp runtime/personal_text_test.cpp runtime/registrar_test.cpp runtime/relay_test.cpp runtime/slow_steps_test.cpp runtime/snapshot_test.cpp runtime/step_context_test.cpp runtime/store_clock_test.cpp runtime/supervision_test.cpp runtime/timers_test.cpp
+  SOURCES runtime/configuration_test.cpp runtime/control_test.cpp runtime/dispatcher_test.cpp runtime/edge_test.cpp runtime/lease_round_test.cpp runtime/part_test.cpp runtime/personal_text_test.cpp runtime/registrar_test.cpp runtime/relay_test.cpp runtime/slow_steps_test.cpp runtime/snapshot_test.cpp runtime/step_context_test.cpp runtime/store_clock_test.cpp runtime/supervision_test.cpp runtime/timers_test.cpp
           runtime/versions_test.cpp runtime/vitals_test.cpp
   DEPS quadrille::runtime CLI11::CLI11 quadrille::asking quadrille::memory quadrille::test_support quadrille::shop_payment quadrille::shop_order PkgConfig::httplib nlohmann_json::nlohmann_json LABELS unit)
 quadrille_test(http_test SOURCES http/http_server_test.cpp http/rate_test.cpp DEPS quadrille::http PkgConfig::httplib LABELS unit)

@@ -136,7 +136,7 @@ class Upcast : public ::testing::Test {
   std::vector<std::string> hear(const Event& event) {
     const telemetry::Log log("test", telemetry::Level::error, telemetry::Format::text);
     const runtime::EventHandler handler(part_, log);
-    EXPECT_EQ(handler.keys(event), std::set<std::string>{"42"});
+    EXPECT_EQ(handler.targets(event).keys, std::set<std::string>{"42"});
     EXPECT_TRUE(part_.knows(event.type)) << "else it is parked";
     const auto transaction = store_.begin();
     runtime::UnitOfWork unit(part_, *transaction, {}, clock_.now());
@@ -201,7 +201,7 @@ TEST_F(Upcast, WhateverAnUpcasterThrowsConcernsItsEventOnly) {
   const auto event = recorded("legacy.v1.OrderTaken", of_nobody, "shop", {"shop", "42"});
   const telemetry::Log log("test", telemetry::Level::error, telemetry::Format::text);
   const runtime::EventHandler handler(part_, log);
-  EXPECT_TRUE(handler.keys(event).empty());
+  EXPECT_TRUE(handler.targets(event).keys.empty());
   EXPECT_FALSE(handler.compensates(event));
   EXPECT_EQ(handler.shown("it failed", event), "it failed");
   const auto transaction = store_.begin();

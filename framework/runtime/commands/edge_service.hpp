@@ -5,8 +5,8 @@
 #include "http/http_message.hpp"
 #include "http/http_server.hpp"
 #include "quadrille/edge.hpp"
-#include "runtime/commands/places.hpp"
-#include "runtime/outbox/relay.hpp"
+#include "runtime/commands/command_runner.hpp"
+#include "runtime/common/places.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/unit_of_work.hpp"
 #include "telemetry/log.hpp"
@@ -19,35 +19,32 @@
 
 namespace quadrille::runtime {
 
-/// A participant's commands and views over HTTP. Thread-safe: each request has a transaction of its own. Key claim,
-/// step, events and stored response are one transaction, so a crash leaves no key IN_PROGRESS.
+/// A participant's commands and views over HTTP. Thread-safe.
 class EdgeService {
  public:
   struct Settings {
-    std::chrono::seconds key_time_to_live{24 * 3600};
-    std::uint32_t conflict_retries = 10;
     /// Names who asks; whose keys are apart from those of others then. Empty: all are one caller.
     std::string caller_header;
     Limits limits;
-    /// Requests that are in the database at a time; the others wait. What the loops do needs connections too.
+    /// Views that are in the database at a time; the others wait. What the loops do needs connections too.
     std::ptrdiff_t most_at_once = 4;
   };
 
-  EdgeService(const Part& part, const Edge& edge, Store& store, Relay& relay, const Clock& clock,
-              const telemetry::Log& log, const telemetry::Metrics& metrics, Settings settings);
+  /// Commands in the engine at a time. The server has more threads, so it still answers probes and refuses overload.
+  static constexpr std::ptrdiff_t max_commands = 96;
+  static constexpr std::size_t server_threads = 128;
+
+  EdgeService(const Part& part, const Edge& edge, Store& store, CommandRunner& commands, const Clock& clock,
+              const telemetry::Log& log, Settings settings);
 
   /// Registers every route. The server does not outlive this object.
   void serve(http::HttpServer& server);
-  /// Runs the step for the command unless that was done under the idempotency key before: the answer, then or now.
-  [[nodiscard]] http::Response run_once(const PlannedStep& step, google::protobuf::Message& command,
-                                        const std::string& key, const std::string& hash,
-                                        const std::string& traceparent);
 
  private:
   /// Runs `work` when there is room for it, and turns what it throws into an answer. `work` is given a place for the
   /// command that it reads, whose personal data is not logged.
   template <class Work>
-  [[nodiscard]] http::Response in_turn(const Work& work);
+  [[nodiscard]] http::Response in_turn(Places& places, std::chrono::seconds patience, const Work& work);
   [[nodiscard]] http::Response command(const Edge::CommandRoute& route, const http::Request& request,
                                        MessagePtr& command);
   [[nodiscard]] http::Response view(const Edge::ViewRoute& route, const http::Request& request);
@@ -55,12 +52,12 @@ class EdgeService {
   const Part& part_;
   const Edge& edge_;
   Store& store_;
-  Relay& relay_;
+  CommandRunner& commands_;
   const Clock& clock_;
   const telemetry::Log& log_;
-  const telemetry::Metrics& metrics_;
   const Settings settings_;
-  Places places_;
+  Places view_places_;
+  Places command_places_{max_commands};
 };
 
 }  // namespace quadrille::runtime

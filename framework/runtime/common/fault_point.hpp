@@ -14,7 +14,7 @@ enum class FaultPoint : std::uint8_t {
   claimed,           ///< a batch has entered its messages in the inbox; no step has run
   recorded,          ///< a batch has said everything; nothing is committed
   committed,         ///< a batch is committed; nothing is acknowledged
-  acknowledged,      ///< a batch is over; nobody has rung for the relay
+  acknowledged,      ///< a batch is over; its events may not be published yet
   published,         ///< the broker has an event; it is in the outbox still
   removed,           ///< and is not any more
   waiting_recorded,  ///< a message of the waiting room is handled; nothing is committed

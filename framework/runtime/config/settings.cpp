@@ -5,6 +5,7 @@
 #include "quadrille/exit_code.hpp"
 #include "runtime/config/common_options.hpp"
 #include "runtime/config/configuration.hpp"
+#include "runtime/config/step_limit_text.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -43,6 +44,23 @@ void add_duration(CLI::App& app, const std::string& flag, const std::string& var
       ->default_str(without_spaces(duration_text(target)));
 }
 
+void add_step_limits(CLI::App& app, StepLimits& limits) {
+  app.add_option_function<std::vector<std::string>>(
+         "--step-limit",
+         [&limits](const std::vector<std::string>& entries) {
+           try {
+             for (const auto& entry : entries) read_step_limit(entry, limits);
+           } catch (const std::invalid_argument& error) {
+             throw CLI::ValidationError("--step-limit", error.what());
+           }
+         },
+         "Limit a step in this instance: Charge.concurrency=20 (default 512), Charge.rate=50/s (default none) or "
+         "Charge.timeout=5s (default 5m); may be repeated")
+      ->envname("QUADRILLE_STEP_LIMIT")
+      ->delimiter(',')
+      ->type_name("STEP.LIMIT=VALUE");
+}
+
 void add_timeouts(CLI::App& app, std::map<std::string, std::chrono::milliseconds>& timeouts) {
   app.add_option_function<std::vector<std::string>>(
          "--timeout",
@@ -78,8 +96,8 @@ void add_connections(CLI::App& app, Settings& settings) {
       ->check(CLI::Range(4, 1000))
       ->capture_default_str();
   add_choice(app, "--relay", settings.relay, {{"polling", RelayKind::polling}, {"log-tailing", RelayKind::log_tailing}},
-             "polling reads what is to be published from a table; log-tailing from PostgreSQL's log, sooner and with "
-             "less work, after `quadrille migrate --log-tailing`")
+             "polling reads what is to be published from a table; log-tailing from PostgreSQL's log, after `quadrille "
+             "migrate --log-tailing`")
       ->envname("QUADRILLE_RELAY")
       ->type_name("KIND");
 }
@@ -106,7 +124,7 @@ void add_behaviour(CLI::App& app, Settings& settings) {
       ->envname("QUADRILLE_INSTANCE")
       ->default_str("HOST-PID");
   add_log_options(app, settings.log_level, settings.log_format);
-  app.add_option("--batch", settings.batch, "Deliveries in one transaction at most")
+  app.add_option("--batch", settings.batch, "Most messages, timers and commands in one transaction")
       ->envname("QUADRILLE_BATCH")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
@@ -129,8 +147,9 @@ void add_behaviour(CLI::App& app, Settings& settings) {
   add_duration(app, "--start-timeout", "QUADRILLE_START_TIMEOUT", settings.start_timeout,
                "How long to wait for NATS and PostgreSQL at start");
   add_duration(app, "--stop-timeout", "QUADRILLE_STOP_TIMEOUT", settings.stop_timeout,
-               "How long to go on publishing what is committed when asked to stop");
+               "When stopping, how long to wait for running steps, and then for the outbox to be published");
   add_timeouts(app, settings.timeouts);
+  add_step_limits(app, settings.step_limits);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/common/step_limits.hpp"
 #include "telemetry/log.hpp"
 
 #include <chrono>
@@ -42,6 +43,7 @@ struct Settings {
   std::uint32_t max_hops = 64;
   std::chrono::milliseconds first_retry{200};
   std::map<std::string, std::chrono::milliseconds> timeouts;  ///< of timer steps, by step name
+  StepLimits step_limits;
 };
 
 /// Reads the settings of `participant`. An exit code instead when the process is to end: 0 after --help, 2 after an

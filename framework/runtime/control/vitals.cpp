@@ -54,8 +54,11 @@ Vitals::State Vitals::ready(const std::string& database) const {
       {"broker", broker_.connected() ? "ok" : "the broker is away; what is accepted is published when it is back"},
       {"topology", "ok"},
       {"leases", leases_.current() ? "ok" : "leases could not be renewed in time"}};
+  const auto health = engine_ == nullptr ? Engine::Health{} : engine_->health();
+  reasons["transactions"] = health.failing.empty() ? "ok" : "no step can commit: " + health.failing;
   bool good = true;
   for (const auto& [what, state] : reasons) good = good && state == "ok";
+  reasons["steps"] = health.hanging.empty() ? "ok" : health.hanging;  // other sagas go on, so it stays ready
   return {good, std::move(reasons)};
 }
 

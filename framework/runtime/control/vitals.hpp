@@ -11,12 +11,15 @@
 
 namespace quadrille::runtime {
 
+class Engine;
+
 /// What an operator and a supervisor ask a running instance: /live, /ready and /metrics. Thread-safe.
 class Vitals {
  public:
   /// The topology has been verified before this is made: a service does not start otherwise.
-  Vitals(Store& store, const Broker& broker, const LeaseKeeper& leases, telemetry::Instruments& instruments)
-      : store_(store), broker_(broker), leases_(leases), instruments_(instruments) {}
+  Vitals(Store& store, const Broker& broker, const LeaseKeeper& leases, telemetry::Instruments& instruments,
+         const Engine* engine = nullptr)
+      : store_(store), broker_(broker), leases_(leases), instruments_(instruments), engine_(engine) {}
 
   /// The server does not outlive this object.
   void serve(http::HttpServer& server);
@@ -37,6 +40,7 @@ class Vitals {
   const Broker& broker_;
   const LeaseKeeper& leases_;
   telemetry::Instruments& instruments_;
+  const Engine* const engine_;
 };
 
 }  // namespace quadrille::runtime

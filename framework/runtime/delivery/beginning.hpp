@@ -12,7 +12,7 @@ void begin_where_it_did(Store& store, Topology& topology);
 
 /// Where the streams begin for a participant that starts with new events. That the first version it sees of a stream is
 /// not the first tells nothing: the older ones may have been published before it listened, or may be in the hands of a
-/// process that is frozen. So it asks the broker. Used by one thread.
+/// process that is frozen. So it asks the broker. One thread notes; any may ask.
 class Beginning {
  public:
   Beginning(const Part& part, Store& store, Broker& broker, const telemetry::Log& log)

@@ -28,6 +28,8 @@ class Stopper {
  public:
   virtual ~Stopper() = default;
   virtual void stop_because(const std::string& reason) = 0;
+  /// The instance has stopped, but steps that timed out have not returned. If this returns, the caller waits for them.
+  virtual void steps_still_run() {}
 };
 
 /// Outbox -> broker: publishes, waits for the broker's answers, and only then removes. A crash in between gives a

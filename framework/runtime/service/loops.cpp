@@ -31,25 +31,32 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
                  Relay::Settings{.until_removal = std::chrono::milliseconds(settings_.drive == Drive::threads ? 20 : 0),
                                  .beat = [&instruments] { instruments.heartbeats.beat(telemetry::Loop::relay); },
                                  .drive = settings_.drive});
-  dispatcher_.emplace(
-      part, store, broker, *relay_, *leases_, settings_.retry, clock, log, instruments, stopper,
-      Dispatcher::Settings{
-          .batch = settings_.batch, .poll = settings_.poll, .limits = limits, .drive = settings_.drive});
-  sweeper_.emplace(part, store, *relay_, clock, log, instruments, stopper,
-                   Sweeper::Settings{.drive = settings_.drive,
-                                     .limits = limits,
-                                     .backoff = settings_.retry.backoff,
-                                     .max_attempts = settings_.retry.max_attempts,
-                                     .log_kept = [&source = source] { return source.lag_bytes(); }});
+  engine_.emplace(Engine::Context{part, store, *leases_, clock, log, instruments, stopper,
+                                  [this](std::vector<Outbox::Entry> recorded) { relay_->offer(std::move(recorded)); }},
+                  Engine::Settings{.batch = settings_.batch,
+                                   .database_connections = settings_.database_connections,
+                                   .max_attempts = settings_.retry.max_attempts,
+                                   .trial_runs = settings_.trial_runs,
+                                   .limits = limits,
+                                   .step_limits = settings_.step_limits,
+                                   .drive = settings_.drive});
+  commands_.emplace(*engine_);
+  dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll);
+  sweeper_.emplace(*engine_, settings_.retry,
+                   Sweeper::Settings{.log_kept = [&source = source] { return source.lag_bytes(); }});
 }
 
 Loops::~Loops() {
+  sweeper_->stop();
+  dispatcher_->stop();
+  engine_->stop(settings_.stop_timeout);
   sweeper_.reset();
   dispatcher_.reset();
   if (settings_.drive == Drive::threads && !relay_->drain(settings_.stop_timeout))
     log_.warn("stopped with events in the outbox; the next instance publishes them");
   relay_.reset();
   leases_.reset();
+  if (engine_->health().abandoned > 0) engine_->context().stopper.steps_still_run();
 }
 
 }  // namespace quadrille::runtime

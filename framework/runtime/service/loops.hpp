@@ -4,6 +4,7 @@
 #include "core/clock.hpp"
 #include "core/outbox_source.hpp"
 #include "core/store.hpp"
+#include "runtime/commands/command_runner.hpp"
 #include "runtime/common/drive.hpp"
 #include "runtime/delivery/dispatcher.hpp"
 #include "runtime/leases/lease_keeper.hpp"
@@ -30,12 +31,15 @@ class Loops {
   struct Settings {
     std::string instance;
     std::chrono::milliseconds lease_time{10'000};
-    std::chrono::milliseconds stop_timeout{10'000};  ///< for draining the outbox at the end
+    std::chrono::milliseconds stop_timeout{10'000};  ///< for running steps at the end, and again for the outbox
     RetryPolicy retry;
     std::size_t batch = 100;
     std::uint32_t max_hops = Limits{}.max_hops;
     std::chrono::milliseconds poll{200};  ///< longest wait for a delivery, and between looks at what is due
     Drive drive = Drive::threads;
+    int database_connections = 8;
+    StepLimits step_limits;
+    std::uint32_t trial_runs = Engine::Settings{}.trial_runs;
   };
   struct Ports {
     Store& store;
@@ -52,6 +56,8 @@ class Loops {
 
   [[nodiscard]] LeaseKeeper& leases() { return *leases_; }
   [[nodiscard]] Relay& relay() { return *relay_; }
+  [[nodiscard]] Engine& engine() { return *engine_; }
+  [[nodiscard]] CommandRunner& commands() { return *commands_; }
   [[nodiscard]] Dispatcher& dispatcher() { return *dispatcher_; }
   [[nodiscard]] Sweeper& sweeper() { return *sweeper_; }
 
@@ -60,6 +66,8 @@ class Loops {
   const Settings settings_;
   std::optional<LeaseKeeper> leases_;
   std::optional<Relay> relay_;
+  std::optional<Engine> engine_;
+  std::optional<CommandRunner> commands_;
   std::optional<Dispatcher> dispatcher_;
   std::optional<Sweeper> sweeper_;
 };

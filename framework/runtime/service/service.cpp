@@ -22,14 +22,16 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
                       .stop_timeout = settings.stop_timeout,
                       .retry = {.max_attempts = settings.max_attempts, .backoff = {.first = settings.first_retry}},
                       .batch = settings.batch,
-                      .max_hops = settings.max_hops});
+                      .max_hops = settings.max_hops,
+                      .database_connections = settings.database_connections,
+                      .step_limits = settings.step_limits});
   registrar_.emplace(part, broker, log, settings.instance);
   edge_.emplace(
-      part, edge, store, loops_->relay(), clock, log, instruments.metrics,
+      part, edge, store, loops_->commands(), clock, log,
       EdgeService::Settings{.caller_header = settings.http_caller,
                             .limits = {.max_message_bytes = broker.max_message_bytes(), .max_hops = settings.max_hops},
                             .most_at_once = std::max(1, settings.database_connections / 2)});
-  vitals_.emplace(store, broker, loops_->leases(), instruments);
+  vitals_.emplace(store, broker, loops_->leases(), instruments, &loops_->engine());
   control_.emplace(part, store, source, broker, loops_->leases(), *vitals_, clock, log,
                    Control::Instance{settings.instance, settings.relay});
   open_servers();
@@ -37,7 +39,8 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
 
 void Service::open_servers() {
   if (!settings_.http.empty()) {
-    http_.emplace(http::Tls{}, http::Limits{.requests_per_second = settings_.http_rate});
+    http_.emplace(http::Tls{},
+                  http::Limits{.requests_per_second = settings_.http_rate, .workers = EdgeService::server_threads});
     edge_->serve(*http_);
     vitals_->serve(*http_);
     metrics_port_ = http_port_ = http_->start(settings_.http, "http");

@@ -9,17 +9,19 @@
 
 namespace quadrille::runtime {
 
-std::set<std::string> EventHandler::keys(const Event& event) const {
-  std::set<std::string> keys;
-  if (!may_start_something(event)) return keys;
+EventHandler::Targets EventHandler::targets(const Event& event) const {
+  Targets targets;
+  if (!may_start_something(event)) return targets;
   try {
     for (const auto& message : part_.read(event.type, event.payload))
-      if (const auto key = part_.key_of(*message); !part_.started_by(message->GetTypeName()).empty() && is_key(key))
-        keys.insert(key);
-  } catch (const std::exception&) {  // an upcaster may throw anything
-    return {};                       // handle() says so, where it is isolated from the rest of its batch
+      for (const auto* step : part_.started_by(message->GetTypeName())) {
+        targets.steps.insert(step->declared->name);
+        if (auto key = part_.key_of(*message); is_key(key)) targets.keys.insert(std::move(key));
+      }
+  } catch (...) {  // an upcaster may throw anything
+    return {};     // handle() says so, where it is isolated from the rest of its batch
   }
-  return keys;
+  return targets;
 }
 
 void EventHandler::handle(const Event& event, UnitOfWork& unit, std::uint32_t attempt) const {
@@ -31,7 +33,7 @@ void EventHandler::handle(const Event& event, UnitOfWork& unit, std::uint32_t at
 std::string EventHandler::shown(std::string error, const Event& event) const {
   try {
     for (const auto& message : part_.read(event.type, event.payload)) error = without_personal(error, *message);
-  } catch (const std::exception&) {
+  } catch (...) {
     return error;  // what cannot be read has not got as far as a step
   }
   return error;
@@ -61,7 +63,7 @@ bool EventHandler::compensates(const Event& event) const {
   try {
     return std::ranges::any_of(part_.read(event.type, event.payload),
                                [&](const auto& message) { return compensated_by(message->GetTypeName()); });
-  } catch (const std::exception&) {
+  } catch (...) {
     return false;
   }
 }

@@ -6,6 +6,7 @@
 #include "telemetry/log.hpp"
 
 #include <cstdint>
+#include <mutex>
 #include <set>
 #include <string>
 #include <utility>
@@ -13,14 +14,18 @@
 
 namespace quadrille::runtime {
 
-/// Runs every step that an event starts, or that what it says today does. Thread-safe but for know_newer().
+/// Runs every step that an event starts, or that what it says today does. Thread-safe.
 class EventHandler {
  public:
   EventHandler(const Part& part, const telemetry::Log& log)
       : part_(part), log_(log), heard_types_(part.heard_types()) {}
 
-  /// The keys of the aggregates that will decide about the event; empty when it starts no step or cannot be read.
-  [[nodiscard]] std::set<std::string> keys(const Event& event) const;
+  struct Targets {
+    std::set<std::string> steps;
+    std::set<std::string> keys;  ///< of their aggregates
+  };
+  /// What the event starts; empty when it starts no step or cannot be read.
+  [[nodiscard]] Targets targets(const Event& event) const;
   /// `attempt`: how often the event was delivered or tried, this time included. Throws what a step throws.
   void handle(const Event& event, UnitOfWork& unit, std::uint32_t attempt = 1) const;
   /// True when the event starts a compensation: that is tried for ever.
@@ -31,9 +36,13 @@ class EventHandler {
   /// To which types of events something here reacts.
   [[nodiscard]] const std::vector<std::string>& heard_types() const { return heard_types_; }
   /// `types` of events for which newer versions of the participant have steps.
-  void know_newer(std::set<std::string> types) { newer_types_ = std::move(types); }
+  void know_newer(std::set<std::string> types) {
+    const std::scoped_lock lock(mutex_);
+    newer_types_ = std::move(types);
+  }
   /// Nothing here reacts to the event, and a newer version does: it is kept for that one.
   [[nodiscard]] bool leaves(const Event& event) const {
+    const std::scoped_lock lock(mutex_);
     return newer_types_.contains(event.type) && !may_start_something(event);
   }
 
@@ -45,6 +54,7 @@ class EventHandler {
   const Part& part_;
   const telemetry::Log& log_;
   const std::vector<std::string> heard_types_;
+  mutable std::mutex mutex_;
   std::set<std::string> newer_types_;
 };
 

@@ -2,7 +2,7 @@
 
 #include "core/backoff.hpp"
 #include "core/store.hpp"
-#include "runtime/steps/step_failed.hpp"
+#include "runtime/steps/failure.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -27,10 +27,11 @@ struct RetryPolicy {
     message.reason_class = failure.reason_class;
     message.step = failure.step;
     const bool told = message.stuck;  // and again after a person has had it tried, which counts anew
-    const bool out_of_patience = failure.hopeless
+    const bool out_of_patience = failure.hopeless()
                                      ? !told || message.attempts == 1
                                      : message.attempts == max_attempts || (message.attempts > max_attempts && !told);
-    const bool give_up = !never_give_up && (failure.hopeless || message.attempts >= max_attempts);
+    const bool give_up = failure.kind == Failure::Kind::crashed ||
+                         (!never_give_up && (failure.hopeless() || message.attempts >= max_attempts));
     message.state = give_up ? Waiting::parked : Waiting::retry;
     message.due_at = now + backoff.delay(message.attempts);
     const bool stuck_now = give_up || (never_give_up && out_of_patience);

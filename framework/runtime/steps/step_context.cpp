@@ -9,11 +9,12 @@
 
 namespace quadrille::runtime {
 
-StepContext::StepContext(const PlannedStep& step, Transaction& transaction, std::string key, std::string saga_id,
+StepContext::StepContext(const PlannedStep& step, StepDatabase& database, std::string key, std::string saga_id,
                          TimePoint now)
-    : step_(step), transaction_(transaction), key_(std::move(key)), saga_id_(std::move(saga_id)), now_(now) {}
+    : step_(step), database_(database), key_(std::move(key)), saga_id_(std::move(saga_id)), now_(now) {}
 
 std::string StepContext::idempotency_key() const {
+  database_.before_outside_call();
   return saga_id_ + ":" + step_.declared->name + ":" + (step_.is_compensation() ? "undo" : "do");
 }
 
@@ -43,7 +44,9 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
                 "step " + step_.declared->name + " holds " + std::string(resource) +
                     " twice; a saga has one hold on a resource: hold the sum at once",
                 ReasonClass::technical);
-  const bool holds = transaction_.quantities().hold(resource, saga_id_, amount, now_ + longest);
+  const bool holds = database_.query([&](Transaction& transaction) {
+    return transaction.quantities().hold(resource, saga_id_, amount, now_ + longest);
+  });
   if (holds) held_.emplace(resource);
   return holds;
 }
@@ -54,16 +57,17 @@ void StepContext::forget(std::string_view resource) {
 
 std::int64_t StepContext::release(std::string_view resource) {
   forget(resource);
-  return transaction_.quantities().release(resource, saga_id_);
+  return database_.query(
+      [&](Transaction& transaction) { return transaction.quantities().release(resource, saga_id_); });
 }
 
 std::int64_t StepContext::settle(std::string_view resource) {
   forget(resource);
-  return transaction_.quantities().settle(resource, saga_id_);
+  return database_.query([&](Transaction& transaction) { return transaction.quantities().settle(resource, saga_id_); });
 }
 
 bool StepContext::add(std::string_view resource, std::int64_t delta) {
-  return transaction_.quantities().add(resource, delta);
+  return database_.query([&](Transaction& transaction) { return transaction.quantities().add(resource, delta); });
 }
 
 void StepContext::deadline(std::string_view timer_step, std::chrono::milliseconds after) {
@@ -76,7 +80,7 @@ void StepContext::deadline(std::string_view timer_step, std::chrono::millisecond
 }
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
-  return transaction_.sql(statement, parameters);
+  return database_.query([&](Transaction& transaction) { return transaction.sql(statement, parameters); });
 }
 
 }  // namespace quadrille::runtime

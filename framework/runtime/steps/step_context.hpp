@@ -3,6 +3,7 @@
 #include "core/store.hpp"
 #include "quadrille/step.hpp"
 #include "runtime/steps/part.hpp"
+#include "runtime/steps/step_database.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -15,7 +16,7 @@ namespace quadrille::runtime {
 /// The Step that a service author sees, over the open transaction.
 class StepContext final : public Step {
  public:
-  StepContext(const PlannedStep& step, Transaction& transaction, std::string key, std::string saga_id, TimePoint now);
+  StepContext(const PlannedStep& step, StepDatabase& database, std::string key, std::string saga_id, TimePoint now);
 
   [[nodiscard]] const std::string& saga_id() const override { return saga_id_; }
   [[nodiscard]] const std::string& key() const override { return key_; }
@@ -38,7 +39,7 @@ class StepContext final : public Step {
   void forget(std::string_view resource);
 
   const PlannedStep& step_;
-  Transaction& transaction_;
+  StepDatabase& database_;
   std::string key_;
   std::string saga_id_;
   TimePoint now_;

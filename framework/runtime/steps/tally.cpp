@@ -7,6 +7,15 @@
 
 namespace quadrille::runtime {
 
+void Tally::add_steps(const Tally& other) {
+  const auto append = [](auto& to, const auto& from) { to.insert(to.end(), from.begin(), from.end()); };
+  for (const auto& [what, count] : other.steps) steps[what] += count;
+  for (const auto& [step, seconds] : other.step_seconds) append(step_seconds[step], seconds);
+  for (const auto& [step, times] : other.triggered) append(triggered[step], times);
+  append(started, other.started);
+  append(finished, other.finished);
+}
+
 void Tally::report(const telemetry::Metrics& metrics) const {
   using telemetry::Counter;
   using telemetry::Histogram;

@@ -34,6 +34,8 @@ struct Tally {
   std::uint64_t stale = 0;
   std::uint64_t gaps = 0;
 
+  /// Adds the steps and sagas that another tally has counted.
+  void add_steps(const Tally& other);
   void report(const telemetry::Metrics& metrics) const;
 };
 

@@ -37,16 +37,50 @@ std::string end_state(v1::SagaRole::Role role) {
   }
 }
 
+std::uint64_t event_count(const Folded& folded) {
+  auto count = folded.version;
+  for (const auto& [category, version] : folded.commanded) count += version;
+  return count;
+}
+
 }  // namespace
 
 UnitOfWork::UnitOfWork(const Part& part, Transaction& transaction, Limits limits, TimePoint now)
-    : part_(part), transaction_(transaction), limits_(limits), now_(now) {}
+    : part_(part),
+      open_(std::make_unique<OpenTransaction>(transaction)),
+      database_(*open_),
+      limits_(limits),
+      now_(now) {}
 
-void UnitOfWork::load(const std::set<std::string>& keys) {
-  std::vector<StreamRest> streams;
-  for (const auto& key : keys)
-    if (!loaded_.contains(key)) std::ranges::move(rest_of(key), std::back_inserter(streams));
-  if (!streams.empty()) fold(streams, transaction_.events().load_rest(streams, part_.snapshot_shape()));
+UnitOfWork::UnitOfWork(const Part& part, StepDatabase& database, Limits limits, TimePoint now)
+    : part_(part), database_(database), limits_(limits), now_(now) {}
+
+std::map<std::string, Folded> UnitOfWork::lend(const std::set<std::string>& keys) {
+  std::map<std::string, Folded> lent;
+  for (const auto& key : keys) lent.insert(loaded_.extract(key));
+  return lent;
+}
+
+Decision UnitOfWork::take_decision() {
+  return {std::exchange(based_on_, {}), take_events(), std::exchange(deadlines_, {}), std::exchange(tally_, {})};
+}
+
+bool UnitOfWork::apply(const Decision& decision) {
+  for (const auto& [key, events] : decision.based_on)
+    if (event_count(loaded(key)) != events) return false;
+  for (const auto& event : decision.events) {
+    auto& target = loaded(event.stream.key);
+    const bool own = event.stream.category == part_.declared().aggregate;
+    if (own) target.aggregate->apply(*part_.parse(event.type, event.payload));
+    (own ? target.version : target.commanded[event.stream.category]) = event.version;
+  }
+  return true;
+}
+
+void UnitOfWork::adopt(const Decision& decision) {
+  for (const auto& event : decision.events) events_[event.stream.key].push_back(event);
+  deadlines_.insert(deadlines_.end(), decision.deadlines.begin(), decision.deadlines.end());
+  tally_.add_steps(decision.tally);
 }
 
 std::vector<StreamRest> UnitOfWork::recall(const std::set<std::string>& keys, KnownAggregates& known) {
@@ -75,7 +109,7 @@ void UnitOfWork::fold(std::span<const StreamRest> streams, const std::map<Stream
     if (!loaded_.contains(stream.stream.key)) continue;  // another stream of its could not be taken in
     try {
       take_in(stream, histories);
-    } catch (const std::exception&) {
+    } catch (...) {
       loaded_.erase(stream.stream.key);
     }
   }
@@ -105,7 +139,8 @@ void UnitOfWork::take_in(const StreamRest& rest, const std::map<StreamName, Hist
 Folded& UnitOfWork::loaded(const std::string& key) {
   if (!loaded_.contains(key)) {
     const auto streams = rest_of(key);
-    const auto histories = transaction_.events().load_rest(streams, part_.snapshot_shape());
+    const auto histories = database_.query(
+        [&](Transaction& transaction) { return transaction.events().load_rest(streams, part_.snapshot_shape()); });
     for (const auto& stream : streams) take_in(stream, histories);
   }
   return loaded_.at(key);
@@ -131,8 +166,9 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
                     " hops, more than any declared path: the choreography runs in a circle",
                 ReasonClass::contract);
   auto& aggregate = *loaded(cause.key).aggregate;
+  based_on_.emplace(cause.key, event_count(loaded(cause.key)));
   StepResult result{cause.saga_id.empty() ? new_time_uuid(now_) : cause.saga_id, {}};
-  StepContext context(step, transaction_, cause.key, result.saga_id, now_);
+  StepContext context(step, database_, cause.key, result.saga_id, now_);
   const telemetry::Stopwatch watch;
   const auto outcome = part_.participant().handle(step.index, trigger, aggregate, context);
   tally_.step_seconds[running_step_].push_back(watch.seconds());
@@ -140,15 +176,11 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   if (!context.nothing_new())
     for (auto* event : part_.events_of(step, *outcome))
       result.recorded.push_back(record(step, *event, cause, result.saga_id));
-  if (part_.orchestrates())
-    for (const auto& event : events_[cause.key])
-      if (std::ranges::find(result.recorded, event.id) != result.recorded.end())
-        watch_patience(part_, transaction_, event, now_, tally_);
   if (result.recorded.empty())
     ++tally_.steps[{running_step_, "nothing"}];
   else
     arm(step, cause, result, context.chosen_times());
-  last_step_ = std::exchange(running_step_, {});
+  running_step_.clear();
   return result;
 }
 
@@ -245,30 +277,37 @@ std::uint32_t UnitOfWork::hops_before_commands(const Cause& cause, const StepRes
   return commands ? cause.hops : cause.hops - std::min(cause.hops, command_and_answer);
 }
 
-void UnitOfWork::keep_snapshots() {
+void UnitOfWork::keep_snapshots(Transaction& transaction) {
   if (part_.snapshot_shape().empty()) return;
   for (auto& [key, folded] : loaded_) {
     if (folded.version < folded.stored + events_between_snapshots) continue;
-    transaction_.events().keep(part_.stream_of(key), {folded.version, folded.aggregate->snapshot()},
-                               part_.snapshot_shape());
+    transaction.events().keep(part_.stream_of(key), {folded.version, folded.aggregate->snapshot()},
+                              part_.snapshot_shape());
     folded.stored = folded.version;
   }
 }
 
-void UnitOfWork::flush() {
-  running_step_ = last_step_;
+std::vector<Event> UnitOfWork::prepare_append(Transaction& transaction) {
+  auto events = take_events();
+  if (part_.orchestrates())
+    for (const auto& event : events) watch_patience(part_, transaction, event, now_, tally_);
   // First what may wait for the next answer: it is in when the events are. None is armed without an event.
-  if (!deadlines_.empty()) transaction_.deadlines().arm(std::exchange(deadlines_, {}));
-  keep_snapshots();
-  if (auto all = take_events(); !all.empty()) transaction_.events().append(std::move(all));
-  transaction_.check();
-  running_step_.clear();
+  if (!deadlines_.empty()) transaction.deadlines().arm(std::exchange(deadlines_, {}));
+  keep_snapshots(transaction);
+  return events;
+}
+
+void UnitOfWork::flush() {
+  database_.use([this](Transaction& transaction) {
+    if (auto all = prepare_append(transaction); !all.empty()) transaction.events().append(std::move(all));
+    transaction.check();
+  });
 }
 
 void UnitOfWork::flush_last() {
-  if (!deadlines_.empty()) transaction_.deadlines().arm(std::exchange(deadlines_, {}));
-  keep_snapshots();
-  if (auto all = take_events(); !all.empty()) transaction_.events().append_last(std::move(all));
+  database_.use([this](Transaction& transaction) {
+    if (auto all = prepare_append(transaction); !all.empty()) transaction.events().append_last(std::move(all));
+  });
 }
 
 std::vector<Event> UnitOfWork::take_events() {

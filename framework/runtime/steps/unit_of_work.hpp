@@ -3,6 +3,7 @@
 #include "core/store.hpp"
 #include "runtime/steps/folded.hpp"
 #include "runtime/steps/part.hpp"
+#include "runtime/steps/step_database.hpp"
 #include "runtime/steps/tally.hpp"
 
 #include <cstdint>
@@ -39,14 +40,30 @@ struct StepResult {
   std::vector<std::string> recorded;  ///< ids of the events; empty when there was nothing new to say
 };
 
+/// What the steps of one unit returned, for another unit to record.
+struct Decision {
+  std::map<std::string, std::uint64_t> based_on;  ///< how many events each aggregate had before
+  std::vector<Event> events;
+  std::vector<Deadline> deadlines;
+  Tally tally;
+};
+
 /// Runs steps of one participant inside one transaction: folds the aggregates they decide for, collects what they say,
 /// records it all at the end. Used by one thread; the transaction outlives it and is committed by its owner.
 class UnitOfWork {
  public:
   UnitOfWork(const Part& part, Transaction& transaction, Limits limits, TimePoint now);
+  UnitOfWork(const Part& part, StepDatabase& database, Limits limits, TimePoint now);
 
-  /// Loads the aggregates of these keys in one query, as fold() does; others are loaded one by one before their step.
-  void load(const std::set<std::string>& keys);
+  /// Hands these aggregates to another unit, which takes them with restore().
+  [[nodiscard]] std::map<std::string, Folded> lend(const std::set<std::string>& keys);
+  void restore(std::map<std::string, Folded> aggregates) { loaded_.merge(aggregates); }
+  /// Takes the results of the steps so far instead of flushing them.
+  [[nodiscard]] Decision take_decision();
+  /// Applies a decision's events to the aggregates. False, and nothing done, if one has changed since the decision.
+  [[nodiscard]] bool apply(const Decision& decision);
+  /// Queues a decision for the next flush. The aggregates contain its events already.
+  void adopt(const Decision& decision);
   /// Takes what is known of the aggregates of these keys, and answers what else there is to load for fold().
   [[nodiscard]] std::vector<StreamRest> recall(const std::set<std::string>& keys, KnownAggregates& known);
   /// Takes the streams as loaded; those absent from the histories have no more events. An aggregate that cannot take in
@@ -66,7 +83,7 @@ class UnitOfWork {
 
   /// What was said and is not appended yet, by key.
   [[nodiscard]] const std::map<std::string, std::vector<Event>>& said() const { return events_; }
-  /// The step that runs, that has thrown, or that ran last before a flush that failed; empty between steps.
+  /// The step that runs or has thrown; empty between steps.
   [[nodiscard]] const std::string& running_step() const { return running_step_; }
   /// What to report once the transaction is committed.
   [[nodiscard]] Tally& tally() { return tally_; }
@@ -77,7 +94,9 @@ class UnitOfWork {
   [[nodiscard]] std::vector<Event> take_events();
   [[nodiscard]] std::vector<StreamRest> rest_of(const std::string& key);
   void take_in(const StreamRest& stream, const std::map<StreamName, History>& histories);
-  void keep_snapshots();
+  void keep_snapshots(Transaction& transaction);
+  /// Writes everything but the events, and returns them.
+  [[nodiscard]] std::vector<Event> prepare_append(Transaction& transaction);
   Folded& loaded(const std::string& key);
   void count(const PlannedStep& step, const contract::EventType& type, const std::string& saga_id);
   std::string record(const PlannedStep& step, google::protobuf::Message& message, const Cause& cause,
@@ -89,14 +108,15 @@ class UnitOfWork {
            const std::map<std::string, std::chrono::milliseconds>& chosen);
 
   const Part& part_;
-  Transaction& transaction_;
+  std::unique_ptr<StepDatabase> open_;
+  StepDatabase& database_;
   Limits limits_;
   TimePoint now_;
   std::map<std::string, Folded> loaded_;
   std::map<std::string, std::vector<Event>> events_;  ///< by key, so that a stream's are contiguous
   std::vector<Deadline> deadlines_;
   std::string running_step_;
-  std::string last_step_;
+  std::map<std::string, std::uint64_t> based_on_;
   Tally tally_;
 };
 

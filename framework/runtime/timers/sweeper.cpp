@@ -5,8 +5,8 @@
 #include "quadrille/error.hpp"
 #include "runtime/common/ends_process.hpp"
 #include "runtime/common/fault_point.hpp"
-#include "runtime/steps/step_failed.hpp"
 #include "runtime/steps/supervision.hpp"
+#include "runtime/timers/timer_job.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -16,44 +16,29 @@
 #include <utility>
 
 namespace quadrille::runtime {
-namespace {
 
-telemetry::Fields about(const Deadline& deadline) {
-  return {.saga = deadline.saga_id,
-          .step = deadline.step,
-          .event = deadline.causation_id,
-          .trace = trace_id(deadline.traceparent)};
-}
-
-}  // namespace
-
-Sweeper::Sweeper(const Part& part, Store& store, Relay& relay, const Clock& clock, const telemetry::Log& log,
-                 telemetry::Instruments& instruments, Stopper& stopper, Settings settings)
-    : part_(part),
-      store_(store),
-      relay_(relay),
-      clock_(clock),
-      log_(log),
-      instruments_(instruments),
-      stopper_(stopper),
-      settings_(settings),
-      batch_size_(settings_.batch),
-      next_housekeeping_(clock.steady()),
+Sweeper::Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings)
+    : JobSource({"timers", FaultPoint::timer_recorded, FaultPoint::timer_over}),
+      engine_(engine),
+      part_(engine.context().part),
+      store_(engine.context().store),
+      clock_(engine.context().clock),
+      log_(engine.context().log),
+      instruments_(engine.context().instruments),
+      retry_(retry),
+      settings_(std::move(settings)),
+      started_at_(clock_.now()),
+      next_housekeeping_(clock_.steady()),
       next_sample_(next_housekeeping_) {
-  for (const auto& step : part_.declared().steps) steps_.push_back(step.name);
-  if (settings_.drive == Drive::threads)
+  if (engine.settings().drive == Drive::threads)
     thread_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
 }
-
-Sweeper::~Sweeper() = default;  // its thread ends first
 
 void Sweeper::run(const std::stop_token& stopping) {
   while (!stopping.stop_requested()) {
     const auto pause = step();
     if (!pause) return;
-    if (pause->count() == 0) continue;
-    std::unique_lock lock(mutex_);
-    wake_.wait_for(lock, stopping, *pause, [] { return false; });
+    polled_.wait(stopping, *pause);
   }
 }
 
@@ -72,7 +57,7 @@ std::optional<std::chrono::milliseconds> Sweeper::step() {
     }
   } catch (const std::exception& error) {
     if (ends_process(error)) {
-      stopper_.stop_because(error.what());
+      engine_.context().stopper.stop_because(error.what());
       return std::nullopt;
     }
     log_.warn(std::string("sweeper: ") + error.what());
@@ -81,65 +66,39 @@ std::optional<std::chrono::milliseconds> Sweeper::step() {
 }
 
 std::size_t Sweeper::sweep() {
-  auto transaction = store_.begin();
-  const auto now = clock_.now();
-  // Those of a newer version of the participant wait for an instance that has their steps.
-  const auto due = transaction->deadlines().take_due(now, batch_size_.get(), steps_);
-  if (due.empty()) return 0;
-  try {
-    batch_size_.watch(clock_, due.size(), [&] { run_all(due, *transaction, now); });
-  } catch (const VersionConflict& conflict) {
-    instruments_.metrics.add(telemetry::Counter::version_conflicts);
-    log_.debug(conflict.what());
-  } catch (const StepFailed& failed) {
-    transaction.reset();  // rolls back and unlocks them
-    put_off(due[failed.index], failed.failure);
+  const auto running = polled_.snapshot();
+  // Timers of a newer version of the participant wait for an instance that has their steps.
+  std::vector<std::string> steps;
+  std::size_t limit = engine_.settings().batch;
+  for (const auto& step : part_.declared().steps) {
+    const std::size_t count = std::ranges::count_if(running, [&](const auto& job) { return job.second == step.name; });
+    if (count >= PolledJobs::capacity) continue;
+    steps.push_back(step.name);
+    limit += count;
   }
-  return due.size();
+  if (steps.empty()) return 0;
+  auto due = store_.begin()->deadlines().take_due(clock_.now(), limit, steps);
+  std::vector<JobPtr> jobs;
+  for (auto& timer : due) {
+    if (running.contains(timer.id)) continue;
+    // A timer that was due before this process started may have crashed its predecessor.
+    const bool isolate = timer.attempts > 0 || timer.due_at <= started_at_;
+    jobs.push_back(std::make_shared<TimerJob>(*this, engine_.context(), retry_, std::move(timer), isolate));
+  }
+  polled_.add(jobs);
+  engine_.submit(jobs);
+  engine_.drain();
+  return jobs.size();
 }
 
-void Sweeper::run_all(const std::vector<Deadline>& due, Transaction& transaction, TimePoint now) {
-  const telemetry::Stopwatch watch;
-  const auto concerned = [&](const auto& key) { return std::ranges::find(due, key, &Deadline::key) != due.end(); };
-  UnitOfWork unit(part_, transaction, settings_.limits, now);
-  std::map<std::string, std::uint64_t> late;
-  std::vector<Outbox::Entry> recorded;
-  flush_.watch([&] {
-    late = run_timers(due, unit);
-    flush_.at_the_end(unit);
-    for (const auto& deadline : due) transaction.deadlines().remove(deadline.id);
-    say_what_goes_on(transaction, due);
-    fault_point(FaultPoint::timer_recorded, concerned);
-    recorded = transaction.commit();
-  });
-  fault_point(FaultPoint::timer_over, concerned);
-  relay_.offer(std::move(recorded));
-  const auto& metrics = instruments_.metrics;
-  unit.tally().report(metrics);
-  for (const auto& deadline : due) metrics.add(telemetry::Counter::deadlines_fired, {deadline.step});
-  for (const auto& [step, count] : late)
-    metrics.add(telemetry::Counter::deadlines_late, {step}, static_cast<double>(count));
-  metrics.observe(telemetry::Histogram::transaction_duration, watch.seconds(), {"timers"});
-}
-
-std::map<std::string, std::uint64_t> Sweeper::run_timers(const std::vector<Deadline>& due, UnitOfWork& unit) const {
-  std::set<std::string> keys;
-  for (const auto& deadline : due) keys.insert(deadline.key);
-  unit.load(keys);
-  std::map<std::string, std::uint64_t> late;
-  for (std::size_t i = 0; i < due.size(); ++i)
-    failing_as(i, unit, [&] {
-      late[due[i].step] += run_timer(due[i], unit) ? 0 : 1;
-      flush_.after_each(unit);
-    });
-  return late;
-}
-
-void Sweeper::say_what_goes_on(Transaction& transaction, const std::vector<Deadline>& done) const {
-  for (const auto& deadline : done)
-    if (deadline.attempts >= settings_.max_attempts)
-      say_resumed(transaction, {part_.name(), part_.fingerprint()}, stuck_step(deadline), v1::StepResumed::HANDLED, "",
-                  clock_.now());
+void Sweeper::finished(std::span<const JobPtr> jobs) {
+  for (const auto& job : jobs) {
+    if (job->state.cancelled || job->state.not_admitted || !job->state.decision) continue;
+    instruments_.metrics.add(telemetry::Counter::deadlines_fired, {job->step_name()});
+    instruments_.metrics.add(telemetry::Counter::deadlines_late, {job->step_name()},
+                             job->state.decision->events.empty() ? 1 : 0);
+  }
+  polled_.remove(jobs);
 }
 
 void Sweeper::keep_house() {
@@ -148,39 +107,6 @@ void Sweeper::keep_house() {
   constexpr std::size_t named_at_most = 20;
   for (const auto& hold : transaction->quantities().expired(clock_.now(), named_at_most))
     log_.warn(std::to_string(hold.amount) + " of " + hold.resource + " is held past its time", {.saga = hold.holder});
-}
-
-bool Sweeper::run_timer(const Deadline& deadline, UnitOfWork& unit) const {
-  const v1::Timer timer;
-  const auto result = unit.run(part_.step(deadline.step), timer,
-                               {deadline.key,
-                                deadline.saga_id,
-                                deadline.causation_id,
-                                deadline.hops,
-                                deadline.traceparent,
-                                {},
-                                deadline.attempts + 1});
-  log_.debug(result.recorded.empty() ? "timer came too late to matter" : "timer decided", about(deadline));
-  return !result.recorded.empty();
-}
-
-void Sweeper::put_off(Deadline deadline, const Failure& failure) {
-  ++deadline.attempts;
-  deadline.due_at = clock_.now() + settings_.backoff.delay(deadline.attempts);
-  log_.warn("timer step failed " + std::to_string(deadline.attempts) + " times, tried again later: " + failure.reason,
-            about(deadline));
-  const auto transaction = store_.begin();
-  if (!transaction->deadlines().put_off(deadline)) return;  // another instance has been faster
-  const bool stuck = deadline.attempts == settings_.max_attempts;
-  if (stuck) {
-    auto step = stuck_step(deadline);
-    step.reason = failure.reason;
-    step.reason_class = failure.reason_class;
-    say_stuck(*transaction, {part_.name(), part_.fingerprint()}, step, clock_.now());
-    log_.error("timer step is stuck, tried on: " + failure.reason, about(deadline));
-  }
-  relay_.offer(transaction->commit());
-  instruments_.metrics.add(telemetry::Counter::step_retries, {name_of(failure.reason_class)});
 }
 
 void Sweeper::sample() {

@@ -8,7 +8,7 @@ namespace {
 
 class SlowSteps : public PaymentBench {};
 
-TEST_F(SlowSteps, AreHandledInSmallerBatchesAndNothingIsLostOnTheWay) {
+TEST_F(SlowSteps, LeaveTheirBatchesAndNothingIsLostOnTheWay) {
   constexpr int orders = 40;
   std::atomic<int> failures{0};
   payment_.before = [&](const std::string& key) {

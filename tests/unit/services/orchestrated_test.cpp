@@ -221,6 +221,7 @@ class MortalStore final : public quadrille::Store {
     quadrille::Quantities& quantities() override { return inner_->quantities(); }
     quadrille::Leases& leases() override { return inner_->leases(); }
     quadrille::IdempotencyKeys& idempotency() override { return inner_->idempotency(); }
+    quadrille::KeyLocks& key_locks() override { return inner_->key_locks(); }
     quadrille::AuditTrail& audit() override { return inner_->audit(); }
     std::vector<quadrille::SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
       return inner_->sql(statement, parameters);

@@ -69,7 +69,9 @@ std::vector<std::string> SagaLoad::record(Transaction& transaction, std::size_t 
   runtime::UnitOfWork unit(part_, transaction, {}, clock_.now());
   std::set<std::string> unique;
   for (std::size_t i = 0; i < sagas; ++i) unique.insert(keys.emplace_back(new_uuid()));
-  unit.load(unique);
+  runtime::KnownAggregates none(1);
+  const auto streams = unit.recall(unique, none);
+  unit.fold(streams, transaction.events().load_rest(streams, part_.snapshot_shape()));
   for (const auto& key : keys) {
     ::bench::opener::v1::Begin command;
     command.set_saga(key);

@@ -1,7 +1,7 @@
 #include "core/envelope.hpp"
 #include "core/uuid.hpp"
 #include "path/measurements.hpp"
-#include "runtime/delivery/batch.hpp"
+#include "runtime/delivery/message_jobs.hpp"
 #include "runtime/steps/retry_policy.hpp"
 
 #include <atomic>
@@ -11,19 +11,23 @@ namespace quadrille::bench {
 namespace {
 
 /// Inbox claim, gate, step, append, outbox of the participant first, over deliveries made up here.
-class Steps {
+class Steps final : public runtime::JobSource, public runtime::Stopper {
  public:
   Steps(Stand& stand, const SagaLoad& load)
-      : load_(load),
+      : JobSource({"batch"}),
+        load_(load),
         store_(postgres::connect({.url = stand.system().service_url("first"), .application_name = "first"})) {}
 
   void run(std::size_t deliveries) {
-    std::vector<Delivery> batch(deliveries);
-    for (auto& delivery : batch) delivery.message = load_.message();
-    runtime::Batch work(part_, handler_, retry_, log_, known_, batch);
-    const auto transaction = store_->begin();
-    work.run(*transaction, {}, {}, clock_.now());
+    std::vector<runtime::JobPtr> jobs;
+    for (std::size_t i = 0; i < deliveries; ++i)
+      jobs.push_back(std::make_shared<runtime::DeliveryJob>(*this, engine_, retry_, Delivery{load_.message()}, ""));
+    engine_.submit(std::move(jobs));
+    engine_.drain();
+    if (engine_.next_start()) throw std::runtime_error("a batch did not commit");
   }
+  void finished(std::span<const runtime::JobPtr>) override {}
+  void stop_because(const std::string& reason) override { throw std::runtime_error(reason); }
 
  private:
   const SagaLoad& load_;
@@ -31,10 +35,12 @@ class Steps {
   runtime::Part part_{participant_};
   SystemClock clock_;
   telemetry::Log log_{"first", telemetry::Level::warn, telemetry::Format::text};
-  runtime::EventHandler handler_{part_, log_};
+  telemetry::Instruments instruments_{"first"};
   runtime::RetryPolicy retry_;
-  runtime::KnownAggregates known_{2'000};
   std::unique_ptr<Store> store_;
+  runtime::LeaseKeeper leases_{*store_, log_, "bench", {}, {}, nullptr, {}, runtime::Drive::steps};
+  runtime::Engine engine_{{part_, *store_, leases_, clock_, log_, instruments_, *this, [](const auto&) {}},
+                          {.batch = 500, .drive = runtime::Drive::steps}};
 };
 
 /// How often `work` is done in a second by that many threads, each with its own.

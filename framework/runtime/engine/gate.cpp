@@ -1,4 +1,4 @@
-#include "runtime/delivery/gate.hpp"
+#include "runtime/engine/gate.hpp"
 
 #include <cstdint>
 #include <utility>

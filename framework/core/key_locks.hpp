@@ -1,0 +1,38 @@
+#pragma once
+
+#include "core/clock.hpp"
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+
+namespace quadrille {
+
+/// Excludes concurrent work on one key across instances: by a lock within a transaction, and by a committed attempt
+/// while a step runs outside one. A facet of Transaction.
+class KeyLocks {
+ public:
+  virtual ~KeyLocks() = default;
+  struct Attempt {
+    std::string key;
+    std::string job;    ///< the message, timer or command
+    std::string owner;  ///< the instance, named as in its leases
+    std::uint32_t starts = 0;
+    TimePoint expires_at{};  ///< written only
+    bool running = false;    ///< read only: the attempt has not expired, and its owner is alive
+  };
+  struct State {
+    std::set<std::string> busy;  ///< locked by another transaction
+    std::map<std::string, Attempt> attempts;
+  };
+  /// Locks the keys that are free until the transaction ends, then reads the attempts of all keys. Never waits.
+  [[nodiscard]] virtual State lock(std::span<const std::string> keys) = 0;
+  /// Adds the attempts, replacing those of the same keys.
+  virtual void begin(std::span<const Attempt> attempts) = 0;
+  /// Removes the attempts that still have the same key and owner.
+  virtual void end(std::span<const Attempt> attempts) = 0;
+};
+
+}  // namespace quadrille

@@ -1,0 +1,70 @@
+#include "postgres/array_text.hpp"
+#include "postgres/coordination.hpp"
+
+#include <array>
+
+namespace quadrille::postgres {
+namespace {
+
+constexpr Statement try_key_locks{
+    "lock keys",
+    "SELECT key FROM unnest($1::text[]) AS key WHERE NOT pg_try_advisory_xact_lock(hashtextextended(key, 0))"};
+
+// A separate statement, because its snapshot must be newer than the locks.
+constexpr Statement read_attempts{"read attempts",
+                                  "SELECT a.key, a.job, a.owner, a.starts, a.expires_at > clock_timestamp() AND EXISTS "
+                                  "(SELECT FROM quadrille.leases l "
+                                  "WHERE l.name = 'instance/' || a.owner AND l.expires_at > clock_timestamp()) "
+                                  "FROM quadrille.attempts a WHERE a.key = ANY ($1::text[])"};
+
+constexpr Statement write_attempts{
+    "begin attempts",
+    "INSERT INTO quadrille.attempts (key, job, owner, starts, expires_at) "
+    "SELECT g.key, g.job, g.owner, g.starts, to_timestamp(g.expires / 1000000.0) "
+    "FROM unnest($1::text[], $2::text[], $3::text[], $4::integer[], $5::bigint[]) AS g (key, job, owner, starts, "
+    "expires) "
+    "ON CONFLICT (key) DO UPDATE SET job = excluded.job, owner = excluded.owner, starts = excluded.starts, "
+    "expires_at = excluded.expires_at"};
+
+constexpr Statement delete_attempts{"end attempts",
+                                    "DELETE FROM quadrille.attempts WHERE key = ANY ($1::text[]) AND owner = $2"};
+
+}  // namespace
+
+KeyLocks::State PostgresKeyLocks::lock(std::span<const std::string> keys) {
+  const auto array = array_of(keys);
+  const auto answers = session_.run_all(
+      {{.statement = &try_key_locks, .parameters = {array}}, {.statement = &read_attempts, .parameters = {array}}});
+  State state;
+  for (std::size_t i = 0; i < answers[0].size(); ++i) state.busy.insert(answers[0].text(i, 0));
+  const auto& rows = answers[1];
+  for (std::size_t i = 0; i < rows.size(); ++i)
+    state.attempts[rows.text(i, 0)] = {.key = rows.text(i, 0),
+                                       .job = rows.text(i, 1),
+                                       .owner = rows.text(i, 2),
+                                       .starts = static_cast<std::uint32_t>(rows.count(i, 3)),
+                                       .running = rows.truth(i, 4)};
+  return state;
+}
+
+void PostgresKeyLocks::begin(std::span<const Attempt> attempts) {
+  std::array<ArrayText, 5> columns;
+  for (const auto& attempt : attempts) {
+    columns[0].add(attempt.key);
+    columns[1].add(attempt.job);
+    columns[2].add(attempt.owner);
+    columns[3].add(attempt.starts);
+    columns[4].add(attempt.expires_at.time_since_epoch().count());
+  }
+  std::vector<std::string> parameters;
+  append_to(parameters, columns);
+  session_.later(write_attempts, std::move(parameters));
+}
+
+void PostgresKeyLocks::end(std::span<const Attempt> attempts) {
+  std::map<std::string, ArrayText> by_owner;
+  for (const auto& attempt : attempts) by_owner[attempt.owner].add(attempt.key);
+  for (const auto& [owner, keys] : by_owner) session_.later(delete_attempts, {keys.str(), owner});
+}
+
+}  // namespace quadrille::postgres

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+
+namespace quadrille::runtime {
+
+/// Limits of one step in one instance.
+struct StepLimit {
+  std::uint32_t concurrency = 512;
+  double rate = 0;  ///< starts per second; 0: unlimited
+  std::chrono::milliseconds timeout = std::chrono::minutes(5);
+};
+
+/// By step name. A step that is listed never runs in a batch.
+using StepLimits = std::map<std::string, StepLimit>;
+
+}  // namespace quadrille::runtime

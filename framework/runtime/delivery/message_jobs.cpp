@@ -1,0 +1,218 @@
+#include "runtime/delivery/message_jobs.hpp"
+
+#include "core/envelope.hpp"
+#include "core/trace_context.hpp"
+#include "core/utf8.hpp"
+#include "runtime/delivery/left_to_newer.hpp"
+
+namespace quadrille::runtime {
+namespace {
+
+/// A message without a usable id is deduplicated by its sequence in the broker's stream.
+std::string inbox_id(const Delivery& delivery) {
+  constexpr std::size_t max_bytes =
+      longest_header / 2;  // the id becomes part of a stream name if the message is parked
+  const auto header = delivery.message.headers.find("Nats-Msg-Id");
+  if (header != delivery.message.headers.end() && !header->second.empty() && header->second.size() <= max_bytes &&
+      is_text(header->second))
+    return header->second;
+  return "sequence-" + std::to_string(delivery.sequence);
+}
+
+Job::Description with_event(Job::Description about, const EventHandler& handler, const std::optional<Event>& event) {
+  about.key = about.log.event = about.id;
+  if (!event) return about;
+  auto targets = handler.targets(*event);
+  about.key = event->stream.key;
+  about.steps = std::move(targets.steps);
+  about.aggregates = std::move(targets.keys);
+  about.log = {.saga = event->saga_id, .event = event->id, .type = event->type, .trace = trace_id(event->traceparent)};
+  return about;
+}
+
+}  // namespace
+
+MessageJob::Content MessageJob::read(const Part& part, const Message& message) {
+  try {
+    auto event = to_event(message);
+    part.check_origin(event);
+    return {std::move(event), {}};
+  } catch (const Error& error) {
+    return {std::nullopt, error.what()};
+  }
+}
+
+MessageJob::MessageJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Description description,
+                       Content content)
+    : Job(its_source, with_event(std::move(description), engine.handler(), content.event)),
+      engine_(engine),
+      retry_(retry),
+      content_(std::move(content)) {}
+
+const Event& MessageJob::event() const {
+  if (!content_.event) throw Error(Disposition::park, content_.unreadable, ReasonClass::contract);
+  return *content_.event;
+}
+
+std::string MessageJob::shown(std::string error) const {
+  if (!content_.event) return error;
+  return engine_.handler().shown(std::move(error), event());
+}
+
+void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure failure) const {
+  failure.reason = shown(std::move(failure.reason));
+  const bool compensates = content_.event && engine_.handler().compensates(event());
+  const bool stuck = retry_.note_failure(message, failure, compensates, rows.now);
+  const bool parked = message.state == Waiting::parked;
+  auto fields = about.log;
+  fields.step = failure.step;
+  const auto attempts = std::to_string(message.attempts);
+  const auto& log = engine_.context().log;
+  if (parked)
+    log.error((message.attempts == 1 ? "parked: " : "parked after " + attempts + " attempts: ") + failure.reason,
+              fields);
+  else if (stuck)
+    log.error("compensation is stuck after attempt " + attempts + ", retrying: " + failure.reason, fields);
+  else
+    log.warn("attempt " + attempts + " failed, retrying later: " + failure.reason, fields);
+  if (stuck) say_stuck(rows.transaction, rows.speaker, message, rows.now);
+  ++(parked ? rows.tally.parked : rows.tally.retries)[message.reason_class];
+  rows.new_pending.push_back(std::move(message));
+}
+
+DeliveryJob::DeliveryJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Delivery delivery,
+                         std::string lease)
+    : MessageJob(its_source, engine, retry,
+                 {.id = inbox_id(delivery), .lease = std::move(lease), .bytes = 2 * delivery.message.payload.size()},
+                 read(engine.context().part, delivery.message)),
+      delivery_(std::move(delivery)) {
+  if (delivery_.attempt > 1) state.interruptions = 1;  // it may have crashed a batch
+}
+
+Delivery DeliveryJob::receipt() const {
+  return {.consumer = delivery_.consumer,
+          .sequence = delivery_.sequence,
+          .attempt = delivery_.attempt,
+          .token = delivery_.token};
+}
+
+void DeliveryJob::request(RowRequest& rows) {
+  if (content_.event) rows.streams.insert(event().stream);
+  if (state.plan == Plan::launch) return;  // the claim commits with the result; the version check finds duplicates
+  claim_ = rows.claims.size();
+  rows.claims.push_back({about.id, content_.event ? event().recorded_at : TimePoint{}});
+}
+
+bool DeliveryJob::admit(JobRows& rows) {
+  return (state.plan == Plan::launch || rows.claimed[claim_]) && content_.event &&
+         rows.gate.judge(event().stream, event().version) == Gate::Verdict::next && !engine_.handler().leaves(event());
+}
+
+void DeliveryJob::decide(UnitOfWork& unit) const { engine_.handler().handle(event(), unit, delivery_.attempt); }
+
+WaitingMessage DeliveryJob::as_pending(TimePoint now) {
+  became_pending_ = true;
+  return {.message_id = about.id,
+          .stream = stream(),
+          .version = version(),
+          .due_at = now,
+          .first_failed_at = now,
+          .sequence = delivery_.sequence,
+          .message = delivery_.message};
+}
+
+void DeliveryJob::record(JobRows& rows, bool admitted) {
+  if (!rows.claimed[claim_]) {
+    ++rows.tally.duplicates;
+    return engine_.context().log.debug("duplicate dropped", about.log);
+  }
+  if (!content_.event)
+    return record_failure(rows, as_pending(rows.now),
+                          {Failure::Kind::permanent, to_text(content_.unreadable), ReasonClass::contract});
+  if (const auto verdict = rows.gate.judge(event().stream, event().version); verdict != Gate::Verdict::next)
+    return record_out_of_turn(rows, verdict);
+  if (const auto& failure = state.failure; admitted && failure) {
+    rows.gate.hold_back(event().stream);
+    return record_failure(rows, as_pending(rows.now), *failure);
+  }
+  if (!admitted) rows.new_pending.push_back(left_to_newer(as_pending(rows.now), event().type, rows.now));
+  rows.gate.pass(event().stream, event().version);
+}
+
+void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict) {
+  if (verdict == Gate::Verdict::old) {
+    ++rows.tally.stale;
+    return engine_.context().log.warn("dropped: this version of its stream was applied before", about.log);
+  }
+  auto& message = rows.new_pending.emplace_back(as_pending(rows.now));
+  if (verdict == Gate::Verdict::behind) {
+    message.state = Waiting::behind;
+    message.reason = "an older message of stream " + message.stream.text() + " waits";
+    return;
+  }
+  ++rows.tally.gaps;
+  rows.gate.hold_back(message.stream);
+  message.state = Waiting::gap;
+  message.reason = "version " + std::to_string(message.version) + " of stream " + message.stream.text() +
+                   " came before an older one";
+  message.due_at += retry_.gap_wait;
+}
+
+PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message,
+                       bool despite_gap)
+    : MessageJob(its_source, engine, retry,
+                 {.id = message.message_id, .bytes = 2 * message.message.payload.size(), .isolate = true},
+                 read(engine.context().part, message.message)),
+      message_(std::move(message)),
+      despite_gap_(despite_gap) {}
+
+void PendingJob::request(RowRequest& rows) {
+  if (is_ordered(message_)) rows.streams.insert(message_.stream);
+}
+
+bool PendingJob::admit(JobRows& rows) {
+  // Another instance or an operator may have acted since the poll.
+  finding_ = Finding::changed;
+  const auto row = rows.transaction.inbox().find_waiting(rows.speaker.participant, about.id);
+  if (!row || row->state == Waiting::parked || row->attempts != message_.attempts ||
+      row->left_type != message_.left_type || row->message != message_.message)
+    return false;
+  if (is_ordered(message_)) {
+    rows.gate.release(message_.stream);
+    const auto verdict = rows.gate.judge(message_.stream, message_.version);
+    if (verdict == Gate::Verdict::old) finding_ = Finding::stale;
+    if (verdict != (despite_gap_ ? Gate::Verdict::gap : Gate::Verdict::next)) return false;
+    if (despite_gap_ &&
+        rows.transaction.inbox().oldest_waiting(rows.speaker.participant, message_.stream) != message_.version)
+      return false;
+  }
+  finding_ =
+      !state.failure && content_.event && engine_.handler().leaves(event()) ? Finding::for_newer_version : Finding::due;
+  return finding_ == Finding::due;
+}
+
+void PendingJob::decide(UnitOfWork& unit) const {
+  const auto& part = engine_.context().part;
+  if (!is_ordered(message_) && !part.knows(event().type))
+    static_cast<void>(part.parse(event().type, event().payload));  // throws the reason
+  engine_.handler().handle(event(), unit, message_.attempts + 1);
+}
+
+void PendingJob::record(JobRows& rows, bool admitted) {
+  if (finding_ == Finding::changed) return;
+  if (admitted && state.failure) return record_failure(rows, message_, *state.failure);
+  rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  if (finding_ == Finding::stale)
+    ++rows.tally.stale;
+  else if (is_ordered(message_))
+    rows.gate.pass(message_.stream, message_.version);
+  if (finding_ == Finding::for_newer_version) {
+    rows.new_pending.push_back(left_to_newer(message_, event().type, rows.now));
+  } else if (message_.stuck) {
+    say_resumed(rows.transaction, rows.speaker, message_, v1::StepResumed::HANDLED, "", rows.now);
+    ++rows.tally.resumed;
+    engine_.context().log.info("no longer stuck", about.log);
+  }
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,77 @@
+#pragma once
+
+#include "runtime/engine/engine.hpp"
+#include "runtime/steps/retry_policy.hpp"
+
+namespace quadrille::runtime {
+
+/// What deliveries and pending messages share: an event that starts steps, and the retry policy.
+class MessageJob : public Job {
+ public:
+  struct Content {
+    std::optional<Event> event;
+    std::string unreadable;  ///< why there is no event
+  };
+  [[nodiscard]] static Content read(const Part& part, const Message& message);
+  [[nodiscard]] std::string shown(std::string error) const override;
+
+ protected:
+  MessageJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Description description, Content content);
+  /// Throws Error(park) for an unreadable message.
+  [[nodiscard]] const Event& event() const;
+  /// Schedules the message's next attempt, or parks it.
+  void record_failure(JobRows& rows, WaitingMessage message, Failure failure) const;
+
+  Engine& engine_;
+  const RetryPolicy& retry_;
+  const Content content_;
+};
+
+/// A message from the broker. It is claimed in the inbox, then handled or stored as pending.
+class DeliveryJob final : public MessageJob {
+ public:
+  DeliveryJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Delivery delivery, std::string lease);
+
+  void request(RowRequest& rows) override;
+  [[nodiscard]] bool admit(JobRows& rows) override;
+  void decide(UnitOfWork& unit) const override;
+  void record(JobRows& rows, bool admitted) override;
+
+  /// Enough of the delivery to answer the broker.
+  [[nodiscard]] Delivery receipt() const;
+  [[nodiscard]] StreamName stream() const { return content_.event ? content_.event->stream : StreamName{}; }
+  [[nodiscard]] std::uint64_t version() const { return content_.event ? content_.event->version : 0; }
+  [[nodiscard]] bool became_pending() const { return became_pending_; }
+
+ private:
+  [[nodiscard]] WaitingMessage as_pending(TimePoint now);
+  void record_out_of_turn(JobRows& rows, Gate::Verdict verdict);
+
+  const Delivery delivery_;
+  std::size_t claim_ = 0;  ///< index into JobRows::claimed
+  bool became_pending_ = false;
+};
+
+/// A pending message that is due.
+class PendingJob final : public MessageJob {
+ public:
+  /// `despite_gap`: the wait for older versions is over. The stream begins here, or the job carries a failure.
+  PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message, bool despite_gap);
+
+  void request(RowRequest& rows) override;
+  [[nodiscard]] bool admit(JobRows& rows) override;
+  void decide(UnitOfWork& unit) const override;
+  void record(JobRows& rows, bool admitted) override;
+
+  /// False for a message without a stream, and for one that its stream has passed.
+  [[nodiscard]] static bool is_ordered(const WaitingMessage& message) {
+    return !message.stream.category.empty() && message.left_type.empty();
+  }
+
+ private:
+  const WaitingMessage message_;
+  const bool despite_gap_;
+  enum class Finding { changed, stale, for_newer_version, due } finding_ = Finding::changed;
+};
+
+}  // namespace quadrille::runtime

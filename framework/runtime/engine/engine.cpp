@@ -1,0 +1,243 @@
+#include "runtime/engine/engine.hpp"
+
+#include "core/backoff.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+constexpr std::size_t max_queued_jobs = 4096;
+constexpr std::size_t max_queued_bytes = 32U << 20U;
+/// For two batches, the leases and the relay.
+constexpr int reserved_connections = 4;
+const Backoff after_error{std::chrono::milliseconds(100), std::chrono::seconds(10)};
+const Backoff while_blocked{std::chrono::milliseconds(4), std::chrono::milliseconds(500)};
+
+}  // namespace
+
+Engine::Task::Task(Engine& engine, std::vector<JobPtr> its_jobs, StepSession::Mode mode)
+    : jobs(std::move(its_jobs)),
+      began(engine.context_.clock.steady()),
+      session(engine.context_.store, engine.context_.clock, engine.connections_, mode) {}
+
+Engine::Engine(Context context, Settings settings)
+    : context_(std::move(context)),
+      settings_(std::move(settings)),
+      handler_(context_.part, context_.log),
+      environment_{context_.part,
+                   handler_,
+                   context_.leases,
+                   context_.clock,
+                   settings_.limits,
+                   settings_.step_limits,
+                   std::clamp(settings_.max_attempts, 2U, 5U),
+                   [this](const Job& job, const StepUsage& usage) {
+                     const std::scoped_lock lock(mutex_);
+                     profiles_.observe(job, usage);
+                   }},
+      connections_(std::max(1, settings_.database_connections - reserved_connections)),
+      profiles_(settings_.step_limits, settings_.trial_runs),
+      scheduler_(profiles_, std::min(2U, environment_.max_crashes - 1)) {
+  for (const auto& [name, limit] : settings_.step_limits) {
+    if (context_.part.declared().find_step(name) != nullptr) continue;
+    std::string names;
+    for (const auto& step : context_.part.declared().steps) names += (names.empty() ? "" : ", ") + step.name;
+    throw Error(Disposition::stop,
+                "setting step-limit: " + context_.part.name() + " has no step '" + name + "'; its steps are " + names);
+  }
+  if (settings_.drive == Drive::threads)
+    watchdog_ = std::jthread([this](const std::stop_token& stopping) { watch(stopping); });
+}
+
+Engine::~Engine() = default;
+
+void Engine::submit(std::vector<JobPtr> jobs) {
+  const std::scoped_lock lock(mutex_);
+  for (auto& job : jobs) scheduler_.add(std::move(job));
+  start_batch();
+}
+
+bool Engine::await_room(std::chrono::milliseconds timeout) {
+  std::unique_lock lock(mutex_);
+  const auto has_room = [this] {
+    return scheduler_.size() < max_queued_jobs && scheduler_.bytes() < max_queued_bytes &&
+           (!saturated_ || scheduler_.size() < tasks_.size() + 2 * settings_.batch);
+  };
+  return settings_.drive == Drive::steps || changed_.wait_for(lock, timeout, has_room);
+}
+
+void Engine::drain(const std::string& only_key) {
+  if (settings_.drive == Drive::threads) return;
+  std::unique_lock lock(mutex_);
+  auto task = next_batch(only_key);
+  lock.unlock();
+  run_batches(std::move(task), only_key);
+}
+
+std::optional<Instant> Engine::next_start() const {
+  const std::scoped_lock lock(mutex_);
+  return scheduler_.next_start();
+}
+
+Engine::TaskPtr Engine::next_batch(const std::string& only_key) {
+  // Jobs that arrive during a commit form the next batch. A second batch starts only if the first is held up, because
+  // concurrent batches can deadlock on shared resources.
+  constexpr std::chrono::milliseconds held_up{500};
+  const auto now = context_.clock.steady();
+  if (phase_ == Phase::aborting || batches_.size() > 1 ||
+      (!batches_.empty() && now < batches_.front()->began + held_up))
+    return nullptr;
+  auto jobs =
+      scheduler_.take({settings_.batch, phase_ == Phase::running && tasks_.size() < max_step_threads, only_key}, now);
+  saturated_ = jobs.size() == settings_.batch;
+  if (jobs.empty()) return nullptr;
+  batches_.push_back(std::make_shared<Task>(*this, std::move(jobs), StepSession::Mode::batch));
+  tasks_.insert(batches_.back());
+  return batches_.back();
+}
+
+void Engine::start_batch() {
+  if (settings_.drive == Drive::steps) return;
+  if (auto task = next_batch())
+    workers_.post([this, task = std::move(task)]() mutable { run_batches(std::move(task)); });
+}
+
+void Engine::forget(const TaskPtr& task) {
+  tasks_.erase(task);
+  abandoned_.erase(task);
+  batches_.remove(task);
+  changed_.notify_all();
+}
+
+void Engine::run_batches(TaskPtr task, const std::string& only_key) {
+  while (task) {
+    transact(task->session, task->jobs);
+    const auto ended = task;  // frees its jobs after the mutex
+    const std::scoped_lock lock(mutex_);
+    forget(ended);
+    task = next_batch(only_key);
+  }
+}
+
+void Engine::run_isolated(const TaskPtr& task) {
+  const auto& job = task->jobs.front();
+  auto aggregates = std::exchange(job->state.aggregates, {});
+  if (run_steps(environment_, task->session, job, aggregates, false).mode != StepSession::Mode::abandoned)
+    conclude_isolated(task->session, job);
+  const std::scoped_lock lock(mutex_);
+  forget(task);
+  start_batch();
+}
+
+void Engine::conclude_isolated(StepSession& session, const JobPtr& job) {
+  job->state.plan = Job::Plan::record;
+  job->state.fate = Job::Fate::again;
+  if (job->state.provisional) return transact(session, std::span(&job, 1));
+  session.close();
+  settle(std::span(&job, 1), false);  // the next batch records the result
+}
+
+void Engine::transact(StepSession& session, std::span<const JobPtr> jobs) {
+  const telemetry::Stopwatch watch;
+  const auto& metrics = context_.instruments.metrics;
+  StepTransaction transaction(environment_, session, jobs);
+  StepTransaction::Result result;
+  try {
+    result = transaction.run();
+  } catch (const VersionConflict&) {
+    metrics.add(telemetry::Counter::version_conflicts);
+  } catch (const std::exception&) {
+    note_error(jobs, transaction.reached_commit());
+  }
+  if (result.abandoned) return;
+  if (result.evicted) return conclude_isolated(session, result.evicted);
+  session.close();
+  if (result.committed) {
+    context_.publish(std::move(result.recorded));
+    result.tally.report(metrics);
+    metrics.observe(telemetry::Histogram::transaction_duration, watch.seconds(), {jobs.front()->source.traits.label});
+  }
+  settle(jobs, result.committed);
+}
+
+void Engine::note_error(std::span<const JobPtr> jobs, bool at_commit) {
+  const auto failure = current_failure("");
+  const auto now = context_.clock.steady();
+  const auto delay = after_error.delay(jobs.front()->state.delays + 1);
+  auto shown = failure.reason;
+  bool durable = false;
+  for (const auto& job : jobs) {
+    auto& state = job->state;
+    shown = job->shown(std::move(shown));
+    durable |= job->source.traits.durable;
+    state.failed_commits += at_commit ? 1 : 0;
+    ++state.delays;
+    state.not_before = now + delay;
+    const bool others_may_be_at_fault = failure.kind == Failure::Kind::contention || (at_commit && jobs.size() > 1);
+    if (job->source.traits.durable || others_may_be_at_fault || state.cancelled) continue;
+    state.failure = failure;
+    state.cancelled = true;
+  }
+  const bool fatal = durable && failure.kind == Failure::Kind::fatal;
+  if (fatal)
+    context_.stopper.stop_because(shown);
+  else if (durable)
+    context_.log.warn("batch of " + std::to_string(jobs.size()) + " not committed, retrying: " + shown);
+  const std::scoped_lock lock(mutex_);
+  if (last_error_.empty()) failing_since_ = now;
+  last_error_ = shown_error(shown);
+}
+
+void Engine::settle(std::span<const JobPtr> jobs, bool committed) {
+  std::vector<JobPtr> finished;
+  std::vector<JobPtr> returned;
+  std::vector<TaskPtr> launched;
+  for (const auto& job : jobs) {
+    auto& state = job->state;
+    if (std::exchange(state.provisional, false) && !committed) state.decision.reset();
+    if (state.fate == Job::Fate::blocked)
+      state.not_before = context_.clock.steady() + while_blocked.delay(++state.delays);
+    else if (!committed)
+      state.fate = Job::Fate::again;
+    if (state.failure && state.failure->kind == Failure::Kind::fatal && job->source.traits.durable &&
+        !state.cancelled) {
+      context_.stopper.stop_because(state.failure->reason);
+      state.cancelled = true;
+      const std::scoped_lock lock(mutex_);
+      phase_ = std::max(phase_, Phase::stopping);
+    }
+    if (state.cancelled) job->cancelled();
+    if (state.cancelled && !state.has_attempt) state.fate = Job::Fate::done;
+    if (state.fate == Job::Fate::done) finished.push_back(job);
+    if (state.fate == Job::Fate::launched)
+      launched.push_back(std::make_shared<Task>(*this, std::vector{job}, StepSession::Mode::isolated));
+    else
+      returned.push_back(job);
+  }
+  const bool progressed = committed && !finished.empty();
+  notify_sources(std::move(finished));
+  {
+    const std::scoped_lock lock(mutex_);
+    for (const auto& job : returned) scheduler_.settle(job);
+    if (progressed || scheduler_.size() == 0) last_error_.clear();
+    tasks_.insert(launched.begin(), launched.end());
+  }
+  for (const auto& task : launched) {
+    if (settings_.drive == Drive::steps)
+      run_isolated(task);
+    else
+      workers_.post([this, task] { run_isolated(task); });
+  }
+}
+
+void Engine::notify_sources(std::vector<JobPtr> jobs) {
+  for (auto first = jobs.begin(); first != jobs.end();) {
+    auto& source = (*first)->source;
+    const auto last = std::partition(first, jobs.end(), [&](const JobPtr& job) { return &job->source == &source; });
+    source.finished({first, last});
+    first = last;
+  }
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,120 @@
+#pragma once
+
+#include "runtime/common/drive.hpp"
+#include "runtime/engine/scheduler.hpp"
+#include "runtime/engine/step_transaction.hpp"
+#include "runtime/engine/worker_pool.hpp"
+#include "runtime/outbox/relay.hpp"
+#include "telemetry/instruments.hpp"
+
+#include <condition_variable>
+#include <list>
+#include <thread>
+
+namespace quadrille::runtime {
+
+/// Runs jobs in order within a key and concurrently across keys: framework/docs/step-engine.md. Thread-safe.
+class Engine {
+ public:
+  struct Settings {
+    std::size_t batch = 100;
+    int database_connections = 8;
+    std::uint32_t max_attempts = 12;
+    std::uint32_t trial_runs = 3;  ///< fast runs before a step joins batches
+    Limits limits;
+    StepLimits step_limits;
+    Drive drive = Drive::threads;
+  };
+  /// What the engine and its sources work with. Everything outlives them.
+  struct Context {
+    const Part& part;
+    Store& store;
+    const LeaseKeeper& leases;
+    const Clock& clock;
+    const telemetry::Log& log;
+    telemetry::Instruments& instruments;
+    Stopper& stopper;
+    std::function<void(std::vector<Outbox::Entry>)> publish;
+  };
+
+  /// Throws Error(stop) if a limit names no step.
+  Engine(Context context, Settings settings);
+  /// Waits for steps that still run.
+  ~Engine();
+
+  void submit(std::vector<JobPtr> jobs);
+  /// Waits until the queues have room for another batch. False after the timeout.
+  [[nodiscard]] bool await_room(std::chrono::milliseconds timeout);
+  /// With Drive::steps: runs everything that can run now, or only that of one key. Otherwise does nothing.
+  void drain(const std::string& only_key = {});
+  /// When drain() next has something to do.
+  [[nodiscard]] std::optional<Instant> next_start() const;
+  /// Cancels jobs that have not begun and lets the others commit. Steps that outlast the timeout are abandoned. No
+  /// source is called afterwards.
+  void stop(std::chrono::milliseconds timeout);
+
+  struct Health {
+    std::string hanging;        ///< the step that has run longest, if it hangs
+    std::string failing;        ///< the error, if all transactions have failed for some seconds
+    bool stalled = false;       ///< only a restart helps: a transaction does not end, or no thread is left
+    std::size_t abandoned = 0;  ///< threads in steps that have timed out
+  };
+  [[nodiscard]] Health health() const;
+  [[nodiscard]] const Context& context() const { return context_; }
+  [[nodiscard]] const Settings& settings() const { return settings_; }
+  [[nodiscard]] EventHandler& handler() { return handler_; }
+
+ private:
+  /// The work of one thread: a batch, or one isolated job.
+  struct Task {
+    Task(Engine& engine, std::vector<JobPtr> its_jobs, StepSession::Mode mode);
+    const std::vector<JobPtr> jobs;
+    const Instant began;
+    StepSession session;
+    bool reported = false;
+  };
+  static constexpr std::size_t max_step_threads = 2048;
+  using TaskPtr = std::shared_ptr<Task>;
+
+  // engine.cpp. These three are called with the mutex held.
+  [[nodiscard]] TaskPtr next_batch(const std::string& only_key = {});
+  void start_batch();
+  void forget(const TaskPtr& task);
+  void run_batches(TaskPtr task, const std::string& only_key = {});
+  void run_isolated(const TaskPtr& task);
+  void conclude_isolated(StepSession& session, const JobPtr& job);
+  void transact(StepSession& session, std::span<const JobPtr> jobs);
+  void note_error(std::span<const JobPtr> jobs, bool at_commit);
+  /// Passes each job on according to its fate.
+  void settle(std::span<const JobPtr> jobs, bool committed);
+  static void notify_sources(std::vector<JobPtr> jobs);
+
+  // watchdog.cpp
+  void watch(const std::stop_token& stopping);
+  void watch_task(const TaskPtr& task);
+  [[nodiscard]] std::vector<JobPtr> remove_unwanted();
+  void sample();
+
+  const Context context_;
+  const Settings settings_;
+  EventHandler handler_;
+  StepEnvironment environment_;
+  Places connections_;
+  mutable std::mutex mutex_;
+  std::condition_variable changed_;
+  std::condition_variable_any wake_watchdog_;
+  StepProfiles profiles_;
+  Scheduler scheduler_;
+  std::set<TaskPtr> tasks_;
+  std::list<TaskPtr> batches_;  ///< those of the tasks that are batches, oldest first
+  std::set<TaskPtr> abandoned_;
+  bool saturated_ = false;  ///< the last batch was full
+  enum class Phase { running, stopping, aborting } phase_ = Phase::running;
+  std::string hanging_;
+  std::string last_error_;  ///< empty after a commit
+  Instant failing_since_{};
+  WorkerPool workers_;
+  std::jthread watchdog_;
+};
+
+}  // namespace quadrille::runtime

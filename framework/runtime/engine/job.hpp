@@ -1,0 +1,127 @@
+#pragma once
+
+#include "runtime/common/fault_point.hpp"
+#include "runtime/engine/gate.hpp"
+#include "runtime/steps/failure.hpp"
+#include "runtime/steps/supervision.hpp"
+#include "runtime/steps/unit_of_work.hpp"
+#include "telemetry/log.hpp"
+
+#include <memory>
+#include <optional>
+
+namespace quadrille::runtime {
+
+using Instant = std::chrono::steady_clock::time_point;
+
+/// The rows that the jobs of a transaction need. They are read together.
+struct RowRequest {
+  std::vector<Inbox::Key> claims;
+  std::set<StreamName> streams;
+  std::vector<std::string> timers;
+  std::vector<IdempotencyKeys::Name> requests;
+};
+
+/// The open transaction as its jobs see it.
+struct JobRows {
+  Transaction& transaction;
+  Speaker speaker;
+  TimePoint now;
+  Tally& tally;
+  Gate gate;
+  std::vector<bool> claimed;               ///< parallel to RowRequest::claims
+  std::map<std::string, Deadline> timers;  ///< by id
+  IdempotencyKeys::Entries responses;
+  // Written together after the last job.
+  std::vector<WaitingMessage> new_pending;
+  IdempotencyKeys::Entries new_responses;
+};
+
+class Job;
+using JobPtr = std::shared_ptr<Job>;
+
+/// A source of jobs: the broker, the pending messages, the timers or the commands.
+class JobSource {
+ public:
+  struct Traits {
+    const char* label;  ///< in metrics
+    FaultPoint before_commit;
+    FaultPoint after_commit;
+    bool durable = true;  ///< false: a caller waits, and receives errors instead of retries
+  };
+  explicit JobSource(Traits its_traits) : traits(its_traits) {}
+  virtual ~JobSource() = default;
+  /// The engine is done with these jobs. Each is committed, unless its state is `cancelled`. Called on any thread.
+  virtual void finished(std::span<const JobPtr> jobs) = 0;
+
+  const Traits traits;
+};
+
+/// One delivery, pending message, timer or command. StepTransaction calls request(), admit(), decide() and record() in
+/// that order, and again after a rollback.
+class Job {
+ public:
+  struct Description {
+    std::string id;           ///< the same in every instance
+    std::string key;          ///< jobs with one key run in order
+    std::string request_key;  ///< a second key to lock, or empty
+    std::string lease;        ///< required to start, or empty
+    std::set<std::string> steps;
+    std::set<std::string> aggregates;
+    telemetry::Fields log;
+    std::size_t bytes = 0;
+    bool isolate = false;               ///< never runs in a batch
+    Instant start_by = Instant::max();  ///< cancelled if it still waits then
+  };
+  /// What the next transaction does with the job.
+  enum class Plan {
+    run,     ///< runs its steps and records the result
+    launch,  ///< commits an attempt; a worker then runs the steps
+    record,  ///< records what is known already
+  };
+  enum class Fate { again, blocked, launched, done };
+  /// Belongs to the thread that has taken the job from the scheduler.
+  struct State {
+    Plan plan = Plan::run;
+    Fate fate = Fate::again;
+    std::optional<Decision> decision;
+    std::optional<Failure> failure;
+    bool provisional = false;  ///< the decision depends on the open transaction
+    bool cancelled = false;
+    bool not_admitted = false;        ///< there was nothing to launch
+    bool has_attempt = false;         ///< possibly committed, so a transaction has to end it
+    std::uint32_t interruptions = 0;  ///< earlier starts that never ended
+    std::uint32_t contentions = 0;
+    std::uint32_t failed_commits = 0;
+    std::uint32_t delays = 0;
+    Instant not_before{};
+    std::string blocked_by;                    ///< id of the job that has an attempt on its key
+    std::map<std::string, Folded> aggregates;  ///< loaded for the worker
+  };
+
+  Job(JobSource& its_source, Description description) : source(its_source), about(std::move(description)) {}
+  virtual ~Job() = default;
+
+  virtual void request(RowRequest& rows) = 0;
+  /// False if the steps must not run, as for a duplicate. Writes nothing.
+  [[nodiscard]] virtual bool admit(JobRows& rows) = 0;
+  /// Runs the steps. May outlive its timeout, so it reads only what never changes.
+  virtual void decide(UnitOfWork& unit) const = 0;
+  /// Writes the job's own rows: for state.decision or state.failure if it was admitted.
+  virtual void record(JobRows& rows, bool admitted) = 0;
+  /// An error text without the job's personal data.
+  [[nodiscard]] virtual std::string shown(std::string error) const { return error; }
+  /// The job will not run. It may stay in the engine until its attempt is removed.
+  virtual void cancelled() {}
+
+  [[nodiscard]] std::string step_name() const { return about.steps.empty() ? "" : *about.steps.begin(); }
+  [[nodiscard]] bool needs_run() const {
+    return !state.decision && !state.failure && !state.cancelled && !state.not_admitted;
+  }
+
+  JobSource& source;
+  const Description about;
+  State state;
+};
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,101 @@
+#include "runtime/engine/key_guard.hpp"
+
+#include "core/key.hpp"
+#include "core/sha256.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+/// A malformed key fails its own step later. It must not fail the statement that locks all keys.
+std::vector<std::string> lock_names(const Job& job) {
+  constexpr std::size_t max_bytes = 1000;
+  const auto& key = job.about.key;
+  std::vector<std::string> names;
+  if (!job.about.request_key.empty()) names.push_back(job.about.request_key);
+  names.push_back(is_key(key) && key.size() <= max_bytes ? key : sha256(key));
+  return names;
+}
+
+}  // namespace
+
+bool Orphans::grace_is_over(const KeyLocks::Attempt& attempt, Instant now) {
+  const auto name = attempt.owner + "\n" + attempt.job;
+  const std::scoped_lock lock(mutex_);
+  if (const auto* since = seen_.find(name)) return now >= *since + grace;
+  seen_.put(name, now);
+  return false;
+}
+
+KeyGuard::KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
+                   std::uint32_t max_crashes)
+    : locks_(locks), orphans_(orphans), owner_(std::move(owner)), max_crashes_(max_crashes) {
+  std::vector<std::string> keys;
+  for (const auto& job : jobs)
+    for (auto& name : lock_names(*job)) keys.push_back(std::move(name));
+  found_ = locks.lock(keys);
+}
+
+bool KeyGuard::admit(Job& job, Instant now) {
+  if (refused_.contains(job.about.key)) return false;
+  if (job.state.cancelled) return true;
+  const auto names = lock_names(job);
+  job.state.has_attempt = job.state.has_attempt && std::ranges::all_of(names, [this](const std::string& name) {
+                            const auto attempt = found_.attempts.find(name);
+                            return attempt != found_.attempts.end() && attempt->second.owner == owner_;
+                          });
+  // The owner of an attempt needs no lock: a transaction that holds it sees the attempt and leaves the key alone.
+  if (job.state.has_attempt ||
+      std::ranges::all_of(names, [&](const std::string& name) { return admit_to(name, job, now); }))
+    return true;
+  refused_.insert(job.about.key);
+  return false;
+}
+
+bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
+  auto& state = job.state;
+  const auto block = [&](const std::string& by) {
+    state.fate = Job::Fate::blocked;
+    state.blocked_by = by;
+    return false;
+  };
+  if (found_.busy.contains(key)) return block("");
+  const auto place = found_.attempts.find(key);
+  if (place == found_.attempts.end() || place->second.owner == owner_) return true;
+  const auto& attempt = place->second;
+  if (attempt.running) {
+    state.cancelled = key == job.about.request_key;  // the caller learns that the request is in progress
+    return block(attempt.job);
+  }
+  if (attempt.job != job.about.id) return orphans_.grace_is_over(attempt, now) || block(attempt.job);
+  if (!job.needs_run() || state.interruptions >= attempt.starts) return true;
+  state.interruptions = attempt.starts;
+  if (attempt.starts >= max_crashes_)
+    state.failure = Failure{Failure::Kind::crashed,
+                            "the process ended " + std::to_string(attempt.starts) + " times while step " +
+                                job.step_name() + " ran; fix the crash, then retry",
+                            ReasonClass::technical, job.step_name()};
+  return false;  // the scheduler plans it again
+}
+
+void KeyGuard::begin_attempt(Job& job, TimePoint expires_at) {
+  job.state.has_attempt = true;
+  for (auto& name : lock_names(job))
+    begun_.push_back({std::move(name), job.about.id, owner_, job.state.interruptions + 1, expires_at});
+}
+
+void KeyGuard::end_attempt(const Job& job) {
+  if (found_.attempts.empty()) return;
+  for (const auto& name : lock_names(job))
+    if (const auto place = found_.attempts.find(name);
+        place != found_.attempts.end() && (!job.state.cancelled || place->second.owner == owner_))
+      ended_.push_back(place->second);
+}
+
+void KeyGuard::write() {
+  if (!ended_.empty()) locks_.end(ended_);
+  if (!begun_.empty()) locks_.begin(begun_);
+}
+
+}  // namespace quadrille::runtime

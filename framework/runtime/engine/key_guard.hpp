@@ -1,0 +1,48 @@
+#pragma once
+
+#include "runtime/engine/job.hpp"
+
+#include <mutex>
+
+namespace quadrille::runtime {
+
+/// Remembers since when attempts of dead instances block other jobs. The wait counts from first sight, because all
+/// instances may have been down for longer than any fixed time. Thread-safe.
+class Orphans {
+ public:
+  /// Longer than the broker takes to redeliver the interrupted message.
+  static constexpr std::chrono::seconds grace{30};
+  [[nodiscard]] bool grace_is_over(const KeyLocks::Attempt& attempt, Instant now);
+
+ private:
+  std::mutex mutex_;
+  Recent<std::string, Instant> seen_{10'000};
+};
+
+/// Decides within one transaction which jobs may work on their keys, and maintains their attempts.
+class KeyGuard {
+ public:
+  /// Locks the keys of the jobs. A job fails as crashed once it has been interrupted `max_crashes` times.
+  KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
+           std::uint32_t max_crashes);
+
+  /// Called in order. If false, the job's state tells the scheduler what happens next.
+  [[nodiscard]] bool admit(Job& job, Instant now);
+  void begin_attempt(Job& job, TimePoint expires_at);
+  void end_attempt(const Job& job);
+  void write();
+
+ private:
+  [[nodiscard]] bool admit_to(const std::string& key, Job& job, Instant now);
+
+  KeyLocks& locks_;
+  Orphans& orphans_;
+  const std::string owner_;
+  const std::uint32_t max_crashes_;
+  KeyLocks::State found_;
+  std::set<std::string> refused_;
+  std::vector<KeyLocks::Attempt> begun_;
+  std::vector<KeyLocks::Attempt> ended_;
+};
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,49 @@
+#pragma once
+
+#include "runtime/engine/job.hpp"
+
+#include <algorithm>
+#include <condition_variable>
+#include <mutex>
+#include <stop_token>
+
+namespace quadrille::runtime {
+
+/// The jobs that a source has read from a table and that are still in the engine. Thread-safe.
+class PolledJobs {
+ public:
+  static constexpr std::size_t capacity = 1000;
+
+  /// The step of each job, by job id.
+  [[nodiscard]] std::map<std::string, std::string> snapshot() const {
+    const std::scoped_lock lock(mutex_);
+    return jobs_;
+  }
+  void add(std::span<const JobPtr> jobs) {
+    const std::scoped_lock lock(mutex_);
+    for (const auto& job : jobs) jobs_[job->about.id] = job->step_name();
+  }
+  void remove(std::span<const JobPtr> jobs) {
+    const std::scoped_lock lock(mutex_);
+    for (const auto& job : jobs) jobs_.erase(job->about.id);
+    woken_ = true;
+    wake_.notify_all();
+  }
+  /// More rows may be due.
+  void wake() { remove({}); }
+  /// Waits for the next poll. A poll reads the rows of running jobs again, so it is rarer when there are many.
+  void wait(const std::stop_token& stopping, std::chrono::milliseconds interval) {
+    std::unique_lock lock(mutex_);
+    wake_.wait_for(lock, stopping, interval, [this] { return woken_; });
+    wake_.wait_for(lock, stopping, std::chrono::milliseconds(jobs_.size() / 5), [this] { return jobs_.empty(); });
+    woken_ = false;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::condition_variable_any wake_;
+  std::map<std::string, std::string> jobs_;
+  bool woken_ = false;
+};
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,90 @@
+#include "runtime/engine/step_session.hpp"
+
+#include <utility>
+
+namespace quadrille::runtime {
+
+Transaction& StepSession::transaction() {
+  if (!transaction_) transaction_ = store_.begin();
+  return *transaction_;
+}
+
+void StepSession::close() {
+  transaction_.reset();
+  connection_.reset();
+}
+
+void StepSession::enter(JobPtr job, bool follows) {
+  const std::scoped_lock lock(mutex_);
+  job_ = std::move(job);
+  follows_ = follows;
+  entered_ = clock_.steady();
+  queued_ = {};
+  usage_ = {};
+}
+
+StepSession::Exit StepSession::leave() {
+  const std::scoped_lock lock(mutex_);
+  job_.reset();
+  if (simulated_crash_) std::rethrow_exception(simulated_crash_);
+  usage_.own_time = clock_.steady() - entered_ - queued_ - usage_.database_time;
+  return {mode_, usage_};
+}
+
+void StepSession::check_not_revoked() const {
+  if (mode_ == Mode::void_run || mode_ == Mode::abandoned)
+    throw Error(Disposition::retry, "the step took too long, and its transaction was rolled back");
+}
+
+void StepSession::use(const std::function<void(Transaction&)>& operation) {
+  std::unique_lock lock(mutex_);
+  check_not_revoked();
+  while (!transaction_ && !connection_) {
+    lock.unlock();
+    const auto asked = clock_.steady();
+    auto connection = connections_.take(std::chrono::seconds(1));
+    lock.lock();
+    queued_ += clock_.steady() - asked;
+    check_not_revoked();
+    connection_ = std::move(connection);
+  }
+  in_statement_ = usage_.touched_database = true;
+  lock.unlock();
+  const auto began = clock_.steady();
+  std::exception_ptr error;
+  try {
+    operation(transaction());
+  } catch (const std::exception&) {
+    error = std::current_exception();
+  } catch (...) {
+    error = simulated_crash_ = std::current_exception();
+  }
+  lock.lock();
+  in_statement_ = false;
+  usage_.database_time += clock_.steady() - began;
+  usage_.database_failed |= error != nullptr;
+  if (error) std::rethrow_exception(error);
+}
+
+void StepSession::before_outside_call() {
+  const std::scoped_lock lock(mutex_);
+  usage_.called_outside = true;
+  check_not_revoked();
+  if (mode_ != Mode::isolated)
+    throw Error(Disposition::retry, "the step restarts outside its batch before it calls another system");
+}
+
+StepSession::Watched StepSession::watch() const {
+  const std::scoped_lock lock(mutex_);
+  const auto elapsed = clock_.steady() - entered_;
+  return {job_, mode_, elapsed, elapsed - queued_ - usage_.database_time, follows_ || usage_.touched_database};
+}
+
+std::shared_ptr<StepSession::Revoked> StepSession::revoke(const JobPtr& job) {
+  const std::scoped_lock lock(mutex_);
+  if (job_ != job || in_statement_) return nullptr;
+  mode_ = mode_ != Mode::batch ? Mode::abandoned : follows_ || usage_.touched_database ? Mode::void_run : Mode::evicted;
+  return std::make_shared<Revoked>(Revoked{std::move(connection_), std::move(transaction_)});
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,199 @@
+#include "runtime/engine/step_transaction.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+/// From this many failed commits on, a job's writes are checked separately, to find the job at fault.
+constexpr std::uint32_t commits_before_blame = 2;
+
+void store_failure(Job::State& state, Failure failure) {
+  constexpr std::uint32_t free_contentions = 5;
+  state.decision.reset();
+  if (failure.kind != Failure::Kind::contention || ++state.contentions > free_contentions)
+    state.failure = std::move(failure);
+}
+
+}  // namespace
+
+StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, const JobPtr& job,
+                            std::map<std::string, Folded>& aggregates, bool follows) {
+  using Mode = StepSession::Mode;
+  UnitOfWork unit(environment.part, session, environment.limits, environment.clock.now());
+  unit.restore(std::exchange(aggregates, {}));
+  std::optional<Failure> failure;
+  session.enter(job, follows);
+  try {
+    job->decide(unit);
+  } catch (...) {
+    failure = current_failure(unit.running_step());
+  }
+  auto exit = session.leave();
+  exit.usage.failed = failure.has_value();
+  environment.observe(*job, exit.usage);
+  if (exit.mode == Mode::abandoned || exit.mode == Mode::void_run ||
+      (exit.usage.called_outside && exit.mode != Mode::isolated))
+    return exit;
+  auto& state = job->state;
+  state.interruptions = 0;
+  if (failure) {
+    store_failure(state, std::move(*failure));
+    return exit;
+  }
+  state.decision = unit.take_decision();
+  state.provisional = follows || exit.usage.touched_database;
+  if (exit.usage.database_failed) state.failed_commits = commits_before_blame;
+  aggregates = unit.take_aggregates();
+  return exit;
+}
+
+StepTransaction::Result StepTransaction::run() {
+  auto& transaction = session_.transaction();
+  KeyGuard guard(transaction.key_locks(), environment_.orphans, jobs_, environment_.leases.owner(),
+                 environment_.max_crashes);
+  std::vector<JobPtr> admitted;
+  for (const auto& job : jobs_)
+    if (guard.admit(*job, environment_.clock.steady())) admitted.push_back(job);
+  if (admitted.empty()) return {};
+  const auto now = environment_.clock.now();
+  UnitOfWork unit(environment_.part, transaction, environment_.limits, now);
+  auto rows = read(admitted, unit, now);
+  for (const auto& job : admitted)
+    if (!carry_out(job, rows, unit, guard)) return std::move(result_);
+  guard.write();
+  commit(rows, unit);
+  return std::move(result_);
+}
+
+JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, TimePoint now) {
+  RowRequest request;
+  std::vector<Lease> leases;
+  std::set<std::string> keys;
+  std::set<std::string> claiming;
+  for (const auto& job : jobs) {
+    // A committed attempt fences its job, so a call in flight is recorded even after its partition has moved.
+    if (const auto& name = job->about.lease;
+        !name.empty() && !job->state.has_attempt && std::ranges::find(leases, name, &Lease::name) == leases.end()) {
+      if (const auto lease = environment_.leases.held(name))
+        leases.push_back(*lease);
+      else
+        job->state.cancelled = true;
+    }
+    if (job->state.cancelled) continue;
+    const auto claims = request.claims.size();
+    job->request(request);
+    if (request.claims.size() > claims) claiming.insert(job->about.key);
+    if (!job->state.failure) keys.insert(job->about.aggregates.begin(), job->about.aggregates.end());
+  }
+  std::unique_lock cache(environment_.cache_mutex);
+  const auto aggregates = unit.recall(keys, environment_.cache);
+  cache.unlock();
+  const auto& part = environment_.part;
+  auto& transaction = session_.transaction();
+  const std::vector<StreamName> streams(request.streams.begin(), request.streams.end());
+  auto start = transaction.start_batch({leases, environment_.leases.owner(), part.name(), request.claims, streams,
+                                        aggregates, part.snapshot_shape(), environment_.handler.heard_types()});
+  if (!start.leases_held) throw Error(Disposition::retry, "the lease of a partition has moved to another instance");
+  if (!claiming.empty()) fault_point(FaultPoint::claimed, [&](const auto& key) { return claiming.contains(key); });
+  unit.fold(aggregates, start.histories);
+  JobRows rows{transaction,
+               {part.name(), part.fingerprint()},
+               now,
+               unit.tally(),
+               Gate(transaction.inbox(), part.name(), std::move(start.applied), std::move(start.waiting)),
+               std::move(start.claimed)};
+  if (!request.timers.empty())
+    for (const auto& timer : transaction.deadlines().find(request.timers)) rows.timers[timer.id] = timer;
+  if (!request.requests.empty()) rows.responses = transaction.idempotency().find(request.requests);
+  return rows;
+}
+
+bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& unit, KeyGuard& guard) {
+  auto& state = job->state;
+  const bool follows = !keys_.insert(job->about.key).second;
+  const bool admitted = !state.cancelled && job->admit(rows);
+  state.not_admitted = !admitted;
+  if (!admitted && state.provisional) return false;  // the step's own writes are in this transaction
+  if (state.plan == Job::Plan::launch && !state.cancelled) {
+    if (!admitted) return true;  // the next transaction claims and records it
+    state.aggregates = unit.lend(job->about.aggregates);
+    guard.begin_attempt(*job, rows.now + timeout_of(*job, environment_.step_limits) + Orphans::grace);
+    state.fate = Job::Fate::launched;
+    return true;
+  }
+  if (admitted && !state.failure) {
+    const bool runs = state.plan == Job::Plan::run;
+    if ((runs && !run_inline(job, unit, follows)) || !adopt(*job, unit, runs)) return false;
+  }
+  if (!state.cancelled) job->record(rows, admitted);
+  guard.end_attempt(*job);
+  state.fate = Job::Fate::done;
+  return true;
+}
+
+bool StepTransaction::run_inline(const JobPtr& job, UnitOfWork& unit, bool follows) {
+  // A step that has become slow leaves the batch, rather than running a hundred times in a row.
+  if (slow_time_ > 5 * StepProfiles::batch_patience && !job->about.steps.empty()) return false;
+  auto aggregates = unit.lend(job->about.aggregates);
+  const auto [mode, usage] = run_steps(environment_, session_, job, aggregates, follows);
+  if (mode != StepSession::Mode::batch) {
+    result_.evicted = job;
+    result_.abandoned = mode == StepSession::Mode::abandoned;
+    return false;
+  }
+  // One long wait for a lock is not a slow step.
+  if (usage.slow())
+    slow_time_ +=
+        std::min<std::chrono::nanoseconds>(usage.own_time + usage.database_time, StepProfiles::batch_patience);
+  unit.restore(std::move(aggregates));
+  return true;
+}
+
+bool StepTransaction::adopt(Job& job, UnitOfWork& unit, bool applied) {
+  auto& state = job.state;
+  if (!state.decision) return false;
+  const auto& decision = *state.decision;
+  const bool blame = state.failed_commits >= commits_before_blame;
+  if (blame) {
+    reached_commit_ = true;
+    unit.flush();  // the writes of earlier jobs
+  }
+  try {
+    if (!applied && !unit.apply(decision)) throw VersionConflict(job.about.key);
+    unit.adopt(decision);
+    if (blame) unit.flush();
+    return true;
+  } catch (const VersionConflict&) {
+    state.decision.reset();
+    throw;
+  } catch (...) {
+    store_failure(state, current_failure(job.step_name()));
+    return false;
+  }
+}
+
+void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
+  constexpr std::chrono::hours response_retention{24};
+  reached_commit_ = true;
+  auto& transaction = rows.transaction;
+  unit.flush_last();
+  rows.gate.store();
+  if (!rows.new_pending.empty()) transaction.inbox().put_waiting(environment_.part.name(), rows.new_pending);
+  if (!rows.new_responses.empty()) transaction.idempotency().put(rows.new_responses, response_retention);
+  reach(&JobSource::Traits::before_commit);
+  result_.recorded = transaction.commit();
+  reach(&JobSource::Traits::after_commit);
+  result_.committed = true;
+  result_.tally = std::move(unit.tally());
+  const std::scoped_lock cache(environment_.cache_mutex);
+  for (auto& [key, aggregate] : unit.take_aggregates()) environment_.cache.put(key, std::move(aggregate));
+}
+
+void StepTransaction::reach(FaultPoint JobSource::Traits::*point) const {
+  for (const auto& job : jobs_)
+    if (job->state.fate == Job::Fate::done && !job->state.cancelled)
+      fault_point(job->source.traits.*point, [&](const auto& key) { return key == job->about.key; });
+}
+
+}  // namespace quadrille::runtime

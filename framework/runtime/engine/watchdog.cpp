@@ -1,0 +1,135 @@
+// The part of Engine that watches running steps and waiting jobs.
+#include "core/time_text.hpp"
+#include "runtime/engine/engine.hpp"
+
+namespace quadrille::runtime {
+
+void Engine::watch(const std::stop_token& stopping) {
+  constexpr std::chrono::milliseconds tick{10};
+  constexpr std::chrono::milliseconds round{50};
+  Instant next_round{};
+  std::unique_lock lock(mutex_);
+  while (!stopping.stop_requested()) {
+    if (context_.clock.steady() >= next_round || phase_ != Phase::running) {
+      next_round = context_.clock.steady() + round;
+      for (const auto& task : tasks_) watch_task(task);
+      sample();
+      auto removed = remove_unwanted();
+      lock.unlock();
+      notify_sources(std::move(removed));
+      lock.lock();
+      changed_.notify_all();
+    }
+    start_batch();  // delays and rate limits end with time
+    wake_watchdog_.wait_for(lock, stopping, scheduler_.size() == 0 ? round : tick, [] { return false; });
+  }
+}
+
+void Engine::watch_task(const TaskPtr& task) {
+  const auto seen = task->session.watch();
+  if (!seen.job || seen.mode == StepSession::Mode::abandoned) return;
+  const auto timeout = timeout_of(*seen.job, settings_.step_limits);
+  const bool evict = seen.mode == StepSession::Mode::batch;
+  // Evicting a step that depends on its batch repeats the step, so it gets more time.
+  const bool overdue = evict ? seen.own_time >= StepProfiles::batch_patience * (seen.depends_on_batch ? 10 : 1)
+                             : seen.elapsed >= timeout;
+  if (!overdue && phase_ != Phase::aborting) return;
+  auto revoked = task->session.revoke(seen.job);
+  if (!revoked) return;
+  profiles_.observe(*seen.job, {.own_time = seen.own_time});
+  std::vector<JobPtr> jobs{seen.job};
+  if (evict) {
+    jobs = task->jobs;
+    std::erase(jobs, seen.job);
+    batches_.remove(task);
+  } else {
+    abandoned_.insert(task);
+    const auto step = seen.job->step_name();
+    const auto reason =
+        "step " + step +
+        (overdue ? " exceeded its timeout of " + duration_text(timeout) : " still ran when the instance stopped") +
+        "; its outside call may have happened";
+    seen.job->state.failure = Failure{Failure::Kind::transient, reason, ReasonClass::overload, step};
+    context_.log.warn(reason, seen.job->about.log);
+    context_.instruments.metrics.add(telemetry::Counter::step_timeouts, {step});
+  }
+  workers_.post([this, revoked = std::move(revoked), jobs = std::move(jobs)]() mutable {
+    revoked.reset();  // the rollback waits for the server
+    settle(jobs, false);
+  });
+}
+
+std::vector<JobPtr> Engine::remove_unwanted() {
+  const auto now = context_.clock.steady();
+  return scheduler_.remove_if([&](Job& job) {
+    auto& state = job.state;
+    const bool stopping = phase_ != Phase::running;
+    const bool give_up = phase_ == Phase::aborting || (stopping && state.not_before > now);
+    const bool moved = !state.has_attempt && !job.about.lease.empty() && !context_.leases.held(job.about.lease);
+    const bool late = now >= job.about.start_by && (job.needs_run() || state.not_before > now);
+    state.cancelled |= give_up || moved || late || (stopping && job.needs_run());
+    if (state.cancelled) job.cancelled();
+    return give_up || (state.cancelled && !state.has_attempt);
+  });
+}
+
+void Engine::sample() {
+  struct Count {
+    double running = 0;
+    double hanging = 0;
+  };
+  std::map<std::string, Count> counts;
+  std::chrono::nanoseconds longest{};
+  hanging_.clear();
+  for (const auto& task : tasks_) {
+    const auto seen = task->session.watch();
+    if (!seen.job) continue;
+    const auto step = seen.job->step_name();
+    ++counts[step].running;
+    // A step with its own timeout may use all of it.
+    const auto timeout = timeout_of(*seen.job, settings_.step_limits);
+    const bool has_own_timeout =
+        settings_.step_limits.contains(step) && settings_.step_limits.at(step).timeout != StepLimit{}.timeout;
+    if (seen.elapsed < (has_own_timeout ? timeout : hanging_after)) continue;
+    ++counts[step].hanging;
+    if (task->reported && seen.elapsed <= longest) continue;
+    const auto& saga = seen.job->about.log.saga;
+    const auto text = "step " + step + (saga.empty() ? "" : " of saga " + saga) + " has not returned for " +
+                      std::to_string(seen.elapsed / std::chrono::seconds(1)) + " s";
+    if (!std::exchange(task->reported, true)) context_.log.warn(text, seen.job->about.log);
+    if (seen.elapsed > longest) hanging_ = text;
+    longest = std::max(longest, seen.elapsed);
+  }
+  const auto& metrics = context_.instruments.metrics;
+  for (const auto& step : context_.part.declared().steps) {
+    metrics.set(telemetry::Gauge::steps_running, counts[step.name].running, {step.name});
+    metrics.set(telemetry::Gauge::steps_hanging, counts[step.name].hanging, {step.name});
+  }
+  metrics.set(telemetry::Gauge::jobs_queued, static_cast<double>(scheduler_.size()));
+}
+
+Engine::Health Engine::health() const {
+  constexpr std::chrono::seconds failing_after{5};
+  constexpr std::chrono::minutes stalled_after{1};
+  const auto now = context_.clock.steady();
+  const std::scoped_lock lock(mutex_);
+  return {.hanging = hanging_,
+          .failing = scheduler_.size() > 0 && now >= failing_since_ + failing_after ? last_error_ : "",
+          .stalled = abandoned_.size() >= max_step_threads ||
+                     (!batches_.empty() && now >= batches_.front()->began + stalled_after),
+          .abandoned = abandoned_.size()};
+}
+
+void Engine::stop(std::chrono::milliseconds timeout) {
+  if (!watchdog_.joinable()) return;
+  std::unique_lock lock(mutex_);
+  const auto idle = [this] { return scheduler_.size() == 0 && tasks_.size() == abandoned_.size(); };
+  phase_ = Phase::stopping;
+  changed_.wait_for(lock, timeout, idle);
+  phase_ = Phase::aborting;
+  changed_.wait(lock, idle);
+  lock.unlock();
+  watchdog_ = std::jthread();
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,54 @@
+#include "runtime/engine/worker_pool.hpp"
+
+#include <system_error>
+
+namespace quadrille::runtime {
+
+WorkerPool::~WorkerPool() {
+  std::unique_lock lock(mutex_);
+  closing_ = true;
+  posted_.notify_all();
+  ended_.wait(lock, [this] { return threads_.empty(); });
+}
+
+void WorkerPool::post(std::function<void()> task) {
+  {
+    const std::scoped_lock lock(mutex_);
+    tasks_.push_back(std::move(task));
+    if (idle_ == 0) grow();
+  }
+  posted_.notify_one();
+}
+
+void WorkerPool::grow() {
+  const auto place = threads_.emplace(threads_.end());
+  try {
+    *place = std::jthread([this, place] { work(place); });
+    ++idle_;
+  } catch (const std::system_error&) {
+    threads_.erase(place);
+    if (threads_.empty()) throw;
+  }
+}
+
+void WorkerPool::work(Threads::iterator self) {
+  constexpr std::chrono::seconds max_idle{10};
+  std::unique_lock lock(mutex_);
+  while (posted_.wait_for(lock, max_idle, [this] { return closing_ || !tasks_.empty(); }) && !tasks_.empty()) {
+    auto task = std::move(tasks_.front());
+    tasks_.pop_front();
+    // Growing by one at a time lets a few threads finish many short tasks.
+    if (--idle_ == 0 && !tasks_.empty()) grow();
+    lock.unlock();
+    task();
+    task = nullptr;
+    lock.lock();
+    ++idle_;
+  }
+  --idle_;
+  retired_.clear();
+  retired_.splice(retired_.end(), threads_, self);
+  ended_.notify_all();
+}
+
+}  // namespace quadrille::runtime

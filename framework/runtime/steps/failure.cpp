@@ -1,0 +1,36 @@
+#include "runtime/steps/failure.hpp"
+
+#include "core/utf8.hpp"
+
+#include <cstdlib>
+#include <cxxabi.h>
+#include <memory>
+#include <typeinfo>
+
+namespace quadrille::runtime {
+
+Failure current_failure(const std::string& step) {
+  using Kind = Failure::Kind;
+  try {
+    throw;
+  } catch (const Contention& error) {
+    return {Kind::contention, to_text(error.what()), error.reason_class(), step};
+  } catch (const VersionConflict& error) {
+    return {Kind::contention, to_text(error.what()), error.reason_class(), step};
+  } catch (const Error& error) {
+    const auto kind = error.disposition() == Disposition::stop   ? Kind::fatal
+                      : error.disposition() == Disposition::park ? Kind::permanent
+                                                                 : Kind::transient;
+    return {kind, to_text(error.what()), error.reason_class(), step};
+  } catch (const std::exception& error) {
+    return {Kind::unexpected, to_text(error.what()), ReasonClass::technical, step};
+  } catch (...) {
+    const auto* type = abi::__cxa_current_exception_type();
+    const std::unique_ptr<char, void (*)(void*)> name(
+        type == nullptr ? nullptr : abi::__cxa_demangle(type->name(), nullptr, nullptr, nullptr), std::free);
+    return {Kind::unexpected, std::string("the step threw an exception of type ") + (name ? name.get() : "unknown"),
+            ReasonClass::technical, step};
+  }
+}
+
+}  // namespace quadrille::runtime

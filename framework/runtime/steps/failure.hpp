@@ -1,0 +1,30 @@
+#pragma once
+
+#include "quadrille/error.hpp"
+
+#include <string>
+
+namespace quadrille::runtime {
+
+/// Why an attempt of a step failed.
+struct Failure {
+  enum class Kind {
+    transient,   ///< Error(retry), or a timeout
+    unexpected,  ///< an exception that is no Error; retried too
+    permanent,   ///< Error(park)
+    contention,  ///< another transaction was in the way
+    fatal,       ///< Error(stop)
+    crashed,     ///< the process ended repeatedly while the step ran; only an operator retries it
+  };
+  Kind kind = Kind::transient;
+  std::string reason;
+  ReasonClass reason_class = ReasonClass::technical;
+  std::string step;  ///< empty if no step had begun
+
+  [[nodiscard]] bool hopeless() const { return kind == Kind::permanent || kind == Kind::crashed; }
+};
+
+/// Describes the exception that is being handled, whatever its type.
+[[nodiscard]] Failure current_failure(const std::string& step);
+
+}  // namespace quadrille::runtime

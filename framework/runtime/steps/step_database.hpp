@@ -1,0 +1,35 @@
+#pragma once
+
+#include "core/store.hpp"
+
+#include <functional>
+
+namespace quadrille::runtime {
+
+/// How a step reaches its transaction, which may begin only at the first use.
+class StepDatabase {
+ public:
+  virtual ~StepDatabase() = default;
+  virtual void use(const std::function<void(Transaction&)>& operation) = 0;
+  /// The step is about to call another system. Throws Error(retry) if the step must leave its batch first.
+  virtual void before_outside_call() {}
+
+  template <class Operation>
+  auto query(const Operation& operation) {
+    std::invoke_result_t<Operation, Transaction&> result{};
+    use([&](Transaction& transaction) { result = operation(transaction); });
+    return result;
+  }
+};
+
+/// A transaction that the caller has begun and will end.
+class OpenTransaction final : public StepDatabase {
+ public:
+  explicit OpenTransaction(Transaction& transaction) : transaction_(transaction) {}
+  void use(const std::function<void(Transaction&)>& operation) override { operation(transaction_); }
+
+ private:
+  Transaction& transaction_;
+};
+
+}  // namespace quadrille::runtime

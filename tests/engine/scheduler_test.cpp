@@ -1,0 +1,133 @@
+#include "runtime/engine/scheduler.hpp"
+
+#include "runtime/config/step_limit_text.hpp"
+
+#include <gtest/gtest.h>
+
+#include <random>
+
+namespace quadrille {
+namespace {
+
+using namespace runtime;
+using namespace std::chrono_literals;
+
+/// The scheduler only looks at descriptions.
+struct PlainJob final : Job {
+  using Job::Job;
+  void request(RowRequest&) override {}
+  bool admit(JobRows&) override { return true; }
+  void decide(UnitOfWork&) const override {}
+  void record(JobRows&, bool) override {}
+};
+
+JobPtr job_of(int id, const std::string& key, const std::string& step) {
+  static struct Source final : JobSource {
+    Source() : JobSource({}) {}
+    void finished(std::span<const JobPtr>) override {}
+  } source;
+  return std::make_shared<PlainJob>(source, Job::Description{.id = std::to_string(id), .key = key, .steps = {step}});
+}
+
+TEST(Scheduler, KeepsOrderExclusionAndLimitsUnderRandomSchedules) {
+  for (unsigned seed = 0; seed < 200; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    StepProfiles profiles({{"Slow", {.concurrency = 2}}}, 0);
+    Scheduler scheduler(profiles, 2);
+    std::map<std::string, std::vector<JobPtr>> added;
+    std::map<std::string, std::vector<JobPtr>> done;
+    std::map<std::string, std::vector<JobPtr>> taken;
+    for (int round = 0; round < 3000 && (round < 100 || scheduler.size() > 0); ++round) {
+      const auto key = std::to_string(random() % 6);
+      if (round < 100) scheduler.add(added[key].emplace_back(job_of(round, key, random() % 3 == 0 ? "Slow" : "Fast")));
+      const auto before = taken;
+      for (const auto& job : scheduler.take({1 + random() % 5}, {})) {
+        ASSERT_FALSE(before.contains(job->about.key));
+        taken[job->about.key].push_back(job);
+      }
+      int launched = 0;
+      for (const auto& [name, jobs] : taken)
+        for (const auto& job : jobs) {
+          if (job->step_name() == "Fast") continue;
+          ASSERT_EQ(job->state.plan, Job::Plan::launch);
+          ASSERT_EQ(jobs.size(), 1U);
+          ASSERT_LE(++launched, 2);
+        }
+      const auto settled = std::to_string(random() % 6);
+      const bool commits = random() % 4 != 0;
+      for (const auto& job : taken[settled]) {
+        if (commits) done[settled].emplace_back(job)->state.fate = Job::Fate::done;
+        scheduler.settle(job);
+      }
+      taken.erase(settled);
+    }
+    ASSERT_EQ(done, added);
+  }
+}
+
+TEST(Scheduler, StartsAStepAtItsRate) {
+  StepLimits limits;
+  read_step_limit("Charge.rate=600/m", limits);
+  StepProfiles profiles(limits, 0);
+  Scheduler scheduler(profiles, 2);
+  for (int i = 0; i < 200; ++i) scheduler.add(job_of(i, std::to_string(i), "Charge"));
+  std::size_t started = 0;
+  for (auto passed = 0ms; passed < 9950ms; passed += 10ms)
+    started += scheduler.take({100}, Instant(1h + passed)).size();
+  EXPECT_EQ(started, 100U);
+}
+
+TEST(Scheduler, RunsCrashSuspectsOneAtATime) {
+  StepProfiles profiles({}, 0);
+  Scheduler scheduler(profiles, 2);
+  for (int i = 0; i < 3; ++i) {
+    const auto job = job_of(i, std::to_string(i), "Charge");
+    job->state.interruptions = 2;
+    scheduler.add(job);
+  }
+  EXPECT_EQ(scheduler.take({100}, Instant(0s)).size(), 1U);
+  EXPECT_EQ(scheduler.take({100}, Instant(9s)).size(), 0U);
+  EXPECT_EQ(scheduler.take({100}, Instant(11s)).size(), 1U) << "a suspect that hangs does not block the others";
+}
+
+TEST(StepProfiles, BatchAStepAfterItsTrialUntilItCallsOutside) {
+  StepProfiles profiles({}, 1);
+  const auto job = job_of(0, "a", "Charge");
+  EXPECT_TRUE(profiles.isolates(*job));
+  profiles.observe(*job, {});
+  EXPECT_FALSE(profiles.isolates(*job));
+  profiles.observe(*job, {.called_outside = true});
+  for (int i = 0; i < 2000; ++i) profiles.observe(*job, {});
+  EXPECT_TRUE(profiles.isolates(*job));
+}
+
+TEST(StepLimitText, RefusesWhatItCannotRead) {
+  StepLimits limits;
+  for (const auto* text :
+       {"", "Charge", "Charge=5s", ".rate=1/s", "Charge.rate=5", "Charge.rate=0/s", "Charge.speed=1",
+        "Charge.timeout=0s", "Charge.concurrency=-1", "Charge.concurrency=99999999999", "Charge.concurrency=2x"})
+    EXPECT_THROW(read_step_limit(text, limits), std::invalid_argument) << text;
+}
+
+TEST(StepLimitText, MutatedTextIsRefusedOrWithinBounds) {
+  std::mt19937 random(1);
+  const std::string signs = "0199./=- smh\xff";
+  for (int i = 0; i < 20'000; ++i) {
+    std::string text = std::array{"A.rate=50/s", "A.timeout=5s", "A.concurrency=20"}[i % 3];
+    text.replace(random() % text.size(), random() % 3, random() % 20, signs[random() % signs.size()]);
+    StepLimits limits;
+    try {
+      read_step_limit(text, limits);
+    } catch (const std::invalid_argument&) {
+      continue;
+    }
+    const auto& limit = limits.begin()->second;
+    ASSERT_TRUE(limit.concurrency >= 1 && limit.concurrency <= 2048 && limit.rate <= 1e6 && limit.timeout > 0s &&
+                limit.timeout <= 24h)
+        << text;
+  }
+}
+
+}  // namespace
+}  // namespace quadrille

@@ -1,0 +1,73 @@
+// Two participants whose steps follow the ticket's name: `7 Charge:write Charge:call Charge:wait` makes step Charge
+// write to the database, call the provider, and wait until the test releases it.
+#include "quadrille/quadrille.hpp"
+#include "tickets/desk.quadrille.hpp"
+#include "tickets/till.quadrille.hpp"
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <thread>
+
+namespace tickets {
+namespace {
+
+using quadrille::Step;
+
+struct NoState {
+  template <class Event>
+  void apply(const Event&) {}
+};
+struct LibraryError {};
+
+template <class Event>
+Event perform(const std::string& name, Step& step) {
+  const std::filesystem::path folder = std::getenv("TICKETS_FOLDER");
+  const auto note = [&](const char* file, const std::string& line) {
+    std::ofstream(folder / file, std::ios::app) << line + "\n";
+  };
+  const auto released = [&] { return std::filesystem::exists(folder / "released"); };
+  std::istringstream words(step.key());
+  for (std::string word; words >> word;) {
+    if (word == name + ":note") note("calls", step.key());  // a call that the framework cannot see
+    if (word == name + ":call") note("calls", step.idempotency_key());
+    if (word == name + ":write") static_cast<void>(step.add(step.key(), 1));
+    if (word == name + ":pause") std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    if (word == name + ":throw") throw LibraryError();
+    if (word == name + ":crash" && !released()) std::_Exit(139);
+    while (word == name + ":wait" && !released()) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  return {};
+}
+
+struct Desk final : DeskSteps<NoState> {
+  Ordered order(const DeskRequest&, const NoState&, Step& step) override { return perform<Ordered>("Order", step); }
+  Withdrawn withdraw(const DeskRequest&, const NoState&, Step&) override { return {}; }
+};
+
+struct Till final : TillSteps<NoState> {
+  Opened open(const TillRequest&, const NoState&, Step&) override { return {}; }
+  Charged charge(const Ordered&, const NoState&, Step& step) override { return perform<Charged>("Charge", step); }
+  Refunded refund(const Withdrawn&, const NoState&, Step& step) override { return perform<Refunded>("Refund", step); }
+  Expired expire(const quadrille::v1::Timer&, const NoState&, Step& step) override {
+    return perform<Expired>("Expire", step);
+  }
+};
+
+template <class Request>
+quadrille::Edge routes(std::initializer_list<std::string> steps) {
+  quadrille::Edge edge;
+  for (const auto& step : steps) edge.command<Request>("/" + step, step, [](const Request&) { return std::nullopt; });
+  return edge;
+}
+
+}  // namespace
+}  // namespace tickets
+
+int main(int argc, char** argv) {
+  using namespace tickets;
+  if (std::getenv("TICKETS_DESK") != nullptr)
+    return quadrille::run<Desk>(argc, argv, routes<DeskRequest>({"Order", "Withdraw"}));
+  return quadrille::run<Till>(argc, argv, routes<TillRequest>({"Open"}));
+}
