@@ -10,7 +10,9 @@
 int main(int argc, char** argv) {
   const char* given = std::getenv("BENCH_PARTICIPANT");
   const std::string_view name = given == nullptr ? "" : given;
-  if (name == "opener") return quadrille::run<quadrille::bench::Opener>(argc, argv);
+  quadrille::Edge edge;
+  edge.command<bench::opener::v1::Begin>("/sagas", "Begin", [](const auto&) { return std::nullopt; });
+  if (name == "opener") return quadrille::run<quadrille::bench::Opener>(argc, argv, edge);
   if (name == "first") return quadrille::run<quadrille::bench::First>(argc, argv);
   if (name == "second") return quadrille::run<quadrille::bench::Second>(argc, argv);
   if (name == "third") return quadrille::run<quadrille::bench::Third>(argc, argv);

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <thread>
 
 /// The saga that is measured: opener begins it, first, second and third each take one step, the last ends it.
 namespace quadrille::bench {
@@ -47,6 +48,10 @@ class First final : public ::bench::first::v1::FirstSteps<Once> {
   ::bench::first::v1::HandOutcome hand(const ::bench::opener::v1::Begun& begun, const Once& state,
                                        Step& step) override {
     if (state.done) return step.already_recorded();
+    if (const bool hangs = begun.content().starts_with("hang"); hangs || begun.content().starts_with("slow")) {
+      static_cast<void>(step.idempotency_key());  // as a call to a provider would
+      std::this_thread::sleep_for(std::chrono::milliseconds(hangs ? 8000 : 100));
+    }
     ::bench::first::v1::HandOutcome outcome;
     pass_on(begun.content(), *outcome.mutable_handed());
     return outcome;
