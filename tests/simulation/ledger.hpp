@@ -44,6 +44,7 @@ class Ledger {
   };
   Books books;
   Work work;
+  std::set<std::string> unfenced;  ///< messages that Flaw::no_fence has let through, once each
   /// By owner. A later transaction than the one that ran a step may record its events.
   std::map<std::string, std::vector<quadrille::testing::StepRun>> runs;
   std::map<std::string, std::map<std::string, std::uint64_t>> epochs;  ///< by owner and lease, given last

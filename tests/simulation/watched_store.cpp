@@ -70,7 +70,8 @@ class WatchedInbox final : public Inbox {
     auto versions = inner_.applied(consumer, streams);
     if (flaw_ == Flaw::no_fence)
       for (auto id = ledger_.work.claimed.rbegin(); id != ledger_.work.claimed.rend(); ++id)
-        if (const auto event = history_.events.find(*id); event != history_.events.end())
+        if (const auto event = history_.events.find(*id);
+            event != history_.events.end() && ledger_.unfenced.insert(*id).second)
           versions[event->second.stream] = event->second.version - 1;
     return versions;
   }

@@ -13,6 +13,7 @@ constexpr std::size_t max_queued_bytes = 32U << 20U;
 constexpr int reserved_connections = 4;
 const Backoff after_error{std::chrono::milliseconds(100), std::chrono::seconds(10)};
 const Backoff while_blocked{std::chrono::milliseconds(4), std::chrono::milliseconds(500)};
+const Backoff while_caller_waits{std::chrono::milliseconds(2), std::chrono::milliseconds(16)};
 
 }  // namespace
 
@@ -197,7 +198,8 @@ void Engine::settle(std::span<const JobPtr> jobs, bool committed) {
     auto& state = job->state;
     if (std::exchange(state.provisional, false) && !committed) state.decision.reset();
     if (state.fate == Job::Fate::blocked)
-      state.not_before = context_.clock.steady() + while_blocked.delay(++state.delays);
+      state.not_before = context_.clock.steady() +
+                         (job->source.traits.durable ? while_blocked : while_caller_waits).delay(++state.delays);
     else if (!committed)
       state.fate = Job::Fate::again;
     if (state.failure && state.failure->kind == Failure::Kind::fatal && job->source.traits.durable &&
