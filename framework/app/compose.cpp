@@ -132,8 +132,11 @@ int serve(Participant& participant, const Edge& edge, const runtime::Settings& s
     log.info("ready, " +
              (service.http_port() == 0 ? "" : "http on port " + std::to_string(service.http_port()) + ", ") +
              "metrics on port " + std::to_string(service.metrics_port()));
-    while (!signals.came(std::chrono::milliseconds(100)))
+    for (unsigned round = 1; !signals.came(std::chrono::milliseconds(100)); ++round) {
+      if (round % 30 == 0 && broker->layout_changed())
+        throw Error(Disposition::retry, "the number of partitions or streams has changed");
       if (closed) throw Error(Disposition::retry, "NATS had closed the connection, and takes another now");
+    }
     log.info("stopping: finishing what is in hand");
   }
   log.info("stopped");

@@ -11,6 +11,6 @@ namespace quadrille::contract {
 inline constexpr std::chrono::milliseconds usual_ack_wait{10'000};
 
 /// What a participant's contract asks of the broker: the stream, and a durable for each context it hears and lane.
-[[nodiscard]] Topology topology_of(const Participant& participant, std::chrono::milliseconds ack_wait = usual_ack_wait);
+[[nodiscard]] Topology topology_of(const Participant& participant, Layout layout = {});
 
 }  // namespace quadrille::contract

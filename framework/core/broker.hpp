@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/clock.hpp"
+#include "core/layout.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -61,6 +62,7 @@ struct Topology {
   /// Key-value bucket in which instances say which contract they run; entries that are not renewed vanish. Empty: none.
   std::string registry = "quadrille_contracts";
   std::chrono::seconds registry_age{3600};
+  Layout layout;
 };
 
 /// Where a key of a bucket is published.
@@ -119,6 +121,10 @@ class Broker {
   virtual ~Broker() = default;
   /// Creates what is missing; where something is there but differs, throws Error(stop) that says what and how to mend.
   virtual void ensure(const Topology& topology) = 0;
+  /// The deployed layout; the default if nothing is deployed. Throws Error(retry) while it is being changed.
+  [[nodiscard]] virtual Layout layout() { return {}; }
+  /// True if the broker reports another layout than the one given to ensure().
+  [[nodiscard]] virtual bool layout_changed() { return false; }
   /// Sends all, waits for the answers (bounded), and tells what became of each, in order. The header `Nats-Msg-Id` of
   /// each must be set. Messages of one call may be stored in any order.
   [[nodiscard]] virtual std::vector<Published> publish(std::span<const Message> messages) = 0;

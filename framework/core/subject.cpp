@@ -6,13 +6,13 @@
 
 namespace quadrille {
 
-std::uint32_t lane_of(std::string_view key) {
+std::uint32_t lane_of(std::string_view key, std::uint32_t partitions) {
   std::uint32_t hash = 2166136261U;
   for (const char c : key) {
     hash ^= static_cast<unsigned char>(c);
     hash *= 16777619U;
   }
-  return hash % lane_count;
+  return hash % partitions;
 }
 
 std::string event_subject(std::string_view key, std::string_view context, std::string_view aggregate,

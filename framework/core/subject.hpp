@@ -6,11 +6,11 @@
 
 namespace quadrille {
 
-/// Lanes of a stream: how many keys can be worked on in parallel. Frozen for a stream's life.
+/// The default number of partitions, and the one that stored subjects use. See Layout.
 inline constexpr std::uint32_t lane_count = 16;
 
-/// FNV-1a 32 of the key modulo lane_count: the same as nats-server's {{partition(16,1)}}.
-[[nodiscard]] std::uint32_t lane_of(std::string_view key);
+/// FNV-1a 32 of the key modulo `partitions`: the same as nats-server's {{partition(16,1)}}.
+[[nodiscard]] std::uint32_t lane_of(std::string_view key, std::uint32_t partitions = lane_count);
 
 /// `evt.<lane>.<context>.<aggregate>.<Event>`
 [[nodiscard]] std::string event_subject(std::string_view key, std::string_view context, std::string_view aggregate,

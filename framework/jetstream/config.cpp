@@ -13,16 +13,32 @@ std::int64_t nanoseconds(std::chrono::nanoseconds span) { return span.count(); }
 }  // namespace
 
 nlohmann::json stream_config(const Topology& topology) {
-  return {{"name", topology.stream},
-          {"subjects", topology.subjects},
-          {"retention", "limits"},
-          {"storage", "file"},
-          {"num_replicas", topology.replicas},
-          {"discard", "new"},
-          {"max_age", nanoseconds(topology.max_age)},
-          {"duplicate_window", nanoseconds(topology.duplicate_window)},
-          {"allow_direct", true},
-          {"deny_delete", true}};
+  nlohmann::json config{{"name", topology.stream},
+                        {"subjects", topology.subjects},
+                        {"retention", "limits"},
+                        {"storage", "file"},
+                        {"num_replicas", topology.replicas},
+                        {"discard", "new"},
+                        {"max_age", nanoseconds(topology.max_age)},
+                        {"duplicate_window", nanoseconds(topology.duplicate_window)},
+                        {"allow_direct", true},
+                        {"deny_delete", true}};
+  const auto& layout = topology.layout;
+  if (layout != Layout{}) config["description"] = layout.text();
+  if (layout.streams == 1) return config;
+  config.erase("subjects");
+  for (std::uint32_t shard = 0; shard < layout.streams; ++shard)
+    config["sources"][shard]["name"] = layout.stream_of(shard, topology.stream);
+  return config;
+}
+
+nlohmann::json shard_config(const Topology& topology, std::uint32_t shard) {
+  auto config = stream_config(topology);
+  config.erase("sources");
+  config.erase("description");
+  config["name"] = topology.layout.stream_of(shard, topology.stream);
+  config["subjects"] = topology.layout.subjects_of(shard);
+  return config;
 }
 
 /// A bucket as JetStream's clients make it, so that they can read it.

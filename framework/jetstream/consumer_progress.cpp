@@ -18,10 +18,11 @@ std::uint64_t sequence(const nlohmann::json& info, const char* place) {
 
 }  // namespace
 
-std::vector<ConsumerProgress> consumer_progress(Connection& connection, const std::string& stream,
+std::vector<ConsumerProgress> consumer_progress(Connection& connection, const std::string& stream, const Layout& layout,
                                                 std::span<const std::string> consumers) {
   Inquiry inquiry(connection, inquiry_patience);
-  for (const auto& name : consumers) inquiry.send({"$JS.API.CONSUMER.INFO." + stream + "." + name, {}, ""});
+  for (const auto& name : consumers)
+    inquiry.send({"$JS.API.CONSUMER.INFO." + layout.stream_of_consumer(name, stream) + "." + name, {}, ""});
   std::vector<ConsumerProgress> all;
   for (std::size_t answers = 0; answers < consumers.size(); ++answers) {
     const auto answer = inquiry.next();

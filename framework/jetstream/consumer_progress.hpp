@@ -11,6 +11,7 @@ namespace quadrille::jetstream {
 
 /// Broker::progress: all durables are asked for at once.
 [[nodiscard]] std::vector<ConsumerProgress> consumer_progress(Connection& connection, const std::string& stream,
+                                                              const Layout& layout,
                                                               std::span<const std::string> consumers);
 
 }  // namespace quadrille::jetstream

@@ -26,6 +26,8 @@ class JetStreamBroker final : public Broker {
     topology_ = topology;
     ensure_topology(consume_, topology_);
   }
+  [[nodiscard]] Layout layout() override { return deployed_layout(consume_, topology_.stream); }
+  [[nodiscard]] bool layout_changed() override { return connected() && layout_differs(consume_, topology_); }
   [[nodiscard]] std::vector<Published> publish(std::span<const Message> messages) override {
     return messages.size() <= few ? hurried_.publish(messages) : publisher_.publish(messages);
   }
@@ -34,7 +36,7 @@ class JetStreamBroker final : public Broker {
       if (restore_consumer(consume_, topology_, consumer))
         warn_("consumer " + consumer + " was deleted; it is made again and begins where it had begun");
     };
-    return std::make_unique<PullReceiver>(consume_, acknowledge_, topology_.stream, restore, warn_);
+    return std::make_unique<PullReceiver>(consume_, acknowledge_, topology_.stream, topology_.layout, restore, warn_);
   }
   [[nodiscard]] std::unique_ptr<Serving> serve(const std::string& subject, const std::string& group,
                                                Answerer answer) override {
@@ -45,7 +47,9 @@ class JetStreamBroker final : public Broker {
     return jetstream::ask(consume_, subject, question, enough, longest);
   }
   [[nodiscard]] std::vector<ConsumerProgress> progress(std::span<const std::string> consumers) override {
-    return consumer_progress(consume_, topology_.stream, consumers);
+    // A tool has not called ensure(), and may not be allowed to look at the stream.
+    const bool look = topology_.consumers.empty() && !consumers.empty() && layout_changed();
+    return consumer_progress(consume_, topology_.stream, look ? layout() : topology_.layout, consumers);
   }
   [[nodiscard]] std::size_t max_message_bytes() const override {
     return static_cast<std::size_t>(natsConnection_GetMaxPayload(relay_.get()));

@@ -27,12 +27,13 @@ std::string request_body(std::size_t messages) {
 
 }  // namespace
 
-PullReceiver::PullReceiver(Connection& connection, Connection& acknowledging, std::string stream,
+PullReceiver::PullReceiver(Connection& connection, Connection& acknowledging, std::string stream, Layout layout,
                            std::function<void(const std::string&)> restore,
                            std::function<void(const std::string&)> warn)
     : connection_(connection),
       acknowledging_(acknowledging),
       stream_(std::move(stream)),
+      layout_(layout),
       restore_(std::move(restore)),
       warn_(std::move(warn)),
       inbox_(connection.new_inbox()),
@@ -138,7 +139,8 @@ void PullReceiver::request(const std::string& consumer, Pull& pull, Time now) {
   pull.outstanding = static_cast<int>(messages);
   pull.heard = now;
   const std::string reply = inbox_ + "." + std::to_string(pull.request);
-  const std::string subject = "$JS.API.CONSUMER.MSG.NEXT." + stream_ + "." + consumer;
+  const std::string subject =
+      "$JS.API.CONSUMER.MSG.NEXT." + layout_.stream_of_consumer(consumer, stream_) + "." + consumer;
   const auto body = request_body(messages);
   if (natsConnection_PublishRequestString(connection_.get(), subject.c_str(), reply.c_str(), body.c_str()) != NATS_OK) {
     pull.outstanding = 0;

@@ -27,7 +27,7 @@ class PullReceiver final : public Receiver {
   /// Asks and receives by `connection`, which sends at once, acknowledges many by `acknowledging`; both outlive it.
   /// `restore` is called for a durable that may have been deleted, and throws Error where it cannot be told or made
   /// again.
-  PullReceiver(Connection& connection, Connection& acknowledging, std::string stream,
+  PullReceiver(Connection& connection, Connection& acknowledging, std::string stream, Layout layout,
                std::function<void(const std::string&)> restore, std::function<void(const std::string&)> warn);
   ~PullReceiver() override;
 
@@ -60,6 +60,7 @@ class PullReceiver final : public Receiver {
   Connection& connection_;
   Connection& acknowledging_;
   const std::string stream_;
+  const Layout layout_;
   const std::function<void(const std::string&)> restore_;
   const std::function<void(const std::string&)> warn_;
   std::string inbox_;

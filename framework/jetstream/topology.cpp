@@ -220,7 +220,9 @@ void ensure_consumers(const Connection& connection, Topology& topology) {
     for (std::size_t i = begin; i < std::min(begin + at_once, topology.consumers.size()); ++i)
       asked.push_back(std::async(std::launch::async, [&connection, &topology, i] {
         const ThreadMemory released_at_the_end;
-        return ensure_consumer(connection, topology.stream, topology.consumers[i], topology.from_message);
+        return ensure_consumer(connection,
+                               topology.layout.stream_of_consumer(topology.consumers[i].name, topology.stream),
+                               topology.consumers[i], topology.from_message);
       }));
     for (std::size_t i = 0; i < asked.size(); ++i) topology.consumers[begin + i].since = asked[i].get().since;
   }
@@ -230,6 +232,8 @@ void ensure_all(const Connection& connection, Topology& topology) {
   // First: where the settings are not those of what is there, such as replicas, no stream for events is made by them.
   if (!topology.registry.empty()) ensure_stream(connection, bucket_config(topology));
   const auto stream = ensure_stream(connection, stream_config(topology));
+  for (std::uint32_t shard = 0; topology.layout.streams > 1 && shard < topology.layout.streams; ++shard)
+    ensure_stream(connection, topology, shard_config(topology, shard));
   // Participants may be at work already, where a stream was lost: what they say before all consumers are there counts.
   if (stream.made || (topology.begin_with_young_stream && younger_than(stream, topology.duplicate_window)))
     for (auto& consumer : topology.consumers)
@@ -252,15 +256,40 @@ void ensure_topology(const Connection& connection, Topology& topology) {
   }
 }
 
+Layout deployed_layout(const Connection& connection, const std::string& stream) {
+  const auto description =
+      call(connection, "STREAM.INFO." + stream, json()).value("/config/description"_json_pointer, "");
+  if (description.ends_with(layout_changing))
+    throw Error(Disposition::retry,
+                "stream " + stream + " is being repartitioned to " + Layout::from_text(description).text() +
+                    "; if that was interrupted, repeat `quadrille deploy --partitions N --streams N`");
+  return Layout::from_text(description);
+}
+
+bool layout_differs(const Connection& connection, const Topology& topology) {
+  try {
+    const auto answer = call(connection, "STREAM.INFO." + topology.stream, json(), Patience::none);
+    const auto description = answer.value("/config/description"_json_pointer, "");
+    return error_code(answer) == 0 && !description.ends_with(layout_changing) &&
+           Layout::from_text(description) != topology.layout;
+  } catch (const Error&) {
+    return false;  // the caller asks again
+  }
+}
+
 bool restore_consumer(const Connection& connection, const Topology& topology, const std::string& name) {
   const auto consumer = std::ranges::find(topology.consumers, name, &ConsumerSpec::name);
   if (consumer == topology.consumers.end()) return false;
   constexpr std::uint64_t where_it_was = 0;
   auto again = *consumer;
   const auto stream = call(connection, "STREAM.INFO." + topology.stream, json(), Patience::none);
+  if (error_code(stream) == 0 && Layout::from_text(stream["config"].value("description", "")) != topology.layout)
+    return false;  // it has moved
   if (error_code(stream) == 0 && is_of_a_lost_stream(again.since, last_of(stream)))
     again.since = stream.value("created", "");
-  return ensure_consumer(connection, topology.stream, again, where_it_was, Patience::none).made;
+  return ensure_consumer(connection, topology.layout.stream_of_consumer(name, topology.stream), again, where_it_was,
+                         Patience::none)
+      .made;
 }
 
 }  // namespace quadrille::jetstream

@@ -11,6 +11,10 @@ namespace quadrille::jetstream {
 /// each consumer began.
 void ensure_topology(const Connection& connection, Topology& topology);
 
+/// Broker::layout and Broker::layout_changed.
+[[nodiscard]] Layout deployed_layout(const Connection& connection, const std::string& stream);
+[[nodiscard]] bool layout_differs(const Connection& connection, const Topology& topology);
+
 /// Makes a consumer again that was deleted, to begin where it did. Whether it was gone. Throws Error where the server
 /// does not answer at once, or refuses it.
 bool restore_consumer(const Connection& connection, const Topology& topology, const std::string& name);

@@ -26,6 +26,7 @@ class Control {
   struct Instance {
     std::string name;
     RelayKind relay = RelayKind::polling;
+    Layout layout;
   };
   /// Everything it is given outlives it.
   Control(const Part& part, Store& store, OutboxSource& source, Broker& broker, const LeaseKeeper& leases,

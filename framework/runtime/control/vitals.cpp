@@ -64,7 +64,7 @@ Vitals::State Vitals::ready(const std::string& database) const {
 
 Response Vitals::metrics() const {
   std::uint32_t lanes = 0;
-  for (std::uint32_t lane = 0; lane < lane_count; ++lane) lanes += leases_.held(lane_lease(lane)) ? 1 : 0;
+  for (std::uint32_t lane = 0; lane < Layout::max_partitions; ++lane) lanes += leases_.held(lane_lease(lane)) ? 1 : 0;
   instruments_.metrics.set(telemetry::Gauge::lanes_held, lanes);
   instruments_.metrics.set(telemetry::Gauge::relay_leader, leases_.held(Relay::lease_name) ? 1 : 0);
   instruments_.metrics.set(telemetry::Gauge::broker_connected, broker_.connected() ? 1 : 0);

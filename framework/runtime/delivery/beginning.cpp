@@ -32,11 +32,12 @@ void begin_where_it_did(Store& store, Topology& topology) {
   for (auto& consumer : topology.consumers) consumer.since = since.at(consumer.name);
 }
 
-void Beginning::note() {
+void Beginning::note(const Layout& layout) {
   if (noted_ || part_.declared().from_beginning || !broker_.connected()) return;
   std::vector<std::string> names;
   for (const auto& context : part_.declared().hears)
-    for (std::uint32_t lane = 0; lane < lane_count; ++lane) names.push_back(consumer_name(part_.name(), context, lane));
+    for (std::uint32_t lane = 0; lane < layout.partitions; ++lane)
+      names.push_back(consumer_name(part_.name(), context, lane));
   std::map<std::string, std::string> made;
   for (const auto& progress : broker_.progress(names)) made[progress.name] = progress.since;
   if (!made.empty()) {

@@ -19,7 +19,7 @@ class Beginning {
       : part_(part), store_(store), broker_(broker), log_(log) {}
 
   /// Notes, once, where the durables began, before anything is received from them. Throws what the store throws.
-  void note();
+  void note(const Layout& layout);
 
   enum class Answer {
     here,      ///< what is older was published before the participant listened

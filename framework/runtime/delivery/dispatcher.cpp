@@ -16,14 +16,15 @@ namespace quadrille::runtime {
 
 const std::string& lane_lease(std::uint32_t lane) {
   static const auto names = [] {
-    std::array<std::string, lane_count> all;
-    for (std::uint32_t i = 0; i < lane_count; ++i) all[i] = "lane-" + std::to_string(i);
+    std::array<std::string, Layout::max_partitions> all;
+    for (std::uint32_t i = 0; i < Layout::max_partitions; ++i) all[i] = "lane-" + std::to_string(i);
     return all;
   }();
   return names.at(lane);
 }
 
-Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry, std::chrono::milliseconds poll)
+Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry, std::chrono::milliseconds poll,
+                       Layout layout)
     : JobSource({"batch", FaultPoint::recorded, FaultPoint::committed}),
       engine_(engine),
       part_(engine.context().part),
@@ -32,6 +33,7 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       instruments_(engine.context().instruments),
       retry_(retry),
       poll_(poll),
+      layout_(layout),
       beginning_(part_, engine.context().store, broker, log_),
       waiting_room_(engine, beginning_, retry),
       receiver_(broker.receiver()) {
@@ -86,7 +88,7 @@ std::optional<std::chrono::milliseconds> Dispatcher::guarded(std::uint32_t& fail
 void Dispatcher::receive() {
   if (!engine_.health().stalled) instruments_.heartbeats.beat(telemetry::Loop::dispatcher);
   follow_versions();
-  beginning_.note();
+  beginning_.note(layout_);
   follow_leases();
   if (!engine_.await_room(poll_)) return;
   auto deliveries = receiver_->receive(engine_.settings().batch, poll_);
@@ -108,7 +110,7 @@ void Dispatcher::follow_versions() {
 
 void Dispatcher::follow_leases() {
   std::vector<Lease> lanes;
-  for (std::uint32_t lane = 0; lane < lane_count; ++lane)
+  for (std::uint32_t lane = 0; lane < layout_.partitions; ++lane)
     if (const auto lease = engine_.context().leases.held(lane_lease(lane))) lanes.push_back(*lease);
   const bool same = std::ranges::equal(
       lanes, lanes_, [](const Lease& a, const Lease& b) { return a.name == b.name && a.epoch == b.epoch; });
@@ -118,7 +120,7 @@ void Dispatcher::follow_leases() {
   std::map<std::string, std::map<std::string, std::uint64_t>> pending;
   for (const auto& context : part_.declared().hears) {
     auto& of_context = pending[context];
-    for (std::uint32_t lane = 0; lane < lane_count; ++lane) {
+    for (std::uint32_t lane = 0; lane < layout_.partitions; ++lane) {
       if (std::ranges::find(lanes_, lane_lease(lane), &Lease::name) == lanes_.end()) continue;
       consumers.push_back(consumer_name(part_.name(), context, lane));
       of_context[consumers.back()] = pending_[context][consumers.back()];
@@ -158,7 +160,7 @@ void Dispatcher::submit(std::vector<Delivery> deliveries) {
   std::map<StreamName, std::multimap<std::uint64_t, JobPtr>> streams;
   std::vector<std::multimap<std::uint64_t, JobPtr>*> places;
   for (auto& delivery : deliveries) {
-    const auto& lease = lane_lease(std::stoul(delivery.consumer.substr(delivery.consumer.rfind('-') + 1)));
+    const auto& lease = lane_lease(partition_of_consumer(delivery.consumer));
     const auto job = std::make_shared<DeliveryJob>(*this, engine_, retry_, std::move(delivery), lease);
     places.emplace_back(&streams[job->stream()])->emplace(job->version(), job);
   }

@@ -19,7 +19,7 @@ namespace quadrille::runtime {
 class Dispatcher final : public JobSource {
  public:
   /// `poll`: the longest wait for a delivery, and between checks for pending messages.
-  Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry, std::chrono::milliseconds poll);
+  Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry, std::chrono::milliseconds poll, Layout layout);
 
   /// Goes round once; how long to wait before the next time. Nothing once it has stopped for good.
   std::optional<std::chrono::milliseconds> step();
@@ -52,6 +52,7 @@ class Dispatcher final : public JobSource {
   telemetry::Instruments& instruments_;
   const RetryPolicy& retry_;
   const std::chrono::milliseconds poll_;
+  const Layout layout_;
   Beginning beginning_;
   WaitingRoom waiting_room_;
   std::unique_ptr<Receiver> receiver_;

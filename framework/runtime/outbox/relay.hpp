@@ -47,6 +47,7 @@ class Relay {
     Backoff backoff{std::chrono::milliseconds(100), std::chrono::seconds(10)};
     std::function<void()> beat = [] {};  ///< called each time round
     Drive drive = Drive::threads;
+    Layout layout;
   };
 
   /// Everything it is given outlives it.

@@ -12,9 +12,9 @@ namespace {
 /// Unique to this process: a restarted instance of the same name must not share an epoch with a frozen one.
 std::string lease_owner(const std::string& instance) { return instance + "/" + new_uuid().substr(0, 8); }
 
-std::vector<std::string> lane_leases() {
+std::vector<std::string> lane_leases(const Layout& layout) {
   std::vector<std::string> names;
-  for (std::uint32_t lane = 0; lane < lane_count; ++lane) names.push_back(lane_lease(lane));
+  for (std::uint32_t lane = 0; lane < layout.partitions; ++lane) names.push_back(lane_lease(lane));
   return names;
 }
 
@@ -26,11 +26,12 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
   const auto& [store, source, broker, measured, clock] = ports;
   const Limits limits{.max_message_bytes = broker.max_message_bytes(), .max_hops = settings_.max_hops};
   leases_.emplace(store, log, lease_owner(settings_.instance), std::vector<std::string>{Relay::lease_name},
-                  settings_.lease_time, &instruments, lane_leases(), settings_.drive, clock);
+                  settings_.lease_time, &instruments, lane_leases(settings_.layout), settings_.drive, clock);
   relay_.emplace(store, source, measured, *leases_, clock, log, stopper,
                  Relay::Settings{.until_removal = std::chrono::milliseconds(settings_.drive == Drive::threads ? 20 : 0),
                                  .beat = [&instruments] { instruments.heartbeats.beat(telemetry::Loop::relay); },
-                                 .drive = settings_.drive});
+                                 .drive = settings_.drive,
+                                 .layout = settings_.layout});
   engine_.emplace(Engine::Context{part, store, *leases_, clock, log, instruments, stopper,
                                   [this](std::vector<Outbox::Entry> recorded) { relay_->offer(std::move(recorded)); }},
                   Engine::Settings{.batch = settings_.batch,
@@ -41,7 +42,7 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
                                    .step_limits = settings_.step_limits,
                                    .drive = settings_.drive});
   commands_.emplace(*engine_);
-  dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll);
+  dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll, settings_.layout);
   sweeper_.emplace(*engine_, settings_.retry,
                    Sweeper::Settings{.log_kept = [&source = source] { return source.lag_bytes(); }});
 }

@@ -40,6 +40,7 @@ class Loops {
     int database_connections = 8;
     StepLimits step_limits;
     std::uint32_t trial_runs = Engine::Settings{}.trial_runs;
+    Layout layout;
   };
   struct Ports {
     Store& store;

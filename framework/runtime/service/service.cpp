@@ -11,7 +11,7 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
                  const Clock& clock, const telemetry::Log& log, telemetry::Instruments& instruments, Stopper& stopper,
                  const Settings& settings)
     : settings_(settings), metered_(broker, instruments.metrics) {
-  auto topology = contract::topology_of(part.declared());
+  auto topology = contract::topology_of(part.declared(), broker.layout());
   topology.replicas = settings.replicas;
   begin_where_it_did(store, topology);
   broker.ensure(topology);
@@ -24,7 +24,8 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
                       .batch = settings.batch,
                       .max_hops = settings.max_hops,
                       .database_connections = settings.database_connections,
-                      .step_limits = settings.step_limits});
+                      .step_limits = settings.step_limits,
+                      .layout = topology.layout});
   registrar_.emplace(part, broker, log, settings.instance);
   edge_.emplace(
       part, edge, store, loops_->commands(), clock, log,
@@ -33,7 +34,7 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
                             .most_at_once = std::max(1, settings.database_connections / 2)});
   vitals_.emplace(store, broker, loops_->leases(), instruments, &loops_->engine());
   control_.emplace(part, store, source, broker, loops_->leases(), *vitals_, clock, log,
-                   Control::Instance{settings.instance, settings.relay});
+                   Control::Instance{settings.instance, settings.relay, topology.layout});
   open_servers();
 }
 

@@ -2,9 +2,12 @@
 #include "checker/load.hpp"
 #include "checker/report.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/commands/layout_arguments.hpp"
 #include "cli/commands/nats_arguments.hpp"
 #include "contract/topology.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "operations/deploy/durables.hpp"
+#include "operations/deploy/repartition.hpp"
 
 #include <algorithm>
 #include <iostream>
@@ -24,6 +27,7 @@ struct DeployOptions {
   std::uint32_t replicas = Topology{}.replicas;
   std::string participant;
   std::uint64_t from_message = 0;
+  Layout layout{0, 0};  ///< 0: as deployed
 };
 
 int run(const DeployOptions& options) {
@@ -34,17 +38,29 @@ int run(const DeployOptions& options) {
   }
   const auto broker = jetstream::connect(options.nats);
   Topology all{.replicas = options.replicas, .from_message = options.from_message, .begin_with_young_stream = true};
+  const bool sets_layout = options.layout != Layout{0, 0};
+  all.layout = sets_layout ? deploy::layout_of(jetstream::ServerApi(options.nats)) : broker->layout();
+  if (options.layout.partitions > 0) all.layout.partitions = options.layout.partitions;
+  if (options.layout.streams > 0) all.layout.streams = options.layout.streams;
+  if (options.from_message > 0 && all.layout.streams > 1)
+    throw std::runtime_error(
+        "--from-message needs a single stream, because each stream numbers its own messages; use start_from: "
+        "BEGINNING");
   std::ostringstream done;
   for (const auto& participant : contracts.reading().model.participants) {
     if (!options.participant.empty() && participant.name != options.participant) continue;
-    auto consumers = contract::topology_of(participant).consumers;
+    auto consumers = contract::topology_of(participant, all.layout).consumers;
     done << participant.name << ": stream " << all.stream << ", " << consumers.size()
          << " consumers are as its contract wants them\n";
     std::ranges::move(consumers, std::back_inserter(all.consumers));
   }
   if (done.view().empty() && !options.participant.empty())
     throw std::runtime_error("--participant " + options.participant + ": no contract given declares it");
+  if (sets_layout)
+    deploy::repartition(jetstream::ServerApi(options.nats), all, std::chrono::seconds(20),
+                        [](const std::string& text) { std::cerr << text << "\n"; });
   broker->ensure(all);
+  if (all.layout != Layout{}) std::cout << all.layout.text() << "\n";
   std::cout << done.view();
   return 0;
 }
@@ -53,15 +69,16 @@ int run(const DeployOptions& options) {
 
 void add_deploy(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<DeployOptions>();
-  auto* command =
-      app.add_subcommand("deploy",
-                         "Creates the stream and the consumers that the contracts ask for, or compares those that are "
-                         "there; a difference is named\n"
-                         "and changes nothing. Run it as an identity that may, before services that may not.\n\n"
-                         "  QUADRILLE_NATS_URL=nats://deployer:...@host quadrille deploy contracts/shop\n"
-                         "  QUADRILLE_NATS_URL=nats://deployer:...@a,nats://deployer:...@b,nats://deployer:...@c \\\n"
-                         "    quadrille deploy contracts/shop --replicas 3\n"
-                         "  quadrille deploy contracts/cinema --participant ratings_2 --from-message 1200000");
+  auto* command = app.add_subcommand(
+      "deploy",
+      "Creates the stream and the consumers that the contracts ask for, or compares those that are "
+      "there; a difference is named\n"
+      "and changes nothing. Run it as an identity that may, before services that may not.\n\n"
+      "  QUADRILLE_NATS_URL=nats://deployer:...@host quadrille deploy contracts/shop\n"
+      "  QUADRILLE_NATS_URL=nats://deployer:...@a,nats://deployer:...@b,nats://deployer:...@c \\\n"
+      "    quadrille deploy contracts/shop --replicas 3\n"
+      "  quadrille deploy contracts/shop --partitions 64 --streams 4    # also while participants run\n"
+      "  quadrille deploy contracts/cinema --participant ratings_2 --from-message 1200000");
   command->add_option("contracts", options->contracts, "Folders or .proto files")->required();
   command
       ->add_option("-I,--import-root", options->import_roots,
@@ -84,6 +101,7 @@ void add_deploy(CLI::App& app, int& exit_code) {
           "model anew from there on; its contract says start_from: NEW")
       ->check(CLI::PositiveNumber)
       ->needs(participant);
+  add_layout_options(*command, options->layout, "as deployed, at first ");
   command->callback([options, &exit_code] { exit_code = run(*options); });
 }
 

@@ -2,6 +2,7 @@
 
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/layout_arguments.hpp"
 #include "operations/deploy/permissions.hpp"
 
 #include <memory>
@@ -13,6 +14,7 @@ struct ExportOptions {
   ContractArguments contracts;
   std::string format;
   std::string of;
+  Layout layout;
   std::filesystem::path output;
 };
 
@@ -29,8 +31,8 @@ const auto& pick(const Things& things, const std::string& name, const char* what
 
 std::string write(const ExportOptions& options, const checker::Contracts& contracts) {
   const auto& model = contracts.reading().model;
-  if (options.format == "nats-permissions") return deploy::nats_permissions(model);
-  if (options.format == "streams") return exports::streams(model);
+  if (options.format == "nats-permissions") return deploy::nats_permissions(model, options.layout);
+  if (options.format == "streams") return exports::streams(model, options.layout);
   if (options.format == "alert-rules") return exports::alert_rules(model);
   if (options.format == "asyncapi")
     return exports::asyncapi(model, pick(model.participants, options.of, "participant"), contracts.pool());
@@ -70,6 +72,7 @@ void add_export(CLI::App& app, int& exit_code) {
       ->check(CLI::IsMember({"nats-permissions", "streams", "asyncapi", "canvas", "alert-rules"}));
   command->add_option("--of", options->of, "The participant (asyncapi) or the saga (canvas)");
   command->add_option("-o,--output", options->output, "File to write; default: standard output");
+  add_layout_options(*command, options->layout, "");
   command->callback([options, &exit_code] { exit_code = run(*options); });
 }
 

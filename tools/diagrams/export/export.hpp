@@ -1,6 +1,7 @@
 #pragma once
 
 #include "checker/graph.hpp"
+#include "core/layout.hpp"
 
 #include <google/protobuf/descriptor.h>
 
@@ -20,7 +21,7 @@ namespace quadrille::exports {
 [[nodiscard]] std::string canvas(const checker::Graph& graph, const checker::SagaView& saga);
 
 /// Streams and durable consumers that the broker needs, as JSON in the words of its API.
-[[nodiscard]] std::string streams(const contract::Model& model);
+[[nodiscard]] std::string streams(const contract::Model& model, const Layout& layout = {});
 
 /// Alert rules of Prometheus for the objectives that steps declare and the deadlines that sagas have.
 [[nodiscard]] std::string alert_rules(const contract::Model& model);

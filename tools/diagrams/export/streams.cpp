@@ -26,7 +26,7 @@ const char* retention(v1::BrokerStream::Retention kind) {
 
 }  // namespace
 
-std::string streams(const contract::Model& model) {
+std::string streams(const contract::Model& model, const Layout& layout) {
   auto stream_list = ordered_json::array();
   auto consumers = ordered_json::array();
   bool ours = false;
@@ -42,12 +42,15 @@ std::string streams(const contract::Model& model) {
                                {"max_deliver", consumer.max_deliver == 0 ? -1 : std::int64_t{consumer.max_deliver}}}}});
       continue;
     }
-    const auto topology = contract::topology_of(participant);
+    const auto topology = contract::topology_of(participant, layout);
+    for (std::uint32_t i = 0; !ours && layout.streams > 1 && i < layout.streams; ++i)
+      stream_list.emplace_back(jetstream::shard_config(topology, i));
     if (!std::exchange(ours, true))
       for (const auto& config : {jetstream::stream_config(topology), jetstream::bucket_config(topology)})
         stream_list.emplace_back(config);
     for (const auto& consumer : topology.consumers)
-      consumers.push_back({{"stream", topology.stream}, {"config", jetstream::consumer_config(consumer)}});
+      consumers.push_back(
+          {{"stream", layout.stream_of_consumer(consumer.name)}, {"config", jetstream::consumer_config(consumer)}});
   }
   for (const auto& stream : model.streams)
     stream_list.push_back({{"name", stream.name},

@@ -5,9 +5,14 @@
 
 #include <algorithm>
 #include <map>
+#include <sstream>
 
 namespace quadrille::admin {
 namespace {
+
+std::string in_any_partition(const std::string& subject) {
+  return "evt.*" + subject.substr(std::min(subject.find('.', subject.find('.') + 1), subject.size()));
+}
 
 using control::v1::Answer;
 
@@ -45,7 +50,8 @@ std::optional<std::string> subject_of(const Trace& trace) {
   for (const auto& answer : trace.said) {
     for (const auto& event : answer.located().event())
       if (event.has_recorded())
-        return event.recorded().published() ? std::optional(event.recorded().subject()) : std::nullopt;
+        return event.recorded().published() ? std::optional(in_any_partition(event.recorded().subject()))
+                                            : std::nullopt;
     saga = saga || answer.located().waiting_size() > 0 || answer.located().deadline_size() > 0;
   }
   return saga ? std::nullopt : std::optional<std::string>("evt.>");
@@ -61,8 +67,8 @@ std::optional<Trace::InStream> find_in_stream(const jetstream::JetStreamSettings
       return there == headers.end() ? std::string{} : there->second;
     };
     if (!found && (header("ce-id") == id || header("Nats-Msg-Id") == id))
-      found = Trace::InStream{delivery.sequence, delivery.message.subject, header("ce-type"), header("ce-stream"),
-                              header("ce-sagaid")};
+      found = Trace::InStream{delivery.sequence,   delivery.message.subject, header("ce-type"),
+                              header("ce-stream"), header("ce-sagaid"),      header("Nats-Stream-Source")};
   });
   return found;
 }
@@ -81,7 +87,11 @@ void add_consumers(Trace& trace, Broker& broker, const std::vector<Member>& memb
         names.push_back(consumer.name);
         owners[consumer.name] = member.participant;
       }
-  const auto sequence = trace.in_stream->sequence;
+  auto stream = Topology{}.stream;
+  auto sequence = trace.in_stream->sequence;
+  if (!trace.in_stream->source.empty()) std::istringstream(trace.in_stream->source) >> stream >> sequence;
+  // A consumer moves to another stream only after it has acknowledged everything.
+  if (!names.empty() && broker.layout().stream_of_consumer(names.front()) != stream) sequence = 0;
   for (const auto& progress : broker.progress(names))
     trace.consumers.push_back({owners[progress.name], progress.name,
                                sequence > progress.delivered   ? "pending"

@@ -26,6 +26,7 @@ struct Trace {
     std::string type;
     std::string stream;
     std::string saga_id;
+    std::string source;  ///< `STREAM SEQUENCE`, if EVT has copied it from another stream
   };
   std::optional<InStream> in_stream;
   /// How far each durable is that takes the event.

@@ -14,4 +14,7 @@ namespace quadrille::deploy {
 /// does not answer, or forbids to ask.
 [[nodiscard]] std::map<std::string, std::vector<ConsumerSpec>> durables(const jetstream::ServerApi& api);
 
+/// The default layout if the server does not tell.
+[[nodiscard]] Layout layout_of(const jetstream::ServerApi& api);
+
 }  // namespace quadrille::deploy

@@ -56,19 +56,23 @@ void let_answer(User& user, const std::string& asker, const Lines& subjects) {
 }
 
 /// What the participant may say, and what reading its durables takes.
-Lines says(const contract::Model& model, const contract::Participant& participant) {
+Lines says(const contract::Model& model, const contract::Participant& participant, const Layout& layout) {
   std::set<std::string> contexts;
   for (const auto& step : participant.steps)
     for (const auto& event : step.emits()) contexts.insert(model.events.at(event).context);
   Lines subjects;
   for (const auto& context : contexts) subjects.push_back("evt.*." + context + ".>");
   subjects.push_back("evt.*.supervision." + participant.name + ".>");  // that a step of its own is stuck
-  const auto topology = contract::topology_of(participant);
+  const auto topology = contract::topology_of(participant, layout);
   subjects.push_back("$JS.API.STREAM.INFO." + topology.stream);
   subjects.push_back("$JS.API.STREAM.INFO.KV_" + topology.registry);
   subjects.push_back(bucket_subject(topology.registry, participant.name + ".*"));
+  // With several streams the rights name none, so they hold before, during and after a change of the layout.
+  const bool sharded = layout.streams > 1;
+  for (std::uint32_t i = 0; sharded && i < layout.streams; ++i)
+    subjects.push_back("$JS.API.STREAM.INFO." + layout.stream_of(i));
   for (const auto& consumer : topology.consumers) {
-    const auto durable = topology.stream + "." + consumer.name;
+    const auto durable = (sharded ? "*" : topology.stream) + "." + consumer.name;
     subjects.push_back("$JS.API.CONSUMER.INFO." + durable);
     subjects.push_back("$JS.API.CONSUMER.MSG.NEXT." + durable);
     subjects.push_back("$JS.ACK." + durable + ".>");
@@ -79,7 +83,7 @@ Lines says(const contract::Model& model, const contract::Participant& participan
 
 /// What reading everything takes. It is meant for consumers without a name, which vanish by themselves; but nats-server
 /// lets whoever may make those change a durable by naming it there (threat-model.md).
-Lines reads() {
+Lines reads(const Layout& layout) {
   const Topology topology;
   Lines subjects{"$JS.FC.>"};  // flow control of an ordered consumer
   for (const auto& stream : {topology.stream, "KV_" + topology.registry}) {
@@ -89,23 +93,27 @@ Lines reads() {
     subjects.push_back("$JS.API.DIRECT.GET." + stream + ".>");
     subjects.push_back("$JS.API.CONSUMER.INFO." + stream + ".*");
   }
+  for (std::uint32_t i = 0; layout.streams > 1 && i < layout.streams; ++i) {
+    subjects.push_back("$JS.API.CONSUMER.NAMES." + layout.stream_of(i));
+    subjects.push_back("$JS.API.CONSUMER.INFO." + layout.stream_of(i) + ".*");
+  }
   return subjects;
 }
 
 /// Who reads everything and asks everybody, at the subjects given.
-User asker(const std::string& name, const Lines& asks) {
+User asker(const std::string& name, const Lines& asks, const Layout& layout) {
   User user{.name = name, .publish = asks, .subscribe = {inbox(name)}};
-  let_use_streams(user, reads());
+  let_use_streams(user, reads(layout));
   user.imports.push_back(stream(owner, inbox(name)));  // where its consumers deliver
   user.exports.push_back("{ service: \"" + inbox(name) + "\" }");
   for (const auto& subject : asks) user.exports.push_back("{ stream: \"" + subject + "\" }");
   return user;
 }
 
-User participant_user(const contract::Model& model, const contract::Participant& participant) {
+User participant_user(const contract::Model& model, const contract::Participant& participant, const Layout& layout) {
   const auto& name = participant.name;
   User user{.name = name, .subscribe = {inbox(name), control_subject(name), act_subject(name), instances_subject}};
-  let_use_streams(user, says(model, participant));
+  let_use_streams(user, says(model, participant, layout));
   let_answer(user, "operator", {control_subject(name), instances_subject, act_subject(name)});
   let_answer(user, "tracker", {control_subject(name), instances_subject});
   return user;
@@ -153,15 +161,15 @@ std::string password_variable(const std::string& user) {
   return name;
 }
 
-std::string nats_permissions(const contract::Model& model) {
-  auto tracker = asker("tracker", {"quadrille.control.>"});
+std::string nats_permissions(const contract::Model& model, const Layout& layout) {
+  auto tracker = asker("tracker", {"quadrille.control.>"}, layout);
   tracker.subscribe.push_back(control_subject("tracker"));
   tracker.publish.push_back(inbox("tracker"));  // who asks it as the same user
   let_answer(tracker, "operator", {control_subject("tracker")});
   std::string text = "# Derived from the contracts by `quadrille export`; do not edit.\naccounts {\n" +
-                     owners_account() + account(asker("operator", {"quadrille.control.>", "quadrille.act.>"})) +
+                     owners_account() + account(asker("operator", {"quadrille.control.>", "quadrille.act.>"}, layout)) +
                      account(tracker);
-  for (const auto& participant : model.participants) text += account(participant_user(model, participant));
+  for (const auto& participant : model.participants) text += account(participant_user(model, participant, layout));
   return text + "}\n";
 }
 

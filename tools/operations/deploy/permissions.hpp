@@ -1,6 +1,7 @@
 #pragma once
 
 #include "contract/model.hpp"
+#include "core/layout.hpp"
 
 #include <string>
 
@@ -12,7 +13,7 @@ namespace quadrille::deploy {
 /// act; and `tracker`, who may read and ask. Each has an account of its name to itself. Passwords are variables
 /// (`$PAYMENT_PASSWORD`) that the server takes from its environment. Include it in the server's configuration. The
 /// topology has to be there before: services may not create it.
-[[nodiscard]] std::string nats_permissions(const contract::Model& model);
+[[nodiscard]] std::string nats_permissions(const contract::Model& model, const Layout& layout = {});
 
 /// PAYMENT_PASSWORD
 [[nodiscard]] std::string password_variable(const std::string& user);

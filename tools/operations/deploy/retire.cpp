@@ -38,17 +38,18 @@ class Api {
 
 Retired retire(const jetstream::JetStreamSettings& settings, const std::string& participant) {
   const Api api(settings);
-  const auto stream = Topology{}.stream;
+  const auto layout = layout_of(api.server());
   Retired retired;
   const auto all = durables(api.server());
   const auto kept = all.find(participant);
   if (kept != all.end()) {
     for (const auto& consumer : kept->second)
-      if (api.call({"$JS.API.CONSUMER.INFO." + stream + "." + consumer.name, {}, ""}).value("num_waiting", 0) > 0)
+      if (api.call({"$JS.API.CONSUMER.INFO." + layout.stream_of_consumer(consumer.name) + "." + consumer.name, {}, ""})
+              .value("num_waiting", 0) > 0)
         throw Error(Disposition::stop,
                     participant + " still reads through consumer " + consumer.name + ": stop its instances first");
     for (const auto& consumer : kept->second) {
-      api.call({"$JS.API.CONSUMER.DELETE." + stream + "." + consumer.name, {}, ""});
+      api.call({"$JS.API.CONSUMER.DELETE." + layout.stream_of_consumer(consumer.name) + "." + consumer.name, {}, ""});
       ++retired.consumers;
     }
   }

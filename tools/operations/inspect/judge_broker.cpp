@@ -25,6 +25,8 @@ class Judge {
  public:
   Judge(const BrokerFacts& facts, const checker::Graph& graph) : facts_(facts), graph_(graph) {
     for (const auto& [name, config] : facts.streams) streams_[name] = json::parse(config);
+    if (const auto root = streams_.find(Topology{}.stream); root != streams_.end())
+      layout_ = Layout::from_text(root->second.value("description", ""));
   }
 
   void participants() {
@@ -34,10 +36,10 @@ class Judge {
         for (const auto& consumer : participant.consumers) asked_for.insert(consumer.stream + "/" + consumer.name);
         continue;
       }
-      const auto topology = contract::topology_of(participant);
+      const auto topology = contract::topology_of(participant, layout_);
       for (const auto& consumer : topology.consumers) {
-        asked_for.insert(topology.stream + "/" + consumer.name);
-        one_consumer(topology.stream, consumer, participant);
+        asked_for.insert(layout_.stream_of_consumer(consumer.name) + "/" + consumer.name);
+        one_consumer(layout_.stream_of_consumer(consumer.name), consumer, participant);
       }
     }
     for (const auto& [stream, consumers] : facts_.consumers)
@@ -71,7 +73,17 @@ class Judge {
           "stream " + wanted.stream + " discards old messages when it is full, instead of refusing new ones",
           "set discard to new: the outbox keeps what is refused");
     stream_times(wanted.stream, config, sagas);
-    for (const auto node : graph_.all_events()) kept_once(graph_.event(node));
+    for (std::uint32_t i = 0; layout_.streams > 1 && i < layout_.streams; ++i) {
+      const auto name = layout_.stream_of(i);
+      if (streams_.contains(name) && streams_[name]["subjects"] == layout_.subjects_of(i))
+        stream_times(name, streams_[name], sagas);
+      else
+        add("QDR193", Severity::error, {}, name,
+            "stream " + name + " is missing or has other subjects than its partitions",
+            "run quadrille deploy CONTRACTS");
+    }
+    for (const auto node : graph_.all_events())
+      if (layout_.streams == 1 || !graph_.event(node).subject.empty()) kept_once(graph_.event(node));
   }
 
   std::vector<Finding> findings;
@@ -90,7 +102,7 @@ class Judge {
   }
 
   [[nodiscard]] bool of_our_streams(const std::string& stream) const {
-    return stream == Topology{}.stream ||
+    return stream == Topology{}.stream || (layout_.streams > 1 && stream.starts_with(Topology{}.stream + "_")) ||
            std::ranges::find(graph_.model().streams, stream, &contract::BrokerStream::name) !=
                graph_.model().streams.end();
   }
@@ -160,6 +172,7 @@ class Judge {
   const BrokerFacts& facts_;
   const checker::Graph& graph_;
   std::map<std::string, json> streams_;
+  Layout layout_;
 };
 
 }  // namespace
