@@ -20,7 +20,7 @@ packages=(
 )
 
 # What the tests need besides: much, for a browser is among it.
-test_packages=("${packages[@]}" chromium openssl prometheus man-db mandoc doxygen systemd)
+test_packages=("${packages[@]}" chromium openssl prometheus man-db mandoc doxygen systemd pgbouncer nginx-light clang-tidy-19 shellcheck)
 
 # The real readers of some formats come from npm; wherever node is from, it is good enough.
 command -v npm >/dev/null || test_packages+=(nodejs npm)
@@ -52,7 +52,9 @@ let_go() {
 
 # Debian starts a server when its package is installed, and whenever the machine starts; PostgreSQL gets a database cluster.
 install_quietly() {
-  local server status=0
+  local server new_servers status=0
+  # Includes servers that arrive as dependencies. A server that is already installed keeps its state.
+  new_servers=$(missing_packages nats-server prometheus pgbouncer nginx-common)
   [ "$(id -u)" -eq 0 ] || command -v sudo >/dev/null ||
     { say "Packages are missing and there is neither root nor sudo. As root: apt-get install $*"; return 2; }
   hold_off /usr/sbin/policy-rc.d '#!/bin/sh' 'exit 101'
@@ -63,8 +65,8 @@ install_quietly() {
         -o Dpkg::Options::=--force-confold -o DPkg::Lock::Timeout=600 "$@"
   } >"$setup_log" 2>&1 </dev/null || status=$?
   let_go
-  for server in nats-server prometheus; do
-    case " $* " in *" $server "*) as_root systemctl disable "$server" >/dev/null 2>&1 || true ;; esac
+  for server in $new_servers; do
+    [ -n "$(missing_packages "$server")" ] || as_root systemctl disable "${server%-common}" >/dev/null 2>&1 || true
   done
   [ "$status" -eq 0 ] || { tail -n 15 "$setup_log" >&2; say "apt-get failed (above). Mend it and run this again."; return 2; }
 }
@@ -95,11 +97,7 @@ build_now() {
   local preset=$1
   shift
   say "Building ($preset) with $(nproc) cores ..."
-  local unity=()
-  # See tools/setup/cmake/QuadrilleBuild.cmake. A folder that somebody has configured keeps what he chose; packages have libraries of
-  # which a program links only what it uses.
-  [ -e "build/$preset/CMakeCache.txt" ] || [ "$preset" = package ] || unity=(-DCMAKE_UNITY_BUILD=ON)
-  cmake --preset "$preset" "${unity[@]}" >"$setup_log" 2>&1 || { tail -n 30 "$setup_log" >&2; say "cmake failed (above)."; return 2; }
+  cmake --preset "$preset" >"$setup_log" 2>&1 || { tail -n 30 "$setup_log" >&2; say "cmake failed (above)."; return 2; }
   if [ -t 2 ]; then
     ninja -C "build/$preset" "$@" >&2 || return 2
   else

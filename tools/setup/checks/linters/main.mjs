@@ -1,0 +1,79 @@
+// Selects the files to lint and passes them to the linters of their language.
+import fs from 'node:fs';
+import path from 'node:path';
+import {fileURLToPath} from 'node:url';
+import {parseArgs} from 'node:util';
+import {lintCpp} from './cpp.mjs';
+import {lintJavaScript} from './javascript.mjs';
+import {passes} from './process.mjs';
+
+const usage = `usage: tools/setup/checks/lint [--build FOLDER] [FILE...]
+
+Lint the given files, or the whole repository, with clang-tidy, shellcheck, ESLint and tsc.
+Files listed in tools/setup/checks/linters/exempt.txt are skipped.
+
+  --build FOLDER   build folder with compile commands and generated headers (default: build/dev)
+
+Exit code: 0 clean, 1 findings, 2 a linter could not run.`;
+
+const root = fileURLToPath(new URL('../../../..', import.meta.url));
+const sourceFolders = ['.ci', '.github', 'compose', 'contracts', 'framework', 'migrations', 'services', 'tests', 'tools'];
+const dataFolders = ['compose/secrets/made/', 'tests/compatibility/released/', 'tests/fuzz/corpus/', 'tools/scaffold/templates/'];
+
+/**
+ * @param {string} folder
+ * @returns {string[]}
+ */
+function filesIn(folder) {
+  return fs.readdirSync(folder, {withFileTypes: true}).flatMap(entry => {
+    const name = path.join(folder, entry.name);
+    if (entry.isDirectory() && entry.name !== 'node_modules') return filesIn(name);
+    return entry.isFile() ? [name] : [];
+  });
+}
+
+/** @param {string} file */
+const isCpp = file => /\.[ch]pp$/.test(file);
+
+/** @param {string} file */
+const isShell = file => file.endsWith('.sh') || /^#!.*\b(ba)?sh\b/.test(fs.readFileSync(file, 'utf8'));
+
+/** @returns {Promise<number>} The exit code. */
+async function main() {
+  const {values, positionals} = parseArgs({
+    options: {build: {type: 'string'}, help: {type: 'boolean', short: 'h'}},
+    allowPositionals: true,
+  });
+  if (values.help) {
+    console.log(usage);
+    return 0;
+  }
+  const build = path.resolve(values.build ?? path.join(root, 'build/dev'));
+  const named = positionals.map(file => {
+    if (!fs.statSync(file, {throwIfNoEntry: false})?.isFile()) throw new Error(`${file} is not a file`);
+    return path.relative(root, fs.realpathSync(file));
+  });
+  process.chdir(root);
+
+  const all = sourceFolders.filter(fs.existsSync).flatMap(filesIn);
+  const exempt = new Set(fs.readFileSync(new URL('exempt.txt', import.meta.url), 'utf8').split('\n'));
+  const files = (named.length > 0 ? named : all)
+      .filter(file => !exempt.has(file) && !dataFolders.some(folder => file.startsWith(folder)));
+  const shell = files.filter(isShell);
+  const javascript = files.filter(file => /\.m?js$/.test(file));
+  // The files in tests/compile_fail are meant not to compile.
+  const cpp = files.filter(file => isCpp(file) && !file.startsWith('tests/compile_fail/'));
+
+  console.error(`Linting ${cpp.length} C++, ${shell.length} shell and ${javascript.length} JavaScript files ...`);
+  const results = [
+    shell.length === 0 || await passes(['shellcheck', '--external-sources', ...shell]),
+    await lintJavaScript(javascript),
+    await lintCpp(cpp, all.filter(isCpp), build),
+  ];
+  return results.every(Boolean) ? 0 : 1;
+}
+
+process.exitCode = await main().catch(error => {
+  console.error(`lint: ${error.message}`);
+  return 2;
+});
