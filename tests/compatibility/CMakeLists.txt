@@ -1,0 +1,10 @@
+# Data and a project from each released version. Never edit the files in released/.
+quadrille_test(compatibility_test SOURCES released_data_test.cpp DEPS quadrille::embedded LABELS integration TIMEOUT 300)
+add_dependencies(compatibility_test quadrille quadrille-tracker shop-order shop-payment shop-inventory shop-shipping)
+
+if(NOT QUADRILLE_SANITIZE)  # the project is built without sanitizers and could not link
+  add_test(NAME ReleasedProject.BuildsUnchangedAndPassesItsTests
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_project ${PROJECT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/released/1/program)
+  # COST starts this long test first.
+  set_tests_properties(ReleasedProject.BuildsUnchangedAndPassesItsTests PROPERTIES LABELS integration TIMEOUT 1800 COST 300)
+endif()
