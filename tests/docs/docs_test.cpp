@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cctype>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -48,13 +49,41 @@ TEST(Pages, HaveCommandsThatRun) {
   EXPECT_GT(count, 0U);
 }
 
+bool has_anchor(const fs::path& page, const std::string& anchor) {
+  std::ifstream stream(page);
+  for (std::string line; std::getline(stream, line);) {
+    if (!line.starts_with('#')) continue;
+    std::string slug;
+    for (const unsigned char letter : line.substr(line.find(' ') + 1)) {
+      if (letter == ' ' || letter == '-') slug += '-';
+      if (std::isalnum(letter) != 0 || letter == '_') slug += static_cast<char>(std::tolower(letter));
+    }
+    if (slug == anchor) return true;
+  }
+  return false;
+}
+
 TEST(Pages, LinkToWhatIsThere) {
-  const std::regex link(R"(\]\(([^)#:]+)\))");
+  const std::regex link(R"(\]\(([^)#:]*)(?:#([^)]+))?\))");
+  std::vector<fs::path> files{source / "README.md", source / "CHANGELOG.md", source / ".github/CONTRIBUTING.md"};
+  for (const auto& entry : fs::directory_iterator(pages()))
+    if (entry.path().extension() == ".md") files.push_back(entry.path());
+  for (const auto& file : files) {
+    const auto text = std::regex_replace(content(file), std::regex(R"(\[[&=]?\]\()"), "");  // C++ lambdas
+    for (std::sregex_iterator found(text.begin(), text.end(), link), end; found != end; ++found) {
+      const auto target = found->length(1) == 0 ? file : file.parent_path() / found->str(1);
+      EXPECT_TRUE(found->length(2) == 0 ? fs::exists(target) : has_anchor(target, found->str(2)))
+          << file << ": " << found->str();
+    }
+  }
+}
+
+TEST(Pages, AreAllInTheIndex) {
+  const auto index = content(pages() / "README.md");
   for (const auto& entry : fs::recursive_directory_iterator(pages())) {
-    if (entry.path().extension() != ".md" || entry.path().parent_path() != pages()) continue;
-    const auto text = content(entry.path());
-    for (std::sregex_iterator found(text.begin(), text.end(), link), end; found != end; ++found)
-      EXPECT_TRUE(fs::exists(entry.path().parent_path() / (*found)[1].str())) << entry.path() << ": " << (*found)[1];
+    const auto name = entry.path().lexically_relative(pages()).string();
+    if (!name.ends_with(".md") || name == "README.md") continue;
+    EXPECT_NE(index.find("(" + name + ")"), std::string::npos) << "add " << name << " to framework/docs/README.md";
   }
 }
 
@@ -69,7 +98,7 @@ TEST(Pages, NameTestsThatThereAre) {
     }
     const std::regex row(R"(\n\|[^\n]*\|)");
     for (std::sregex_iterator line(text.begin(), text.end(), row), end; line != end; ++line)
-      EXPECT_TRUE(line->str().find("shown by") != std::string::npos || line->str().find("|---") != std::string::npos ||
+      EXPECT_TRUE(line->str().find("| Tests |") != std::string::npos || line->str().find("|---") != std::string::npos ||
                   std::regex_search(line->str(), named))
           << page << ": nothing shows" << line->str();
   }
@@ -117,7 +146,7 @@ TEST(Reference, OfErrorsIsWhatTheSourcesSay) {
   const std::string field = R"((\w+) = [1-9];\s+// ([^\n]+))";
   std::string problems = "| status | title |\n|---|---|\n";
   std::string edge;
-  for (const auto* file : {"runtime/edge_service.cpp", "http/connection.hpp", "http/routes.cpp"})
+  for (const auto* file : {"runtime/commands/edge_service.cpp", "http/connection.hpp", "http/routes.cpp"})
     edge += content(source / "framework" / file);
   const std::regex problem(R"x(problem\(\s*(\d+), "([^"]+?) ?")x");
   std::set<std::string> rows;

@@ -55,6 +55,8 @@ std::vector<Block> blocks() {
   std::set<fs::path> files;
   for (const auto& entry : fs::directory_iterator(pages()))
     if (entry.path().extension() == ".md") files.insert(entry.path());
+  // tests/packaging, tests/walkthrough and tests/checker run these pages.
+  for (const auto* name : {"tutorial.md", "debugging.md", "adopting.md"}) files.erase(pages() / name);
   for (const auto& page : files) {
     std::ifstream stream(page);
     std::string file;
@@ -71,6 +73,7 @@ std::vector<Block> blocks() {
       }
     }
   }
+  std::erase_if(all, [](const Block& block) { return block.is("unchecked"); });
   return all;
 }
 

@@ -40,7 +40,7 @@ class Walkthrough : public ::testing::Test {
   /// The shell blocks of the page, in its order.
   static std::vector<Command> commands() {
     std::vector<Command> commands;
-    std::ifstream page(root() / "tools/recordings/replay/WALKTHROUGH.md");
+    std::ifstream page(root() / "framework/docs/debugging.md");
     std::string* into = nullptr;
     for (std::string line; std::getline(page, line);) {
       if (line == "```sh")
