@@ -21,12 +21,14 @@ class SourceChecks : public ::testing::Test {
     for (const auto* name : {"framework/postgres", "framework/runtime/timers", "tools/cli", "tests/support"})
       write(std::string(name) + "/a.hpp", "");
     const auto file = write(folder + "/b.cpp", "#include " + header);
-    auto answer = run({"tools/setup/checks/dependencies", folder_.path()});
+    auto answer = run({root() / "tools/setup/checks/dependencies", folder_.path()});
     std::filesystem::remove(file);
     return answer;
   }
 
-  Answer lint(const std::string& file) { return run({"tools/setup/checks/lint", "--build", folder_.path(), file}); }
+  Answer lint(const std::string& file) {
+    return run({root() / "tools/setup/checks/lint", "--build", folder_.path(), file});
+  }
 
   static void expect_finding(const Answer& answer, const std::string& text) {
     EXPECT_EQ(answer.exit_code, 1) << answer.output;
