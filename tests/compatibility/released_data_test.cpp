@@ -96,6 +96,11 @@ class ReleasedShop : public ::testing::Test {
   static std::filesystem::path restore_jetstream(const std::filesystem::path& folder) {
     std::filesystem::create_directories(folder / "jetstream");
     output_of(run({"tar", "--no-same-owner", "-xzf", released("jetstream.tar.gz"), "-C", folder / "jetstream"}));
+    // Three consumers have unacknowledged deliveries, which NATS repeats only after their stored time. Lowering the top
+    // byte of that varint moves it to 1975, so the test also passes on a clock that is behind the dump.
+    output_of(run(
+        {"find", folder, "-name", "o.dat", "-exec", "sed", "-i", R"(s/\(\xae\xb6\xeb\xb2\)\x0d/\1\x01/)", "{}", "+"},
+        {{"LC_ALL", "C"}}));
     return folder;
   }
 
