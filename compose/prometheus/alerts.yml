@@ -138,6 +138,15 @@ groups:
           description: >-
             It is slower than what comes in. transaction_duration_seconds and step_duration_seconds say where the time goes; start
             another instance, which takes over lanes. `quadrille parked list --participant {{ $labels.participant }}` shows failures.
+      - alert: StepHangs
+        expr: sum by (participant, step) (steps_hanging) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "step {{ $labels.step }} of {{ $labels.participant }} does not return"
+          description: >-
+            `quadrille status` names the saga. Check the system that the step calls, and give the call a timeout. A restart ends
+            threads that never return.
       - alert: TrackerLag
         expr: max(saga_tracker_lag_seconds) > 30
         for: 2m

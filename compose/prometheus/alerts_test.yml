@@ -23,6 +23,16 @@ tests:
       - expr: ALERTS{alertname="SagaRunsLong", alertstate="firing"}
         eval_time: 25m
         exp_samples: [{labels: 'ALERTS{alertname="SagaRunsLong", alertstate="firing", severity="warning", saga="checkout"}', value: 1}]
+  - name: StepHangs
+    interval: 1m
+    input_series:
+      - {series: 'steps_hanging{participant="payment", step="Authorize"}', values: 0x10 1x20}
+      - {series: 'steps_hanging{participant="payment", step="Void"}', values: 0x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="StepHangs", alertstate="firing"}', eval_time: 10m, exp_samples: []}
+      - expr: ALERTS{alertname="StepHangs", alertstate="firing"}
+        eval_time: 25m
+        exp_samples: [{labels: 'ALERTS{alertname="StepHangs", alertstate="firing", severity="warning", participant="payment", step="Authorize"}', value: 1}]
   - name: StepStuck
     interval: 1m
     input_series:
