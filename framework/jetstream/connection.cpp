@@ -3,8 +3,9 @@
 #include "core/backoff.hpp"
 #include "core/random.hpp"
 #include "core/redact.hpp"
-#include "core/time_text.hpp"
 #include "core/uuid.hpp"
+#include "jetstream/handshake.hpp"
+#include "jetstream/login.hpp"
 #include "jetstream/mailbox.hpp"
 #include "jetstream/translate.hpp"
 
@@ -23,78 +24,35 @@ std::string refused_subject(const std::string& complaint) {
   return begin == std::string::npos || end <= begin ? std::string{} : complaint.substr(begin + 1, end - begin - 1);
 }
 
-std::vector<std::string> split(const std::string& urls) {
-  std::vector<std::string> result;
-  for (std::size_t begin = 0; begin <= urls.size();) {
-    const auto end = std::min(urls.find(',', begin), urls.size());
-    if (end > begin) result.push_back(urls.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  return result;
-}
-
-Options new_options() {
-  natsOptions* raw = nullptr;
-  check(natsOptions_Create(&raw), "make options");
-  return Options(raw);
-}
-
 }  // namespace
 
 Connection::Connection(const JetStreamSettings& settings, const std::string& role, bool send_asap)
-    : shown_url_(without_password(settings.url)),
-      inbox_prefix_("_INBOX_" + settings.client_name),
-      warn_(settings.warn),
-      reconnected_(settings.reconnected),
-      closed_for_good_(settings.closed),
+    : settings_(settings),
+      shown_url_(without_password(settings.url)),
+      inbox_prefix_(settings.inbox_prefix.empty() ? "_INBOX_" + settings.client_name : settings.inbox_prefix),
       collects_(!send_asap),
-      login_(new_options()) {
-  log_in(login_.get(), settings);
-  const auto options = new_options();
-  log_in(options.get(), settings);
-  configure(options.get(), settings, role, send_asap);
-  connect(options.get(), settings);
+      login_(login_options(settings_)) {
+  const auto options = login_options(settings_);
+  configure(options.get(), role, send_asap);
+  handle_ = connect_with_retries(options.get(), shown_url_, settings.connect_timeout);
 }
 
 Connection::~Connection() {
-  if (!handle_) return;
-  closing_ = true;
-  natsConnection_Close(handle_.get());
+  close();
   // The callbacks about it run later, on a thread of nats.c; "closed" is the last of them, and this object has to live
   // until then.
   std::unique_lock lock(mutex_);
   closed_.wait_for(lock, std::chrono::seconds(10), [this] { return is_closed_; });
 }
 
-void Connection::log_in(natsOptions* options, const JetStreamSettings& settings) const {
-  const auto urls = split(settings.url);
-  if (urls.empty()) throw Error(Disposition::stop, "setting nats_url is empty; such as nats://127.0.0.1:4222");
-  std::vector<const char*> servers;
-  for (const auto& url : urls) servers.push_back(url.c_str());
-  const std::string setting = "setting nats_url '" + shown_url_ + "'";
-  check(natsOptions_SetServers(options, servers.data(), static_cast<int>(servers.size())), setting);
-  check(natsOptions_SetTimeout(options, 5'000), "set the connect time-out");
-  if (!settings.credentials_file.empty())
-    check(natsOptions_SetUserCredentialsFromFiles(options, settings.credentials_file.c_str(), nullptr),
-          "setting nats_credentials");
-  if (!settings.nkey_seed_file.empty())
-    check(natsOptions_SetNKeyFromSeed(options, settings.nkey.c_str(), settings.nkey_seed_file.c_str()),
-          "settings nats_nkey and nats_nkey_seed");
-  const bool shows_certificate = !settings.tls_certificate.empty() || !settings.tls_key.empty();
-  // Whoever sets any of them wants TLS; without this a server that has none would be talked to in plain text.
-  if (shows_certificate || !settings.tls_ca.empty())
-    check(natsOptions_SetSecure(options, true), "settings tls_ca and tls_certificate");
-  if (!settings.tls_ca.empty())
-    check(natsOptions_LoadCATrustedCertificates(options, settings.tls_ca.c_str()),
-          "setting tls_ca '" + settings.tls_ca + "'");
-  if (shows_certificate)
-    check(natsOptions_LoadCertificatesChain(options, settings.tls_certificate.c_str(), settings.tls_key.c_str()),
-          "settings tls_certificate '" + settings.tls_certificate + "' and tls_key");
+void Connection::close() {
+  if (!closing_.exchange(true)) natsConnection_Close(handle_.get());
 }
 
-void Connection::configure(natsOptions* options, const JetStreamSettings& settings, const std::string& role,
-                           bool send_asap) {
-  check(natsOptions_SetName(options, (settings.client_name + "-" + role).c_str()), "set the name");
+void Connection::configure(natsOptions* options, const std::string& role, bool send_asap) {
+  check(natsOptions_SetName(options, (settings_.client_name + "-" + role).c_str()), "set the name");
+  // A blocked write holds the connection's lock, so not even missed pings would end it.
+  check(natsOptions_SetWriteDeadline(options, 5'000), "set the write deadline");
   check(natsOptions_SetCustomInboxPrefix(options, inbox_prefix_.c_str()), "set the inbox prefix");
   check(natsOptions_SetMaxReconnect(options, -1), "set reconnects");
   check(natsOptions_SetCustomReconnectDelay(options, wait_to_reconnect, this), "set reconnects");
@@ -107,28 +65,6 @@ void Connection::configure(natsOptions* options, const JetStreamSettings& settin
   check(natsOptions_SetClosedCB(options, on_closed, this), "set a handler");
 }
 
-void Connection::connect(natsOptions* options, const JetStreamSettings& settings) {
-  const auto end = std::chrono::steady_clock::now() + settings.connect_timeout;
-  const Backoff backoff{std::chrono::milliseconds(100), std::chrono::seconds(2)};
-  for (std::uint32_t attempt = 1;; ++attempt) {
-    natsConnection* raw = nullptr;
-    const auto status = natsConnection_Connect(&raw, options);
-    if (status == NATS_OK) {
-      handle_.reset(raw);
-      return;
-    }
-    const std::string why = natsStatus_GetText(status);
-    if (disposition_of(status) == Disposition::stop)
-      throw Error(Disposition::stop, "NATS at " + shown_url_ + " (setting nats_url) refuses the connection: " + why);
-    if (std::chrono::steady_clock::now() >= end)
-      throw Error(Disposition::stop,
-                  "cannot reach NATS at " + shown_url_ + " (setting nats_url) within " +
-                      duration_text(settings.connect_timeout) + ": start it or correct the setting; " + why,
-                  ReasonClass::technical);
-    std::this_thread::sleep_for(backoff.delay(attempt));
-  }
-}
-
 void Connection::push() const {
   constexpr std::int64_t longest_for_an_answer = 1;  // in milliseconds: that it is written is enough
   if (collects_ && connected()) static_cast<void>(natsConnection_FlushTimeout(handle_.get(), longest_for_an_answer));
@@ -136,24 +72,52 @@ void Connection::push() const {
 
 bool Connection::is_refused(const std::string& subject) const {
   const std::scoped_lock lock(mutex_);
-  return refused_.contains(subject);
+  return refused_.contains(subject) || refused_.contains(in_domain(subject));
 }
 
 void Connection::forget_refusal(const std::string& subject) const {
   const std::scoped_lock lock(mutex_);
   refused_.erase(subject);
+  refused_.erase(in_domain(subject));
 }
 
 std::string Connection::new_inbox() const { return inbox_prefix_ + "." + new_uuid(); }
 
+bool Connection::is_inbox(std::string_view subject) const {
+  return subject.starts_with('_') || subject.starts_with(inbox_prefix_.substr(0, inbox_prefix_.find('.')) + ".");
+}
+
+std::string Connection::in_domain(const std::string& subject) const {
+  if (settings_.domain.empty()) return subject;
+  constexpr std::string_view local_api = "$JS.API.";
+  const auto api = "$JS." + settings_.domain + ".API.";
+  if (subject.starts_with(local_api)) return api + subject.substr(local_api.size());
+  return subject.starts_with("$KV.") ? api + subject : subject;
+}
+
+SafeSubscription Connection::subscribe(const std::string& subject, natsMsgHandler handler, void* closure) const {
+  return reaper_->create(get(), [&](natsSubscription** created) {
+    return natsConnection_Subscribe(created, get(), subject.c_str(), handler, closure);
+  });
+}
+
+SafeSubscription Connection::subscribe_sync(const std::string& subject, const std::string& group) const {
+  return reaper_->create(get(), [&](natsSubscription** created) {
+    return group.empty() ? natsConnection_SubscribeSync(created, get(), subject.c_str())
+                         : natsConnection_QueueSubscribeSync(created, get(), subject.c_str(), group.c_str());
+  });
+}
+
 std::string Connection::request(const std::string& subject, const std::string& body,
                                 std::chrono::milliseconds timeout) const {
   Mailbox mailbox(*this);
-  check(natsConnection_PublishRequestString(get(), subject.c_str(), mailbox.address().c_str(), body.c_str()),
+  check(natsConnection_PublishRequestString(get(), in_domain(subject).c_str(), mailbox.address().c_str(), body.c_str()),
         "request " + subject);
   const auto answer = mailbox.next(timeout);
   if (!answer) check(NATS_TIMEOUT, "request " + subject);
-  if (natsMsg_IsNoResponders(answer.get())) throw NobodyServes(subject);
+  if (natsMsg_IsNoResponders(answer.get()))
+    throw NobodyServes(in_domain(subject) +
+                       (settings_.domain.empty() ? "" : "; check --nats-domain and the leaf node connection"));
   return {natsMsg_GetData(answer.get()), static_cast<std::size_t>(natsMsg_GetDataLength(answer.get()))};
 }
 
@@ -166,7 +130,7 @@ void Connection::on_error(natsConnection* connection, natsSubscription*, natsSta
     const std::scoped_lock lock(us.mutex_);
     us.refused_.insert(refused_subject(text));
   }
-  us.warn_("NATS at " + us.shown_url_ + ": " + text);
+  us.settings_.warn("NATS at " + us.shown_url_ + ": " + text);
 }
 
 std::int64_t Connection::wait_to_reconnect(natsConnection*, int, void* self) {
@@ -185,13 +149,13 @@ std::int64_t Connection::wait_to_reconnect(natsConnection*, int, void* self) {
 void Connection::on_reconnected(natsConnection*, void* self) {
   auto& us = *static_cast<Connection*>(self);
   ++us.generation_;
-  us.reconnected_();
-  us.warn_("NATS at " + us.shown_url_ + " is back");
+  us.settings_.reconnected();
+  us.settings_.warn("NATS at " + us.shown_url_ + " is back");
 }
 
 void Connection::on_disconnected(natsConnection*, void* self) {
   auto& us = *static_cast<Connection*>(self);
-  if (!us.closing_) us.warn_("NATS at " + us.shown_url_ + " is away, reconnecting");
+  if (!us.closing_) us.settings_.warn("NATS at " + us.shown_url_ + " is away, reconnecting");
 }
 
 void Connection::on_closed(natsConnection* connection, void* self) {
@@ -199,8 +163,8 @@ void Connection::on_closed(natsConnection* connection, void* self) {
   if (!us.closing_) {
     const char* last = nullptr;
     natsConnection_GetLastError(connection, &last);
-    us.warn_("NATS at " + us.shown_url_ + " has closed the connection for good (" + (last == nullptr ? "" : last) +
-             "), waiting until it takes another");
+    us.settings_.warn("NATS at " + us.shown_url_ + " has closed the connection for good (" +
+                      (last == nullptr ? "" : last) + "), waiting until it takes another");
   }
   const std::scoped_lock lock(us.mutex_);
   if (!us.closing_) us.knocking_ = std::jthread([&us](const std::stop_token& stopping) { us.knock(stopping); });
@@ -217,7 +181,7 @@ void Connection::knock(const std::stop_token& stopping) const {
     natsConnection* raw = nullptr;
     if (natsConnection_Connect(&raw, login_.get()) == NATS_OK) {
       natsConnection_Destroy(raw);
-      closed_for_good_();
+      settings_.closed();
       break;
     }
     stopped.wait_for(lock, stopping, backoff.delay(attempt), [] { return false; });

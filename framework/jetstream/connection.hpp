@@ -2,6 +2,7 @@
 
 #include "jetstream/handles.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "jetstream/subscription_reaper.hpp"
 #include "quadrille/error.hpp"
 
 #include <atomic>
@@ -11,6 +12,7 @@
 #include <mutex>
 #include <set>
 #include <string>
+#include <string_view>
 #include <thread>
 
 namespace quadrille::jetstream {
@@ -36,6 +38,7 @@ class Connection {
   Connection& operator=(const Connection&) = delete;
 
   [[nodiscard]] natsConnection* get() const { return handle_.get(); }
+  [[nodiscard]] const JetStreamSettings& settings() const { return settings_; }
   [[nodiscard]] bool connected() const { return natsConnection_Status(handle_.get()) == NATS_CONN_STATUS_CONNECTED; }
   /// Writes what was collected. nats.c would a millisecond later, but that by the wall clock: where this is set back by
   /// an hour meanwhile, an hour later.
@@ -48,14 +51,22 @@ class Connection {
   void forget_refusal(const std::string& subject) const;
   /// A subject of our own, below the prefix that permissions are given for.
   [[nodiscard]] std::string new_inbox() const;
+  /// Whether a reply may go there. A request must not be able to make this client publish an event.
+  [[nodiscard]] bool is_inbox(std::string_view subject) const;
+  /// Addresses a subject of the JetStream or key-value API to the configured domain. Returns others unchanged.
+  [[nodiscard]] std::string in_domain(const std::string& subject) const;
+  /// `handler` runs on a thread of nats.c.
+  [[nodiscard]] SafeSubscription subscribe(const std::string& subject, natsMsgHandler handler, void* closure) const;
+  /// For natsSubscription_NextMsg. The queue group may be empty.
+  [[nodiscard]] SafeSubscription subscribe_sync(const std::string& subject, const std::string& group) const;
+  /// Closes the connection ahead of the destructor. No message arrives afterwards.
+  void close();
   /// A request and its answer, over a connection that sends at once; NobodyServes, and check() on other failures.
   [[nodiscard]] std::string request(const std::string& subject, const std::string& body,
                                     std::chrono::milliseconds timeout) const;
 
  private:
-  void log_in(natsOptions* options, const JetStreamSettings& settings) const;
-  void configure(natsOptions* options, const JetStreamSettings& settings, const std::string& role, bool send_asap);
-  void connect(natsOptions* options, const JetStreamSettings& settings);
+  void configure(natsOptions* options, const std::string& role, bool send_asap);
   void knock(const std::stop_token& stopping) const;
   static void on_error(natsConnection* connection, natsSubscription* subscription, natsStatus status, void* self);
   static std::int64_t wait_to_reconnect(natsConnection* connection, int attempts, void* self);
@@ -63,11 +74,9 @@ class Connection {
   static void on_disconnected(natsConnection* connection, void* self);
   static void on_closed(natsConnection* connection, void* self);
 
+  const JetStreamSettings settings_;
   const std::string shown_url_;
   const std::string inbox_prefix_;
-  const std::function<void(const std::string&)> warn_;
-  const std::function<void()> reconnected_;
-  const std::function<void()> closed_for_good_;
   const bool collects_;
   std::atomic<std::uint64_t> generation_{0};
   std::atomic<bool> closing_{false};
@@ -77,6 +86,7 @@ class Connection {
   mutable std::set<std::string> refused_;  ///< what we know of the server, no state of ours
   Options login_;                          ///< for connections that say nothing to us
   ConnectionHandle handle_;
+  const std::shared_ptr<SubscriptionReaper> reaper_ = std::make_shared<SubscriptionReaper>();
   std::jthread knocking_;  ///< where the server has closed the connection
 };
 

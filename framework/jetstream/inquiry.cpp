@@ -12,7 +12,9 @@ Inquiry::Inquiry(const Connection& connection, std::chrono::milliseconds longest
 
 void Inquiry::send(const Message& question) {
   connection_.forget_refusal(question.subject);
-  check(natsConnection_PublishMsg(connection_.get(), to_nats(question, inbox_.address().c_str()).get()),
+  auto routed = question;
+  routed.subject = connection_.in_domain(question.subject);
+  check(natsConnection_PublishMsg(connection_.get(), to_nats(routed, inbox_.address().c_str()).get()),
         "ask at " + question.subject);
   asked_.push_back(question.subject);
 }

@@ -19,10 +19,8 @@ struct Mailbox::Letters {
 Mailbox::Mailbox(const Connection& connection)
     : connection_(connection), address_(connection.new_inbox()), letters_(std::make_shared<Letters>()) {
   auto share = std::make_unique<std::shared_ptr<Letters>>(letters_);
-  natsSubscription* raw = nullptr;
-  check(natsConnection_Subscribe(&raw, connection.get(), address_.c_str(), on_message, share.get()),
-        "subscribe to an inbox");
-  subscription_.reset(raw);
+  subscription_ = connection.subscribe(address_, on_message, share.get());
+  auto* raw = subscription_.get();
   check(natsSubscription_SetOnCompleteCB(raw, on_complete, share.get()), "set a handler");
   static_cast<void>(share.release());                                                // on_complete has it
   check(natsSubscription_SetPendingLimits(raw, -1, -1), "lift the pending limits");  // what is asked for bounds it
@@ -44,7 +42,8 @@ void Mailbox::check_not_refused() const {
   connection_.forget_refusal(address_);
   throw Error(Disposition::stop,
               "the broker forbids this user to hear answers at " + address_ +
-                  "; its permissions are for _INBOX_<user>: connect under the user's own name",
+                  "; connect under the user's own name, or set --nats-inbox-prefix to a prefix that it may subscribe "
+                  "to, such as _INBOX",
               ReasonClass::configuration);
 }
 

@@ -32,7 +32,7 @@ class Mailbox {
   const Connection& connection_;
   const std::string address_;
   std::shared_ptr<Letters> letters_;  ///< the subscription has a share: it may bring something until it is complete
-  Subscription subscription_;
+  SafeSubscription subscription_;
 };
 
 }  // namespace quadrille::jetstream

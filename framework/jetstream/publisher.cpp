@@ -33,6 +33,8 @@ Publisher::~Publisher() {
   jsPubOptions_Init(&options);
   options.MaxWait = timeout_.count();
   js_PublishAsyncComplete(context_.get(), &options);
+  // The context frees its reply subscription, which is unsafe while late replies arrive: see SubscriptionReaper.
+  connection_.close();
 }
 
 std::vector<Published> Publisher::publish(std::span<const Message> messages) {
@@ -42,7 +44,8 @@ std::vector<Published> Publisher::publish(std::span<const Message> messages) {
     waiting_.clear();
     answers_.assign(messages.size(), Published::unknown);
   }
-  for (std::size_t i = 0; i < messages.size(); ++i) send(i, messages[i]);
+  for (std::size_t i = 0; i < messages.size(); ++i)
+    if (!send(i, messages[i])) break;
   connection_.push();
   std::unique_lock lock(mutex_);
   // nats.c answers each with a time-out itself; the extra second covers its own scheduling.
@@ -52,8 +55,9 @@ std::vector<Published> Publisher::publish(std::span<const Message> messages) {
   return answers_;
 }
 
-void Publisher::send(std::size_t index, const Message& message) {
-  auto prepared = to_nats(message);
+bool Publisher::send(std::size_t index, const Message& message) {
+  const auto subject = connection_.in_domain(message.subject);
+  auto prepared = subject == message.subject ? to_nats(message) : to_nats({subject, message.headers, message.payload});
   const auto id = id_of(prepared.get());
   {
     const std::scoped_lock lock(mutex_);
@@ -66,6 +70,7 @@ void Publisher::send(std::size_t index, const Message& message) {
   const auto status = js_PublishMsgAsync(context_.get(), &raw, &options);
   const Msg not_taken(raw);  // nullptr where nats.c has taken it over
   if (status != NATS_OK) answered(id, meaning_of(status, 0, false, 0));
+  return status == NATS_OK || disposition_of(status) != Disposition::retry;
 }
 
 void Publisher::answered(const std::string& id, Published meaning) {

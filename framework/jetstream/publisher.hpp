@@ -19,12 +19,14 @@ class Publisher {
  public:
   /// `duplicate` is called, on a thread of nats.c, for each message the server had already.
   Publisher(Connection& connection, std::chrono::milliseconds timeout, std::function<void()> duplicate);
+  /// Closes the connection.
   ~Publisher();
 
   [[nodiscard]] std::vector<Published> publish(std::span<const Message> messages);
 
  private:
-  void send(std::size_t index, const Message& message);
+  /// Returns false if the connection accepts no more data.
+  [[nodiscard]] bool send(std::size_t index, const Message& message);
   void answered(const std::string& id, Published meaning);
   static void on_answer(jsCtx* context, natsMsg* message, jsPubAck* ack, jsPubAckErr* error, void* self);
 

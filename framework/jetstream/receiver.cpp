@@ -15,14 +15,16 @@ namespace {
 constexpr std::size_t messages_per_request = 64;  // small enough that what is buffered is handled within the ack wait
 constexpr std::size_t enough_queued = 2'000;      // no more is asked for while this many are in our hands
 constexpr std::size_t enough_bytes = 64U << 20U;  // nor while they are so large together
-constexpr std::chrono::seconds heartbeat{5};
-constexpr std::chrono::seconds request_expires{30};
+// The server keeps delivering to the open request of a frozen instance, so it has to expire before the redeliveries.
+constexpr std::chrono::seconds request_expires{4};
+// nats-server before 2.9.16 sometimes drops an expired request without a status message.
+constexpr std::chrono::milliseconds expiry_grace{500};
+constexpr std::chrono::seconds max_silence{10};
 constexpr std::chrono::seconds after_failure{1};
 
 std::string request_body(std::size_t messages) {
   const auto nanoseconds = [](std::chrono::nanoseconds span) { return std::to_string(span.count()); };
-  return "{\"batch\":" + std::to_string(messages) + ",\"expires\":" + nanoseconds(request_expires) +
-         ",\"idle_heartbeat\":" + nanoseconds(heartbeat) + "}";
+  return "{\"batch\":" + std::to_string(messages) + ",\"expires\":" + nanoseconds(request_expires) + "}";
 }
 
 }  // namespace
@@ -37,10 +39,8 @@ PullReceiver::PullReceiver(Connection& connection, Connection& acknowledging, st
       warn_(std::move(warn)),
       inbox_(connection.new_inbox()),
       generation_(connection.generation()) {
-  natsSubscription* raw = nullptr;
-  check(natsConnection_Subscribe(&raw, connection.get(), (inbox_ + ".*").c_str(), on_message, this),
-        "subscribe to the inbox");
-  subscription_.reset(raw);
+  subscription_ = connection.subscribe(inbox_ + ".*", on_message, this);
+  auto* raw = subscription_.get();
   check(natsSubscription_SetOnCompleteCB(raw, on_complete, this), "set a handler");
   check(natsSubscription_SetPendingLimits(raw, -1, -1), "lift the pending limits");  // what we ask for bounds it
 }
@@ -72,7 +72,9 @@ std::vector<Delivery> PullReceiver::receive(std::size_t most, std::chrono::milli
   restore_what_is_gone();
   std::unique_lock lock(mutex_);
   pull_where_needed();
-  arrived_.wait_for(lock, longest, [this] { return !queue_.empty(); });
+  const auto deadline = std::chrono::steady_clock::now() + longest;
+  while (queue_.empty() && arrived_.wait_until(lock, deadline) == std::cv_status::no_timeout)
+    if (queue_.empty()) pull_where_needed();  // a request has expired
   std::vector<Delivery> deliveries;
   while (!queue_.empty() && deliveries.size() < most) {
     queued_bytes_ -= queue_.front().message.payload.size();
@@ -118,13 +120,14 @@ void PullReceiver::pull_where_needed() {
     for (auto& [consumer, pull] : pulls_) pull.outstanding = 0;  // the server forgot our requests with the connection
   }
   for (auto& [consumer, pull] : pulls_) {
-    const bool silent = pull.outstanding > 0 && now - pull.heard > 2 * heartbeat;
+    const bool silent = pull.outstanding > 0 && now - pull.heard > max_silence;
     if (silent) {
-      warn_("no sign of consumer " + consumer + " for " + std::to_string(2 * heartbeat.count()) + " s, asking again");
+      warn_("no sign of consumer " + consumer + " for " + std::to_string(max_silence.count()) + " s, asking again");
       pull.gone = true;
+      pull.outstanding = 0;
     }
-    if ((silent || pull.outstanding == 0) && now >= pull.not_before && queue_.size() < enough_queued &&
-        queued_bytes_ < enough_bytes)
+    if ((pull.outstanding == 0 || now > pull.expires + expiry_grace) && now >= pull.not_before &&
+        queue_.size() < enough_queued && queued_bytes_ < enough_bytes)
       request(consumer, pull, now);
   }
 }
@@ -135,10 +138,11 @@ void PullReceiver::request(const std::string& consumer, Pull& pull, Time now) {
   consumer_of_request_[pull.request] = consumer;
   const auto messages =
       std::clamp<std::size_t>(enough_bytes / pulls_.size() / (pull.usual_bytes + 1), 1, messages_per_request);
+  if (pull.outstanding == 0) pull.heard = now;  // otherwise the last request is still unanswered
   pull.outstanding = static_cast<int>(messages);
-  pull.heard = now;
+  pull.expires = now + request_expires;
   const std::string reply = inbox_ + "." + std::to_string(pull.request);
-  const std::string subject = "$JS.API.CONSUMER.MSG.NEXT." + stream_ + "." + consumer;
+  const std::string subject = connection_.in_domain("$JS.API.CONSUMER.MSG.NEXT." + stream_ + "." + consumer);
   const auto body = request_body(messages);
   if (natsConnection_PublishRequestString(connection_.get(), subject.c_str(), reply.c_str(), body.c_str()) != NATS_OK) {
     pull.outstanding = 0;
@@ -191,8 +195,7 @@ void PullReceiver::take_status(const std::string& subject, const std::string& st
   auto& pull = pulls_.at(request->second);
   const auto now = std::chrono::steady_clock::now();
   pull.heard = now;
-  if (status == "100") return;  // idle heartbeat
-  pull.outstanding = 0;         // 404, 408, 409, 503: this request has ended
+  pull.outstanding = 0;  // 404, 408, 409, 503: this request has ended
   const bool served = status == "408" || status == "404";
   if (served) {
     arrived_.notify_one();  // ask again soon

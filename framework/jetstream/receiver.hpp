@@ -20,7 +20,7 @@ namespace quadrille::jetstream {
 /// natsSubscription_Fetch: before nats.c 3.8.3 it overflows its heap, and it stalls across restarts of the server.
 ///
 /// Per durable one request is outstanding at a time. It is made anew when it is used up or has ended, when the
-/// connection was lost, and when nothing was heard of it for two heartbeats: that may be the only sign of a deleted
+/// connection was lost, and when nothing was heard of it for ten seconds: that may be the only sign of a deleted
 /// consumer.
 class PullReceiver final : public Receiver {
  public:
@@ -43,6 +43,7 @@ class PullReceiver final : public Receiver {
     std::uint64_t request = 0;  ///< number of the request that is outstanding
     int outstanding = 0;        ///< messages it may still bring
     Time heard{};
+    Time expires{};
     Time not_before{};                      ///< a request that failed is not repeated at once
     bool gone = false;                      ///< perhaps
     std::size_t usual_bytes = 256U << 10U;  ///< of a message; as long as few have come, a cautious guess
@@ -72,7 +73,7 @@ class PullReceiver final : public Receiver {
   bool complete_ = false;  ///< no callback will come any more
   std::uint64_t requests_ = 0;
   std::uint64_t generation_ = 0;
-  Subscription subscription_;
+  SafeSubscription subscription_;
 };
 
 }  // namespace quadrille::jetstream

@@ -22,12 +22,8 @@ class NatsServing final : public Serving {
   NatsServing(Connection& connection, const std::string& subject, const std::string& group, Answerer answer,
               std::function<void(const std::string&)> warn)
       : connection_(connection), subject_(subject), answer_(std::move(answer)), warn_(std::move(warn)) {
-    natsSubscription* raw = nullptr;
-    check(group.empty() ? natsConnection_SubscribeSync(&raw, connection.get(), subject.c_str())
-                        : natsConnection_QueueSubscribeSync(&raw, connection.get(), subject.c_str(), group.c_str()),
-          "subscribe to " + subject);
-    subscription_.reset(raw);
-    check(natsSubscription_SetPendingLimits(raw, most_queued, -1), "set the pending limits");
+    subscription_ = connection.subscribe_sync(subject, group);
+    check(natsSubscription_SetPendingLimits(subscription_.get(), most_queued, -1), "set the pending limits");
     // So that what is asked from now on is heard. A connection that is down tells the server when it is back.
     static_cast<void>(natsConnection_FlushTimeout(connection.get(), flush_ms));
     thread_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
@@ -56,7 +52,7 @@ class NatsServing final : public Serving {
       const auto answer = answer_({natsMsg_GetData(raw), static_cast<std::size_t>(natsMsg_GetDataLength(raw))});
       // Whoever asked asks again where this is lost. Answers go to what is made for them, such as _INBOX_operator.x: at
       // another subject, such as an event's, this would be said by us.
-      if (reply != nullptr && *reply == '_')
+      if (reply != nullptr && connection_.is_inbox(reply))
         static_cast<void>(
             natsConnection_Publish(connection_.get(), reply, answer.data(), static_cast<int>(answer.size())));
     }
@@ -66,7 +62,7 @@ class NatsServing final : public Serving {
   const std::string subject_;
   const Answerer answer_;
   const std::function<void(const std::string&)> warn_;
-  Subscription subscription_;
+  SafeSubscription subscription_;
   std::jthread thread_;
 };
 

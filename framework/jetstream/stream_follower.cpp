@@ -22,8 +22,11 @@ struct StreamFollower::Parts {
   /// A connection with what is received over it.
   struct Line {
     explicit Line(const JetStreamSettings& settings) : connection(settings, "read", true) {
+      jsOptions options;
+      check(jsOptions_Init(&options), "make JetStream options");
+      if (!settings.domain.empty()) options.Domain = settings.domain.c_str();
       jsCtx* raw = nullptr;
-      check(natsConnection_JetStream(&raw, connection.get(), nullptr), "use JetStream");
+      check(natsConnection_JetStream(&raw, connection.get(), &options), "use JetStream");
       context = JetStreamContext(raw);
     }
 

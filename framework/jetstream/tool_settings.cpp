@@ -1,5 +1,7 @@
 #include "jetstream/tool_settings.hpp"
 
+#include "jetstream/server_url.hpp"
+
 #include <string>
 
 namespace quadrille::jetstream {
@@ -7,21 +9,16 @@ namespace {
 
 constexpr const char* usual_user = "operator";
 
-/// nats://user:password@host, or that without nats:// -> user; empty where there is none, or a token.
-std::string user_of(const std::string& url) {
-  const auto scheme = url.find("://");
-  const auto begin = scheme == std::string::npos ? 0 : scheme + 3;
-  const auto end = url.find('@');
-  if (end == std::string::npos || end < begin) return {};
-  const auto login = url.substr(begin, end - begin);
-  const auto colon = login.find(':');
-  return colon == std::string::npos ? std::string{} : login.substr(0, colon);
+std::string user_of(const JetStreamSettings& settings) {
+  for (const auto& url : parse_server_urls(settings.url))
+    if (!url.password.empty()) return url.user;
+  return settings.user;
 }
 
 }  // namespace
 
 JetStreamSettings settings_of_tool(JetStreamSettings given) {
-  given.client_name = user_of(given.url);
+  given.client_name = user_of(given);
   if (given.client_name.empty()) given.client_name = usual_user;
   given.connect_timeout = std::chrono::seconds(5);
   return given;

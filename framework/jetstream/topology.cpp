@@ -4,6 +4,7 @@
 #include "core/time_text.hpp"
 #include "jetstream/config.hpp"
 #include "jetstream/consumer_begin.hpp"
+#include "jetstream/domain_check.hpp"
 #include "quadrille/error.hpp"
 
 #include <nlohmann/json.hpp>
@@ -144,12 +145,13 @@ json await_others(const std::function<json()>& look, json refused) {
   return refused;
 }
 
-Stream ensure_stream(const Connection& connection, json wanted) {
+Stream ensure_stream(const Connection& connection, const Topology& topology, json wanted) {
   const auto name = wanted["name"].get<std::string>();
   const auto what = "stream " + name;
   const auto look = [&] { return call(connection, "STREAM.INFO." + name, json()); };
   auto answer = look();
   const bool missing = error_code(answer) == stream_not_found;
+  if (missing) check_domain(connection, topology);
   if (missing) answer = call(connection, "STREAM.CREATE." + name, wanted);
   if (error_code(answer) == subjects_overlap) answer = await_others(look, std::move(answer));
   if (const auto code = error_code(answer); code == no_suitable_peers || code == not_clustered)
@@ -228,8 +230,8 @@ void ensure_consumers(const Connection& connection, Topology& topology) {
 
 void ensure_all(const Connection& connection, Topology& topology) {
   // First: where the settings are not those of what is there, such as replicas, no stream for events is made by them.
-  if (!topology.registry.empty()) ensure_stream(connection, bucket_config(topology));
-  const auto stream = ensure_stream(connection, stream_config(topology));
+  if (!topology.registry.empty()) ensure_stream(connection, topology, bucket_config(topology));
+  const auto stream = ensure_stream(connection, topology, stream_config(topology));
   // Participants may be at work already, where a stream was lost: what they say before all consumers are there counts.
   if (stream.made || (topology.begin_with_young_stream && younger_than(stream, topology.duplicate_window)))
     for (auto& consumer : topology.consumers)

@@ -138,7 +138,7 @@ std::string owners_account() {
                               "$JS.API.STREAM.MSG.GET.*", "$JS.API.DIRECT.GET.>", "$JS.API.CONSUMER.CREATE.*",
                               "$JS.API.CONSUMER.NAMES.*", "$JS.API.CONSUMER.LIST.*", "$JS.API.CONSUMER.INFO.*.*"})
     exports.push_back(std::string("{ service: \"") + subject + "\" }");
-  // Many answers to a request, which ends after half a minute; what the server keeps for them goes after a whole one.
+  // Many answers to a request, which ends within seconds; what the server keeps for them goes after a minute.
   exports.emplace_back("{ service: \"$JS.API.CONSUMER.MSG.NEXT.*.*\", response: stream, threshold: \"1m\" }");
   for (const auto* reader : {"operator", "tracker"}) exports.push_back("{ stream: \"" + inbox(reader) + "\" }");
   return std::string("  ") + owner + ": {\n    jetstream: enabled\n    users: [ { user: \"" + owner +

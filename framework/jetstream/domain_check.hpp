@@ -1,0 +1,12 @@
+#pragma once
+
+#include "core/broker.hpp"
+#include "jetstream/connection.hpp"
+
+namespace quadrille::jetstream {
+
+/// Call this before creating a stream of `topology`. Throws Error(stop) if the event stream is missing from this
+/// JetStream domain and exists, or may exist, in another one. Servers without a domain always pass.
+void check_domain(const Connection& connection, const Topology& topology);
+
+}  // namespace quadrille::jetstream

@@ -1,0 +1,126 @@
+#include "jetstream/login.hpp"
+
+#include "core/secret_file.hpp"
+#include "jetstream/server_url.hpp"
+#include "jetstream/translate.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <cstring>
+#include <fstream>
+
+namespace quadrille::jetstream {
+namespace {
+
+constexpr std::string_view jwt_prefix = "eyJ";
+constexpr std::string_view user_seed_prefix = "SU";
+
+/// Finds the JWT or the seed in a credentials or seed file, whatever its line endings. Empty if it is missing.
+std::string find_credential(const std::string& file, std::string_view prefix) {
+  constexpr std::size_t seed_length = 58;  // a JWT is longer, the words of a comment are shorter
+  std::ifstream input(file);
+  for (std::string word; input >> word;)
+    if (word.starts_with(prefix) && word.size() >= seed_length) return word;
+  return {};
+}
+
+natsStatus supply_jwt(char** jwt, char**, void* file) {
+  const auto found = find_credential(*static_cast<const std::string*>(file), jwt_prefix);
+  if (found.empty()) return NATS_NOT_FOUND;
+  *jwt = strdup(found.c_str());  // nats.c frees it
+  return *jwt == nullptr ? NATS_NO_MEMORY : NATS_OK;
+}
+
+natsStatus sign_nonce(char**, unsigned char** signature, int* length, const char* nonce, void* file) {
+  const auto seed = find_credential(*static_cast<const std::string*>(file), user_seed_prefix);
+  // A server without NKey users sends no nonce, and nats_Sign rejects an empty one.
+  return nats_Sign(seed.c_str(), nonce == nullptr || *nonce == '\0' ? "none" : nonce, signature, length);
+}
+
+void set_keys(natsOptions* options, const JetStreamSettings& settings) {
+  if (const auto& file = settings.credentials_file; !file.empty()) {
+    if (find_credential(file, jwt_prefix).empty() || find_credential(file, user_seed_prefix).empty())
+      throw Error(Disposition::stop, "setting nats_credentials: cannot read a user JWT and seed from " + file +
+                                         "; `nsc generate creds` writes such a file");
+    auto* closure = const_cast<std::string*>(&file);
+    check(natsOptions_SetUserCredentialsCallbacks(options, supply_jwt, closure, sign_nonce, closure),
+          "setting nats_credentials");
+  }
+  if (const auto& file = settings.nkey_seed_file; !file.empty()) {
+    if (find_credential(file, user_seed_prefix).empty())
+      throw Error(Disposition::stop,
+                  "setting nats_nkey_seed: cannot read a user seed (58 characters, starting with SU) from " + file);
+    check(natsOptions_SetNKey(options, settings.nkey.c_str(), sign_nonce, const_cast<std::string*>(&file)),
+          "settings nats_nkey and nats_nkey_seed");
+  }
+}
+
+/// nats.c copies credentials into the JSON of its CONNECT message without escaping them.
+std::string json_escaped(const std::string& text) {
+  const auto quoted = nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  return quoted.substr(1, quoted.size() - 2);
+}
+
+/// The first login in the URLs, or else the one from the separate settings.
+ServerUrl default_login(const std::vector<ServerUrl>& urls, const JetStreamSettings& settings) {
+  for (const auto& url : urls)
+    if (!url.user.empty()) return url;
+  if (settings.password_file.empty()) return {};
+  if (settings.user.empty())
+    throw Error(Disposition::stop, "setting nats_password_file needs a user name: set --nats-user");
+  return {.user = settings.user, .password = read_secret_file("setting nats_password_file", settings.password_file)};
+}
+
+/// Only a login that differs from the default one has to pass through the URL parser of nats.c.
+std::string url_for_client(const ServerUrl& url, const ServerUrl& login) {
+  if (url.user.empty() || (url.user == login.user && url.password == login.password)) return "nats://" + url.address;
+  const auto own = json_escaped(url.user + (url.password.empty() ? "" : ":" + url.password));
+  if (own.find('%') != std::string::npos || url.user.find(':') != std::string::npos)
+    throw Error(Disposition::stop,
+                "setting nats_url: logins that differ between servers cannot contain a percent sign, or a colon in the "
+                "user name; use one login for all servers");
+  return "nats://" + own + "@" + url.address;
+}
+
+void set_servers(natsOptions* options, const std::vector<ServerUrl>& urls, const ServerUrl& login) {
+  std::vector<std::string> texts;
+  for (const auto& url : urls) texts.push_back(url_for_client(url, login));
+  std::vector<const char*> servers;
+  for (const auto& text : texts) servers.push_back(text.c_str());
+  check(natsOptions_SetServers(options, servers.data(), static_cast<int>(servers.size())), "setting nats_url");
+  if (login.user.empty()) return;
+  const auto user = json_escaped(login.user);
+  check(login.password.empty() ? natsOptions_SetToken(options, user.c_str())
+                               : natsOptions_SetUserInfo(options, user.c_str(), json_escaped(login.password).c_str()),
+        "set the login");
+}
+
+void set_tls(natsOptions* options, const std::vector<ServerUrl>& urls, const JetStreamSettings& settings) {
+  const bool has_certificate = !settings.tls_certificate.empty() || !settings.tls_key.empty();
+  // Otherwise nats.c falls back to plain text if the server offers no TLS.
+  if (has_certificate || !settings.tls_ca.empty() || std::ranges::any_of(urls, &ServerUrl::tls))
+    check(natsOptions_SetSecure(options, true), "require TLS");
+  if (!settings.tls_ca.empty())
+    check(natsOptions_LoadCATrustedCertificates(options, settings.tls_ca.c_str()),
+          "setting tls_ca '" + settings.tls_ca + "'");
+  if (has_certificate)
+    check(natsOptions_LoadCertificatesChain(options, settings.tls_certificate.c_str(), settings.tls_key.c_str()),
+          "settings tls_certificate '" + settings.tls_certificate + "' and tls_key");
+}
+
+}  // namespace
+
+Options login_options(const JetStreamSettings& settings) {
+  natsOptions* raw = nullptr;
+  check(natsOptions_Create(&raw), "make options");
+  Options options(raw);
+  const auto urls = parse_server_urls(settings.url);
+  set_servers(raw, urls, default_login(urls, settings));
+  set_keys(raw, settings);
+  set_tls(raw, urls, settings);
+  check(natsOptions_SetTimeout(raw, 5'000), "set the connect time-out");
+  return options;
+}
+
+}  // namespace quadrille::jetstream
