@@ -17,6 +17,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -76,6 +77,11 @@ jetstream::JetStreamSettings broker_settings(const runtime::Settings& settings, 
   broker.tls_ca = settings.tls_ca;
   broker.tls_certificate = settings.tls_certificate;
   broker.tls_key = settings.tls_key;
+  broker.user = settings.nats_user;
+  broker.password_file = settings.nats_password_file;
+  broker.domain = settings.nats_domain;
+  broker.inbox_prefix = settings.nats_inbox_prefix;
+  broker.requires_explicit_domain = true;
   broker.connect_timeout = settings.start_timeout;
   broker.warn = [&log](const std::string& text) { log.warn(text); };
   broker.reconnected = [&metrics] { metrics.add(telemetry::Counter::broker_reconnects); };
@@ -84,26 +90,35 @@ jetstream::JetStreamSettings broker_settings(const runtime::Settings& settings, 
 }
 
 postgres::PostgresSettings store_settings(const runtime::Settings& settings, const std::string& participant,
-                                          const telemetry::Metrics& metrics) {
+                                          const telemetry::Log& log, const telemetry::Metrics& metrics) {
   postgres::PostgresSettings store;
   store.url = settings.database_url;
   store.application_name = participant;
   store.connections = settings.database_connections;
   store.connect_timeout = settings.start_timeout;
+  store.pooling = settings.database_pooling;
+  store.frozen_timeout = settings.lease_time;
+  store.pooler_detected = [&log, logged = std::make_shared<std::once_flag>()](const std::string& text) {
+    std::call_once(*logged, [&] { log.info(text); });
+  };
   store.reconnected = [&metrics] { metrics.add(telemetry::Counter::database_reconnects); };
   return store;
 }
 
 std::unique_ptr<OutboxSource> outbox_source(const runtime::Settings& settings, Store& store,
-                                            const postgres::PostgresSettings& database, const telemetry::Log& log) {
+                                            const postgres::PostgresSettings& database, const telemetry::Log& log,
+                                            const telemetry::Metrics& metrics) {
+  const auto report_lost = [&metrics](bool lost) { metrics.set(telemetry::Gauge::slot_lost, lost ? 1 : 0); };
   if (settings.relay == runtime::RelayKind::log_tailing) {
     postgres::TailingSettings tailing;
     tailing.warn = [&log](const std::string& text) { log.warn(text); };
     tailing.info = [&log](const std::string& text) { log.info(text); };
+    tailing.report_lost = report_lost;
     return postgres::tail(store, database, tailing);
   }
   if (const auto warning = postgres::forgotten_slot(store); !warning.empty()) log.warn(warning);
-  return std::make_unique<runtime::PollingSource>(store, [&store] { return postgres::slot_lag_bytes(store); });
+  return std::make_unique<runtime::PollingSource>(
+      store, [&store, report_lost] { return postgres::slot_lag_bytes(store, report_lost); });
 }
 
 int serve(Participant& participant, const Edge& edge, const runtime::Settings& settings, const telemetry::Log& log,
@@ -113,10 +128,10 @@ int serve(Participant& participant, const Edge& edge, const runtime::Settings& s
   SignalStopper stopper(log);
   telemetry::Instruments instruments(part.name());
   std::optional<EndsWhileConnecting> connecting(std::in_place, signals, log);
-  const auto database = store_settings(settings, part.name(), instruments.metrics);
+  const auto database = store_settings(settings, part.name(), log, instruments.metrics);
   const auto store = postgres::connect(database);
   const runtime::StoreClock clock(*store);
-  const auto source = outbox_source(settings, *store, database, log);
+  const auto source = outbox_source(settings, *store, database, log, instruments.metrics);
   auto nats = broker_settings(settings, part.name(), log, instruments.metrics);
   std::atomic<bool> closed = false;
   nats.closed = [&closed] { closed = true; };

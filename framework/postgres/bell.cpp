@@ -1,9 +1,12 @@
 #include "postgres/bell.hpp"
 
+#include "postgres/conninfo.hpp"
+#include "postgres/session_setup.hpp"
 #include "quadrille/error.hpp"
 
 #include <libpq-fe.h>
 
+#include <algorithm>
 #include <poll.h>
 #include <utility>
 
@@ -28,21 +31,13 @@ bool drain_notifications(PGconn* connection) {
 
 }  // namespace
 
-void Bell::Finish::operator()(pg_conn* connection) const { PQfinish(connection); }
-
-Bell::Bell(std::string connection_string) : connection_string_(std::move(connection_string)) {
+Bell::Bell(PostgresSettings settings) : settings_(std::move(settings)) {
   sender_ = std::jthread([this](const std::stop_token& stopping) { send(stopping); });
 }
 
 Bell::~Bell() {
   sender_.request_stop();
   sender_.join();
-}
-
-Bell::Connection Bell::open() const {
-  Connection connection(PQconnectdb(connection_string_.c_str()));
-  if (PQstatus(connection.get()) != CONNECTION_OK) connection.reset();
-  return connection;
 }
 
 void Bell::ring() {
@@ -52,7 +47,7 @@ void Bell::ring() {
 }
 
 void Bell::send(const std::stop_token& stopping) {
-  Connection connection;
+  ConnectionHandle connection;
   while (!stopping.stop_requested()) {
     {
       std::unique_lock lock(mutex_);
@@ -60,20 +55,39 @@ void Bell::send(const std::stop_token& stopping) {
       rung_ = false;
     }
     if (stopping.stop_requested()) return;
-    if (!connection) connection = open();
-    // A ring that cannot be sent is not missed for long: the relay's slow poll finds the entries.
-    if (connection && !execute(connection.get(), "NOTIFY quadrille_outbox")) connection.reset();
+    try {
+      if (!connection) connection = open_connection(connection_string(settings_));
+      if (!execute(connection.get(), "NOTIFY quadrille_outbox")) connection.reset();
+    } catch (const Error&) {
+      // A ring that cannot be sent is not missed for long: the relay's slow poll finds the entries.
+    }
     std::this_thread::sleep_for(between_notifications);
   }
 }
 
+void Bell::listen() {
+  auto connection = open_connection(connection_string(settings_));
+  const auto setup = plan_session(connection.get(), settings_);
+  polls_ = setup.shared;
+  if (polls_) return;
+  if (!execute(connection.get(), (setup.query + "; LISTEN quadrille_outbox").c_str()))
+    throw Error(Disposition::retry, std::string("PostgreSQL, listen: ") + PQerrorMessage(connection.get()));
+  listening_ = std::move(connection);
+}
+
+bool Bell::await_next_poll(std::chrono::milliseconds timeout) {
+  constexpr std::chrono::milliseconds poll_interval{50};
+  std::this_thread::sleep_until(std::min(next_poll_, std::chrono::steady_clock::now() + timeout));
+  const auto now = std::chrono::steady_clock::now();
+  if (now < next_poll_) return false;
+  next_poll_ = now + poll_interval;
+  return true;
+}
+
 bool Bell::await(std::chrono::milliseconds longest) {
+  if (polls_) return await_next_poll(longest);
   if (!listening_) {
-    listening_ = open();
-    if (!listening_ || !execute(listening_.get(), "LISTEN quadrille_outbox")) {
-      listening_.reset();
-      throw Error(Disposition::retry, "PostgreSQL, listen: no connection");
-    }
+    listen();
     return true;  // whatever was rung while nobody listened
   }
   if (drain_notifications(listening_.get())) return true;

@@ -1,13 +1,14 @@
 #pragma once
 
+#include "postgres/handshake.hpp"
+#include "postgres/postgres_store.hpp"
+
 #include <chrono>
 #include <condition_variable>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
-
-struct pg_conn;
 
 namespace quadrille::postgres {
 
@@ -16,24 +17,23 @@ namespace quadrille::postgres {
 /// commits. Thread-safe but for await(), which one thread at a time may call.
 class Bell {
  public:
-  explicit Bell(std::string connection_string);
+  explicit Bell(PostgresSettings settings);
   ~Bell();
 
   void ring();
   /// True when somebody rang. Throws Error(retry) when the server cannot be reached; the next call connects anew.
+  /// LISTEN needs a session of its own. Without one this returns true at short intervals, so that the caller polls.
   bool await(std::chrono::milliseconds longest);
 
  private:
-  struct Finish {
-    void operator()(pg_conn* connection) const;
-  };
-  using Connection = std::unique_ptr<pg_conn, Finish>;
-
-  [[nodiscard]] Connection open() const;
+  void listen();
+  [[nodiscard]] bool await_next_poll(std::chrono::milliseconds timeout);
   void send(const std::stop_token& stopping);
 
-  const std::string connection_string_;
-  Connection listening_;
+  const PostgresSettings settings_;
+  ConnectionHandle listening_;
+  bool polls_ = false;
+  std::chrono::steady_clock::time_point next_poll_;
   std::mutex mutex_;
   std::condition_variable_any rung_here_;
   bool rung_ = false;

@@ -1,27 +1,22 @@
 #pragma once
 
+#include "postgres/conninfo.hpp"
+#include "postgres/handshake.hpp"
 #include "postgres/postgres_store.hpp"
 #include "postgres/rows.hpp"
 #include "quadrille/error.hpp"
 
+#include <atomic>
 #include <exception>
-#include <map>
 #include <memory>
+#include <mutex>
 #include <set>
 #include <span>
 #include <string>
+#include <thread>
 #include <vector>
 
-struct pg_conn;
-
 namespace quadrille::postgres {
-
-/// What a URL or list of keywords says, by keyword. Throws Error(stop) that repeats nothing of it: it may hold a
-/// password.
-[[nodiscard]] std::map<std::string, std::string> keywords_of(const std::string& url);
-
-/// The other way round: a text that libpq takes.
-[[nodiscard]] std::string text_of(const std::map<std::string, std::string>& keywords);
 
 /// A statement of ours, of static storage: prepared once a connection under its name.
 struct Statement {
@@ -58,13 +53,12 @@ class Connection {
   [[nodiscard]] std::vector<Rows> exchange(std::span<const Command> commands);
   /// Has one carried out after everything before, and leaves its answer, whatever it is, to the next exchange.
   void send_off(const Command& command);
-  /// False once the connection has turned out to be lost.
-  [[nodiscard]] bool usable() const;
+  /// False once the connection is lost or its server has refused a write as read-only.
+  [[nodiscard]] bool usable() const { return !out_of_step_ && !read_only_; }
+  /// The commands that start a transaction.
+  [[nodiscard]] const std::vector<Command>& begin_commands() const { return begin_; }
 
  private:
-  struct Finish {
-    void operator()(pg_conn* connection) const;
-  };
   struct Answer {
     Rows rows;
     bool carried_out = false;
@@ -78,16 +72,20 @@ class Connection {
   void agree(const char* doing);
   /// Whatever comes from this connection now, nobody knows to what it belongs.
   [[nodiscard]] Error lost(const char* doing);
+  /// Restarts the server's idle timer during a transaction, so that it expires only if this process stops running.
+  void send_heartbeats(const std::stop_token& stopping, std::chrono::milliseconds server_timeout);
 
-  std::unique_ptr<pg_conn, Finish> handle_;
+  ConnectionHandle handle_;
+  bool shared_session_ = false;  ///< see SessionSetup
+  std::vector<Command> begin_;
   std::set<const Statement*> prepared_;
   std::size_t sent_off_ = 0;  ///< answers that nobody has read yet
-  bool out_of_step_ = false;
+  std::atomic<bool> out_of_step_ = false;
+  bool read_only_ = false;
+  std::mutex mutex_;  ///< guards handle_ and idle_since_ against the heartbeat thread
+  std::chrono::steady_clock::time_point idle_since_;
+  std::jthread heartbeat_;
 };
 using ConnectionPtr = std::unique_ptr<Connection>;
-
-/// The settings' URL as libpq keywords with what a long-running service needs added: time-outs, keepalives, name.
-/// Throws Error(stop) when it is malformed.
-[[nodiscard]] std::string connection_string(const PostgresSettings& settings);
 
 }  // namespace quadrille::postgres

@@ -23,7 +23,7 @@ constexpr const char* copy =
     "pg_snapshot_xmin(pg_current_snapshot()) ORDER BY tx, position) TO STDOUT (FORMAT binary)";
 // The index in commit order is nearly the order on disk, so walking it is much cheaper than sorting everything, which
 // the planner prefers: it does not know that nothing is ever deleted or updated.
-constexpr const char* walk_the_index = "SET enable_sort = off";
+constexpr const char* walk_the_index = "SET LOCAL enable_sort = off; SET LOCAL idle_in_transaction_session_timeout = 0";
 constexpr std::uint16_t columns = 15;
 constexpr std::string_view signature{"PGCOPY\n\377\r\n\0", 11};
 
@@ -104,8 +104,11 @@ void wait_for_older_transactions(PlainConnection& connection, std::chrono::milli
 
 void copy_events(const PostgresSettings& settings, const std::function<void(const Event&)>& take,
                  std::chrono::milliseconds patience) {
-  PlainConnection connection(settings);  // it takes as long as there are events
+  auto reading = settings;
+  reading.reads_only = true;
+  PlainConnection connection(reading);  // it takes as long as there are events
   wait_for_older_transactions(connection, patience);
+  connection.begin();
   connection.run(walk_the_index, doing);
   connection.run(copy, doing, PGRES_COPY_OUT);
   bool first = true;
@@ -128,6 +131,7 @@ void copy_events(const PostgresSettings& settings, const std::function<void(cons
     take(event);
   }
   connection.check(PQgetResult(connection.get()), doing);
+  connection.run("COMMIT", doing);
 }
 
 }  // namespace quadrille::postgres

@@ -1,6 +1,7 @@
 #include "postgres/plain_connection.hpp"
 
-#include "postgres/connection.hpp"
+#include "postgres/conninfo.hpp"
+#include "postgres/session_setup.hpp"
 
 #include <string_view>
 #include <utility>
@@ -24,12 +25,14 @@ Error failure(PGconn* connection, const PGresult* result, const char* doing) {
 
 PlainConnection::PlainConnection(PostgresSettings settings) {
   settings.statement_timeout = {};
-  static_cast<void>(Connection(settings));  // says in our words what is wrong with the setting
-  connection_.reset(PQconnectdb(connection_string(settings).c_str()));
-  if (PQstatus(get()) != CONNECTION_OK) throw failure(get(), nullptr, "connect");
-  // What the server only mentions is not for the terminal, where libpq would write it.
-  PQsetNoticeReceiver(
-      get(), [](void*, const PGresult*) {}, nullptr);
+  connection_ = open_connection(connection_string(settings));
+  const auto setup = plan_session(get(), settings);
+  apply_settings_ = setup.query;
+  if (!setup.shared) run(apply_settings_, "set up the session", PGRES_TUPLES_OK);
+}
+
+void PlainConnection::begin() {
+  run("BEGIN ISOLATION LEVEL READ COMMITTED; " + apply_settings_, "begin a transaction", PGRES_TUPLES_OK);
 }
 
 PlainConnection::Result PlainConnection::run(const std::string& statement, const char* doing, ExecStatusType wanted) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "postgres/handshake.hpp"
 #include "postgres/postgres_store.hpp"
 #include "quadrille/error.hpp"
 
@@ -25,13 +26,14 @@ class PlainConnection {
   Result run(const std::string& statement, const char* doing, ExecStatusType wanted = PGRES_COMMAND_OK);
   Result check(PGresult* answer, const char* doing, ExecStatusType wanted = PGRES_COMMAND_OK);
 
+  /// Starts a transaction with the framework's settings, which also works through a pooler.
+  void begin();
+
   [[nodiscard]] PGconn* get() const { return connection_.get(); }
 
  private:
-  struct Finish {
-    void operator()(PGconn* connection) const { PQfinish(connection); }
-  };
-  std::unique_ptr<PGconn, Finish> connection_;
+  ConnectionHandle connection_;
+  std::string apply_settings_;
 };
 
 }  // namespace quadrille::postgres

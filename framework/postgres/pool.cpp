@@ -52,7 +52,7 @@ void Pool::lost() {
   lost_one_ = true;
   open_ -= 1 + static_cast<int>(idle_.size());
   idle_.clear();  // the server went away or restarted: the idle ones are as dead as this one
-  freed_.notify_one();
+  freed_.notify_all();
 }
 
 }  // namespace quadrille::postgres

@@ -101,7 +101,7 @@ class PostgresTransaction final : public Transaction {
 class PostgresStore final : public Store {
  public:
   explicit PostgresStore(const PostgresSettings& settings)
-      : inbox_days_(settings.inbox_days), pool_(settings), bell_(connection_string(settings)) {}
+      : inbox_days_(settings.inbox_days), pool_(settings), bell_(settings) {}
 
   [[nodiscard]] std::unique_ptr<Transaction> begin() override { return std::make_unique<PostgresTransaction>(pool_); }
   [[nodiscard]] TimePoint now() override { return Session(pool_).run(tell_time).time(0, 0); }

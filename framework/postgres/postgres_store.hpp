@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/pooling.hpp"
 #include "core/store.hpp"
 
 #include <chrono>
@@ -20,6 +21,12 @@ struct PostgresSettings {
   bool looks_up = false;        ///< statements are planned once a connection, and by index; as connect() has it
   int inbox_days = 30;          ///< how long heard message ids are kept
   std::function<void()> reconnected = [] {};  ///< a connection was had again after one was lost
+  bool reads_only = false;                    ///< a standby will do
+  Pooling pooling = Pooling::detect;
+  /// The server rolls back the open transactions of this process once it has been frozen or cut off for this long.
+  std::chrono::milliseconds frozen_timeout{60'000};
+  /// Receives a message for the log, for every connection that turns out to lead to a pooler.
+  std::function<void(const std::string&)> pooler_detected = [](const std::string&) {};
 };
 
 /// The Store over one participant's database. Waits for the server up to connect_timeout, then throws Error(stop) that

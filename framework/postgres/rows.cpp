@@ -55,6 +55,11 @@ std::vector<SqlRow> Rows::to_sql_rows() const {
 
 std::string_view Rows::tag() const { return PQcmdStatus(result_.get()); }
 
+std::string_view Rows::sqlstate() const {
+  const char* state = PQresultErrorField(result_.get(), PG_DIAG_SQLSTATE);
+  return state == nullptr ? "" : state;
+}
+
 bool Rows::succeeded() const {
   const auto status = PQresultStatus(result_.get());
   return status == PGRES_TUPLES_OK || status == PGRES_COMMAND_OK;
@@ -62,12 +67,11 @@ bool Rows::succeeded() const {
 
 std::exception_ptr Rows::failure(const char* doing) const {
   if (succeeded() || PQresultStatus(result_.get()) == PGRES_PIPELINE_ABORTED) return {};
-  const char* sqlstate = PQresultErrorField(result_.get(), PG_DIAG_SQLSTATE);
-  if (sqlstate != nullptr && sqlstate == std::string_view(stream_has_moved))
+  const auto state = sqlstate();
+  if (state == stream_has_moved)
     return std::make_exception_ptr(VersionConflict(PQresultErrorField(result_.get(), PG_DIAG_MESSAGE_PRIMARY)));
-  const auto error = failure_of(doing, sqlstate == nullptr ? "" : sqlstate, PQresultErrorMessage(result_.get()));
-  if (sqlstate != nullptr && (sqlstate == std::string_view(deadlock) || sqlstate == std::string_view(not_serializable)))
-    return std::make_exception_ptr(Contention(error.what()));
+  const auto error = failure_of(doing, std::string(state), PQresultErrorMessage(result_.get()));
+  if (state == deadlock || state == not_serializable) return std::make_exception_ptr(Contention(error.what()));
   return std::make_exception_ptr(error);
 }
 

@@ -38,6 +38,8 @@ class Rows {
   /// Of the command: `COMMIT`, `INSERT 0 1`.
   [[nodiscard]] std::string_view tag() const;
 
+  /// Empty unless the server reported an error.
+  [[nodiscard]] std::string_view sqlstate() const;
   /// No result at all.
   [[nodiscard]] bool missing() const { return !result_; }
   /// The answer of a command that was carried out.

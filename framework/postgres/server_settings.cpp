@@ -22,7 +22,9 @@ constexpr Statement event_rights{"event_rights",
 }  // namespace
 
 ServerFacts look(const PostgresSettings& settings, const std::string& names) {
-  Pool pool(settings);
+  auto reading = settings;
+  reading.reads_only = true;
+  Pool pool(reading);
   Session session(pool);
   ServerFacts facts;
   const auto rows = session.run(read_settings, {names});

@@ -9,7 +9,6 @@
 namespace quadrille::postgres {
 namespace {
 
-constexpr Statement begin_transaction{"begin a transaction", "BEGIN", Statement::Effect::reads};
 constexpr Statement commit_transaction{"commit", "COMMIT"};
 const Command roll_back_transaction{.text = "ROLLBACK"};
 
@@ -74,8 +73,9 @@ std::vector<Rows> Session::commit_with(std::vector<Command> commands) {
 }
 
 std::vector<Rows> Session::exchange(std::vector<Command> commands) {
+  if (!connection_) throw Error(Disposition::retry, "PostgreSQL: the transaction has no connection any more");
   std::vector<Command> all;
-  if (!begun_) all.push_back({.statement = &begin_transaction});
+  if (!begun_) all = connection_->begin_commands();
   const auto first = all.size();
   auto waiting = std::exchange(waiting_, {});
   for (auto& later : waiting) all.push_back(std::move(later.command));

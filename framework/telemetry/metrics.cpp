@@ -81,6 +81,8 @@ const std::map<Gauge, Description>& gauges() {
        {"relay_slot_lag_bytes",
         "PostgreSQL's log kept for the replication slot of this participant, whether it is read or not; 0 without "
         "one."}},
+      {Gauge::slot_lost,
+       {"relay_slot_lost", "1 while PostgreSQL has invalidated this participant's replication slot."}},
       {Gauge::consumer_pending,
        {"consumer_pending_messages",
         "Messages of a context that waited at the broker for this process when it last heard one of them.",

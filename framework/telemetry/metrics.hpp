@@ -40,6 +40,7 @@ enum class Gauge {
   lanes_held,         //
   relay_leader,       //
   slot_lag,           //
+  slot_lost,          //
   consumer_pending,   ///< context
   broker_connected,   //
   leases_current,     //

@@ -9,8 +9,20 @@ namespace quadrille::migrate {
 /// Throws Error(stop) that names the URL without its password.
 [[nodiscard]] pqxx::connection connect(const std::string& database_url);
 
-/// The first statement of whoever has more rights than the owners of the schemas in the database: else what they have
-/// put there could stand for PostgreSQL's own, and run with those rights.
-inline constexpr const char* catalog_only = "SET search_path TO pg_catalog";
+/// Starts every transaction. All of it is local, so nothing stays behind in a pooler's server session. The search path
+/// keeps objects of less privileged users from shadowing PostgreSQL's own. Timeouts apply only if the client set them.
+inline constexpr const char* transaction_setup =
+    "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL search_path TO pg_catalog; "
+    "SET LOCAL standard_conforming_strings TO on; SET LOCAL client_min_messages TO warning; "
+    "SELECT set_config(name, '0', true) FROM pg_settings WHERE source <> 'client' AND name IN "
+    "('statement_timeout', 'transaction_timeout', 'idle_in_transaction_session_timeout')";
+
+/// Waits for other runs on this database and excludes them until the transaction ends. The key is arbitrary, but the
+/// same in all releases.
+inline constexpr const char* migration_lock =
+    "SET LOCAL lock_timeout TO 0; SELECT pg_advisory_xact_lock(7830011); SET LOCAL lock_timeout TO DEFAULT";
+
+/// The same lock until the connection ends.
+inline constexpr const char* session_migration_lock = "SELECT pg_advisory_lock(7830011)";
 
 }  // namespace quadrille::migrate

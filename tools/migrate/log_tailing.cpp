@@ -16,7 +16,7 @@ template <class Work>
 auto transact(pqxx::connection& connection, const char* doing, const Work& work) {
   try {
     pqxx::work transaction(connection);
-    transaction.exec(catalog_only);
+    transaction.exec(transaction_setup);
     auto answer = work(transaction);
     transaction.commit();
     return answer;
@@ -55,6 +55,22 @@ void check_server(pqxx::connection& connection) {
                                        "then run this again");
 }
 
+/// Managed servers reserve the attribute and offer a role instead, which the service may already have.
+std::string allow_replication(pqxx::connection& connection, const std::string& role) {
+  return transact(connection, "give the role the right to replicate", [&](pqxx::work& work) {
+    try {
+      pqxx::subtransaction attempt(work);
+      attempt.exec("ALTER ROLE " + work.quote_name(role) + " REPLICATION");
+      attempt.commit();
+      return "role " + role + " may replicate";
+    } catch (const pqxx::insufficient_privilege&) {
+      return "role " + role +
+             " is unchanged: this user may not grant REPLICATION. Grant it as a superuser, or grant the provider's "
+             "replication role; the participant checks this when it starts";
+    }
+  });
+}
+
 bool make_publication(pqxx::connection& connection) {
   return transact(connection, "create the publication (as the owner of the schema)", [](pqxx::work& work) {
     const auto name = work.quote_name(postgres::publication_name);
@@ -72,11 +88,7 @@ std::vector<std::string> prepare_log_tailing(const std::string& database_url, co
   auto connection = connect(database_url);
   std::vector<std::string> done;
   check_server(connection);
-  if (!role.empty()) {
-    transact(connection, "give the role the right to replicate (it takes a superuser)",
-             [&](pqxx::work& work) { return work.exec("ALTER ROLE " + work.quote_name(role) + " REPLICATION"); });
-    done.push_back("role " + role + " may replicate");
-  }
+  if (!role.empty()) done.push_back(allow_replication(connection, role));
   const bool new_publication = make_publication(connection);
   if (new_publication) done.push_back(std::string("made publication ") + postgres::publication_name);
   const auto slot = slot_name(connection);

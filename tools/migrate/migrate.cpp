@@ -3,7 +3,7 @@
 #include "core/redact.hpp"
 #include "core/sha256.hpp"
 #include "migrate/connect.hpp"
-#include "postgres/connection.hpp"
+#include "postgres/conninfo.hpp"
 #include "quadrille/error.hpp"
 #include "support/data/data_folder.hpp"
 
@@ -18,9 +18,6 @@
 
 namespace quadrille::migrate {
 namespace {
-
-/// Any number, the same for everybody who migrates.
-constexpr const char* lock_statement = "SELECT pg_advisory_lock(7830011)";
 
 constexpr const char* bookkeeping =
     "CREATE SCHEMA IF NOT EXISTS quadrille;"
@@ -37,6 +34,7 @@ std::string content_of(const std::filesystem::path& file) {
 
 std::map<std::string, std::string> recorded(pqxx::work& work) {
   std::map<std::string, std::string> checksums;
+  if (work.exec("SELECT to_regclass('quadrille.migrations')")[0][0].is_null()) return checksums;
   for (const auto& row : work.exec("SELECT name, sha256 FROM quadrille.migrations"))
     checksums[row[0].c_str()] = row[1].c_str();
   return checksums;
@@ -58,32 +56,28 @@ void check_history(const std::map<std::string, std::string>& applied,
   }
 }
 
-void apply_one(pqxx::connection& connection, const std::string& name, const std::string& content) {
-  pqxx::work work(connection);
+void apply_one(pqxx::work& work, const std::string& name, const std::string& content) {
   try {
     // A participant's own tables are where its owner looks for them.
     if (!name.starts_with("framework/")) work.exec("SET LOCAL search_path TO DEFAULT");
     work.exec(content);
-    work.exec("SET LOCAL search_path TO pg_catalog");
+    // A plain SET in the file must not outlive it in a pooler's server session.
+    work.exec("RESET ALL; SET LOCAL search_path TO pg_catalog");
   } catch (const pqxx::sql_error& error) {
     throw Error(Disposition::stop, "migration " + name + " failed and was rolled back: " + error.what());
   }
   work.exec("INSERT INTO quadrille.migrations (name, sha256) VALUES (" + work.quote(name) + ", " +
             work.quote(sha256(content)) + ")");
   work.exec("GRANT SELECT ON quadrille.migrations TO quadrille_service");
-  work.commit();
 }
 
-/// What was given; but a host that accepts a connection and then says nothing is given up, as by a service.
-std::string with_patience(const std::string& database_url) {
-  auto keywords = postgres::keywords_of(database_url);
-  keywords.insert({"connect_timeout", "5"});
-  return postgres::text_of(keywords);
+std::string conninfo_of(const std::string& database_url) {
+  return postgres::connection_string({.url = database_url, .application_name = "quadrille-migrate"});
 }
 
 /// The password as the server keeps it, so that it is in no statement and no log of the server.
 std::string encrypted(const std::string& database_url, const std::string& role, const std::string& password) {
-  const std::unique_ptr<PGconn, decltype(&PQfinish)> connection(PQconnectdb(with_patience(database_url).c_str()),
+  const std::unique_ptr<PGconn, decltype(&PQfinish)> connection(PQconnectdb(conninfo_of(database_url).c_str()),
                                                                 PQfinish);
   const std::unique_ptr<char, decltype(&PQfreemem)> text(
       PQencryptPasswordConn(connection.get(), password.c_str(), role.c_str(), "scram-sha-256"), PQfreemem);
@@ -96,7 +90,7 @@ std::string encrypted(const std::string& database_url, const std::string& role, 
 }  // namespace
 
 pqxx::connection connect(const std::string& database_url) {
-  const auto text = with_patience(database_url);  // libpqxx's complaint of what is no URL would repeat it
+  const auto text = conninfo_of(database_url);  // libpqxx's complaint of what is no URL would repeat it
   try {
     return pqxx::connection(text);
   } catch (const std::exception& error) {
@@ -127,36 +121,39 @@ std::vector<Migration> find(const std::filesystem::path& folder, const std::stri
   return migrations;
 }
 
-std::vector<std::string> apply(const std::string& database_url, const std::vector<Migration>& migrations,
-                               bool dry_run) {
+std::vector<std::string> apply(const std::string& database_url, const std::vector<Migration>& migrations, bool dry_run,
+                               bool framework_only) {
   std::map<std::string, std::string> contents;
   for (const auto& migration : migrations) contents[migration.name] = content_of(migration.file);
   auto connection = connect(database_url);
-  std::map<std::string, std::string> applied;
-  {
-    pqxx::nontransaction locked(connection);
-    locked.exec(catalog_only);
-    locked.exec(lock_statement);  // until the connection ends
-    if (!dry_run) locked.exec(bookkeeping);
-  }
-  {
-    pqxx::work work(connection);
-    if (!work.exec("SELECT to_regclass('quadrille.migrations')")[0][0].is_null()) applied = recorded(work);
-  }
-  check_history(applied, contents);
   std::vector<std::string> names;
-  for (const auto& migration : migrations) {
-    if (applied.contains(migration.name)) continue;
-    if (!dry_run) apply_one(connection, migration.name, contents.at(migration.name));
-    names.push_back(migration.name);
+  for (;;) {
+    pqxx::work work(connection);
+    work.exec(transaction_setup);
+    work.exec(migration_lock);
+    // Without a pooler the lock can also outlast a COMMIT inside a migration file.
+    if (work.exec("SELECT pg_backend_pid()")[0][0].as<int>() == connection.backendpid())
+      work.exec(session_migration_lock);
+    auto applied = recorded(work);  // each time, because another run may have held the lock in between
+    if (framework_only)
+      std::erase_if(applied, [](const auto& entry) { return !entry.first.starts_with("framework/"); });
+    check_history(applied, contents);
+    std::vector<std::string> pending;
+    for (const auto& migration : migrations)
+      if (!applied.contains(migration.name)) pending.push_back(migration.name);
+    if (dry_run) return pending;
+    if (pending.empty()) return names;
+    if (applied.empty()) work.exec(bookkeeping);
+    apply_one(work, pending.front(), contents.at(pending.front()));
+    work.commit();
+    names.push_back(pending.front());
   }
-  return names;
 }
 
 void make_login_role(const std::string& database_url, const std::string& role, const std::string& password) {
   auto connection = connect(database_url);
   pqxx::work work(connection);
-  work.exec(catalog_only);
+  work.exec(transaction_setup);
   const auto name = work.quote_name(role);
   const bool exists = !work.exec("SELECT FROM pg_roles WHERE rolname = " + work.quote(role)).empty();
   // A role's name and password cannot be parameters of these statements; they are quoted by the library.
@@ -167,9 +164,20 @@ void make_login_role(const std::string& database_url, const std::string& role, c
 
 void grant_service_role(const std::string& database_url, const std::string& role, const std::string& password) {
   make_login_role(database_url, role, password);
+  admit_service_role(database_url, role);
+}
+
+void admit_service_role(const std::string& database_url, const std::string& role) {
   auto connection = connect(database_url);
   pqxx::work work(connection);
-  work.exec("GRANT quadrille_service TO " + work.quote_name(role));
+  work.exec(transaction_setup);
+  work.exec(migration_lock);
+  const auto member = work.exec("SELECT pg_has_role(oid, 'quadrille_service', 'USAGE') FROM pg_roles WHERE rolname = " +
+                                work.quote(role));
+  if (member.empty())
+    throw Error(Disposition::stop, "role " + role + " does not exist: add --service-password-file to create it");
+  // From PostgreSQL 16 on, even a redundant grant needs the ADMIN option.
+  if (!member[0][0].as<bool>()) work.exec("GRANT quadrille_service TO " + work.quote_name(role));
   // The rights of quadrille_service hold in every database of the server: each participant gets into its own only.
   const auto database = work.quote_name(work.exec("SELECT current_database()")[0][0].c_str());
   work.exec("REVOKE CONNECT ON DATABASE " + database + " FROM PUBLIC");

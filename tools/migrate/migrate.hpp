@@ -22,12 +22,17 @@ struct Migration {
 /// Applies those that are missing, each in a transaction of its own with its record, under an advisory lock: several
 /// may run this at once. Returns the names of what was (or, dry, would be) applied. Throws Error(stop) when an applied
 /// file has changed or is gone, and when a statement fails (its migration is then rolled back).
-std::vector<std::string> apply(const std::string& database_url, const std::vector<Migration>& migrations, bool dry_run);
+/// With `framework_only`, applied migrations of a participant need not be among `migrations`.
+std::vector<std::string> apply(const std::string& database_url, const std::vector<Migration>& migrations, bool dry_run,
+                               bool framework_only = false);
 
 /// Makes a role that may log in, or sets its password.
 void make_login_role(const std::string& database_url, const std::string& role, const std::string& password);
 
 /// The same for a service, which it makes a member of quadrille_service.
 void grant_service_role(const std::string& database_url, const std::string& role, const std::string& password);
+
+/// Makes an existing role a member of quadrille_service and lets it connect. Its password stays as it is.
+void admit_service_role(const std::string& database_url, const std::string& role);
 
 }  // namespace quadrille::migrate

@@ -9,6 +9,7 @@
 #include "tracker/token.hpp"
 
 #include <atomic>
+#include <mutex>
 
 namespace quadrille::tracker {
 namespace {
@@ -16,6 +17,10 @@ namespace {
 /// False where it has to begin again: NATS had closed a connection.
 bool serve(Settings settings, const telemetry::Log& log, const StopSignals& signals) {
   settings.engine.nats.warn = [&log](const std::string& text) { log.warn(text); };
+  std::once_flag pooler_logged;
+  settings.engine.database.pooler_detected = [&](const std::string& text) {
+    std::call_once(pooler_logged, [&] { log.info(text); });
+  };
   std::atomic<bool> closed = false;
   settings.engine.nats.closed = [&closed] { closed = true; };
   const SystemClock clock;

@@ -10,12 +10,14 @@ namespace {
 
 void add_connections(CLI::App& app, EngineSettings& settings) {
   auto& nats = settings.nats;
-  runtime::add_nats_options(app, {nats.url, nats.credentials_file, nats.nkey, nats.nkey_seed_file, nats.tls_ca,
-                                  nats.tls_certificate, nats.tls_key});
+  runtime::add_nats_options(
+      app, {nats.url, nats.credentials_file, nats.nkey, nats.nkey_seed_file, nats.tls_ca, nats.tls_certificate,
+            nats.tls_key, nats.user, nats.password_file, nats.domain, nats.inbox_prefix});
   app.add_option("--database-url", settings.database.url,
                  "Where the tracker's own PostgreSQL database is, as libpq takes it; it makes its tables itself. With "
                  "a password, give it by environment or file: other users see flags")
       ->envname("QUADRILLE_DATABASE_URL");
+  runtime::add_pooling_option(app, settings.database.pooling);
 }
 
 /// Reading and acting are two rights: a tracker that only reads needs no more than the first.
@@ -24,12 +26,19 @@ struct Operator {
   std::string credentials;
   std::string nkey;
   std::string nkey_seed;
+  std::string user;
+  std::string password_file;
 
   void add_to(CLI::App& app) {
     app.add_option("--operator-nats-url", url,
-                   "Where NATS is for acts of people, with the user that may act; without this and the next three they "
+                   "Where NATS is for acts of people, with the user that may act; without any --operator option they "
                    "go as whoever reads, which the derived permissions refuse")
         ->envname("QUADRILLE_OPERATOR_NATS_URL");
+    app.add_option("--operator-nats-user", user, "Name of that user, with --operator-nats-password-file")
+        ->envname("QUADRILLE_OPERATOR_NATS_USER");
+    app.add_option("--operator-nats-password-file", password_file, "File with that user's password in its first line")
+        ->envname("QUADRILLE_OPERATOR_NATS_PASSWORD_FILE")
+        ->check(CLI::ExistingFile);
     app.add_option("--operator-nats-credentials", credentials, "Credentials file of that user (JWT and seed)")
         ->envname("QUADRILLE_OPERATOR_NATS_CREDENTIALS")
         ->check(CLI::ExistingFile);
@@ -40,12 +49,14 @@ struct Operator {
         ->check(CLI::ExistingFile);
   }
   [[nodiscard]] std::optional<jetstream::JetStreamSettings> settings(jetstream::JetStreamSettings reading) const {
-    if (url.empty() && credentials.empty() && nkey.empty()) return std::nullopt;
+    if (url.empty() && credentials.empty() && nkey.empty() && user.empty()) return std::nullopt;
     reading.client_name = "operator";
     if (!url.empty()) reading.url = url;
     reading.credentials_file = credentials;
     reading.nkey = nkey;
     reading.nkey_seed_file = nkey_seed;
+    reading.user = user;
+    reading.password_file = password_file;
     return reading;
   }
 };
@@ -112,6 +123,7 @@ ParsedSettings parse_settings(int argc, char** argv) {
   configuration.together("nats-nkey", "nats-nkey-seed");
   configuration.together("tls-certificate", "tls-key");
   configuration.together("operator-nats-nkey", "operator-nats-nkey-seed");
+  configuration.together("operator-nats-user", "operator-nats-password-file");
   configuration.together("http-certificate", "http-key");
   parsed.exit_code = configuration.read(argc, argv);
   settings.acting = acting.settings(settings.engine.nats);

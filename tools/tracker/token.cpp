@@ -1,10 +1,9 @@
 #include "tracker/token.hpp"
 
+#include "core/secret_file.hpp"
 #include "quadrille/error.hpp"
 
 #include <openssl/crypto.h>
-
-#include <fstream>
 
 namespace quadrille::tracker {
 namespace {
@@ -20,9 +19,8 @@ bool same_secret(std::string_view one, std::string_view other) {
 
 std::string read_token(const std::string& setting, const std::string& file) {
   if (file.empty()) return "";
-  std::string token;
-  std::ifstream input(file);
-  if (!input || !std::getline(input, token) || token.size() < shortest_token)
+  auto token = read_secret_file("setting " + setting, file);
+  if (token.size() < shortest_token)
     throw Error(Disposition::stop, "setting " + setting + ": " + file + " holds no token of at least " +
                                        std::to_string(shortest_token) + " signs; make one with: openssl rand -hex 24");
   return token;

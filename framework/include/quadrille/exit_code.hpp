@@ -18,7 +18,10 @@ inline constexpr const char* exit_codes =
 
 [[nodiscard]] inline int exit_code_of(const std::exception& error) {
   const auto* ours = dynamic_cast<const Error*>(&error);
-  return ours != nullptr && ours->reason_class() == ReasonClass::technical ? server_is_away : set_up_is_wrong;
+  if (ours == nullptr) return set_up_is_wrong;
+  const bool temporary =
+      ours->reason_class() == ReasonClass::technical || ours->reason_class() == ReasonClass::overload;
+  return temporary ? server_is_away : set_up_is_wrong;
 }
 
 }  // namespace quadrille

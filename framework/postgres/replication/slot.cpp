@@ -1,5 +1,6 @@
 #include "postgres/replication/slot.hpp"
 
+#include "postgres/handshake.hpp"
 #include "postgres/replication/names.hpp"
 #include "quadrille/error.hpp"
 
@@ -13,7 +14,7 @@ using Parameters = std::vector<std::string>;
 constexpr const char* find_state = "SELECT wal_status FROM pg_catalog.pg_replication_slots WHERE slot_name = $1";
 
 constexpr const char* find_lag =
-    "SELECT greatest(pg_current_wal_lsn() - coalesce(confirmed_flush_lsn, restart_lsn), 0)::bigint "
+    "SELECT greatest(pg_current_wal_lsn() - restart_lsn, 0)::bigint, wal_status "
     "FROM pg_catalog.pg_replication_slots WHERE slot_name = $1";
 
 #define PUBLICATION_OF_INSERTS                                                                       \
@@ -26,7 +27,6 @@ constexpr const char* find_what_is_there =
     "SELECT current_setting('wal_level'), current_setting('max_wal_senders'), "
     "current_setting('max_replication_slots')::bigint <= (SELECT count(*) FROM pg_catalog.pg_replication_slots), "
     "current_setting('max_slot_wal_keep_size'), current_user, "
-    "(SELECT rolreplication OR rolsuper FROM pg_catalog.pg_roles WHERE rolname = current_user), "
     "EXISTS (" PUBLICATION_OF_INSERTS
     "), "
     "EXISTS (SELECT FROM pg_catalog.pg_replication_slots WHERE slot_name = $2)";
@@ -36,6 +36,18 @@ std::string no_publication() {
 }
 
 bool truth(const std::optional<std::string>& value) { return value == "t"; }
+
+/// Managed servers grant replication through roles of their own, so only an attempt can tell.
+bool is_replication_denied(const std::string& conninfo) {
+  try {
+    static_cast<void>(open_connection(conninfo + " replication=database"));
+  } catch (const ConnectionDenied&) {
+    return true;
+  } catch (const Error&) {
+    // The relay logs other obstacles, and polls until they are gone.
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -61,17 +73,20 @@ void Slot::drop(const std::string& name) {
   transaction->commit();
 }
 
-std::optional<std::uint64_t> Slot::lag_bytes() {
-  const auto rows = store_.begin()->sql(find_lag, Parameters{name()});
-  if (rows.empty() || !rows[0][0]) return std::nullopt;
-  return std::stoull(*rows[0][0]);
+std::optional<std::uint64_t> Slot::lag_bytes(const std::function<void(bool)>& report_lost) {
+  const auto slot = name();
+  const auto rows = store_.begin()->sql(find_lag, Parameters{slot});
+  const bool lost = !rows.empty() && rows[0][1] == "lost";
+  report_lost(lost);
+  if (rows.empty()) return std::nullopt;
+  return lost ? 0 : std::stoull(rows[0][0].value_or("0"));
 }
 
 Lsn Slot::end_of_log() {
   return std::stoull(store_.begin()->sql("SELECT pg_current_wal_insert_lsn() - '0/0'::pg_lsn", {}).at(0).at(0).value());
 }
 
-std::vector<std::string> Slot::check() {
+std::vector<std::string> Slot::check(const std::string& conninfo) {
   const auto slot = name();
   const auto found = store_.begin()->sql(find_what_is_there, Parameters{publication_name, slot}).at(0);
   const auto role = found[4].value();
@@ -81,12 +96,16 @@ std::vector<std::string> Slot::check() {
     lacks("wal_level is " + found[0].value() + ", not logical",
           "ALTER SYSTEM SET wal_level = 'logical', then restart PostgreSQL");
   if (found[1] == "0") lacks("max_wal_senders is 0", "ALTER SYSTEM SET max_wal_senders = 10, then restart PostgreSQL");
-  if (!truth(found[7]) && truth(found[2]))
+  if (!truth(found[6]) && truth(found[2]))
     lacks("all of max_replication_slots are taken",
           "drop a slot nobody reads (pg_replication_slots), or ALTER SYSTEM SET max_replication_slots, then restart");
-  if (!truth(found[5])) lacks("role " + role + " has no right to replicate", "ALTER ROLE \"" + role + "\" REPLICATION");
-  if (!truth(found[6])) lacks(no_publication(), "quadrille migrate --log-tailing");
-  if (!truth(found[7])) lacks("there is no replication slot " + slot, "quadrille migrate --log-tailing");
+  if (is_replication_denied(conninfo))
+    lacks("role " + role + " has no right to replicate",
+          "ALTER ROLE \"" + role + "\" REPLICATION, or grant it the provider's replication role");
+  if (!truth(found[5])) lacks(no_publication(), "quadrille migrate --log-tailing");
+  // A failover loses the slot. If nothing else is missing, the relay creates it again.
+  if (!truth(found[6]) && !missing.empty())
+    lacks("there is no replication slot " + slot, "quadrille migrate --log-tailing");
   if (!missing.empty()) throw Error(Disposition::stop, "this database cannot be tailed (setting relay):" + missing);
   std::vector<std::string> warnings;
   if (found[3] == "-1")

@@ -4,6 +4,7 @@
 #include "postgres/replication/bytes.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,12 +22,13 @@ class Slot {
   /// Throws Error(stop) where there is no publication: nobody could read the slot, and it would keep the log for ever.
   void create(const std::string& name);
   void drop(const std::string& name);
-  /// How much log the server keeps for it. Empty where there is no slot.
-  [[nodiscard]] std::optional<std::uint64_t> lag_bytes();
+  /// Bytes of WAL that the server retains for the slot; empty if there is none. Tells `report_lost` whether the server
+  /// has invalidated it.
+  [[nodiscard]] std::optional<std::uint64_t> lag_bytes(const std::function<void(bool)>& report_lost);
   /// Where the log ends now: what is visible to anybody was written before it.
   [[nodiscard]] Lsn end_of_log();
   /// Throws Error(stop) that names everything a tailing relay lacks, each with its fix. Returns warnings.
-  [[nodiscard]] std::vector<std::string> check();
+  [[nodiscard]] std::vector<std::string> check(const std::string& conninfo);
 
  private:
   Store& store_;

@@ -68,7 +68,7 @@ class TailingSource final : public OutboxSource {
     seen_.clear();
   }
 
-  [[nodiscard]] std::optional<std::uint64_t> lag_bytes() override { return slot_.lag_bytes(); }
+  [[nodiscard]] std::optional<std::uint64_t> lag_bytes() override { return slot_.lag_bytes(settings_.report_lost); }
 
  private:
   static constexpr std::uint64_t no_session = 0;
@@ -166,14 +166,16 @@ class TailingSource final : public OutboxSource {
 }  // namespace
 
 std::unique_ptr<OutboxSource> tail(Store& store, const PostgresSettings& database, TailingSettings settings) {
-  for (const auto& warning : Slot(store).check()) settings.warn(warning);
+  for (const auto& warning : Slot(store).check(connection_string(database))) settings.warn(warning);
   return std::make_unique<TailingSource>(store, database, std::move(settings));
 }
 
-std::optional<std::uint64_t> slot_lag_bytes(Store& store) { return Slot(store).lag_bytes(); }
+std::optional<std::uint64_t> slot_lag_bytes(Store& store, const std::function<void(bool)>& report_lost) {
+  return Slot(store).lag_bytes(report_lost);
+}
 
 std::string forgotten_slot(Store& store) {
-  const auto lag = slot_lag_bytes(store);
+  const auto lag = slot_lag_bytes(store, [](bool) {});
   if (!lag) return {};
   return "this relay polls, but a replication slot for log tailing is there and keeps " + std::to_string(*lag >> 20U) +
          " MiB of the server's log; if it is not needed any more: quadrille migrate --drop-log-tailing";

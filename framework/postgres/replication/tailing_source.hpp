@@ -18,6 +18,7 @@ struct TailingSettings {
   std::chrono::milliseconds between_sweeps{10'000};  ///< looks at the outbox for what the log has not shown
   std::function<void(const std::string&)> warn = [](const std::string&) {};
   std::function<void(const std::string&)> info = [](const std::string&) {};
+  std::function<void(bool)> report_lost = [](bool) {};  ///< see slot_lag_bytes()
 };
 
 /// Reads what is to be published from the database's log, through the slot and publication that `quadrille migrate
@@ -28,7 +29,8 @@ struct TailingSettings {
                                                  TailingSettings settings);
 
 /// How many bytes of log the database keeps for the slot of log tailing, whoever reads it; empty where there is none.
-[[nodiscard]] std::optional<std::uint64_t> slot_lag_bytes(Store& store);
+/// Tells `report_lost` whether the server has invalidated the slot.
+[[nodiscard]] std::optional<std::uint64_t> slot_lag_bytes(Store& store, const std::function<void(bool)>& report_lost);
 
 /// For a relay that polls: a sentence about a slot that was left behind and keeps the server's log; empty where there
 /// is none.

@@ -3,6 +3,27 @@
 #include <cstdlib>
 
 namespace quadrille::runtime {
+namespace {
+
+bool is_literal_subject(const std::string& text) {
+  return text.find_first_of("*> \t\r\n") == std::string::npos && ("." + text + ".").find("..") == std::string::npos;
+}
+
+std::string validate_domain(const std::string& name) {
+  if (name.empty() || (is_literal_subject(name) && name.find('.') == std::string::npos)) return {};
+  return "'" + name + "' is not a JetStream domain: use a name without dots, wildcards or spaces, such as hub";
+}
+
+std::string validate_inbox_prefix(const std::string& prefix) {
+  const auto first = prefix.substr(0, prefix.find('.'));
+  if (first == "evt" || first == "quadrille" || first.starts_with('$'))
+    return "subjects below '" + first + "' are reserved: use another prefix, such as _INBOX";
+  if (prefix.empty() || is_literal_subject(prefix)) return {};
+  return "'" + prefix +
+         "' is not a subject prefix: leave out wildcards, spaces and the final dot, as in _INBOX.payment";
+}
+
+}  // namespace
 
 CLI::Option* add_nats_options(CLI::App& app, const NatsFlags& flags) {
   auto* where = app.add_option("--nats-url", flags.url,
@@ -22,6 +43,20 @@ void add_nats_login(CLI::App& app, const NatsFlags& flags, const std::string& se
     if (server.empty()) option->check(CLI::ExistingFile);
     return option;
   };
+  app.add_option(login + "-user", flags.user,
+                 "User name, with " + login + "-password-file; a login in the URL takes precedence")
+      ->envname("QUADRILLE_NATS_USER");
+  file(
+      app.add_option(login + "-password-file", flags.password_file, "File with that user's password in its first line"))
+      ->envname("QUADRILLE_NATS_PASSWORD_FILE");
+  app.add_option(login + "-domain", flags.domain,
+                 "JetStream domain of the streams" + whose + "; default: that of the connected server")
+      ->envname("QUADRILLE_NATS_DOMAIN")
+      ->check(validate_domain);
+  app.add_option(login + "-inbox-prefix", flags.inbox_prefix,
+                 "Prefix of reply subjects" + whose + "; default: _INBOX_ and the participant or user name")
+      ->envname("QUADRILLE_NATS_INBOX_PREFIX")
+      ->check(validate_inbox_prefix);
   file(app.add_option(login + "-credentials", flags.credentials, "Credentials file (JWT and seed)" + whose))
       ->envname("QUADRILLE_NATS_CREDENTIALS");
   app.add_option(login + "-nkey", flags.nkey, "Public NKey, with " + login + "-nkey-seed")
@@ -43,6 +78,15 @@ void check_environment(CLI::App& app) {
     option->run_callback();
   }
   for (auto* called : app.get_subcommands()) check_environment(*called);
+}
+
+void add_pooling_option(CLI::App& app, Pooling& mode) {
+  add_choice(app, "--database-pooling", mode,
+             {{"auto", Pooling::detect}, {"session", Pooling::session}, {"transaction", Pooling::transaction}},
+             "Mode of a connection pooler such as PgBouncer: auto, session or transaction. auto assumes transaction "
+             "mode if it detects a pooler")
+      ->envname("QUADRILLE_DATABASE_POOLING")
+      ->type_name("MODE");
 }
 
 void add_log_options(CLI::App& app, telemetry::Level& level, telemetry::Format& format) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/pooling.hpp"
 #include "telemetry/log.hpp"
 
 #include <CLI/CLI.hpp>
@@ -19,6 +20,10 @@ struct NatsFlags {
   std::string& tls_ca;
   std::string& tls_certificate;
   std::string& tls_key;
+  std::string& user;
+  std::string& password_file;
+  std::string& domain;
+  std::string& inbox_prefix;
 };
 
 /// The option of the URL, for what excludes it.
@@ -45,6 +50,9 @@ CLI::Option* add_choice(CLI::App& app, const std::string& flag, Value& target,
 /// Has the called commands complain of values in the environment that their options refuse, as they do of flags. CLI11
 /// from 2.4 on passes over such a value without a word, and goes on as if there were none. Throws CLI::ParseError.
 void check_environment(CLI::App& app);
+
+/// Adds --database-pooling.
+void add_pooling_option(CLI::App& app, Pooling& mode);
 
 void add_log_options(CLI::App& app, telemetry::Level& level, telemetry::Format& format);
 

@@ -62,7 +62,8 @@ void add_timeouts(CLI::App& app, std::map<std::string, std::chrono::milliseconds
 
 void add_connections(CLI::App& app, Settings& settings) {
   add_nats_options(app, {settings.nats_url, settings.nats_credentials, settings.nats_nkey, settings.nats_nkey_seed,
-                         settings.tls_ca, settings.tls_certificate, settings.tls_key});
+                         settings.tls_ca, settings.tls_certificate, settings.tls_key, settings.nats_user,
+                         settings.nats_password_file, settings.nats_domain, settings.nats_inbox_prefix});
   app.add_option(
          "--replicas", settings.replicas,
          "Servers of the NATS cluster that keep a copy of the streams; as `quadrille deploy --replicas` was told")
@@ -73,6 +74,7 @@ void add_connections(CLI::App& app, Settings& settings) {
                  "Where this participant's PostgreSQL is, as libpq takes it. With a password, give it by environment "
                  "or file: other users see flags")
       ->envname("QUADRILLE_DATABASE_URL");
+  add_pooling_option(app, settings.database_pooling);
   app.add_option("--database-connections", settings.database_connections, "Connections at most")
       ->envname("QUADRILLE_DATABASE_CONNECTIONS")
       ->check(CLI::Range(4, 1000))
@@ -158,6 +160,7 @@ ParsedSettings parse_settings(int argc, char** argv, const std::string& particip
 
 std::string printable(const Settings& settings) {
   return "nats-url=" + without_password(settings.nats_url) +
+         (settings.nats_domain.empty() ? "" : " nats-domain=" + settings.nats_domain) +
          (settings.replicas == 1 ? "" : " replicas=" + std::to_string(settings.replicas)) +
          " database-url=" + without_password(settings.database_url) + " instance=" + settings.instance +
          (settings.relay == RelayKind::log_tailing ? " relay=log-tailing" : "") +

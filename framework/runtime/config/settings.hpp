@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/pooling.hpp"
 #include "telemetry/log.hpp"
 
 #include <chrono>
@@ -24,7 +25,12 @@ struct Settings {
   std::string tls_ca;            ///< file, for NATS; PostgreSQL's is in its URL (sslrootcert)
   std::string tls_certificate;   ///< file
   std::string tls_key;           ///< file
+  std::string nats_user;
+  std::string nats_password_file;
+  std::string nats_domain;
+  std::string nats_inbox_prefix;
   std::string database_url;
+  Pooling database_pooling = Pooling::detect;
   int database_connections = 8;
   RelayKind relay = RelayKind::polling;
   std::string http;             ///< host:port; empty: no edge

@@ -1,10 +1,11 @@
 #include "migrate/migrate.hpp"
 
 #include "cli/commands/commands.hpp"
+#include "core/secret_file.hpp"
 #include "migrate/log_tailing.hpp"
+#include "migrate/privileges.hpp"
 
 #include <cstdlib>
-#include <fstream>
 #include <iostream>
 #include <memory>
 
@@ -24,11 +25,7 @@ struct MigrateOptions {
 };
 
 std::string read_password(const std::filesystem::path& file) {
-  std::ifstream input(file);
-  std::string password;
-  if (!std::getline(input, password) || password.empty())
-    throw std::runtime_error("--service-password-file: nothing in the first line of " + file.string());
-  return password;
+  return read_secret_file("--service-password-file", file);
 }
 
 void run(const MigrateOptions& options) {
@@ -41,13 +38,17 @@ void run(const MigrateOptions& options) {
   if (!options.participant.empty() && !migrations.back().name.starts_with(options.participant + "/"))
     std::cerr << options.participant << " has no migrations of its own in " << options.folder.string()
               << " (--migrations)\n";
-  const auto names = migrate::apply(options.database_url, migrations, options.dry_run);
+  const auto names = migrate::apply(options.database_url, migrations, options.dry_run, options.participant.empty());
   for (const auto& name : names) std::cout << (options.dry_run ? "would apply " : "applied ") << name << "\n";
   if (names.empty()) std::cout << "up to date\n";
   if (options.dry_run) return;
+  if (!options.service_role.empty()) migrate::restore_privileges(options.database_url, migrations);
   if (!options.password_file.empty()) {
     migrate::grant_service_role(options.database_url, options.service_role, read_password(options.password_file));
     std::cout << "role " << options.service_role << " may log in and is a member of quadrille_service\n";
+  } else if (!options.service_role.empty() && !options.log_tailing) {
+    migrate::admit_service_role(options.database_url, options.service_role);
+    std::cout << "role " << options.service_role << " is a member of quadrille_service\n";
   }
   if (options.log_tailing)
     for (const auto& done : migrate::prepare_log_tailing(options.database_url, options.service_role))
@@ -83,7 +84,8 @@ void add_migrate(CLI::App& app, int&) {
   command->add_option("--participant", options->participant, "Applies the migrations of this participant too");
   command->add_flag("--dry-run", options->dry_run, "Says what would be applied");
   auto* role = command->add_option("--service-role", options->service_role,
-                                   "Also makes this login role of least privilege for the service");
+                                   "Also grants or restores the privileges of the service's login role; creates the "
+                                   "role if --service-password-file is given");
   command->add_option("--service-password-file", options->password_file, "File with its password in the first line")
       ->check(CLI::ExistingFile)
       ->needs(role);
@@ -102,8 +104,8 @@ void add_migrate(CLI::App& app, int&) {
                  "service poll first, then drop")
       ->excludes(tailing);
   command->callback([options] {
-    if (!options->service_role.empty() && options->password_file.empty() && !options->log_tailing)
-      throw CLI::ValidationError("--service-role", "needs --service-password-file");
+    if (options->role_only && options->password_file.empty())
+      throw CLI::ValidationError("--role-only", "needs --service-password-file");
     run(*options);
   });
 }

@@ -5,8 +5,9 @@
 namespace quadrille::tool {
 
 runtime::NatsFlags flags_of(jetstream::JetStreamSettings& settings) {
-  return {settings.url,    settings.credentials_file, settings.nkey,   settings.nkey_seed_file,
-          settings.tls_ca, settings.tls_certificate,  settings.tls_key};
+  return {settings.url,           settings.credentials_file, settings.nkey,        settings.nkey_seed_file,
+          settings.tls_ca,        settings.tls_certificate,  settings.tls_key,     settings.user,
+          settings.password_file, settings.domain,           settings.inbox_prefix};
 }
 
 CLI::Option* NatsArguments::add_to(CLI::App& command) {

@@ -21,7 +21,7 @@ std::vector<checker::Finding> judge_database(const postgres::ServerFacts& facts)
           std::string("set ") + setting + " = on");
   if (is("synchronous_commit", "off"))
     add(Severity::error, "synchronous_commit",
-        "synchronous_commit is off: the last commits are lost in a crash, after their messages were acknowledged",
+        "synchronous_commit is off: a crash loses the last commits of every session that does not override it",
         "set synchronous_commit = on, at least for the services' roles");
   if (is("wal_level", "logical") && is("max_slot_wal_keep_size", "-1"))
     add(Severity::warning, "max_slot_wal_keep_size",

@@ -1,0 +1,90 @@
+#include "postgres/session_setup.hpp"
+
+#include "postgres/array_text.hpp"
+#include "postgres/conninfo.hpp"
+#include "postgres/rows.hpp"
+#include "postgres/translate.hpp"
+
+#include <libpq-fe.h>
+
+#include <algorithm>
+#include <array>
+
+namespace quadrille::postgres {
+namespace {
+
+/// Settings that this server version lacks produce no row.
+constexpr const char* plan_settings =
+    "SELECT pg_catalog.pg_backend_pid(), s.name, s.setting, s.source = 'client', "
+    "pg_catalog.format('%L, %L', s.name, w.value) FROM unnest($1::text[], $2::text[]) AS w (name, value) "
+    "JOIN pg_catalog.pg_settings s ON s.name = w.name";
+
+/// Data would be misread or misplaced with other values.
+Keywords required_settings(const PostgresSettings& settings) {
+  Keywords required{{"bytea_output", "hex"}, {"standard_conforming_strings", "on"}, {"array_nulls", "on"}};
+  if (!settings.search_path.empty()) required["search_path"] = settings.search_path;
+  return required;
+}
+
+/// These replace the defaults of server, database and role, but not the client's own `options`.
+Keywords preferred_settings(const PostgresSettings& settings) {
+  Keywords preferred{{"statement_timeout", std::to_string(settings.statement_timeout.count())},
+                     {"idle_in_transaction_session_timeout", std::to_string(server_idle_timeout(settings).count())},
+                     {"idle_session_timeout", "0"},
+                     {"transaction_timeout", "0"},
+                     {"lock_timeout", "0"},
+                     {"TimeZone", "UTC"}};
+  if (!settings.reads_only) preferred["synchronous_commit"] = settings.durable_commits ? "on" : "off";
+  // Planning takes longer than a step, and a plan made for a nearly empty table would keep scanning all of it.
+  if (settings.looks_up)
+    preferred.insert({{"plan_cache_mode", "force_generic_plan"}, {"enable_seqscan", "off"}, {"jit", "off"}});
+  return preferred;
+}
+
+Rows query_settings(PGconn* connection, const Keywords& wanted) {
+  ArrayText names;
+  ArrayText values;
+  for (const auto& [name, value] : wanted) {
+    names.add(name);
+    values.add(value);
+  }
+  const std::array<std::string, 2> arrays{names.str(), values.str()};
+  const std::array parameters{arrays[0].c_str(), arrays[1].c_str()};
+  Rows rows(PQexecParams(connection, plan_settings, 2, nullptr, parameters.data(), nullptr, nullptr, 0));
+  constexpr const char* doing = "read the session's settings";
+  if (rows.missing()) throw failure_of(doing, "", PQerrorMessage(connection));
+  if (const auto failure = rows.failure(doing)) std::rethrow_exception(failure);
+  return rows;
+}
+
+}  // namespace
+
+std::chrono::milliseconds server_idle_timeout(const PostgresSettings& settings) {
+  constexpr std::chrono::milliseconds shortest{2'000};  // a busy machine must not look frozen
+  return std::clamp(settings.frozen_timeout, shortest, max_idle_in_transaction);
+}
+
+SessionSetup plan_session(pg_conn* connection, const PostgresSettings& settings) {
+  const auto required = required_settings(settings);
+  auto wanted = required;
+  wanted.merge(preferred_settings(settings));
+  const auto rows = query_settings(connection, wanted);
+  // A pooler invents the process id that it announces at login. It does not reveal its mode.
+  const bool detected = settings.pooling == Pooling::detect && rows.number(0, 0) != PQbackendPID(connection);
+  if (detected)
+    settings.pooler_detected(
+        "PostgreSQL is behind a connection pooler: statements are not prepared, and polling replaces LISTEN. If the "
+        "pooler runs in session mode, --database-pooling session is faster");
+  SessionSetup setup{.shared = detected || settings.pooling == Pooling::transaction};
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    const auto name = rows.text(i, 1);
+    if (rows.truth(i, 3) && !required.contains(name)) continue;
+    // Every other level is durable, and the choice between them is the administrator's.
+    if (name == "synchronous_commit" && settings.durable_commits && rows.view(i, 2) != "off") continue;
+    setup.query += setup.query.empty() ? "SELECT " : ", ";
+    setup.query += "pg_catalog.set_config(" + rows.text(i, 4) + (setup.shared ? ", true)" : ", false)");
+  }
+  return setup;
+}
+
+}  // namespace quadrille::postgres
