@@ -29,7 +29,7 @@ x-service-environment: &service-environment
   QUADRILLE_LOG_FORMAT: json
 
 x-nats: &nats
-  image: nats:2.10.27-alpine
+  image: nats:2.15.1-alpine
   entrypoint: ["/usr/lib/quadrille/entrypoint"]
   command: ["nats-server", "-c", "/etc/nats/nats.conf"]
   read_only: true

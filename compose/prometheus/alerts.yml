@@ -129,6 +129,15 @@ groups:
           description: >-
             Nobody reads the slot, or not fast enough; the log fills the disk up to max_slot_wal_keep_size. If the relay polls now:
             `quadrille migrate --drop-log-tailing`. If it is to tail: start an instance, whose log says why it polls.
+      - alert: SlotLost
+        expr: max by (participant) (relay_slot_lost) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "PostgreSQL has invalidated the replication slot of {{ $labels.participant }}"
+          description: >-
+            The slot exceeded max_slot_wal_keep_size. No events are lost, because the relay polls the outbox. Create the slot again with
+            `quadrille migrate --log-tailing`, or remove it with `quadrille migrate --drop-log-tailing`.
       - alert: ConsumerLag
         expr: sum by (participant, context) (consumer_pending_messages) > 1000
         for: 5m

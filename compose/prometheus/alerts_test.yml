@@ -136,6 +136,16 @@ tests:
       - expr: ALERTS{alertname="SlotLag", alertstate="firing"}
         eval_time: 25m
         exp_samples: [{labels: 'ALERTS{alertname="SlotLag", alertstate="firing", severity="warning", participant="payment"}', value: 1}]
+  - name: SlotLost
+    interval: 1m
+    input_series:
+      - {series: 'relay_slot_lost{participant="payment", instance="a"}', values: 0x10 1x10 0x10}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="SlotLost", alertstate="firing"}', eval_time: 10m, exp_samples: []}
+      - expr: ALERTS{alertname="SlotLost", alertstate="firing"}
+        eval_time: 15m
+        exp_samples: [{labels: 'ALERTS{alertname="SlotLost", alertstate="firing", severity="warning", participant="payment"}', value: 1}]
+      - {expr: 'ALERTS{alertname="SlotLost", alertstate="firing"}', eval_time: 25m, exp_samples: []}
   - name: ConsumerLag
     interval: 1m
     input_series:
