@@ -18,7 +18,8 @@ void NatsServer::write_config() const {
   std::ofstream file(options_.folder / "nats.conf");
   file << "listen: \"127.0.0.1:" << port_ << "\"\n"
        << (options_.name.empty() ? "" : "server_name: \"" + options_.name + "\"\n") << "jetstream { store_dir: \""
-       << (options_.folder / "jetstream").string() << "\" }\n"
+       << (options_.folder / "jetstream").string() << "\""
+       << (options_.domain.empty() ? "" : ", domain: " + options_.domain) << " }\n"
        << options_.extra_config << "\n";
 }
 

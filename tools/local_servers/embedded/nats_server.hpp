@@ -19,6 +19,7 @@ class NatsServer {
     int port = 0;                                    ///< 0: a free one
     std::string extra_config;                        ///< appended to the configuration file
     std::map<std::string, std::string> environment;  ///< variables that the configuration names
+    std::string domain = {};                         ///< of JetStream
   };
 
   /// Starts it and waits until it answers. Throws std::runtime_error with the end of its log when it does not.

@@ -22,8 +22,12 @@ namespace {
 
 constexpr std::chrono::seconds patience{60};
 
-/// Debian keeps each version's binaries in a folder of its own; the newest one.
+/// Debian keeps each version's binaries in a folder of its own; the newest one, unless PG_BINDIR names another.
 std::filesystem::path find_binaries() {
+  if (const char* chosen = std::getenv("PG_BINDIR"); chosen != nullptr && *chosen != '\0') {
+    if (std::filesystem::exists(std::filesystem::path(chosen) / "initdb")) return std::filesystem::canonical(chosen);
+    throw std::runtime_error(std::string("PG_BINDIR: there is no initdb in ") + chosen);
+  }
   std::filesystem::path newest;
   double newest_version = 0;
   std::error_code none;

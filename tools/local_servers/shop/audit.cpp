@@ -21,6 +21,13 @@ constexpr const char* voided_type = "shop.payment.v1.PaymentVoided";
 constexpr const char* captured_type = "shop.payment.v1.PaymentCaptured";
 constexpr const char* dispatched_type = "shop.inventory.v1.StockDispatched";
 
+/// The services that have an event store, which excludes the tracker.
+std::vector<dev::ServiceSpec> participants(const dev::System& system) {
+  auto services = system.services();
+  std::erase_if(services, [](const auto& service) { return service.owns_schema; });
+  return services;
+}
+
 pqxx::result query(const std::string& database_url, const std::string& text) {
   pqxx::connection connection(database_url);
   pqxx::nontransaction work(connection);
@@ -69,13 +76,13 @@ std::vector<Rejection> rejections(const dev::System& system) {
 /// Where a participant has not applied the newest version of a stream it hears: one sentence each.
 std::vector<std::string> unheard(const dev::System& system) {
   std::map<std::string, std::int64_t> versions;
-  for (const auto& service : system.services())
+  for (const auto& service : participants(system))
     for (const auto& row :
          query(system.owner_url(service.participant),
                "SELECT category || '-' || key, max(version) FROM quadrille.events GROUP BY category, key"))
       versions[row[0].c_str()] = row[1].as<std::int64_t>();
   std::vector<std::string> sentences;
-  for (const auto& service : system.services())
+  for (const auto& service : participants(system))
     for (const auto& row :
          query(system.owner_url(service.participant), "SELECT category || '-' || key, version FROM quadrille.applied"))
       if (versions[row[0].c_str()] != row[1].as<std::int64_t>())
@@ -127,7 +134,7 @@ class Audit {
   }
 
   void each_cause_has_its_effect_once() {
-    for (const auto& service : system_.services())
+    for (const auto& service : participants(system_))
       for (const auto& row : query(system_.owner_url(service.participant),
                                    "SELECT type, count(*), min(key) FROM quadrille.events WHERE causation_id <> '' AND "
                                    "type NOT LIKE 'quadrille.%' "
@@ -173,7 +180,7 @@ class Audit {
   }
 
   void nothing_left_over() {
-    for (const auto& service : system_.services())
+    for (const auto& service : participants(system_))
       for (const auto* table : {"outbox", "waiting", "holds"})
         if (const auto left =
                 number(system_.owner_url(service.participant), std::string("SELECT count(*) FROM quadrille.") + table);
@@ -182,7 +189,7 @@ class Audit {
   }
 
   void versions_without_gaps() {
-    for (const auto& service : system_.services()) {
+    for (const auto& service : participants(system_)) {
       const auto gaps = number(system_.owner_url(service.participant),
                                "SELECT count(*) FROM (SELECT version, row_number() OVER (PARTITION BY category, key "
                                "ORDER BY version) AS place FROM quadrille.events) AS e "
@@ -197,7 +204,7 @@ class Audit {
   void causes_in_order() {
     std::map<std::string, std::pair<std::string, std::int64_t>> place_by_id;
     std::vector<std::tuple<std::string, std::int64_t, std::string>> recorded;  // stream, version, cause
-    for (const auto& service : system_.services())
+    for (const auto& service : participants(system_))
       for (const auto& row :
            query(system_.owner_url(service.participant),
                  "SELECT category || '-' || key, version, id, causation_id FROM quadrille.events ORDER BY 1, 2")) {
@@ -254,7 +261,7 @@ Ends ends(const dev::System& system) {
 
 bool await_quiet(const dev::System& system, std::size_t sagas, std::chrono::seconds longest) {
   const auto quiet = [&] {
-    for (const auto& service : system.services())
+    for (const auto& service : participants(system))
       if (number(system.owner_url(service.participant),
                  "SELECT (SELECT count(*) FROM quadrille.outbox) + (SELECT count(*) FROM quadrille.holds) + (SELECT "
                  "count(*) FROM quadrille.waiting WHERE state <> 4)") != 0)
@@ -281,7 +288,7 @@ std::vector<std::string> audit(const dev::System& system, const Opening& opening
 
 std::size_t unpublished(const dev::System& system) {
   std::set<std::string> recorded;
-  for (const auto& service : system.services())
+  for (const auto& service : participants(system))
     for (const auto& row : query(system.owner_url(service.participant), "SELECT id FROM quadrille.events"))
       recorded.insert(row[0].c_str());
   jetstream::read_stream({.url = system.nats_url("deployer"), .client_name = "deployer"}, "EVT", "evt.>",
