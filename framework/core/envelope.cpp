@@ -1,6 +1,8 @@
 #include "core/envelope.hpp"
 
+#include "core/percent_encoding.hpp"
 #include "core/time_text.hpp"
+#include "core/trace_context.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
 
@@ -12,8 +14,44 @@
 namespace quadrille {
 namespace {
 
+/// Release 0.1.0 published literal values, in which "%41" means these three characters. Only a marker can tell the two
+/// forms apart.
+constexpr const char* encoding_header = "ce-encoding";
+constexpr std::string_view percent_encoded = "percent";
+
+bool is_encoded(const HeaderOf& header_of, const std::string& name, std::string_view value) {
+  return value.find('%') != std::string_view::npos && name.starts_with("ce-") &&
+         header_of(encoding_header) == percent_encoded;
+}
+
+void encode_attributes(Message& message) {
+  const auto is_literal = [](char c) { return c > 0x20 && c < 0x7f && c != '%' && c != '"'; };
+  bool encoded = false;
+  for (auto& [name, value] : message.headers) {
+    if (!name.starts_with("ce-") || std::ranges::all_of(value, is_literal)) continue;
+    value = percent_encode(value, "\"");
+    encoded = true;
+  }
+  if (encoded) message.headers[encoding_header] = percent_encoded;
+}
+
+HeaderOf header_lookup(const Message& message) {
+  return [&message](const std::string& name) -> std::optional<std::string_view> {
+    const auto header = message.headers.find(name);
+    return header == message.headers.end() ? std::nullopt : std::optional<std::string_view>(header->second);
+  };
+}
+
 void optional(const HeaderOf& header_of, const std::string& name, std::string& into) {
-  const auto value = header_of(name);
+  auto value = header_of(name);
+  std::optional<std::string> decoded;
+  if (value && is_encoded(header_of, name, *value)) {
+    decoded = percent_decode(*value);
+    if (!decoded)
+      throw Error(Disposition::park, "header " + name + " has invalid percent-encoding; write a percent sign as %25",
+                  ReasonClass::contract);
+    value = *decoded;
+  }
   if (value && !is_text(*value))
     throw Error(Disposition::park, "header " + name + " is not UTF-8 text", ReasonClass::contract);
   if (value && value->size() > longest_header)
@@ -63,19 +101,24 @@ Message to_message(const Event& event) {
   headers["ce-version"] = std::to_string(event.version);
   headers["ce-hops"] = std::to_string(event.hops);
   headers["ce-contract"] = event.contract;
-  if (!event.traceparent.empty()) headers["traceparent"] = event.traceparent;
+  const auto trace = split_trace_context(event.traceparent);
+  if (!trace.traceparent.empty()) headers["traceparent"] = trace.traceparent;
+  if (!trace.tracestate.empty()) headers["tracestate"] = trace.tracestate;
   if (event.attempt > 1) headers["ce-attempt"] = std::to_string(event.attempt);
+  encode_attributes(message);
   return message;
 }
 
 Event to_event(const Message& message) {
   Event event;
-  const HeaderOf header_of = [&](const std::string& name) -> std::optional<std::string_view> {
-    const auto header = message.headers.find(name);
-    return header == message.headers.end() ? std::nullopt : std::optional<std::string_view>(header->second);
-  };
-  read_event(message.subject, message.payload, header_of, event);
+  read_event(message.subject, message.payload, header_lookup(message), event);
   return event;
+}
+
+std::string decoded_header(const Message& message, const std::string& name) {
+  const auto header_of = header_lookup(message);
+  const std::string value(header_of(name).value_or(""));
+  return to_text(is_encoded(header_of, name, value) ? percent_decode(value).value_or(value) : value);
 }
 
 void read_event(std::string_view subject, std::string_view payload, const HeaderOf& header_of, Event& event) {
@@ -89,6 +132,7 @@ void read_event(std::string_view subject, std::string_view payload, const Header
   static const std::string hops = "ce-hops";
   static const std::string contract = "ce-contract";
   static const std::string traceparent = "traceparent";
+  static const std::string tracestate = "tracestate";
   static const std::string time = "ce-time";
   static const std::string attempt = "ce-attempt";
   std::string text;
@@ -106,11 +150,13 @@ void read_event(std::string_view subject, std::string_view payload, const Header
   optional(header_of, causation_id, event.causation_id);
   event.hops = static_cast<std::uint32_t>(counted(header_of, hops, most_hops));
   optional(header_of, contract, event.contract);
-  optional(header_of, traceparent, event.traceparent);
+  optional(header_of, traceparent, text);
+  event.traceparent = join_trace_context(text, header_of(tracestate).value_or(""));
   required(header_of, time, text);
   const auto recorded_at = from_rfc3339(text);
   if (!recorded_at)
-    throw Error(Disposition::park, "header ce-time is not RFC 3339 in UTC: '" + text + "'", ReasonClass::contract);
+    throw Error(Disposition::park, "header ce-time is not an RFC 3339 time with Z or an offset: '" + text + "'",
+                ReasonClass::contract);
   event.recorded_at = *recorded_at;
   event.attempt = 1;
   if (const auto said = header_of(attempt))  // only told to people: nobody refuses an event for it

@@ -19,6 +19,8 @@
 ///   ce-time              RFC 3339, UTC, µs   ce-contract     contract fingerprint
 ///   ce-datacontenttype   application/protobuf                traceparent  W3C trace context
 ///   ce-attempt           which attempt of its step it is from; absent: the first
+///   ce-encoding          `percent` if the ce- values are percent-encoded; without it they are literal
+///   tracestate           W3C trace context
 namespace quadrille {
 
 /// Bytes a header of ours has at most, a stream's name among them: databases look them up by indexes, and no index of
@@ -29,6 +31,9 @@ inline constexpr std::size_t longest_header = 1'000;
 
 /// Throws Error(park) that names the header which is missing, malformed or too long.
 [[nodiscard]] Event to_event(const Message& message);
+
+/// One decoded header of a message that may not be a valid event; empty if it is missing.
+[[nodiscard]] std::string decoded_header(const Message& message, const std::string& name);
 
 /// The value of a header; nothing where there is none.
 using HeaderOf = std::function<std::optional<std::string_view>(const std::string& name)>;

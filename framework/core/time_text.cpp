@@ -8,6 +8,23 @@
 #include <utility>
 
 namespace quadrille {
+namespace {
+
+/// Z or +01:00, and the forms +0100 and +01 that strftime and PostgreSQL write.
+std::optional<std::chrono::minutes> utc_offset(std::string_view text) {
+  if (text == "Z" || text == "z") return std::chrono::minutes(0);
+  if (!text.starts_with('+') && !text.starts_with('-')) return std::nullopt;
+  std::string digits(text.substr(1));
+  if (digits.size() == 5 && digits[2] == ':') digits.erase(2, 1);
+  if (digits.size() == 2) digits += "00";
+  if (digits.size() != 4 || digits.find_first_not_of("0123456789") != std::string::npos) return std::nullopt;
+  const int hours = std::stoi(digits) / 100;
+  const int minutes = std::stoi(digits) % 100;
+  if (hours > 23 || minutes > 59) return std::nullopt;
+  return std::chrono::minutes((text.front() == '-' ? -1 : 1) * (hours * 60 + minutes));
+}
+
+}  // namespace
 
 std::string to_rfc3339(TimePoint time) {
   const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
@@ -26,8 +43,10 @@ std::optional<TimePoint> from_rfc3339(std::string_view text) {
   // Read with every event, so without the C library, which takes a lock for the time zone.
   constexpr std::string_view form = "0000-00-00T00:00:00";
   if (text.size() <= form.size()) return std::nullopt;
-  for (std::size_t i = 0; i < form.size(); ++i)
+  for (std::size_t i = 0; i < form.size(); ++i) {
+    if (form[i] == 'T' && (text[i] == 't' || text[i] == ' ')) continue;
     if (form[i] == '0' ? text[i] < '0' || text[i] > '9' : text[i] != form[i]) return std::nullopt;
+  }
   const auto number = [&](std::size_t begin, std::size_t digits) {
     int value = 0;
     for (std::size_t i = begin; i < begin + digits; ++i) value = value * 10 + (text[i] - '0');
@@ -50,9 +69,16 @@ std::optional<TimePoint> from_rfc3339(std::string_view text) {
       rest.remove_prefix(1);
     }
   }
-  if (rest != "Z") return std::nullopt;
-  return TimePoint(std::chrono::sys_days(day).time_since_epoch() + std::chrono::hours(hour) +
-                   std::chrono::minutes(minute) + std::chrono::seconds(second) + std::chrono::microseconds(micros));
+  const auto offset = utc_offset(rest);
+  if (!offset) return std::nullopt;
+  const TimePoint time(std::chrono::sys_days(day).time_since_epoch() + std::chrono::hours(hour) +
+                       std::chrono::minutes(minute) + std::chrono::seconds(second) + std::chrono::microseconds(micros) -
+                       *offset);
+  // The offset must not move the time out of the years that to_rfc3339() can write.
+  constexpr std::chrono::sys_days first_day = std::chrono::year(1) / 1 / 1;
+  constexpr std::chrono::sys_days end_day = std::chrono::year(10'000) / 1 / 1;
+  if (time < first_day || time >= end_day) return std::nullopt;
+  return time;
 }
 
 std::optional<std::chrono::milliseconds> duration_from(std::string_view text) {

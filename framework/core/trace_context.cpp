@@ -56,16 +56,52 @@ std::string random_hex(std::size_t length) {
   }
 }
 
+/// The well-formed entries that fit the limits, in their order.
+std::string bounded_tracestate(std::string_view list) {
+  constexpr std::size_t max_entries = 32;
+  constexpr std::size_t max_bytes = 512;
+  std::string kept;
+  for (std::size_t entries = 0; !list.empty() && entries < max_entries;) {
+    auto entry = list.substr(0, list.find(','));
+    list.remove_prefix(std::min(entry.size() + 1, list.size()));
+    entry.remove_prefix(std::min(entry.find_first_not_of(" \t"), entry.size()));
+    entry = entry.substr(0, entry.find_last_not_of(" \t") + 1);
+    const bool valid = std::ranges::count(entry, '=') == 1 && entry.front() != '=' && entry.back() != '=' &&
+                       std::ranges::all_of(entry, [](char c) { return c >= 0x20 && c < 0x7f; });
+    const std::string_view comma = kept.empty() ? "" : ",";
+    if (!valid || kept.size() + comma.size() + entry.size() > max_bytes) continue;
+    kept.append(comma).append(entry);
+    ++entries;
+  }
+  return kept;
+}
+
 }  // namespace
 
+std::string join_trace_context(std::string_view traceparent, std::string_view tracestate) {
+  if (traceparent.find(' ') != std::string_view::npos) return {};
+  std::string stored(traceparent);
+  if (const auto state = bounded_tracestate(tracestate); !state.empty() && parse(traceparent)) stored += " " + state;
+  return stored;
+}
+
+TraceHeaders split_trace_context(std::string_view stored) {
+  const auto space = stored.find(' ');
+  if (space == std::string_view::npos || stored.find('=', space) == std::string_view::npos) return {stored, {}};
+  return {stored.substr(0, space), stored.substr(space + 1)};
+}
+
 std::string next_traceparent(const std::string& parent) {
-  const auto known = parse(parent);
+  const auto headers = split_trace_context(parent);
+  const auto known = parse(headers.traceparent);
   const auto trace = known ? std::string(known->trace) : random_hex(trace_length);
-  return "00-" + trace + "-" + random_hex(span_length) + (known && !known->sampled ? "-00" : "-01");
+  auto next = "00-" + trace + "-" + random_hex(span_length) + (known && !known->sampled ? "-00" : "-01");
+  if (known && !headers.tracestate.empty()) return join_trace_context(next, headers.tracestate);
+  return next;
 }
 
 std::string trace_id(const std::string& traceparent) {
-  const auto known = parse(traceparent);
+  const auto known = parse(split_trace_context(traceparent).traceparent);
   return known ? std::string(known->trace) : std::string{};
 }
 

@@ -59,7 +59,8 @@ TEST(Envelope, NamesTheHeaderThatIsMissingOrMalformed) {
             "header ce-version is not a number from 0 to 9223372036854775807: '9223372036854775808'");
   EXPECT_EQ(complaint("ce-hops", "3000000000"), "header ce-hops is not a number from 0 to 1000000000: '3000000000'");
   EXPECT_EQ(complaint("ce-version", "0"), "header ce-version is 0; versions begin at 1");
-  EXPECT_EQ(complaint("ce-time", "yesterday"), "header ce-time is not RFC 3339 in UTC: 'yesterday'");
+  EXPECT_EQ(complaint("ce-time", "yesterday"),
+            "header ce-time is not an RFC 3339 time with Z or an offset: 'yesterday'");
   EXPECT_EQ(complaint("ce-stream", "payment"), "stream name 'payment' is not <category>-<key>");
   EXPECT_EQ(complaint("ce-stream", "payment-" + std::string(993, 'k')),
             "header ce-stream has 1001 bytes, more than 1000");

@@ -19,10 +19,10 @@ TEST(TimeText, ReadsFewerFractionDigits) {
   EXPECT_EQ(from_rfc3339("1970-01-01T00:00:01.123456789Z"), TimePoint(std::chrono::microseconds(1'123'456)));
 }
 
-TEST(TimeText, RefusesWhatIsNotUtcOrNotATime) {
+TEST(TimeText, RefusesWhatIsNotATime) {
   EXPECT_FALSE(from_rfc3339(""));
   EXPECT_FALSE(from_rfc3339("2026-12-01"));
-  EXPECT_FALSE(from_rfc3339("2026-12-01T10:48:11+01:00"));
+  EXPECT_FALSE(from_rfc3339("2026-12-01T10:48:11+24:00"));
   EXPECT_FALSE(from_rfc3339("2026-12-01T10:48:11"));
   EXPECT_FALSE(from_rfc3339("2026-12-01T10:48:11Zulu"));
   EXPECT_FALSE(from_rfc3339("2026-02-30T10:48:11Z"));

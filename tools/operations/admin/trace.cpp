@@ -1,5 +1,6 @@
 #include "operations/admin/trace.hpp"
 
+#include "core/envelope.hpp"
 #include "operations/asking/asker.hpp"
 #include "quadrille/error.hpp"
 
@@ -55,11 +56,7 @@ std::optional<Trace::InStream> find_in_stream(const jetstream::JetStreamSettings
                                               const std::string& id) {
   std::optional<Trace::InStream> found;
   jetstream::read_stream(settings, Topology{}.stream, subject, [&](const Delivery& delivery) {
-    const auto& headers = delivery.message.headers;
-    const auto header = [&](const char* name) {
-      const auto there = headers.find(name);
-      return there == headers.end() ? std::string{} : there->second;
-    };
+    const auto header = [&](const char* name) { return decoded_header(delivery.message, name); };
     if (!found && (header("ce-id") == id || header("Nats-Msg-Id") == id))
       found = Trace::InStream{delivery.sequence, delivery.message.subject, header("ce-type"), header("ce-stream"),
                               header("ce-sagaid")};
