@@ -95,6 +95,12 @@ std::string canonical_text(const google::protobuf::ServiceDescriptor& service) {
   return canon.text();
 }
 
+std::string canonical_text(const Descriptor& message) {
+  Canon canon;
+  canon.message(message);
+  return canon.text();
+}
+
 std::string fingerprint(const google::protobuf::ServiceDescriptor& service) { return sha256(canonical_text(service)); }
 
 }  // namespace quadrille::contract

@@ -1,8 +1,10 @@
 // Descriptors -> model.
+#include "contract/durations.hpp"
 #include "contract/key_field.hpp"
 #include "contract/model.hpp"
 #include "contract/orchestration.hpp"
 #include "contract/references.hpp"
+#include "core/utf8.hpp"
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor.pb.h>
@@ -51,10 +53,6 @@ std::string type_text(const FieldDescriptor& field) {
   if (field.message_type() != nullptr) name = field.message_type()->full_name();
   if (field.enum_type() != nullptr) name = field.enum_type()->full_name();
   return (field.is_repeated() ? "repeated " : "") + name;
-}
-
-std::chrono::milliseconds to_milliseconds(const google::protobuf::Duration& duration) {
-  return std::chrono::milliseconds(duration.seconds() * 1000 + duration.nanos() / 1'000'000);
 }
 
 /// Reads into one model; every method adds to it or to the faults.
@@ -121,7 +119,7 @@ class Reader {
     participant.service = service.full_name();
     participant.package = service.file()->package();
     participant.location = locate(service, *service.file());
-    participant.description = comment_above(service);
+    participant.description = to_text(comment_above(service));
     for (const auto& consumer : option.consumer())
       participant.consumers.push_back({consumer.name(),
                                        consumer.stream(),
@@ -153,6 +151,7 @@ class Reader {
   }
 
   void sagas(const FileDescriptor& file) {
+    for (auto& faulty : durations_out_of_range(file)) reading_.faults.push_back(std::move(faulty));
     for (int i = 0; i < file.options().ExtensionSize(v1::saga); ++i) {
       const auto& option = file.options().GetExtension(v1::saga, i);
       reading_.model.sagas.push_back(

@@ -1,3 +1,4 @@
+#include "contract/durations.hpp"
 #include "contract/key_field.hpp"
 #include "contract/orchestration.hpp"
 #include "quadrille/v1/orchestration.pb.h"
@@ -24,7 +25,7 @@ bool is_command(const Descriptor& message) { return !message.options().GetExtens
 bool is_failure(const Descriptor& message) { return message.options().GetExtension(v1::event).failure(); }
 
 milliseconds time_of(const google::protobuf::Duration& duration, milliseconds usual) {
-  const milliseconds said(duration.seconds() * 1000 + duration.nanos() / 1'000'000);
+  const auto said = to_milliseconds(duration);
   return said.count() > 0 ? said : usual;
 }
 

@@ -1,5 +1,5 @@
 quadrille_library(export
-  SOURCES alert_rules.cpp asyncapi.cpp canvas.cpp json_schema.cpp streams.cpp
+  SOURCES alert_rules.cpp asyncapi.cpp canvas.cpp streams.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::checker quadrille::graph
   PRIVATE quadrille::jetstream nlohmann_json::nlohmann_json)

@@ -1,6 +1,6 @@
+#include "contract/json_schema.hpp"
 #include "core/time_text.hpp"
 #include "diagrams/export/export.hpp"
-#include "diagrams/export/json_schema.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -53,7 +53,7 @@ class Document {
   }
 
   void add_message(const contract::EventType& event) {
-    add_schema(*pool_.FindMessageTypeByName(event.name), schemas_);
+    contract::add_schema(*pool_.FindMessageTypeByName(event.name), contract::FieldNames::json, schemas_);
     auto headers = ordered_json::object();
     for (const auto* name : {"ce-id", "ce-type", "ce-source", "ce-subject", "ce-time"})
       headers[name] = {{"type", "string"}};

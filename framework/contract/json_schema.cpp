@@ -1,0 +1,95 @@
+#include "contract/json_schema.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <map>
+
+namespace quadrille::contract {
+namespace {
+
+using google::protobuf::Descriptor;
+using google::protobuf::FieldDescriptor;
+using nlohmann::ordered_json;
+
+const char* well_known_schema(const std::string& name) {
+  static const std::map<std::string, const char*> schemas{
+      {"google.protobuf.Any", R"({"type": "object", "properties": {"@type": {"type": "string"}}})"},
+      {"google.protobuf.Duration", R"({"type": "string", "pattern": "^-?[0-9]+(\\.[0-9]+)?s$"})"},
+      {"google.protobuf.Empty", R"({"type": "object", "maxProperties": 0})"},
+      {"google.protobuf.FieldMask", R"({"type": "string"})"},
+      {"google.protobuf.ListValue", R"({"type": "array"})"},
+      {"google.protobuf.NullValue", R"({"type": "null"})"},
+      {"google.protobuf.Struct", R"({"type": "object"})"},
+      {"google.protobuf.Timestamp", R"({"type": "string", "format": "date-time"})"},
+      {"google.protobuf.Value", "{}"}};
+  const auto found = schemas.find(name);
+  return found == schemas.end() ? nullptr : found->second;
+}
+
+ordered_json enum_schema(const google::protobuf::EnumDescriptor& type) {
+  if (const auto* known = well_known_schema(type.full_name())) return ordered_json::parse(known);
+  auto values = ordered_json::array();
+  for (int i = 0; i < type.value_count(); ++i) values.push_back(type.value(i)->name());
+  return {{"type", "string"}, {"enum", values}};
+}
+
+ordered_json value_schema(const FieldDescriptor& field, FieldNames names, ordered_json& schemas) {
+  switch (field.cpp_type()) {
+    case FieldDescriptor::CPPTYPE_INT32:
+      return {{"type", "integer"}, {"format", "int32"}};
+    case FieldDescriptor::CPPTYPE_UINT32:
+      return {{"type", "integer"}, {"minimum", 0}};
+    case FieldDescriptor::CPPTYPE_INT64:  // written as a string, read in both forms
+      return {{"type", ordered_json::array({"string", "integer"})}, {"pattern", "^-?[0-9]+$"}};
+    case FieldDescriptor::CPPTYPE_UINT64:
+      return {{"type", ordered_json::array({"string", "integer"})}, {"pattern", "^[0-9]+$"}, {"minimum", 0}};
+    case FieldDescriptor::CPPTYPE_DOUBLE:
+    case FieldDescriptor::CPPTYPE_FLOAT:
+      return {{"type", ordered_json::array({"number", "string"})}, {"pattern", "^(NaN|-?Infinity)$"}};
+    case FieldDescriptor::CPPTYPE_BOOL:
+      return {{"type", "boolean"}};
+    case FieldDescriptor::CPPTYPE_STRING:
+      if (field.type() == FieldDescriptor::TYPE_BYTES) return {{"type", "string"}, {"contentEncoding", "base64"}};
+      return {{"type", "string"}};
+    case FieldDescriptor::CPPTYPE_ENUM:
+      return enum_schema(*field.enum_type());
+    case FieldDescriptor::CPPTYPE_MESSAGE:
+      break;
+  }
+  return add_schema(*field.message_type(), names, schemas);
+}
+
+ordered_json field_schema(const FieldDescriptor& field, FieldNames names, ordered_json& schemas) {
+  if (field.is_map())
+    return {{"type", "object"},
+            {"additionalProperties", value_schema(*field.message_type()->map_value(), names, schemas)}};
+  if (field.is_repeated()) return {{"type", "array"}, {"items", value_schema(field, names, schemas)}};
+  return value_schema(field, names, schemas);
+}
+
+}  // namespace
+
+ordered_json add_schema(const Descriptor& message, FieldNames names, ordered_json& schemas) {
+  const auto& name = message.full_name();
+  if (const auto* known = well_known_schema(name)) return ordered_json::parse(known);
+  if (message.file()->name() == "google/protobuf/wrappers.proto" && message.field_count() == 1 &&
+      message.field(0)->message_type() == nullptr) {
+    auto nullable = value_schema(*message.field(0), names, schemas);
+    auto& types = nullable["type"];
+    if (!types.is_array()) types = ordered_json::array({types});
+    types.push_back("null");
+    return nullable;
+  }
+  if (!schemas.contains(name)) {
+    schemas[name] = {};  // before its fields, because messages can be recursive
+    auto properties = ordered_json::object();
+    for (int i = 0; i < message.field_count(); ++i) {
+      const auto& field = *message.field(i);
+      properties[names == FieldNames::json ? field.json_name() : field.name()] = field_schema(field, names, schemas);
+    }
+    schemas[name] = {{"type", "object"}, {"x-protobuf-type", name}, {"properties", properties}};
+  }
+  return {{"$ref", "#/components/schemas/" + name}};
+}
+
+}  // namespace quadrille::contract
