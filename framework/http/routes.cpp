@@ -1,5 +1,6 @@
 #include "http/routes.hpp"
 
+#include "core/lower_case.hpp"
 #include "http/body.hpp"
 
 #include <charconv>
@@ -44,6 +45,11 @@ std::optional<std::string> rest_below(const Route& route, std::string_view path)
   return rest.find('/') == std::string_view::npos ? std::optional(decoded(rest, false)) : std::nullopt;
 }
 
+bool has_encoded_body(const Request& request) {
+  const auto encoding = lower_case(request.header("content-encoding"));
+  return !request.body.empty() && !encoding.empty() && encoding != "identity";
+}
+
 }  // namespace
 
 const Route* Routes::find(std::string_view target, Request& request, Response& refusal) const {
@@ -56,6 +62,12 @@ const Route* Routes::find(std::string_view target, Request& request, Response& r
     auto rest = route.below ? rest_below(route, path) : std::nullopt;
     if (!rest && (route.below || request.path != route.path)) continue;
     if (route.method == request.method || (route.method == "GET" && request.method == "HEAD")) {
+      if (has_encoded_body(request)) {
+        refusal = problem(415, "Content-Encoding not supported",
+                          "Send the body uncompressed and without a Content-Encoding header.");
+        refusal.headers["Accept-Encoding"] = "identity";
+        return nullptr;
+      }
       request.rest = std::move(rest).value_or("");
       return &route;
     }

@@ -4,11 +4,15 @@ quadrille_library(manual SOURCES config/manual.cpp DEPS CLI11::CLI11)
 # The loops, over the ports alone.
 quadrille_library(runtime
   SOURCES
+    commands/command_request.cpp
     commands/edge_service.cpp
+    commands/openapi.cpp
     common/fault_point.cpp
     config/common_options.cpp
     config/configuration.cpp
+    config/environment.cpp
     config/settings.cpp
+    config/settings_file.cpp
     control/acts.cpp
     control/control.cpp
     control/control_messages.cpp
@@ -40,5 +44,5 @@ quadrille_library(runtime
     steps/unit_of_work.cpp
     timers/sweeper.cpp
   DEPS quadrille::api quadrille::core quadrille::contract quadrille::telemetry quadrille::http Threads::Threads
-  PRIVATE quadrille::version quadrille::manual CLI11::CLI11)
+  PRIVATE quadrille::version quadrille::manual CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_compile_definitions(quadrille_runtime PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" $<$<BOOL:${QUADRILLE_FAULT_POINTS}>:QUADRILLE_FAULT_POINTS>)

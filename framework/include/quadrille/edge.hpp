@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -33,9 +34,12 @@ class Edge {
   /// GET `path`/{key} answers with what `show` makes of the aggregate's state; 404 when it has no events.
   template <class AggregateType, class Show>
   void view(std::string path, Show show) {
-    views_.push_back({std::move(path), [show](const std::string& key, const Aggregate& aggregate) {
+    using View = std::decay_t<decltype(std::as_const(show)(path, std::declval<const AggregateType&>().state()))>;
+    views_.push_back({std::move(path),
+                      [show](const std::string& key, const Aggregate& aggregate) {
                         return boxed(show(key, static_cast<const AggregateType&>(aggregate).state()));
-                      }});
+                      },
+                      View::descriptor()});
   }
 
   struct CommandRoute {
@@ -47,6 +51,7 @@ class Edge {
   struct ViewRoute {
     std::string path;
     std::function<std::unique_ptr<google::protobuf::Message>(const std::string& key, const Aggregate&)> show;
+    const google::protobuf::Descriptor* type = nullptr;  ///< of the message that `show` returns
   };
   [[nodiscard]] const std::vector<CommandRoute>& commands() const { return commands_; }
   [[nodiscard]] const std::vector<ViewRoute>& views() const { return views_; }

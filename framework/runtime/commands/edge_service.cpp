@@ -1,18 +1,15 @@
 #include "runtime/commands/edge_service.hpp"
 
 #include "core/key.hpp"
-#include "core/lower_case.hpp"
-#include "core/sha256.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
+#include "runtime/commands/command_request.hpp"
 #include "runtime/common/fault_point.hpp"
 #include "runtime/steps/personal_text.hpp"
 #include "telemetry/instruments.hpp"
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/util/json_util.h>
 
 #include <algorithm>
@@ -26,24 +23,6 @@ using http::problem;
 using http::Request;
 using http::Response;
 
-/// Keys and callers have to be short enough for an index, and the same for everybody who reads them.
-bool is_plain(const std::string& name) {
-  constexpr std::size_t longest = 255;
-  return !name.empty() && name.size() <= longest &&
-         std::ranges::all_of(name, [](char c) { return c >= 0x20 && c < 0x7f; });
-}
-
-/// Equal messages give equal bytes, also where they have maps.
-std::string same_bytes(const google::protobuf::Message& message) {
-  std::string bytes;
-  google::protobuf::io::StringOutputStream text(&bytes);
-  google::protobuf::io::CodedOutputStream output(&text);
-  output.SetSerializationDeterministic(true);
-  message.SerializeToCodedStream(&output);
-  output.Trim();
-  return bytes;
-}
-
 std::string to_json(const google::protobuf::Message& message) {
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
@@ -51,16 +30,6 @@ std::string to_json(const google::protobuf::Message& message) {
   std::string json;
   static_cast<void>(google::protobuf::util::MessageToJsonString(message, &json, options));
   return json + "\n";
-}
-
-/// An escaped one, in valid JSON.
-bool holds_nul(std::string_view json) {
-  constexpr std::string_view escaped = "\\u0000";
-  for (auto at = json.find(escaped); at != std::string_view::npos; at = json.find(escaped, at + 1)) {
-    const auto before = json.find_last_not_of('\\', at);  // an even number of backslashes before it are text
-    if ((at - before) % 2 == 1) return true;
-  }
-  return false;
 }
 
 Response unavailable(const std::string& detail) {
@@ -140,31 +109,20 @@ void EdgeService::serve(http::HttpServer& server) {
 }
 
 Response EdgeService::command(const Edge::CommandRoute& route, const Request& request, MessagePtr& command) {
-  auto key = request.header("idempotency-key");
-  if (!is_plain(key))
-    return problem(
-        400, "The header Idempotency-Key is missing or malformed",
-        "Send a new unique value (a UUID; at most 255 printable ASCII characters) with each new request and the "
-        "same one when repeating it.");
-  if (!settings_.caller_header.empty()) {
-    const auto caller = request.header(lower_case(settings_.caller_header));
-    if (!is_plain(caller))
-      return problem(401, "Nobody says who asks",
-                     "What stands before this service names the caller in the header " + settings_.caller_header +
-                         " (at most 255 printable ASCII characters).");
-    key = caller + "\n" + key;  // neither holds a line break
-  }
   command = route.make();
-  const auto parsed = google::protobuf::util::JsonStringToMessage(request.body, command.get());
-  if (!parsed.ok())
-    return problem(400, "The body is not a valid " + command->GetDescriptor()->name(), std::string(parsed.message()));
-  if (holds_nul(request.body))
-    return problem(400, "The body is not a valid " + command->GetDescriptor()->name(),
-                   "It has a text with the sign \\u0000, which cannot be stored.");
-  if (const auto complaint = route.complaint(*command))
-    return problem(400, "The body is not a valid " + command->GetDescriptor()->name(), *complaint);
-  const auto hash = sha256(route.path + "\n" + same_bytes(*command));
-  return run_once(part_.step(route.step), *command, key, hash, next_traceparent(request.header("traceparent")));
+  const auto result = parse_command_request(route, request, settings_.caller_header, *command);
+  if (const auto* refusal = std::get_if<Response>(&result)) return *refusal;
+  const auto& parsed = std::get<CommandRequest>(result);
+  const auto& step = part_.step(route.step);
+  if (!parsed.legacy_key.empty()) {
+    const auto lookup = store_.begin();  // never committed, so the claim leaves no row
+    if (const auto known = lookup->idempotency().claim(step.declared->name, parsed.legacy_key, parsed.hash,
+                                                       settings_.key_time_to_live)) {
+      metrics_.add(telemetry::Counter::idempotency_requests, {verdict(*known, parsed.hash)});
+      return replay(*known, parsed.hash);
+    }
+  }
+  return run_once(step, *command, parsed.idempotency_key, parsed.hash, parsed.trace_context);
 }
 
 Response EdgeService::run_once(const PlannedStep& step, google::protobuf::Message& command,

@@ -4,15 +4,16 @@
 #include "core/version.hpp"
 #include "quadrille/exit_code.hpp"
 #include "runtime/config/common_options.hpp"
+#include "runtime/config/environment.hpp"
 #include "runtime/config/manual.hpp"
+#include "runtime/config/settings_file.hpp"
 
 #include <algorithm>
 #include <cstdlib>
+#include <iomanip>
 #include <iostream>
-#include <set>
 #include <sstream>
 #include <string_view>
-#include <unistd.h>
 
 namespace quadrille::runtime {
 namespace {
@@ -32,27 +33,28 @@ const char* in_environment(const CLI::Option& option) {
   return value == nullptr || *value == '\0' ? nullptr : value;
 }
 
-std::string quoted(const std::string& value) { return "\"" + without_password(value) + "\""; }
+std::string redacted_literal(const std::string& value) {
+  std::ostringstream text;
+  text << std::quoted(without_password(value));
+  return text.str();
+}
 
 /// As the file would have it.
 std::string value_of(const CLI::Option& option) {
-  if (option.count() == 0) return quoted(option.get_default_str());
+  if (option.count() == 0) return redacted_literal(option.get_default_str());
   const auto& values = option.results();
-  if (values.size() == 1) return quoted(values.front());
+  if (values.size() == 1) return redacted_literal(values.front());
   std::string list;
-  for (const auto& value : values) list += (list.empty() ? "[" : ", ") + quoted(value);
+  for (const auto& value : values) list += (list.empty() ? "[" : ", ") + redacted_literal(value);
   return list + "]";
 }
 
-/// Variables that look like ours and are nobody's: a wrong letter would otherwise go unseen.
-std::set<std::string> unread_variables(const CLI::App& app) {
-  std::set<std::string> unread;
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view text(*entry);
-    if (text.starts_with("QUADRILLE_")) unread.emplace(text.substr(0, text.find('=')));
+std::vector<SettingsEntry> entries_in_file(const std::string& file) {
+  try {
+    return read_settings_file(file);
+  } catch (const std::runtime_error& error) {
+    throw CLI::ConfigError(std::string("--config ") + error.what());
   }
-  for (const auto* option : settings_of(app)) unread.erase(option->get_envname());
-  return unread;
 }
 
 }  // namespace
@@ -67,6 +69,7 @@ Configuration::Configuration(CLI::App& app) : app_(app) {
 }
 
 std::optional<int> Configuration::read(int argc, char** argv) {
+  prepare_environment(app_);
   try {
     app_.parse(argc, argv);
     check_environment(app_);
@@ -87,17 +90,32 @@ std::optional<int> Configuration::read(int argc, char** argv) {
 }
 
 void Configuration::apply_file() {
-  for (const auto& item : app_.get_config_formatter_base()->from_file(file_)) {
-    auto* option = app_.get_option_no_throw("--" + item.name);
+  for (const auto& entry : entries_in_file(file_)) {
+    const auto error = [&](const std::string& message) {
+      return CLI::ConfigError("--config " + file_ + ":" + std::to_string(entry.line) + ": " + message);
+    };
+    auto* option = app_.get_option_no_throw("--" + entry.name);
     if (option == nullptr || !is_setting(*option))
-      throw CLI::ConfigError("--config " + file_ + ": there is no setting '" + item.name + "'; --help lists them",
-                             CLI::ExitCodes::ConfigError);
-    const bool holds = option->count() == 0;
-    in_file_[option] = holds;
-    if (!holds) continue;
-    option->add_result(item.inputs);
-    option->run_callback();
+      throw error("there is no setting '" + entry.name + "'; use the name of a flag without its leading dashes");
+    const bool is_list = option->get_items_expected_max() > 1;
+    const auto [known, first] = in_file_.try_emplace(option, FileEntry{entry.line, option->count() == 0});
+    if (!is_list && !first)
+      throw error(entry.name + " is already set in line " + std::to_string(known->second.line) +
+                  "; remove one of the two");
+    if (!is_list && entry.values.size() != 1)
+      throw error(entry.name + " takes one value; put it in one pair of quotes");
+    if (!known->second.applies) continue;
+    if (is_list && entry.unquoted) {
+      std::istringstream words(entry.values.front());
+      for (std::string word; words >> word;) option->add_result(word);
+    } else {
+      option->add_result(entry.values);
+    }
   }
+  for (auto* option : app_.get_options())
+    if (const auto entry = in_file_.find(option);
+        entry != in_file_.end() && entry->second.applies && option->count() > 0)
+      option->run_callback();
 }
 
 void Configuration::check() const {
@@ -124,7 +142,7 @@ bool Configuration::given_by_flag(const CLI::Option& option) const {
 std::string Configuration::origin(const CLI::Option& option) const {
   const auto file = in_file_.find(&option);
   const auto variable = "environment " + option.get_envname();
-  if (file != in_file_.end() && file->second) return "file " + file_;
+  if (file != in_file_.end() && file->second.applies) return "file " + file_ + ":" + std::to_string(file->second.line);
   const std::string file_too = file == in_file_.end() ? "" : "the file";
   if (given_by_flag(option)) {
     const std::string variable_too = in_environment(option) == nullptr ? "" : "the environment";
@@ -154,7 +172,9 @@ std::string Configuration::text() const {
 std::string Configuration::explanation(const std::string& error) const {
   for (const auto* option : settings_of(app_)) {
     const auto flag = "--" + name_of(*option);
-    if (!error.starts_with(flag + ":") && !error.starts_with(flag + " ")) continue;
+    if (!error.starts_with(flag + ":") && !error.starts_with(flag + " ") &&
+        !error.starts_with("Could not convert: " + flag + " "))
+      continue;
     const auto from = origin(*option);
     return (from == "not set" || from == "default" ? "" : "It comes from: " + from + "\n") + "About " + flag + ": " +
            option->get_description() + "\n";

@@ -31,6 +31,11 @@ class Configuration {
   [[nodiscard]] std::string text() const;
 
  private:
+  struct FileEntry {
+    int line = 0;
+    bool applies = false;  ///< no flag or variable overrides it
+  };
+
   void apply_file();
   void check() const;
   [[nodiscard]] bool given_by_flag(const CLI::Option& option) const;
@@ -43,7 +48,7 @@ class Configuration {
   std::string file_;
   std::string manual_;
   bool print_ = false;
-  std::map<const CLI::Option*, bool> in_file_;  ///< true: and its value is the one that holds
+  std::map<const CLI::Option*, FileEntry> in_file_;
   std::vector<std::pair<std::string, std::string>> together_;
   std::vector<std::string> required_;
 };

@@ -64,7 +64,7 @@ TEST_F(Configured, PrintsWhereEachValueComesFromAndNoSecrets) {
   const auto answer = read({"--config", path, "--max-attempts", "5", "--log-level", "debug", "--print-config"});
   EXPECT_EQ(answer.parsed.exit_code, 0);
   EXPECT_THAT(answer.printed, Not(HasSubstr("s3cret")));
-  EXPECT_THAT(answer.printed, ContainsRegex("\nnats-url = \"nats://u:\\*\\*\\*@n:1\" +# file " + path + "\n"));
+  EXPECT_THAT(answer.printed, ContainsRegex("\nnats-url = \"nats://u:\\*\\*\\*@n:1\" +# file " + path + ":4\n"));
   EXPECT_THAT(answer.printed, ContainsRegex("\ndatabase-url = .* +# environment QUADRILLE_DATABASE_URL\n"));
   EXPECT_THAT(answer.printed, ContainsRegex("\nbatch = \"9\" +# environment QUADRILLE_BATCH, instead of the file\n"));
   EXPECT_THAT(answer.printed, ContainsRegex("\nmax-attempts = \"5\" +# flag, instead of the file\n"));

@@ -1,0 +1,86 @@
+#include "runtime/commands/command_request.hpp"
+
+#include "contract/json_message.hpp"
+#include "core/lower_case.hpp"
+#include "core/sha256.hpp"
+#include "core/trace_context.hpp"
+#include "http/body.hpp"
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+/// Keys and caller names must fit into a database index.
+bool is_short_ascii(const std::string& name) {
+  constexpr std::size_t max_length = 255;
+  return !name.empty() && name.size() <= max_length &&
+         std::ranges::all_of(name, [](char c) { return c >= 0x20 && c < 0x7f; });
+}
+
+/// The content of an RFC 8941 string, without its parameters. Any other value is a key as it stands.
+std::string unquote_idempotency_key(const std::string& value) {
+  if (!value.starts_with('"')) return value;
+  std::string key;
+  for (std::size_t at = 1; at < value.size(); ++at) {
+    if (value[at] == '"') {
+      const bool ends = at + 1 == value.size() || value[at + 1] == ';';
+      // Content that is itself quoted would collide with the legacy form of another key.
+      return ends && !key.starts_with('"') ? key : value;
+    }
+    if (value[at] == '\\') {
+      ++at;
+      if (value[at] != '"' && value[at] != '\\') break;
+    }
+    key += value[at];
+  }
+  return value;
+}
+
+/// Equal messages give equal bytes, even if they contain maps.
+std::string deterministic_bytes(const google::protobuf::Message& message) {
+  std::string bytes;
+  google::protobuf::io::StringOutputStream text(&bytes);
+  google::protobuf::io::CodedOutputStream output(&text);
+  output.SetSerializationDeterministic(true);
+  message.SerializeToCodedStream(&output);
+  output.Trim();
+  return bytes;
+}
+
+}  // namespace
+
+std::variant<CommandRequest, http::Response> parse_command_request(const Edge::CommandRoute& route,
+                                                                   const http::Request& request,
+                                                                   const std::string& caller_header,
+                                                                   google::protobuf::Message& command) {
+  const auto sent_key = request.header("idempotency-key");
+  const auto key = unquote_idempotency_key(sent_key);
+  if (!is_short_ascii(key))
+    return http::problem(
+        400, "The header Idempotency-Key is missing or malformed",
+        "Send a new unique value (a UUID; at most 255 printable ASCII characters) with each new request and the "
+        "same one when repeating it.");
+  std::string scope;
+  if (!caller_header.empty()) {
+    const auto caller = request.header(lower_case(caller_header));
+    if (!is_short_ascii(caller))
+      return http::problem(401, "Caller not identified",
+                           "The reverse proxy must name the caller in the header " + caller_header +
+                               " (at most 255 printable ASCII characters).");
+    scope = caller + "\n";  // neither caller nor key contains a line break
+  }
+  auto error = contract::read_json_message(request.body, command);
+  if (!error) error = route.complaint(command);
+  if (error) return http::problem(400, "The body is not a valid " + command.GetDescriptor()->name(), *error);
+  return CommandRequest{.idempotency_key = scope + key,
+                        .legacy_key = sent_key != key && is_short_ascii(sent_key) ? scope + sent_key : "",
+                        .hash = sha256(route.path + "\n" + deterministic_bytes(command)),
+                        .trace_context = next_traceparent(
+                            join_trace_context(request.header("traceparent"), request.header("tracestate")))};
+}
+
+}  // namespace quadrille::runtime

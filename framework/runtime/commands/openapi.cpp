@@ -1,0 +1,121 @@
+#include "runtime/commands/openapi.hpp"
+
+#include "contract/json_schema.hpp"
+#include "quadrille/exit_code.hpp"
+#include "quadrille/v1/options.pb.h"
+
+#include <nlohmann/json.hpp>
+
+#include <cctype>
+#include <iostream>
+#include <set>
+
+namespace quadrille::runtime {
+namespace {
+
+class OpenApiWriter {
+ public:
+  std::string write(const Participant& participant, const Edge& edge) {
+    auto& info = document_["info"];
+    info["title"] = participant.contract().file()->options().GetExtension(v1::participant).name();
+    info["version"] = participant.fingerprint().substr(0, 12);
+    for (const auto& route : edge.commands()) add_command(route);
+    for (const auto& route : edge.views()) add_view(route);
+    return document_.dump(2) + "\n";
+  }
+
+ private:
+  using Json = nlohmann::ordered_json;
+
+  void add_command(const Edge::CommandRoute& route) {
+    auto operation = Json::parse(R"({
+      "parameters": [{
+        "name": "Idempotency-Key", "in": "header", "required": true,
+        "description": "A unique value for each new request. Send the same value when you repeat a request.",
+        "schema": {"type": "string", "minLength": 1, "maxLength": 255}}],
+      "requestBody": {"required": true},
+      "responses": {"201": {
+        "description": "The command was accepted.",
+        "headers": {"Idempotency-Replayed": {
+          "description": "Present if this is the stored response to an earlier request.", "schema": {"const": "true"}}},
+        "content": {"application/json": {"schema": {"$ref": "#/components/schemas/quadrille.Accepted"}}}}}})");
+    operation["operationId"] = unique_id(route.step);
+    operation["requestBody"]["content"]["application/json"]["schema"] = schema(route.make()->GetDescriptor());
+    add_problem(operation, "400", "The Idempotency-Key or the body is invalid.");
+    add_problem(operation, "401", "The service expects a caller header, and the request has none.");
+    add_problem(operation, "409",
+                "The step recorded no event, or a request with this Idempotency-Key is still running.");
+    add_problem(operation, "413", "The body is too large.");
+    add_problem(operation, "415", "The Content-Encoding is not supported.");
+    add_problem(operation, "422", "The command was refused, or the Idempotency-Key was used for another request.");
+    add_operation(route.path, "post", std::move(operation));
+  }
+
+  void add_view(const Edge::ViewRoute& route) {
+    auto operation = Json::parse(R"({
+      "parameters": [{"name": "key", "in": "path", "required": true, "schema": {"type": "string"}}],
+      "responses": {"200": {"description": "The current state of the aggregate."}}})");
+    operation["operationId"] = unique_id("get" + route.path);
+    operation["responses"]["200"]["content"]["application/json"]["schema"] = schema(route.type);
+    add_problem(operation, "404", "No aggregate has this key.");
+    add_operation(route.path + "/{key}", "get", std::move(operation));
+  }
+
+  void add_operation(const std::string& path, const char* method, Json operation) {
+    add_problem(operation, "429", "The rate limit was exceeded. Repeat the request after Retry-After seconds.");
+    add_problem(operation, "503", "The service is unavailable. Repeat the request after Retry-After seconds.");
+    add_problem(operation, "default", "Another error.");
+    document_["paths"][path][method] = std::move(operation);
+  }
+
+  static void add_problem(Json& operation, const char* status, const char* description) {
+    auto& response = operation["responses"][status];
+    response["description"] = description;
+    response["content"]["application/problem+json"]["schema"]["$ref"] = "#/components/schemas/quadrille.Problem";
+  }
+
+  Json schema(const google::protobuf::Descriptor* type) {
+    return contract::add_schema(*type, contract::FieldNames::proto, document_["components"]["schemas"]);
+  }
+
+  /// Several routes can run the same step.
+  std::string unique_id(std::string name) {
+    for (auto& c : name)
+      if (std::isalnum(static_cast<unsigned char>(c)) == 0) c = '_';
+    auto id = name;
+    for (int suffix = 2; !ids_.insert(id).second; ++suffix) id = name + std::to_string(suffix);
+    return id;
+  }
+
+  std::set<std::string> ids_;
+  Json document_ = Json::parse(R"({
+    "openapi": "3.1.0", "info": {}, "paths": {},
+    "components": {"schemas": {
+      "quadrille.Accepted": {
+        "type": "object", "required": ["key", "saga_id"],
+        "properties": {"key": {"type": "string"}, "saga_id": {"type": "string"}}},
+      "quadrille.Problem": {
+        "type": "object", "required": ["type", "title", "status", "detail"],
+        "properties": {"type": {"type": "string"}, "title": {"type": "string"}, "status": {"type": "integer"},
+                       "detail": {"type": "string"}}}}}})");
+};
+
+}  // namespace
+
+std::string openapi_document(const Participant& participant, const Edge& edge) {
+  return OpenApiWriter().write(participant, edge);
+}
+
+int openapi_command(int argc, char** argv, const Participant& participant, const Edge& edge) {
+  if (argc > 2) {
+    const bool help = std::string_view(argv[2]) == "--help" || std::string_view(argv[2]) == "-h";
+    (help ? std::cout : std::cerr) << "Print the OpenAPI 3.1 document of this participant's HTTP API\n\n  " << argv[0]
+                                   << " openapi > openapi.json\n";
+    return help ? 0 : set_up_is_wrong;
+  }
+  if (std::cout << openapi_document(participant, edge) << std::flush) return 0;
+  std::cerr << "cannot write the OpenAPI document to standard output\n";
+  return set_up_is_wrong;
+}
+
+}  // namespace quadrille::runtime
