@@ -50,9 +50,9 @@ TEST(Sarif, FingerprintsAFindingByWhatTakesPartAndNotByLineOrWording) {
   other_step.about = {"order.Tire"};
   const auto results =
       run_of({finding(Severity::error, 1, "a"), finding(Severity::error, 99, "b"), other_saga, other_step})["results"];
-  EXPECT_EQ(results[0]["partialFingerprints"], results[1]["partialFingerprints"]);
-  EXPECT_NE(results[0]["partialFingerprints"], results[2]["partialFingerprints"]);
-  EXPECT_NE(results[0]["partialFingerprints"], results[3]["partialFingerprints"]);
+  EXPECT_EQ(results[0]["partialFingerprints"]["quadrille/v1"], results[1]["partialFingerprints"]["quadrille/v1"]);
+  EXPECT_NE(results[0]["partialFingerprints"]["quadrille/v1"], results[2]["partialFingerprints"]["quadrille/v1"]);
+  EXPECT_NE(results[0]["partialFingerprints"]["quadrille/v1"], results[3]["partialFingerprints"]["quadrille/v1"]);
 }
 
 TEST(Sarif, PutsTheSevereFirstAndCutsTheRest) {

@@ -245,8 +245,8 @@ TEST(Tool, SaysHowToGoOnWhenAnImportOrANameIsNotFound) {
   fs::copy(root() / "contracts" / "shop", folder.path() / "elsewhere", fs::copy_options::recursive);
   const auto lost = tool({"check", (folder.path() / "elsewhere").string()});
   EXPECT_EQ(lost.exit_code, 1);
-  EXPECT_NE(lost.output.find("File not found"), std::string::npos) << lost.output;
-  EXPECT_NE(lost.output.find("say by -I what imports are relative to"), std::string::npos) << lost.output;
+  EXPECT_NE(lost.output.find("was not found"), std::string::npos) << lost.output;
+  EXPECT_NE(lost.output.find("name its import root with -I"), std::string::npos) << lost.output;
   EXPECT_EQ(lost.output.find("already defined"), std::string::npos) << "ours must not stand in for the user's";
   fs::create_directories(folder.path() / "root");
   fs::rename(folder.path() / "elsewhere", folder.path() / "root" / "shop");

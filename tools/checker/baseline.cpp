@@ -1,8 +1,9 @@
 #include "checker/policy.hpp"
+#include "core/strict_json.hpp"
+#include "core/text_file.hpp"
 
 #include <nlohmann/json.hpp>
 
-#include <fstream>
 #include <stdexcept>
 
 namespace quadrille::checker {
@@ -14,9 +15,13 @@ constexpr const char* schema = "quadrille-baseline/1";
 Baseline::Baseline(const std::filesystem::path& file) {
   bool ours = false;
   try {
-    const auto document = nlohmann::json::parse(std::ifstream(file));
+    constexpr std::size_t max_mib = 64;
+    const auto document = parse_strict_json(read_text_file(file, max_mib));
     ours = document.at("schema") == schema;
     for (const auto& entry : document.at("findings")) known_.insert(entry.at("fingerprint").get<std::string>());
+  } catch (const JsonError& error) {
+    throw std::runtime_error("--baseline: " + file.string() + " is no baseline (" + error.what() +
+                             "); make one with --write-baseline FILE");
   } catch (const nlohmann::json::exception&) {
     ours = false;
   }

@@ -116,7 +116,7 @@ std::string as_json(const contract::Model& model, const std::vector<Metrics>& sa
   for (const auto& finding : findings) list.push_back(finding_json(finding));
   return ordered_json{
              {"schema", "quadrille-check/1"}, {"model", model_json(model)}, {"sagas", saga_list}, {"findings", list}}
-             .dump(2) +
+             .dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) +
          "\n";
 }
 

@@ -2,14 +2,24 @@
 #include "checker/rule_book.hpp"
 #include "checker/xml_text.hpp"
 
+#include <algorithm>
 #include <map>
 
 namespace quadrille::checker {
 namespace {
 
-std::string failure(const Finding& finding) {
-  return "      <failure type=\"" + std::string(name_of(finding.severity)) + "\" message=\"" +
-         xml_text(finding.message) + "\">" + xml_text(as_text({finding}, false)) + "</failure>\n";
+/// JUnit readers show only one failure for a test case, so it lists all findings of the rule.
+std::string failure(const std::vector<const Finding*>& findings) {
+  auto severity = Severity::off;
+  std::string details;
+  for (const auto* finding : findings) {
+    severity = std::max(severity, finding->severity);
+    details += as_text({*finding}, false);
+  }
+  auto message = findings.front()->message;
+  if (findings.size() > 1) message += " (and " + std::to_string(findings.size() - 1) + " more)";
+  return "      <failure type=\"" + std::string(name_of(severity)) + "\" message=\"" + xml_text(message) + "\">" +
+         xml_text(details) + "</failure>\n";
 }
 
 }  // namespace
@@ -34,7 +44,7 @@ std::string as_junit(const std::vector<Finding>& findings, const std::vector<std
         continue;
       }
       text += ">\n";
-      for (const auto* finding : found->second) text += failure(*finding);
+      text += failure(found->second);
       text += "    </testcase>\n";
     }
     text += "  </testsuite>\n";

@@ -1,6 +1,7 @@
 #include "checker/policy.hpp"
 
 #include "checker/rule_book.hpp"
+#include "core/text_file.hpp"
 #include "quadrille/policy/v1/policy.pb.h"
 
 #include <google/protobuf/io/tokenizer.h>
@@ -8,8 +9,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <fstream>
-#include <sstream>
 #include <stdexcept>
 
 namespace quadrille::checker {
@@ -23,8 +22,11 @@ class FirstComplaint final : public google::protobuf::io::ErrorCollector {
  public:
   explicit FirstComplaint(std::string file) : file_(std::move(file)) {}
   void AddError(int line, int column, const std::string& message) override {
-    if (first.empty())
-      first = file_ + ":" + std::to_string(line + 1) + ":" + std::to_string(column + 1) + ": " + message;
+    if (!first.empty()) return;
+    first = file_ + ":" + std::to_string(line + 1) + ":" + std::to_string(column + 1) + ": " +
+            (message.starts_with("Interpreting non ascii")
+                 ? "non-ASCII character outside a string, such as a no-break space or a typographic quote"
+                 : message);
   }
   std::string first;
 
@@ -80,17 +82,16 @@ Policy::Policy(Policy&&) noexcept = default;
 Policy& Policy::operator=(Policy&&) noexcept = default;
 
 Policy::Policy(const std::filesystem::path& file) : content_(std::make_unique<Content>()) {
-  std::ifstream input(file);
-  if (!input) throw std::runtime_error("--policy: cannot read " + file.string());
-  std::ostringstream text;
-  text << input.rdbuf();
+  constexpr std::size_t max_mib = 4;
+  const auto text = read_text_file(file, max_mib);
   content_->file = file.string();
   FirstComplaint complaints(content_->file);
   google::protobuf::TextFormat::ParseInfoTree places;
   google::protobuf::TextFormat::Parser parser;
+  parser.SetRecursionLimit(100);
   parser.RecordErrorsTo(&complaints);
   parser.WriteLocationsTo(&places);
-  if (!parser.ParseFromString(text.str(), &content_->policy))
+  if (!parser.ParseFromString(text, &content_->policy))
     throw std::runtime_error(complaints.first +
                              "\n  repair: write it as quadrille/policy/v1/policy.proto says, such as rule { "
                              "code: \"QDR178\" severity: OFF }");

@@ -1,15 +1,23 @@
 #include "checker/proto_files.hpp"
 
-#include "checker/file_keys.hpp"
-
 #include <algorithm>
-#include <fstream>
-#include <sstream>
+#include <set>
 #include <stdexcept>
 
 namespace quadrille::checker {
 
 namespace fs = std::filesystem;
+
+namespace {
+
+/// macOS leaves ._NAME beside a file, and Emacs .#NAME.
+bool is_proto_source(const fs::directory_entry& entry) {
+  const auto name = entry.path().filename().string();
+  return entry.path().extension() == ".proto" && !name.starts_with("._") && !name.starts_with(".#") &&
+         !entry.is_directory();
+}
+
+}  // namespace
 
 std::vector<fs::path> proto_files(const std::vector<fs::path>& paths) {
   std::set<fs::path> files;
@@ -23,23 +31,31 @@ std::vector<fs::path> proto_files(const std::vector<fs::path>& paths) {
       continue;
     }
     for (const auto& entry : fs::recursive_directory_iterator(path))
-      if (entry.path().extension() == ".proto") files.insert(fs::absolute(entry.path()).lexically_normal());
+      if (is_proto_source(entry)) files.insert(normal_path(entry.path()));
   }
   if (files.empty()) throw std::runtime_error("no .proto file in " + paths.front().string());
   return {files.begin(), files.end()};
 }
 
-void add_own_imports(std::string_view text, std::set<std::string>& imports) {
-  for (auto& name : imports_of(text))
-    if (!is_brought_along(name)) imports.insert(std::move(name));
+fs::path normal_path(const fs::path& path) {
+  const auto normal = fs::absolute(path).lexically_normal();
+  return normal.has_filename() ? normal : normal.parent_path();
 }
 
-fs::path guess_root(const std::set<std::string>& imports, const fs::path& first_path) {
-  auto start = fs::absolute(first_path).lexically_normal();
-  if (!fs::is_directory(start)) start = start.parent_path();
-  for (auto root = start; root != root.root_path(); root = root.parent_path())
-    if (std::ranges::all_of(imports, [&](const auto& name) { return fs::exists(root / name); })) return root;
-  return start;
+bool is_within(const fs::path& path, const fs::path& folder) {
+  return std::mismatch(folder.begin(), folder.end(), path.begin(), path.end()).first == folder.end();
+}
+
+bool is_file(const fs::path& path) {
+  std::error_code ignored;
+  return fs::is_regular_file(path, ignored);
+}
+
+bool is_import_name(const std::string& name) {
+  const auto enclosed = "/" + name + "/";
+  for (const auto* forbidden : {"//", "/./", "/../", "\\"})
+    if (enclosed.find(forbidden) != std::string::npos) return false;
+  return true;
 }
 
 bool is_descriptor_set(const fs::path& path) {
@@ -54,14 +70,6 @@ bool is_brought_along(const std::string& name) {
 std::string display_name(const fs::path& file) {
   const auto relative = file.lexically_relative(fs::current_path());
   return relative.empty() || *relative.begin() == ".." ? file.string() : relative.string();
-}
-
-std::string read_text(const fs::path& file) {
-  std::ifstream input(file, std::ios::binary);
-  if (!input || fs::is_directory(file)) throw std::runtime_error("cannot read " + file.string());
-  std::ostringstream text;
-  text << input.rdbuf();
-  return text.str();
 }
 
 }  // namespace quadrille::checker

@@ -1,9 +1,7 @@
 #pragma once
 
 #include <filesystem>
-#include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 /// Where .proto files are and what they are called.
@@ -13,12 +11,17 @@ namespace quadrille::checker {
 /// there or none of them holds any.
 [[nodiscard]] std::vector<std::filesystem::path> proto_files(const std::vector<std::filesystem::path>& paths);
 
-/// The nearest folder from `first_path` upwards below which everything is that is imported.
-[[nodiscard]] std::filesystem::path guess_root(const std::set<std::string>& imports,
-                                               const std::filesystem::path& first_path);
+/// Absolute, without dots and without a trailing slash.
+[[nodiscard]] std::filesystem::path normal_path(const std::filesystem::path& path);
 
-/// What a file imports, but for what we and protobuf bring along.
-void add_own_imports(std::string_view text, std::set<std::string>& imports);
+/// Whether `path` is `folder` or lies below it. Both are normal paths.
+[[nodiscard]] bool is_within(const std::filesystem::path& path, const std::filesystem::path& folder);
+
+/// False also where the path cannot be examined.
+[[nodiscard]] bool is_file(const std::filesystem::path& path);
+
+/// Whether protoc accepts the name in an import: relative, without backslashes, "." and "..".
+[[nodiscard]] bool is_import_name(const std::string& name);
 
 [[nodiscard]] bool is_descriptor_set(const std::filesystem::path& path);
 
@@ -27,7 +30,5 @@ void add_own_imports(std::string_view text, std::set<std::string>& imports);
 
 /// As a person in the current folder would name the file.
 [[nodiscard]] std::string display_name(const std::filesystem::path& file);
-
-[[nodiscard]] std::string read_text(const std::filesystem::path& file);
 
 }  // namespace quadrille::checker

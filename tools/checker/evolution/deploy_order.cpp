@@ -1,4 +1,5 @@
 #include "checker/evolution/evolution.hpp"
+#include "contract/fingerprint.hpp"
 
 #include <algorithm>
 #include <map>
@@ -98,7 +99,33 @@ bool same(const contract::Participant& one, const contract::Participant& other, 
          });
 }
 
+/// Unlike the fingerprint, this omits consumed events: a consumer needs no deployment when one of them gains a field.
+std::vector<std::string> own_declarations(const Version& version, const contract::Participant& participant) {
+  const auto& service = *version.pool.FindServiceByName(participant.service);
+  const auto& options = service.file()->options();
+  std::vector<std::string> parts{options.GetExtension(v1::participant).SerializeAsString(),
+                                 service.options().GetExtension(v1::orchestration).SerializeAsString()};
+  for (const auto& saga : options.GetRepeatedExtension(v1::saga)) parts.push_back(saga.SerializeAsString());
+  for (int i = 0; i < service.method_count(); ++i)
+    parts.push_back(service.method(i)->options().GetExtension(v1::step).SerializeAsString());
+  auto messages = said(participant);
+  for (const auto& step : participant.steps)
+    if (step.start == contract::Start::command) messages.insert(step.input);
+  for (const auto& name : messages)
+    if (const auto* type = version.pool.FindMessageTypeByName(name)) parts.push_back(contract::canonical_text(*type));
+  return parts;
+}
+
 }  // namespace
+
+std::set<std::string> changed_declarations(const Version& before, const Version& after) {
+  std::set<std::string> changed;
+  for (const auto& now : after.model.participants)
+    if (const auto* old = before.model.find_participant(now.name);
+        old != nullptr && own_declarations(before, *old) != own_declarations(after, now))
+      changed.insert(now.name);
+  return changed;
+}
 
 std::vector<checker::Finding> order_findings(const contract::Model& before, const contract::Model& after) {
   std::vector<checker::Finding> findings;
@@ -121,8 +148,9 @@ std::vector<checker::Finding> order_findings(const contract::Model& before, cons
   return findings;
 }
 
-std::vector<std::string> deploy_order(const contract::Model& before, const contract::Model& after) {
-  std::set<std::string> open;
+std::vector<std::string> deploy_order(const contract::Model& before, const contract::Model& after,
+                                      const std::set<std::string>& changed) {
+  auto open = changed;
   for (const auto& now : after.participants)
     if (const auto* old = before.find_participant(now.name); old == nullptr || !same(*old, now, before, after))
       open.insert(now.name);

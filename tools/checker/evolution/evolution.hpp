@@ -5,6 +5,7 @@
 
 #include <google/protobuf/descriptor.h>
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,15 @@ struct Version {
 /// changed, fields renamed or moved into or out of a oneof, numbers used again, events gone.
 [[nodiscard]] std::vector<checker::Finding> wire_changes(const Version& before, const Version& after);
 
+/// QDR173: changes to commands that break the requests of existing HTTP clients.
+[[nodiscard]] std::vector<checker::Finding> command_changes(const Version& before, const Version& after);
+
+/// QDR174: changes that JetStream or the contract registry refuses.
+[[nodiscard]] std::vector<checker::Finding> deployment_conflicts(const Version& before, const Version& after);
+
+/// The participants of both versions whose options, commands or emitted events differ at any depth.
+[[nodiscard]] std::set<std::string> changed_declarations(const Version& before, const Version& after);
+
 /// QDR174: what sagas in flight wait for and no longer get: steps or triggers gone, kinds changed, keys or subjects
 /// moved (errors); time limits shortened, new triggers, events no longer said (warnings).
 [[nodiscard]] std::vector<checker::Finding> flow_changes(const contract::Model& before, const contract::Model& after);
@@ -29,8 +39,10 @@ struct Version {
 [[nodiscard]] std::vector<checker::Finding> order_findings(const contract::Model& before, const contract::Model& after);
 
 /// Participants that changed, those first whose consumers have to be there before somebody speaks. A circle is cut at
-/// the participant that comes first by name; QDR175 has told of it.
-[[nodiscard]] std::vector<std::string> deploy_order(const contract::Model& before, const contract::Model& after);
+/// the participant that comes first by name; QDR175 has told of it. `changed` adds participants whose change the models
+/// do not show.
+[[nodiscard]] std::vector<std::string> deploy_order(const contract::Model& before, const contract::Model& after,
+                                                    const std::set<std::string>& changed = {});
 
 /// What runs once the candidate is deployed: its participants, events and sagas in place of those of the same name.
 [[nodiscard]] contract::Model merge(const contract::Model& deployed, const contract::Model& candidate);

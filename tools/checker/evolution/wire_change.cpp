@@ -23,6 +23,11 @@ class Comparison {
     for (int i = 0; i < before.reserved_range_count(); ++i) reserved(*before.reserved_range(i), after);
     for (int i = 0; i < after.field_count(); ++i) {
       const auto& added = *after.field(i);
+      const auto* old = before.FindFieldByNumber(added.number());
+      if (added.is_required() != (old != nullptr && old->is_required()))
+        tell(added.full_name(),
+             added.full_name() + " is required in only one version, which cannot parse events without it",
+             "keep the label of an existing field, and make a new field optional");
       if (before.FindFieldByNumber(added.number()) == nullptr && before.IsReservedNumber(added.number()))
         tell(added.full_name(),
              added.full_name() + " uses number " + std::to_string(added.number()) +

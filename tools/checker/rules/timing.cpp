@@ -71,7 +71,8 @@ void limits_that_contradict(const Context& context, const SagaFlow& saga) {
     }
     for (const auto& participant : graph.model().participants)
       for (const auto& consumer : participant.consumers) {
-        const auto patience = consumer.ack_wait * consumer.max_deliver;
+        const auto max_wait = std::chrono::milliseconds::max() / std::max(consumer.max_deliver, 1U);  // avoids overflow
+        const auto patience = std::clamp(consumer.ack_wait, -max_wait, max_wait) * consumer.max_deliver;
         if (patience <= timer.after) continue;
         const auto slow = std::ranges::find_if(saga.steps(), [&](Graph::Node node) {
           return graph.step(node).participant == participant.name && saga.reaches(timer.armed_by, node);

@@ -1,13 +1,13 @@
 #include "checker/check.hpp"
 
 #include "checker/evolution/evolution.hpp"
-#include "checker/load_cached.hpp"
 #include "checker/metrics.hpp"
 #include "checker/policy.hpp"
 #include "checker/report.hpp"
 #include "checker/sarif.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/output_format.hpp"
 #include "jetstream/tool_settings.hpp"
 #include "operations/inspect/inspect.hpp"
 #include "support/terminal/table.hpp"
@@ -23,7 +23,6 @@ namespace {
 
 struct CheckOptions {
   ContractArguments contracts;
-  std::filesystem::path cache;
   std::filesystem::path policy;
   std::filesystem::path baseline;
   std::filesystem::path write_baseline;
@@ -135,9 +134,7 @@ std::string report(const CheckOptions& options, const contract::Model& model,
 }
 
 int run(const CheckOptions& options) {
-  const auto reading = options.cache.empty() ? options.contracts.load().reading()
-                                             : checker::read_cached(options.contracts.paths,
-                                                                    options.contracts.import_roots, options.cache);
+  const auto reading = options.contracts.load().reading();
   const auto findings = judge(options, reading);
   auto inputs = options.contracts.paths;
   inputs.push_back(options.policy);
@@ -186,11 +183,12 @@ void add_check(CLI::App& app, int& exit_code) {
   command->add_option("--format", options->format, "text, json, sarif (2.1.0, for code scanning) or junit")
       ->check(CLI::IsMember({"text", "json", "sarif", "junit"}))
       ->capture_default_str();
-  command->add_option("-o,--output", options->output, "File to write; default: standard output");
+  command->add_option(
+      "-o,--output", options->output,
+      "File to write, whose extension selects the format unless --format is given; default: standard output");
   command->add_flag("--strict", options->strict, "Warnings fail, too");
   command->add_flag("--metrics", options->metrics, "Also tells the numbers of each saga (json always does)");
-  command->add_option("--cache", options->cache,
-                      "Keeps here what unchanged .proto files say, for the next run; made where it is missing");
+  command->add_option("--cache")->description("Has no effect; accepted for existing scripts")->type_name("TEXT");
   command
       ->add_option("--server", options->server,
                    "Also compares streams and consumers of this NATS server with what the contracts ask for; give "
@@ -206,7 +204,11 @@ void add_check(CLI::App& app, int& exit_code) {
   command->add_option("--baseline", options->baseline, "Findings that are known and do not count")
       ->check(CLI::ExistingFile);
   command->add_option("--write-baseline", options->write_baseline, "Writes the findings there are, to be known later");
-  command->callback([options, &exit_code] { exit_code = run(*options); });
+  command->callback([options, command, &exit_code] {
+    infer_format(*command, options->output, {{".json", "json"}, {".sarif", "sarif"}, {".xml", "junit"}},
+                 options->format);
+    exit_code = run(*options);
+  });
 }
 
 }  // namespace quadrille::tool

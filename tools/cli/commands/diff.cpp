@@ -40,13 +40,19 @@ bool any_error(const std::vector<Finding>& findings) {
 
 std::vector<Finding> changes(const evolution::Version& before, const evolution::Version& after) {
   auto findings = evolution::wire_changes(before, after);
+  for (auto& finding : evolution::command_changes(before, after)) findings.push_back(std::move(finding));
+  for (auto& finding : evolution::deployment_conflicts(before, after)) findings.push_back(std::move(finding));
   for (auto& finding : evolution::flow_changes(before.model, after.model)) findings.push_back(std::move(finding));
   for (auto& finding : evolution::order_findings(before.model, after.model)) findings.push_back(std::move(finding));
   return findings;
 }
 
-std::string order_text(const contract::Model& before, const contract::Model& after) {
-  const auto order = evolution::deploy_order(before, after);
+evolution::Version version_of(const Contracts& contracts) { return {contracts.reading().model, contracts.pool()}; }
+
+/// `result` is the whole system after the deployment.
+std::string order_text(const Contracts& before, const Contracts& after, const contract::Model& result) {
+  const auto changed = evolution::changed_declarations(version_of(before), version_of(after));
+  const auto order = evolution::deploy_order(before.reading().model, result, changed);
   if (order.empty()) return "nothing to deploy: no participant changed\n";
   std::string text = "deploy in this order:";
   for (const auto& name : order) text += " " + name;
@@ -121,8 +127,8 @@ int run_diff(const DiffOptions& options) {
   const auto before = load(options, options.before);
   const auto after = load(options, options.after);
   if (report_faults(before) || report_faults(after)) return 1;
-  const auto findings = changes({before.reading().model, before.pool()}, {after.reading().model, after.pool()});
-  return print(options, findings, order_text(before.reading().model, after.reading().model));
+  const auto findings = changes(version_of(before), version_of(after));
+  return print(options, findings, order_text(before, after, after.reading().model));
 }
 
 /// Only what the candidate brings is compared; what it leaves alone stays deployed.
@@ -203,8 +209,10 @@ int run_can_deploy(const DiffOptions& options) {
   std::string closing;
   const auto& traffic = options.traffic;
   if (traffic.is_set()) closing += stranded(options, old_model, together, findings);
+  add(evolution::command_changes(version_of(deployed), version_of(candidate)));
+  add(evolution::deployment_conflicts(version_of(deployed), version_of(candidate)));
   add(found_together(old_model, together));
-  closing += order_text(old_model, together);
+  closing += order_text(deployed, candidate, together);
   closing += any_error(findings) ? "NO: it cannot be deployed as it is\n" : "yes: it can be deployed\n";
   return print(options, findings, closing);
 }
@@ -225,7 +233,7 @@ void add_diff(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<DiffOptions>();
   auto* command = app.add_subcommand(
       "diff",
-      "Tells what a new version of the contracts breaks: stored events and messages on their way (QDR173), sagas in "
+      "Tells what a new version of the contracts breaks: stored events, messages and HTTP commands (QDR173), sagas in "
       "flight (QDR174),\n"
       "and what has to be deployed before what (QDR175).\n\n"
       "  quadrille diff contracts/published/1.4.binpb contracts/shop\n\n"

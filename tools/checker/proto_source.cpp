@@ -1,0 +1,83 @@
+#include "checker/proto_source.hpp"
+
+#include "checker/proto_files.hpp"
+#include "contract/unsupported.hpp"
+#include "core/text_file.hpp"
+#include "core/utf8.hpp"
+
+#include <google/protobuf/compiler/parser.h>
+#include <google/protobuf/io/tokenizer.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+
+namespace quadrille::checker {
+namespace {
+
+using google::protobuf::io::Tokenizer;
+
+/// Ignores errors: the import of the file reports them.
+struct QuietTokenizer final : google::protobuf::io::ErrorCollector {
+  explicit QuietTokenizer(std::string_view text)
+      : input(text.data(), static_cast<int>(text.size())), tokens(&input, this) {}
+  void AddError(int, int, const std::string&) override {}
+
+  google::protobuf::io::ArrayInputStream input;
+  Tokenizer tokens;
+};
+
+std::optional<contract::Fault> token_fault(const std::string& name, std::string_view text) {
+  constexpr int max_depth = 100;  // the parser recurses without a limit
+  constexpr int max_tokens = 500'000;
+  if (text.starts_with(utf8_bom)) text.remove_prefix(utf8_bom.size());
+  QuietTokenizer source(text);
+  const auto& token = source.tokens.current();
+  const auto here = [&] { return contract::Location{name, token.line + 1, token.column + 1}; };
+  for (int depth = 0, count = 0; source.tokens.Next(); ++count) {
+    if (count == 0 && token.text == "edition" && source.tokens.Next() && source.tokens.Next())
+      return contract::edition_fault(here(), to_text(token.text));
+    if (count == max_tokens)
+      return contract::Fault{here(), "the file has more than " + std::to_string(max_tokens) + " tokens",
+                             "split the file"};
+    if (token.type != Tokenizer::TYPE_SYMBOL) continue;
+    const auto symbol = static_cast<unsigned char>(token.text.front());
+    if (symbol >= 0x80)
+      return contract::Fault{
+          here(), "non-ASCII character outside a string or comment, such as a no-break space or a typographic quote",
+          "retype it with plain spaces, quotes and letters"};
+    if (symbol == '{' || symbol == '<') ++depth;
+    if ((symbol == '}' || symbol == '>') && depth > 0) --depth;
+    if (depth > max_depth)
+      return contract::Fault{here(), "declarations are nested deeper than " + std::to_string(max_depth) + " levels",
+                             "declare the inner messages at the top level"};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+ProtoSource::ProtoSource(const std::filesystem::path& file) {
+  constexpr std::size_t max_mib = 8;
+  text = read_file_bytes(file, max_mib);
+  const auto name = display_name(file);
+  // These are refused and not converted, because protoc has to read the same file in the build.
+  if (const auto encoding = wide_encoding(text); !encoding.empty())
+    fault = {{name, 1, 1}, "the file is " + encoding + ", which protoc does not read", "save it as UTF-8"};
+  else if (const auto cr = text.find('\r'); cr != std::string::npos && text.find("//") != std::string::npos &&
+                                            text.find('\n') >= text.size() - 1 && cr + 2 < text.size())
+    fault = {{name, 1, 1},
+             "lines end with CR alone, so protoc reads everything after the first // as a comment",
+             "save the file with LF or CR LF line ends"};
+  else
+    fault = token_fault(name, text);
+}
+
+google::protobuf::FileDescriptorProto ProtoSource::declarations() const {
+  google::protobuf::FileDescriptorProto file;
+  if (fault) return file;
+  const google::protobuf::LogSilencer silence;  // the parser logs a missing syntax statement
+  QuietTokenizer source(text);
+  google::protobuf::compiler::Parser().Parse(&source.tokens, &file);
+  file.clear_source_code_info();
+  return file;
+}
+
+}  // namespace quadrille::checker
