@@ -1,10 +1,15 @@
 #pragma once
 
+#include "contract/model.hpp"
+
 #include <google/protobuf/compiler/code_generator.h>
 
 #include <string>
 
 namespace quadrille {
+
+/// Faults as the error text that protoc prints.
+[[nodiscard]] std::string fault_text(const std::vector<contract::Fault>& faults);
 
 /// Writes `x.quadrille.hpp` beside `x.pb.h`: one abstract class template per participant over its aggregate's state,
 /// one pure virtual function per step. A contract with a fault is refused with file:line, what is wrong, how to repair

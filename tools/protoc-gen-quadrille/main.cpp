@@ -1,11 +1,14 @@
 // protoc plugin: for each file that declares a participant, the header with the base class of its steps.
 //   protoc --plugin=protoc-gen-quadrille --quadrille_out=OUT -I contracts contracts/shop/payment/v1/payment.proto
+#include "contract/unsupported.hpp"
 #include "generator.hpp"
 #include "runtime/config/manual.hpp"
 
 #include <google/protobuf/compiler/plugin.h>
+#include <google/protobuf/compiler/plugin.pb.h>
 
 #include <iostream>
+#include <iterator>
 #include <string>
 
 namespace {
@@ -29,10 +32,28 @@ int tell_about_itself(int argc, char** argv) {
   return 0;
 }
 
+/// Like Protobuf's PluginMain(), but checks the files before their descriptors are built. Returns the error, if any.
+std::string answer_request() {
+  namespace compiler = google::protobuf::compiler;
+  const std::string bytes(std::istreambuf_iterator<char>(std::cin), {});
+  compiler::CodeGeneratorRequest request;
+  if (quadrille::contract::parse_without_options(bytes, request))
+    for (const auto& file : request.proto_file())
+      if (const auto fault = quadrille::contract::unsupported(file)) return quadrille::fault_text({*fault});
+  if (!request.ParseFromString(bytes)) return "cannot parse the request from protoc; `quadrille check` names the cause";
+  compiler::CodeGeneratorResponse response;
+  std::string error;
+  if (!compiler::GenerateCode(request, quadrille::StepsGenerator(), &response, &error))
+    return error.empty() ? "cannot build the descriptors of the request" : error;
+  return response.SerializeToOstream(&std::cout) && std::cout.flush() ? "" : "cannot write the response";
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   if (argc > 1) return tell_about_itself(argc, argv);
-  const quadrille::StepsGenerator generator;
-  return google::protobuf::compiler::PluginMain(argc, argv, &generator);
+  const auto error = answer_request();
+  if (error.empty()) return 0;
+  std::cerr << "protoc-gen-quadrille: " << error << "\n";
+  return 1;
 }

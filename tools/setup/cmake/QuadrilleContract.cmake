@@ -4,6 +4,37 @@
 include_guard(GLOBAL)
 cmake_policy(SET CMP0116 NEW)  # what protoc says of imports is understood, whatever the policies of who includes this
 
+# The release in a Protobuf version: 21 for 3.21.12, and 25 for both 4.25.1 (the library) and 25.1 (protoc).
+function(quadrille_protobuf_release result version)
+  string(REGEX MATCH "^([0-9]\\.)?([0-9]+)" ignored "${version}")
+  set(${result} "${CMAKE_MATCH_2}" PARENT_SCOPE)
+endfunction()
+
+# Stops the configuration unless protoc, libprotobuf and an installed Quadrille belong to one Protobuf release.
+function(quadrille_check_protobuf)
+  if(NOT Protobuf_VERSION)
+    return()
+  endif()
+  quadrille_protobuf_release(library "${Protobuf_VERSION}")
+  quadrille_protobuf_release(built_with "${QUADRILLE_PROTOBUF_VERSION}")
+  if(built_with AND NOT built_with EQUAL library)
+    message(FATAL_ERROR "Quadrille was built with Protobuf ${QUADRILLE_PROTOBUF_VERSION}, but this project found "
+      "${Protobuf_VERSION}. Set Protobuf_ROOT to the matching installation in a new build folder, or rebuild Quadrille.")
+  endif()
+  get_target_property(imported protobuf::protoc IMPORTED)
+  if(NOT imported)  # built by this project, together with its library
+    return()
+  endif()
+  get_target_property(protoc protobuf::protoc LOCATION)
+  execute_process(COMMAND "${protoc}" --version OUTPUT_VARIABLE output ERROR_QUIET)
+  string(REGEX MATCH "[0-9][0-9.]*" version "${output}")
+  quadrille_protobuf_release(compiler "${version}")
+  if(NOT compiler EQUAL library)
+    message(FATAL_ERROR "${protoc} reports version '${version}', but libprotobuf is ${Protobuf_VERSION}, so generated code "
+      "would not compile. Set Protobuf_PROTOC_EXECUTABLE to the protoc of that library.")
+  endif()
+endfunction()
+
 # Lets protoc write ENDINGS of a file, and do so again when the file has changed, or anything that it imports. `written`
 # gets what that is.
 function(quadrille_protoc written proto)
@@ -34,6 +65,10 @@ function(quadrille_messages target)
   if(NOT arg_IMPORT_DIR)
     set(arg_IMPORT_DIR ${CMAKE_CURRENT_SOURCE_DIR})
   endif()
+  if(NOT TARGET protobuf::protoc)
+    message(FATAL_ERROR "protoc was not found. Install protobuf-compiler, or set Protobuf_PROTOC_EXECUTABLE.")
+  endif()
+  quadrille_check_protobuf()
   set(out ${CMAKE_CURRENT_BINARY_DIR}/generated)
   file(MAKE_DIRECTORY ${out})
   add_library(${target} STATIC ${arg_PROTOS})
