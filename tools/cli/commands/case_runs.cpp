@@ -70,7 +70,11 @@ class Batches {
   }
   void flush() {
     if (waiting_.empty()) return;
-    for (const auto& report : cases::run(program_, waiting_)) tally_.add(report);
+    auto reports = cases::run(program_, waiting_);
+    for (std::size_t i = 0; i < reports.size(); ++i) {
+      if (reports[i].could_not().empty()) reports[i].set_could_not(cases::why_incomplete(waiting_.at(i), reports[i]));
+      tally_.add(reports[i]);
+    }
     waiting_.clear();
   }
 
@@ -169,6 +173,11 @@ void add_run(CLI::App& cases, int& exit_code) {
                                                 : terminal::printable_lines(casefile::as_text(report)));
         exit_code = std::max(exit_code, exit_code_of(report));
       }
+      for (std::size_t i = 0; i < reports.size(); ++i)
+        if (const auto why = cases::why_incomplete(all.at(i), reports[i]); !why.empty()) {
+          std::cerr << terminal::printable("quadrille: saga " + reports[i].saga_id() + ": " + why) << "\n";
+          exit_code = 2;
+        }
     }
   });
 }

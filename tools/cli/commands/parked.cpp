@@ -3,6 +3,8 @@
 #include "cli/commands/nats_arguments.hpp"
 #include "cli/commands/person.hpp"
 #include "core/reason.hpp"
+#include "core/strict_json.hpp"
+#include "core/text_file.hpp"
 #include "operations/admin/members.hpp"
 #include "operations/admin/show.hpp"
 #include "operations/asking/asker.hpp"
@@ -13,7 +15,8 @@
 #include "support/terminal/table.hpp"
 #include "support/terminal/watch.hpp"
 
-#include <fstream>
+#include <nlohmann/json.hpp>
+
 #include <iostream>
 #include <iterator>
 #include <memory>
@@ -170,16 +173,22 @@ int act(const ParkedOptions& options, Ask asked, const std::string& done) {
   return 1;
 }
 
-std::string content(const std::string& file) {
-  std::ifstream input(file, std::ios::binary);
-  return {std::istreambuf_iterator<char>(input), {}};
+std::string read_payload_file(const std::string& file) {
+  constexpr std::size_t max_mib = 4;
+  auto text = read_text_file(file, max_mib);
+  try {
+    static_cast<void>(parse_strict_json(text));
+  } catch (const JsonError& error) {
+    throw std::runtime_error(file + ": " + error.what());
+  }
+  return text;
 }
 
 int retry(const ParkedOptions& options) {
   Ask asked;
   if (!options.message.empty()) {
     asked.mutable_retry()->set_message_id(options.message);
-    if (!options.payload.empty()) asked.mutable_retry()->set_payload_json(content(options.payload));
+    if (!options.payload.empty()) asked.mutable_retry()->set_payload_json(read_payload_file(options.payload));
     return act(options, asked, "tried again");
   }
   if (!options.all || (options.reason.empty() && options.reason_class.empty()))

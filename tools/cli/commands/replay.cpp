@@ -88,7 +88,8 @@ void keep_as_of(const std::string& time, std::vector<Event>& events) {
   if (time.empty()) return;
   const auto until = from_rfc3339(time);
   if (!until)
-    throw std::runtime_error("--as-of '" + time + "' is not a time in UTC such as 2026-12-01T10:48:11.000123Z");
+    throw std::runtime_error("--as-of '" + time +
+                             "' is not an RFC 3339 time with Z or an offset, such as 2026-12-01T10:48:11.000123Z");
   std::erase_if(events, [&](const Event& event) { return event.recorded_at > *until; });
 }
 
@@ -234,7 +235,7 @@ void add_replay(CLI::App& app, int& exit_code) {
       ->check(CLI::ExistingFile)
       ->excludes(saga)
       ->excludes(id);
-  command->add_option("--as-of", options->as_of, "Only what was recorded by then, RFC 3339 in UTC");
+  command->add_option("--as-of", options->as_of, "Only what was recorded by then, RFC 3339 with Z or an offset");
   command->add_flag("--follow", options->follow,
                     "Tells the saga as its events come, until one ends it; with --format json one object a line");
   command->add_flag("--step", options->step, "Walks through the saga event by event");

@@ -43,12 +43,14 @@ void add_window(CLI::App& command, archive::Window& window, const std::string& w
   const auto parse = [](const std::string& option, std::optional<TimePoint>& time) {
     return [option, &time](const std::string& text) {
       time = from_rfc3339(text);
-      if (!time) throw CLI::ValidationError(option, "'" + text + "' is not a time in UTC such as 2026-12-01T10:48:11Z");
+      if (!time)
+        throw CLI::ValidationError(
+            option, "'" + text + "' is not an RFC 3339 time with Z or an offset, such as 2026-12-01T10:48:11Z");
     };
   };
   command
       .add_option_function<std::string>("--from", parse("--from", window.from),
-                                        what + " then or later, RFC 3339 in UTC")
+                                        what + " then or later, RFC 3339 with Z or an offset")
       ->type_name("TIME");
   command.add_option_function<std::string>("--to", parse("--to", window.to), what + " before then")->type_name("TIME");
 }

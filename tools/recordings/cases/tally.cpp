@@ -1,6 +1,7 @@
 #include "recordings/cases/tally.hpp"
 
 #include "core/short_name.hpp"
+#include "core/timestamp.hpp"
 #include "recordings/casefile/report_text.hpp"
 
 #include <nlohmann/json.hpp>
@@ -36,6 +37,21 @@ bool is_finding(const Run& run) {
 
 }  // namespace
 
+std::string why_incomplete(const casefile::v1::Case& one, const Report& report) {
+  if (!report.variation().empty() || casefile::has_findings(report)) return {};
+  for (const auto& run : report.run()) {
+    if (run.verdict() != casefile::v1::NOT_RUN) continue;
+    // Events that other sagas left in a shared stream only rebuild the state, and are never run.
+    for (const auto& event : one.event())
+      if (event.saga_id() == one.header().saga_id() && event.source() == report.participant() &&
+          to_time(event.recorded_at()) == to_time(run.at()))
+        return "no step was run for " + names(run.recorded()) +
+               ": the recording lacks its trigger (use --nats-url or an archive of the stream), or the program lacks "
+               "the step";
+  }
+  return {};
+}
+
 void Tally::add(const Report& report) {
   ++sagas_;
   const auto count = [&](Change& change) {
@@ -51,14 +67,18 @@ void Tally::add(const Report& report) {
     if (is_finding(run)) changes.insert(change_of(run));
   }
   for (const auto& change : changes) count(changes_[change]);
+  const auto same = [](const Run& run) { return run.verdict() == casefile::v1::SAME; };
+  if (!casefile::has_findings(report) && std::ranges::none_of(report.run(), same)) ++not_compared_;
   if (casefile::has_findings(report) && differ_++ < most_) differing_.push_back(report);
 }
 
 std::string Tally::as_text() const {
   std::string text = participant_ + ", " + std::to_string(sagas_) +
-                     " sagas: " + std::to_string(sagas_ - differ_ - could_not_) + " the same, " +
+                     " sagas: " + std::to_string(sagas_ - differ_ - could_not_ - not_compared_) + " the same, " +
                      std::to_string(differ_) + " not, " + std::to_string(could_not_) + " could not be run\n";
-  text += "steps:";
+  if (not_compared_ > 0)
+    text += std::to_string(not_compared_) + " not compared: " + participant_ + " finished no step in them\n";
+  text += runs_.empty() ? "steps: none" : "steps:";
   for (const auto& [verdict, runs] : runs_)
     text += std::string(runs == runs_.begin()->second && verdict == runs_.begin()->first ? " " : ", ") +
             std::to_string(runs) + " " + casefile::name_of(verdict);
@@ -76,11 +96,9 @@ std::string Tally::as_text() const {
 }
 
 std::string Tally::as_json() const {
-  nlohmann::ordered_json json{{"participant", participant_},
-                              {"sagas", sagas_},
-                              {"same", sagas_ - differ_ - could_not_},
-                              {"differ", differ_},
-                              {"could_not", could_not_}};
+  nlohmann::ordered_json json{
+      {"participant", participant_}, {"sagas", sagas_},         {"same", sagas_ - differ_ - could_not_ - not_compared_},
+      {"differ", differ_},           {"could_not", could_not_}, {"not_compared", not_compared_}};
   json["steps"] = nlohmann::ordered_json::object();
   for (const auto& [verdict, runs] : runs_) json["steps"][casefile::name_of(verdict)] = runs;
   json["changes"] = nlohmann::ordered_json::array();

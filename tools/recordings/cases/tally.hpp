@@ -10,6 +10,9 @@
 
 namespace quadrille::cases {
 
+/// Why a report without findings does not show that the saga is unchanged; empty if every recorded step was run.
+[[nodiscard]] std::string why_incomplete(const casefile::v1::Case& one, const casefile::v1::Report& report);
+
 /// What a program of today does with many recorded sagas. Memory does not grow with them.
 class Tally {
  public:
@@ -20,8 +23,8 @@ class Tally {
 
   [[nodiscard]] bool has_findings() const { return differ_ > 0; }
   [[nodiscard]] std::size_t sagas() const { return sagas_; }
-  /// Some could not be run at all.
-  [[nodiscard]] bool is_partial() const { return could_not_ > 0; }
+  /// Some could not be run, or none was compared.
+  [[nodiscard]] bool is_partial() const { return could_not_ > 0 || not_compared_ == sagas_; }
   /// Counts, which outcomes change how often, and the first sagas that differ in full.
   [[nodiscard]] std::string as_text() const;
   [[nodiscard]] std::string as_json() const;
@@ -36,6 +39,7 @@ class Tally {
   std::size_t sagas_ = 0;
   std::size_t differ_ = 0;
   std::size_t could_not_ = 0;
+  std::size_t not_compared_ = 0;  ///< sagas without a finished step of this participant
   std::map<casefile::v1::Verdict, std::size_t> runs_;
   std::map<std::string, Change> changes_;
   std::map<std::string, Change> reasons_;  ///< why not

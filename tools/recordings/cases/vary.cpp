@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <stdexcept>
 #include <utility>
 
@@ -96,10 +97,17 @@ void set_fields(casefile::v1::Case& one, const std::vector<Change>& changes) {
 }
 
 casefile::v1::Case vary(casefile::v1::Case one, const std::string& participant, const std::vector<Change>& changes) {
-  for (const auto& change : changes)
-    if (std::ranges::none_of(one.event(), [&](const auto& event) { return is_meant(change, one, event); }))
+  for (const auto& change : changes) {
+    std::set<std::string> types;
+    for (const auto& event : one.event())
+      if (is_meant(change, one, event)) types.insert(event.type());
+    if (types.size() > 1)
+      throw std::runtime_error("'" + change.event + "' is ambiguous: the case holds " + *types.begin() + " and " +
+                               *types.rbegin() + "; name the event by its id");
+    if (types.empty())
       throw std::runtime_error("the case holds no event '" + change.event +
                                "'; name one by its id or by its type without the package, as `case show` has them");
+  }
   auto variation = hearing(one, changes);
   variation.set_participant(participant);
   *one.mutable_header()->mutable_variation() = std::move(variation);

@@ -1,66 +1,58 @@
 #include "recordings/traffic/ndjson.hpp"
 
+#include "core/text_file.hpp"
 #include "core/time_text.hpp"
+#include "core/trace_context.hpp"
 #include "recordings/traffic/base64.hpp"
+#include "recordings/traffic/event_json.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <limits>
 #include <stdexcept>
 #include <vector>
 
 namespace quadrille::traffic {
 namespace {
 
-template <class Number>
-Number count(const nlohmann::json& value, const std::string& field) {
-  constexpr std::uint64_t most = std::numeric_limits<Number>::max();
-  if (!value.is_number_unsigned() || value.get<std::uint64_t>() > most)
-    throw std::runtime_error(field + " is not a whole number from 0 to " + std::to_string(most) + ": " + value.dump());
-  return value.get<Number>();
+/// Reads a line that ends with LF, CR LF or CR. Returns the number of bytes consumed, 0 at the end of the input.
+std::streamoff read_line(std::istream& input, std::string& line) {
+  constexpr std::size_t max_line_bytes = 16U << 20U;
+  auto& buffer = *input.rdbuf();
+  line.clear();
+  for (auto c = buffer.sbumpc(); c != std::istream::traits_type::eof(); c = buffer.sbumpc()) {
+    if (c == '\r' && buffer.sgetc() == '\n') {
+      buffer.sbumpc();
+      return std::ssize(line) + 2;
+    }
+    if (c == '\r' || c == '\n') return std::ssize(line) + 1;
+    if (line.size() == max_line_bytes)
+      throw std::runtime_error("the line is longer than the limit of 16 MiB; write one event on each line");
+    line += static_cast<char>(c);
+  }
+  return std::ssize(line);
 }
 
-TimePoint time(const nlohmann::json& value, const std::string& field) {
-  const auto time = from_rfc3339(value.get<std::string>());
-  if (!time) throw std::runtime_error(field + " is not RFC 3339");
-  return *time;
-}
-
-Event parse(const std::string& line) {
-  const auto json = nlohmann::json::parse(line);
-  Event event;
-  event.id = json.at("id");
-  event.type = json.at("type");
-  event.source = json.at("source");
-  event.subject = json.value("subject", "");
-  event.stream = StreamName::parse(json.at("stream").get<std::string>());
-  event.version = count<std::uint64_t>(json.at("version"), "version");
-  event.saga_id = json.at("saga");
-  event.causation_id = json.value("cause", "");
-  event.hops = count<std::uint32_t>(json.value("hops", nlohmann::json(0U)), "hops");
-  event.contract = json.value("contract", "");
-  event.traceparent = json.value("traceparent", "");
-  event.recorded_at = time(json.at("time"), "time");
-  event.attempt = std::max(count<std::uint32_t>(json.value("attempt", nlohmann::json(1U)), "attempt"), 1U);
-  if (json.contains("published")) event.published_at = time(json["published"], "published");
-  auto payload = from_base64(json.value("payload", ""));
-  if (!payload) throw std::runtime_error("payload is not base64");
-  event.payload = std::move(*payload);
-  return event;
+/// Any line can begin with a byte order mark, because files get concatenated. 0x1A ends a DOS text file.
+std::string_view line_content(std::string_view line) {
+  if (line.starts_with(utf8_bom)) line.remove_prefix(utf8_bom.size());
+  line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
+  return line.substr(0, line.find_last_not_of(" \t\x1a") + 1);
 }
 
 /// Each event with where its line begins.
 void each_line(std::istream& input, const std::string& name,
                const std::function<void(const Event&, std::streamoff)>& take) {
-  std::size_t number = 0;
-  std::streamoff at = 0;
-  for (std::string line; std::getline(input, line); at += static_cast<std::streamoff>(line.size()) + 1) {
-    ++number;
-    if (line.empty()) continue;
+  std::string line;
+  std::streamoff next = 0;
+  for (std::size_t number = 1;; ++number) {
+    const auto at = next;
     Event event;
     try {
-      event = parse(line);
+      next += read_line(input, line);
+      if (next == at) return;
+      if (line_content(line).empty()) continue;
+      event = event_from_json(line_content(line));
     } catch (const std::exception& error) {
       throw std::runtime_error(name + ":" + std::to_string(number) + ": no event: " + error.what());
     }
@@ -71,6 +63,7 @@ void each_line(std::istream& input, const std::string& name,
 }  // namespace
 
 std::string to_ndjson(const Event& event) {
+  const auto trace = split_trace_context(event.traceparent);
   nlohmann::ordered_json json{{"id", event.id},
                               {"type", event.type},
                               {"source", event.source},
@@ -81,9 +74,10 @@ std::string to_ndjson(const Event& event) {
                               {"cause", event.causation_id},
                               {"hops", event.hops},
                               {"contract", event.contract},
-                              {"traceparent", event.traceparent},
+                              {"traceparent", trace.traceparent},
                               {"time", to_rfc3339(event.recorded_at)},
                               {"payload", to_base64(event.payload)}};
+  if (!trace.tracestate.empty()) json["tracestate"] = trace.tracestate;
   if (event.attempt > 1) json["attempt"] = event.attempt;
   if (event.published_at != TimePoint{}) json["published"] = to_rfc3339(event.published_at);
   return json.dump();
@@ -109,8 +103,8 @@ void read_ndjson_by_time(std::istream& input, const std::string& name, const std
   std::string line;
   for (const auto& place : places) {
     input.seekg(place.line);
-    std::getline(input, line);
-    take(parse(line));
+    read_line(input, line);
+    take(event_from_json(line_content(line)));
   }
 }
 

@@ -12,8 +12,8 @@
 #include <filesystem>
 #include <fstream>
 #include <optional>
-#include <sstream>
 #include <stdexcept>
+#include <vector>
 
 namespace quadrille::traffic {
 namespace {
@@ -60,9 +60,10 @@ void read_file(const Source& source, const std::function<void(const Event&)>& ta
   if (source.any_order) return read_ndjson(input, source.file, take);
   // Whoever wrote it may have written in any order; causes come first by their time.
   if (std::filesystem::is_regular_file(source.file)) return read_ndjson_by_time(input, source.file, take);
-  std::stringstream kept;  // a pipe is read once
-  kept << input.rdbuf();
-  read_ndjson_by_time(kept, source.file, take);
+  std::vector<Event> events;  // a pipe is read once
+  read_ndjson(input, source.file, [&](const Event& event) { events.push_back(event); });
+  std::ranges::stable_sort(events, {}, &Event::recorded_at);
+  for (const auto& event : events) take(event);
 }
 
 }  // namespace
