@@ -39,6 +39,8 @@ void draw(const ConformOptions& options, const checker::Graph& graph, const std:
   const auto saga = std::ranges::find_if(
       sagas, [&](const checker::SagaView& view) { return options.saga.empty() || view.name == options.saga; });
   if (saga == sagas.end()) throw std::runtime_error("--saga " + options.saga + ": no contract declares it");
+  if (options.saga.empty() && sagas.size() > 1)
+    std::cerr << "warning: drawing saga " << terminal::printable(saga->name) << "; choose another with --saga\n";
   const auto drawing = conform::overlay(graph, *saga, report);
   const auto read = inputs(options.traffic, options.contracts.paths);
   const auto extension = options.graph.extension();

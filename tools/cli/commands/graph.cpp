@@ -1,6 +1,7 @@
 #include "checker/check.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/output_format.hpp"
 #include "diagrams/graph/drawing.hpp"
 #include "diagrams/graph/scenario.hpp"
 #include "diagrams/report/report.hpp"
@@ -45,24 +46,39 @@ graph::Drawing draw_around(const checker::Graph& graph, std::string what) {
       throw std::runtime_error("--view event:" + what + ": the depth is a number from 1");
     what.resize(colon);
   }
-  for (const auto node : graph.all_events())
-    if (graph.event(node).name == what || graph.event(node).short_name == what)
-      return graph::draw_neighbourhood(graph, node, depth);
+  std::vector<checker::Graph::Node> matches;
+  std::string names;
+  for (const auto node : graph.all_events()) {
+    if (graph.event(node).name == what) return graph::draw_neighbourhood(graph, node, depth);
+    if (graph.event(node).short_name != what) continue;
+    matches.push_back(node);
+    names += " " + graph.event(node).name;
+  }
+  if (matches.size() == 1) return graph::draw_neighbourhood(graph, matches.front(), depth);
+  if (!matches.empty()) throw std::runtime_error("--view event:" + what + " is ambiguous; choose one of" + names);
   throw std::runtime_error("--view event:" + what + ": no contract declares such an event");
 }
 
 graph::Drawing draw_one_finding(const checker::Graph& graph, const std::vector<checker::SagaView>& sagas,
                                 const std::string& id) {
-  for (const auto& finding : checker::check(graph, sagas))
-    if (finding.code == id || (id.size() >= 6 && checker::fingerprint(finding).starts_with(id))) {
-      auto drawing = graph::draw_finding(graph, finding);
-      if (!drawing.nodes.empty()) return drawing;
-      throw std::runtime_error(
-          "--view finding:" + id +
-          ": it is about no step, event or participant, so there is nothing to draw: " + finding.message);
-    }
-  throw std::runtime_error("--view finding:" + id +
-                           ": there is none; give a code, or the beginning of a fingerprint from check --format json");
+  auto findings = checker::check(graph, sagas);
+  std::erase_if(findings, [&](const checker::Finding& finding) {
+    return finding.code != id && (id.size() < 6 || !checker::fingerprint(finding).starts_with(id));
+  });
+  if (findings.empty())
+    throw std::runtime_error(
+        "--view finding:" + id +
+        ": there is none; give a code, or the beginning of a fingerprint from check --format json");
+  if (findings.size() > 1) {
+    std::cerr << "warning: " << findings.size() << " findings match " << id << "; drawing the first of";
+    for (const auto& finding : findings) std::cerr << " finding:" << checker::fingerprint(finding).substr(0, 12);
+    std::cerr << "\n";
+  }
+  auto drawing = graph::draw_finding(graph, findings.front());
+  if (!drawing.nodes.empty()) return drawing;
+  throw std::runtime_error(
+      "--view finding:" + id +
+      ": it is about no step, event or participant, so there is nothing to draw: " + findings.front().message);
 }
 
 graph::Drawing draw(const GraphOptions& options, const checker::Graph& graph,
@@ -130,6 +146,10 @@ void warn_of_absent_participants(const checker::Graph& graph) {
 }
 
 int run(const GraphOptions& options) {
+  if (const auto extension = lower_case(options.output.extension().string());
+      extension == ".png" || extension == ".pdf" || extension == ".jpg")
+    throw std::runtime_error("-o: " + extension +
+                             " is not supported; write .svg, or write .dot and convert it with Graphviz");
   const auto contracts = options.contracts.load();
   if (report_faults(contracts)) return 1;
   const checker::Graph graph(contracts.reading().model);
@@ -169,8 +189,23 @@ void add_graph(CLI::App& app, int& exit_code) {
                    "text, dot, mermaid, svg, html, graphml, sequence (Mermaid) or plantuml")
       ->check(CLI::IsMember({"text", "dot", "mermaid", "svg", "html", "graphml", "sequence", "plantuml"}))
       ->capture_default_str();
-  command->add_option("-o,--output", options->output, "File to write; default: standard output");
-  command->callback([options, &exit_code] { exit_code = run(*options); });
+  command->add_option(
+      "-o,--output", options->output,
+      "File to write, whose extension selects the format unless --format is given; default: standard output");
+  command->callback([options, command, &exit_code] {
+    infer_format(*command, options->output,
+                 {{".svg", "svg"},
+                  {".dot", "dot"},
+                  {".gv", "dot"},
+                  {".mmd", "mermaid"},
+                  {".mermaid", "mermaid"},
+                  {".html", "html"},
+                  {".graphml", "graphml"},
+                  {".md", "sequence"},
+                  {".puml", "plantuml"}},
+                 options->format);
+    exit_code = run(*options);
+  });
 }
 
 }  // namespace quadrille::tool

@@ -1,35 +1,11 @@
 #include "checker/xml_text.hpp"
 #include "diagrams/graph/drawing.hpp"
-
-#include <map>
+#include "diagrams/graph/shape.hpp"
 
 namespace quadrille::graph {
 namespace {
 
 using checker::xml_text;
-
-const char* word_of(Kind kind) {
-  static const std::map<Kind, const char*> names{{Kind::participant, "participant"},
-                                                 {Kind::compensatable, "compensatable"},
-                                                 {Kind::pivot, "pivot"},
-                                                 {Kind::retriable, "retriable"},
-                                                 {Kind::compensation, "compensation"},
-                                                 {Kind::query, "query"},
-                                                 {Kind::observer, "observer"},
-                                                 {Kind::done, "done"},
-                                                 {Kind::undone, "undone"},
-                                                 {Kind::outside, "outside"}};
-  return names.at(kind);
-}
-
-const char* word_of(Line line) {
-  static const std::map<Line, const char*> names{{Line::forward, "forward"},
-                                                 {Line::failure, "failure"},
-                                                 {Line::timer, "timer"},
-                                                 {Line::never, "never"},
-                                                 {Line::undeclared, "undeclared"}};
-  return names.at(line);
-}
 
 std::string data(const char* key, const std::string& value) {
   return "      <data key=\"" + std::string(key) + "\">" + xml_text(value) + "</data>\n";
@@ -47,12 +23,12 @@ std::string as_graphml(const Drawing& drawing) {
       xml_text(drawing.title) + "\" edgedefault=\"directed\">\n";
   for (const auto& node : drawing.nodes)
     text += "    <node id=\"" + xml_text(node.id) + "\">\n" + data("label", node.title) +
-            data("kind", word_of(node.kind)) + "    </node>\n";
+            data("kind", name_of(node.kind)) + "    </node>\n";
   for (const auto& edge : drawing.edges) {
     std::string label;
     for (const auto& one : edge.labels) label += (label.empty() ? "" : ", ") + one;
     text += "    <edge source=\"" + xml_text(edge.from) + "\" target=\"" + xml_text(edge.to) + "\">\n" +
-            data("label", label) + data("kind", word_of(edge.line)) + "    </edge>\n";
+            data("label", label) + data("kind", name_of(edge.line)) + "    </edge>\n";
   }
   return text + "  </graph>\n</graphml>\n";
 }

@@ -199,14 +199,45 @@ std::string number(double value) {
 }
 
 const char* name_of(Kind kind) {
-  constexpr const char* names[] = {"participant", "compensatable", "pivot", "retriable", "compensation",
-                                   "query",       "observer",      "done",  "undone",    "outside"};
-  return names[static_cast<std::size_t>(kind)];
+  switch (kind) {
+    case Kind::participant:
+      return "participant";
+    case Kind::compensatable:
+      return "compensatable";
+    case Kind::pivot:
+      return "pivot";
+    case Kind::retriable:
+      return "retriable";
+    case Kind::compensation:
+      return "compensation";
+    case Kind::query:
+      return "query";
+    case Kind::observer:
+      return "observer";
+    case Kind::done:
+      return "done";
+    case Kind::undone:
+      return "undone";
+    case Kind::outside:
+      return "outside";
+  }
+  return "";
 }
 
 const char* name_of(Line line) {
-  constexpr const char* names[] = {"forward", "failure", "timer"};
-  return names[static_cast<std::size_t>(line)];
+  switch (line) {
+    case Line::forward:
+      return "forward";
+    case Line::failure:
+      return "failure";
+    case Line::timer:
+      return "timer";
+    case Line::never:
+      return "never";
+    case Line::undeclared:
+      return "undeclared";
+  }
+  return "";
 }
 
 }  // namespace quadrille::graph

@@ -67,8 +67,11 @@ std::string draw_edge(const Edge& edge, const PlacedEdge& placed) {
 
 /// What the kinds of lines mean, for those that are there.
 std::string draw_legend(const Drawing& drawing, double y) {
-  const std::vector<std::pair<Line, const char*>> meanings{
-      {Line::forward, "goes on"}, {Line::failure, "failure"}, {Line::timer, "time-out"}};
+  const std::vector<std::pair<Line, const char*>> meanings{{Line::forward, "goes on"},
+                                                           {Line::failure, "failure"},
+                                                           {Line::timer, "time-out"},
+                                                           {Line::never, "never seen"},
+                                                           {Line::undeclared, "undeclared"}};
   const auto other = [&](const Edge& edge) { return edge.line != Line::forward; };
   if (std::ranges::none_of(drawing.edges, other)) return {};
   std::string content;
@@ -122,6 +125,10 @@ const char* svg_style() {
 .drawing .failure .head,.drawing .failure text{fill:var(--bad)}
 .drawing .timer .line{stroke:var(--timer);stroke-dasharray:2 4;stroke-linecap:round;stroke-width:2}
 .drawing .timer .head,.drawing .timer text{fill:var(--timer)}
+.drawing .never .line{stroke-dasharray:3 3;opacity:.45}
+.drawing .never .head{opacity:.45}
+.drawing .undeclared .line{stroke:var(--bad);stroke-width:3}
+.drawing .undeclared .head,.drawing .undeclared text{fill:var(--bad)}
 )";
 }
 
