@@ -17,7 +17,9 @@ bool is_public(const std::string& path) {
 /// A page of another site had it sent. Programs send neither header.
 bool comes_from_elsewhere(const http::Request& request) {
   const auto site = request.header("sec-fetch-site");
-  if (!site.empty() && site != "same-origin" && site != "none") return true;
+  // Only the browser can set this header. Behind a reverse proxy, Host names the tracker and differs from Origin.
+  if (site == "same-origin") return false;
+  if (!site.empty() && site != "none") return true;
   const auto origin = request.header("origin");
   const auto host = request.header("host");
   return !origin.empty() && origin != "http://" + host && origin != "https://" + host;

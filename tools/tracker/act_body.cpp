@@ -1,5 +1,6 @@
 #include "tracker/act_body.hpp"
 
+#include "core/strict_json.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/steps/hand.hpp"
@@ -40,9 +41,17 @@ Error wrong(const char* name, const std::string& wanted) {
   return {Disposition::park, name + (" has to be " + wanted)};
 }
 
+nlohmann::ordered_json parse_act_json(const std::string& body) {
+  try {
+    return parse_strict_json(body);
+  } catch (const JsonError& error) {
+    throw Error(Disposition::park, std::string("the body is no JSON object: ") + error.what());
+  }
+}
+
 }  // namespace
 
-ActBody::ActBody(const std::string& body) : body_(nlohmann::ordered_json::parse(body, nullptr, false)) {
+ActBody::ActBody(const std::string& body) : body_(parse_act_json(body)) {
   if (!body_.is_object()) throw Error(Disposition::park, "the body is no JSON object");
   check_fields();
   check(runtime::Hand{who(), why()});

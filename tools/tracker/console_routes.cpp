@@ -41,6 +41,7 @@ void route_console(http::HttpServer& server) {
                  {"Referrer-Policy", "no-referrer"},
                  {"Cross-Origin-Resource-Policy", "same-origin"},
                  {"Cross-Origin-Opener-Policy", "same-origin"},
+                 {"X-Accel-Buffering", "no"},  // nginx would hold back the server-sent events
                  {"X-Frame-Options", "DENY"}});
   for (const auto& file : console_files()) {
     if (file.name == "console.html")

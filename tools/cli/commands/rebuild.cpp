@@ -7,7 +7,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <fstream>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -47,8 +46,7 @@ std::optional<Json> look(const saga::TrackerClient& client, Steady::time_point& 
 
 int rebuild(const RebuildOptions& options) {
   constexpr std::chrono::milliseconds between{300};
-  std::string token;
-  if (!options.token_file.empty()) std::getline(std::ifstream(options.token_file) >> std::ws, token);
+  const auto token = saga::read_token_file(options.token_file);
   const saga::TrackerClient client(options.tracker, token, options.tls_ca);
   const auto before = client.get("/api/overview")["tracker"];
   const auto generation = before["generation"].get<int>();

@@ -7,7 +7,6 @@
 #include "support/terminal/table.hpp"
 #include "support/terminal/watch.hpp"
 
-#include <fstream>
 #include <iostream>
 #include <memory>
 
@@ -27,14 +26,8 @@ struct SagaOptions {
   saga::Act act;
 };
 
-std::string token_of(const SagaOptions& options) {
-  std::string token;
-  if (!options.token_file.empty()) std::getline(std::ifstream(options.token_file) >> std::ws, token);
-  return token;
-}
-
 saga::TrackerClient client_of(const SagaOptions& options) {
-  return {options.tracker, token_of(options), options.tls_ca};
+  return {options.tracker, saga::read_token_file(options.token_file), options.tls_ca};
 }
 
 int list(const SagaOptions& options) {

@@ -1,9 +1,11 @@
 #include "operations/saga/tracker_client.hpp"
 
+#include "core/text_file.hpp"
 #include "http/http_server.hpp"
 
 #include <httplib.h>
 
+#include <sstream>
 #include <stdexcept>
 
 namespace quadrille::saga {
@@ -11,8 +13,24 @@ namespace {
 
 using Json = TrackerClient::Json;
 
+/// The URL without its path.
+std::string origin_of(const std::string& url) {
+  const auto scheme = url.find("://");
+  return url.substr(0, url.find('/', scheme == std::string::npos ? 0 : scheme + 3));
+}
+
+std::string path_below(const std::string& url, const std::string& path) {
+  return url.substr(origin_of(url).size()) + path;
+}
+
+/// Drops the fragment and the trailing slash of an address that was copied from the console.
+std::string base_url(std::string url) {
+  url = url.substr(0, url.find_first_of("?#"));
+  return url.substr(0, url.find_last_not_of('/') + 1);
+}
+
 httplib::Client client_for(const std::string& url, const std::string& token, const std::string& tls_ca) {
-  httplib::Client client(url);
+  httplib::Client client(origin_of(url));
   if (!client.is_valid()) throw std::runtime_error("--tracker: '" + url + "' is not like http://127.0.0.1:8080");
   client.set_connection_timeout(5);
   client.set_read_timeout(30);
@@ -52,21 +70,30 @@ Json read(const httplib::Result& answer, const std::string& url, const std::stri
 
 }  // namespace
 
+std::string read_token_file(const std::string& file) {
+  if (file.empty()) return {};
+  std::istringstream text(read_text_file(file, 1));
+  std::string token;
+  std::getline(text >> std::ws, token);
+  return token.substr(0, token.find_last_not_of(" \t") + 1);
+}
+
 std::string TrackerClient::segment(const std::string& text) { return httplib::detail::encode_query_param(text); }
 
 TrackerClient::TrackerClient(const std::string& url, std::string token, const std::string& tls_ca)
-    : url_(url.substr(0, url.find_last_not_of('/') + 1)), token_(std::move(token)), tls_ca_(tls_ca) {
-  refuse_plain_text(url_, token_, tls_ca_);
+    : url_(base_url(url)), token_(std::move(token)), tls_ca_(tls_ca) {
+  refuse_plain_text(origin_of(url_), token_, tls_ca_);
 }
 
 Json TrackerClient::get(const std::string& path, const Query& query) const {
   auto client = client_for(url_, token_, tls_ca_);
-  return read(client.Get(path, httplib::Params(query.begin(), query.end()), httplib::Headers{}), url_, path);
+  return read(client.Get(path_below(url_, path), httplib::Params(query.begin(), query.end()), httplib::Headers{}), url_,
+              path);
 }
 
 Json TrackerClient::post(const std::string& path, const Json& body) const {
   auto client = client_for(url_, token_, tls_ca_);
-  return read(client.Post(path, body.dump(), "application/json"), url_, path);
+  return read(client.Post(path_below(url_, path), body.dump(), "application/json"), url_, path);
 }
 
 }  // namespace quadrille::saga

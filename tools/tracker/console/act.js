@@ -32,7 +32,7 @@ export async function act({title, what, body, more = [], why: before = ''}) {
     try {
       const said = {...body, who: who.value.trim(), why: why.value.trim()};
       for (const {take} of more) take(said);
-      answer = {...await post('/api/acts', said), why: said.why};
+      answer = {...await post('api/acts', said), why: said.why};
       dialog.close();
       say('Done: ' + title);
     } catch (error) {

@@ -18,7 +18,7 @@ function card({code: rule, severity, message, hint, saga, about, place, fingerpr
 
 export const findingsView = () => reloading({
   title: 'Findings',
-  load: () => get('/api/findings'),
+  load: () => get('api/findings'),
   draw({findings}) {
     const sorted = [...findings].sort((one, other) => order.indexOf(one.severity) - order.indexOf(other.severity));
     const numbers = order.map((severity) => [severity, sorted.filter((one) => one.severity === severity).length]);

@@ -56,14 +56,14 @@ async function lookForSilent() {
   if (Date.now() - missedAt < missEvery) return;
   missedAt = Date.now();
   try {
-    missed = (await get('/api/instances')).filter((one) => one.silent).map((one) => one.participant);
+    missed = (await get('api/instances')).filter((one) => one.silent).map((one) => one.participant);
     show();
   } catch { /* told by the tracker's own line */ }
 }
 
 export async function look() {
   try {
-    overview = await get('/api/overview');
+    overview = await get('api/overview');
     setNow(overview.now);
     heardAt = Date.now();
     silent = null;

@@ -56,7 +56,7 @@ export function listView(_, parameters) {
   const countAll = async () => {
     const of = filter;
     try {
-      const answer = await get('/api/count' + query({...filter, newest: ''}));
+      const answer = await get('api/count' + query({...filter, newest: ''}));
       if (of === filter) total = answer;
     } catch { /* the list itself says why */ }
     tell();

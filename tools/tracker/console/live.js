@@ -18,7 +18,7 @@ async function follow(moved, heard) {
   addEventListener('visibilitychange', hide);
   let deadline = setTimeout(() => stop.abort(), silence);
   try {
-    const response = await request('/api/moves', {signal: stop.signal});
+    const response = await request('api/moves', {signal: stop.signal});
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';
     for (;;) {

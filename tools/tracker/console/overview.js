@@ -56,7 +56,7 @@ export const overviewView = () => reloading({
   title: 'Overview',
   load: async () => {
     const view = latest();
-    return view && {...view, ...(stuckIn(view) > 0 ? await get('/api/causes') : {causes: []})};
+    return view && {...view, ...(stuckIn(view) > 0 ? await get('api/causes') : {causes: []})};
   },
   draw: (view) => view === null ? [element('h1', {}, 'Overview')] : [
     element('h1', {}, 'Overview'),

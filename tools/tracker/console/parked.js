@@ -9,7 +9,7 @@ import {reloading} from './view.js';
 import {classes, code, count, json, mark, plural, sagaLink, shortName} from './words.js';
 
 const pathOf = ({participant, message_id}, personal) =>
-    '/api/parked/' + encodeURIComponent(message_id) + query({participant, personal: personal ? '1' : ''});
+    'api/parked/' + encodeURIComponent(message_id) + query({participant, personal: personal ? '1' : ''});
 /** Every participant is asked each time. */
 const askEvery = 3000;
 /** What a person has tried again is gone from the list soon after. */
@@ -114,7 +114,7 @@ export function parkedView(_, parameters) {
   const view = reloading({
     title: 'Parked',
     every: askEvery,
-    load: () => get('/api/parked' + query({class: cause})),
+    load: () => get('api/parked' + query({class: cause})),
     draw: ({messages, silent, more}) => [
       element('h1', {}, 'Parked messages'),
       element('nav', {class: 'choices', 'aria-label': 'Cause'}, ['', ...classes].map((one) =>

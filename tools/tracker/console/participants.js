@@ -51,7 +51,7 @@ function card({participant, owner, external, steps, contract, silent, instances,
 export const participantsView = () => reloading({
   title: 'Participants',
   every: 4000,  // what the tracker itself asks them no more often
-  load: () => get('/api/instances'),
+  load: () => get('api/instances'),
   draw(participants) {
     const silent = participants.filter((one) => one.silent);
     return [

@@ -97,7 +97,7 @@ export function sagaView([id]) {
     title: 'Saga ' + (id || ''),
     async load() {
       try {
-        return await get('/api/sagas/' + encodeURIComponent(id || '') + (personal ? '?personal=1' : ''));
+        return await get('api/sagas/' + encodeURIComponent(id || '') + (personal ? '?personal=1' : ''));
       } catch (error) {
         if (error instanceof Refused && error.status === 404) return {parts: []};
         if (error instanceof Refused && personal) personal = false;
