@@ -1,5 +1,5 @@
 // validate.mjs KIND FILE...: the real reader of a format says of each file whether it takes it. Exit code 1 when it does
-// not take one. Kinds: mermaid, sarif, asyncapi, compose, xml, schema:PATH.
+// not take one. Kinds: mermaid, sarif, asyncapi, openapi, cyclonedx, compose, xml, schema:PATH.
 import fs from 'node:fs';
 import Ajv from 'ajv';
 import AjvDraft04 from 'ajv-draft-04';
@@ -36,6 +36,26 @@ async function reader() {
       } catch (error) {
         return error.message;
       }
+    };
+  }
+  if (kind === 'openapi') {
+    const { Validator } = await import('@seriousme/openapi-schema-validator');
+    return async (/** @type {string} */ text) => {
+      const { valid, errors } = await new Validator().validate(JSON.parse(text));
+      return valid ? null : JSON.stringify(errors);
+    };
+  }
+  if (kind === 'cyclonedx') {
+    const { Validation } = await import('@cyclonedx/cyclonedx-library');
+    const { PackageURL } = await import('packageurl-js');
+    return async (/** @type {string} */ text) => {
+      const { specVersion, components } = JSON.parse(text);
+      for (const { name, version, purl } of components) {
+        const parsed = PackageURL.fromString(purl);
+        if (parsed.name !== name || parsed.version !== version || !parsed.qualifiers?.distro) return `wrong purl: ${purl}`;
+      }
+      const errors = await new Validation.JsonStrictValidator(specVersion).validate(text);
+      return errors && JSON.stringify(errors);
     };
   }
   if (kind === 'sarif')
