@@ -61,7 +61,7 @@ TEST_P(Rule, IsExplained) {
 /// Further shapes of a rule's fault, tests/checker/cases/<CODE>_<what>.
 std::vector<std::string> cases() {
   std::vector<std::string> names;
-  for (const auto& entry : fs::directory_iterator(rules().parent_path() / "cases"))
+  for (const auto& entry : fs::directory_iterator(root() / "tests/checker/cases"))
     names.push_back(entry.path().filename().string());
   std::ranges::sort(names);
   return names;
@@ -70,7 +70,7 @@ std::vector<std::string> cases() {
 class Case : public ::testing::TestWithParam<std::string> {};
 
 TEST_P(Case, IsFoundByItsRuleAndAcceptedWhenRepaired) {
-  const auto folder = rules().parent_path() / "cases" / GetParam();
+  const auto folder = root() / "tests/checker/cases" / GetParam();
   const auto code = GetParam().substr(0, GetParam().find('_'));
   const auto findings = without_notes(findings_of(folder / "faulty"), code);
   ASSERT_EQ(findings.size(), 1U) << as_text(findings, false);
