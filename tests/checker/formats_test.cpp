@@ -99,6 +99,11 @@ TEST_P(Formats, PlantUmlOpensAndClosesEachScenario) {
   EXPECT_THAT(text, ::testing::Not(::testing::HasSubstr("\"\"")));
 }
 
+TEST_P(Formats, PlantUmlAcceptsTheScenarios) {
+  const auto answer = run({"plantuml", "-checkonly", write("s.puml", {"graph", contracts()})});
+  EXPECT_EQ(answer.exit_code, 0) << answer.output;
+}
+
 INSTANTIATE_TEST_SUITE_P(Of, Formats, ::testing::Values("contracts/shop", "tests/checker/hostile"),
                          [](const auto& contracts) {
                            return std::string(contracts.param == "contracts/shop" ? "TheShop" : "HostileNames");
