@@ -6,3 +6,5 @@ quadrille_test(formats_test
   LABELS checker TIMEOUT 300)
 add_dependencies(formats_test protoc-gen-quadrille quadrille shop-order shop-payment)
 target_compile_definitions(formats_test PRIVATE QUADRILLE_CXX="${CMAKE_CXX_COMPILER}")
+
+add_subdirectory(plugin)
