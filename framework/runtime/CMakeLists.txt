@@ -5,12 +5,16 @@ quadrille_library(manual SOURCES config/manual.cpp DEPS CLI11::CLI11)
 quadrille_library(runtime
   SOURCES
     commands/command_runner.cpp
+    commands/command_request.cpp
     commands/edge_service.cpp
+    commands/openapi.cpp
     common/fault_point.cpp
     config/common_options.cpp
     config/configuration.cpp
+    config/environment.cpp
     config/settings.cpp
     config/step_limit_text.cpp
+    config/settings_file.cpp
     control/acts.cpp
     control/control.cpp
     control/control_messages.cpp
@@ -52,5 +56,5 @@ quadrille_library(runtime
     timers/sweeper.cpp
     timers/timer_job.cpp
   DEPS quadrille::api quadrille::core quadrille::contract quadrille::telemetry quadrille::http Threads::Threads
-  PRIVATE quadrille::version quadrille::manual CLI11::CLI11)
+  PRIVATE quadrille::version quadrille::manual CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_compile_definitions(quadrille_runtime PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" $<$<BOOL:${QUADRILLE_FAULT_POINTS}>:QUADRILLE_FAULT_POINTS>)

@@ -196,8 +196,9 @@ std::string World::command(const google::protobuf::Message& command) {
           std::ranges::find_if(actor->instances, [&](auto i) { return instances_[i]->loops != nullptr; });
       if (place == actor->instances.end())
         throw std::runtime_error("when: " + actor->role.part.name() + " is away and takes no command");
-      const auto answer = instances_[*place]->loops->commands().run(actor->role.part.step(step.name), command,
-                                                                    {new_uuid(), type, next_traceparent("")});
+      const auto answer = instances_[*place]->loops->commands().run(
+          actor->role.part.step(step.name), command,
+          {.idempotency_key = new_uuid(), .hash = type, .trace_context = next_traceparent("")});
       google::protobuf::Struct body;
       if (answer.status != 201 || !google::protobuf::util::JsonStringToMessage(answer.body, &body).ok())
         throw std::runtime_error("when: " + type + " was not taken: " + answer.body);

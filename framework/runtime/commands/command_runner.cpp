@@ -27,7 +27,7 @@ http::Response key_in_use(bool same_request, const telemetry::Metrics& metrics) 
 class CommandJob final : public Job {
  public:
   CommandJob(JobSource& its_source, const Engine::Context& context, const PlannedStep& step, MessagePtr command,
-             CommandRunner::Request request)
+             CommandRequest request)
       : Job(its_source, describe(context, step.declared->name, context.part.key_of(*command), request)),
         context_(context),
         step_(step),
@@ -35,15 +35,21 @@ class CommandJob final : public Job {
         request_(std::move(request)),
         name_{step.declared->name, request_.idempotency_key} {}
 
-  void request(RowRequest& rows) override { rows.requests.push_back(name_); }
-  [[nodiscard]] bool admit(JobRows& rows) override { return !rows.responses.contains(name_); }
+  void request(RowRequest& rows) override {
+    rows.requests.push_back(name_);
+    if (!request_.legacy_key.empty()) rows.requests.push_back({name_.scope, request_.legacy_key});
+  }
+  [[nodiscard]] bool admit(JobRows& rows) override {
+    auto known = rows.responses.find({name_.scope, request_.legacy_key});
+    if (known == rows.responses.end()) known = rows.responses.find(name_);
+    if (known != rows.responses.end()) stored_ = known->second;
+    return known == rows.responses.end();
+  }
   void decide(UnitOfWork& unit) const override {
-    unit.run(step_, *command_, {about.key, about.log.saga, "", 0, request_.traceparent});
+    unit.run(step_, *command_, {about.key, about.log.saga, "", 0, request_.trace_context});
   }
   void record(JobRows& rows, bool admitted) override {
-    if (!admitted) {
-      stored_ = rows.responses.at(name_);
-    } else if (state.decision && !state.decision->events.empty()) {
+    if (admitted && state.decision && !state.decision->events.empty()) {
       stored_ = {request_.hash, 201, http::json_object({{"key", about.key}, {"saga_id", about.log.saga}})};
       rows.new_responses[name_] = stored_;
     }
@@ -60,7 +66,7 @@ class CommandJob final : public Job {
 
  private:
   static Description describe(const Engine::Context& context, const std::string& step, const std::string& key,
-                              const CommandRunner::Request& request) {
+                              const CommandRequest& request) {
     const auto request_key = step + "\x1f" + request.idempotency_key;
     return {.id = request_key + "\x1f" + request.hash,
             .key = key,
@@ -68,7 +74,7 @@ class CommandJob final : public Job {
             .steps = {step},
             .aggregates = is_key(key) ? std::set{key} : std::set<std::string>{},
             // The saga id is chosen once, so a step that runs again has the same idempotency key.
-            .log = {.saga = new_time_uuid(context.clock.now()), .step = step, .trace = trace_id(request.traceparent)},
+            .log = {.saga = new_time_uuid(context.clock.now()), .step = step, .trace = trace_id(request.trace_context)},
             .start_by = context.clock.steady() + max_queue_time};
   }
 
@@ -98,7 +104,7 @@ class CommandJob final : public Job {
   const Engine::Context& context_;
   const PlannedStep& step_;
   const MessagePtr command_;
-  const CommandRunner::Request request_;
+  const CommandRequest request_;
   const IdempotencyKeys::Name name_;
   IdempotencyKeys::Entry stored_;
   std::promise<http::Response> promise_;
@@ -128,7 +134,7 @@ http::Response response_to(const Failure& failure, const std::string& shown, con
 }
 
 http::Response CommandRunner::run(const PlannedStep& step, const google::protobuf::Message& command,
-                                  const Request& request) {
+                                  const CommandRequest& request) {
   const auto& context = engine_.context();
   MessagePtr copy(command.New());
   copy->CopyFrom(command);

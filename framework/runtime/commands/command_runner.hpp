@@ -1,6 +1,7 @@
 #pragma once
 
 #include "http/http_message.hpp"
+#include "runtime/commands/command_request.hpp"
 #include "runtime/engine/engine.hpp"
 
 namespace quadrille::runtime {
@@ -11,14 +12,9 @@ class CommandRunner final : public JobSource {
   explicit CommandRunner(Engine& engine)
       : JobSource({"command", FaultPoint::command_recorded, FaultPoint::command_over, false}), engine_(engine) {}
 
-  struct Request {
-    std::string idempotency_key;
-    std::string hash;  ///< equal for repetitions of one request
-    std::string traceparent;
-  };
   /// Runs the step once per idempotency key and waits for the response. An empty key field gets a new UUID.
   [[nodiscard]] http::Response run(const PlannedStep& step, const google::protobuf::Message& command,
-                                   const Request& request);
+                                   const CommandRequest& request);
   void finished(std::span<const JobPtr> jobs) override;
 
  private:
