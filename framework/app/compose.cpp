@@ -8,6 +8,7 @@
 #include "quadrille/exit_code.hpp"
 #include "quadrille/run.hpp"
 #include "recordings/rerun/case_command.hpp"
+#include "runtime/commands/openapi.hpp"
 #include "runtime/config/settings.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
@@ -175,6 +176,8 @@ int run(int argc, char** argv, Participant& participant, const Edge& edge) {
   const auto name = participant.contract().file()->options().GetExtension(v1::participant).name();
   if (argc > 1 && std::string_view(argv[1]) == "case")
     return rerun::case_command(argc, argv, participant, name, scratch_stores);
+  if (argc > 1 && std::string_view(argv[1]) == "openapi")
+    return runtime::openapi_command(argc, argv, participant, edge);
   const StopSignals signals;
   const auto [settings, exit_code] = runtime::parse_settings(argc, argv, name);
   if (exit_code) return *exit_code;

@@ -12,10 +12,10 @@ namespace quadrille::jetstream {
 namespace {
 
 /// Those of core/envelope.hpp, as they begin a line.
-constexpr std::array<std::string_view, 16> line_beginnings{
+constexpr std::array<std::string_view, 18> line_beginnings{
     "Nats-Msg-Id:", "ce-attempt:", "ce-causationid:", "ce-contract:",    "ce-datacontenttype:", "ce-hops:",
     "ce-id:",       "ce-sagaid:",  "ce-source:",      "ce-specversion:", "ce-stream:",          "ce-subject:",
-    "ce-time:",     "ce-type:",    "ce-version:",     "traceparent:"};
+    "ce-time:",     "ce-type:",    "ce-version:",     "traceparent:",    "tracestate:",         "ce-encoding:"};
 
 /// Where nats.c finds an empty value, it takes the line behind it for the value. What begins as one of our headers does
 /// is such a line: this is where the name in it ends.

@@ -3,7 +3,6 @@
 #include "bench/estate/estate.hpp"
 #include "checker/check.hpp"
 #include "checker/load.hpp"
-#include "checker/load_cached.hpp"
 #include "checker/sarif.hpp"
 #include "local_servers/embedded/child_process.hpp"
 
@@ -126,21 +125,6 @@ Figures measure(std::size_t participants, std::size_t sagas) {
   return figures;
 }
 
-/// One file of 3,000 services changes; everything else is known from the run before.
-double time_of_one_change() {
-  embedded::TemporaryFolder folder;
-  estate::generate(3'000, {3'000, 1'750, 1}).write(folder.path());
-  const auto cache = folder.path() / "cache";
-  static_cast<void>(checker::read_cached({folder.path() / "estate"}, {folder.path()}, cache));
-  for (const auto& entry : fs::directory_iterator(folder.path() / "estate")) {
-    std::ofstream(entry.path(), std::ios::app) << "// changed\n";
-    break;
-  }
-  return time_of([&] {
-    static_cast<void>(checker::check(checker::read_cached({folder.path() / "estate"}, {folder.path()}, cache)));
-  });
-}
-
 /// Slope of a line through the logarithms: 1 is linear.
 double exponent(const std::vector<Figures>& all) {
   double x = 0;
@@ -208,8 +192,6 @@ int run(int argc, char** argv) {
     std::cout << json(all);
   else
     print(all);
-  if (!quick && !as_json)
-    std::printf("one file of 3,000 services changed, the rest from the cache: %.3f s\n", time_of_one_change());
   return 0;
 }
 

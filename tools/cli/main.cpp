@@ -4,6 +4,7 @@
 #include "cli/unknown_command.hpp"
 #include "core/version.hpp"
 #include "runtime/config/common_options.hpp"
+#include "runtime/config/environment.hpp"
 #include "support/terminal/table.hpp"
 
 #include <iostream>
@@ -59,6 +60,7 @@ int main(int argc, char** argv) {
   app.add_subcommand("completion",
                      "A script by which bash completes commands and options.\n\n  source <(quadrille completion)")
       ->callback([&app] { std::cout << quadrille::tool::bash_completion(app); });
+  quadrille::runtime::prepare_environment(app);
   quadrille::tool::read_environment_of_called_only(app);
   app.parse_complete_callback([&app] { quadrille::runtime::check_environment(app); });  // before any command runs
   try {

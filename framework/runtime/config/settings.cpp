@@ -164,7 +164,8 @@ ParsedSettings parse_settings(int argc, char** argv, const std::string& particip
           "\" of a Quadrille choreography.\nEach setting may also stand in the file of --config or in the "
           "environment variable behind it; a flag has the most "
           "weight, then the environment.\n"
-          "`case run FILE...` instead of settings runs its steps over recorded sagas; `case run --help` says how.\n" +
+          "`case run FILE...` instead of settings runs its steps over recorded sagas; `case run --help` says how.\n"
+          "`openapi` prints the OpenAPI 3.1 document of its HTTP API.\n" +
           exit_codes,
       participant);
   Configuration configuration(app);

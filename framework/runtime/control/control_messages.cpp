@@ -1,5 +1,6 @@
 #include "runtime/control/control_messages.hpp"
 
+#include "core/envelope.hpp"
 #include "core/redact.hpp"
 #include "core/timestamp.hpp"
 #include "core/utf8.hpp"
@@ -31,10 +32,7 @@ Why::Kind kind_of(const Error& error) {
   return Why::INTERNAL;
 }
 
-std::string header(const WaitingMessage& message, const char* name) {
-  const auto found = message.message.headers.find(name);
-  return found == message.message.headers.end() ? std::string{} : to_text(found->second);
-}
+std::string header(const WaitingMessage& message, const char* name) { return decoded_header(message.message, name); }
 
 /// An empty message of the type; nullptr where this program is not linked with it.
 std::unique_ptr<google::protobuf::Message> new_message(const std::string& type) {
