@@ -1,4 +1,4 @@
-# The reference shop as it could run: see README.md beside this file for the first start and for what was proven how.
+# The reference shop as it could run: see framework/docs/compose.md for setup and test coverage.
 name: quadrille
 
 x-program: &program

@@ -19,7 +19,7 @@ struct Fault {
 [[nodiscard]] std::vector<Fault> postgres_faults(const Scene& scene);
 [[nodiscard]] std::vector<Fault> nats_faults(Scene& scene);
 
-/// What people do after a stream was lost (framework/docs/operate.md): what came too early for what was said again has
+/// What people do after a stream was lost (framework/docs/recovery.md): what came too early for what was said again has
 /// been parked, and is tried again.
 /// `hear_again`: what has been tried again and is parked once more lacks something: its consumers are deleted before.
 void retry_what_is_parked(Scene& scene, bool hear_again);

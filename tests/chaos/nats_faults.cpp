@@ -73,8 +73,8 @@ bool say_again(Scene& scene) {
   });
 }
 
-/// What framework/docs/operate.md says for a stream that is gone: it and its consumers are made again, and what may not
-/// have been heard is said again.
+/// What framework/docs/recovery.md says for a stream that is gone: it and its consumers are made again, and what may
+/// not have been heard is said again.
 void mend_stream(Scene& scene) {
   await("the stream is not mended", [&] {
     if (!run_tool(scene, "$QUADRILLE deploy " + (root() / "contracts/shop").string(), {})) return false;

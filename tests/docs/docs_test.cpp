@@ -157,19 +157,19 @@ TEST(Reference, OfErrorsIsWhatTheSourcesSay) {
   expect_reference(
       "errors.md", "Errors",
       "## Exit codes\n\n"
-      "0 good; 1 findings, or something is wrong; 2 the program could not do it, and says which setting, "
-      "value or file is to blame. Each command's page says what 1 means there.\n\n"
-      "## What the thrower of a `quadrille::Error` asks for\n\n" +
+      "0: success. 1: findings or a health problem. 2: the command failed; the error names the setting, "
+      "value or file. Each command's help defines exit code 1.\n\n"
+      "## Dispositions of `quadrille::Error`\n\n" +
           table("framework/include/quadrille/error.hpp", "enum class Disposition", value,
                 "disposition | what happens") +
-          "\n## Classes: who has to look\n\nIn lists of what is stuck, in metrics and in `StepStuck`.\n\n" +
-          table("framework/include/quadrille/error.hpp", "enum class ReasonClass", value, "class | whose fault") +
-          "\n## Answers of a participant that is asked or told to act\n\n" +
+          "\n## Error classes\n\nThe class appears in lists of stuck messages, in metrics and in `StepStuck`.\n\n" +
+          table("framework/include/quadrille/error.hpp", "enum class ReasonClass", value, "class | cause") +
+          "\n## Control API errors\n\n" +
           table("contracts/quadrille/control/v1/control.proto", "enum Kind", field, "answer | meaning") +
-          "\n## Problems of the edge\n\nBodies are RFC 9457; the field `detail` says what to do. 409 while the first "
+          "\n## HTTP API errors\n\nBodies are RFC 9457; the field `detail` says what to do. 409 while the first "
           "is served and "
           "503 carry `Retry-After`.\n\n" +
-          problems + "\nWhat the checker finds has codes of its own: [RULES.md](../../../tools/checker/RULES.md).\n");
+          problems + "\nChecker findings have their own codes: [RULES.md](../../../tools/checker/RULES.md).\n");
 }
 
 }  // namespace

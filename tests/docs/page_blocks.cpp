@@ -90,7 +90,8 @@ std::string missing_line(const std::string& shown, const std::string& said) {
 
 void expect_reference(const std::string& name, const std::string& heading, const std::string& text) {
   const auto file = pages() / "reference" / name;
-  const auto page = "# " + heading + "\n\nWritten by the program itself; `tests/docs` compares it.\n\n" + text;
+  const auto page =
+      "# " + heading + "\n\nGenerated from the programs and checked by `tests/docs`. Do not edit.\n\n" + text;
   if (std::getenv("QUADRILLE_WRITE_GOLDEN") != nullptr) std::ofstream(file) << page;
   EXPECT_EQ(content(file), page) << "QUADRILLE_WRITE_GOLDEN=1 accepts what the program says now";
 }

@@ -12,7 +12,7 @@
 
 namespace quadrille::runtime {
 
-/// Where the relay learns what to publish; framework/DESIGN.md "Event store and outbox".
+/// Where the relay learns what to publish; framework/docs/event-store.md.
 enum class RelayKind { polling, log_tailing };
 
 /// Everything a deployment decides, with its defaults. From the command line, the environment (QUADRILLE_NATS_URL for

@@ -53,7 +53,7 @@ int run(int argc, char** argv) {
       "what the framework makes of it, in the same run.\n"
       "A ratio is a figure divided by its limit; targets are of the ratio where there is one. Compare ratios, not "
       "figures: machines differ, and other work on this one does too.\n"
-      "tools/bench/README.md says how to read the table.",
+      "framework/docs/benchmarks.md explains the results.",
       "bench-path");
   Choice choice;
   app.add_flag("--quick", choice.quick, "Less of everything, no outage: a minute, ratios a few per cent less certain");
