@@ -96,9 +96,8 @@ TEST_F(CommandRequests, KeyThatWasStoredWithQuotesStillReplays) {
   command.set_quantity(1);
   command.set_amount_cents(2500);
   auto earlier = store_.begin();
-  ASSERT_FALSE(earlier->idempotency().claim("Place", "\"k\"", sha256("/orders\n" + command.SerializeAsString()),
-                                            std::chrono::hours(1)));
-  earlier->idempotency().complete("Place", "\"k\"", 201, "stored");
+  earlier->idempotency().put({{{"Place", "\"k\""}, {sha256("/orders\n" + command.SerializeAsString()), 201, "stored"}}},
+                             std::chrono::hours(1));
   static_cast<void>(earlier->commit());
   earlier.reset();
   EXPECT_EQ(post(body_, "\"k\"").body, "stored");

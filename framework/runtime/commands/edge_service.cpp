@@ -1,14 +1,10 @@
 #include "runtime/commands/edge_service.hpp"
 
 #include "core/key.hpp"
-#include "core/trace_context.hpp"
-#include "core/uuid.hpp"
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/commands/command_request.hpp"
-#include "runtime/common/fault_point.hpp"
 #include "runtime/steps/personal_text.hpp"
-#include "telemetry/instruments.hpp"
 
 #include <google/protobuf/util/json_util.h>
 
@@ -30,8 +26,6 @@ std::string to_json(const google::protobuf::Message& message) {
   std::string json;
   static_cast<void>(google::protobuf::util::MessageToJsonString(message, &json, options));
   return json + "\n";
-}
-
 }
 
 }  // namespace
