@@ -37,6 +37,15 @@ std::string text_of(Lsn place) {
   return text.str();
 }
 
+/// From version 18 on, PostgreSQL only warns about a missing publication, and then streams no rows.
+void note_skipped_publication(void* warning, const PGresult* notice) {
+  constexpr std::string_view not_in_prerequisite_state = "55000";
+  const char* sqlstate = PQresultErrorField(notice, PG_DIAG_SQLSTATE);
+  const char* message = PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY);
+  if (sqlstate != nullptr && message != nullptr && sqlstate == not_in_prerequisite_state)
+    *static_cast<std::string*>(warning) = message;
+}
+
 }  // namespace
 
 void ReplicationConnection::Finish::operator()(pg_conn* connection) const { PQfinish(connection); }
@@ -50,6 +59,7 @@ Error ReplicationConnection::failure(const char* doing) const {
 ReplicationConnection::ReplicationConnection(const std::string& keywords)
     : connection_(PQconnectdb((keywords + " replication=database").c_str())) {
   if (PQstatus(connection_.get()) != CONNECTION_OK) throw failure("connect for replication");
+  PQsetNoticeReceiver(connection_.get(), note_skipped_publication, &skipped_publication_);
   const Result answer(PQexec(connection_.get(), settings), PQclear);
   if (PQresultStatus(answer.get()) != PGRES_TUPLES_OK || PQntuples(answer.get()) != 1)
     throw failure("prepare for replication");
@@ -71,6 +81,8 @@ std::string_view ReplicationConnection::take() {
   char* bytes = nullptr;
   const int size = PQgetCopyData(connection_.get(), &bytes, 1);
   frame_.reset(bytes);
+  if (!skipped_publication_.empty())
+    throw Error(Disposition::retry, "PostgreSQL, read the log: " + skipped_publication_);
   if (size > 0) return {bytes, static_cast<std::size_t>(size)};
   if (size == 0) return {};
   // Ended: the reason, if there is one, is in the result that follows.

@@ -24,6 +24,7 @@ class ReplicationConnection {
  public:
   /// `keywords` as libpq takes them, without `replication`.
   explicit ReplicationConnection(const std::string& keywords);
+  ReplicationConnection(ReplicationConnection&&) = delete;  // libpq points into it
 
   /// Begins to read the slot where it was last confirmed, or at what commits after `from`, whichever is later. The
   /// publication's name is one of ours. Throws SlotInUse when somebody else reads it.
@@ -44,6 +45,7 @@ class ReplicationConnection {
   [[nodiscard]] Error failure(const char* doing) const;
   [[nodiscard]] std::string_view take();
 
+  std::string skipped_publication_;  ///< the server's warning, once it has sent one
   std::unique_ptr<pg_conn, Finish> connection_;
   std::unique_ptr<char, Free> frame_;
   std::chrono::milliseconds patience_{0};
