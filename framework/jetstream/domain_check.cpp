@@ -38,7 +38,10 @@ void check_domain(const Connection& connection, const Topology& topology) {
   if (domain.empty()) return;
   const bool reachable = is_stream_reachable(connection, topology);
   // After the probe, because another instance may be creating the stream right now.
-  if (reply_to(connection, {"$JS.API.STREAM.INFO." + topology.stream, {}, ""}).contains("config")) return;
+  auto stream = reply_to(connection, {"$JS.API.STREAM.INFO." + topology.stream, {}, ""});
+  if (stream.contains("config")) return;
+  if (stream["error"]["code"] != 404)
+    throw Error(Disposition::retry, "JetStream domain '" + domain + "' is not available at the moment");
   const auto missing = "JetStream domain '" + domain + "' has no stream " + topology.stream;
   if (reachable) throw Error(Disposition::stop, missing + ", but another domain has: set --nats-domain to that domain");
   // The probe finds nothing while the leaf node connection is down.

@@ -88,6 +88,7 @@ TEST_F(NatsClient, PublishReturnsWhileTheServerIsFrozen) {
   EXPECT_TRUE(eventually([&] { return published.wait_for(0s) == std::future_status::ready; }));
   kill(server.pid(), SIGCONT);
   EXPECT_EQ(published.get().back(), Published::unknown);
+  for (auto& message : messages) message.payload = "x";
   EXPECT_TRUE(eventually([&] { return broker->publish(std::span(messages).last(10)).back() == Published::stored; }));
 }
 
