@@ -30,6 +30,8 @@ TEST(ReverseProxy, ConsoleAndToolWorkBelowAPath) {
   system.break_the_card_network("down");
   system.place(1, "Müller 5%");
   ASSERT_TRUE(system.await_sagas("STUCK", 1));
+  EXPECT_TRUE(embedded::await([&] { return system.get("/api/parked").dump().find("Müller 5%") != std::string::npos; },
+                              std::chrono::seconds(30)));
   const int port = embedded::free_port();
   const auto nginx = start_nginx(system, port);
   ASSERT_TRUE(embedded::await([&] { return embedded::accepts_connections(port); }, std::chrono::seconds(30)))

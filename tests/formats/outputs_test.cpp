@@ -93,6 +93,10 @@ TEST_F(Outputs, EveryPictureParsesInTheFormatOfItsExtension) {
   for (const auto& file : pictures["dot"]) expect_answer(run({"dot", "-Tcanon", file}), 0);
 }
 
+TEST_F(Outputs, ParticipantPrintsOpenApiWithoutServers) {
+  expect_answer(run({binaries() / "shop-order", "openapi"}), 0, {"3.1.0", "/orders/{key}"});
+}
+
 TEST_F(Outputs, FormatFlagOverridesTheExtension) {
   expect_answer(tool({"graph", "contracts/shop", "--format", "dot", "-o", at("a.svg")}), 0);
   EXPECT_THAT(content(at("a.svg")), HasSubstr("digraph"));

@@ -71,6 +71,7 @@ TEST_F(SettingsFiles, MisspeltVariablesGetAWarning) {
   expect_answer(answer, 0,
                 {"QUADRILLE_NATS_ULR; did you mean QUADRILLE_NATS_URL?", "did you mean QUADRILLE_DATABASE_URL?"});
   EXPECT_EQ(occurrences(answer.output, "warning:"), 2) << answer.output;
+  expect_answer(run({binaries() / "quadrille", "--version"}, {{"QUADRILLE_TRAKER", "x"}}), 0, {"QUADRILLE_TRACKER?"});
 }
 
 TEST_F(SettingsFiles, VariablesLoseTheLineEndOfASecretFile) {
