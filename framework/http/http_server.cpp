@@ -149,8 +149,10 @@ int HttpServer::start(const std::string& address, const std::string& setting) {
     acceptor.bind(where);
     acceptor.listen();
   } catch (const boost::system::system_error& error) {
-    throw Error(Disposition::stop, "setting " + setting + ": cannot listen on " + address + " (" +
-                                       error.code().message() + "); is the port taken?");
+    throw Error(Disposition::stop,
+                "setting " + setting + ": cannot listen on " + address + " (" + error.code().message() +
+                    "); is the port taken?",
+                error.code() == asio::error::address_in_use ? ReasonClass::technical : ReasonClass::configuration);
   }
   impl_->site.pool.emplace(impl_->site.limits.workers + impl_->site.limits.most_streams);
   impl_->accept();

@@ -207,7 +207,8 @@ void PullReceiver::take_status(const std::string& subject, const std::string& st
   const bool ordinary = description.find("Leadership Change") != std::string::npos ||
                         description.find("Server Shutdown") != std::string::npos;
   if (ordinary) return;
-  warn_("consumer " + request->second + " of stream " + stream_ + " answers " + status + " " + description);
+  warn_("consumer " + request->second + " of stream " + layout_.stream_of_consumer(request->second, stream_) +
+        " answers " + status + " " + description);
   pull.gone = true;
 }
 

@@ -110,7 +110,7 @@ class RelayBench : public ::testing::Test, public runtime::Stopper {
     for (const auto& call : broker_.calls())
       for (const auto& message : call) {
         const auto version = std::stoull(message.headers.at("ce-version"));
-        auto& seen = newest[message.headers.at("ce-stream")];
+        auto& seen = newest[decoded_header(message, "ce-stream")];
         if (version <= seen) {
           ++duplicates;
           continue;

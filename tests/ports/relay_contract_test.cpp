@@ -20,7 +20,7 @@ TEST_P(RelayContract, PublishesEachEventAsItWasRecordedInTheOrderOfItsStream) {
   std::vector<Message> sent;
   for (const auto& call : broker_.calls())
     for (const auto& message : call)
-      if (message.headers.at("ce-stream") == stream.text()) sent.push_back(message);
+      if (decoded_header(message, "ce-stream") == stream.text()) sent.push_back(message);
   EXPECT_EQ(sent, std::vector{to_message(history.front())});
 }
 

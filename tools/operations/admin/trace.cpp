@@ -11,10 +11,6 @@
 namespace quadrille::admin {
 namespace {
 
-std::string in_any_partition(const std::string& subject) {
-  return "evt.*" + subject.substr(std::min(subject.find('.', subject.find('.') + 1), subject.size()));
-}
-
 using control::v1::Answer;
 
 constexpr std::chrono::seconds patience{10};
@@ -51,8 +47,7 @@ std::optional<std::string> subject_of(const Trace& trace) {
   for (const auto& answer : trace.said) {
     for (const auto& event : answer.located().event())
       if (event.has_recorded())
-        return event.recorded().published() ? std::optional(in_any_partition(event.recorded().subject()))
-                                            : std::nullopt;
+        return event.recorded().published() ? std::optional(event.recorded().subject()) : std::nullopt;
     saga = saga || answer.located().waiting_size() > 0 || answer.located().deadline_size() > 0;
   }
   return saga ? std::nullopt : std::optional<std::string>("evt.>");
@@ -116,7 +111,9 @@ Trace trace(Broker& broker, const jetstream::JetStreamSettings& settings, const 
   const asking::Asker asker(broker);
   for (const auto& member : members) trace.said.push_back(locate(asker, member.participant, id));
   trace.saga = saga(asker, id);
-  if (const auto subject = subject_of(trace)) trace.in_stream = find_in_stream(settings, *subject, id);
+  // The stored subject is the published one only in the default layout.
+  if (const auto subject = subject_of(trace))
+    trace.in_stream = find_in_stream(settings, broker.layout_changed() ? "evt.>" : *subject, id);
   if (trace.in_stream) add_consumers(trace, broker, members);
   return trace;
 }

@@ -8,7 +8,7 @@ build_packages=(
   protobuf-compiler libprotobuf-dev libprotoc-dev
   libnats-dev libpqxx-dev libpq-dev
   libspdlog-dev prometheus-cpp-dev libcli11-dev nlohmann-json3-dev libcpp-httplib-dev
-  libboost-dev libssl-dev uuid-dev libjemalloc-dev zlib1g-dev libbrotli-dev libzstd-dev
+  libboost-dev libssl-dev uuid-dev libjemalloc-dev zlib1g-dev libbrotli-dev libzstd-dev libyaml-cpp-dev
 )
 
 # What a first build, the demo and the packages need besides.
@@ -20,7 +20,7 @@ packages=(
 )
 
 # What the tests need besides: much, for a browser is among it.
-test_packages=("${packages[@]}" chromium openssl prometheus man-db mandoc doxygen systemd pgbouncer nginx-light clang-tidy-19 shellcheck)
+test_packages=("${packages[@]}" chromium openssl prometheus man-db mandoc doxygen plantuml systemd pgbouncer nginx-light clang-tidy-19 shellcheck)
 
 # The real readers of some formats come from npm; wherever node is from, it is good enough.
 command -v npm >/dev/null || test_packages+=(nodejs npm)
