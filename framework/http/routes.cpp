@@ -73,8 +73,8 @@ const Route* Routes::find(std::string_view target, Request& request, Response& r
     }
     other_method = route.method;
   }
-  refusal = other_method.empty() ? problem(404, "Nothing is served there", request.method + " " + request.path)
-                                 : problem(405, "Not served by this method", request.path + " takes " + other_method);
+  refusal = other_method.empty() ? problem(404, "Route not found", request.method + " " + request.path)
+                                 : problem(405, "Method not allowed", request.path + " takes " + other_method);
   if (!other_method.empty()) refusal.headers["Allow"] = other_method;
   return nullptr;
 }

@@ -108,7 +108,7 @@ TEST(Exposure, MasksWhatIsParkedAndWhatPagesAndToolsShow) {
   auto show_personal = show_saga;
   show_personal.emplace_back("--personal");
   EXPECT_THAT(said(system, show_saga, true), HasSubstr(R"x("customer_id": "(personal)")x"));
-  EXPECT_THAT(said(system, show_personal, false), HasSubstr("needs the token"));
+  EXPECT_THAT(said(system, show_personal, false), HasSubstr("requires a valid token"));
   EXPECT_THAT(said(system, show_personal, true), HasSubstr(R"x("customer_id": "ada")x"));
   const std::vector<std::string> show_parked{"parked", "show", "--participant", "payment", "--message", id};
   show_personal = show_parked;

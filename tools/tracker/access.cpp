@@ -45,10 +45,10 @@ void Access::check_start() const {
 std::optional<http::Response> Access::refused(const http::Request& request) const {
   // A name that somebody has pointed at this machine would make a foreign page one of ours.
   if (loopback_ && !http::is_loopback(request.header("host")))
-    return http::problem(421, "Not served by this name", "ask for http://" + address_);
+    return http::problem(421, "Host not allowed", "ask for http://" + address_);
   if (is_public(request.path)) return std::nullopt;
   if (comes_from_elsewhere(request))
-    return http::problem(403, "Not for other sites", "this can be asked by the console's own page only");
+    return http::problem(403, "Cross-site request refused", "this can be asked by the console's own page only");
   const bool reads = !tokens_.reading.empty() && same_secret(request.header("authorization"), bearer + tokens_.reading);
   return loopback_ || reads ? std::nullopt : refused_without_token(request, "Every request");
 }
@@ -56,9 +56,9 @@ std::optional<http::Response> Access::refused(const http::Request& request) cons
 std::optional<http::Response> Access::refused_without_token(const http::Request& request,
                                                             const std::string& wish) const {
   if (tokens_.acting.empty())
-    return http::problem(403, wish + " needs a token", "the tracker was started without a token-file");
+    return http::problem(403, wish + " requires a configured token", "the tracker was started without a token-file");
   if (same_secret(request.header("authorization"), bearer + tokens_.acting)) return std::nullopt;
-  auto refusal = http::problem(401, wish + " needs the token", "send Authorization: Bearer TOKEN");
+  auto refusal = http::problem(401, wish + " requires a valid token", "send Authorization: Bearer TOKEN");
   refusal.headers["WWW-Authenticate"] = "Bearer";
   return refusal;
 }

@@ -16,7 +16,7 @@ using control::v1::Ask;
 using http::Response;
 using Json = View::Json;
 
-Response refuse(const std::string& why) { return http::problem(409, "This may not be done now", why); }
+Response refuse(const std::string& why) { return http::problem(409, "Action not allowed in the current state", why); }
 
 int status_of(control::v1::Failure::Kind kind) {
   switch (kind) {
@@ -36,16 +36,17 @@ enum class About { messages, saga };
 
 Response told(const std::string& participant, const std::optional<Answer>& answer, About about) {
   if (!answer)
-    return http::problem(504, participant + " does not answer",
+    return http::problem(504, participant + " did not respond",
                          "whether it has acted is not known: look before trying again");
   if (answer->has_failure() && answer->failure().kind() == control::v1::Failure::UNAVAILABLE)
-    return http::problem(503, participant + " does not know whether it is done",
+    return http::problem(503, participant + " could not confirm the action",
                          answer->failure().text() + "; it may be done, or a part of it: look before trying again");
   if (answer->has_failure())
-    return http::problem(status_of(answer->failure().kind()), participant + " did not do it", answer->failure().text());
+    return http::problem(status_of(answer->failure().kind()), participant + " did not apply the action",
+                         answer->failure().text());
   const auto& done = answer->done();
   if (!done.ended_by().empty())
-    return http::problem(503, participant + " has done a part of it",
+    return http::problem(503, participant + " applied only part of the action",
                          std::to_string(done.message_id_size()) + " of them; the next one failed: " + done.ended_by());
   Json json{{"participant", participant}};
   // An act about a saga as a whole, such as its cancelling, is of no message: there is nothing to count.
@@ -87,7 +88,7 @@ std::optional<Json> possible(const Json& saga, const std::string& act, const Tar
 
 Response Acts::act(const http::Request& request) {
   if (!request.header("content-type").starts_with("application/json"))
-    return http::problem(415, "An act is JSON", "send Content-Type: application/json");
+    return http::problem(415, "Content-Type not supported", "send Content-Type: application/json");
   const ActBody body(request.body);
   const auto name = body.act();
   Ask ask;

@@ -27,10 +27,10 @@ http::HttpServer::Handler answered(std::vector<std::string_view> parameters,
       return handler(request);
     } catch (const Error& error) {
       const bool asked_wrongly = error.disposition() == Disposition::park;
-      return asked_wrongly ? http::problem(400, "The request is not right", error.what())
-                           : http::problem(503, "The tracker cannot answer now", error.what());
+      return asked_wrongly ? http::problem(400, "Invalid request", error.what())
+                           : http::problem(503, "Tracker unavailable", error.what());
     } catch (const std::exception& error) {
-      return http::problem(500, "The tracker cannot answer", error.what());
+      return http::problem(500, "Internal tracker error", error.what());
     }
   };
 }
@@ -107,7 +107,7 @@ void Server::route_participants() {
                   }));
   http_.get("/api/instances", answered({}, [this](const Request&) { return json(inquiries_.instances()); }));
   http_.post("/api/acts", answered({}, [this](const Request& request) {
-               if (auto refused = access_.refused_without_token(request, "An act")) return *refused;
+               if (auto refused = access_.refused_without_token(request, "Operator action")) return *refused;
                return acts_.act(request);
              }));
 }

@@ -61,7 +61,7 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
   const auto key = unquote_idempotency_key(sent_key);
   if (!is_short_ascii(key))
     return http::problem(
-        400, "The header Idempotency-Key is missing or malformed",
+        400, "Idempotency-Key header missing or malformed",
         "Send a new unique value (a UUID; at most 255 printable ASCII characters) with each new request and the "
         "same one when repeating it.");
   std::string scope;
