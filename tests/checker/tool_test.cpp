@@ -41,7 +41,7 @@ TEST(Tool, SaysGoodFaultyAndImpossibleByItsExitCode) {
 TEST(Tool, NamesTheCommandThatThereIsNot) {
   EXPECT_EQ(tool({"grpah", "contracts/shop"}).output, "quadrille: no command 'grpah'; there is graph\n");
   EXPECT_EQ(tool({"saga", "rety"}).output, "quadrille: no command 'rety'; there is retry\n");
-  EXPECT_NE(tool({"zebra"}).output.find("there is check coverage"), std::string::npos);
+  EXPECT_NE(tool({"zebra"}).output.find("there is new check"), std::string::npos);
 }
 
 TEST(Tool, SaysWhereARecordHoldsNoPayload) {

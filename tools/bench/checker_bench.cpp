@@ -169,13 +169,13 @@ std::string json(const std::vector<Figures>& all) {
 }
 
 int run(int argc, char** argv) {
-  CLI::App app("Measures the checker on generated estates of growing size, beside what protobuf alone takes.");
+  CLI::App app("Benchmark the checker on generated contracts of growing size, with protobuf alone as the baseline.");
   bool quick = false;
   bool as_json = false;
   std::string write;
   app.add_flag("--quick", quick, "Two small sizes");
   app.add_flag("--json", as_json, "Figures as JSON");
-  app.add_option("--write", write, "Writes the .proto files of 3,000 services into this folder, and measures nothing");
+  app.add_option("--write", write, "Write the .proto files of 3,000 services to this folder instead of measuring");
   CLI11_PARSE(app, argc, argv);
   if (!write.empty()) {
     estate::generate(3'000, {3'000, 1'750, 1}).write(write);

@@ -208,10 +208,11 @@ bool within_bounds(const char* what, const Cost& cost, int most_transactions, in
 
 int main(int argc, char** argv) {
   CLI::App app(
-      "One order flow of five steps in both styles: messages and transactions a saga, steps a second, latency.\n\n"
-      "Exit code: 0 measured, 1 an orchestrated saga takes more than it may, 2 not measured.");
+      "Benchmark a five-step order flow as choreography and as orchestration.\n\n"
+      "Reports messages and transactions per saga, steps per second and latency.\n\n"
+      "Exit code: 0 measured, 1 an orchestrated saga exceeds its budget, 2 not measured.");
   int load = 1000;
-  app.add_option("--sagas", load, "How many wait when the participants start")
+  app.add_option("--sagas", load, "Number of sagas queued before the participants start")
       ->capture_default_str()
       ->check(CLI::Range(10, 1'000'000));
   CLI11_PARSE(app, argc, argv);

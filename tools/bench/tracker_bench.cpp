@@ -341,17 +341,14 @@ void print(const Json& figures) {
 }
 
 int run(int argc, char** argv) {
-  CLI::App app(
-      "Measures the tracker with real servers that it starts itself: a backlog, a steady load, and a list of a million "
-      "sagas.");
+  CLI::App app("Benchmark the tracker on its own servers: a backlog, a steady load and a list of a million sagas.");
   bool quick = false;
   bool as_json = false;
   app.add_flag("--quick", quick, "Fewer sagas, under a minute");
   std::optional<std::size_t> backlog;
-  app.add_option(
-         "--backlog", backlog,
-         "Sagas, of eight events each, that are there when the tracker starts; 1250000 take half an hour and 20 "
-         "GB of disk")
+  app.add_option("--backlog", backlog,
+                 "Number of sagas, of eight events each, queued before the tracker starts; 1250000 take half an hour "
+                 "and 20 GB of disk")
       ->check(CLI::PositiveNumber);
   app.add_flag("--json", as_json, "Figures as JSON");
   CLI11_PARSE(app, argc, argv);

@@ -7,59 +7,76 @@
 #include "runtime/config/environment.hpp"
 #include "support/terminal/table.hpp"
 
+#include <initializer_list>
+#include <iomanip>
 #include <iostream>
+#include <memory>
+#include <sstream>
+
+namespace {
+
+/// Lists each command with only the first line of its description.
+class SummaryFormatter final : public CLI::Formatter {
+ public:
+  std::string make_subcommand(const CLI::App* command) const override {
+    const auto description = command->get_description();
+    std::ostringstream line;
+    line << "  " << std::left << std::setw(12) << command->get_name() << ' '
+         << description.substr(0, description.find('\n')) << '\n';
+    return line.str();
+  }
+};
+
+/// Registers the commands in the order and groups in which --help lists them.
+void add_commands(CLI::App& app, int& exit_code) {
+  using namespace quadrille::tool;
+  const auto add_group = [&](const char* group, std::initializer_list<void (*)(CLI::App&, int&)> commands) {
+    for (const auto add : commands) {
+      add(app, exit_code);
+      app.get_subcommands([](CLI::App*) { return true; }).back()->group(group);
+    }
+  };
+  add_group("Build", {add_new, add_check, add_explain, add_dev, add_coverage});
+  add_group("Graph", {add_graph, add_export});
+  add_group("Debug", {add_replay, add_where, add_case, add_conform, add_archive, add_republish});
+  add_group("Deploy", {add_diff, add_can_deploy, add_migrate, add_deploy, add_retire});
+  add_group("Operate", {add_status, add_saga, add_parked, add_rebuild});
+  add_group("Help", {add_manual});
+}
+
+}  // namespace
 
 int main(int argc, char** argv) {
   CLI::App app(
-      "Choreographed sagas over NATS JetStream and PostgreSQL: check the contracts, draw the flow, run it, replay "
-      "it.\n\n"
-      "  quadrille new project cinema                 begins a project of one's own\n"
-      "  quadrille check contracts/shop               faults of a choreography, before it runs\n"
-      "  quadrille explain QDR161                     a fault, why it hurts, and its repair\n"
-      "  quadrille graph contracts/shop --view saga   its flow\n"
-      "  quadrille coverage contracts --record FILE   which ways through it the tests have taken\n"
-      "  quadrille can-deploy NEW --deployed OLD      whether a new version may go out, and in which order\n"
-      "  quadrille dev run                            NATS, PostgreSQL and the shop on this machine\n"
-      "  quadrille conform contracts/shop --nats-url  whether what happened is what was declared\n"
-      "  quadrille replay --saga ID                   what happened to one saga\n"
-      "  quadrille saga list --state STUCK            which sagas wait for a person, and why\n"
-      "  quadrille status                             how everybody is who runs\n"
-      "  quadrille where ID                           where an event is, or what of a saga waits\n"
-      "  quadrille case export --saga ID              that saga in a file, to be run again and made a test\n"
-      "  quadrille archive create november.qarc       recorded traffic in one indexed file\n"
-      "  quadrille republish --archive november.qarc  the same traffic again, where nobody live hears it\n"
-      "  quadrille parked list --participant payment  what waits for a person there\n\n"
-      "Exit code: 0 good, 1 findings, 2 the tool could not do it.",
+      "Build, graph and debug choreographed sagas over NATS JetStream and PostgreSQL.\n\n"
+      "  quadrille new project cinema                 create a project\n"
+      "  quadrille check contracts/shop               find design errors\n"
+      "  quadrille explain QDR161                     explain a finding and its fix\n"
+      "  quadrille dev run                            run NATS, PostgreSQL and the shop locally\n"
+      "  quadrille coverage contracts --record FILE   report the branches that tests cover\n"
+      "  quadrille graph contracts/shop --view saga   draw a saga\n"
+      "  quadrille replay --saga ID                   show a saga's history\n"
+      "  quadrille where ID                           locate an event or a saga's pending work\n"
+      "  quadrille case export --saga ID              save a saga for reruns and tests\n"
+      "  quadrille conform contracts/shop --nats-url  check recorded events against the contracts\n"
+      "  quadrille archive create november.qarc       archive recorded events\n"
+      "  quadrille republish --archive november.qarc  publish them again, apart from live traffic\n"
+      "  quadrille can-deploy NEW --deployed OLD      check compatibility and deployment order\n"
+      "  quadrille status                             show the health of all participants\n"
+      "  quadrille saga list --state STUCK            list the sagas that need an operator\n"
+      "  quadrille parked list --participant payment  list parked (dead-lettered) messages\n\n"
+      "Exit code: 0 success, 1 findings, 2 the command failed.",
       "quadrille");
   app.set_version_flag("--version", quadrille::version_text("quadrille"));
   app.require_subcommand(1);
   int exit_code = 0;
-  quadrille::tool::add_check(app, exit_code);
-  quadrille::tool::add_coverage(app, exit_code);
-  quadrille::tool::add_explain(app, exit_code);
-  quadrille::tool::add_graph(app, exit_code);
-  quadrille::tool::add_diff(app, exit_code);
-  quadrille::tool::add_can_deploy(app, exit_code);
-  quadrille::tool::add_conform(app, exit_code);
-  quadrille::tool::add_deploy(app, exit_code);
-  quadrille::tool::add_export(app, exit_code);
-  quadrille::tool::add_dev(app, exit_code);
-  quadrille::tool::add_manual(app, exit_code);
-  quadrille::tool::add_migrate(app, exit_code);
-  quadrille::tool::add_new(app, exit_code);
-  quadrille::tool::add_parked(app, exit_code);
-  quadrille::tool::add_replay(app, exit_code);
-  quadrille::tool::add_republish(app, exit_code);
-  quadrille::tool::add_rebuild(app, exit_code);
-  quadrille::tool::add_retire(app, exit_code);
-  quadrille::tool::add_saga(app, exit_code);
-  quadrille::tool::add_status(app, exit_code);
-  quadrille::tool::add_where(app, exit_code);
-  quadrille::tool::add_case(app, exit_code);
-  quadrille::tool::add_archive(app, exit_code);
+  add_commands(app, exit_code);
   app.add_subcommand("completion",
-                     "A script by which bash completes commands and options.\n\n  source <(quadrille completion)")
+                     "Print a bash completion script.\n\n"
+                     "  source <(quadrille completion)")
+      ->group("Help")
       ->callback([&app] { std::cout << quadrille::tool::bash_completion(app); });
+  app.formatter(std::make_shared<SummaryFormatter>());  // set last, so that the commands do not inherit it
   quadrille::runtime::prepare_environment(app);
   quadrille::tool::read_environment_of_called_only(app);
   app.parse_complete_callback([&app] { quadrille::runtime::check_environment(app); });  // before any command runs

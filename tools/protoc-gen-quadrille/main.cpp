@@ -16,11 +16,11 @@ namespace {
 /// protoc gives a plugin no arguments: whoever does is a person, or the build.
 int tell_about_itself(int argc, char** argv) {
   CLI::App app(
-      "Plugin of protoc: the C++ base class of each participant's steps.\n\n"
-      "protoc runs it for --quadrille_out and gives it what it has read. For each file that declares a participant it "
-      "writes one header, FILE.quadrille.hpp, with an abstract class that has one function a step.\n\n"
+      "Generate the C++ base class of each participant's steps.\n\n"
+      "protoc runs this plugin for --quadrille_out and passes it the parsed files. For each file that\n"
+      "declares a participant, it writes FILE.quadrille.hpp: an abstract class with one function per step.\n\n"
       "  protoc --quadrille_out=OUT -I contracts contracts/shop/payment/v1/payment.proto\n\n"
-      "Exit code: 0 good, 1 a contract cannot be used, and protoc says why.",
+      "Exit code: 0 success, 1 invalid contract (protoc prints the cause).",
       "protoc-gen-quadrille");
   app.set_version_flag("--version", "protoc-gen-quadrille " QUADRILLE_VERSION);
   std::string manual;  // its date

@@ -14,8 +14,8 @@ void add_connections(CLI::App& app, EngineSettings& settings) {
       app, {nats.url, nats.credentials_file, nats.nkey, nats.nkey_seed_file, nats.tls_ca, nats.tls_certificate,
             nats.tls_key, nats.user, nats.password_file, nats.domain, nats.inbox_prefix});
   app.add_option("--database-url", settings.database.url,
-                 "Where the tracker's own PostgreSQL database is, as libpq takes it; it makes its tables itself. With "
-                 "a password, give it by environment or file: other users see flags")
+                 "libpq connection string of the tracker's own database, in which it creates its tables. Pass "
+                 "passwords by environment or file, because other users can see flags")
       ->envname("QUADRILLE_DATABASE_URL");
   runtime::add_pooling_option(app, settings.database.pooling);
 }
@@ -31,20 +31,20 @@ struct Operator {
 
   void add_to(CLI::App& app) {
     app.add_option("--operator-nats-url", url,
-                   "Where NATS is for acts of people, with the user that may act; without any --operator option they "
-                   "go as whoever reads, which the derived permissions refuse")
+                   "NATS URL with the user for operator actions. Without any --operator option, actions use the "
+                   "reading user, which the exported permissions reject")
         ->envname("QUADRILLE_OPERATOR_NATS_URL");
-    app.add_option("--operator-nats-user", user, "Name of that user, with --operator-nats-password-file")
+    app.add_option("--operator-nats-user", user, "User name for operator actions, with --operator-nats-password-file")
         ->envname("QUADRILLE_OPERATOR_NATS_USER");
     app.add_option("--operator-nats-password-file", password_file, "File with that user's password in its first line")
         ->envname("QUADRILLE_OPERATOR_NATS_PASSWORD_FILE")
         ->check(CLI::ExistingFile);
-    app.add_option("--operator-nats-credentials", credentials, "Credentials file of that user (JWT and seed)")
+    app.add_option("--operator-nats-credentials", credentials, "Credentials file (JWT and seed) for operator actions")
         ->envname("QUADRILLE_OPERATOR_NATS_CREDENTIALS")
         ->check(CLI::ExistingFile);
-    app.add_option("--operator-nats-nkey", nkey, "Public NKey of that user, with --operator-nats-nkey-seed")
+    app.add_option("--operator-nats-nkey", nkey, "Public NKey for operator actions, with --operator-nats-nkey-seed")
         ->envname("QUADRILLE_OPERATOR_NATS_NKEY");
-    app.add_option("--operator-nats-nkey-seed", nkey_seed, "File with the seed of that NKey")
+    app.add_option("--operator-nats-nkey-seed", nkey_seed, "File with the seed of the operator's NKey")
         ->envname("QUADRILLE_OPERATOR_NATS_NKEY_SEED")
         ->check(CLI::ExistingFile);
   }
@@ -66,22 +66,20 @@ void add_behaviour(CLI::App& app, Settings& settings) {
       ->envname("QUADRILLE_HTTP")
       ->capture_default_str();
   app.add_option("--http-certificate", settings.tls.certificate_file,
-                 "Serve it by TLS with this certificate (PEM, with those it is derived from). Outside of the loopback "
-                 "interface TLS and a token are needed")
+                 "Serve HTTPS with this certificate chain (PEM). Addresses other than loopback require TLS and a token")
       ->envname("QUADRILLE_HTTP_CERTIFICATE")
       ->check(CLI::ExistingFile);
-  app.add_option("--http-key", settings.tls.key_file, "Its private key (PEM)")
+  app.add_option("--http-key", settings.tls.key_file, "Private key of the HTTPS certificate (PEM)")
       ->envname("QUADRILLE_HTTP_KEY")
       ->check(CLI::ExistingFile);
   app.add_option("--token-file", settings.token_file,
-                 "File with the token that acts of people have to carry, and every request from other machines; "
-                 "without one nobody acts here")
+                 "File with the token required for operator actions and all remote requests; without it, operator "
+                 "actions are disabled")
       ->envname("QUADRILLE_TOKEN_FILE")
       ->check(CLI::ExistingFile);
-  app.add_option(
-         "--read-token-file", settings.read_token_file,
-         "File with a second token, for other machines that only read, such as Prometheus's: with it nobody acts "
-         "and nobody sees personal data")
+  app.add_option("--read-token-file", settings.read_token_file,
+                 "File with a read-only token for remote clients such as Prometheus; it allows no operator actions and "
+                 "no access to personal data")
       ->envname("QUADRILLE_READ_TOKEN_FILE")
       ->check(CLI::ExistingFile);
   app.add_option_function<std::string>(
@@ -91,7 +89,7 @@ void add_behaviour(CLI::App& app, Settings& settings) {
            if (!read) throw CLI::ValidationError("--keep-finished", "'" + text + "' is not a time such as 12h or 720h");
            settings.engine.keep_finished = *read;
          },
-         "How long sagas that are over stay in the list")
+         "Retention period of finished sagas")
       ->envname("QUADRILLE_KEEP_FINISHED")
       ->type_name("TIME")
       ->default_str("720h");
@@ -107,11 +105,10 @@ ParsedSettings parse_settings(int argc, char** argv) {
   settings.engine.nats.client_name = "tracker";
   settings.engine.database.application_name = "tracker";
   CLI::App app(
-      "Tracks every saga of a choreography: reads all events, keeps where each saga stands in a database of its own, "
-      "and shows it.\nIt decides nothing, and can be stopped, started and rebuilt at any time.\n"
-      "Each setting may also stand in the file of --config or in the environment variable behind it; a flag has the "
-      "most "
-      "weight, then the environment.\n" +
+      "Track the status of every saga in a choreography.\n"
+      "The tracker projects all events into its own database and serves the result.\n"
+      "It makes no decisions, so you can stop, start or rebuild it at any time.\n"
+      "Settings come from flags, environment variables and the --config file, in that order of precedence.\n" +
           std::string(exit_codes),
       "quadrille-tracker");
   runtime::Configuration configuration(app);

@@ -55,16 +55,16 @@ std::map<std::string, std::chrono::milliseconds> timeouts_of(const Options& opti
 
 void add_fuzz(CLI::App& run, Options& options) {
   run.add_option("--fuzz", options.fuzz.tries,
-                 "Disturbs the deliveries this many times as a broker may: moves, repeats, loses and delays them, "
-                 "through gate and inbox;\nreports the fewest disturbances after which the saga ends otherwise")
+                 "Number of runs with reordered, duplicated, lost and delayed deliveries, which pass through the "
+                 "version check and inbox. Reports the smallest set of faults that changes the saga's outcome")
       ->type_name("N");
-  run.add_option("--seed", options.fuzz.seed, "Of --fuzz: the same one gives the same disturbances")
+  run.add_option("--seed", options.fuzz.seed, "Random seed for --fuzz; the same seed gives the same faults")
       ->capture_default_str();
   run.add_option("--tolerate", options.fuzz.tolerated,
-                 "Event types, without package, that a disturbed saga may record or not, such as PaymentVoided")
+                 "Event types, without package, that are optional in a fuzzed run, such as PaymentVoided")
       ->delimiter(',')
       ->type_name("EVENT");
-  run.add_option("--latest", options.latest, "No delivery is delayed by more than this by --fuzz")
+  run.add_option("--latest", options.latest, "Maximum delay that --fuzz adds to a delivery")
       ->type_name("TIME")
       ->capture_default_str();
 }
@@ -73,33 +73,32 @@ void add_fuzz(CLI::App& run, Options& options) {
 
 int case_command(int argc, char** argv, Participant& participant, const std::string& name,
                  const OpenScratch& open_scratch) {
-  CLI::App app(
-      "Runs the steps of participant \"" + name +
-          "\" over recorded sagas, in memory or a scratch database: no NATS, no clock. Case files come from\n"
-          "`quadrille case export`. What each step says is compared with what was recorded.\n\n"
-          "Exit code: 0 the same, 1 a step says something else, throws, or asked for what is not recorded, 2 a "
-          "case cannot be read or run.",
-      name);
+  CLI::App app("Rerun recorded sagas through the steps of participant \"" + name +
+                   "\".\n\n"
+                   "Compares each step's result with the recording. Runs in memory or in a scratch database, without\n"
+                   "NATS or a real clock. Create case files with `quadrille case export`.\n\n"
+                   "Exit code: 0 identical, 1 a step returned a different result, threw or requested unrecorded data,\n"
+                   "2 a case cannot be read or run.",
+               name);
   app.require_subcommand(1);
-  auto* cases = app.add_subcommand("case", "Recorded sagas in files");
+  auto* cases = app.add_subcommand("case", "Work with recorded sagas in case files");
   cases->require_subcommand(1);
-  auto* run = cases->add_subcommand("run", "Runs this program's steps over them and compares");
+  auto* run = cases->add_subcommand("run", "Run this program's steps and compare the results with the recording");
   Options options;
-  run->add_option("files", options.files, "Case files, of one case or several")->required()->check(CLI::ExistingFile);
-  run->add_option("--format", options.format, "text, or json: one report a line, as report.proto has it")
+  run->add_option("files", options.files, "Case files, each with one or more cases")
+      ->required()
+      ->check(CLI::ExistingFile);
+  run->add_option("--format", options.format, "text, or json: one report per line, as defined in report.proto")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   run->add_option("--timeout", options.timeouts,
-                  "The time of a timer step in the system that was recorded, where it was not its contract's, such as "
-                  "GiveUp=3s")
+                  "Delay of a timer step in the recorded system, if it differed from the contract, such as GiveUp=3s")
       ->delimiter(',')
       ->type_name("STEP=TIME");
   auto* database =
-      run->add_option(
-             "--scratch-database", options.scratch_database,
-             "Runs in PostgreSQL instead of memory, with what steps write to tables of their own: a migrated "
-             "database that is copied for each saga.\nNobody may be connected to it, and its role has to be one "
-             "that may make databases")
+      run->add_option("--scratch-database", options.scratch_database,
+                      "Run in PostgreSQL instead of memory, including writes to the steps' own tables. This migrated "
+                      "database is copied for each saga; it must have no open connections, and its role needs CREATEDB")
           ->envname("QUADRILLE_SCRATCH_DATABASE");
   add_fuzz(*run, options);
   run->get_option("--fuzz")->excludes(database);

@@ -27,7 +27,7 @@ std::string validate_inbox_prefix(const std::string& prefix) {
 
 CLI::Option* add_nats_options(CLI::App& app, const NatsFlags& flags) {
   auto* where = app.add_option("--nats-url", flags.url,
-                               "Where NATS is; give passwords by environment or file: other users see flags")
+                               "NATS URL. Pass passwords by environment or file, because other users can see flags")
                     ->envname("QUADRILLE_NATS_URL")
                     ->capture_default_str();
   add_nats_login(app, flags);
@@ -61,13 +61,14 @@ void add_nats_login(CLI::App& app, const NatsFlags& flags, const std::string& se
       ->envname("QUADRILLE_NATS_CREDENTIALS");
   app.add_option(login + "-nkey", flags.nkey, "Public NKey, with " + login + "-nkey-seed")
       ->envname("QUADRILLE_NATS_NKEY");
-  file(app.add_option(login + "-nkey-seed", flags.nkey_seed, "File with the seed of the NKey"))
+  file(app.add_option(login + "-nkey-seed", flags.nkey_seed, "File with the NKey seed"))
       ->envname("QUADRILLE_NATS_NKEY_SEED");
-  file(app.add_option(tls + "-ca", flags.tls_ca, "Certificates NATS's is checked against" + whose))
+  file(app.add_option(tls + "-ca", flags.tls_ca, "CA certificates that verify the NATS server" + whose))
       ->envname("QUADRILLE_TLS_CA");
-  file(app.add_option(tls + "-certificate", flags.tls_certificate, "Own certificate for NATS" + whose))
+  file(app.add_option(tls + "-certificate", flags.tls_certificate, "Client certificate for NATS" + whose))
       ->envname("QUADRILLE_TLS_CERTIFICATE");
-  file(app.add_option(tls + "-key", flags.tls_key, "Its private key"))->envname("QUADRILLE_TLS_KEY");
+  file(app.add_option(tls + "-key", flags.tls_key, "Private key of the client certificate"))
+      ->envname("QUADRILLE_TLS_KEY");
 }
 
 void check_environment(CLI::App& app) {

@@ -60,12 +60,12 @@ std::vector<SettingsEntry> entries_in_file(const std::string& file) {
 }  // namespace
 
 Configuration::Configuration(CLI::App& app) : app_(app) {
-  app.set_version_flag("--version", version_text(app.get_name()), "Print version, commit and libraries, and end");
+  app.set_version_flag("--version", version_text(app.get_name()), "Print the version, commit and libraries, then exit");
   app.add_option("--config", file_,
-                 "Settings file (TOML or INI), one `name = value` a line, such as nats-url = \"nats://...\"")
+                 "Settings file (TOML or INI) with one `name = value` per line, such as nats-url = \"nats://...\"")
       ->check(CLI::ExistingFile);
   app.add_option("--manual", manual_)->check(CLI::IsMember({"man", "markdown"}))->group("");
-  app.add_flag("--print-config", print_, "Print every setting and where its value comes from, check them, and end");
+  app.add_flag("--print-config", print_, "Print and validate all settings with their sources, then exit");
 }
 
 std::optional<int> Configuration::read(int argc, char** argv) {

@@ -72,7 +72,7 @@ void add_timeouts(CLI::App& app, std::map<std::string, std::chrono::milliseconds
              timeouts[entry.substr(0, equals)] = duration("--timeout", entry.substr(equals + 1));
            }
          },
-         "Runs a timer step after this time instead of its contract's, such as GiveUp=3s; may be repeated")
+         "Override the contract's delay of a timer step, such as GiveUp=3s; may be repeated")
       ->envname("QUADRILLE_TIMEOUT")
       ->delimiter(',')
       ->type_name("STEP=TIME");
@@ -82,74 +82,72 @@ void add_connections(CLI::App& app, Settings& settings) {
   add_nats_options(app, {settings.nats_url, settings.nats_credentials, settings.nats_nkey, settings.nats_nkey_seed,
                          settings.tls_ca, settings.tls_certificate, settings.tls_key, settings.nats_user,
                          settings.nats_password_file, settings.nats_domain, settings.nats_inbox_prefix});
-  app.add_option(
-         "--replicas", settings.replicas,
-         "Servers of the NATS cluster that keep a copy of the streams; as `quadrille deploy --replicas` was told")
+  app.add_option("--replicas", settings.replicas,
+                 "Number of stream replicas in the NATS cluster; must match `quadrille deploy --replicas`")
       ->envname("QUADRILLE_REPLICAS")
       ->check(CLI::Range(1, 5))
       ->capture_default_str();
   app.add_option("--database-url", settings.database_url,
-                 "Where this participant's PostgreSQL is, as libpq takes it. With a password, give it by environment "
-                 "or file: other users see flags")
+                 "libpq connection string of this participant's database. Pass passwords by environment or file, "
+                 "because other users can see flags")
       ->envname("QUADRILLE_DATABASE_URL");
   add_pooling_option(app, settings.database_pooling);
-  app.add_option("--database-connections", settings.database_connections, "Connections at most")
+  app.add_option("--database-connections", settings.database_connections, "Maximum number of database connections")
       ->envname("QUADRILLE_DATABASE_CONNECTIONS")
       ->check(CLI::Range(4, 1000))
       ->capture_default_str();
   add_choice(app, "--relay", settings.relay, {{"polling", RelayKind::polling}, {"log-tailing", RelayKind::log_tailing}},
-             "polling reads what is to be published from a table; log-tailing from PostgreSQL's log, after `quadrille "
+             "Relay mode: polling reads the outbox table; log-tailing reads the write-ahead log and needs `quadrille "
              "migrate --log-tailing`")
       ->envname("QUADRILLE_RELAY")
       ->type_name("KIND");
 }
 
 void add_behaviour(CLI::App& app, Settings& settings) {
-  app.add_option("--http", settings.http, "Serve the edge, /live, /ready and /metrics on host:port")
+  app.add_option("--http", settings.http, "Serve the HTTP API, /live, /ready and /metrics on host:port")
       ->envname("QUADRILLE_HTTP");
   app.add_option("--http-rate", settings.http_rate,
-                 "Requests a second that one address may make on --http; the next get a 429. 0: as many as it likes, "
-                 "as where a proxy stands before it, whose address they all have")
+                 "Maximum requests per second from one address on --http; further requests get a 429. Use 0 "
+                 "(unlimited) behind a proxy, where all clients share one address")
       ->envname("QUADRILLE_HTTP_RATE")
       ->check(CLI::Range(0, 1'000'000))
       ->capture_default_str();
   app.add_option("--http-caller", settings.http_caller,
-                 "Header by which what stands before --http says who asks, such as X-User: an Idempotency-Key is that "
-                 "caller's alone then, and a command without it gets a 401")
+                 "Request header in which your reverse proxy names the authenticated caller, such as X-User. Each "
+                 "Idempotency-Key is then scoped to its caller, and a command without the header gets a 401")
       ->envname("QUADRILLE_HTTP_CALLER")
       ->type_name("HEADER");
   app.add_option("--metrics-listen", settings.metrics_listen,
-                 "Serve /live, /ready and /metrics on this host:port; without it they are on --http, or on a free port "
-                 "of 127.0.0.1 that the log names")
+                 "Serve /live, /ready and /metrics on this host:port; default: --http, or else a free port on "
+                 "127.0.0.1, which is logged")
       ->envname("QUADRILLE_METRICS_LISTEN");
-  app.add_option("--instance", settings.instance, "Name of this process among those of the participant")
+  app.add_option("--instance", settings.instance, "Name of this instance of the participant")
       ->envname("QUADRILLE_INSTANCE")
       ->default_str("HOST-PID");
   add_log_options(app, settings.log_level, settings.log_format);
-  app.add_option("--batch", settings.batch, "Most messages, timers and commands in one transaction")
+  app.add_option("--batch", settings.batch, "Maximum number of messages, timers and commands in one transaction")
       ->envname("QUADRILLE_BATCH")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
   app.add_option("--max-attempts", settings.max_attempts,
-                 "Tries of a step before its message is parked; a compensation is reported stuck then, and tried on")
+                 "Attempts of a step before its message is parked (dead-lettered); a compensation is reported as stuck "
+                 "instead and keeps retrying")
       ->envname("QUADRILLE_MAX_ATTEMPTS")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
-  app.add_option(
-         "--max-hops", settings.max_hops,
-         "Steps that may follow one from the other in a saga; the next is parked, as the choreography runs in a "
-         "circle")
+  app.add_option("--max-hops", settings.max_hops,
+                 "Maximum length of a causal chain of steps in a saga; the next message is parked to stop a cycle")
       ->envname("QUADRILLE_MAX_HOPS")
       ->check(CLI::Range(8, 1'000'000))
       ->capture_default_str();
   add_duration(app, "--first-retry", "QUADRILLE_FIRST_RETRY", settings.first_retry,
-               "Wait before the second try; doubles up to one hour");
+               "Delay before the first retry; doubles up to one hour");
   add_duration(app, "--lease-time", "QUADRILLE_LEASE_TIME", settings.lease_time,
-               "How long the work of a dead instance waits for another to take over");
+               "Time until another instance takes over from a failed one");
   add_duration(app, "--start-timeout", "QUADRILLE_START_TIMEOUT", settings.start_timeout,
-               "How long to wait for NATS and PostgreSQL at start");
+               "How long to wait for NATS and PostgreSQL at startup");
   add_duration(app, "--stop-timeout", "QUADRILLE_STOP_TIMEOUT", settings.stop_timeout,
-               "When stopping, how long to wait for running steps, and then for the outbox to be published");
+               "How long to wait at shutdown for running steps, and then for the outbox to be published");
   add_timeouts(app, settings.timeouts);
   add_step_limits(app, settings.step_limits);
 }
@@ -160,11 +158,10 @@ ParsedSettings parse_settings(int argc, char** argv, const std::string& particip
   ParsedSettings parsed;
   parsed.settings.instance = default_instance();
   CLI::App app(
-      "Participant \"" + participant +
-          "\" of a Quadrille choreography.\nEach setting may also stand in the file of --config or in the "
-          "environment variable behind it; a flag has the most "
-          "weight, then the environment.\n"
-          "`case run FILE...` instead of settings runs its steps over recorded sagas; `case run --help` says how.\n"
+      "Run participant \"" + participant +
+          "\" of a Quadrille choreography.\n"
+          "Settings come from flags, environment variables and the --config file, in that order of precedence.\n"
+          "`case run FILE...` reruns recorded sagas through its steps and needs no settings; see `case run --help`.\n"
           "`openapi` prints the OpenAPI 3.1 document of its HTTP API.\n" +
           exit_codes,
       participant);

@@ -49,26 +49,26 @@ void compare_with_naive(Figures& figures) {
 
 int run(int argc, char** argv) {
   CLI::App app(
-      "Measures the data path: starts NATS and PostgreSQL of its own, measures what they can do alone, and beside it "
-      "what the framework makes of it, in the same run.\n"
-      "A ratio is a figure divided by its limit; targets are of the ratio where there is one. Compare ratios, not "
-      "figures: machines differ, and other work on this one does too.\n"
-      "framework/docs/benchmarks.md explains the results.",
+      "Benchmark the data path.\n\n"
+      "Starts its own NATS and PostgreSQL, and measures their raw limits and the framework in the same run.\n"
+      "A ratio is a figure divided by its limit; targets apply to the ratio if there is one. Compare\n"
+      "ratios, because absolute figures depend on the machine and its load. framework/docs/benchmarks.md\n"
+      "explains the results.",
       "bench-path");
   Choice choice;
-  app.add_flag("--quick", choice.quick, "Less of everything, no outage: a minute, ratios a few per cent less certain");
+  app.add_flag("--quick", choice.quick,
+               "Run for about a minute and skip the outage; ratios are a few percent less precise");
   app.add_flag("--json", choice.json, "Figures as JSON on standard output, instead of the table");
   app.add_option("--only", choice.only,
-                 "Only these parts, with the limits: naive, store, drain, sagas, latency, outage, instances")
+                 "Measure only the raw limits and these parts: naive, store, drain, sagas, latency, outage, instances")
       ->delimiter(',')
       ->check(CLI::IsMember({"naive", "store", "drain", "sagas", "latency", "outage", "instances"}));
-  app.add_option("--stored-most", choice.stored_most,
-                 "Events beside which a step is measured, at most; 10000000 takes "
-                 "several minutes and gigabytes more")
-      ->capture_default_str();
   app.add_option(
-         "--soak", choice.soak_minutes,
-         "Measures nothing else: sagas at 80 % of the highest rate for that many minutes, then at 200 %; tools/soak")
+         "--stored-most", choice.stored_most,
+         "Maximum number of stored events at which a step is measured; 10000000 adds several minutes and gigabytes")
+      ->capture_default_str();
+  app.add_option("--soak", choice.soak_minutes,
+                 "Run only a soak test: 80 % of the peak rate for this many minutes, then 200 %; see tools/soak")
       ->check(CLI::Range(1, 1440));
   CLI11_PARSE(app, argc, argv);
   if (choice.soak_minutes > 0) {

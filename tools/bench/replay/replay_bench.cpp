@@ -224,8 +224,9 @@ std::string json(const std::vector<Figure>& figures) {
 
 int run(int argc, char** argv) {
   CLI::App app(
-      "Measures reading recorded events from a stream, an event store and an archive, beside what fetching or "
-      "copying them alone takes.\nExit code: 0 every target is met, 1 one is not.");
+      "Benchmark reading events from a stream, an event store and an archive, with raw fetching or copying as the "
+      "baseline.\n"
+      "Exit code: 0 all targets met, 1 a target missed.");
   bool quick = false;
   bool as_json = false;
   app.add_flag("--quick", quick, "A twentieth of the events");

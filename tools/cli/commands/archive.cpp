@@ -96,19 +96,19 @@ void add_create(CLI::App& archives, int& exit_code) {
   auto options = std::make_shared<CreateOptions>();
   auto* command = archives.add_subcommand(
       "create",
-      "Writes recorded events, as they are, into one compact file with an index by saga, stream and time: records of\n"
-      "protobuf in Zstandard frames, each with its checksum. `zstd -d` unpacks it, `zstd -t` tests it.\n\n"
+      "Write recorded events to a compressed archive.\n\n"
+      "The archive holds the unchanged events as protobuf records in checksummed Zstandard frames, indexed\n"
+      "by saga, stream and time. `zstd -d` unpacks it and `zstd -t` tests it.\n\n"
       "  quadrille archive create november.qarc --nats-url nats://127.0.0.1:4222 --to 2026-12-01T00:00:00Z\n"
       "  quadrille archive create payment.qarc --database-url postgresql://... --contracts contracts/shop\n\n"
-      "Nothing is left out: keep the file as you keep the system it is from.");
+      "Nothing is redacted, so protect the file like the system that it came from.");
   command->add_option("output", options->file, "File to write")->required();
   add_source(*command, options->source);
-  add_window(*command, options->source.window, "Only what was recorded");
+  add_window(*command, options->source.window, "Only events recorded");
   command
-      ->add_option(
-          "--contracts", options->contracts,
-          "Folders of .proto files, a descriptor set, or nats://HOST: put into the file, so that it can be read "
-          "without them later; default: what runs at --nats-url")
+      ->add_option("--contracts", options->contracts,
+                   "Contracts to embed, which make the archive self-contained: folders of .proto files, a descriptor "
+                   "set or nats://HOST; default: those deployed at --nats-url")
       ->envname("QUADRILLE_CONTRACTS");
   add_format(*command, options->format);
   command->callback([options, &exit_code] {
@@ -165,15 +165,15 @@ int verify(const VerifyOptions& options) {
 
 void add_verify(CLI::App& archives, int& exit_code) {
   auto options = std::make_shared<VerifyOptions>();
-  auto* command = archives.add_subcommand(
-      "verify",
-      "Reads every byte: checksums, records, and whether the index leads to all of them. Says at which bytes something "
-      "is\ndamaged or missing, and saves the rest.\n\n"
-      "  quadrille archive verify november.qarc\n"
-      "  quadrille archive verify broken.qarc --salvage rest.qarc\n\n"
-      "Exit code: 0 whole, 1 not, 2 it cannot be read at all.");
+  auto* command =
+      archives.add_subcommand("verify",
+                              "Verify all checksums, records and index entries of an archive.\n\n"
+                              "Reports the byte offsets of damaged or missing data, and can salvage the rest.\n\n"
+                              "  quadrille archive verify november.qarc\n"
+                              "  quadrille archive verify broken.qarc --salvage rest.qarc\n\n"
+                              "Exit code: 0 intact, 1 damaged, 2 unreadable.");
   command->add_option("file", options->file, "Archive")->required()->check(CLI::ExistingFile);
-  command->add_option("--salvage", options->salvage, "Writes an archive of all that is whole");
+  command->add_option("--salvage", options->salvage, "Write all intact events to this new archive");
   add_format(*command, options->format);
   command->callback([options, &exit_code] { exit_code = verify(*options); });
 }
@@ -224,7 +224,7 @@ void add_show(CLI::App& archives, int& exit_code) {
   };
   auto options = std::make_shared<Options>();
   auto* command =
-      archives.add_subcommand("show", "Tells what an archive holds, from its index: at once, however large");
+      archives.add_subcommand("show", "Summarize an archive; reads only the index, so it is fast at any size");
   command->add_option("file", options->file, "Archive")->required()->check(CLI::ExistingFile);
   add_format(*command, options->format);
   command->callback([options, &exit_code] { exit_code = show(options->file, options->format); });
@@ -240,14 +240,15 @@ void add_read(CLI::App& archives, int& exit_code) {
   auto options = std::make_shared<Options>();
   auto* command = archives.add_subcommand(
       "read",
-      "Writes events of an archive to standard output, one a line (NDJSON), as --file of other commands takes it.\n\n"
+      "Print the events of an archive as NDJSON.\n\n"
+      "Other commands read this format with --file.\n\n"
       "  quadrille archive read november.qarc --saga 7f3c...\n"
       "  quadrille archive read november.qarc --from 2026-11-27T08:00:00Z > black-friday.ndjson\n\n"
-      "Exit code: 0 something was found, 1 nothing, 2 the archive is damaged.");
+      "Exit code: 0 events found, 1 none found, 2 the archive is damaged.");
   command->add_option("file", options->file, "Archive")->required()->check(CLI::ExistingFile);
   auto* saga = command->add_option("--saga", options->saga, "Only this saga");
   command->add_option("--stream", options->stream, "Only this stream, <aggregate>-<key>")->excludes(saga);
-  add_window(*command, options->window, "Only what was recorded");
+  add_window(*command, options->window, "Only events recorded");
   command->callback([options, &exit_code] {
     const archive::Archive archive(options->file);
     exit_code = 1;
@@ -268,8 +269,7 @@ void add_read(CLI::App& archives, int& exit_code) {
 }  // namespace
 
 void add_archive(CLI::App& app, int& exit_code) {
-  auto* archives =
-      app.add_subcommand("archive", "Recorded traffic in one compact, indexed file: written, verified, shown, read");
+  auto* archives = app.add_subcommand("archive", "Create, verify and read compressed, indexed event archives.");
   archives->require_subcommand(1);
   add_create(*archives, exit_code);
   add_verify(*archives, exit_code);

@@ -94,22 +94,24 @@ void add_export_case(CLI::App& cases, int& exit_code) {
   auto options = std::make_shared<CaseExportOptions>();
   auto* command = cases.add_subcommand(
       "export",
-      "Writes a recorded saga into a file that says all it takes to look at it and to run it again: events with their\n"
-      "envelopes, contracts, checksums. What contracts mark as direct personal data is replaced by pseudonyms.\n\n"
+      "Export a recorded saga to a self-contained case file.\n\n"
+      "The file holds the events, envelopes, contracts and checksums needed to inspect and rerun the saga.\n"
+      "Fields that the contracts mark as direct personal data are pseudonymized.\n\n"
       "  quadrille case export --saga 7f3c... --nats-url nats://127.0.0.1:4222\n"
       "  quadrille case export --saga 7f3c... --file traffic.ndjson --contracts contracts/shop --output double.case\n"
       "  quadrille case export --saga 7f3c... --archive november.qarc --contracts contracts/shop\n\n"
-      "A participant's database holds what that participant recorded, not what it heard: export from NATS or NDJSON "
-      "what is to be run again.");
+      "A participant's database holds the events that it recorded, but not those that it consumed. To rerun\n"
+      "a saga, export it from NATS or NDJSON.");
   add_source(*command, options->source);
   auto* saga = command->add_option("--saga", options->saga, "Id of the saga");
-  auto* all = command->add_flag("--all", options->all, "Every saga of the source, into one file")->excludes(saga);
+  auto* all = command->add_flag("--all", options->all, "Export all sagas of the source to one file")->excludes(saga);
   command
-      ->add_option("--contracts", options->contracts,
-                   "Folders of .proto files, a descriptor set, or nats://HOST; default: what runs at --nats-url")
+      ->add_option(
+          "--contracts", options->contracts,
+          "Folders of .proto files, a descriptor set or nats://HOST; default: the contracts deployed at --nats-url")
       ->envname("QUADRILLE_CONTRACTS");
-  add_window(*command, options->began, "With --all: sagas that began");
-  command->add_flag("--with-personal-data", options->with_personal_data, "Keeps direct personal data as it is");
+  add_window(*command, options->began, "With --all: only sagas started");
+  command->add_flag("--with-personal-data", options->with_personal_data, "Do not pseudonymize direct personal data");
   command->add_option("-o,--output", options->output, "File to write; default: <saga>.case");
   command->callback([=, &exit_code] {
     if (saga->empty() == all->empty()) throw CLI::ValidationError("case export", "needs --saga ID or --all");
@@ -125,7 +127,7 @@ void add_show_case(CLI::App& cases, int& exit_code) {
     std::string format = "text";
   };
   auto options = std::make_shared<Options>();
-  auto* command = cases.add_subcommand("show", "Tells what case files hold: origin, contracts, timeline, contents");
+  auto* command = cases.add_subcommand("show", "Show the origin, contracts, timeline and payloads of case files");
   command->add_option("files", options->files, "Case files")->required()->check(CLI::ExistingFile);
   command->add_option("--format", options->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}))
@@ -142,7 +144,7 @@ void add_show_case(CLI::App& cases, int& exit_code) {
 }  // namespace
 
 void add_case(CLI::App& app, int& exit_code) {
-  auto* cases = app.add_subcommand("case", "Recorded sagas as files: exported, shown, run again, turned into tests");
+  auto* cases = app.add_subcommand("case", "Export, inspect and rerun recorded sagas, or turn them into tests.");
   cases->require_subcommand(1);
   add_export_case(*cases, exit_code);
   add_show_case(*cases, exit_code);

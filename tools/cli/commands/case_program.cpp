@@ -11,14 +11,15 @@ using casefile::v1::Case;
 
 void ProgramOptions::add_to(CLI::App& command) {
   command
-      .add_option("--participant", participants,
-                  "The program of today, such as payment=build/dev/bin/shop-payment; several of them: once for each")
+      .add_option(
+          "--participant", participants,
+          "Participant and program to run, such as payment=build/dev/bin/shop-payment; repeat for each participant")
       ->required()
       ->type_name("NAME=PROGRAM");
   command
       .add_option("--timeout", timeouts,
-                  "The time of a timer step in the system that was recorded, where it was not its contract's, such "
-                  "as GiveUp=3s;\nof several programs with the participant's name, order.GiveUp=3s")
+                  "Delay of a timer step in the recorded system, if it differed from the contract, such as GiveUp=3s. "
+                  "With several programs, add the participant: order.GiveUp=3s")
       ->delimiter(',')
       ->type_name("STEP=TIME");
 }
@@ -61,23 +62,23 @@ cases::Program ProgramOptions::program() const {
 void FuzzArguments::add_to(CLI::App& command) {
   auto* fuzz =
       command
-          .add_option("--fuzz", tries,
-                      "Disturbs the deliveries this many times as a broker may (moved, repeated, lost and sent again, "
-                      "delayed), behind the\nframework's gate and inbox, and tells the fewest disturbances after "
-                      "which the saga ends otherwise")
+          .add_option(
+              "--fuzz", tries,
+              "Number of runs with reordered, duplicated, lost and redelivered, or delayed messages, which pass "
+              "through the version check and inbox. Reports the smallest set of faults that changes the saga's outcome")
           ->type_name("N");
-  command.add_option("--seed", seed, "Of --fuzz: the same one gives the same disturbances")
+  command.add_option("--seed", seed, "Random seed for --fuzz; the same seed gives the same faults")
       ->capture_default_str()
       ->needs(fuzz);
   command
       .add_option("--tolerate", tolerate,
-                  "Event types, without package, that a disturbed saga may record or not, such as PaymentVoided")
+                  "Event types, without package, that are optional in a fuzzed run, such as PaymentVoided")
       ->type_name("EVENT,...")
       ->needs(fuzz);
-  command.add_option("--latest", latest, "No delivery is delayed by more than this by --fuzz; default: 1m")
+  command.add_option("--latest", latest, "Maximum delay that --fuzz adds to a delivery; default: 1m")
       ->type_name("TIME")
       ->needs(fuzz);
-  command.add_option("--save", save, "Writes the smallest case --fuzz found into a file that `case run` takes")
+  command.add_option("--save", save, "Write the smallest case that --fuzz found to this file, for `case run`")
       ->needs(fuzz);
 }
 

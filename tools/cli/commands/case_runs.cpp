@@ -127,31 +127,28 @@ void add_run(CLI::App& cases, int& exit_code) {
     std::string format = "text";
   };
   auto options = std::make_shared<Options>();
-  auto* command =
-      cases.add_subcommand("run",
-                           "Hands a recorded saga to a participant's program of today and compares, step by step, what "
-                           "it says with what was\n"
-                           "recorded: the same, different (field by field), an error that is new, or asked for "
-                           "something that is not recorded.\n"
-                           "Time, order and holds are those of the record, nothing outside is called; with --store "
-                           "postgres also what\nsteps write to tables of their own is carried out, in a server that is "
-                           "started for it.\n\n"
-                           "  quadrille case run double.case --participant payment=build/dev/bin/shop-payment\n"
-                           "  quadrille case run double.case --participant payment=bin/shop-payment --fuzz 1000\n\n"
-                           "Exit code: 0 the same, 1 not, 2 it could not be run.");
+  auto* command = cases.add_subcommand(
+      "run",
+      "Rerun a recorded saga through a participant's current program.\n\n"
+      "Reports each step as identical, different (field by field), newly failing, or requesting unrecorded\n"
+      "data. Time, order and holds come from the recording, and no external calls are made. --store\n"
+      "postgres starts a server and also executes writes to the steps' own tables.\n\n"
+      "  quadrille case run double.case --participant payment=build/dev/bin/shop-payment\n"
+      "  quadrille case run double.case --participant payment=bin/shop-payment --fuzz 1000\n\n"
+      "Exit code: 0 identical, 1 different, 2 the case could not be run.");
   command->add_option("files", options->files, "Case files")->required()->check(CLI::ExistingFile);
   options->program.add_to(*command);
-  command->add_option("--store", options->store, "Where it runs: memory or postgres")
+  command->add_option("--store", options->store, "Store to run on: memory or postgres")
       ->check(CLI::IsMember({"memory", "postgres"}))
       ->capture_default_str();
   command
       ->add_option("--migrations", options->migrations,
-                   "Folder with one folder a participant, for --store postgres; framework/ where it differs from the "
-                   "installed one")
+                   "Folder with one subfolder per participant, for --store postgres; a framework/ subfolder overrides "
+                   "the installed one")
       ->envname("QUADRILLE_MIGRATIONS")
       ->capture_default_str()
       ->check(CLI::ExistingDirectory);
-  command->add_option("--format", options->format, "text, or json: one report a line")
+  command->add_option("--format", options->format, "text, or json: one report per line")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   options->fuzz.add_to(*command);
@@ -196,23 +193,22 @@ void add_vary(CLI::App& cases, int& exit_code) {
   auto options = std::make_shared<Options>();
   auto* command = cases.add_subcommand(
       "vary",
-      "Lets participants hear a recorded saga otherwise than it was, and says where that ends: first for the steps of "
-      "each alone,\nthen for the saga as a whole, where each hears what the others say to that. Events are named by "
-      "id, "
-      "or by type without\nits package.\n\n"
+      "Rerun a recorded saga with changed deliveries.\n\n"
+      "Reports the outcome for each participant alone, then for the whole saga, in which the participants\n"
+      "consume each other's new events. Name events by id, or by type without the package.\n\n"
       "  quadrille case vary double.case --participant payment=bin/shop-payment --drop StockReserved\n"
       "  quadrille case vary double.case --participant payment=bin/shop-payment --delay StockReserved=2h\n"
       "  quadrille case vary double.case --participant payment=bin/shop-payment --set StockReserved.quantity=2\n"
       "  quadrille case vary double.case --participant payment=bin/shop-payment --participant order=bin/shop-order "
       "--drop StockReserved\n\n"
-      "Exit code: 0 told, 1 --fuzz found a divergence, 2 it could not be run.");
+      "Exit code: 0 outcome reported, 1 --fuzz found a divergence, 2 the case could not be run.");
   command->add_option("file", options->file, "Case file")->required()->check(CLI::ExistingFile);
   options->program.add_to(*command);
-  command->add_option("--drop", options->drop, "Does not come");
-  command->add_option("--twice", options->twice, "Comes again at once");
-  command->add_option("--first", options->first, "Comes before everything else");
-  command->add_option("--delay", options->delay, "Comes later")->type_name("EVENT=TIME");
-  command->add_option("--set", options->set, "Says something else: a value as JSON has it, a text without quotes")
+  command->add_option("--drop", options->drop, "Do not deliver this event");
+  command->add_option("--twice", options->twice, "Deliver this event twice in a row");
+  command->add_option("--first", options->first, "Deliver this event before all others");
+  command->add_option("--delay", options->delay, "Delay this event")->type_name("EVENT=TIME");
+  command->add_option("--set", options->set, "Change a field; write the value as JSON, and strings without quotes")
       ->type_name("EVENT.FIELD=VALUE");
   options->fuzz.add_to(*command);
   command->callback([options, &exit_code] {
@@ -260,20 +256,18 @@ void add_what_if(CLI::App& cases, int& exit_code) {
   auto options = std::make_shared<Options>();
   auto* command = cases.add_subcommand(
       "what-if",
-      "What would have been otherwise if this program had run: hands many recorded sagas to it, counts, and says "
-      "which\n"
-      "outcomes change.\n\n"
+      "Rerun many recorded sagas through a program, and count and list the changed outcomes.\n\n"
       "  quadrille case what-if cases/ --participant payment=build/dev/bin/shop-payment\n"
       "  quadrille case what-if --nats-url nats://127.0.0.1:4222 --participant payment=build/dev/bin/shop-payment\n"
       "  quadrille case what-if --archive november.qarc --from 2026-11-27T00:00:00Z --to 2026-11-28T00:00:00Z "
-      "--participant\n    payment=build/dev/bin/shop-payment\n\n"
-      "Exit code: 0 nothing changes, 1 something does, 2 a saga could not be run.");
+      "--participant\n"
+      "    payment=build/dev/bin/shop-payment\n\n"
+      "Exit code: 0 no changes, 1 changes found, 2 a saga could not be run.");
   command->add_option("files", options->files, "Case files, or folders of *.case")->check(CLI::ExistingPath);
   add_source(*command, options->source);
-  add_window(*command, options->began, "Sagas that began");
+  add_window(*command, options->began, "Only sagas started");
   options->program.add_to(*command);
-  command->add_option("--show", options->show, "How many of the sagas that differ to tell in full")
-      ->capture_default_str();
+  command->add_option("--show", options->show, "Number of changed sagas to show in full")->capture_default_str();
   command->add_option("--format", options->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
@@ -322,18 +316,18 @@ void add_to_test(CLI::App& cases, int& exit_code) {
   auto options = std::make_shared<Options>();
   auto* command = cases.add_subcommand(
       "to-test",
-      "Writes a given/when/then GoogleTest of what a participant recorded in a saga. It passes with the program that "
-      "was\n"
-      "recorded; change what `then` expects where that was wrong, and it fails until the program is right.\n\n"
+      "Generate a given/when/then GoogleTest from a participant's part in a recorded saga.\n\n"
+      "The test passes with the recorded program. To reproduce a bug, correct the expectation in `then`;\n"
+      "the test then fails until the program is fixed.\n\n"
       "  quadrille case to-test double.case --participant payment=build/dev/bin/shop-payment -o double_test.cpp");
-  command->add_option("file", options->file, "Case file of one case")->required()->check(CLI::ExistingFile);
+  command->add_option("file", options->file, "Case file with a single case")->required()->check(CLI::ExistingFile);
   options->program.add_to(*command);
   command->add_option("--service", options->names.service,
-                      "Class of the steps; default: <package>::<Participant>Service");
+                      "Class that implements the steps; default: <package>::<Participant>Service");
   command->add_option("--header", options->names.header,
-                      "That declares it; default: <participant>/<participant>_service.hpp");
-  command->add_option("--suite", options->names.suite, "Of the test; default: <Participant>Case");
-  command->add_option("--test", options->names.test, "Its name; default: Saga<id>");
+                      "Header that declares the class; default: <participant>/<participant>_service.hpp");
+  command->add_option("--suite", options->names.suite, "Test suite name; default: <Participant>Case");
+  command->add_option("--test", options->names.test, "Test name; default: Saga<id>");
   command->add_option("-o,--output", options->output, "File to write; default: standard output");
   command->callback([options, &exit_code] {
     const auto program = options->program.program();

@@ -164,21 +164,21 @@ void add_check(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<CheckOptions>();
   auto* command = app.add_subcommand(
       "check",
-      "Finds the faults of a choreography before it runs: events nobody emits or hears, sagas that "
-      "cannot end, failures that\n"
-      "undo too little, compensations after the pivot, steps that may not say no, cycles without a "
-      "bound, two who decide.\n\n"
+      "Check contracts for design errors.\n\n"
+      "Finds events without an emitter or subscriber, sagas that cannot end, incomplete compensation,\n"
+      "compensations after the pivot, failures in steps that must not fail, unbounded cycles and competing\n"
+      "decisions.\n\n"
       "  quadrille check contracts/shop\n"
       "  quadrille check contracts/shop --format sarif -o findings.sarif\n"
-      "  quadrille check nats://127.0.0.1:4222                     what runs there, all versions\n"
+      "  quadrille check nats://127.0.0.1:4222                     all deployed versions\n"
       "  quadrille check contracts/shop --server nats://127.0.0.1:4222 --database-url 'host=... dbname=payment'\n"
-      "  quadrille check contracts --write-baseline known.json     a legacy estate: accept what is\n"
-      "  quadrille check contracts --baseline known.json           there, fail on what is new\n"
+      "  quadrille check contracts --write-baseline known.json     accept the existing findings\n"
+      "  quadrille check contracts --baseline known.json           fail only on new findings\n"
       "  quadrille check contracts --policy policy.textproto       severities and waivers, such as\n"
       "      rule { code: \"QDR178\" severity: OFF }\n"
       "      waiver { code: \"QDR172\" about: \"shop.order.v1.OrderPlaced.email\" reason: \"...\"\n"
       "               owner: \"...\" expires: \"2027-03-31\" }\n\n"
-      "Exit code: 0 good, 1 errors (with --strict warnings too), 2 the contracts are not there.");
+      "Exit code: 0 passed, 1 errors (or warnings with --strict), 2 contracts not found.");
   options->contracts.add_to(*command);
   command->add_option("--format", options->format, "text, json, sarif (2.1.0, for code scanning) or junit")
       ->check(CLI::IsMember({"text", "json", "sarif", "junit"}))
@@ -186,24 +186,24 @@ void add_check(CLI::App& app, int& exit_code) {
   command->add_option(
       "-o,--output", options->output,
       "File to write, whose extension selects the format unless --format is given; default: standard output");
-  command->add_flag("--strict", options->strict, "Warnings fail, too");
-  command->add_flag("--metrics", options->metrics, "Also tells the numbers of each saga (json always does)");
+  command->add_flag("--strict", options->strict, "Fail on warnings too");
+  command->add_flag("--metrics", options->metrics, "Also print the metrics of each saga; json always includes them");
   command->add_option("--cache")->description("Has no effect; accepted for existing scripts")->type_name("TEXT");
   command
       ->add_option("--server", options->server,
-                   "Also compares streams and consumers of this NATS server with what the contracts ask for; give "
-                   "passwords by environment: other users see flags")
+                   "Also compare this NATS server's streams and consumers with the contracts. Pass passwords by "
+                   "environment, because other users can see flags")
       ->envname("QUADRILLE_SERVER");
   command->add_option("--as", options->as,
-                      "With --server as the user of this participant: what it may publish, against its contract. Asks "
-                      "with messages that nothing keeps");
-  command->add_option("--database-url", options->database_url,
-                      "Also looks at the settings of this PostgreSQL, as libpq takes it; its password by PGPASSWORD");
-  command->add_option("--policy", options->policy, "Severities and waivers of your own (textproto)")
+                      "Participant whose user --server logs in as; compares its publish permissions with its contract, "
+                      "using probe messages that are not stored");
+  command->add_option(
+      "--database-url", options->database_url,
+      "Also check the settings of this PostgreSQL server (libpq connection string; password in PGPASSWORD)");
+  command->add_option("--policy", options->policy, "File with custom severities and waivers (textproto)")
       ->check(CLI::ExistingFile);
-  command->add_option("--baseline", options->baseline, "Findings that are known and do not count")
-      ->check(CLI::ExistingFile);
-  command->add_option("--write-baseline", options->write_baseline, "Writes the findings there are, to be known later");
+  command->add_option("--baseline", options->baseline, "File with known findings to ignore")->check(CLI::ExistingFile);
+  command->add_option("--write-baseline", options->write_baseline, "Write the current findings to this baseline file");
   command->callback([options, command, &exit_code] {
     infer_format(*command, options->output, {{".json", "json"}, {".sarif", "sarif"}, {".xml", "junit"}},
                  options->format);

@@ -90,23 +90,22 @@ void add_conform(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<ConformOptions>();
   auto* command = app.add_subcommand(
       "conform",
-      "Holds recorded traffic against the declared graph: events and reactions nobody declared, edges never taken, "
-      "sagas past their\n"
-      "deadline or with two ends, compensations past the pivot or missing, events handled out of order; with the times "
-      "each reaction\n"
-      "took, and how sagas went.\n\n"
+      "Check recorded events against the contracts.\n\n"
+      "Finds undeclared events and reactions, unused edges, sagas that missed their deadline or ended\n"
+      "twice, compensations that are missing or follow the pivot, and events handled out of order. Also\n"
+      "reports reaction times and the paths that sagas took.\n\n"
       "  quadrille conform contracts/shop --nats-url nats://127.0.0.1:4222\n"
       "  quadrille conform contracts/shop --nats-url ... --save traffic.ndjson --graph checkout.svg\n"
       "  quadrille conform contracts/shop --file traffic.ndjson --format json\n\n"
-      "Exit code: 0 as declared, 1 not, 2 it could not be told.");
+      "Exit code: 0 conforms, 1 does not conform, 2 the check could not run.");
   options->contracts.add_to(*command);
   add_source(*command, options->traffic);
   command->add_option("--format", options->format, "text, json or sarif")
       ->check(CLI::IsMember({"text", "json", "sarif"}))
       ->capture_default_str();
-  command->add_option("--graph", options->graph, "Also draws a saga with counts and times (.svg, .dot or .mmd)");
+  command->add_option("--graph", options->graph, "Also draw a saga with counts and times (.svg, .dot or .mmd)");
   command->add_option("--saga", options->saga, "The saga to draw; default: the first");
-  command->add_option("--save", options->save, "Also writes the events read, one a line (NDJSON)");
+  command->add_option("--save", options->save, "Also write the events to this NDJSON file");
   command->callback([options, &exit_code] {
     need_source(options->traffic);
     exit_code = run(*options);

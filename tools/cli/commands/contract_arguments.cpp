@@ -21,10 +21,11 @@ void ContractArguments::add_to(CLI::App& command) {
   command
       .add_option("contracts", paths,
                   "Folders, .proto files, one descriptor set (.binpb: protoc --descriptor_set_out --include_imports "
-                  "--include_source_info), or nats://HOST: what runs there")
+                  "--include_source_info), or nats://HOST for the deployed contracts")
       ->required();
   command
-      .add_option("-I,--import-root", import_roots, "What imports are relative to; default: found by looking upwards")
+      .add_option("-I,--import-root", import_roots,
+                  "Root folder for imports; default: detected from the parent folders")
       ->check(CLI::ExistingDirectory);
   runtime::add_nats_login(command, flags_of(login), "contracts");
 }

@@ -45,25 +45,24 @@ void add_coverage(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<CoverageOptions>();
   auto* command = app.add_subcommand(
       "coverage",
-      "Tells which ways through the choreography its tests have taken: what each step says (success, failure, "
-      "timeout,\n"
-      "compensation), and what starts it where that may be one of several. The test kit (Scenario, Choreography) "
-      "notes\n"
-      "them while the environment names a file; each process adds to it, so remove it before.\n\n"
+      "Report which branches of the contracts the tests cover.\n\n"
+      "A branch is an outcome of a step (success, failure, timeout, compensation), or one of its\n"
+      "alternative triggers. The test kit (Scenario, Choreography) records branches in the file named by\n"
+      "QUADRILLE_COVERAGE. Each process appends to that file, so delete it before a run.\n\n"
       "  QUADRILLE_COVERAGE=/tmp/taken.tsv ctest --test-dir build\n"
       "  quadrille coverage contracts --record /tmp/taken.tsv\n"
       "  quadrille coverage contracts --record /tmp/taken.tsv --format junit -o coverage.xml --threshold 90\n"
-      "  quadrille new tests --record /tmp/taken.tsv             begins tests for what is missing\n\n"
-      "Exit code: 0 good, 1 less than the threshold or faults in the contracts, 2 it could not be done.");
+      "  quadrille new tests --record /tmp/taken.tsv             generate the missing tests\n\n"
+      "Exit code: 0 passed, 1 below the threshold or errors in the contracts, 2 the command failed.");
   options->contracts.add_to(*command);
-  command->add_option("--record", options->records, "What the tests wrote; may be repeated")
+  command->add_option("--record", options->records, "Coverage file written by the tests; may be repeated")
       ->required()
       ->check(CLI::ExistingFile);
   command->add_option("--format", options->format, "text, html or junit")
       ->check(CLI::IsMember({"text", "html", "junit"}))
       ->capture_default_str();
   command->add_option("-o,--output", options->output, "File to write; default: standard output");
-  command->add_option("--threshold", options->threshold, "Percent of the branches that have to be taken")
+  command->add_option("--threshold", options->threshold, "Minimum branch coverage in percent")
       ->check(CLI::Range(0, 100))
       ->capture_default_str();
   command->callback([options, &exit_code] { exit_code = run(*options); });

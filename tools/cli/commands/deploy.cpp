@@ -71,9 +71,9 @@ void add_deploy(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<DeployOptions>();
   auto* command = app.add_subcommand(
       "deploy",
-      "Creates the stream and the consumers that the contracts ask for, or compares those that are "
-      "there; a difference is named\n"
-      "and changes nothing. Run it as an identity that may, before services that may not.\n\n"
+      "Create the streams and consumers that the contracts need.\n\n"
+      "Existing ones are compared with the contracts; differences are reported and not corrected. Run it as\n"
+      "a user who may create streams, before starting services that may not.\n\n"
       "  QUADRILLE_NATS_URL=nats://deployer:...@host quadrille deploy contracts/shop\n"
       "  QUADRILLE_NATS_URL=nats://deployer:...@a,nats://deployer:...@b,nats://deployer:...@c \\\n"
       "    quadrille deploy contracts/shop --replicas 3\n"
@@ -82,26 +82,24 @@ void add_deploy(CLI::App& app, int& exit_code) {
   command->add_option("contracts", options->contracts, "Folders or .proto files")->required();
   command
       ->add_option("-I,--import-root", options->import_roots,
-                   "What imports are relative to; default: found by looking upwards")
+                   "Root folder for imports; default: detected from the parent folders")
       ->check(CLI::ExistingDirectory);
   runtime::add_nats_options(*command, flags_of(options->nats));
   command
-      ->add_option(
-          "--replicas", options->replicas,
-          "Servers of the cluster that keep a copy of the streams; the services' setting `replicas` has to say "
-          "the same")
+      ->add_option("--replicas", options->replicas,
+                   "Number of stream replicas in the cluster; must match the services' `replicas` setting")
       ->envname("QUADRILLE_REPLICAS")
       ->check(CLI::Range(1, 5))
       ->capture_default_str();
-  auto* participant = command->add_option("--participant", options->participant, "Only the consumers of this one");
+  auto* participant =
+      command->add_option("--participant", options->participant, "Deploy only this participant's consumers");
   command
-      ->add_option(
-          "--from-message", options->from_message,
-          "Those of its consumers that are not there yet begin with this message of the stream, to make a read "
-          "model anew from there on; its contract says start_from: NEW")
+      ->add_option("--from-message", options->from_message,
+                   "Start the participant's new consumers at this stream sequence, to rebuild a read model from there; "
+                   "its contract must have start_from: NEW")
       ->check(CLI::PositiveNumber)
       ->needs(participant);
-  add_layout_options(*command, options->layout, "as deployed, at first ");
+  add_layout_options(*command, options->layout, "as deployed, initially ");
   command->callback([options, &exit_code] { exit_code = run(*options); });
 }
 

@@ -115,21 +115,19 @@ void run(const DevOptions& options, bool start_services) {
 
 void add_options(CLI::App& command, DevOptions& options) {
   command.add_option("--folder", options.folder,
-                     "Keeps data and logs here, and goes on with what is there; default: a temporary folder");
+                     "Keep data and logs in this folder and reuse existing data; default: a temporary folder");
   command
       .add_option("--migrations", options.migrations,
-                  "Folder with one folder a participant; framework/ where it differs from the installed one")
+                  "Folder with one subfolder per participant; a framework/ subfolder overrides the installed one")
       ->envname("QUADRILLE_MIGRATIONS")
       ->check(CLI::ExistingDirectory);
-  auto* service = command.add_option("--service", options.services,
-                                     "PARTICIPANT=PROGRAM, may be repeated; default: the shop beside this tool");
-  command
-      .add_flag("--orchestrated", options.orchestrated,
-                "The shop whose sagas are conducted from one place, contracts/orchestrated")
+  auto* service =
+      command.add_option("--service", options.services,
+                         "PARTICIPANT=PROGRAM, may be repeated; default: the example shop in this tool's folder");
+  command.add_flag("--orchestrated", options.orchestrated, "Use the orchestrated example shop, contracts/orchestrated")
       ->excludes(service);
-  command.add_flag("--cluster", options.cluster,
-                   "Starts three NATS servers as one cluster; its streams have three replicas");
-  command.add_flag("--no-stock", options.no_stock, "Leaves the shop's accounts and shelves empty");
+  command.add_flag("--cluster", options.cluster, "Start a three-node NATS cluster with three replicas per stream");
+  command.add_flag("--no-stock", options.no_stock, "Leave the shop's accounts and inventory empty");
 }
 
 }  // namespace
@@ -138,16 +136,16 @@ void add_dev(CLI::App& app, int&) {
   auto options = std::make_shared<DevOptions>();
   auto* command =
       app.add_subcommand("dev",
-                         "Starts nats-server and PostgreSQL from the installed binaries on free ports, also as root, "
-                         "with a migrated database\n"
-                         "and a role for each participant, and prints their URLs. Everything ends with Ctrl-C.\n\n"
+                         "Start NATS and PostgreSQL for local development.\n\n"
+                         "Runs the installed binaries on free ports, creates a migrated database and a role for each\n"
+                         "participant, and prints their URLs. It also works as root. Ctrl-C stops everything.\n\n"
                          "  quadrille dev                     servers only\n"
                          "  quadrille dev run                 the shop's services and the tracker\n"
-                         "  quadrille dev run --orchestrated  the same flow, conducted from one place\n"
-                         "  quadrille dev --folder .dev run   keeps data and logs for the next time\n"
+                         "  quadrille dev run --orchestrated  the same flow, orchestrated\n"
+                         "  quadrille dev --folder .dev run   keep data and logs between runs\n"
                          "  quadrille dev --cluster run       on a NATS cluster of three");
   add_options(*command, *options);
-  auto* run_command = command->add_subcommand("run", "Starts the services too");
+  auto* run_command = command->add_subcommand("run", "Also start the services");
   add_options(*run_command, *options);
   command->callback([options, run_command] { run(*options, run_command->parsed()); });
 }

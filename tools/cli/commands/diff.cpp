@@ -220,7 +220,7 @@ int run_can_deploy(const DiffOptions& options) {
 void common(CLI::App& command, DiffOptions& options) {
   command
       .add_option("-I,--import-root", options.import_roots,
-                  "What imports are relative to; default: found by looking upwards")
+                  "Root folder for imports; default: detected from the parent folders")
       ->check(CLI::ExistingDirectory);
   command.add_option("--format", options.format, "text or sarif")
       ->check(CLI::IsMember({"text", "sarif"}))
@@ -231,15 +231,15 @@ void common(CLI::App& command, DiffOptions& options) {
 
 void add_diff(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<DiffOptions>();
-  auto* command = app.add_subcommand(
-      "diff",
-      "Tells what a new version of the contracts breaks: stored events, messages and HTTP commands (QDR173), sagas in "
-      "flight (QDR174),\n"
-      "and what has to be deployed before what (QDR175).\n\n"
-      "  quadrille diff contracts/published/1.4.binpb contracts/shop\n\n"
-      "Exit code: 0 nothing breaks, 1 something does, 2 the contracts are not there.");
-  command->add_option("old", options->before, "Folder or descriptor set of what was")->required();
-  command->add_option("new", options->after, "Folder or descriptor set of what shall be")->required();
+  auto* command =
+      app.add_subcommand("diff",
+                         "Find breaking changes between two versions of the contracts.\n\n"
+                         "Covers stored events, messages and HTTP commands (QDR173), sagas in flight (QDR174) and the\n"
+                         "deployment order (QDR175).\n\n"
+                         "  quadrille diff contracts/published/1.4.binpb contracts/shop\n\n"
+                         "Exit code: 0 compatible, 1 breaking changes, 2 contracts not found.");
+  command->add_option("old", options->before, "Folder or descriptor set of the old version")->required();
+  command->add_option("new", options->after, "Folder or descriptor set of the new version")->required();
   common(*command, *options);
   command->callback([options, &exit_code] { exit_code = run_diff(*options); });
 }
@@ -248,18 +248,17 @@ void add_can_deploy(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<DiffOptions>();
   auto* command = app.add_subcommand(
       "can-deploy",
-      "Tells whether a candidate may be deployed beside what runs: the changes it brings, what `check` finds in the "
-      "two "
-      "together and not\nin what runs already, the order in which participants have to go, and, where recorded events "
-      "are given, how many sagas in flight it "
-      "would strand.\n\n"
+      "Check whether a new version is compatible with the deployed system.\n\n"
+      "Reports its changes, the new findings of `check` for both versions together, and the deployment\n"
+      "order. Given recorded events, it also counts the sagas in flight that would be stranded.\n\n"
       "  quadrille can-deploy contracts/shop/payment --deployed contracts/published/1.4.binpb\n"
       "  quadrille can-deploy new.binpb --deployed nats://127.0.0.1:4222 --nats-url nats://127.0.0.1:4222\n\n"
-      "Exit code: 0 yes, 1 no, 2 it could not be told.");
-  command->add_option("candidate", options->after, "Folder or descriptor set that shall be deployed")->required();
+      "Exit code: 0 yes, 1 no, 2 the check could not run.");
+  command->add_option("candidate", options->after, "Folder or descriptor set to deploy")->required();
   command
-      ->add_option("--deployed", options->before,
-                   "Folder or descriptor set of what runs, or nats://HOST: what says so there")
+      ->add_option(
+          "--deployed", options->before,
+          "Folder or descriptor set of the deployed version, or nats://HOST for the contracts registered there")
       ->required();
   common(*command, *options);
   add_source(*command, options->traffic);

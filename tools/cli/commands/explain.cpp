@@ -60,14 +60,14 @@ int explain(const std::string& code) {
 void add_explain(CLI::App& app, int& exit_code) {
   auto code = std::make_shared<std::string>();
   auto page = std::make_shared<bool>(false);
-  auto* command =
-      app.add_subcommand("explain",
-                         "Tells what a rule of `quadrille check` finds, why it hurts in production, and how to repair "
-                         "it, with a minimal contract\n"
-                         "that has the fault and its repaired neighbour. Without a code it lists the rules.\n\n"
-                         "  quadrille explain QDR161");
-  command->add_option("code", *code, "Such as QDR161");
-  command->add_flag("--page", *page, "Every rule as a page of Markdown");
+  auto* command = app.add_subcommand(
+      "explain",
+      "Explain a rule of `quadrille check`.\n\n"
+      "Shows the problem, its effect in production and the fix, with a minimal contract before and after.\n"
+      "Without a code, lists all rules.\n\n"
+      "  quadrille explain QDR161");
+  command->add_option("code", *code, "Rule code, such as QDR161");
+  command->add_flag("--page", *page, "Print all rules as one Markdown page");
   command->callback([code, page, &exit_code] {
     if (*page)
       print_page();

@@ -54,20 +54,19 @@ void add_export(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<ExportOptions>();
   auto* command = app.add_subcommand(
       "export",
-      "Writes what follows from the contracts for others to use. The same contracts give the same bytes.\n\n"
-      "  nats-permissions  a configuration for nats-server in which each participant may publish what it declares, "
-      "read its own\n"
-      "                    durables, and nothing else. Passwords come from the server's environment "
-      "(PAYMENT_PASSWORD ...). Services\n"
-      "                    may then not create streams: run `quadrille deploy` first\n"
-      "  streams           streams and durable consumers, in the words of JetStream's API\n"
-      "  asyncapi          AsyncAPI 3.0 of one participant (--of NAME)\n"
-      "  canvas            one saga as Markdown for a review (--of NAME): steps, who undoes what, how it ends\n"
-      "  alert-rules       rules of Prometheus for the objectives of steps and the deadlines of sagas\n\n"
+      "Generate configuration or documentation from the contracts.\n\n"
+      "The output is deterministic. The formats are:\n\n"
+      "  nats-permissions  nats-server configuration that lets each participant only publish its declared\n"
+      "                    events and read its own consumers. Passwords come from the server's environment\n"
+      "                    (PAYMENT_PASSWORD ...). Services cannot create streams: run `quadrille deploy` first\n"
+      "  streams           streams and durable consumers in the format of the JetStream API\n"
+      "  asyncapi          AsyncAPI 3.0 document of one participant (--of NAME)\n"
+      "  canvas            Markdown summary of one saga for review (--of NAME): steps, compensations, outcomes\n"
+      "  alert-rules       Prometheus rules for step objectives and saga deadlines\n\n"
       "  quadrille export contracts/shop --format nats-permissions > permissions.conf\n"
       "  quadrille export contracts/shop --format asyncapi --of payment -o payment.asyncapi.json");
   options->contracts.add_to(*command);
-  command->add_option("--format", options->format, "What to write")
+  command->add_option("--format", options->format, "Output format")
       ->required()
       ->check(CLI::IsMember({"nats-permissions", "streams", "asyncapi", "canvas", "alert-rules"}));
   command->add_option("--of", options->of, "The participant (asyncapi) or the saga (canvas)");

@@ -167,21 +167,21 @@ void add_graph(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<GraphOptions>();
   auto* command = app.add_subcommand(
       "graph",
-      "Draws the flow that the contracts declare. The same contracts give the same bytes.\n\n"
+      "Draw the flow that the contracts declare.\n\n"
+      "The output is deterministic.\n\n"
       "  quadrille graph contracts/shop                                   a saga for the terminal\n"
       "  quadrille graph contracts/shop --format svg -o checkout.svg\n"
-      "  quadrille graph contracts/shop --format html -o report.html      everything, to look around in a browser\n"
+      "  quadrille graph contracts/shop --format html -o report.html      an interactive report\n"
       "  quadrille graph contracts/shop --view services --format mermaid\n"
       "  quadrille graph contracts/shop --view event:StockReserved:1 --format dot\n"
-      "  quadrille graph contracts/shop --format sequence                 a page of diagrams, one a scenario:\n"
-      "                                                                   happy, each failure, each time-out\n"
+      "  quadrille graph contracts/shop --format sequence                 a page of diagrams, one per scenario:\n"
+      "                                                                   happy path, each failure, each timeout\n"
       "  quadrille graph contracts/shop --format plantuml --scenario 'happy path'");
   options->contracts.add_to(*command);
   command
-      ->add_option(
-          "--view", options->view,
-          "services, saga (where there is one), saga:NAME, event:TYPE[:DEPTH] or finding:ID; ID is the code of "
-          "a rule, or the beginning of a fingerprint that check --format json tells")
+      ->add_option("--view", options->view,
+                   "services, saga (if there is only one), saga:NAME, event:TYPE[:DEPTH] or finding:ID; ID is a rule "
+                   "code, or the prefix of a fingerprint from check --format json")
       ->capture_default_str();
   command->add_option("--scenario", options->scenario, "One scenario by name; default: all (sequence and plantuml)");
   command

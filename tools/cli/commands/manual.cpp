@@ -48,13 +48,14 @@ void run(const CLI::App& app, const ManualOptions& options) {
 void add_manual(CLI::App& app, int&) {
   auto options = std::make_shared<ManualOptions>();
   auto* command = app.add_subcommand("manual",
-                                     "The manual of this tool, one page a command, made of what --help says.\n\n"
+                                     "Generate a manual page for each command from its help text.\n\n"
                                      "  quadrille manual --folder man1          pages for man(1)\n"
-                                     "  quadrille manual --format markdown      all of it as one page");
+                                     "  quadrille manual --format markdown      a single Markdown page");
   command->add_option("--format", options->format, "man or markdown")
       ->check(CLI::IsMember({"man", "markdown"}))
       ->capture_default_str();
-  command->add_option("--folder", options->folder, "Writes a file a command there; default: all of it is printed");
+  command->add_option("--folder", options->folder,
+                      "Write one file per command to this folder; default: standard output");
   command->callback([&app, options] { run(app, *options); });
 }
 

@@ -63,45 +63,47 @@ void add_migrate(CLI::App& app, int&) {
   auto options = std::make_shared<MigrateOptions>();
   auto* command = app.add_subcommand(
       "migrate",
-      "Brings one participant's database to the newest schema: framework/ and the participant's own migrations, "
-      "forward only,\n"
-      "each in a transaction of its own, under a lock, with checksums. Run it before the programs, as a superuser or "
-      "as the database's owner with CREATEROLE.\n\n"
+      "Migrate a participant's database to the latest schema.\n\n"
+      "Applies the migrations in framework/ and the participant's own. Migrations are forward-only and\n"
+      "checksummed; each runs in its own transaction under a lock. Run it before starting the programs, as\n"
+      "a superuser or as the database's owner with CREATEROLE.\n\n"
       "  QUADRILLE_DATABASE_URL=postgresql://owner@host/payment quadrille migrate --participant payment\n"
       "  QUADRILLE_DATABASE_URL=postgresql://postgres@host/payment quadrille migrate --log-tailing --service-role "
       "payment");
   command
       ->add_option("--database-url", options->database_url,
-                   "The database, as libpq takes it; give passwords by environment: other users see flags")
+                   "libpq connection string. Pass passwords by environment, because other users can see flags")
       ->envname("QUADRILLE_DATABASE_URL")
       ->required();
   command
       ->add_option("--migrations", options->folder,
-                   "Folder with one folder a participant; framework/ where it differs from the installed one")
+                   "Folder with one subfolder per participant; a framework/ subfolder overrides the installed one")
       ->envname("QUADRILLE_MIGRATIONS")
       ->capture_default_str()
       ->check(CLI::ExistingDirectory);
-  command->add_option("--participant", options->participant, "Applies the migrations of this participant too");
-  command->add_flag("--dry-run", options->dry_run, "Says what would be applied");
+  command->add_option("--participant", options->participant, "Also apply this participant's migrations");
+  command->add_flag("--dry-run", options->dry_run, "List the pending migrations without applying them");
   auto* role = command->add_option("--service-role", options->service_role,
-                                   "Also grants or restores the privileges of the service's login role; creates the "
-                                   "role if --service-password-file is given");
-  command->add_option("--service-password-file", options->password_file, "File with its password in the first line")
+                                   "Also grant or restore the privileges of the service's login role; creates the role "
+                                   "if --service-password-file is given");
+  command
+      ->add_option("--service-password-file", options->password_file,
+                   "File with the service role's password in its first line")
       ->check(CLI::ExistingFile)
       ->needs(role);
   command
       ->add_flag("--role-only", options->role_only,
-                 "Only gives --service-role its password, and touches no schema: for the tracker, which makes its "
-                 "tables itself and owns their database. Run it at another database, where nothing is its own")
+                 "Only set the password of --service-role, and change no schema. Meant for the tracker, which owns its "
+                 "database and creates its tables. Connect to another database, in which the role owns nothing")
       ->needs(role);
-  auto* tailing = command->add_flag("--log-tailing", options->log_tailing,
-                                    "Also makes what a relay that tails the log needs: publication and replication "
-                                    "slot and, with --service-role, that "
-                                    "role's right to replicate. Then start the service with --relay log-tailing");
+  auto* tailing =
+      command->add_flag("--log-tailing", options->log_tailing,
+                        "Also create the publication and replication slot for log tailing, and grant replication to "
+                        "--service-role if given. Then start the service with --relay log-tailing");
   command
       ->add_flag("--drop-log-tailing", options->drop_log_tailing,
-                 "Removes publication and slot. Without a relay that reads it a slot keeps the server's log: let the "
-                 "service poll first, then drop")
+                 "Drop the publication and the slot, which retains WAL while no relay reads it. Switch the service to "
+                 "polling first")
       ->excludes(tailing);
   command->callback([options] {
     if (options->role_only && options->password_file.empty())

@@ -14,8 +14,7 @@ CLI::Option* NatsArguments::add_to(CLI::App& command) {
   auto* where = runtime::add_nats_options(command, flags_of(given));
   command
       .add_option("--as", as,
-                  "User of the server's permissions, to whose inbox (_INBOX_<user>) answers come; default: the one in "
-                  "the URL, or operator")
+                  "NATS user whose inbox (_INBOX_<user>) receives replies; default: the user in the URL, or operator")
       ->envname("QUADRILLE_NATS_USER");
   return where;
 }

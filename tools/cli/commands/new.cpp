@@ -64,30 +64,32 @@ void new_project(const ProjectOptions& options) {
 
 void add_new_project(CLI::App& parent) {
   auto options = std::make_shared<ProjectOptions>();
-  auto* command = parent.add_subcommand("project",
-                                        "Begins a project: contracts, services, tests and their build, with one "
-                                        "participant whose saga runs at once.\n\n"
-                                        "  quadrille new project cinema --participant desk\n"
-                                        "  quadrille new project cinema --empty");
+  auto* command = parent.add_subcommand(
+      "project",
+      "Create a project.\n\n"
+      "Writes contracts, services, tests and build files, with one participant and a working saga.\n\n"
+      "  quadrille new project cinema --participant desk\n"
+      "  quadrille new project cinema --empty");
   command->add_option("name", options->name, "Lower-case letters, digits and underscores")->required();
-  command->add_option("--participant", options->participant, "Its first participant; default: desk");
-  command->add_option("--folder", options->folder, "Where its folder is made")->check(CLI::ExistingDirectory);
-  command->add_flag("--empty", options->empty, "Without a participant");
+  command->add_option("--participant", options->participant, "Name of the first participant; default: desk");
+  command->add_option("--folder", options->folder, "Parent folder of the new project")->check(CLI::ExistingDirectory);
+  command->add_flag("--empty", options->empty, "Create no participant");
   command->callback([options] { new_project(*options); });
 }
 
 /// Options that say where.
 void add_place(CLI::App& command, const std::shared_ptr<fs::path>& folder) {
-  command.add_option("--project", *folder, "The project, or a folder in it; default: here")
+  command.add_option("--project", *folder, "Project folder or one of its subfolders; default: the current folder")
       ->check(CLI::ExistingDirectory);
 }
 
 void add_new_participant(CLI::App& parent) {
   auto name = std::make_shared<std::string>();
   auto folder = std::make_shared<fs::path>(".");
-  auto* command = parent.add_subcommand("participant",
-                                        "Adds a participant without steps: contract, state, service, "
-                                        "program, tests.\n\n  quadrille new participant hall");
+  auto* command =
+      parent.add_subcommand("participant",
+                            "Add a participant without steps: contract, state, service, program and tests.\n\n"
+                            "  quadrille new participant hall");
   command->add_option("name", *name, "Lower-case letters, digits and underscores")->required();
   add_place(*command, folder);
   command->callback([name, folder] {
@@ -96,7 +98,7 @@ void add_new_participant(CLI::App& parent) {
     project.add_participant(edits, *name);
     tell(project.root(), edits.write());
     std::cout << "\nGive it steps:\n  quadrille new step " << *name
-              << ".Decide --on PARTICIPANT.Event --says Decided\n";
+              << ".Decide --on PARTICIPANT.Event --emits Decided\n";
   });
 }
 
@@ -147,35 +149,39 @@ void add_new_step(CLI::App& parent) {
   auto& step = options->step;
   auto* command = parent.add_subcommand(
       "step",
-      "Adds a step to a participant: in its contract, a first decision in its service, a test; and the events it says, "
-      "where they are not declared yet.\n\n"
-      "  quadrille new step desk.Request --command RequestTicket --says TicketRequested --kind compensatable \\\n"
+      "Add a step to a participant.\n\n"
+      "Declares the step and any new events in the contract, and adds an initial implementation and a test.\n\n"
+      "  quadrille new step desk.Request --command RequestTicket --emits TicketRequested --kind compensatable \\\n"
       "      --undone-by Refuse --starts booking\n"
-      "  quadrille new step hall.Seat --on desk.TicketRequested --says SeatTaken --or-fails HallFull --kind pivot\n"
-      "  quadrille new step desk.Issue --on hall.SeatTaken --says TicketIssued --completes booking\n"
-      "  quadrille new step desk.Refuse --on hall.HallFull --says TicketRefused --kind compensation --cancels booking\n"
-      "  quadrille new step desk.GiveUp --after 15m --armed-by Request --says RequestTimedOut --kind query\n"
+      "  quadrille new step hall.Seat --on desk.TicketRequested --emits SeatTaken --or-fails HallFull --kind pivot\n"
+      "  quadrille new step desk.Issue --on hall.SeatTaken --emits TicketIssued --completes booking\n"
+      "  quadrille new step desk.Refuse --on hall.HallFull --emits TicketRefused --kind compensation --cancels "
+      "booking\n"
+      "  quadrille new step desk.GiveUp --after 15m --armed-by Request --emits RequestTimedOut --kind query\n"
       "  quadrille new step mail.Note --on hall.SeatTaken --kind observer");
   command->add_option("name", options->name, "PARTICIPANT.Step")->required();
   command->add_option("--kind", options->kind, "compensatable, pivot, retriable, compensation, query or observer")
       ->check(CLI::IsMember({"compensatable", "pivot", "retriable", "compensation", "query", "observer"}))
       ->capture_default_str();
-  command->add_option("--on", step.on, "Event that starts it, PARTICIPANT.Event; of several, any does");
-  command->add_option("--command", step.command, "Command from outside that starts it; served over HTTP");
+  command->add_option("--on", step.on,
+                      "Event that triggers the step, as PARTICIPANT.Event; if several are given, any of them does");
+  command->add_option("--command", step.command, "HTTP command that triggers the step");
   command->add_option("--field", step.fields, "Field of the command besides its key: NAME:TYPE; may be repeated");
-  command->add_option("--after", options->after, "Time after which it starts: 30s, 15m, 2h")
-      ->needs(
-          command->add_option("--armed-by", step.armed_by, "Step of the same participant from which the time runs"));
-  command->add_option("--says", step.says, "Event it says; of several, one. An observer may do without")
+  command->add_option("--after", options->after, "Delay of a timer step: 30s, 15m, 2h")
+      ->needs(command->add_option("--armed-by", step.armed_by, "Step of the same participant that arms the timer"));
+  command
+      ->add_option("--emits,--says", step.says,
+                   "Event that the step emits; if several are given, it emits one of them. Optional for an observer")
       ->delimiter(',');
-  command->add_option("--or-fails", step.failures, "Event by which it says no instead")->delimiter(',');
-  command->add_flag("--public", step.is_public, "Events it makes are for anybody: nobody here has to hear them");
-  command->add_option("--undone-by", step.undone_by, "Step that undoes it, of a compensatable one");
-  command->add_option("--starts", step.starts, "Saga that begins with what it says");
-  command->add_option("--completes", step.completes, "Saga that is done with what it says");
+  command->add_option("--or-fails", step.failures, "Failure event that the step emits instead")->delimiter(',');
+  command->add_flag("--public", step.is_public,
+                    "Make the new events public, so that they need no subscriber in this project");
+  command->add_option("--undone-by", step.undone_by, "Compensation of this compensatable step");
+  command->add_option("--starts", step.starts, "Saga that the emitted event starts");
+  command->add_option("--completes", step.completes, "Saga that the emitted event completes");
   command->add_option("--cancels", step.cancels,
-                      "Saga that is undone with its no; with what it says where it has none");
-  command->add_option("--key", step.key, "Field that names the instance in events it makes; default: PROJECT_id");
+                      "Saga that the step's failure event cancels, or its emitted event if it has no failure event");
+  command->add_option("--key", step.key, "Aggregate key field of the new events; default: PROJECT_id");
   add_place(*command, options->folder);
   command->callback([options] { new_step(*options); });
 }
@@ -189,14 +195,15 @@ void add_new_event(CLI::App& parent) {
   };
   auto options = std::make_shared<Options>();
   auto* command = parent.add_subcommand("event",
-                                        "Declares an event of a participant, and lets its state take it in.\n\n"
+                                        "Declare an event and add its apply function to the participant's state.\n\n"
                                         "  quadrille new event hall.SeatTaken --field seat:string --field row:uint32");
   command->add_option("name", options->name, "PARTICIPANT.Event")->required();
-  command->add_option("--field", options->event.fields, "NAME:TYPE, as protobuf calls types; may be repeated");
-  command->add_flag("--failure", options->event.failure, "It says no");
-  command->add_flag("--public", options->event.is_public, "It is for anybody: nobody here has to hear it");
-  command->add_option("--starts", options->starts, "Saga that begins with it");
-  command->add_option("--key", options->event.key, "Field that names the instance; default: PROJECT_id");
+  command->add_option("--field", options->event.fields, "NAME:TYPE, with a protobuf type; may be repeated");
+  command->add_flag("--failure", options->event.failure, "Mark the event as a failure");
+  command->add_flag("--public", options->event.is_public,
+                    "Make the event public, so that it needs no subscriber in this project");
+  command->add_option("--starts", options->starts, "Saga that the event starts");
+  command->add_option("--key", options->event.key, "Aggregate key field; default: PROJECT_id");
   add_place(*command, options->folder);
   command->callback([options] {
     const auto project = scaffold::Project::find(*options->folder);
@@ -216,10 +223,9 @@ void add_new_event(CLI::App& parent) {
 }  // namespace
 
 void add_new(CLI::App& app, int&) {
-  auto* command =
-      app.add_subcommand("new",
-                         "Begins a project of one's own, and adds participants, steps and events to it. What "
-                         "it writes is yours: it builds, and its tests pass, at once.");
+  auto* command = app.add_subcommand("new",
+                                     "Create a project, or add participants, steps, events and tests.\n\n"
+                                     "The generated code builds, passes its tests and is yours to edit.");
   command->require_subcommand(1);
   add_new_project(*command);
   add_new_participant(*command);

@@ -47,14 +47,15 @@ void run(const NewTestsOptions& options) {
 void add_new_tests(CLI::App& parent) {
   auto options = std::make_shared<NewTestsOptions>();
   auto* command = parent.add_subcommand("tests",
-                                        "Begins a given/when/then test for each branch of the contracts that no test "
-                                        "has taken; see `quadrille coverage --help`.\n\n"
+                                        "Generate a given/when/then test skeleton for each uncovered branch.\n\n"
+                                        "See `quadrille coverage --help`.\n\n"
                                         "  rm -f taken.tsv; QUADRILLE_COVERAGE=$PWD/taken.tsv ctest --test-dir build\n"
                                         "  quadrille new tests --record taken.tsv");
-  command->add_option("--record", options->records, "What the tests wrote; may be repeated")
+  command->add_option("--record", options->records, "Coverage file written by the tests; may be repeated")
       ->required()
       ->check(CLI::ExistingFile);
-  command->add_option("--project", options->folder, "The project, or a folder in it; default: here")
+  command
+      ->add_option("--project", options->folder, "Project folder or one of its subfolders; default: the current folder")
       ->check(CLI::ExistingDirectory);
   command->callback([options] { run(*options); });
 }

@@ -208,16 +208,16 @@ int discard(const ParkedOptions& options) {
 CLI::App* add(CLI::App& parked, const std::shared_ptr<ParkedOptions>& options, int& exit_code, const std::string& name,
               const std::string& help, int (*run)(const ParkedOptions&)) {
   auto* command = parked.add_subcommand(name, help);
-  auto* whose = command->add_option("--participant", options->participant, "Whose");
+  auto* whose = command->add_option("--participant", options->participant, "Participant name");
   if (name == "list")
-    whose->description("Whose; default: of all");
+    whose->description("Participant name; default: all participants");
   else
     whose->required();
   options->nats.add_to(*command);
   command
       ->add_option("--database-url", options->database_url,
-                   "Open the participant's database instead of asking over NATS, as libpq takes it; give passwords by "
-                   "environment: other users see flags")
+                   "Use the participant's database (libpq connection string) instead of NATS. Pass passwords by "
+                   "environment, because other users can see flags")
       ->envname("QUADRILLE_DATABASE_URL");
   command->callback([options, run, &exit_code] { exit_code = run(*options); });
   return command;
@@ -227,9 +227,9 @@ CLI::App* add(CLI::App& parked, const std::shared_ptr<ParkedOptions>& options, i
 void add_filter(CLI::App& command, ParkedOptions& options) {
   command
       .add_option("--class", options.reason_class,
-                  "Whose class is that: technical, business, contract, configuration or overload")
+                  "Only this error class: technical, business, contract, configuration or overload")
       ->check(CLI::IsMember({"technical", "business", "contract", "configuration", "overload"}));
-  command.add_option("--reason", options.reason, "Whose reason has this text in it");
+  command.add_option("--reason", options.reason, "Only messages whose reason contains this text");
 }
 
 }  // namespace
@@ -238,49 +238,47 @@ void add_parked(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<ParkedOptions>();
   auto* parked = app.add_subcommand(
       "parked",
-      "What waits for a person: messages that were parked, and those of compensations that have "
-      "failed too often.\n"
-      "The participant is asked over NATS and acts itself. What people do is written to its audit trail and said as "
+      "Inspect, retry or discard parked (dead-lettered) messages.\n\n"
+      "Includes the messages of compensations that exhausted their attempts. The participant receives the\n"
+      "request over NATS and executes it. Each action is written to its audit trail and recorded as\n"
       "ActTaken.\n\n"
       "  quadrille parked list --watch\n"
       "  quadrille parked retry --participant payment --all --class technical --dry-run\n"
-      "  quadrille parked retry --participant payment --message 7f3c... --payload mended.json --why \"ticket 41\"\n"
+      "  quadrille parked retry --participant payment --message 7f3c... --payload corrected.json --why \"ticket 41\"\n"
       "  quadrille parked discard --participant payment --message 7f3c... --why \"paid in cash, ticket 42\"");
   parked->require_subcommand(1);
-  auto* listing =
-      add(*parked, options, exit_code, "list", "What is stuck: reason, tries, age, key, saga; the oldest first", list);
+  auto* listing = add(*parked, options, exit_code, "list",
+                      "List stuck messages, oldest first, with reason, attempts, age, key and saga", list);
   listing->add_option("--format", options->format, "table or json; default: table on a terminal, json otherwise")
       ->check(CLI::IsMember({"table", "json"}));
-  listing->add_flag("--watch", options->watch, "Again every two seconds, until interrupted");
+  listing->add_flag("--watch", options->watch, "Refresh every two seconds until interrupted");
   add_filter(*listing, *options);
-  listing->add_option("--saga", options->saga, "Of this saga");
-  auto* showing = add(*parked, options, exit_code, "show", "One message in full, as JSON", show);
-  showing->add_option("--message", options->message, "Its id")->required();
+  listing->add_option("--saga", options->saga, "Only messages of this saga");
+  auto* showing = add(*parked, options, exit_code, "show", "Show one message in full, as JSON", show);
+  showing->add_option("--message", options->message, "Message id")->required();
   showing
-      ->add_option(
-          "--contracts", options->contracts,
-          "Folder of .proto files that declare what is in the payload; default: as the participant reads it, and "
-          "what runs says which of it is personal")
+      ->add_option("--contracts", options->contracts,
+                   "Folder of .proto files for decoding the payload; by default the participant decodes it, and the "
+                   "deployed contracts identify personal data")
       ->envname("QUADRILLE_CONTRACTS");
-  showing->add_flag("--personal", options->personal, "With personal data, which is hidden otherwise");
-  auto* retrying =
-      add(*parked, options, exit_code, "retry",
-          "Lets the service try again now; what stands behind the message waits on until it is handled", retry);
-  auto* one = retrying->add_option("--message", options->message, "This one");
+  showing->add_flag("--personal", options->personal, "Show personal data, which is hidden by default");
+  auto* retrying = add(*parked, options, exit_code, "retry",
+                       "Retry a message now; later messages of its stream stay blocked until it is handled", retry);
+  auto* one = retrying->add_option("--message", options->message, "Id of the message to retry");
   retrying
       ->add_option("--payload", options->payload,
-                   "File with the payload to try it with instead, as JSON; the audit trail keeps the original")
+                   "JSON file with a replacement payload; the audit trail keeps the original")
       ->check(CLI::ExistingFile)
       ->needs(one);
-  retrying->add_flag("--all", options->all, "All that meet --class and --reason")->excludes(one);
-  retrying->add_flag("--dry-run", options->dry_run, "Only say which")->excludes(one);
+  retrying->add_flag("--all", options->all, "Retry all messages that match --class and --reason")->excludes(one);
+  retrying->add_flag("--dry-run", options->dry_run, "List the messages without retrying them")->excludes(one);
   add_filter(*retrying, *options);
   for (const auto* filter : {"--class", "--reason"}) one->excludes(retrying->get_option(filter));
-  auto* discarding =
-      add(*parked, options, exit_code, "discard",
-          "Takes a message out for good, unhandled; its stream goes on behind it. The saga may need another way to end",
-          discard);
-  discarding->add_option("--message", options->message, "Its id")->required();
+  auto* discarding = add(*parked, options, exit_code, "discard",
+                         "Discard a message permanently without handling it. Later messages of its stream proceed. The "
+                         "saga may need another way to end",
+                         discard);
+  discarding->add_option("--message", options->message, "Message id")->required();
   for (auto* act : {retrying, discarding}) options->person.add_to(*act);
 }
 

@@ -14,9 +14,9 @@ std::string login_name() {
 }
 
 void Person::add_to(CLI::App& command) {
-  command.add_option("--who,--by", who, "Who decides, for the audit trail and ActTaken; default: the login name")
+  command.add_option("--who,--by", who, "Operator name for the audit trail and ActTaken; default: the login name")
       ->envname("QUADRILLE_WHO");
-  command.add_option("--why,--because", why, "Why, for both");
+  command.add_option("--why,--because", why, "Reason for the audit trail and ActTaken");
 }
 
 void Person::check() const {

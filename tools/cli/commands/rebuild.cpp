@@ -95,40 +95,34 @@ void add_rebuild(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<RebuildOptions>();
   auto* command = app.add_subcommand(
       "rebuild",
-      "Lets the tracker fold the stream anew, beside the tables it serves, which stay up to date "
-      "and are replaced when\n"
-      "the new ones have caught up. Shows how far it is. Interrupting this command changes nothing, "
-      "and a tracker that\n"
-      "is stopped meanwhile goes on where it was.\n"
-      "What the tables know from before the stream's oldest message is taken over. So is, with --from, what is older "
-      "than\n"
-      "that message; `quadrille where EVENT` says which message of the stream an event is.\n\n"
+      "Rebuild the tracker's projection and show the progress.\n\n"
+      "The current tables stay up to date and are replaced when the new ones have caught up. Interrupting\n"
+      "this command does not stop the rebuild, and a restarted tracker resumes it. Data from before the\n"
+      "stream's oldest message, or before --from, is carried over. `quadrille where EVENT` shows the stream\n"
+      "sequence of an event.\n\n"
       "  quadrille rebuild --tracker http://127.0.0.1:8080 --token-file secrets/tracker.token --why \"restored EVT\"\n"
       "  quadrille rebuild --from 1200000 --why \"the tracker was upgraded\"\n"
       "  quadrille rebuild --watch\n\n"
-      "A read model of a service is made anew by a second participant, beside the old one (read-models.md); "
-      "--participant "
-      "shows how far that is.\n\n"
+      "To rebuild a service's read model, run a second participant alongside the old one (read-models.md).\n"
+      "--participant shows its progress.\n\n"
       "  quadrille rebuild --participant ratings_2\n\n"
-      "Exit code: 0 rebuilt, 1 --watch and no rebuild goes on, or something a participant heard is stuck, 2 it cannot "
-      "be "
-      "asked.");
-  command->add_option("--tracker", options->tracker, "Where quadrille-tracker serves")
+      "Exit code: 0 rebuilt, 1 --watch found no rebuild or the participant has a stuck message, 2 the\n"
+      "request failed.");
+  command->add_option("--tracker", options->tracker, "URL of quadrille-tracker")
       ->envname("QUADRILLE_TRACKER")
       ->capture_default_str();
   command->add_option("--token-file", options->token_file, "File with the tracker's token")
       ->envname("QUADRILLE_TOKEN_FILE")
       ->check(CLI::ExistingFile);
-  command->add_option("--tracker-tls-ca", options->tls_ca, "Certificates an https tracker's is checked against")
+  command->add_option("--tracker-tls-ca", options->tls_ca, "CA certificates that verify an HTTPS tracker")
       ->check(CLI::ExistingFile);
-  command->add_option("--from", options->from, "The first message of the stream to be folded anew")
+  command->add_option("--from", options->from, "Stream sequence to rebuild from")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
-  auto* watch = command->add_flag("--watch", options->watch, "Only watches one that goes on");
+  auto* watch = command->add_flag("--watch", options->watch, "Watch a running rebuild without starting one");
   command
       ->add_option("--participant", options->participant,
-                   "Shows how far this participant is with what it hears, until there is no more; asks NATS, not the "
-                   "tracker")
+                   "Show this participant's progress until it has caught up; queries NATS instead of the tracker")
       ->excludes(watch);
   options->nats.add_to(*command);
   command->add_option("--format", options->format, "text or json")

@@ -213,39 +213,38 @@ void add_replay(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<ReplayOptions>();
   auto* command = app.add_subcommand(
       "replay",
-      "Tells from the recorded events what happened: to a saga (time, delta, participant, event, "
-      "version, cause), or to a\n"
-      "stream (what is known after each version, as JSON, and what changed). Reads only. Where events are from NATS, "
-      "or "
-      "from an archive of it, also how long each took to be published after its commit, and its cause to be handled "
-      "after that; and what was not as usual: attempts, publications.\n\n"
+      "Show the recorded history of a saga or stream.\n\n"
+      "For a saga, lists time, delta, participant, event, version and cause. For a stream, shows the JSON\n"
+      "state and the changes after each version. The command is read-only.\n\n"
+      "Events from NATS, or from an archive of NATS, also show the delay from commit to publication, the\n"
+      "delay from their cause's publication to its handling, and repeated attempts or publications.\n\n"
       "  quadrille replay 7f3c... --nats-url nats://127.0.0.1:4222\n"
       "  quadrille replay --stream payment-42 --contracts contracts/shop --as-of 2026-12-01T10:48:11Z\n"
       "  quadrille replay --case double.case --step\n"
       "  quadrille replay --saga 7f3c... --archive november.qarc\n"
       "  quadrille replay --saga 7f3c... --follow\n\n"
-      "Where no source is given: nats://127.0.0.1:4222, or QUADRILLE_NATS_URL. --step walks event by event, with "
-      "commands from the terminal or a script on standard input; "
-      "`help` lists them.");
-  auto* saga = command->add_option("--saga", options->saga,
-                                   "Id of a saga: in every log line and in the answer to the request that began it");
+      "The default source is QUADRILLE_NATS_URL, or else nats://127.0.0.1:4222. --step reads commands from\n"
+      "the terminal or from a script on standard input; `help` lists them.");
+  auto* saga = command->add_option(
+      "--saga", options->saga,
+      "Saga id, as found in every log line and in the response to the request that started the saga");
   auto* id = command->add_option("id", options->saga, "The same as --saga")->excludes(saga);
   command->add_option("--stream", options->stream, "Name of a stream, <aggregate>-<key>")->excludes(saga)->excludes(id);
-  command->add_option("--case", options->case_file, "The saga of a case file, instead of one at --nats-url")
+  command->add_option("--case", options->case_file, "Read the saga from this case file instead of --nats-url")
       ->check(CLI::ExistingFile)
       ->excludes(saga)
       ->excludes(id);
-  command->add_option("--as-of", options->as_of, "Only what was recorded by then, RFC 3339 with Z or an offset");
+  command->add_option("--as-of", options->as_of, "Only events recorded up to this time, RFC 3339 with Z or an offset");
   command->add_flag("--follow", options->follow,
-                    "Tells the saga as its events come, until one ends it; with --format json one object a line");
-  command->add_flag("--step", options->step, "Walks through the saga event by event");
-  command->add_flag("--personal", options->personal, "With personal data, which is hidden otherwise");
+                    "Print events as they arrive until the saga ends; with --format json, one object per line");
+  command->add_flag("--step", options->step, "Step through the saga one event at a time");
+  command->add_flag("--personal", options->personal, "Show personal data, which is hidden by default");
   command
       ->add_option("--contracts", options->contracts,
-                   "Folders of .proto files, a descriptor set, or nats://HOST: what events hold; default: what the "
-                   "archive brings along, or what runs at --nats-url")
+                   "Contracts for decoding payloads: folders of .proto files, a descriptor set or nats://HOST; "
+                   "default: those in the archive, or deployed at --nats-url")
       ->envname("QUADRILLE_CONTRACTS");
-  command->add_option("--format", options->format, "text or json; of a saga also mermaid or html")
+  command->add_option("--format", options->format, "text or json; for a saga also mermaid or html")
       ->check(CLI::IsMember({"text", "json", "mermaid", "html"}))
       ->capture_default_str();
   add_source(*command, options->source);

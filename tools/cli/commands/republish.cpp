@@ -136,31 +136,31 @@ void add_republish(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<RepublishOptions>();
   auto* command = app.add_subcommand(
       "republish",
-      "Publishes recorded events again, at recorded pace, faster, or as fast as it goes: below a prefix, where nobody "
-      "who\nlistens to live events hears them, or at another server. The order of each stream stays, causes come "
-      "before\n"
-      "effects. The stream below the prefix is made where it is missing (SCRATCH_<prefix>) and stays: delete it with\n"
-      "`nats stream rm`.\n\n"
+      "Publish recorded events again.\n\n"
+      "Events go below a subject prefix, which live subscribers do not receive, or to another server. They\n"
+      "are sent at the recorded pace, faster, or at full speed, in stream order and causal order. The\n"
+      "stream SCRATCH_<prefix> is created if needed and kept; delete it with `nats stream rm`.\n\n"
       "  quadrille republish --archive november.qarc --target nats://127.0.0.1:4222 --prefix friday --pace x10\n"
       "  quadrille republish --nats-url nats://prod:4222 --target nats://127.0.0.1:4333 --prefix copy --pace max\n\n"
-      "--live publishes to the subjects as they were recorded: participants there act on it. It asks before it does,\n"
-      "and wants the server's address typed.");
+      "--live publishes to the original subjects, so participants handle the events. You must confirm it by\n"
+      "typing the server's address.");
   add_source(*command, options->source);
-  add_window(*command, options->source.window, "Only what was recorded");
+  add_window(*command, options->source.window, "Only events recorded");
   command
       ->add_option("--target", options->target.url,
-                   "NATS to publish to; give passwords by environment: other users see flags")
+                   "NATS URL to publish to. Pass passwords by environment, because other users can see flags")
       ->envname("QUADRILLE_TARGET")
       ->required()
       ->type_name("URL");
   runtime::add_nats_login(*command, flags_of(options->target), "target");
-  auto* prefix = command->add_option("--prefix", options->prefix, "Put before each subject: <prefix>.evt.<lane>...");
-  command->add_flag("--live", options->live, "Into the live subjects evt.>, after confirmation")->excludes(prefix);
+  auto* prefix = command->add_option("--prefix", options->prefix, "Subject prefix: <prefix>.evt.<partition>...");
+  command->add_flag("--live", options->live, "Publish to the live subjects evt.>, after confirmation")
+      ->excludes(prefix);
   command->add_option("--pace", options->pace, "recorded, x10 for ten times as fast, or max")->capture_default_str();
   command
       ->add_option("--ids", options->ids,
-                   "keep: of events, causes and sagas as recorded, so that whoever has heard them drops them; renew: "
-                   "others,\nwhich belong together as the recorded ones do. Streams and versions stay either way")
+                   "keep: use the recorded event, causation and saga ids, so that inboxes drop known events; renew: "
+                   "use new ids with the same relationships. Streams and versions never change")
       ->check(CLI::IsMember({"keep", "renew"}))
       ->capture_default_str();
   command->add_option("--format", options->format, "text or json")

@@ -39,17 +39,15 @@ void add_retire(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<RetireOptions>();
   auto* command = app.add_subcommand(
       "retire",
-      "Takes a participant that runs no more out of the broker, after its instances were stopped for good: deletes the "
-      "consumers that\n"
-      "were kept for it, and tells the tracker, which calls it silent no longer. What it has said stays, and sagas in "
-      "which it took part\n"
-      "are told as before. Run it as an identity that may, as `deploy`.\n\n"
-      "Its database remembers where it had begun. To have it begin anew, as its contract says, empty "
-      "quadrille.beginnings there, as the\n"
-      "owner, before it is deployed and started again.\n\n"
+      "Remove a permanently stopped participant from the broker.\n\n"
+      "Deletes its consumers and notifies the tracker, which stops reporting it as silent. Its events and\n"
+      "the history of its sagas remain. Stop all its instances first, and use the same permissions as for\n"
+      "`deploy`.\n\n"
+      "Its database keeps the consumers' start positions. To start again as the contract specifies, empty\n"
+      "quadrille.beginnings as the database's owner before you deploy and start it.\n\n"
       "  QUADRILLE_NATS_URL=nats://deployer:...@host quadrille retire ratings\n\n"
-      "Exit code: 0 retired, 1 the broker knew nothing of it, 2 it still runs, or this user may not.");
-  command->add_option("participant", options->participant, "Its name in the contract")->required();
+      "Exit code: 0 retired, 1 unknown to the broker, 2 still running or permission denied.");
+  command->add_option("participant", options->participant, "Participant name, as in the contract")->required();
   options->nats.add_to(*command);
   command->callback([options, &exit_code] { exit_code = run(*options); });
 }

@@ -60,14 +60,15 @@ int act(const SagaOptions& options) {
 }
 
 void add_common(CLI::App& command, SagaOptions& options) {
-  command.add_option("--tracker", options.tracker, "Where quadrille-tracker serves")
+  command.add_option("--tracker", options.tracker, "URL of quadrille-tracker")
       ->envname("QUADRILLE_TRACKER")
       ->capture_default_str();
   command
-      .add_option("--token-file", options.token_file, "File with the tracker's token: acts and personal data need it")
+      .add_option("--token-file", options.token_file,
+                  "File with the tracker's token, required for operator actions and personal data")
       ->envname("QUADRILLE_TOKEN_FILE")
       ->check(CLI::ExistingFile);
-  command.add_option("--tracker-tls-ca", options.tls_ca, "Certificates an https tracker's is checked against")
+  command.add_option("--tracker-tls-ca", options.tls_ca, "CA certificates that verify an HTTPS tracker")
       ->check(CLI::ExistingFile);
   command.add_option("--format", options.format, "table or json; default: table on a terminal, json otherwise")
       ->check(CLI::IsMember({"table", "json"}));
@@ -88,36 +89,36 @@ void add_filter(CLI::App& command, SagaOptions& options, const std::string& flag
 void add_list(CLI::App& saga, const std::shared_ptr<SagaOptions>& options, int& exit_code) {
   auto* command = saga.add_subcommand(
       "list",
-      "Sagas, the oldest first.\n\n"
+      "List sagas, oldest first.\n\n"
       "  quadrille saga list --state STUCK\n"
-      "  quadrille saga list --step shipping.Book       what waits for that step, the longest wait first\n"
+      "  quadrille saga list --step shipping.Book       sagas waiting for that step, longest wait first\n"
       "  quadrille saga list --state RUNNING --older-than 15m --watch\n\n"
-      "Exit code: 0 some match, 1 none does, 2 the tracker could not be asked.");
+      "Exit code: 0 sagas found, 1 none found, 2 the request to the tracker failed.");
   add_common(*command, *options);
   add_filter(*command, *options, "--state", "state",
              "RUNNING, COMPENSATING, COMPLETED, CANCELLED or STUCK; may be repeated");
-  add_filter(*command, *options, "--saga", "saga", "Its type");
-  add_filter(*command, *options, "--step", "step", "Waits for this step, such as payment.Capture");
-  add_filter(*command, *options, "--key", "key", "Business key, or how it begins");
-  add_filter(*command, *options, "--id", "id", "Saga id, or how it begins");
+  add_filter(*command, *options, "--saga", "saga", "Saga type");
+  add_filter(*command, *options, "--step", "step", "Only sagas waiting for this step, such as payment.Capture");
+  add_filter(*command, *options, "--key", "key", "Business key or its prefix");
+  add_filter(*command, *options, "--id", "id", "Saga id or its prefix");
   add_filter(*command, *options, "--class", "class",
-             "STUCK for a reason of this class: technical, business, contract, configuration, overload");
-  add_filter(*command, *options, "--error", "error", "STUCK, and the error has this text in it");
-  add_filter(*command, *options, "--older-than", "older_than", "Started that long ago or longer: 30s, 15m, 2h");
-  add_filter(*command, *options, "--limit", "limit", "Lines at most, up to 1000; default 50");
-  add_filter(*command, *options, "--after", "after", "Goes on where the page before ended");
-  command->add_flag("--newest", options->newest, "The newest first");
-  command->add_flag("--watch", options->watch, "Again every two seconds, until interrupted");
+             "Only STUCK sagas with this error class: technical, business, contract, configuration, overload");
+  add_filter(*command, *options, "--error", "error", "Only STUCK sagas whose error contains this text");
+  add_filter(*command, *options, "--older-than", "older_than", "Minimum age: 30s, 15m, 2h");
+  add_filter(*command, *options, "--limit", "limit", "Maximum number of rows, up to 1000; default 50");
+  add_filter(*command, *options, "--after", "after", "Continue from the previous page's cursor");
+  command->add_flag("--newest", options->newest, "List the newest first");
+  command->add_flag("--watch", options->watch, "Refresh every two seconds until interrupted");
   command->callback([options, &exit_code] { exit_code = list(*options); });
 }
 
 void add_show(CLI::App& saga, const std::shared_ptr<SagaOptions>& options, int& exit_code) {
   auto* command = saga.add_subcommand(
-      "show", "Everything about one: where it stands and why, what is owed, what may be done, what happened.");
+      "show", "Show a saga's status and its cause, outstanding steps, available actions and history.");
   add_common(*command, *options);
   command->add_option("ID", options->id, "Saga id")->required();
-  command->add_flag("--personal", options->personal, "Shows personal data in payloads; needs --token-file");
-  command->add_flag("--watch", options->watch, "Again every two seconds, until interrupted");
+  command->add_flag("--personal", options->personal, "Show personal data in payloads; needs --token-file");
+  command->add_flag("--watch", options->watch, "Refresh every two seconds until interrupted");
   command->callback([options, &exit_code] { exit_code = show_one(*options); });
 }
 
@@ -126,10 +127,13 @@ void add_act(CLI::App& saga, const std::shared_ptr<SagaOptions>& options, int& e
   auto* command = saga.add_subcommand(name, help);
   add_common(*command, *options);
   command->add_option("ID", options->id, "Saga id")->required();
-  command->add_option("--why", options->act.why, "Reason, for the audit trail and the saga's own story")->required();
-  command->add_option("--who", options->act.who, "Your name there; default: the login name")->envname("QUADRILLE_WHO");
+  command->add_option("--why", options->act.why, "Reason for the audit trail and the saga's history")->required();
+  command
+      ->add_option("--who", options->act.who,
+                   "Operator name for the audit trail and the saga's history; default: the login name")
+      ->envname("QUADRILLE_WHO");
   if (name == "resolve")
-    command->add_option("--as", options->act.outcome, "How it ended outside: COMPLETED or CANCELLED")
+    command->add_option("--as", options->act.outcome, "Outcome reached outside the system: COMPLETED or CANCELLED")
         ->required()
         ->check(CLI::IsMember({"COMPLETED", "CANCELLED"}));
   command->callback([options, name, &exit_code] {
@@ -142,23 +146,25 @@ void add_act(CLI::App& saga, const std::shared_ptr<SagaOptions>& options, int& e
 }  // namespace
 
 void add_saga(CLI::App& app, int& exit_code) {
-  auto* command = app.add_subcommand("saga",
-                                     "Looks at sagas, and pushes them on. Asks quadrille-tracker; acts are done by the "
-                                     "participant they concern, audited, and need the tracker's token.");
+  auto* command = app.add_subcommand(
+      "saga",
+      "Inspect, retry, cancel or resolve sagas.\n\n"
+      "Queries quadrille-tracker. Operator actions need the tracker's token; the affected participant\n"
+      "executes them and writes the audit trail.");
   command->require_subcommand(1);
   const auto options = std::make_shared<SagaOptions>();
   add_list(*command, options, exit_code);
   add_show(*command, options, exit_code);
   add_act(*command, options, exit_code, "retry",
-          "Tries what is stuck of one saga again now. Its participant does it; what waits behind goes on in order.");
+          "Retry a saga's stuck steps now. The participant runs them, then handles blocked messages in order.");
   add_act(*command, options, exit_code, "discard",
-          "Gives up what is parked of one saga: its steps never run for it, and what waits behind goes on.");
+          "Discard a saga's parked messages. Their steps never run, and blocked messages proceed.");
   add_act(*command, options, exit_code, "cancel",
-          "Asks the owner of the pivot to give up, by running the timer early that does so. Refused once the pivot has "
-          "decided.");
+          "Request cancellation of a saga. Fires the timer that asks the pivot's owner to cancel. Refused once the "
+          "pivot has decided.");
   add_act(*command, options, exit_code, "resolve",
-          "Records how a STUCK saga ended outside. No participant hears of it: timers that are armed still run. "
-          "Refused while a message of it is parked.");
+          "Record that a STUCK saga was finished outside the system. Participants are not notified, and armed timers "
+          "still fire. Refused while the saga has a parked message.");
 }
 
 }  // namespace quadrille::tool

@@ -9,17 +9,16 @@
 namespace quadrille::tool {
 
 void add_source(CLI::App& command, traffic::Source& source) {
-  auto* group = command.add_option_group("where recorded events are");
+  auto* group = command.add_option_group("Event source");
   group->add_option("--nats-url", source.nats.url,
-                    "JetStream, such as nats://127.0.0.1:4222; where no source is given: QUADRILLE_NATS_URL");
+                    "NATS URL, such as nats://127.0.0.1:4222; default if no source is given: QUADRILLE_NATS_URL");
   group->add_option("--database-url", source.database_url,
-                    "A participant's event store, as libpq takes it; its password by PGPASSWORD");
-  group->add_option("--file", source.file, "A file with an event a line (NDJSON)")->check(CLI::ExistingFile);
-  group->add_option("--archive", source.archive, "A file that `quadrille archive create` wrote")
-      ->check(CLI::ExistingFile);
+                    "A participant's event store (libpq connection string; password in PGPASSWORD)");
+  group->add_option("--file", source.file, "NDJSON file with one event per line")->check(CLI::ExistingFile);
+  group->add_option("--archive", source.archive, "Archive from `quadrille archive create`")->check(CLI::ExistingFile);
   group->require_option(0, 1);
   runtime::add_nats_login(command, flags_of(source.nats));
-  command.add_option("--from-sequence", source.first_sequence, "First message of the stream EVT to read")
+  command.add_option("--from-sequence", source.first_sequence, "First sequence to read from the stream EVT")
       ->capture_default_str();
 }
 
@@ -50,9 +49,10 @@ void add_window(CLI::App& command, archive::Window& window, const std::string& w
   };
   command
       .add_option_function<std::string>("--from", parse("--from", window.from),
-                                        what + " then or later, RFC 3339 with Z or an offset")
+                                        what + " at or after this time, RFC 3339 with Z or an offset")
       ->type_name("TIME");
-  command.add_option_function<std::string>("--to", parse("--to", window.to), what + " before then")->type_name("TIME");
+  command.add_option_function<std::string>("--to", parse("--to", window.to), what + " before this time")
+      ->type_name("TIME");
 }
 
 }  // namespace quadrille::tool

@@ -34,22 +34,24 @@ void add_status(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<StatusOptions>();
   auto* command = app.add_subcommand(
       "status",
-      "How every participant and instance is: ready, version, contract, lanes, outbox, slot, how far behind, what is "
-      "stuck. Asks over\n"
-      "NATS. Who is registered and does not answer is SILENT. The tracker is among them where one runs.\n\n"
+      "Show the health of all running participants.\n\n"
+      "Queries each instance over NATS for readiness, version, contract, partitions, outbox, replication\n"
+      "slot, lag and stuck messages. A registered participant that does not respond is SILENT. A running\n"
+      "tracker is listed too.\n\n"
       "  quadrille status --watch\n"
       "  quadrille status --format json --max-lag 100 || page somebody\n\n"
-      "Exit code: 0 all is well, 1 something is wrong (SILENT, not ready, stuck, or over a limit), 2 could not ask.");
+      "Exit code: 0 healthy, 1 unhealthy (SILENT, not ready, stuck or over a limit), 2 the request failed.");
   options->nats.add_to(*command);
-  command->add_option("--format", options->format, "table or json; default: a table on a terminal, else JSON")
+  command->add_option("--format", options->format, "table or json; default: table on a terminal, json otherwise")
       ->check(CLI::IsMember({"table", "json"}));
-  command->add_flag("--watch", options->watch, "Again every two seconds, until it is ended");
-  command->add_option("--max-lag", options->limits.lag, "Messages a participant may be behind")->capture_default_str();
+  command->add_flag("--watch", options->watch, "Refresh every two seconds until interrupted");
+  command->add_option("--max-lag", options->limits.lag, "Maximum consumer lag of a participant, in messages")
+      ->capture_default_str();
   command
       ->add_option_function<std::int64_t>(
           "--max-outbox-age",
           [options](std::int64_t seconds) { options->limits.outbox_age = std::chrono::seconds(seconds); },
-          "Seconds an event may be in an outbox")
+          "Maximum age of an event in an outbox, in seconds")
       ->check(CLI::NonNegativeNumber)
       ->default_str("60");
   command->callback([options, &exit_code] { exit_code = run(*options); });

@@ -36,11 +36,12 @@ void add_where(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<WhereOptions>();
   auto* command = app.add_subcommand(
       "where",
-      "Where an event is, across all participants: in whose outbox, where in the stream, delivered or acknowledged at "
-      "which consumer,\n"
-      "taken over by whom, waiting where and why. Of a saga: its waiting messages and armed timers everywhere.\n\n"
+      "Locate an event, or a saga's pending work, across all participants.\n\n"
+      "For an event, shows its outbox, stream sequence, delivery and acknowledgement per consumer, the\n"
+      "participants that accepted it, and where and why it is pending. For a saga, shows all pending\n"
+      "messages and armed timers.\n\n"
       "  quadrille where 7f3c...\n\n"
-      "Exit code: 0 somebody knows it, 1 nobody does, 2 could not ask.");
+      "Exit code: 0 found, 1 not found, 2 the request failed.");
   command->add_option("id", options->id, "Id of an event or of a saga")->required();
   options->nats.add_to(*command);
   command->add_option("--format", options->format, "text or json")

@@ -81,13 +81,13 @@ int demo(const std::filesystem::path& folder, const std::filesystem::path& binar
 }  // namespace
 
 int main(int argc, char** argv) {
-  CLI::App app("Runs the reference shop on its own NATS and PostgreSQL and prints what came of it.", "shop-demo");
+  CLI::App app("Run the example shop on its own NATS and PostgreSQL, and print the results.", "shop-demo");
   app.set_version_flag("--version", quadrille::version_text("shop-demo"));
   std::size_t count = 300;
   std::uint64_t seed = 20261201;
   std::filesystem::path keep;
   app.add_option("--sagas", count, "Orders to place")->capture_default_str()->check(CLI::Range(3, 1'000'000));
-  app.add_option("--seed", seed, "Of the orders drawn")->capture_default_str();
+  app.add_option("--seed", seed, "Random seed for the orders")->capture_default_str();
   app.add_option("--keep", keep, "Folder for logs and data, kept afterwards; default: a temporary one");
   try {
     app.parse(argc, argv);
