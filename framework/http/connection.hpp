@@ -131,13 +131,13 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     const bool begun = parser_->got_some() || buffer_.size() > 0;
     if (error == header_limit)
       return refuse(
-          problem(431, "The head of the request is too long",
+          problem(431, "Request headers too large",
                   "An address and its headers have at most " + std::to_string(site_.limits.largest_head) + " bytes."));
     if (error == body_limit)
-      return refuse(problem(413, "The body of the request is too long",
+      return refuse(problem(413, "Request body too large",
                             "A body has at most " + std::to_string(site_.limits.largest_body) + " bytes."));
     if (late_ && begun)
-      return refuse(problem(408, "The request came too slowly",
+      return refuse(problem(408, "Request timeout",
                             "It has to be here as a whole within " + duration_text(site_.limits.longest_wait) + "."));
     const bool gone = error == boost::beast::http::error::end_of_stream ||
                       error == boost::beast::http::error::partial_message ||
@@ -184,7 +184,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
       auto refused = site.guard ? site.guard(request) : std::nullopt;
       return refused ? std::move(*refused) : route.handler(request);
     } catch (const std::exception&) {  // not even what handlers do about errors has worked: no memory, most likely
-      return problem(500, "The service has failed", "It could not say why.");
+      return problem(500, "Internal server error", "It could not say why.");
     }
   }
 

@@ -13,8 +13,7 @@ inline constexpr int set_up_is_wrong = 2;  ///< a person has to mend it
 
 /// For a service's --help.
 inline constexpr const char* exit_codes =
-    "Exit code: 0 stopped when asked to, 1 NATS or PostgreSQL did not answer in time: start it again, "
-    "2 a person has to mend its set-up.";
+    "Exit code: 0 graceful stop, 1 a server is unavailable or a port is taken (restart it), 2 configuration error.";
 
 [[nodiscard]] inline int exit_code_of(const std::exception& error) {
   const auto* ours = dynamic_cast<const Error*>(&error);

@@ -92,8 +92,7 @@ class CommandJob final : public Job {
       return unavailable("The request waited too long behind other work. Send it again with the same Idempotency-Key.");
     }
     const auto& events = state.decision->events;
-    if (events.empty())
-      return http::problem(409, "There is one already", "'" + about.key + "' exists; nothing was changed.");
+    if (events.empty()) return http::problem(409, "Already exists", "'" + about.key + "' exists; nothing was changed.");
     metrics.add(telemetry::Counter::idempotency_requests, {"new"});
     auto fields = about.log;
     fields.event = events.front().id;
@@ -114,17 +113,16 @@ class CommandJob final : public Job {
 }  // namespace
 
 http::Response unavailable(const std::string& detail) {
-  auto response = http::problem(503, "The service cannot answer now", detail);
+  auto response = http::problem(503, "Service unavailable", detail);
   response.headers["Retry-After"] = "1";
   return response;
 }
 
 http::Response response_to(const Failure& failure, const std::string& shown, const telemetry::Log& log) {
-  if (failure.kind == Failure::Kind::permanent)
-    return http::problem(422, "The request cannot be carried out", failure.reason);
+  if (failure.kind == Failure::Kind::permanent) return http::problem(422, "Command rejected", failure.reason);
   if (failure.kind == Failure::Kind::unexpected || failure.kind == Failure::Kind::crashed) {
     log.error("request failed: " + shown);
-    return http::problem(500, "The service has failed", "Nothing was done. The service's log says more.");
+    return http::problem(500, "Internal server error", "Nothing was done. The service's log says more.");
   }
   log.warn("request not served: " + shown);
   // After a commit in doubt, only the next request with the same key can tell the result.
