@@ -67,6 +67,21 @@ TEST_F(Scaling, FirstDeploymentSetsTheLayoutAndItCannotShrink) {
   EXPECT_EQ(deploy("256", "4").exit_code, 0);
 }
 
+TEST_F(Scaling, InterruptedChangeIsCompletedByRepeatingIt) {
+  start();
+  order(20);
+  const auto output = folder_.path() / "deploy.log";
+  embedded::ChildProcess first({.arguments = {binaries() / "quadrille", "deploy", root() / "tests/engine/tickets",
+                                              "--partitions=64", "--streams=2", "--nats-url", system_->nats_url("")},
+                                .output = output});
+  ASSERT_TRUE(eventually([&] { return content(output).find("changing to") != std::string::npos; })) << content(output);
+  first.kill();
+  const auto again = deploy("64", "2");
+  ASSERT_EQ(again.exit_code, 0) << again.output;
+  EXPECT_TRUE(eventually([&] { return metric("lanes_held") == 64; }));
+  EXPECT_TRUE(charged(20));
+}
+
 TEST_F(Scaling, ChangeIsRefusedWhileAConsumerStaysBehind) {
   start();
   system_->process("till").stop();

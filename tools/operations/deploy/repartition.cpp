@@ -13,8 +13,9 @@ namespace {
 
 using nlohmann::json;
 
-/// A stream refuses every event while its max_msg_size is this. The events wait in the outboxes.
-constexpr int paused_size = 1;
+/// A stream pauses by giving up its subjects, and the events wait in the outboxes. Lowering a limit instead is unsafe:
+/// each replica would enforce it from a different message on.
+json paused_subjects(const std::string& stream) { return json::array({"quadrille.paused." + stream}); }
 
 class Repartition {
  public:
@@ -28,9 +29,15 @@ class Repartition {
     const auto from = Layout::from_text(description);
     if (to_.partitions < from.partitions || to_.streams < from.streams)
       throw Error(Disposition::stop, "the deployment has " + from.text() + "; these numbers can only be raised");
-    const bool interrupted = description.ends_with(jetstream::layout_changing);
-    if (from == to_ && !interrupted) return resume(to_);
-    if (!interrupted) {
+    // The description records the phase: first the old layout and "changing", then the new one and "drained changing".
+    const auto drained = std::string(" drained") + jetstream::layout_changing;
+    if (from == to_ && !description.ends_with(jetstream::layout_changing)) return;
+    if (description.ends_with(drained)) {
+      if (from != to_)
+        throw Error(Disposition::stop,
+                    "the change to " + from.text() + " was interrupted; repeat it with those numbers first");
+    } else {
+      if (from == to_) return resume(from);
       progress("pausing publishers until all consumers have caught up");
       try {
         pause(from);
@@ -41,11 +48,10 @@ class Repartition {
       }
     }
     progress("changing to " + to_.text());
-    update(wanted_.stream, {{"description", to_.text() + jetstream::layout_changing}});
-    if (to_.streams > 1) move_subjects(root);
+    update(wanted_.stream, {{"description", to_.text() + drained}});
+    if (to_.streams > 1) add_streams(root);
+    open(to_);  // first, because nats-server 2.9 checks a new consumer's filter against the subjects
     move_consumers();
-    if (to_.streams > 1) resume(Layout{});  // EVT first, or it would refuse its copies
-    resume(to_);
     update(wanted_.stream, {{"description", to_.text()}});
   }
 
@@ -79,17 +85,18 @@ class Repartition {
     call("STREAM.UPDATE." + stream, config);
   }
 
-  void pause(const Layout& layout) {
-    for (std::uint32_t i = 0; i < layout.streams; ++i) {
-      if (const json size = config_of(layout.stream_of(i))["max_msg_size"]; size.is_number() && size != paused_size)
-        max_size_ = size;
-      update(layout.stream_of(i), {{"max_msg_size", paused_size}});
-    }
+  void pause(const Layout& layout) const {
+    update(wanted_.stream, {{"description", layout.text() + jetstream::layout_changing}});
+    for (std::uint32_t i = 0; i < layout.streams; ++i)
+      update(layout.stream_of(i), {{"subjects", paused_subjects(layout.stream_of(i))}});
+  }
+  void open(const Layout& layout) const {
+    for (std::uint32_t i = 0; i < layout.streams; ++i)
+      update(layout.stream_of(i), {{"subjects", layout.subjects_of(i)}});
   }
   void resume(const Layout& layout) const {
-    for (std::uint32_t i = 0; i < layout.streams; ++i)
-      if (config_of(layout.stream_of(i))["max_msg_size"] == paused_size)
-        update(layout.stream_of(i), {{"max_msg_size", max_size_}});
+    open(layout);
+    update(wanted_.stream, {{"description", layout.text()}});
   }
 
   /// The consumers that follow the framework's naming.
@@ -135,25 +142,16 @@ class Repartition {
     }
   }
 
-  void move_subjects(const json& root) const {
-    // Streams may not overlap, so all of them give up their subjects before any takes new ones.
-    const auto parked = [](const std::string& stream) { return json::array({"quadrille.moving." + stream}); };
+  void add_streams(const json& root) const {
     for (std::uint32_t i = 0; i < to_.streams; ++i) {
       const auto name = to_.stream_of(i);
-      const auto existing = config_of(name);
+      if (!config_of(name).is_null()) continue;
       auto config = jetstream::shard_config(wanted_, i);
-      if (existing.is_null()) {
-        config.update({{"subjects", parked(name)},
-                       {"max_msg_size", paused_size},
-                       {"max_age", root["max_age"]},
-                       {"num_replicas", root["num_replicas"]}});
-        call("STREAM.CREATE." + name, config);
-      } else if (existing["subjects"] != config["subjects"]) {
-        update(name, {{"subjects", parked(name)}});
-      }
+      config.update(
+          {{"subjects", paused_subjects(name)}, {"max_age", root["max_age"]}, {"num_replicas", root["num_replicas"]}});
+      call("STREAM.CREATE." + name, config);
     }
     update(wanted_.stream, {{"subjects", nullptr}, {"sources", jetstream::stream_config(wanted_)["sources"]}});
-    for (std::uint32_t i = 0; i < to_.streams; ++i) update(to_.stream_of(i), {{"subjects", to_.subjects_of(i)}});
   }
 
   void move_consumers() const {
@@ -195,7 +193,6 @@ class Repartition {
   const jetstream::ServerApi& api_;
   const Topology& wanted_;
   const Layout to_;
-  int max_size_ = -1;
 };
 
 }  // namespace
