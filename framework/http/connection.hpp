@@ -90,7 +90,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     boost::beast::http::async_read_header(stream_, buffer_, *parser_, [self = self()](const Code& error, std::size_t) {
       if (error) return self->not_read(error);
       if (self->hides_its_end())
-        return self->refuse(problem(400, "Nobody can tell where the request ends",
+        return self->refuse(problem(400, "Transfer-Encoding not supported",
                                     "The only Transfer-Encoding there is here is 'chunked', by itself."));
       self->site_.crowd.wait_for(*self, self->parser_->content_length().value_or(
                                             self->parser_->chunked() ? self->site_.limits.largest_body : 0));

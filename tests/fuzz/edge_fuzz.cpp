@@ -45,6 +45,8 @@ class Storefront final : public runtime::Stopper {
 /// Begun anew from time to time: it remembers every order.
 int port() {
   static const auto begun_first = new_uuid();  // by OpenSSL, which ends after the threads of the storefront then
+  // So do the tables of metrics and lease names.
+  static const telemetry::Metrics metrics_first(runtime::lane_lease(0));
   static std::optional<Storefront> storefront;
   static int inputs = 0;
   if (inputs++ % 20'000 == 0) storefront.emplace();

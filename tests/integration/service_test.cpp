@@ -102,11 +102,11 @@ TEST_F(ShopProgram, EndsWithOneWhenNatsCannotBeReached) {
   EXPECT_EQ(answer.output.find("s3cret"), std::string::npos);
 }
 
-TEST_F(ShopProgram, EndsWithTwoWhenItsHttpPortIsTaken) {
+TEST_F(ShopProgram, EndsWithOneWhenItsHttpPortIsTaken) {
   system_.start("order");
   system_.await_ready("order");
   const auto answer = run("shop-order", {"--http", system_.http("order")}, environment("order"));
-  EXPECT_EQ(answer.exit_code, 2);
+  EXPECT_EQ(answer.exit_code, 1);
   expect_in(answer.output, {"setting http", system_.http("order")});
 }
 
@@ -255,6 +255,11 @@ TEST_F(ShopProgram, DoesAnOrderOnceWhoseCommitWasNotAnsweredAndDoesNotSayThatNot
     sql.exec("ALTER SYSTEM SET synchronous_standby_names = '" + standby + "'");
     sql.exec("SELECT pg_reload_conf()");
   };
+  // The commit in question is the order's, so that of its attempt does not wait.
+  sql.exec(
+      "CREATE FUNCTION public.hurry() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN SET LOCAL synchronous_commit = local; "
+      "RETURN NULL; END';"
+      "CREATE TRIGGER hurry AFTER INSERT ON quadrille.attempts EXECUTE FUNCTION public.hurry()");
   wait_for("nobody");
   const auto waiting = [&] { return !sql.exec("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'").empty(); };
   ASSERT_TRUE(embedded::await(waiting, std::chrono::seconds(30))) << "the server has not read its settings again";

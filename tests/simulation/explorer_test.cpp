@@ -33,6 +33,7 @@ TEST(Explorer, TakesEveryWayThatTheContractsDeclareAndBreaksNoRule) {
 TEST(Explorer, FindsEachBrokenPromiseByOneDifference) {
   Cast cast;
   for (const auto flaw : all_flaws) {
+    if (flaw == Flaw::no_attempt) continue;  // needs two instances to race on one key; BrokenPromise covers it
     const auto explored = explore(cast, {paid}, 1, flaw);
     EXPECT_FALSE(explored.findings.empty()) << flaw;
     EXPECT_EQ(simulate(cast, exploration_seed, explored.failing, flaw).findings, explored.findings) << flaw;

@@ -146,17 +146,15 @@ http::Response CommandRunner::run(const PlannedStep& step, const google::protobu
   }
   engine_.submit({job});
   engine_.drain(job->about.key);
-  if (engine_.settings().drive == Drive::steps &&
-      response.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
-    return unavailable("The request waits for other work on its key.");
-  return response.get();
+  const bool answers = engine_.settings().drive == Drive::threads ||
+                       response.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+  auto answer = answers ? response.get() : unavailable("The request waits for other work on its key.");
+  const std::scoped_lock lock(mutex_);
+  in_progress_.erase(job->about.request_key);
+  return answer;
 }
 
 void CommandRunner::finished(std::span<const JobPtr> jobs) {
-  {
-    const std::scoped_lock lock(mutex_);
-    for (const auto& job : jobs) in_progress_.erase(job->about.request_key);
-  }
   for (const auto& job : jobs) static_cast<CommandJob&>(*job).answer();
 }
 

@@ -123,6 +123,10 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
     return true;
   }
   if (admitted && !state.failure) {
+    if (state.failed_commits >= commits_before_blame && job != jobs_.front()) {
+      reached_commit_ = true;
+      unit.flush();  // a fault in the writes of earlier jobs is not this job's
+    }
     const bool runs = state.plan == Job::Plan::run;
     if ((runs && !run_inline(job, unit, follows)) || !adopt(*job, unit, runs)) return false;
   }
@@ -155,10 +159,6 @@ bool StepTransaction::adopt(Job& job, UnitOfWork& unit, bool applied) {
   if (!state.decision) return false;
   const auto& decision = *state.decision;
   const bool blame = state.failed_commits >= commits_before_blame;
-  if (blame) {
-    reached_commit_ = true;
-    unit.flush();  // the writes of earlier jobs
-  }
   try {
     if (!applied && !unit.apply(decision)) throw VersionConflict(job.about.key);
     unit.adopt(decision);
