@@ -17,8 +17,9 @@ constexpr std::size_t enough_queued = 2'000;      // no more is asked for while 
 constexpr std::size_t enough_bytes = 64U << 20U;  // nor while they are so large together
 // The server keeps delivering to the open request of a frozen instance, so it has to expire before the redeliveries.
 constexpr std::chrono::seconds request_expires{4};
-// nats-server before 2.9.16 sometimes drops an expired request without a status message.
-constexpr std::chrono::milliseconds expiry_grace{500};
+// nats-server before 2.9.16 sometimes drops an expired request without a status message. The next request
+// therefore overlaps it, or the partition would stall until the loss is noticed.
+constexpr std::chrono::milliseconds request_overlap{500};
 constexpr std::chrono::seconds max_silence{10};
 constexpr std::chrono::seconds after_failure{1};
 
@@ -127,14 +128,14 @@ void PullReceiver::pull_where_needed() {
       pull.gone = true;
       pull.outstanding = 0;
     }
-    if ((pull.outstanding == 0 || now > pull.expires + expiry_grace) && now >= pull.not_before &&
+    if ((pull.outstanding == 0 || now > pull.expires - request_overlap) && now >= pull.not_before &&
         queue_.size() < enough_queued && queued_bytes_ < enough_bytes)
       request(consumer, pull, now);
   }
 }
 
 void PullReceiver::request(const std::string& consumer, Pull& pull, Time now) {
-  consumer_of_request_.erase(pull.request);
+  consumer_of_request_.erase(std::exchange(pull.previous, pull.request));
   pull.request = ++requests_;
   consumer_of_request_[pull.request] = consumer;
   const auto messages =
@@ -197,7 +198,8 @@ void PullReceiver::take_status(const std::string& subject, const std::string& st
   auto& pull = pulls_.at(request->second);
   const auto now = std::chrono::steady_clock::now();
   pull.heard = now;
-  pull.outstanding = 0;  // 404, 408, 409, 503: this request has ended
+  if (request->first != pull.request) return;  // its successor is still open
+  pull.outstanding = 0;                        // 404, 408, 409, 503: this request has ended
   const bool served = status == "408" || status == "404";
   if (served) {
     arrived_.notify_one();  // ask again soon

@@ -40,8 +40,9 @@ class PullReceiver final : public Receiver {
  private:
   using Time = std::chrono::steady_clock::time_point;
   struct Pull {
-    std::uint64_t request = 0;  ///< number of the request that is outstanding
-    int outstanding = 0;        ///< messages it may still bring
+    std::uint64_t request = 0;   ///< number of the request that is outstanding
+    std::uint64_t previous = 0;  ///< the request before it, which may still be open
+    int outstanding = 0;         ///< messages it may still bring
     Time heard{};
     Time expires{};
     Time not_before{};                      ///< a request that failed is not repeated at once
