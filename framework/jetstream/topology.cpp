@@ -48,7 +48,8 @@ bool may_pass(const json& answer) {
 [[noreturn]] void refuse_right(const std::string& subject) {
   throw Error(Disposition::stop, "NATS does not let this user publish to $JS.API." + subject +
                                      ": run `quadrille deploy` first as a user that may make streams and consumers, "
-                                     "or give this one the right (`quadrille export --format nats-permissions`)");
+                                     "or give this one the right (`quadrille export --format nats-permissions`), with "
+                                     "the deployed --partitions and --streams");
 }
 
 /// A consumer that is just being deleted has an answer with neither an error nor anything of itself.

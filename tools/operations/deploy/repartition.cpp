@@ -38,6 +38,7 @@ class Repartition {
                     "the change to " + from.text() + " was interrupted; repeat it with those numbers first");
     } else {
       if (from == to_) return resume(from);
+      progress("if NATS uses exported permissions, they must cover " + to_.text() + ", or the participants will exit");
       progress("pausing publishers until all consumers have caught up");
       try {
         pause(from);
@@ -135,10 +136,9 @@ class Repartition {
       if (open != before) progressed_at = std::chrono::steady_clock::now();
       before = open;
       if (std::chrono::steady_clock::now() > progressed_at + patience)
-        throw Error(
-            Disposition::stop,
-            "consumer " + behind +
-                " does not catch up, so nothing was changed; start or retire its participant, then repeat the command");
+        throw Error(Disposition::stop, "consumer " + behind +
+                                           " does not catch up, so nothing was changed; run `quadrille status` to find "
+                                           "a stopped participant or a hanging step, then repeat the command");
     }
   }
 
