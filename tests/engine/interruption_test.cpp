@@ -74,13 +74,11 @@ TEST_F(Interruption, StopDoesNotWaitForEverAndLosesNothing) {
 }
 
 TEST_F(Interruption, CrashingMessageIsParkedAndItsNeighboursAreNot) {
-  start({{"QUADRILLE_LEASE_TIME", "2s"}, {"QUADRILLE_MAX_ATTEMPTS", "2"}});
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"}});
   warm_up();
-  system_->process("till").signal(SIGSTOP);
-  order(10);
+  order(10, "Charge:pause");
   order(1, "Charge:crash");
   order(10);
-  system_->process("till").signal(SIGCONT);
   EXPECT_EQ(supervise([&] { return count("waiting WHERE state = 4 AND key LIKE '%crash'") == 1; }), 2);
   EXPECT_TRUE(charged(40));
   EXPECT_EQ(count("waiting"), 1);

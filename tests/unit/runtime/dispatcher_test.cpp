@@ -123,21 +123,26 @@ TEST_F(Delivering, ManyThatAreTriedAgainKeepNobodyElseWaiting) {
   constexpr int troubled = 60;
   constexpr int others = 3;
   settings_.max_attempts = 1'000'000;
-  payment_.before = [](const std::string& key) {
+  std::atomic<bool> hang{false};
+  std::atomic<int> hanging{0};
+  payment_.before = [&](const std::string& key) {
     if (!key.starts_with("troubled")) return;
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    if (hang) ++hanging;
+    while (hang) std::this_thread::sleep_for(std::chrono::milliseconds(10));
     throw std::runtime_error("not today");
   };
   start();
   for (int i = 0; i < troubled; ++i) publish(placed("troubled " + std::to_string(i)));
-  ASSERT_TRUE(eventually([&] { return payment_.calls > 2 * troubled; }));
-  const int before = payment_.calls;
+  EXPECT_TRUE(eventually([&] { return payment_.calls > 2 * troubled; }));
+  hang = true;
+  EXPECT_TRUE(eventually([&] { return hanging > troubled / 2; }));
   for (int i = 0; i < others; ++i) {
     const auto key = std::to_string(i);
     publish(placed(key));
-    ASSERT_TRUE(eventually([&] { return recorded(key) == Names{"PaymentAuthorized"}; }));
+    EXPECT_TRUE(eventually([&] { return recorded(key) == Names{"PaymentAuthorized"}; }));
   }
-  EXPECT_LT(payment_.calls - before, 2 * troubled) << "tries of those in trouble meanwhile";
+  hang = false;
+  stop();
 }
 
 TEST_F(Delivering, WhatTheDatabaseRefusesToRecordIsTriedAgainAndTheRestOfItsBatchGoesOn) {

@@ -162,6 +162,7 @@ TEST_F(EdgeTest, SaysThatAnOrderIsThereAlready) {
 }
 
 TEST_F(EdgeTest, LogsErrorsWithoutThePersonalDataInThem) {
+  while (broker_.changes() == 0) std::this_thread::yield();  // the registrar reads the descriptor that changes here
   const PersonalField personal(*::shop::order::v1::PlaceOrder::descriptor(), "order_id");
   const auto* const body =
       R"({"order_id": "ada", "customer_id": "c", "item": "clock", "quantity": 1, "amount_cents": 1})";
