@@ -15,6 +15,35 @@ std::vector<std::string> Step::emits() const {
   return events;
 }
 
+const std::string& Step::key_in(const EventType& trigger) const {
+  const auto* field = trigger.find_field(key);
+  return field != nullptr && field->type == "string" ? key : trigger.key_field;
+}
+
+std::string Step::fan_out() const {
+  const auto group = std::ranges::find(outcomes, true, &OutcomeGroup::repeated);
+  return group == outcomes.end() ? "" : group->events.front();
+}
+
+std::string Step::loop_exit() const {
+  if (!bound || bound->exit.empty()) return {};
+  for (const auto& group : outcomes)
+    for (std::size_t i = 0; i < group.fields.size(); ++i)
+      if (group.fields[i] == bound->exit) return group.events[i];
+  return {};
+}
+
+bool Step::is_rival_of(const Step& other) const {
+  return (std::ranges::count(settles, other.name) > 0 || std::ranges::count(other.settles, name) > 0) &&
+         service == other.service;
+}
+
+bool EventType::has_role(v1::SagaRole::Role role) const {
+  return std::ranges::any_of(roles, [&](const auto& entry) { return entry.role() == role; });
+}
+
+bool EventType::is_end() const { return has_role(v1::SagaRole::END_DONE) || has_role(v1::SagaRole::END_UNDONE); }
+
 const Field* EventType::find_field(std::string_view field) const {
   const auto found = std::ranges::find(fields, field, &Field::name);
   return found == fields.end() ? nullptr : &*found;
@@ -43,7 +72,7 @@ const Step* Participant::find_step(std::string_view step_name) const {
 }
 
 bool Participant::begins_anew(const Step& step) const {
-  if (!step.timeout) return false;
+  if (!step.timeout) return step.start == Start::command && !step.continues.empty();
   const auto* arming = find_step(step.timeout->armed_by);
   return step.perpetual || (arming != nullptr && arming->perpetual);
 }

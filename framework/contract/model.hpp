@@ -53,10 +53,18 @@ struct EventType {
   bool lite = false;        ///< its file leaves out descriptors: nothing of it can be read at run time
   std::string command_to;   ///< the participant it commands; empty for a fact
   Location location;
+  std::string publish_to{};  ///< subject template of its copy for an external service
+  std::string type_name{};   ///< in that service's messages
+  v1::Format format{};
 
   [[nodiscard]] const Field* find_field(std::string_view field) const;
   /// No step says it: the framework does, of itself (quadrille/v1/supervision_events.proto).
   [[nodiscard]] bool said_by_framework() const;
+  [[nodiscard]] bool has_role(v1::SagaRole::Role role) const;
+  /// END_DONE or END_UNDONE.
+  [[nodiscard]] bool is_end() const;
+  /// Context and stream category under which a participant stores its copies of an external service's event.
+  [[nodiscard]] std::string import_context(const std::string& participant) const { return context + "_" + participant; }
   /// As a pattern: `*` stands for what is filled in.
   [[nodiscard]] std::string subject_pattern() const;
 };
@@ -68,6 +76,7 @@ struct OutcomeGroup {
   std::vector<std::string>
       fields;  ///< names of the fields, parallel to `events`; empty name where the rpc returns the event itself
   std::vector<std::string> events;
+  bool repeated = false;  ///< a fan-out: one event per item
 };
 
 enum class Start { event, all_of, any_of, timer, command };
@@ -113,6 +122,20 @@ struct Step {
   bool new_instance = false;
   std::vector<std::string> input_fields;  ///< of the message that starts it, where that is a command
   Location location;
+  std::string key{};                     ///< field of the triggers that names the aggregate; empty: their key
+  bool key_is_inferred = false;          ///< from new_instance
+  std::string input_key{};               ///< key field of its command
+  std::vector<std::string> continues{};  ///< own events after which a saga waits for its command or external event
+  bool wait_is_inferred = false;         ///< the contract has no `continues`
+  std::vector<std::string> gathers{};    ///< the triggers in repeated fields
+
+  /// The field of a trigger that names this step's aggregate.
+  [[nodiscard]] const std::string& key_in(const EventType& trigger) const;
+  /// The event that it emits per item, and the one that leaves its loop; empty if there is none.
+  [[nodiscard]] std::string fan_out() const;
+  [[nodiscard]] std::string loop_exit() const;
+  /// One of the two names the other in `settles`.
+  [[nodiscard]] bool is_rival_of(const Step& other) const;
 
   /// `payment.Authorize`
   [[nodiscard]] std::string full_name() const { return participant + "." + name; }

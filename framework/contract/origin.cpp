@@ -25,6 +25,8 @@ std::optional<std::string> wrong_origin(const Model& model, const Event& event) 
   const auto& category = event.stream.category;
   const Owner owner(event.subject);
   const auto is_owned = [&](const EventType& type) {
+    if (!type.subject.empty() && category == owner.context && category.starts_with(type.import_context("")))
+      return true;
     return type.context == owner.context && type.aggregate == category;
   };
   const auto* type = model.find_event(event.type);

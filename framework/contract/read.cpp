@@ -1,8 +1,11 @@
 // Descriptors -> model.
 #include "contract/durations.hpp"
+#include "contract/external.hpp"
+#include "contract/identity.hpp"
 #include "contract/key_field.hpp"
 #include "contract/model.hpp"
 #include "contract/orchestration.hpp"
+#include "contract/read_step.hpp"
 #include "contract/references.hpp"
 #include "core/utf8.hpp"
 
@@ -23,13 +26,6 @@ using google::protobuf::FileDescriptor;
 using google::protobuf::MethodDescriptor;
 using google::protobuf::ServiceDescriptor;
 
-template <class Described>
-Location locate(const Described& described, const FileDescriptor& file) {
-  google::protobuf::SourceLocation source;
-  if (!described.GetSourceLocation(&source)) return {file.name(), 0, 0};
-  return {file.name(), source.start_line + 1, source.start_column + 1};
-}
-
 /// What is written above a service, or above its file's first statement.
 std::string comment_above(const ServiceDescriptor& service) {
   google::protobuf::SourceLocation source;
@@ -37,8 +33,6 @@ std::string comment_above(const ServiceDescriptor& service) {
   static const std::vector<int> syntax_path{google::protobuf::FileDescriptorProto::kSyntaxFieldNumber};
   return service.file()->GetSourceLocation(syntax_path, &source) ? source.leading_comments : "";
 }
-
-bool is(const Descriptor& message, const Descriptor* known) { return message.full_name() == known->full_name(); }
 
 /// The place of the nth value of a repeated option of a file.
 Location locate_option(const FileDescriptor& file, int extension, int nth) {
@@ -78,6 +72,9 @@ class Reader {
       type.aggregate += "_" + type.command_to;
     }
     type.subject = option.subject().empty() ? stream.subject() : option.subject();
+    type.publish_to = option.publish_to();
+    type.type_name = option.type_name().empty() ? message.name() : option.type_name();
+    type.format = stream.format();
     type.deprecated = message.options().deprecated();
     type.lite = message.file()->options().optimize_for() == google::protobuf::FileOptions::LITE_RUNTIME;
     if (type.context.empty())
@@ -106,6 +103,7 @@ class Reader {
               "mark one string field with [(quadrille.v1.field).key = true]");
       type.key_field = message.field(i)->name();
     }
+    check_format(type, reading_.faults);
     reading_.model.events.emplace(type.name, std::move(type));
   }
 
@@ -142,8 +140,10 @@ class Reader {
       orchestrated(service, participant);
     } else {
       for (int i = 0; i < service.method_count(); ++i)
-        participant.steps.push_back(step(*service.method(i), participant));
+        participant.steps.push_back(read_step(
+            *service.method(i), participant, [this](const Descriptor& message) { event(message); }, reading_.faults));
       for (auto& faulty : unresolved(participant)) reading_.faults.push_back(std::move(faulty));
+      resolve_identities(participant, reading_);
     }
     participant.aggregate = own_aggregate(participant);
     participant.hears = heard_contexts(participant);
@@ -220,128 +220,6 @@ class Reader {
         found->second.is_public = true;  // nobody has to hear where a saga stands
   }
 
-  Step step(const MethodDescriptor& method, const Participant& participant) {
-    const auto& option = method.options().GetExtension(v1::step);
-    Step step;
-    step.name = step.rpc = method.name();
-    step.participant = participant.name;
-    step.service = method.service()->full_name();
-    step.kind = option.kind();
-    step.input = method.input_type()->full_name();
-    step.output = method.output_type()->full_name();
-    step.compensated_by = option.compensated_by();
-    step.null_safe = option.null_safe();
-    step.settles.assign(option.settles().begin(), option.settles().end());
-    step.sagas.assign(option.sagas().begin(), option.sagas().end());
-    step.write = option.write();
-    step.holds.assign(option.holds().begin(), option.holds().end());
-    step.releases.assign(option.releases().begin(), option.releases().end());
-    step.needs.assign(option.needs().begin(), option.needs().end());
-    step.idempotency_key = option.idempotency_key();
-    step.objective = to_milliseconds(option.objective());
-    step.perpetual = option.perpetual();
-    step.new_instance = option.new_instance();
-    step.location = locate(method, *method.file());
-    if (option.has_timeout())
-      step.timeout = Timeout{option.timeout().armed_by(), to_milliseconds(option.timeout().after())};
-    if (option.has_bound())
-      step.bound = Bound{option.bound().loop(),
-                         option.bound().max(),
-                         option.bound().exit(),
-                         {option.bound().resets().begin(), option.bound().resets().end()}};
-    if (step.kind == v1::STEP_KIND_UNSPECIFIED)
-      fault(step.location, "step " + step.name + " does not say what kind it is",
-            "add `option (quadrille.v1.step) = { kind: ... };` with COMPENSATABLE, PIVOT, RETRIABLE, COMPENSATION, "
-            "QUERY or OBSERVER");
-    input(*method.input_type(), step);
-    output(*method.output_type(), step);
-    return step;
-  }
-
-  void input(const Descriptor& message, Step& step) {
-    if (is(message, v1::Timer::descriptor())) {
-      step.start = Start::timer;
-      if (!step.timeout)
-        fault(step.location, "step " + step.name + " is started by the clock but does not say when",
-              "add timeout: { armed_by: \"...\", after: { seconds: ... } } to its step option");
-    } else if (is_event(message)) {
-      step.start = Start::event;
-      add_trigger(step, message, "");
-    } else if (message.options().HasExtension(v1::trigger)) {
-      joined_input(message, step);
-    } else {
-      step.start = Start::command;
-      for (int i = 0; i < message.field_count(); ++i) step.input_fields.push_back(message.field(i)->name());
-      if (const auto lack = lack_of_key(message); !lack.empty())
-        fault(
-            step.location, "step " + step.name + " takes the command " + message.name() + ", which " + lack,
-            "mark the one string field that names the aggregate with [(quadrille.v1.field).key = true], or make it an "
-            "event");
-    }
-    if (step.timeout && step.start != Start::timer)
-      fault(step.location, "step " + step.name + " has a timeout but is not started by the clock",
-            "make its input quadrille.v1.Timer");
-  }
-
-  void joined_input(const Descriptor& message, Step& step) {
-    const auto join = message.options().GetExtension(v1::trigger).join();
-    step.start = join == v1::Trigger::ALL ? Start::all_of : Start::any_of;
-    if (join == v1::Trigger::JOIN_UNSPECIFIED)
-      fault(locate(message, *message.file()), "trigger " + message.name() + " does not say how its events are joined",
-            "add join: ALL or join: ANY to its trigger option");
-    for (int i = 0; i < message.field_count(); ++i) {
-      const auto* type = message.field(i)->message_type();
-      if (type == nullptr || message.field(i)->is_repeated() || !is_event(*type))
-        fault(locate(*message.field(i), *message.file()),
-              "field " + message.field(i)->name() + " of trigger " + message.name() + " is not an event",
-              "give it the type of one event");
-      else
-        add_trigger(step, *type, message.field(i)->name());
-    }
-  }
-
-  void add_trigger(Step& step, const Descriptor& message, const std::string& field) {
-    event(message);
-    step.triggers.push_back(message.full_name());
-    step.trigger_fields.push_back(field);
-  }
-
-  void output(const Descriptor& message, Step& step) {
-    if (is_event(message)) {
-      event(message);
-      step.outcomes.push_back({false, false, {""}, {message.full_name()}});
-      return;
-    }
-    for (int i = 0; i < message.field_count(); ++i) {
-      const auto* field = message.field(i);
-      const auto* choice = field->real_containing_oneof();
-      if (choice != nullptr && choice->field(0) != field) continue;  // its group was read with its first member
-      OutcomeGroup group;
-      group.exclusive = choice != nullptr;
-      const int members = choice == nullptr ? 1 : choice->field_count();
-      for (int m = 0; m < members; ++m) outcome_member(choice == nullptr ? *field : *choice->field(m), group, step);
-      step.outcomes.push_back(std::move(group));
-    }
-    if (step.outcomes.empty())
-      fault(step.location, "outcome " + message.name() + " of step " + step.name + " has no fields",
-            "add a field for each event it may emit, or quadrille.v1.Nothing");
-  }
-
-  void outcome_member(const FieldDescriptor& field, OutcomeGroup& group, const Step& step) {
-    const auto* type = field.message_type();
-    if (type != nullptr && is(*type, v1::Nothing::descriptor())) {
-      group.may_be_nothing = true;
-    } else if (type == nullptr || field.is_repeated() || !is_event(*type)) {
-      fault(locate(field, *field.file()),
-            "field " + field.name() + " of the outcome of step " + step.name + " is not an event",
-            "give it the type of one event, or quadrille.v1.Nothing");
-    } else {
-      event(*type);
-      group.fields.push_back(field.name());
-      group.events.push_back(type->full_name());
-    }
-  }
-
   std::string own_aggregate(const Participant& participant) {
     std::string aggregate;
     for (const auto& step : participant.steps)
@@ -360,7 +238,11 @@ class Reader {
   std::vector<std::string> heard_contexts(const Participant& participant) const {
     std::set<std::string> contexts;
     for (const auto& step : participant.steps)
-      for (const auto& trigger : step.triggers) contexts.insert(reading_.model.events.at(trigger).context);
+      for (const auto& trigger : step.triggers) {
+        const auto& type = reading_.model.events.at(trigger);
+        contexts.insert(type.subject.empty() || participant.external ? type.context
+                                                                     : type.import_context(participant.name));
+      }
     return {contexts.begin(), contexts.end()};
   }
 

@@ -33,7 +33,7 @@ struct Delivery {
   std::uint32_t attempt = 1;   ///< deliveries so far, this one included
   std::string token;           ///< of the broker, for ack and keep
   std::uint64_t pending = 0;   ///< messages of the durable behind it that the broker had not delivered then
-  TimePoint published_at{};    ///< when the broker stored it; only known of what was read without a durable
+  TimePoint published_at{};    ///< when the broker stored it
 };
 
 /// A durable of a participant: what it hears, in the order of the stream.
@@ -129,6 +129,13 @@ class Broker {
   /// each must be set. Messages of one call may be stored in any order.
   [[nodiscard]] virtual std::vector<Published> publish(std::span<const Message> messages) = 0;
   [[nodiscard]] virtual std::unique_ptr<Receiver> receiver() = 0;
+  /// Creates the consumer on the stream of another service that stores its filter, and returns a receiver for that
+  /// stream. Throws Error if there is no such stream. The default suits a broker that has a single stream.
+  [[nodiscard]] virtual std::unique_ptr<Receiver> external_receiver(ConsumerSpec consumer) {
+    consumer.from_beginning = true;
+    ensure({.consumers = {std::move(consumer)}});
+    return receiver();
+  }
   /// Answers what is asked at a subject. Of those that serve it in one group, one answers; without a group, all do. The
   /// broker outlives what it returns.
   [[nodiscard]] virtual std::unique_ptr<Serving> serve(const std::string& subject, const std::string& group,

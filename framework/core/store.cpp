@@ -13,6 +13,11 @@ std::map<StreamName, std::vector<Event>> EventLog::load(std::span<const StreamNa
   return events;
 }
 
+bool Quantities::hold(std::string_view resource, std::string_view holder, std::int64_t amount, TimePoint expires_at) {
+  const auto [placed, existing] = place(resource, holder, amount, expires_at);
+  return existing == 0 ? placed : repeats(resource, existing, amount);
+}
+
 bool Quantities::repeats(std::string_view resource, std::int64_t held, std::int64_t amount) {
   if (held == amount) return true;
   throw Error(Disposition::park,

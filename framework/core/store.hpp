@@ -5,7 +5,9 @@
 #include "core/event.hpp"
 #include "core/idempotency_keys.hpp"
 #include "core/key_locks.hpp"
+#include "core/saga_records.hpp"
 #include "core/stream_name.hpp"
+#include "core/timer_change.hpp"
 #include "quadrille/error.hpp"
 
 #include <chrono>
@@ -223,6 +225,7 @@ class Deadlines {
   /// Those that are still armed, locked until the transaction ends.
   [[nodiscard]] virtual std::vector<Deadline> find(std::span<const std::string> ids) = 0;
   virtual void remove(std::string_view id) = 0;
+  virtual void change(std::span<const TimerChange> changes) = 0;
   /// Of a saga, the next one first.
   [[nodiscard]] virtual std::vector<Deadline> armed(std::string_view saga_id, std::size_t limit) = 0;
   /// Makes what a saga has armed for a step, and what has failed at least `attempts` times, due at `now`, unless it is
@@ -250,8 +253,16 @@ class Quantities {
   [[nodiscard]] virtual bool add(std::string_view resource, std::int64_t delta) = 0;
   /// Holds `amount` for `holder` if that much is free; true also when this holder has it already. Error(park) where it
   /// holds another amount of the resource.
-  [[nodiscard]] virtual bool hold(std::string_view resource, std::string_view holder, std::int64_t amount,
-                                  TimePoint expires_at) = 0;
+  [[nodiscard]] bool hold(std::string_view resource, std::string_view holder, std::int64_t amount,
+                          TimePoint expires_at);
+  struct Placed {
+    bool placed = false;
+    std::int64_t existing = 0;  ///< the holder's earlier hold, which prevents a new one
+  };
+  [[nodiscard]] virtual Placed place(std::string_view resource, std::string_view holder, std::int64_t amount,
+                                     TimePoint expires_at) = 0;
+  /// The holds of these holders expire no later than this.
+  virtual void shorten(std::span<const std::string> holders, TimePoint expires_at) = 0;
   /// Gives back what the holder holds of the resource; the amount, 0 when it holds nothing.
   virtual std::int64_t release(std::string_view resource, std::string_view holder) = 0;
   /// Takes for good what the holder holds of the resource; the amount, 0 when it holds nothing.
@@ -264,8 +275,6 @@ class Quantities {
     TimePoint expires_at{};
   };
   [[nodiscard]] virtual std::vector<Hold> expired(TimePoint now, std::size_t limit) = 0;
-
- protected:
   /// What hold() answers to a holder that has `held` of the resource already.
   static bool repeats(std::string_view resource, std::int64_t held, std::int64_t amount);
 };
@@ -348,6 +357,7 @@ class Transaction {
   virtual Leases& leases() = 0;
   virtual IdempotencyKeys& idempotency() = 0;
   virtual KeyLocks& key_locks() = 0;
+  virtual SagaRecords& sagas() = 0;
   virtual AuditTrail& audit() = 0;
   /// Leases::verify, Inbox::claim, applied and waiting_streams, EventLog::load_rest: where the store is another
   /// process, in one way there and back.

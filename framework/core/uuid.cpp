@@ -36,6 +36,12 @@ std::string new_uuid() {
   return text_of(id);
 }
 
+std::string name_uuid(std::string_view name) {
+  uuid_t id;
+  uuid_generate_sha1(id, *uuid_get_template("url"), name.data(), name.size());
+  return text_of(id);
+}
+
 std::string new_time_uuid(TimePoint now) {
   uuid_t id;
   fill_random(id);

@@ -186,8 +186,8 @@ void PullReceiver::take(natsMsg* message) {
   pull->second.heard = std::chrono::steady_clock::now();
   queued_bytes_ += content.payload.size();
   pull->second.usual_bytes = (15 * pull->second.usual_bytes + content.payload.size()) / 16;
-  queue_.push_back(
-      {std::move(content), parsed->consumer, parsed->sequence, parsed->deliveries, reply, parsed->pending});
+  queue_.push_back({std::move(content), parsed->consumer, parsed->sequence, parsed->deliveries, reply, parsed->pending,
+                    TimePoint(std::chrono::microseconds(parsed->published_ns / 1000))});
   arrived_.notify_one();
 }
 

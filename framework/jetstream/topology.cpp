@@ -54,7 +54,8 @@ bool may_pass(const json& answer) {
 
 /// A consumer that is just being deleted has an answer with neither an error nor anything of itself.
 bool says_something(const json& answer) {
-  return answer.is_object() && (answer.contains("error") || answer.value("config", json()).is_object());
+  return answer.is_object() &&
+         (answer.contains("error") || answer.contains("streams") || answer.value("config", json()).is_object());
 }
 
 enum class Patience { none, until_up };
@@ -257,6 +258,26 @@ void ensure_topology(const Connection& connection, Topology& topology) {
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
+}
+
+std::string ensure_external_consumer(const Connection& connection, const ConsumerSpec& consumer) {
+  const auto names =
+      call(connection, "STREAM.NAMES", {{"subject", consumer.filter}}, Patience::none).value("streams", json());
+  if (names.empty())
+    throw Error(Disposition::retry,
+                "no stream stores the external subjects " + consumer.filter +
+                    "; create it, or correct the subject in the contract",
+                ReasonClass::configuration);
+  if (names.size() > 1)
+    throw Error(Disposition::stop, "the external subjects " + consumer.filter + " are spread over the streams " +
+                                       names.dump() + "; give each event its own subject option");
+  auto stream = names[0].get<std::string>();
+  if (call(connection, "STREAM.INFO." + stream, json(), Patience::none).value("/config/retention"_json_pointer, "") ==
+      "workqueue")
+    throw Error(Disposition::stop, "stream " + stream + " is a work queue, so consuming " + consumer.filter +
+                                       " would take messages away from its workers; use limits or interest retention");
+  ensure_consumer(connection, stream, consumer, 0, Patience::none);
+  return stream;
 }
 
 Layout deployed_layout(const Connection& connection, const std::string& stream) {

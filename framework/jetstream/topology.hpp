@@ -11,6 +11,9 @@ namespace quadrille::jetstream {
 /// each consumer began.
 void ensure_topology(const Connection& connection, Topology& topology);
 
+/// Creates the consumer on the stream that stores its filter, unless it exists, and returns the stream's name.
+std::string ensure_external_consumer(const Connection& connection, const ConsumerSpec& consumer);
+
 /// Broker::layout and Broker::layout_changed.
 [[nodiscard]] Layout deployed_layout(const Connection& connection, const std::string& stream);
 [[nodiscard]] bool layout_differs(const Connection& connection, const Topology& topology);

@@ -3,6 +3,7 @@
 #include "memory/memory_inbox.hpp"
 #include "memory/memory_keys.hpp"
 #include "memory/memory_leases.hpp"
+#include "memory/memory_sagas.hpp"
 #include "memory/tables.hpp"
 #include "quadrille/error.hpp"
 
@@ -153,6 +154,10 @@ class MemoryDeadlines final : public Deadlines {
     return found;
   }
   void remove(std::string_view id) override { tables_.deadlines.change().erase(std::string(id)); }
+
+  void change(std::span<const TimerChange> changes) override {
+    for (const auto& one : changes) one.apply_to_all(tables_.deadlines.change());
+  }
   [[nodiscard]] std::vector<Deadline> armed(std::string_view saga_id, std::size_t limit) override {
     std::vector<Deadline> found;
     for (const auto& [id, deadline] : *tables_.deadlines)
@@ -195,17 +200,23 @@ class MemoryQuantities final : public Quantities {
     tables_.quantities.change()[std::string(resource)].total += delta;
     return true;
   }
-  [[nodiscard]] bool hold(std::string_view resource, std::string_view holder, std::int64_t amount,
-                          TimePoint expires_at) override {
-    const std::pair place{std::string(resource), std::string(holder)};
-    if (const auto mine = tables_.holds->find(place); mine != tables_.holds->end())
-      return repeats(resource, mine->second.amount, amount);
+  [[nodiscard]] Placed place(std::string_view resource, std::string_view holder, std::int64_t amount,
+                             TimePoint expires_at) override {
+    const std::pair name{std::string(resource), std::string(holder)};
+    if (const auto mine = tables_.holds->find(name); mine != tables_.holds->end()) return {false, mine->second.amount};
     const auto there = find(resource);
-    if (!there || there->total - there->held < amount) return false;
-    tables_.quantities.change()[place.first].held += amount;
-    tables_.holds.change()[place] = {place.first, place.second, amount, expires_at};
-    return true;
+    if (!there || there->total - there->held < amount) return {};
+    tables_.quantities.change()[name.first].held += amount;
+    tables_.holds.change()[name] = {name.first, name.second, amount, expires_at};
+    return {true, 0};
   }
+
+  void shorten(std::span<const std::string> holders, TimePoint expires_at) override {
+    for (auto& [name, row] : tables_.holds.change())
+      if (std::ranges::find(holders, row.holder) != holders.end())
+        row.expires_at = std::min(row.expires_at, expires_at);
+  }
+
   std::int64_t release(std::string_view resource, std::string_view holder) override {
     return end_hold(resource, holder, false);
   }
@@ -271,6 +282,7 @@ class MemoryTransaction final : public Transaction {
   Leases& leases() override { return leases_; }
   IdempotencyKeys& idempotency() override { return keys_; }
   KeyLocks& key_locks() override { return key_locks_; }
+  SagaRecords& sagas() override { return sagas_; }
   AuditTrail& audit() override { return audit_; }
   std::vector<SqlRow> sql(std::string_view, std::span<const std::string>) override {
     throw Error(Disposition::stop, "the store in memory has no SQL; test steps that use step.sql() on PostgreSQL");
@@ -303,6 +315,7 @@ class MemoryTransaction final : public Transaction {
   MemoryLeases leases_{tables_, now_};
   MemoryIdempotencyKeys keys_{tables_, now_};
   MemoryKeyLocks key_locks_{tables_, now_};
+  MemorySagaRecords sagas_{tables_};
   MemoryAuditTrail audit_{tables_, now_};
 };
 

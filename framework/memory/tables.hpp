@@ -63,6 +63,8 @@ struct Tables {
   };
   Shared<std::map<std::pair<std::string, std::string>, KeyRow>> keys;  ///< scope, key
   Shared<std::map<std::string, KeyLocks::Attempt>> attempts;
+  Shared<std::map<std::string, Shared<std::map<std::string, SagaRecords::Arrival>>>> arrivals;  ///< join, slot
+  Shared<std::map<std::pair<std::string, std::string>, std::string>> correlations;
   Shared<std::vector<AuditTrail::Entry>> audit;
   std::string refused_key;  ///< a fault of the test
 };

@@ -2,6 +2,7 @@
 
 #include "postgres/session_setup.hpp"
 #include "postgres/translate.hpp"
+#include "quadrille/sql.hpp"
 
 #include <libpq-fe.h>
 
@@ -20,7 +21,7 @@ constexpr std::string_view read_only_transaction = "25006";
 /// libpq takes a text up to its first NUL: `ada<NUL>x` would be ada.
 void refuse_nul(const Command& command) {
   for (const auto& parameter : command.parameters)
-    if (parameter.find('\0') != std::string::npos)
+    if (parameter.find('\0') != std::string::npos && (command.statement != nullptr || parameter != sql_null))
       throw Error(Disposition::park, std::string("PostgreSQL, ") + command.doing() +
                                          ": a text holds a NUL, which PostgreSQL cannot store: \"" +
                                          parameter.substr(0, parameter.find('\0')) + "\"...");
@@ -104,7 +105,8 @@ void Connection::send_off(const Command& command) {
 
 bool Connection::send(const Command& command) {
   std::vector<const char*> values;
-  for (const auto& parameter : command.parameters) values.push_back(parameter.c_str());
+  for (const auto& parameter : command.parameters)
+    values.push_back(parameter == sql_null ? nullptr : parameter.c_str());
   const auto count = static_cast<int>(values.size());
   if (command.statement == nullptr || shared_session_) {
     const char* text = command.statement == nullptr ? command.text.c_str() : command.statement->text;

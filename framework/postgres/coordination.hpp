@@ -17,6 +17,7 @@ class PostgresDeadlines final : public Deadlines {
                                                std::span<const std::string> steps) override;
   [[nodiscard]] std::vector<Deadline> find(std::span<const std::string> ids) override;
   void remove(std::string_view id) override;
+  void change(std::span<const TimerChange> changes) override;
   [[nodiscard]] std::vector<Deadline> armed(std::string_view saga_id, std::size_t limit) override;
   std::vector<Deadline> hurry(std::string_view saga_id, std::string_view step, TimePoint now,
                               std::uint32_t attempts) override;
@@ -31,8 +32,9 @@ class PostgresQuantities final : public Quantities {
   explicit PostgresQuantities(Session& session) : session_(session) {}
   [[nodiscard]] std::optional<Quantity> find(std::string_view resource) override;
   [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override;
-  [[nodiscard]] bool hold(std::string_view resource, std::string_view holder, std::int64_t amount,
-                          TimePoint expires_at) override;
+  void shorten(std::span<const std::string> holders, TimePoint expires_at) override;
+  [[nodiscard]] Placed place(std::string_view resource, std::string_view holder, std::int64_t amount,
+                             TimePoint expires_at) override;
   std::int64_t release(std::string_view resource, std::string_view holder) override;
   std::int64_t settle(std::string_view resource, std::string_view holder) override;
   [[nodiscard]] std::vector<Hold> expired(TimePoint now, std::size_t limit) override;
@@ -73,6 +75,20 @@ class PostgresKeyLocks final : public KeyLocks {
   [[nodiscard]] State lock(std::span<const std::string> keys) override;
   void begin(std::span<const Attempt> attempts) override;
   void end(std::span<const Attempt> attempts) override;
+
+ private:
+  Session& session_;
+};
+
+class PostgresSagaRecords final : public SagaRecords {
+ public:
+  explicit PostgresSagaRecords(Session& session) : session_(session) {}
+  [[nodiscard]] std::size_t count_others(const std::string& join, const std::string& slot) override;
+  [[nodiscard]] std::vector<Arrival> arrivals(const std::string& join) override;
+  void add_arrival(const std::string& join, const Arrival& arrival) override;
+  void remove_arrivals(const std::string& join) override;
+  [[nodiscard]] bool correlate(const std::string& field, const std::string& value, const std::string& key) override;
+  [[nodiscard]] std::optional<std::string> correlated_key(const std::string& field, const std::string& value) override;
 
  private:
   Session& session_;

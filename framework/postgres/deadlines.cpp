@@ -41,6 +41,16 @@ constexpr Statement lock_deadlines{"lock deadlines",
 
 constexpr Statement remove_deadline{"remove a deadline", "DELETE FROM quadrille.deadlines WHERE id = $1::uuid"};
 
+// OFFSET 0 makes the planner use the index on the key; the one on the step matches nearly all rows.
+#define MATCHING_TIMERS                                                                                             \
+  "id = ANY (ARRAY(SELECT d.id FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS g (step, key, saga, " \
+  "item) "                                                                                                          \
+  "CROSS JOIN LATERAL (SELECT * FROM quadrille.deadlines d WHERE d.key = g.key OFFSET 0) AS d "                     \
+  "WHERE d.step = g.step AND g.saga IN ('', d.saga_id) AND strpos(d.traceparent, g.item) > 0))"
+constexpr Statement cancel_timers{"cancel timers", "DELETE FROM quadrille.deadlines WHERE " MATCHING_TIMERS};
+constexpr Statement move_timers{
+    "move timers",
+    "UPDATE quadrille.deadlines SET due_at = to_timestamp($5::bigint / 1000000.0) WHERE " MATCHING_TIMERS};
 constexpr Statement find_armed{"find deadlines of a saga", "SELECT " DEADLINE_COLUMNS
                                                            "FROM quadrille.deadlines WHERE saga_id = $1 "
                                                            "ORDER BY due_at, id LIMIT $2::bigint"};
@@ -99,6 +109,23 @@ std::vector<Deadline> PostgresDeadlines::find(std::span<const std::string> ids) 
 }
 
 void PostgresDeadlines::remove(std::string_view id) { session_.later(remove_deadline, {std::string(id)}); }
+
+void PostgresDeadlines::change(std::span<const TimerChange> changes) {
+  for (auto next = changes.begin(); next != changes.end();) {
+    const auto due_at = next->due_at;
+    std::array<ArrayText, 4> columns;
+    for (; next != changes.end() && next->due_at == due_at; ++next) {
+      columns[0].add(next->step);
+      columns[1].add(next->key);
+      columns[2].add(next->saga_id);
+      columns[3].add(next->item);
+    }
+    std::vector<std::string> parameters;
+    append_to(parameters, columns);
+    if (due_at) parameters.push_back(micros(*due_at));
+    session_.later(due_at ? move_timers : cancel_timers, std::move(parameters));
+  }
+}
 
 std::vector<Deadline> PostgresDeadlines::armed(std::string_view saga_id, std::size_t limit) {
   return to_deadlines(session_.run(find_armed, {std::string(saga_id), std::to_string(limit)}));

@@ -14,7 +14,8 @@ constexpr Statement try_key_locks{
 constexpr Statement read_attempts{"read attempts",
                                   "SELECT a.key, a.job, a.owner, a.starts, a.expires_at > clock_timestamp() AND EXISTS "
                                   "(SELECT FROM quadrille.leases l "
-                                  "WHERE l.name = 'instance/' || a.owner AND l.expires_at > clock_timestamp()) "
+                                  "WHERE l.name = 'instance/' || a.owner AND l.expires_at > clock_timestamp()), "
+                                  "(extract(epoch FROM a.expires_at) * 1000000)::bigint "
                                   "FROM quadrille.attempts a WHERE a.key = ANY ($1::text[])"};
 
 constexpr Statement write_attempts{
@@ -43,6 +44,7 @@ KeyLocks::State PostgresKeyLocks::lock(std::span<const std::string> keys) {
                                        .job = rows.text(i, 1),
                                        .owner = rows.text(i, 2),
                                        .starts = static_cast<std::uint32_t>(rows.count(i, 3)),
+                                       .expires_at = rows.time(i, 5),
                                        .running = rows.truth(i, 4)};
   return state;
 }

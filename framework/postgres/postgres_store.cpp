@@ -20,7 +20,7 @@ namespace quadrille::postgres {
 namespace {
 
 /// The newest migration of framework/ this program relies on.
-constexpr const char* needed_migration = "framework/0015_attempts.sql";
+constexpr const char* needed_migration = "framework/0016_saga_records.sql";
 
 constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM quadrille.migrations WHERE name = $1"};
 constexpr Statement tell_time{"tell the time", "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
@@ -65,6 +65,7 @@ auto as_fault_of_step(const Work& work) {
 class PostgresTransaction final : public Transaction {
  public:
   explicit PostgresTransaction(Pool& pool) : session_(pool) {}
+  explicit PostgresTransaction(Executor execute) : session_(std::move(execute)) {}
   EventLog& events() override { return events_; }
   Outbox& outbox() override { return outbox_; }
   Inbox& inbox() override { return inbox_; }
@@ -73,6 +74,7 @@ class PostgresTransaction final : public Transaction {
   Leases& leases() override { return leases_; }
   IdempotencyKeys& idempotency() override { return idempotency_; }
   KeyLocks& key_locks() override { return key_locks_; }
+  SagaRecords& sagas() override { return sagas_; }
   AuditTrail& audit() override { return audit_; }
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); });
@@ -100,6 +102,7 @@ class PostgresTransaction final : public Transaction {
   PostgresLeases leases_{session_};
   PostgresIdempotencyKeys idempotency_{session_};
   PostgresKeyLocks key_locks_{session_};
+  PostgresSagaRecords sagas_{session_};
   PostgresAuditTrail audit_{session_};
 };
 
@@ -143,6 +146,10 @@ class PostgresStore final : public Store {
 };
 
 }  // namespace
+
+std::unique_ptr<Transaction> nested_in(Executor execute) {
+  return std::make_unique<PostgresTransaction>(std::move(execute));
+}
 
 std::unique_ptr<Store> connect(const PostgresSettings& given) {
   auto settings = given;

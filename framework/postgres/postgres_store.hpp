@@ -33,4 +33,8 @@ struct PostgresSettings {
 /// names it without its password; Error(stop) also when the schema is missing or older than this program.
 [[nodiscard]] std::unique_ptr<Store> connect(const PostgresSettings& settings);
 
+using Executor = std::function<std::vector<SqlRow>(const std::string& statement, const SqlRow& parameters)>;
+/// A Transaction nested in one that the calling program has begun and will commit.
+[[nodiscard]] std::unique_ptr<Transaction> nested_in(Executor execute);
+
 }  // namespace quadrille::postgres

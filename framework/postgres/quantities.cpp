@@ -1,3 +1,4 @@
+#include "postgres/array_text.hpp"
 #include "postgres/coordination.hpp"
 
 #include <cstdint>
@@ -39,6 +40,10 @@ constexpr Statement settle_hold{
     "WHERE q.resource = $1) "
     "SELECT coalesce((SELECT amount FROM gone), 0)"};
 
+constexpr Statement shorten_holds{
+    "shorten holds",
+    "UPDATE quadrille.holds SET expires_at = least(expires_at, to_timestamp($2::bigint / 1000000.0)) "
+    "WHERE holder = ANY ($1::text[])"};
 constexpr Statement expired_holds{
     "find expired holds",
     "SELECT resource, holder, amount, (extract(epoch FROM expires_at) * 1000000)::bigint FROM quadrille.holds "
@@ -58,11 +63,15 @@ bool PostgresQuantities::add(std::string_view resource, std::int64_t delta) {
   return true;
 }
 
-bool PostgresQuantities::hold(std::string_view resource, std::string_view holder, std::int64_t amount,
-                              TimePoint expires_at) {
+void PostgresQuantities::shorten(std::span<const std::string> holders, TimePoint expires_at) {
+  session_.later(shorten_holds, {array_of(holders), micros(expires_at)});
+}
+
+Quantities::Placed PostgresQuantities::place(std::string_view resource, std::string_view holder, std::int64_t amount,
+                                             TimePoint expires_at) {
   const auto rows = session_.run(
       place_hold, {std::string(resource), std::string(holder), std::to_string(amount), micros(expires_at)});
-  return rows.is_null(0, 1) ? rows.truth(0, 0) : repeats(resource, rows.number(0, 1), amount);
+  return {rows.truth(0, 0), rows.is_null(0, 1) ? 0 : rows.number(0, 1)};
 }
 
 std::int64_t PostgresQuantities::release(std::string_view resource, std::string_view holder) {

@@ -51,15 +51,19 @@ void Session::later(const Statement& statement, std::vector<std::string> paramet
 }
 
 void Session::commit() {
+  if (caller_) {
+    exchange({});
+    return caller_->release();
+  }
   if (begun_ || !waiting_.empty()) static_cast<void>(commit_with({}));
-  pool_.give_back(std::move(connection_));
+  pool_->give_back(std::move(connection_));
 }
 
 Rows Session::run_and_commit(Command command) {
   std::vector<Command> commands;
   commands.push_back(std::move(command));
   auto answers = commit_with(std::move(commands));
-  pool_.give_back(std::move(connection_));
+  pool_->give_back(std::move(connection_));
   return std::move(answers[answers.size() - 2]);
 }
 
@@ -73,7 +77,8 @@ std::vector<Rows> Session::commit_with(std::vector<Command> commands) {
 }
 
 std::vector<Rows> Session::exchange(std::vector<Command> commands) {
-  if (!connection_) throw Error(Disposition::retry, "PostgreSQL: the transaction has no connection any more");
+  if (!connection_ && !caller_)
+    throw Error(Disposition::retry, "PostgreSQL: the transaction has no connection any more");
   std::vector<Command> all;
   if (!begun_) all = connection_->begin_commands();
   const auto first = all.size();
@@ -81,7 +86,7 @@ std::vector<Rows> Session::exchange(std::vector<Command> commands) {
   for (auto& later : waiting) all.push_back(std::move(later.command));
   std::ranges::move(commands, std::back_inserter(all));
   locked_ = locked_ || std::ranges::any_of(all, locks);
-  auto answers = send(all);
+  auto answers = caller_ ? caller_->exchange(all) : send(all);
   for (std::size_t i = 0; i < waiting.size(); ++i)
     if (waiting[i].answered) waiting[i].answered(answers[first + i]);
   return answers;
@@ -102,8 +107,8 @@ std::vector<Rows> Session::send(std::span<const Command> commands) {
   // A server that restarted leaves dead connections behind, and nothing of this transaction has stayed: a new one tells
   // whether the server is back.
   connection_.reset();
-  pool_.lost();
-  connection_ = pool_.take();
+  pool_->lost();
+  connection_ = pool_->take();
   begun_ = true;
   return connection_->exchange(commands);
 }
@@ -121,10 +126,10 @@ void Session::roll_back() {
     connection_.reset();  // whatever it was, this connection has served
   }
   if (connection_ && connection_->usable()) {
-    pool_.give_back(std::move(connection_));
+    pool_->give_back(std::move(connection_));
   } else {
     connection_.reset();
-    pool_.lost();
+    pool_->lost();
   }
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/clock.hpp"
+#include "postgres/caller_transaction.hpp"
 #include "postgres/pool.hpp"
 
 #include <cstdint>
@@ -20,7 +21,8 @@ namespace quadrille::postgres {
 /// one thread.
 class Session {
  public:
-  explicit Session(Pool& pool) : pool_(pool), connection_(pool.take()) {}
+  explicit Session(Pool& pool) : pool_(&pool), connection_(pool.take()) {}
+  explicit Session(Executor execute) : caller_(std::make_unique<CallerTransaction>(std::move(execute))), begun_(true) {}
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
@@ -45,7 +47,8 @@ class Session {
   std::vector<Rows> send(std::span<const Command> commands);
   void roll_back();
 
-  Pool& pool_;
+  std::unique_ptr<CallerTransaction> caller_;  ///< in place of pool and connection
+  Pool* pool_ = nullptr;
   ConnectionPtr connection_;
   struct Later {
     Command command;

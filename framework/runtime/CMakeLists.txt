@@ -7,6 +7,9 @@ quadrille_library(runtime
     commands/command_runner.cpp
     commands/command_request.cpp
     commands/edge_service.cpp
+    commands/command_job.cpp
+    commands/responses.cpp
+    commands/saga_result.cpp
     commands/openapi.cpp
     common/fault_point.cpp
     config/common_options.cpp
@@ -26,6 +29,8 @@ quadrille_library(runtime
     delivery/beginning.cpp
     delivery/dispatcher.cpp
     delivery/message_jobs.cpp
+    delivery/external_event.cpp
+    delivery/importer.cpp
     delivery/waiting_room.cpp
     engine/engine.cpp
     engine/gate.cpp
@@ -47,6 +52,10 @@ quadrille_library(runtime
     steps/failure.cpp
     steps/hand.cpp
     steps/part.cpp
+    steps/join.cpp
+    steps/rounds.cpp
+    steps/timer_plan.cpp
+    steps/waits.cpp
     steps/patience.cpp
     steps/personal_text.cpp
     steps/step_context.cpp

@@ -1,6 +1,7 @@
 #include "quadrille/testing/choreography.hpp"
 
 #include "core/random.hpp"
+#include "core/uuid.hpp"
 #include "runtime/control/acts.hpp"
 #include "testing/saga_state.hpp"
 #include "testing/world.hpp"
@@ -112,6 +113,25 @@ std::string Choreography::when(const google::protobuf::Message& command) {
   auto saga = impl_->world.command(command);
   impl_->world.settle();
   return saga;
+}
+
+std::string Choreography::when_published(const std::string& subject, const std::string& body,
+                                         std::map<std::string, std::string> headers) {
+  auto& world = impl_->world;
+  world.settle();
+  const auto before = world.broker().messages().size();
+  headers.try_emplace("Nats-Msg-Id", new_uuid());
+  static_cast<void>(world.broker().publish(std::vector{Message{subject, std::move(headers), body}}));
+  world.settle();
+  auto messages = world.broker().messages();
+  return messages.size() > before + 1 ? messages[before + 1].headers["ce-sagaid"] : "";
+}
+
+std::vector<std::string> Choreography::published(const std::string& subject) {
+  std::vector<std::string> bodies;
+  for (auto& message : impl_->world.broker().messages())
+    if (message.subject == subject) bodies.push_back(std::move(message.payload));
+  return bodies;
 }
 
 Choreography& Choreography::advance(std::chrono::milliseconds length) {

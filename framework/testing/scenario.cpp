@@ -5,6 +5,7 @@
 #include "quadrille/testing.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/unit_of_work.hpp"
+#include "runtime/steps/waits.hpp"
 #include "testing/witness.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
@@ -48,17 +49,44 @@ struct ScenarioBase::Impl {
   explicit Impl(Participant& participant) : witness(participant), part(witness), store(clock) {}
 
   void run(const runtime::PlannedStep& step, const google::protobuf::Message& trigger, const std::string& key,
-           const std::string& saga) {
+           const std::string& saga, bool joined = false) {
     const auto transaction = store.begin();
     runtime::UnitOfWork unit(part, *transaction, {}, clock.now());
     try {
-      unit.run(step, trigger, {key, saga, "22222222-2222-4222-8222-222222222222", 0, ""});
+      unit.run(step, trigger,
+               {key, saga, "22222222-2222-4222-8222-222222222222", 0, trace_context(step), {}, 1, "", joined});
     } catch (const NotYet& not_yet) {
       not_yet_said = not_yet.what();
       return;
     }
     unit.flush();
     transaction->commit();
+  }
+
+  [[nodiscard]] std::string trace_context(const runtime::PlannedStep& step) const {
+    Scope scope;
+    scope.set_rounds(step.declared->bound ? step.declared->bound->loop : "", round - 1);
+    return scope.into("");
+  }
+
+  /// The aggregate that a correlation value names, or else the value itself.
+  [[nodiscard]] std::string resolve(const runtime::PlannedStep& step, const std::string& value) {
+    return runtime::waiting_aggregate(step, *store.begin(), value).value_or(value);
+  }
+
+  /// Runs the step that takes a complete message of a join.
+  void run_joined(const google::protobuf::Message& trigger) {
+    const auto* reflection = trigger.GetReflection();
+    std::vector<const google::protobuf::FieldDescriptor*> fields;
+    reflection->ListFields(trigger, &fields);
+    const auto declared = std::ranges::find(part.declared().steps, trigger.GetTypeName(), &contract::Step::input);
+    if (fields.empty() || declared == part.declared().steps.end())
+      throw std::runtime_error("when: " + shown(trigger) + " has no event, or starts no step of " + part.name());
+    const auto& step = part.step(declared->name);
+    const auto& event = fields[0]->is_repeated() ? reflection->GetRepeatedMessage(trigger, fields[0], 0)
+                                                 : reflection->GetMessage(trigger, fields[0]);
+    begin(part.key_for(step, event, part.key_of(event)));
+    run(step, trigger, current_key, the_saga, true);
   }
 
   /// What the steps have said since begin(). Throws where one has said NotYet.
@@ -99,6 +127,7 @@ struct ScenarioBase::Impl {
   Witness witness;  // for what is covered
   runtime::Part part;
   memory::MemoryStore store;
+  std::uint32_t round = 1;
   std::string current_key;
   std::size_t versions_before = 0;
   std::optional<std::string> not_yet_said;
@@ -130,11 +159,14 @@ void ScenarioBase::record(const google::protobuf::Message& event) {
   recorded.saga_id = the_saga;
   recorded.payload = event.SerializeAsString();
   const auto transaction = impl_->store.begin();
+  runtime::OpenTransaction database(*transaction);
+  runtime::store_correlations(impl_->part, database, event, key);
   transaction->events().append({recorded});
   transaction->commit();
 }
 
 void ScenarioBase::trigger(const google::protobuf::Message& trigger) {
+  if (trigger.GetDescriptor()->options().HasExtension(v1::trigger)) return impl_->run_joined(trigger);
   const auto& part = impl_->part;
   const auto key = part.key_of(trigger);
   if (key.empty()) throw std::runtime_error("when: " + shown(trigger) + " has an empty key");
@@ -145,16 +177,21 @@ void ScenarioBase::trigger(const google::protobuf::Message& trigger) {
     for (const auto* step : part.started_by(today->GetTypeName())) {
       runtime::MessagePtr own(today->New());
       own->CopyFrom(*today);
-      impl_->run(*step, *part.trigger_for(*step, std::move(own)), key, the_saga);
+      const auto target = part.key_for(*step, *today, impl_->resolve(*step, key));
+      if (!started) impl_->begin(target);
+      impl_->run(*step, *part.trigger_for(*step, std::move(own)), target, the_saga);
       started = true;
     }
   for (const auto& step : part.declared().steps)
     if (step.start == contract::Start::command && step.input == type) {
-      impl_->run(part.step(step.name), trigger, key, "");
+      if (!started) impl_->begin(impl_->resolve(part.step(step.name), key));
+      impl_->run(part.step(step.name), trigger, impl_->current_key, step.continues.empty() ? "" : the_saga);
       started = true;
     }
   if (!started) throw std::runtime_error("when: " + type + " starts no step of " + part.name());
 }
+
+void ScenarioBase::set_round(std::uint32_t number) { impl_->round = std::max(number, 1U); }
 
 void ScenarioBase::fire(const std::string& timer_step, const std::string& key) {
   impl_->begin(key);

@@ -35,6 +35,10 @@ class WitnessedStep final : public Step {
   void deadline(std::string_view timer_step, std::chrono::milliseconds after) override {
     inner_.deadline(timer_step, after);
   }
+  [[nodiscard]] Round round() const override { return inner_.round(); }
+  void change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override {
+    inner_.change_timer(timer_step, after);
+  }
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return inner_.sql(statement, parameters);
   }

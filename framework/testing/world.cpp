@@ -1,5 +1,6 @@
 #include "testing/world.hpp"
 
+#include "contract/external.hpp"
 #include "contract/topology.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
@@ -35,6 +36,7 @@ World::World(const Settings& settings) : settings_(settings) {
 
 void World::add(Role& role, std::size_t instances) {
   broker_.ensure(role.topology);
+  broker_.ensure({.consumers = contract::external_consumers(role.part.model(), role.part.declared())});
   actors_.push_back(std::make_unique<Actor>(role, clock_));
   for (std::size_t i = 0; i < instances; ++i) {
     auto instance = std::make_unique<Instance>();

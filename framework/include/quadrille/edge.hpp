@@ -5,6 +5,7 @@
 #include <google/protobuf/message.h>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,19 @@
 #include <vector>
 
 namespace quadrille {
+
+/// How a provider's requests differ from ordinary commands. A place is a dotted path in the JSON body, such as
+/// "data.object.id", or "header:Name".
+struct Webhook {
+  struct Request {
+    const std::map<std::string, std::string>& headers;  ///< names in lower case
+    const std::string& body;                            ///< before parsing
+  };
+  std::string id{};    ///< place of the value that identifies a repeated delivery; required
+  std::string data{};  ///< path of the object with the command's fields; default: the whole body
+  /// Checks the signature before anything else; false is answered with 401. Required.
+  std::function<bool(const Request&)> verify{};
+};
 
 /// What a participant offers over HTTP. Filled before the service starts; served by run() on the address of the setting
 /// `http`. Bodies are protobuf's JSON; errors are RFC 9457 problem bodies.
@@ -31,6 +45,14 @@ class Edge {
                          }});
   }
 
+  /// A command route for a provider's callbacks. It needs no Idempotency-Key and ignores unknown fields. A request that
+  /// changes nothing is answered with 200, so that the provider does not repeat it.
+  template <class Command>
+  void webhook(std::string path, std::string step, Webhook options) {
+    command<Command>(std::move(path), std::move(step), [](const Command&) { return std::nullopt; });
+    commands_.back().webhook = std::move(options);
+  }
+
   /// GET `path`/{key} answers with what `show` makes of the aggregate's state; 404 when it has no events.
   template <class AggregateType, class Show>
   void view(std::string path, Show show) {
@@ -47,6 +69,7 @@ class Edge {
     std::string step;
     std::function<std::unique_ptr<google::protobuf::Message>()> make;
     std::function<std::optional<std::string>(const google::protobuf::Message&)> complaint;
+    std::optional<Webhook> webhook{};
   };
   struct ViewRoute {
     std::string path;

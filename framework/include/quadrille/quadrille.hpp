@@ -6,5 +6,6 @@
 #include "quadrille/outside.hpp"      // IWYU pragma: export
 #include "quadrille/participant.hpp"  // IWYU pragma: export
 #include "quadrille/run.hpp"          // IWYU pragma: export
+#include "quadrille/runtime.hpp"      // IWYU pragma: export
 #include "quadrille/step.hpp"         // IWYU pragma: export
 #include "quadrille/upcast.hpp"       // IWYU pragma: export

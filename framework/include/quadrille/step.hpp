@@ -1,5 +1,7 @@
 #pragma once
 
+#include "quadrille/sql.hpp"
+
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -38,7 +40,8 @@ class Step {
   /// One time for the whole step, by the clock of the participant's database: use it instead of a clock of your own, so
   /// that a replay decides the same.
   [[nodiscard]] virtual std::chrono::system_clock::time_point now() const = 0;
-  /// `{saga}:{step}:{do|undo}`: the same at every repetition of this step, for calls to the outside.
+  /// `{saga}:{step}:{do|undo}`: the same at every repetition of this step, for calls to the outside. Later
+  /// rounds of a loop and the items of a fan-out have a suffix.
   [[nodiscard]] virtual std::string idempotency_key() const = 0;
 
   /// What the outside answers. `call` gets the idempotency key. When recorded sagas run again nobody is called:
@@ -76,6 +79,32 @@ class Step {
   /// into the text. Rows of texts, absent for NULL.
   using Row = std::vector<std::optional<std::string>>;
   virtual std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) = 0;
+  /// The same with typed parameters and columns: `query<std::string, std::optional<int>>("SELECT ...", id, true)`.
+  /// An empty std::optional is NULL. See SqlType.
+  template <class... Columns, class... Parameters>
+  std::vector<std::tuple<Columns...>> query(std::string_view statement, const Parameters&... parameters) {
+    std::vector<std::tuple<Columns...>> rows;
+    for (const auto& row : sql(statement, std::vector<std::string>{sql_detail::parameter(parameters)...}))
+      rows.push_back(sql_detail::read_row<Columns...>(row, std::index_sequence_for<Columns...>()));
+    return rows;
+  }
+
+  struct Round {
+    std::uint32_t number = 1;
+    bool last = false;  ///< the step has a `bound`, and `number` has reached its `max`
+  };
+  /// The round of the loop that this step bounds, or else of the innermost loop around it.
+  [[nodiscard]] virtual Round round() const { return {}; }
+
+  /// Makes this saga's armed timers of that step on this aggregate due `after` now. A step that arms the timer replaces
+  /// them with its new one. A command outside of all sagas changes the aggregate's timers of any saga.
+  void move_timer(std::string_view timer_step, std::chrono::milliseconds after) { change_timer(timer_step, after); }
+  /// Removes the same timers. A step that would arm the timer does not.
+  void cancel_timer(std::string_view timer_step) { change_timer(timer_step, std::nullopt); }
+  /// Implements the two.
+  virtual void change_timer(std::string_view /*timer_step*/, std::optional<std::chrono::milliseconds> /*after*/) {
+    throw Error(Disposition::stop, "this implementation of Step does not override change_timer()");
+  }
 };
 
 }  // namespace quadrille

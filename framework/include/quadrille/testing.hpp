@@ -26,6 +26,7 @@ class ScenarioBase {
   void add_resource(std::string_view resource, std::int64_t total);
   void record(const google::protobuf::Message& event);
   void trigger(const google::protobuf::Message& trigger);
+  void set_round(std::uint32_t number);
   void fire(const std::string& timer_step, const std::string& key);
   void expect(const std::vector<const google::protobuf::Message*>& events);
   void expect_among(const std::vector<const google::protobuf::Message*>& events);
@@ -60,7 +61,12 @@ class Scenario {
     (base_.record(events), ...);
     return *this;
   }
-  /// An event it hears, or a command, arrives: every step it starts is run.
+  /// The following steps run in this round of their loop.
+  Scenario& in_round(std::uint32_t number) {
+    base_.set_round(number);
+    return *this;
+  }
+  /// An event, a command or the complete message of a join arrives: every step it starts is run.
   Scenario& when(const google::protobuf::Message& trigger) {
     base_.trigger(trigger);
     return *this;

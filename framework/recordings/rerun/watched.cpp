@@ -75,6 +75,10 @@ class WatchedStep final : public Step {
     watch_.chosen[std::string(timer_step)] = after;
   }
 
+  [[nodiscard]] Round round() const override { return inner_.round(); }
+  void change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override {
+    inner_.change_timer(timer_step, after);
+  }
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override {
     if (asks_for_rows(statement)) refuse("the rows of `" + std::string(statement) + "`");
     if (has_tables_) return inner_.sql(statement, parameters);

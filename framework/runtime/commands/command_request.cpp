@@ -1,13 +1,16 @@
 #include "runtime/commands/command_request.hpp"
 
+#include "contract/external_json.hpp"
 #include "contract/json_message.hpp"
 #include "core/lower_case.hpp"
 #include "core/sha256.hpp"
+#include "core/strict_json.hpp"
 #include "core/trace_context.hpp"
 #include "http/body.hpp"
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
@@ -51,12 +54,69 @@ std::string deterministic_bytes(const google::protobuf::Message& message) {
   return bytes;
 }
 
+/// A provider may change the body of a repeated delivery, so only its id is compared.
+std::variant<CommandRequest, http::Response> parse_webhook(const std::string& path, const Webhook& webhook,
+                                                           const http::Request& request,
+                                                           google::protobuf::Message& command) {
+  if (!webhook.verify({request.headers, request.body}))
+    return http::problem(401, "Invalid signature", "The request's signature does not match its body.");
+  try {
+    const auto body = contract::parse_external_json(request.body);
+    const auto id = contract::value_at(webhook.id, body, request.headers);
+    if (id.empty())
+      return http::problem(400, "Delivery id missing", "The request has no string or integer at " + webhook.id + ".");
+    contract::read_external_json(body, webhook.data, command);
+    return CommandRequest{.idempotency_key = "\nwebhook " + sha256(path + "\n" + id),
+                          .hash = "webhook",
+                          .trace_context = next_traceparent(""),
+                          .webhook = true};
+  } catch (const JsonError& error) {
+    return http::problem(400, "The body is not a valid " + command.GetDescriptor()->name(), error.what());
+  }
+}
+
 }  // namespace
+
+CommandRequest library_request(const google::protobuf::Message& command, const std::string& idempotency_key) {
+  if (idempotency_key.empty())
+    throw Error(Disposition::park, "submit needs an idempotency key that is unique to the request");
+  return {.idempotency_key = "\nlibrary " + sha256(idempotency_key),
+          .hash = sha256(deterministic_bytes(command)),
+          .trace_context = next_traceparent("")};
+}
+
+std::chrono::seconds preferred_wait(std::string_view header) {
+  constexpr int max_seconds = 30;
+  std::vector<std::string> preferences(1);  // without quotes and spaces
+  bool quoted = false;
+  for (std::size_t at = 0; at < header.size(); ++at) {
+    const char c = header[at];
+    if (c == '"')
+      quoted = !quoted;
+    else if (quoted && c == '\\')
+      ++at;
+    else if (!quoted && c == ',')
+      preferences.emplace_back();
+    else if (c != ' ' && c != '\t')
+      preferences.back() += c;
+  }
+  for (const auto& preference : preferences) {
+    if (!lower_case(preference).starts_with("wait=")) continue;
+    int seconds = 0;
+    for (const char digit : preference.substr(0, preference.find(';')).substr(5)) {
+      if (digit < '0' || digit > '9') return {};
+      seconds = std::min(max_seconds, seconds * 10 + (digit - '0'));
+    }
+    return std::chrono::seconds(seconds);
+  }
+  return {};
+}
 
 std::variant<CommandRequest, http::Response> parse_command_request(const Edge::CommandRoute& route,
                                                                    const http::Request& request,
                                                                    const std::string& caller_header,
                                                                    google::protobuf::Message& command) {
+  if (route.webhook) return parse_webhook(route.path, *route.webhook, request, command);
   const auto sent_key = request.header("idempotency-key");
   const auto key = unquote_idempotency_key(sent_key);
   if (!is_short_ascii(key))

@@ -14,7 +14,15 @@ struct CommandRequest {
   std::string legacy_key;       ///< the key with its quotes, as release 0.1.0 stored it; empty for an unquoted key
   std::string hash;             ///< of route and command, independent of the JSON spelling
   std::string trace_context;
+  bool webhook = false;
 };
+
+/// For a command that the program itself submits.
+[[nodiscard]] CommandRequest library_request(const google::protobuf::Message& command,
+                                             const std::string& idempotency_key);
+
+/// The `wait` preference of a Prefer header (RFC 7240), at most 30 seconds; 0 if there is none.
+[[nodiscard]] std::chrono::seconds preferred_wait(std::string_view header);
 
 /// Validates the headers and reads the body into `command`. Returns a problem document for an invalid request.
 [[nodiscard]] std::variant<CommandRequest, http::Response> parse_command_request(const Edge::CommandRoute& route,

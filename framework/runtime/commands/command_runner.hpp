@@ -2,9 +2,12 @@
 
 #include "http/http_message.hpp"
 #include "runtime/commands/command_request.hpp"
+#include "runtime/commands/responses.hpp"
 #include "runtime/engine/engine.hpp"
 
 namespace quadrille::runtime {
+
+class CommandJob;
 
 /// Runs commands through the engine. A command's events and its stored response commit together. Thread-safe.
 class CommandRunner final : public JobSource {
@@ -15,17 +18,19 @@ class CommandRunner final : public JobSource {
   /// Runs the step once per idempotency key and waits for the response. An empty key field gets a new UUID.
   [[nodiscard]] http::Response run(const PlannedStep& step, const google::protobuf::Message& command,
                                    const CommandRequest& request);
+  /// The same on this thread, in a transaction that it commits if the step has run. Throws what the step throws.
+  [[nodiscard]] http::Response run_in(Transaction& transaction, const PlannedStep& step,
+                                      const google::protobuf::Message& command, const CommandRequest& request);
   void finished(std::span<const JobPtr> jobs) override;
 
  private:
+  /// Null if the command's correlation value is unknown.
+  [[nodiscard]] std::shared_ptr<CommandJob> make_job(const PlannedStep& step, const google::protobuf::Message& command,
+                                                     const CommandRequest& request, Transaction* transaction);
+
   Engine& engine_;
   std::mutex mutex_;
   std::map<std::string, JobPtr> in_progress_;  ///< by request key
 };
-
-/// 503 with Retry-After.
-[[nodiscard]] http::Response unavailable(const std::string& detail);
-/// Logs `shown`, the failure's reason without personal data, unless the caller is at fault.
-[[nodiscard]] http::Response response_to(const Failure& failure, const std::string& shown, const telemetry::Log& log);
 
 }  // namespace quadrille::runtime

@@ -1,12 +1,16 @@
 #include "runtime/commands/edge_service.hpp"
 
 #include "core/key.hpp"
+#include "core/percent_encoding.hpp"
+#include "core/strict_json.hpp"
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/commands/command_request.hpp"
+#include "runtime/commands/saga_result.hpp"
 #include "runtime/steps/personal_text.hpp"
 
 #include <google/protobuf/util/json_util.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cstdint>
@@ -18,6 +22,8 @@ namespace {
 using http::problem;
 using http::Request;
 using http::Response;
+
+constexpr const char* sagas_path = "/quadrille/sagas";
 
 std::string to_json(const google::protobuf::Message& message) {
   google::protobuf::util::JsonPrintOptions options;
@@ -57,11 +63,20 @@ Response EdgeService::in_turn(Places& places, std::chrono::seconds patience, con
 void EdgeService::serve(http::HttpServer& server) {
   for (const auto& route : edge_.commands()) {
     static_cast<void>(part_.step(route.step));  // a wrong name stops the start, not the first request
+    if (route.webhook && (route.webhook->id.empty() || !route.webhook->verify))
+      throw Error(Disposition::stop,
+                  "webhook " + route.path +
+                      " needs `id`, the place of the delivery id, and `verify`, a function that checks the signature");
     server.post(route.path, [this, &route](const Request& request) {
       return in_turn(command_places_, std::chrono::seconds(2),
                      [&](MessagePtr& asked) { return command(route, request, asked); });
     });
   }
+  if (!edge_.commands().empty())
+    server.get_below(sagas_path, [this](const Request& request) {
+      return in_turn(command_places_, std::chrono::seconds(2),
+                     [&](MessagePtr&) { return saga(request.asked("key"), request.rest, request); });
+    });
   for (const auto& route : edge_.views())
     server.get_below(route.path, [this, &route](const Request& request) {
       return in_turn(view_places_, std::chrono::seconds(10), [&](MessagePtr&) { return view(route, request); });
@@ -73,7 +88,43 @@ Response EdgeService::command(const Edge::CommandRoute& route, const Request& re
   const auto result = parse_command_request(route, request, settings_.caller_header, *command);
   if (const auto* refusal = std::get_if<Response>(&result)) return *refusal;
   const auto& parsed = std::get<CommandRequest>(result);
-  return commands_.run(part_.step(route.step), *command, parsed);
+  auto response = commands_.run(part_.step(route.step), *command, parsed);
+  if (response.status == 201) complete(response, route, request);
+  return response;
+}
+
+void EdgeService::complete(Response& response, const Edge::CommandRoute& route, const Request& request) {
+  constexpr std::string_view reserved = "/?#[]&+;=\"<>\\^`{|}";
+  const auto body = parse_strict_json(response.body);
+  const auto key = body.value("key", "");
+  const auto saga_id = body.value("saga_id", "");
+  const bool has_view =
+      std::ranges::count(edge_.views(), route.path, &Edge::ViewRoute::path) > 0 && key != "." && key != "..";
+  response.headers["Location"] =
+      (has_view ? route.path + "/" : sagas_path + ("/" + percent_encode(saga_id, reserved)) + "?key=") +
+      percent_encode(key, reserved);
+  if (preferred_wait(request.header("prefer")).count() == 0) return;
+  try {
+    auto result = saga(key, saga_id, request);
+    if (result.status != 200) return;
+    response.body = std::move(result.body);
+    response.headers.merge(result.headers);
+  } catch (const Error& error) {
+    log_.warn(std::string("cannot wait for the result of an accepted command: ") + error.what(), {.saga = saga_id});
+  }
+}
+
+Response EdgeService::saga(const std::string& key, const std::string& saga_id, const Request& request) {
+  const auto wanted = preferred_wait(request.header("prefer"));
+  const auto place = wanted.count() > 0 ? waiting_places_.take({}) : nullptr;
+  const auto result = await_result(part_, store_, key, saga_id, wanted, [&] { return !place || stopping_; });
+  if (!result.known)
+    return problem(404, "Saga not found", "The aggregate in the parameter `key` has no event of this saga.");
+  std::map<std::string, std::string> members{{"key", key}, {"saga_id", saga_id}, {"state", result.state}};
+  if (result.end) members["event"] = result.end->GetTypeName();
+  Response response{200, http::json_object(members), "application/json", {{"Vary", "Prefer"}}};
+  if (place) response.headers["Preference-Applied"] = "wait=" + std::to_string(wanted.count());
+  return response;
 }
 
 Response EdgeService::view(const Edge::ViewRoute& route, const Request& request) {

@@ -39,6 +39,8 @@ class EdgeService {
 
   /// Registers every route. The server does not outlive this object.
   void serve(http::HttpServer& server);
+  /// Answers the requests that wait for the end of a saga.
+  void stop() { stopping_ = true; }
 
  private:
   /// Runs `work` when there is room for it, and turns what it throws into an answer. `work` is given a place for the
@@ -47,6 +49,9 @@ class EdgeService {
   [[nodiscard]] http::Response in_turn(Places& places, std::chrono::seconds patience, const Work& work);
   [[nodiscard]] http::Response command(const Edge::CommandRoute& route, const http::Request& request,
                                        MessagePtr& command);
+  /// Adds Location to a 201, and the saga's state if the caller prefers to wait.
+  void complete(http::Response& response, const Edge::CommandRoute& route, const http::Request& request);
+  [[nodiscard]] http::Response saga(const std::string& key, const std::string& saga_id, const http::Request& request);
   [[nodiscard]] http::Response view(const Edge::ViewRoute& route, const http::Request& request);
 
   const Part& part_;
@@ -56,6 +61,8 @@ class EdgeService {
   const Clock& clock_;
   const telemetry::Log& log_;
   const Settings settings_;
+  std::atomic<bool> stopping_ = false;
+  Places waiting_places_{max_commands / 2};
   Places view_places_;
   Places command_places_{max_commands};
 };

@@ -19,7 +19,7 @@ class OpenApiWriter {
     auto& info = document_["info"];
     info["title"] = participant.contract().file()->options().GetExtension(v1::participant).name();
     info["version"] = participant.fingerprint().substr(0, 12);
-    for (const auto& route : edge.commands()) add_command(route);
+    for (const auto& route : edge.commands()) add_command(route, participant.contract());
     for (const auto& route : edge.views()) add_view(route);
     return document_.dump(2) + "\n";
   }
@@ -27,16 +27,19 @@ class OpenApiWriter {
  private:
   using Json = nlohmann::ordered_json;
 
-  void add_command(const Edge::CommandRoute& route) {
+  void add_command(const Edge::CommandRoute& route, const google::protobuf::ServiceDescriptor& contract) {
     auto operation = Json::parse(R"({
       "parameters": [{
         "name": "Idempotency-Key", "in": "header", "required": true,
         "description": "A unique value for each new request. Send the same value when you repeat a request.",
-        "schema": {"type": "string", "minLength": 1, "maxLength": 255}}],
+        "schema": {"type": "string", "minLength": 1, "maxLength": 255}}, {
+        "name": "Prefer", "in": "header", "schema": {"type": "string"},
+        "description": "wait=N delays the response until the saga ends, for at most N seconds (30 or less)."}],
       "requestBody": {"required": true},
       "responses": {"201": {
         "description": "The command was accepted.",
-        "headers": {"Idempotency-Replayed": {
+        "headers": {"Location": {"description": "The state of the result.", "schema": {"type": "string"}},
+        "Idempotency-Replayed": {
           "description": "Present if this is the stored response to an earlier request.", "schema": {"const": "true"}}},
         "content": {"application/json": {"schema": {"$ref": "#/components/schemas/quadrille.Accepted"}}}}}})");
     operation["operationId"] = unique_id(route.step);
@@ -48,6 +51,17 @@ class OpenApiWriter {
     add_problem(operation, "413", "The body is too large.");
     add_problem(operation, "415", "The Content-Encoding is not supported.");
     add_problem(operation, "422", "The command was refused, or the Idempotency-Key was used for another request.");
+    if (const auto* step = contract.FindMethodByName(route.step);
+        step != nullptr && step->options().GetExtension(v1::step).continues_size() > 0) {
+      add_problem(operation, "404", "No saga waits for this command yet.");
+      add_problem(operation, "410", "The saga no longer waits for this command.");
+    }
+    if (route.webhook) {
+      operation["parameters"].erase(0);
+      operation["requestBody"]["content"]["application/json"]["schema"] = {{"type", "object"}};
+      operation["responses"]["200"]["description"] = "The delivery changed nothing.";
+      add_problem(operation, "401", "The signature is invalid.");
+    }
     add_operation(route.path, "post", std::move(operation));
   }
 
@@ -93,7 +107,8 @@ class OpenApiWriter {
     "components": {"schemas": {
       "quadrille.Accepted": {
         "type": "object", "required": ["key", "saga_id"],
-        "properties": {"key": {"type": "string"}, "saga_id": {"type": "string"}}},
+        "properties": {"key": {"type": "string"}, "saga_id": {"type": "string"}, "event": {"type": "string"},
+                       "state": {"enum": ["RUNNING", "COMPLETED", "CANCELLED", "STUCK"]}}},
       "quadrille.Problem": {
         "type": "object", "required": ["type", "title", "status", "detail"],
         "properties": {"type": {"type": "string"}, "title": {"type": "string"}, "status": {"type": "integer"},

@@ -1,5 +1,6 @@
 #include "runtime/delivery/dispatcher.hpp"
 
+#include "contract/external.hpp"
 #include "core/subject.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/common/ends_process.hpp"
@@ -37,7 +38,12 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       beginning_(part_, engine.context().store, broker, log_),
       waiting_room_(engine, beginning_, retry),
       receiver_(broker.receiver()) {
+  for (auto& consumer : contract::external_consumers(part_.model(), part_.declared()))
+    importers_.emplace_back(engine, broker, retry, std::move(consumer));
   if (engine.settings().drive == Drive::steps) return;
+  for (auto& importer : importers_)
+    threads_.emplace_back(
+        [this, &importer](const std::stop_token& stopping) { repeat(stopping, [&] { run_importer(importer); }); });
   threads_.emplace_back([this](const std::stop_token& stopping) { repeat(stopping, [this] { receive(); }); });
   threads_.emplace_back([this](const std::stop_token& stopping) {
     repeat(stopping, [&] {
@@ -62,6 +68,7 @@ void Dispatcher::repeat(const std::stop_token& stopping, const std::function<voi
 
 std::optional<std::chrono::milliseconds> Dispatcher::step() {
   return guarded(failures_, [this] {
+    for (auto& importer : importers_) run_importer(importer);
     receive();
     engine_.drain();
     for (std::size_t i = 0; i < engine_.settings().batch && !standby_ && waiting_room_.poll(); ++i) engine_.drain();

@@ -3,6 +3,7 @@
 #include "contract/topology.hpp"
 #include "core/broker.hpp"
 #include "runtime/delivery/beginning.hpp"
+#include "runtime/delivery/importer.hpp"
 #include "runtime/delivery/waiting_room.hpp"
 #include "runtime/engine/engine.hpp"
 
@@ -33,6 +34,10 @@ class Dispatcher final : public JobSource {
                                                                  const std::function<void()>& round);
   void repeat(const std::stop_token& stopping, const std::function<void()>& round);
   void receive();
+  /// The owner of partition 0 imports.
+  void run_importer(Importer& importer) {
+    importer.poll(engine_.context().leases.held(lane_lease(0)).has_value(), poll_);
+  }
   /// Tells older versions of the participant what this one has steps for, and learns what newer ones have.
   void follow_versions();
   /// Listens to the lanes whose leases are held now.
@@ -56,6 +61,7 @@ class Dispatcher final : public JobSource {
   Beginning beginning_;
   WaitingRoom waiting_room_;
   std::unique_ptr<Receiver> receiver_;
+  std::list<Importer> importers_;
   std::vector<Lease> lanes_;
   std::atomic<bool> standby_{true};  ///< without partitions; leaves the pending messages to other instances
   std::map<std::string, std::map<std::string, std::uint64_t>> pending_;  ///< by context and durable, of our lanes

@@ -1,6 +1,8 @@
 #include "runtime/delivery/waiting_room.hpp"
 
 #include "core/subject.hpp"
+#include "runtime/delivery/external_event.hpp"
+#include "runtime/delivery/importer.hpp"
 #include "runtime/delivery/message_jobs.hpp"
 
 namespace quadrille::runtime {
@@ -22,7 +24,9 @@ bool WaitingRoom::poll() {
   std::vector<JobPtr> jobs;
   for (auto& message : due) {
     const auto newest = applied[message.stream];
-    if (!PendingJob::is_ordered(message) || message.version <= newest + 1)
+    if (message.message.headers.contains(import_header) && !message.message.subject.starts_with("evt."))
+      retry_import(engine_, retry_, message.message_id);
+    else if (!PendingJob::is_ordered(message) || message.version <= newest + 1)
       jobs.push_back(std::make_shared<PendingJob>(*this, engine_, retry_, std::move(message), false));
     else if (auto job = after_gap(message, newest == 0 && !context.part.declared().from_beginning))
       jobs.push_back(std::move(job));

@@ -14,6 +14,9 @@ namespace quadrille::runtime {
 
 using Instant = std::chrono::steady_clock::time_point;
 
+/// How long the response to an idempotency key is stored.
+inline constexpr std::chrono::hours response_retention{24};
+
 /// The rows that the jobs of a transaction need. They are read together.
 struct RowRequest {
   std::vector<Inbox::Key> claims;
@@ -115,6 +118,12 @@ class Job {
   virtual void cancelled() {}
 
   [[nodiscard]] std::string step_name() const { return about.steps.empty() ? "" : *about.steps.begin(); }
+  /// Its key and the keys of its aggregates. No other job works on one of them at the same time.
+  [[nodiscard]] std::vector<std::string_view> keys() const {
+    std::vector<std::string_view> all(about.aggregates.begin(), about.aggregates.end());
+    if (!about.aggregates.contains(about.key)) all.emplace_back(about.key);
+    return all;
+  }
   [[nodiscard]] bool needs_run() const {
     return !state.decision && !state.failure && !state.cancelled && !state.not_admitted;
   }

@@ -11,10 +11,10 @@ namespace {
 /// A malformed key fails its own step later. It must not fail the statement that locks all keys.
 std::vector<std::string> lock_names(const Job& job) {
   constexpr std::size_t max_bytes = 1000;
-  const auto& key = job.about.key;
   std::vector<std::string> names;
   if (!job.about.request_key.empty()) names.push_back(job.about.request_key);
-  names.push_back(is_key(key) && key.size() <= max_bytes ? key : sha256(key));
+  for (const auto key : job.keys())
+    names.push_back(is_key(key) && key.size() <= max_bytes ? std::string(key) : sha256(key));
   return names;
 }
 

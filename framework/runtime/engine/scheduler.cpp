@@ -31,7 +31,9 @@ void Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
     auto& job = *entry.job;
     if (jobs.size() == demand.max_jobs || job.state.not_before > now) return;
     const bool launch = job.needs_run() && profiles_.isolates(job);
+    if (!keys_are_free(entry, launch)) return;
     if (launch && (queue.taken > 0 || !demand.may_launch || !reserve(job, now))) return;
+    take_keys(entry, launch);
     job.state.plan = launch ? Job::Plan::launch : job.needs_run() ? Job::Plan::run : Job::Plan::record;
     job.state.fate = Job::Fate::again;
     entry.taken = true;
@@ -40,6 +42,23 @@ void Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
     jobs.push_back(entry.job);
     if (launch || job.state.has_attempt || job.about.isolate) return;  // later jobs depend on its commit
   }
+}
+
+bool Scheduler::keys_are_free(const Entry& entry, bool alone) const {
+  return entry.has_keys || std::ranges::all_of(entry.job->keys(), [&](std::string_view key) {
+           const auto use = keys_in_use_.find(key);
+           return use == keys_in_use_.end() || (!alone && !use->second);
+         });
+}
+
+void Scheduler::take_keys(Entry& entry, bool alone) {
+  if (std::exchange(entry.has_keys, true)) return;
+  for (const auto key : entry.job->keys()) keys_in_use_.emplace(key, alone);
+}
+
+void Scheduler::release_keys(Entry& entry) {
+  if (!std::exchange(entry.has_keys, false)) return;
+  for (const auto key : entry.job->keys()) keys_in_use_.erase(keys_in_use_.find(key));
 }
 
 bool Scheduler::reserve(const Job& job, Instant now) {
@@ -59,6 +78,7 @@ void Scheduler::settle(const JobPtr& job) {
   const auto entry = std::ranges::find(entries, job, &Entry::job);
   if (std::exchange(entry->reserved, false)) profiles_.release(*job);
   entry->taken = false;
+  if (!job->state.has_attempt) release_keys(*entry);
   const bool done = job->state.fate == Job::Fate::done;
   // The next suspect waits for this one's commit, or its crash would be charged to both.
   if (suspect_ == job.get() && (done || job->needs_run())) suspect_ = nullptr;
@@ -78,6 +98,7 @@ void Scheduler::settle(const JobPtr& job) {
 }
 
 std::list<Scheduler::Entry>::iterator Scheduler::erase(Queue& queue, std::list<Entry>::iterator entry) {
+  release_keys(*entry);
   --size_;
   bytes_ -= entry->job->about.bytes;
   return queue.entries.erase(entry);

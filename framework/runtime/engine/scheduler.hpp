@@ -41,19 +41,25 @@ class Scheduler {
     JobPtr job;
     bool taken = false;
     bool reserved = false;
+    bool has_keys = false;
   };
   struct Queue {
     std::list<Entry> entries;
     std::size_t taken = 0;
   };
   void take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs);
+  /// Jobs of different queues can share an aggregate. One that runs outside a batch has it alone until its commit.
+  [[nodiscard]] bool keys_are_free(const Entry& entry, bool alone) const;
+  void take_keys(Entry& entry, bool alone);
+  void release_keys(Entry& entry);
   [[nodiscard]] bool reserve(const Job& job, Instant now);
   std::list<Entry>::iterator erase(Queue& queue, std::list<Entry>::iterator entry);
 
   StepProfiles& profiles_;
   const std::uint32_t suspect_after_;
   std::map<std::string, Queue> queues_;
-  std::list<Queue*> idle_;  ///< queues without a taken job, longest wait first
+  std::list<Queue*> idle_;                                     ///< queues without a taken job, longest wait first
+  std::multimap<std::string, bool, std::less<>> keys_in_use_;  ///< true: by one job alone
   const Job* suspect_ = nullptr;
   Instant suspect_since_{};
   std::size_t size_ = 0;

@@ -66,6 +66,18 @@ void StepSession::use(const std::function<void(Transaction&)>& operation) {
   if (error) std::rethrow_exception(error);
 }
 
+void StepSession::read(const std::function<void(Transaction&)>& operation) {
+  std::unique_lock lock(mutex_);
+  const bool alone = mode_ == Mode::isolated && !transaction_;
+  lock.unlock();
+  use(operation);
+  if (!alone) return;
+  lock.lock();
+  usage_.touched_database = false;
+  const Revoked ended{std::move(connection_), std::move(transaction_)};
+  lock.unlock();
+}
+
 void StepSession::before_outside_call() {
   const std::scoped_lock lock(mutex_);
   usage_.called_outside = true;

@@ -37,6 +37,7 @@ class StepSession final : public StepDatabase {
   };
   [[nodiscard]] Exit leave();
   void use(const std::function<void(Transaction&)>& operation) override;
+  void read(const std::function<void(Transaction&)>& operation) override;
   void before_outside_call() override;
 
   /// The running step as the watchdog sees it.

@@ -111,7 +111,8 @@ JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, Ti
 
 bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& unit, KeyGuard& guard) {
   auto& state = job->state;
-  const bool follows = !keys_.insert(job->about.key).second;
+  bool follows = false;
+  for (const auto key : job->keys()) follows |= !keys_.emplace(key).second;
   const bool admitted = !state.cancelled && job->admit(rows);
   state.not_admitted = !admitted;
   if (!admitted && state.provisional) return false;  // the step's own writes are in this transaction
@@ -129,6 +130,9 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
     }
     const bool runs = state.plan == Job::Plan::run;
     if ((runs && !run_inline(job, unit, follows)) || !adopt(*job, unit, runs)) return false;
+    if (state.decision)
+      for (const auto& change : state.decision->timers.changes)  // a later job of this batch may be that timer
+        change.apply_to_all(rows.timers);
   }
   if (!state.cancelled) job->record(rows, admitted);
   guard.end_attempt(*job);
@@ -174,7 +178,6 @@ bool StepTransaction::adopt(Job& job, UnitOfWork& unit, bool applied) {
 }
 
 void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
-  constexpr std::chrono::hours response_retention{24};
   reached_commit_ = true;
   auto& transaction = rows.transaction;
   unit.flush_last();

@@ -222,6 +222,27 @@ bool Relay::remove(const Lease& lease) {
   return true;
 }
 
+void Relay::publish_exported(std::span<const Event* const> events, std::vector<Published>& answers) {
+  std::vector<Message> copies;
+  std::vector<std::size_t> places;
+  for (std::size_t i = 0; i < events.size(); ++i)
+    if (auto copy = answers[i] == Published::stored ? settings_.exported(*events[i]) : std::nullopt) {
+      copies.push_back(std::move(*copy));
+      places.push_back(i);
+    }
+  if (copies.empty()) return;
+  const auto results = broker_.publish(copies);
+  std::string failed;
+  for (std::size_t i = 0; i < results.size(); ++i)
+    if (results[i] != Published::stored) {
+      answers[places[i]] = Published::unknown;
+      failed = copies[i].subject;
+    }
+  if (!failed.empty())
+    log_.warn("cannot publish to " + failed +
+              ", retrying; check that a stream stores this subject and that this user may publish to it");
+}
+
 std::size_t Relay::publish(std::vector<Outbox::Entry> entries, OutboxSource& source) {
   const bool asked = !entries.empty();
   // Waves: the first event of every stream, then the second of those whose first is stored, and so on.
@@ -230,18 +251,20 @@ std::size_t Relay::publish(std::vector<Outbox::Entry> entries, OutboxSource& sou
   std::vector<std::uint64_t> stored;
   for (std::size_t wave = 0; !streams.empty(); ++wave) {
     std::vector<Message> messages;
+    std::vector<const Event*> events;
     std::vector<std::map<StreamName, std::vector<Outbox::Entry*>>::iterator> senders;
     for (auto stream = streams.begin(); stream != streams.end();) {
       if (wave >= stream->second.size()) {
         stream = streams.erase(stream);
         continue;
       }
-      messages.push_back(to_message(stream->second[wave]->event));
+      messages.push_back(to_message(*events.emplace_back(&stream->second[wave]->event)));
       messages.back().subject = settings_.layout.route(messages.back().subject, stream->first.key);
       senders.push_back(stream++);
     }
     if (messages.empty()) break;
-    const auto answers = broker_.publish(messages);
+    auto answers = broker_.publish(messages);
+    publish_exported(events, answers);
     for (std::size_t i = 0; i < answers.size(); ++i) {
       auto& [position, event] = *senders[i]->second[wave];
       if (answers[i] == Published::refused)

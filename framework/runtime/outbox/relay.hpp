@@ -48,6 +48,8 @@ class Relay {
     std::function<void()> beat = [] {};  ///< called each time round
     Drive drive = Drive::threads;
     Layout layout;
+    /// An event's copy for an external service, if it has one.
+    std::function<std::optional<Message>(const Event&)> exported = [](const Event&) { return std::nullopt; };
   };
 
   /// Everything it is given outlives it.
@@ -77,6 +79,8 @@ class Relay {
   bool remove(const Lease& lease);
   /// How many the broker has taken.
   std::size_t publish(std::vector<Outbox::Entry> entries, OutboxSource& source);
+  /// An event counts as stored only if its external copy is stored too.
+  void publish_exported(std::span<const Event* const> events, std::vector<Published>& answers);
   void forget();
   void wait(const std::stop_token& stopping, std::chrono::milliseconds longest);
 

@@ -2,6 +2,7 @@
 
 #include "core/subject.hpp"
 #include "core/uuid.hpp"
+#include "runtime/delivery/external_event.hpp"
 
 #include <cstdint>
 #include <vector>
@@ -31,7 +32,8 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
                  Relay::Settings{.until_removal = std::chrono::milliseconds(settings_.drive == Drive::threads ? 20 : 0),
                                  .beat = [&instruments] { instruments.heartbeats.beat(telemetry::Loop::relay); },
                                  .drive = settings_.drive,
-                                 .layout = settings_.layout});
+                                 .layout = settings_.layout,
+                                 .exported = [&part](const Event& event) { return exported(part, event); }});
   engine_.emplace(Engine::Context{part, store, *leases_, clock, log, instruments, stopper,
                                   [this](std::vector<Outbox::Entry> recorded) { relay_->offer(std::move(recorded)); }},
                   Engine::Settings{.batch = settings_.batch,

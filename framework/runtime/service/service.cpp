@@ -54,6 +54,7 @@ void Service::open_servers() {
 }
 
 Service::~Service() {
+  edge_->stop();
   http_.reset();
   metrics_.reset();
   control_.reset();

@@ -31,6 +31,7 @@ class Service {
           const telemetry::Log& log, telemetry::Instruments& instruments, Stopper& stopper, const Settings& settings);
   ~Service();
 
+  [[nodiscard]] Loops& loops() { return *loops_; }
   /// Where the edge listens; 0 where there is none.
   [[nodiscard]] int http_port() const { return http_port_; }
   /// Where /live, /ready and /metrics are: beside the edge, or on a server of their own.

@@ -16,7 +16,8 @@ EventHandler::Targets EventHandler::targets(const Event& event) const {
     for (const auto& message : part_.read(event.type, event.payload))
       for (const auto* step : part_.started_by(message->GetTypeName())) {
         targets.steps.insert(step->declared->name);
-        if (auto key = part_.key_of(*message); is_key(key)) targets.keys.insert(std::move(key));
+        if (auto key = part_.key_for(*step, *message, event.stream.key); is_key(key))
+          targets.keys.insert(std::move(key));
       }
   } catch (...) {  // an upcaster may throw anything
     return {};     // handle() says so, where it is isolated from the rest of its batch
@@ -41,12 +42,13 @@ std::string EventHandler::shown(std::string error, const Event& event) const {
 
 void EventHandler::run(const PlannedStep& step, const google::protobuf::Message& message, const Event& event,
                        std::uint32_t attempt, UnitOfWork& unit) const {
-  const auto key = part_.key_of(message);
+  const auto key = part_.key_for(step, message, event.stream.key);
   MessagePtr own(message.New());
   own->CopyFrom(message);
   const auto trigger = part_.trigger_for(step, std::move(own));
   const auto result = unit.run(
       step, *trigger, {key, event.saga_id, event.id, event.hops, event.traceparent, event.recorded_at, attempt});
+  unit.note_end(part_.event_type(message.GetTypeName()), event.saga_id);
   log_.debug(result.recorded.empty() ? "step had nothing new to say" : "step decided",
              {.saga = event.saga_id,
               .step = step.declared->name,

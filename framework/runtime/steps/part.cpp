@@ -1,10 +1,14 @@
 #include "runtime/steps/part.hpp"
 
 #include "contract/fingerprint.hpp"
+#include "contract/identity.hpp"
 #include "contract/orchestration.hpp"
 #include "contract/origin.hpp"
+#include "contract/timers.hpp"
 #include "core/sha256.hpp"
 #include "quadrille/error.hpp"
+
+#include <google/protobuf/dynamic_message.h>
 
 #include <algorithm>
 #include <set>
@@ -16,10 +20,6 @@ using google::protobuf::Descriptor;
 using google::protobuf::DescriptorPool;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::MessageFactory;
-
-const Descriptor* linked(const std::string& type) {
-  return DescriptorPool::generated_pool()->FindMessageTypeByName(type);
-}
 
 /// The one field with the key option; nullptr where there is none.
 const FieldDescriptor* key_field(const Descriptor& type) {
@@ -48,6 +48,15 @@ void check_laws(const contract::Participant& participant) {
 
 }  // namespace
 
+std::string string_field(const google::protobuf::Message& message, const std::string& name) {
+  return message.GetReflection()->GetString(message, message.GetDescriptor()->FindFieldByName(name));
+}
+
+const Descriptor* Part::linked(const std::string& type) const {
+  return (dynamic_ ? participant_.contract().file()->pool() : DescriptorPool::generated_pool())
+      ->FindMessageTypeByName(type);
+}
+
 Part::Part(Participant& participant, const std::map<std::string, std::chrono::milliseconds>& timeouts)
     : participant_(participant), fingerprint_(contract::fingerprint(participant.contract())) {
   auto reading = contract::read_participant(participant.contract());
@@ -61,6 +70,8 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
                                        fingerprint_.substr(0, 12) +
                                        " is linked; build generated headers and services again from one tree");
   model_ = std::move(reading.model);
+  if (participant.contract().file()->pool() != DescriptorPool::generated_pool())
+    dynamic_ = std::make_shared<google::protobuf::DynamicMessageFactory>();
   check_laws(declared());
   participant.upcasters(upcasters_);
   if (const auto shape = participant.new_aggregate()->shape(); !shape.empty())
@@ -96,6 +107,12 @@ void Part::plan(const std::map<std::string, std::chrono::milliseconds>& timeouts
     planned->index = method.index();
     planned->arms_what_it_chooses = orchestrates();
     planned->begins_anew = declared().begins_anew(step);
+    planned->fan_out = step.fan_out();
+    planned->correlation = contract::correlation_field(model_, step);
+    planned->outside_sagas = contract::is_outside_sagas(model_, step);
+    for (const auto& event : step.emits())
+      for (const auto& timer : declared().steps)
+        if (contract::ends_wait(model_, timer, step, event_type(event))) planned->ends_waits.emplace(event, timer.name);
     for (const auto& other : declared().steps)
       if (other.timeout &&
           (orchestrates() ? other.name == contract::time_out_step : other.timeout->armed_by == step.name)) {
@@ -151,7 +168,8 @@ MessagePtr Part::parse(const std::string& type, const std::string& payload) cons
   if (descriptor == nullptr)
     throw Error(Disposition::park, "event type " + type + " is not one this program was built with",
                 ReasonClass::contract);
-  MessagePtr message(MessageFactory::generated_factory()->GetPrototype(descriptor)->New());
+  MessagePtr message(
+      (dynamic_ ? dynamic_.get() : MessageFactory::generated_factory())->GetPrototype(descriptor)->New());
   if (!message->ParseFromString(payload))
     throw Error(Disposition::park, "the payload is not a " + type + " (" + std::to_string(payload.size()) + " bytes)",
                 ReasonClass::contract);
@@ -183,14 +201,34 @@ void Part::upcast(const std::string& type, const std::string& payload, int depth
 MessagePtr Part::trigger_for(const PlannedStep& step, MessagePtr event) const {
   if (step.trigger_field.empty()) return event;
   const auto* field = step.trigger_field.at(event->GetTypeName());
-  MessagePtr trigger(MessageFactory::generated_factory()->GetPrototype(field->containing_type())->New());
-  trigger->GetReflection()->SetAllocatedMessage(trigger.get(), event.release(), field);
+  MessagePtr trigger(event->GetReflection()->GetMessageFactory()->GetPrototype(field->containing_type())->New());
+  if (field->is_repeated())
+    trigger->GetReflection()->AddAllocatedMessage(trigger.get(), field, event.release());
+  else
+    trigger->GetReflection()->SetAllocatedMessage(trigger.get(), event.release(), field);
   return trigger;
 }
 
 std::string Part::key_of(const google::protobuf::Message& message) const {
   const auto* field = key_field(*message.GetDescriptor());
   return field == nullptr ? std::string{} : message.GetReflection()->GetString(message, field);
+}
+
+std::string Part::key_for(const PlannedStep& step, const google::protobuf::Message& event,
+                          const std::string& stream_key) const {
+  if (!step.correlation.empty() && !event_type(event.GetTypeName()).subject.empty()) return stream_key;
+  const auto& contract = *step.declared;
+  if (contract.key.empty() || contract.key_in(event_type(event.GetTypeName())) != contract.key) return key_of(event);
+  auto key = string_field(event, contract.key);
+  return key.empty() && contract.key_is_inferred ? key_of(event) : key;
+}
+
+std::set<std::string> Part::correlation_fields(const std::string& event_type) const {
+  std::set<std::string> fields;
+  for (const auto& step : steps_)
+    if (!step->correlation.empty() && std::ranges::count(step->declared->continues, event_type) > 0)
+      fields.insert(step->correlation);
+  return fields;
 }
 
 void Part::set_key(google::protobuf::Message& message, const std::string& key) const {
@@ -205,6 +243,11 @@ std::vector<google::protobuf::Message*> Part::events_of(const PlannedStep& step,
   std::vector<google::protobuf::Message*> events;
   for (int i = 0; i < type->field_count(); ++i) {
     const auto* field = type->field(i);
+    if (field->is_repeated()) {
+      for (int item = 0; item < reflection->FieldSize(outcome, field); ++item)
+        events.push_back(reflection->MutableRepeatedMessage(&outcome, field, item));
+      continue;
+    }
     if (!reflection->HasField(outcome, field)) {
       if (orchestrates()) continue;
       const auto* choice = field->real_containing_oneof();

@@ -10,6 +10,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,9 @@
 namespace quadrille::runtime {
 
 using MessagePtr = std::unique_ptr<google::protobuf::Message>;
+
+/// The value of a string field that the message has.
+[[nodiscard]] std::string string_field(const google::protobuf::Message& message, const std::string& name);
 
 /// A timer step and the time after which it runs.
 struct PlannedTimer {
@@ -32,6 +36,10 @@ struct PlannedStep {
   bool arms_what_it_chooses = false;  ///< only timers that it sets a time for; of an orchestrated saga
   bool begins_anew = false;           ///< hops are counted from it on
   std::map<std::string, const google::protobuf::FieldDescriptor*> trigger_field;  ///< by event; empty unless a join
+  std::multimap<std::string, std::string> ends_waits;  ///< by event: the timers that it cancels
+  std::string fan_out;                                 ///< contract::Step::fan_out()
+  std::string correlation;                             ///< contract::correlation_field()
+  bool outside_sagas = false;
 
   [[nodiscard]] bool is_compensation() const { return declared->kind == v1::COMPENSATION; }
 };
@@ -46,6 +54,7 @@ class Part {
 
   [[nodiscard]] Participant& participant() const { return participant_; }
   [[nodiscard]] const contract::Participant& declared() const { return model_.participants.front(); }
+  [[nodiscard]] const contract::Model& model() const { return model_; }
   [[nodiscard]] const std::string& name() const { return declared().name; }
   [[nodiscard]] const std::string& fingerprint() const { return fingerprint_; }
   /// What a snapshot of its aggregate depends on; empty where its state cannot be stored.
@@ -75,6 +84,12 @@ class Part {
   [[nodiscard]] MessagePtr trigger_for(const PlannedStep& step, MessagePtr event) const;
   /// What is in the key field; empty where it is unset.
   [[nodiscard]] std::string key_of(const google::protobuf::Message& message) const;
+  /// The key of the aggregate on which the step handles this event. A correlated external event was stored under that
+  /// key.
+  [[nodiscard]] std::string key_for(const PlannedStep& step, const google::protobuf::Message& event,
+                                    const std::string& stream_key) const;
+  /// The fields of an own event by which commands or external events find its aggregate.
+  [[nodiscard]] std::set<std::string> correlation_fields(const std::string& event_type) const;
   void set_key(google::protobuf::Message& message, const std::string& key) const;
   /// The events of an outcome in declaration order. Throws Error(park) when a group of it is unset, but for what an
   /// orchestrated saga says: that is whatever is set.
@@ -86,7 +101,10 @@ class Part {
   void upcast(const std::string& type, const std::string& payload, int depth, std::vector<MessagePtr>& today) const;
   void plan(const std::map<std::string, std::chrono::milliseconds>& timeouts);
 
+  [[nodiscard]] const google::protobuf::Descriptor* linked(const std::string& type) const;
+
   Participant& participant_;
+  std::shared_ptr<google::protobuf::MessageFactory> dynamic_;  ///< for a contract that was loaded at run time
   contract::Model model_;
   std::string fingerprint_;
   std::string snapshot_shape_;

@@ -2,6 +2,7 @@
 
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
+#include "runtime/steps/rounds.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -9,13 +10,22 @@
 
 namespace quadrille::runtime {
 
-StepContext::StepContext(const PlannedStep& step, StepDatabase& database, std::string key, std::string saga_id,
+StepContext::StepContext(const Part& part, const PlannedStep& step, StepDatabase& database, const Cause& cause,
                          TimePoint now)
-    : step_(step), database_(database), key_(std::move(key)), saga_id_(std::move(saga_id)), now_(now) {}
+    : part_(part),
+      step_(step),
+      database_(database),
+      key_(cause.key),
+      saga_id_(cause.saga_id),
+      now_(now),
+      scope_(Scope::of(cause.traceparent)),
+      round_(round_of(step, scope_)),
+      request_(cause.request) {}
 
 std::string StepContext::idempotency_key() const {
   database_.before_outside_call();
-  return saga_id_ + ":" + step_.declared->name + ":" + (step_.is_compensation() ? "undo" : "do");
+  return saga_id_ + ":" + step_.declared->name + ":" + (step_.is_compensation() ? "undo" : "do") + scope_.key_suffix() +
+         request_;
 }
 
 AlreadyRecorded StepContext::already_recorded() {
@@ -38,17 +48,53 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
   if (!is_text(resource))  // the store would refuse it too, or take it for another
     throw Error(Disposition::park, "step " + step_.declared->name + " holds " + to_text(resource) +
                                        ": the name of a resource is text in UTF-8, without a NUL");
-  const auto longest = std::ranges::max(step_.timers, {}, &PlannedTimer::after).after;
   if (held_.contains(resource))  // for the store, the same amount would be a repetition that holds no more
     throw Error(Disposition::park,
                 "step " + step_.declared->name + " holds " + std::string(resource) +
                     " twice; a saga has one hold on a resource: hold the sum at once",
                 ReasonClass::technical);
+  std::int64_t before = 0;
   const bool holds = database_.query([&](Transaction& transaction) {
-    return transaction.quantities().hold(resource, saga_id_, amount, now_ + longest);
+    auto& quantities = transaction.quantities();
+    const auto [placed, existing] = quantities.place(resource, saga_id_, amount, hold_expiry());
+    before = existing;
+    if (existing == 0) return placed;
+    if (scope_.item_text().empty()) return Quantities::repeats(resource, existing, amount);
+    // Two items of a fan-out need the same resource.
+    if (amount <= std::numeric_limits<std::int64_t>::max() - existing &&
+        resize_hold(quantities, resource, existing + amount))
+      return true;
+    resize_hold(quantities, resource, existing);
+    return false;
   });
-  if (holds) held_.emplace(resource);
+  if (holds) held_.emplace(resource, before);
   return holds;
+}
+
+TimePoint StepContext::hold_expiry() const {
+  return now_ + std::ranges::max(step_.timers, {}, &PlannedTimer::after).after;
+}
+
+bool StepContext::resize_hold(Quantities& quantities, std::string_view resource, std::int64_t amount) const {
+  quantities.release(resource, saga_id_);
+  return amount == 0 || quantities.place(resource, saga_id_, amount, hold_expiry()).placed;
+}
+
+void StepContext::release_holds_if_refused(const std::multiset<std::string>& events) {
+  if (held_.empty()) return;
+  const auto fails = [&](const std::string& name) { return part_.event_type(name).failure; };
+  bool refused = nothing_new_;
+  for (const auto& group : step_.declared->outcomes) {
+    if (group.repeated || std::ranges::none_of(group.events, fails)) continue;
+    if (std::ranges::none_of(group.events, [&](const auto& name) { return fails(name) && events.contains(name); }) &&
+        !nothing_new_)
+      return;  // one of its decisions is a success, which may need the holds
+    refused = true;
+  }
+  if (!refused) return;
+  database_.use([this](Transaction& transaction) {
+    for (const auto& [resource, before] : held_) resize_hold(transaction.quantities(), resource, before);
+  });
 }
 
 void StepContext::forget(std::string_view resource) {
@@ -76,7 +122,21 @@ void StepContext::deadline(std::string_view timer_step, std::chrono::millisecond
                 "step " + step_.declared->name + " sets a deadline for '" + std::string(timer_step) +
                     "', which it does not arm in its contract",
                 ReasonClass::contract);
-  chosen_times_[std::string(timer_step)] = after;
+  timers_.delays[std::string(timer_step)] = after;
+}
+
+void StepContext::change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) {
+  if (const auto* timer = part_.declared().find_step(timer_step); timer == nullptr || !timer->timeout)
+    throw Error(Disposition::park,
+                "step " + step_.declared->name + " moves or cancels '" + to_text(timer_step) +
+                    "', which is not a timer step of " + part_.name(),
+                ReasonClass::contract);
+  if (timer_step == step_.declared->name)
+    throw Error(
+        Disposition::park,
+        "timer step " + step_.declared->name + " cannot move or cancel itself; emit an event whose step arms it again",
+        ReasonClass::contract);
+  timers_.changes[std::string(timer_step)] = after;
 }
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {

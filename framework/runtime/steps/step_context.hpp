@@ -1,9 +1,11 @@
 #pragma once
 
+#include "core/scope.hpp"
 #include "core/store.hpp"
 #include "quadrille/step.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/step_database.hpp"
+#include "runtime/steps/timer_plan.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -16,7 +18,7 @@ namespace quadrille::runtime {
 /// The Step that a service author sees, over the open transaction.
 class StepContext final : public Step {
  public:
-  StepContext(const PlannedStep& step, StepDatabase& database, std::string key, std::string saga_id, TimePoint now);
+  StepContext(const Part& part, const PlannedStep& step, StepDatabase& database, const Cause& cause, TimePoint now);
 
   [[nodiscard]] const std::string& saga_id() const override { return saga_id_; }
   [[nodiscard]] const std::string& key() const override { return key_; }
@@ -28,24 +30,35 @@ class StepContext final : public Step {
   std::int64_t settle(std::string_view resource) override;
   [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override;
   void deadline(std::string_view timer_step, std::chrono::milliseconds after) override;
+  [[nodiscard]] Round round() const override { return round_; }
+  void change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override;
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override;
 
   [[nodiscard]] bool nothing_new() const { return nothing_new_; }
-  /// Times chosen by deadline(), by timer step.
-  [[nodiscard]] const std::map<std::string, std::chrono::milliseconds>& chosen_times() const { return chosen_times_; }
+  [[nodiscard]] const TimerRequests& timer_requests() const { return timers_; }
+  /// No step compensates a refusal, so the holds of this run end with it.
+  void release_holds_if_refused(const std::multiset<std::string>& events);
 
  private:
   /// It may be held anew.
   void forget(std::string_view resource);
 
+  [[nodiscard]] TimePoint hold_expiry() const;
+  /// Replaces the saga's hold. False, with no hold left, if the amount is not free.
+  bool resize_hold(Quantities& quantities, std::string_view resource, std::int64_t amount) const;
+
+  const Part& part_;
   const PlannedStep& step_;
   StepDatabase& database_;
   std::string key_;
   std::string saga_id_;
   TimePoint now_;
   bool nothing_new_ = false;
-  std::map<std::string, std::chrono::milliseconds> chosen_times_;
-  std::set<std::string, std::less<>> held_;  ///< resources, in this run
+  Scope scope_;
+  Round round_;
+  std::string request_;
+  TimerRequests timers_;
+  std::map<std::string, std::int64_t, std::less<>> held_;  ///< the resources of this run, with the amount held before
 };
 
 }  // namespace quadrille::runtime

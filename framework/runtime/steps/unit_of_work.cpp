@@ -1,13 +1,17 @@
 #include "runtime/steps/unit_of_work.hpp"
 
+#include "contract/external.hpp"
 #include "core/envelope.hpp"
 #include "core/key.hpp"
 #include "core/subject.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
+#include "runtime/steps/join.hpp"
 #include "runtime/steps/patience.hpp"
+#include "runtime/steps/rounds.hpp"
 #include "runtime/steps/step_context.hpp"
+#include "runtime/steps/waits.hpp"
 #include "telemetry/instruments.hpp"
 
 #include <algorithm>
@@ -62,7 +66,8 @@ std::map<std::string, Folded> UnitOfWork::lend(const std::set<std::string>& keys
 }
 
 Decision UnitOfWork::take_decision() {
-  return {std::exchange(based_on_, {}), take_events(), std::exchange(deadlines_, {}), std::exchange(tally_, {})};
+  return {std::exchange(based_on_, {}), take_events(), std::exchange(timers_, {}), std::exchange(ended_sagas_, {}),
+          std::exchange(tally_, {})};
 }
 
 bool UnitOfWork::apply(const Decision& decision) {
@@ -79,7 +84,8 @@ bool UnitOfWork::apply(const Decision& decision) {
 
 void UnitOfWork::adopt(const Decision& decision) {
   for (const auto& event : decision.events) events_[event.stream.key].push_back(event);
-  deadlines_.insert(deadlines_.end(), decision.deadlines.begin(), decision.deadlines.end());
+  timers_.add(decision.timers);
+  ended_sagas_.insert(ended_sagas_.end(), decision.ended_sagas.begin(), decision.ended_sagas.end());
   tally_.add_steps(decision.tally);
 }
 
@@ -153,7 +159,7 @@ const Aggregate* UnitOfWork::state(const std::string& key) {
 
 StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Message& trigger, Cause cause) {
   running_step_ = step.declared->name;
-  if (step.begins_anew) cause.hops = 0;
+  if (step.begins_anew && step.declared->timeout) cause.hops = 0;
   if (!is_key(cause.key))
     throw Error(Disposition::park,
                 "step " + running_step_ +
@@ -167,21 +173,62 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
                 ReasonClass::contract);
   auto& aggregate = *loaded(cause.key).aggregate;
   based_on_.emplace(cause.key, event_count(loaded(cause.key)));
-  StepResult result{cause.saga_id.empty() ? new_time_uuid(now_) : cause.saga_id, {}};
-  StepContext context(step, database_, cause.key, result.saga_id, now_);
-  const telemetry::Stopwatch watch;
-  const auto outcome = part_.participant().handle(step.index, trigger, aggregate, context);
-  tally_.step_seconds[running_step_].push_back(watch.seconds());
-  if (cause.recorded_at) tally_.triggered[running_step_].push_back(*cause.recorded_at);
-  if (!context.nothing_new())
-    for (auto* event : part_.events_of(step, *outcome))
-      result.recorded.push_back(record(step, *event, cause, result.saga_id));
-  if (result.recorded.empty())
-    ++tally_.steps[{running_step_, "nothing"}];
-  else
-    arm(step, cause, result, context.chosen_times());
+  if (cause.saga_id.empty()) cause.saga_id = new_time_uuid(now_);
+  StepResult result{cause.saga_id, {}};
+  Join join(step, database_);
+  if (const auto* input = join.arrive(trigger, cause)) {
+    StepContext context(part_, step, database_, cause, now_);
+    const telemetry::Stopwatch watch;
+    const auto outcome = part_.participant().handle(step.index, *input, aggregate, context);
+    tally_.step_seconds[running_step_].push_back(watch.seconds());
+    if (cause.recorded_at) tally_.triggered[running_step_].push_back(*cause.recorded_at);
+    result.recorded = conclude(step, *outcome, cause, context);
+    if (result.recorded.empty()) ++tally_.steps[{running_step_, "nothing"}];
+    join.finish();
+  }
   running_step_.clear();
   return result;
+}
+
+std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step, google::protobuf::Message& outcome, Cause cause,
+                                              StepContext& context) {
+  constexpr std::uint32_t max_items = 2000;
+  std::vector<google::protobuf::Message*> events;
+  if (!context.nothing_new()) events = part_.events_of(step, outcome);
+  std::multiset<std::string> types;
+  for (const auto* event : events) types.insert(event->GetTypeName());
+  const auto items = static_cast<std::uint32_t>(types.count(step.fan_out));
+  if (items > max_items)
+    throw Error(Disposition::park,
+                "step " + running_step_ + " fans out over " + std::to_string(items) + " items, and the limit is " +
+                    std::to_string(max_items) + "; put several items into one event",
+                ReasonClass::contract);
+  context.release_holds_if_refused(types);
+  const auto scope = scope_after(step, Scope::of(cause.traceparent), types);
+  const auto trace = scope.into(cause.traceparent);
+  const auto version = loaded(cause.key).version;
+  std::vector<std::string> ids;
+  cause.traceparent = trace;
+  for (std::uint32_t item = 0; auto* event : events) {
+    if (!step.fan_out.empty()) {
+      auto inner = scope;
+      inner.enter_item(part_.stream_of(cause.key).text() + "@" + std::to_string(version),
+                       {event->GetTypeName() == step.fan_out ? ++item : 0, items});
+      cause.traceparent = inner.into(trace);
+    }
+    ids.push_back(record(step, *event, cause));
+  }
+  cause.traceparent = trace;
+  const auto recorded = ids.empty() ? std::span<Event>() : std::span(events_.at(cause.key)).last(ids.size());
+  timers_.add(plan_timers(part_, step, cause, recorded, context.timer_requests(), now_));
+  return ids;
+}
+
+void UnitOfWork::note_end(const contract::EventType& type, const std::string& saga_id) {
+  // Only a participant with a timer can hold, and a saga that starts another one may pass its holds on.
+  if (type.is_end() && !type.has_role(v1::SagaRole::START) && !part_.orchestrates() &&
+      std::ranges::count(part_.declared().steps, contract::Start::timer, &contract::Step::start) > 0)
+    ended_sagas_.push_back(saga_id);
 }
 
 void UnitOfWork::count(const PlannedStep& step, const contract::EventType& type, const std::string& saga_id) {
@@ -198,14 +245,14 @@ void UnitOfWork::count(const PlannedStep& step, const contract::EventType& type,
   }
 }
 
-std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Message& message, const Cause& cause,
-                               std::string& saga_id) {
+std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Message& message, const Cause& cause) {
   const auto& type = part_.event_type(message.GetTypeName());
   if (part_.key_of(message).empty()) part_.set_key(message, cause.key);
   if (part_.key_of(message) != cause.key)
     throw Error(Disposition::park,
                 "step " + step.declared->name + " for key '" + cause.key + "' says " + type.short_name + " of key '" +
-                    part_.key_of(message) + "'; a step decides for its own aggregate only",
+                    part_.key_of(message) +
+                    "'; a step decides for its own aggregate only; name another one with the step option `key`",
                 ReasonClass::contract);
   if (const StreamName stream{type.aggregate, cause.key}; stream.text().size() > longest_header)
     throw Error(Disposition::park,
@@ -222,7 +269,7 @@ std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Messag
   auto& version = commands ? target.commanded.at(type.aggregate) : target.version;
   event.stream = {type.aggregate, cause.key};
   event.version = version + 1;
-  event.saga_id = saga_id;
+  event.saga_id = cause.saga_id;
   event.causation_id = cause.id;
   event.hops = cause.hops + 1;
   event.contract = part_.fingerprint();
@@ -236,45 +283,22 @@ std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Messag
                     " cannot be read by who hears it: a string in it is not UTF-8 (declare bytes, or "
                     "cut text between characters)",
                 ReasonClass::contract);
-  if (const auto bytes = wire_bytes(to_message(event)); bytes > limits_.max_message_bytes)
+  const auto external_bytes =
+      type.publish_to.empty() ? 0 : wire_bytes(contract::encode_external(type, event.id + "-out", message));
+  if (const auto bytes = std::max(wire_bytes(to_message(event)), external_bytes); bytes > limits_.max_message_bytes)
     throw Error(Disposition::park,
                 "event " + type.name + " takes " + std::to_string(bytes) + " bytes, the broker takes " +
                     std::to_string(limits_.max_message_bytes) +
                     " (max_payload); record a reference instead of the content",
                 ReasonClass::contract);
-  count(step, type, saga_id);
+  count(step, type, cause.saga_id);
+  note_end(type, cause.saga_id);
+  store_correlations(part_, database_, message, cause.key);
   if (!commands) target.aggregate->apply(message);
   version = event.version;
   auto id = event.id;
   events_[cause.key].push_back(std::move(event));
   return id;
-}
-
-void UnitOfWork::arm(const PlannedStep& step, const Cause& cause, const StepResult& result,
-                     const std::map<std::string, std::chrono::milliseconds>& chosen) {
-  for (const auto& timer : step.timers) {
-    const auto choice = chosen.find(timer.step);
-    if (step.arms_what_it_chooses && choice == chosen.end()) continue;
-    Deadline deadline;
-    deadline.id = new_uuid();
-    deadline.step = timer.step;
-    deadline.key = cause.key;
-    deadline.saga_id = result.saga_id;
-    deadline.causation_id = result.recorded.back();
-    deadline.hops = step.arms_what_it_chooses ? hops_before_commands(cause, result) : cause.hops + 1;
-    deadline.traceparent = next_traceparent(cause.traceparent);
-    deadline.due_at = now_ + (choice == chosen.end() ? timer.after : choice->second);
-    deadlines_.push_back(std::move(deadline));
-  }
-}
-
-std::uint32_t UnitOfWork::hops_before_commands(const Cause& cause, const StepResult& result) const {
-  const bool commands = std::ranges::any_of(events_.at(cause.key), [&](const Event& event) {
-    return event.stream.category != part_.declared().aggregate &&
-           std::ranges::find(result.recorded, event.id) != result.recorded.end();
-  });
-  constexpr std::uint32_t command_and_answer = 2;
-  return commands ? cause.hops : cause.hops - std::min(cause.hops, command_and_answer);
 }
 
 void UnitOfWork::keep_snapshots(Transaction& transaction) {
@@ -292,7 +316,10 @@ std::vector<Event> UnitOfWork::prepare_append(Transaction& transaction) {
   if (part_.orchestrates())
     for (const auto& event : events) watch_patience(part_, transaction, event, now_, tally_);
   // First what may wait for the next answer: it is in when the events are. None is armed without an event.
-  if (!deadlines_.empty()) transaction.deadlines().arm(std::exchange(deadlines_, {}));
+  std::exchange(timers_, {}).write(transaction.deadlines());
+  constexpr std::chrono::minutes for_late_compensations{1};
+  if (!ended_sagas_.empty())
+    transaction.quantities().shorten(std::exchange(ended_sagas_, {}), now_ + for_late_compensations);
   keep_snapshots(transaction);
   return events;
 }

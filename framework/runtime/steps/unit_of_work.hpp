@@ -1,10 +1,13 @@
 #pragma once
 
 #include "core/store.hpp"
+#include "runtime/steps/cause.hpp"
 #include "runtime/steps/folded.hpp"
 #include "runtime/steps/part.hpp"
+#include "runtime/steps/step_context.hpp"
 #include "runtime/steps/step_database.hpp"
 #include "runtime/steps/tally.hpp"
+#include "runtime/steps/timer_plan.hpp"
 
 #include <cstdint>
 #include <map>
@@ -16,17 +19,6 @@
 #include <vector>
 
 namespace quadrille::runtime {
-
-/// What led to a run of a step.
-struct Cause {
-  std::string key;      ///< of the aggregate that decides
-  std::string saga_id;  ///< empty for a command: its START event begins one
-  std::string id;       ///< event, deadline; becomes the causation id
-  std::uint32_t hops = 0;
-  std::string traceparent;
-  std::optional<TimePoint> recorded_at = {};  ///< of the event; empty where none started the step
-  std::uint32_t attempt = 1;
-};
 
 /// What no event may exceed.
 struct Limits {
@@ -44,7 +36,8 @@ struct StepResult {
 struct Decision {
   std::map<std::string, std::uint64_t> based_on;  ///< how many events each aggregate had before
   std::vector<Event> events;
-  std::vector<Deadline> deadlines;
+  TimerPlan timers;
+  std::vector<std::string> ended_sagas;
   Tally tally;
 };
 
@@ -74,6 +67,10 @@ class UnitOfWork {
   /// Runs a step. What it says is folded into its aggregate at once, for later steps of this unit. Throws what the step
   /// throws; the whole unit is then void.
   StepResult run(const PlannedStep& step, const google::protobuf::Message& trigger, Cause cause);
+  /// If the event ends the saga, its remaining holds are soon reported as expired.
+  void note_end(const contract::EventType& type, const std::string& saga_id);
+  /// The timer changes since the last flush.
+  [[nodiscard]] const TimerPlan& timers() const { return timers_; }
   /// Appends all events and arms all deadlines, of what ran since the last time, and throws what would else make the
   /// commit fail. VersionConflict when an aggregate has moved; the unit is void.
   void flush();
@@ -99,13 +96,10 @@ class UnitOfWork {
   [[nodiscard]] std::vector<Event> prepare_append(Transaction& transaction);
   Folded& loaded(const std::string& key);
   void count(const PlannedStep& step, const contract::EventType& type, const std::string& saga_id);
-  std::string record(const PlannedStep& step, google::protobuf::Message& message, const Cause& cause,
-                     std::string& saga_id);
-  /// Of the timer of a saga that is conducted. What it commands again is as far from the beginning as it was the first
-  /// time: a command is repeated for as long as the answer is no.
-  [[nodiscard]] std::uint32_t hops_before_commands(const Cause& cause, const StepResult& result) const;
-  void arm(const PlannedStep& step, const Cause& cause, const StepResult& result,
-           const std::map<std::string, std::chrono::milliseconds>& chosen);
+  std::string record(const PlannedStep& step, google::protobuf::Message& message, const Cause& cause);
+  /// Records the events of an outcome and plans the step's timers. Returns the events' ids.
+  std::vector<std::string> conclude(const PlannedStep& step, google::protobuf::Message& outcome, Cause cause,
+                                    StepContext& context);
 
   const Part& part_;
   std::unique_ptr<StepDatabase> open_;
@@ -114,7 +108,8 @@ class UnitOfWork {
   TimePoint now_;
   std::map<std::string, Folded> loaded_;
   std::map<std::string, std::vector<Event>> events_;  ///< by key, so that a stream's are contiguous
-  std::vector<Deadline> deadlines_;
+  TimerPlan timers_;
+  std::vector<std::string> ended_sagas_;
   std::string running_step_;
   std::map<std::string, std::uint64_t> based_on_;
   Tally tally_;

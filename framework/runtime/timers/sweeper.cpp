@@ -53,7 +53,7 @@ std::optional<std::chrono::milliseconds> Sweeper::step() {
     if (sweep() > 0) return std::chrono::milliseconds(0);
     if (clock_.steady() >= next_housekeeping_) {
       next_housekeeping_ = clock_.steady() + settings_.housekeeping;
-      keep_house();
+      store_.maintain();
     }
   } catch (const std::exception& error) {
     if (ends_process(error)) {
@@ -101,14 +101,6 @@ void Sweeper::finished(std::span<const JobPtr> jobs) {
   polled_.remove(jobs);
 }
 
-void Sweeper::keep_house() {
-  store_.maintain();
-  const auto transaction = store_.begin();
-  constexpr std::size_t named_at_most = 20;
-  for (const auto& hold : transaction->quantities().expired(clock_.now(), named_at_most))
-    log_.warn(std::to_string(hold.amount) + " of " + hold.resource + " is held past its time", {.saga = hold.holder});
-}
-
 void Sweeper::sample() {
   constexpr std::uint64_t most_counted = 100'000;
   constexpr std::size_t most_holds = 1000;
@@ -130,8 +122,14 @@ void Sweeper::sample() {
     metrics.set(telemetry::Gauge::waiting_messages, static_cast<double>(count), {state});
   for (const auto& [reason, count] : stuck)
     metrics.set(telemetry::Gauge::stuck_messages, static_cast<double>(count), {name_of(reason)});
-  metrics.set(telemetry::Gauge::holds_expired,
-              static_cast<double>(transaction->quantities().expired(clock_.now(), most_holds).size()));
+  const auto expired = transaction->quantities().expired(clock_.now(), most_holds);
+  metrics.set(telemetry::Gauge::holds_expired, static_cast<double>(expired.size()));
+  for (const auto& hold : expired)
+    if (hold.expires_at > reported_until_)
+      log_.warn(
+          std::to_string(hold.amount) + " of " + hold.resource + " is held past its time or after the end of its saga",
+          {.saga = hold.holder});
+  if (!expired.empty()) reported_until_ = expired.back().expires_at;
 }
 
 }  // namespace quadrille::runtime

@@ -33,7 +33,6 @@ class Sweeper final : public JobSource {
   /// How many timers were submitted.
   [[nodiscard]] std::size_t sweep();
   void sample();
-  void keep_house();
 
   Engine& engine_;
   const Part& part_;
@@ -44,6 +43,7 @@ class Sweeper final : public JobSource {
   const RetryPolicy& retry_;
   const Settings settings_;
   const TimePoint started_at_;
+  TimePoint reported_until_{};  ///< holds that expired until then have been logged
   PolledJobs polled_;
   std::chrono::steady_clock::time_point next_housekeeping_;
   std::chrono::steady_clock::time_point next_sample_;

@@ -23,7 +23,8 @@ TimerJob::TimerJob(JobSource& its_source, const Engine::Context& context, const 
 
 bool TimerJob::admit(JobRows& rows) {
   const auto row = rows.timers.find(timer_.id);  // another instance may have run it since the poll
-  return row != rows.timers.end() && row->second.attempts == timer_.attempts;
+  return row != rows.timers.end() && row->second.attempts == timer_.attempts &&
+         row->second.due_at <= std::max(timer_.due_at, rows.now);
 }
 
 void TimerJob::decide(UnitOfWork& unit) const {

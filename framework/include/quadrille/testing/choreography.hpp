@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <iosfwd>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -57,8 +58,13 @@ class Choreography {
   /// Adds to what there is of a counted resource at a participant.
   Choreography& resource(const std::string& participant, std::string_view name, std::int64_t amount);
 
-  /// A command arrives at the edge of its participant; the saga it begins.
+  /// A command arrives at the edge of its participant; the saga it begins or continues.
   std::string when(const google::protobuf::Message& command);
+  /// An external service publishes a message; the saga that it starts or continues, or an empty text.
+  std::string when_published(const std::string& subject, const std::string& body,
+                             std::map<std::string, std::string> headers = {});
+  /// The bodies of all messages on this subject, such as an event's `publish_to`.
+  [[nodiscard]] std::vector<std::string> published(const std::string& subject);
   /// Time passes; what is due meanwhile happens, each at its time.
   Choreography& advance(std::chrono::milliseconds length);
 

@@ -1,0 +1,99 @@
+#include "quadrille/run.hpp"
+
+#include "app/compose.hpp"
+#include "core/stop_signals.hpp"
+#include "postgres/scratch_copies.hpp"
+#include "quadrille/exit_code.hpp"
+#include "recordings/rerun/case_command.hpp"
+#include "runtime/commands/openapi.hpp"
+
+#include <atomic>
+#include <csignal>
+#include <thread>
+#include <unistd.h>
+
+/// jemalloc reads it, where it is linked; the environment's MALLOC_CONF goes before. A participant's few threads need
+/// few arenas, and what a burst has taken goes back within a second: a quarter less memory at the peak.
+extern "C" {
+const char* malloc_conf = "narenas:2,dirty_decay_ms:1000,muzzy_decay_ms:0";
+}
+
+namespace quadrille {
+namespace {
+
+/// Who is asked to stop while still waiting for the servers has nothing to finish: the process ends at once.
+class EndsWhileConnecting {
+ public:
+  EndsWhileConnecting(const StopSignals& signals, const telemetry::Log& log)
+      : thread_([&signals, &log](const std::stop_token& connected) {
+          while (!connected.stop_requested())
+            if (signals.came(std::chrono::milliseconds(20))) {
+              log.info("stopped before it was ready");
+              std::_Exit(0);
+            }
+        }) {}
+
+ private:
+  std::jthread thread_;
+};
+
+class ProcessHost final : public app::Host {
+ public:
+  ProcessHost(const StopSignals& signals, const telemetry::Log& log) : signals_(signals), log_(log) {}
+
+  [[nodiscard]] std::shared_ptr<void> connecting() override {
+    return std::make_shared<EndsWhileConnecting>(signals_, log_);
+  }
+  [[nodiscard]] bool await_stop(std::chrono::milliseconds timeout) override { return signals_.came(timeout); }
+  void stop_because(const std::string& reason) override {
+    log_.error("stopping: " + reason);
+    fatal_ = true;
+    ::kill(::getpid(), SIGTERM);
+  }
+  void steps_still_run() override {
+    log_.warn("stopped without waiting for steps that hang");
+    // During unwinding the instance was about to restart, so its supervisor has to do that.
+    std::_Exit(fatal_ ? set_up_is_wrong : std::uncaught_exceptions() > 0 ? 1 : 0);
+  }
+  [[nodiscard]] bool fatal() const { return fatal_; }
+
+ private:
+  const StopSignals& signals_;
+  const telemetry::Log& log_;
+  std::atomic<bool> fatal_{false};
+};
+
+/// For sagas that are run again, each in a copy of the database.
+rerun::Scratch scratch_stores(const std::string& url) {
+  postgres::PostgresSettings settings;
+  settings.url = url;
+  settings.application_name = "quadrille-case";
+  settings.connections = 1;
+  settings.connect_timeout = std::chrono::seconds(5);
+  const auto copies = std::make_shared<postgres::ScratchCopies>(settings);
+  return [copies] { return copies->next(); };
+}
+
+}  // namespace
+
+int run(int argc, char** argv, Participant& participant, const Edge& edge) {
+  const auto name = participant.contract().file()->options().GetExtension(v1::participant).name();
+  if (argc > 1 && std::string_view(argv[1]) == "case")
+    return rerun::case_command(argc, argv, participant, name, scratch_stores);
+  if (argc > 1 && std::string_view(argv[1]) == "openapi")
+    return runtime::openapi_command(argc, argv, participant, edge);
+  const StopSignals signals;
+  const auto [settings, exit_code] = runtime::parse_settings(argc, argv, name);
+  if (exit_code) return *exit_code;
+  const telemetry::Log log(name, settings.log_level, settings.log_format);
+  ProcessHost host(signals, log);
+  try {
+    app::serve(participant, edge, settings, log, host);
+    return host.fatal() ? set_up_is_wrong : 0;
+  } catch (const std::exception& error) {
+    log.error(error.what());
+    return exit_code_of(error);
+  }
+}
+
+}  // namespace quadrille

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <google/protobuf/message.h>
+#include <nlohmann/json_fwd.hpp>
+
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace quadrille::contract {
+
+/// JSON of services that do not follow Protobuf's JSON mapping. Invalid input throws JsonError.
+
+inline constexpr std::string_view header_place = "header:";
+
+/// Accepts a byte order mark.
+[[nodiscard]] nlohmann::json parse_external_json(std::string_view text);
+
+/// The string or integer at a dotted path of the body, or in "header:Name" in any case; empty if there is none.
+[[nodiscard]] std::string value_at(const std::string& place, const nlohmann::json& body,
+                                   const std::map<std::string, std::string>& headers);
+
+/// The member at a dotted path, created if necessary; the document itself for an empty path.
+[[nodiscard]] nlohmann::json& member_at(nlohmann::json& document, const std::string& path);
+
+/// Reads the object at `path`. Ignores unknown fields and enum names, and accepts integers for string fields.
+void read_external_json(const nlohmann::json& body, const std::string& path, google::protobuf::Message& message);
+
+/// Uses the field names of the .proto file or an explicit json_name, and writes zero values and 64-bit numbers.
+[[nodiscard]] nlohmann::json to_external_json(const google::protobuf::Message& message);
+
+}  // namespace quadrille::contract

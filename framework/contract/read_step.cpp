@@ -1,0 +1,173 @@
+#include "contract/read_step.hpp"
+
+#include "contract/durations.hpp"
+#include "contract/key_field.hpp"
+#include "contract/orchestration.hpp"
+
+#include <algorithm>
+
+namespace quadrille::contract {
+namespace {
+
+using google::protobuf::Descriptor;
+using google::protobuf::FieldDescriptor;
+using google::protobuf::MethodDescriptor;
+
+bool is(const Descriptor& message, const Descriptor* known) { return message.full_name() == known->full_name(); }
+
+struct StepReader {
+  const EventFound& event;
+  std::vector<Fault>& faults;
+
+  void fault(const Location& location, std::string what, std::string repair) {
+    faults.push_back({location, std::move(what), std::move(repair)});
+  }
+
+  Step step(const MethodDescriptor& method, const Participant& participant) {
+    const auto& option = method.options().GetExtension(v1::step);
+    Step step;
+    step.name = step.rpc = method.name();
+    step.participant = participant.name;
+    step.service = method.service()->full_name();
+    step.kind = option.kind();
+    step.input = method.input_type()->full_name();
+    step.output = method.output_type()->full_name();
+    step.compensated_by = option.compensated_by();
+    step.null_safe = option.null_safe();
+    step.settles.assign(option.settles().begin(), option.settles().end());
+    step.sagas.assign(option.sagas().begin(), option.sagas().end());
+    step.write = option.write();
+    step.holds.assign(option.holds().begin(), option.holds().end());
+    step.releases.assign(option.releases().begin(), option.releases().end());
+    step.needs.assign(option.needs().begin(), option.needs().end());
+    step.idempotency_key = option.idempotency_key();
+    step.objective = to_milliseconds(option.objective());
+    step.perpetual = option.perpetual();
+    step.new_instance = option.new_instance();
+    step.key = option.key();
+    step.continues.assign(option.continues().begin(), option.continues().end());
+    step.location = locate(method, *method.file());
+    if (option.has_timeout())
+      step.timeout = Timeout{option.timeout().armed_by(), to_milliseconds(option.timeout().after())};
+    if (option.has_bound())
+      step.bound = Bound{option.bound().loop(),
+                         option.bound().max(),
+                         option.bound().exit(),
+                         {option.bound().resets().begin(), option.bound().resets().end()}};
+    if (step.kind == v1::STEP_KIND_UNSPECIFIED)
+      fault(step.location, "step " + step.name + " does not say what kind it is",
+            "add `option (quadrille.v1.step) = { kind: ... };` with COMPENSATABLE, PIVOT, RETRIABLE, COMPENSATION, "
+            "QUERY or OBSERVER");
+    input(*method.input_type(), step);
+    output(*method.output_type(), step);
+    return step;
+  }
+
+  void input(const Descriptor& message, Step& step) {
+    if (is(message, v1::Timer::descriptor())) {
+      step.start = Start::timer;
+      if (!step.timeout)
+        fault(step.location, "step " + step.name + " is started by the clock but does not say when",
+              "add timeout: { armed_by: \"...\", after: { seconds: ... } } to its step option");
+    } else if (is_event(message)) {
+      step.start = Start::event;
+      add_trigger(step, message, "");
+    } else if (message.options().HasExtension(v1::trigger)) {
+      joined_input(message, step);
+    } else {
+      step.start = Start::command;
+      for (int i = 0; i < message.field_count(); ++i) {
+        step.input_fields.push_back(message.field(i)->name());
+        if (message.field(i)->options().GetExtension(v1::field).key()) step.input_key = message.field(i)->name();
+      }
+      if (const auto lack = lack_of_key(message); !lack.empty())
+        fault(
+            step.location, "step " + step.name + " takes the command " + message.name() + ", which " + lack,
+            "mark the one string field that names the aggregate with [(quadrille.v1.field).key = true], or make it an "
+            "event");
+    }
+    if (step.timeout && step.start != Start::timer)
+      fault(step.location, "step " + step.name + " has a timeout but is not started by the clock",
+            "make its input quadrille.v1.Timer");
+  }
+
+  void joined_input(const Descriptor& message, Step& step) {
+    const auto join = message.options().GetExtension(v1::trigger).join();
+    step.start = join == v1::Trigger::ALL ? Start::all_of : Start::any_of;
+    if (join == v1::Trigger::JOIN_UNSPECIFIED)
+      fault(locate(message, *message.file()), "trigger " + message.name() + " does not say how its events are joined",
+            "add join: ALL or join: ANY to its trigger option");
+    for (int i = 0; i < message.field_count(); ++i) {
+      const auto* type = message.field(i)->message_type();
+      const bool gathers = message.field(i)->is_repeated();
+      if (type != nullptr && gathers) step.gathers.push_back(type->full_name());
+      if (type != nullptr && step.start == Start::all_of &&
+          (message.field(i)->real_containing_oneof() != nullptr ||
+           std::ranges::count(step.triggers, type->full_name()) > 0))
+        fault(locate(*message.field(i), *message.file()),
+              "join ALL of " + message.name() + " cannot fill " + message.field(i)->name(),
+              "use each event type once, outside of any oneof");
+      if (type == nullptr || (gathers && step.start != Start::all_of) || !is_event(*type))
+        fault(locate(*message.field(i), *message.file()),
+              "field " + message.field(i)->name() + " of trigger " + message.name() + " is not an event",
+              "give it the type of one event; a repeated field needs join: ALL");
+      else
+        add_trigger(step, *type, message.field(i)->name());
+    }
+  }
+
+  void add_trigger(Step& step, const Descriptor& message, const std::string& field) {
+    event(message);
+    step.triggers.push_back(message.full_name());
+    step.trigger_fields.push_back(field);
+  }
+
+  void output(const Descriptor& message, Step& step) {
+    if (is_event(message)) {
+      event(message);
+      step.outcomes.push_back({false, false, {""}, {message.full_name()}});
+      return;
+    }
+    for (int i = 0; i < message.field_count(); ++i) {
+      const auto* field = message.field(i);
+      const auto* choice = field->real_containing_oneof();
+      if (choice != nullptr && choice->field(0) != field) continue;  // its group was read with its first member
+      OutcomeGroup group;
+      group.exclusive = choice != nullptr;
+      const int members = choice == nullptr ? 1 : choice->field_count();
+      for (int m = 0; m < members; ++m) outcome_member(choice == nullptr ? *field : *choice->field(m), group, step);
+      step.outcomes.push_back(std::move(group));
+    }
+    if (step.outcomes.empty())
+      fault(step.location, "outcome " + message.name() + " of step " + step.name + " has no fields",
+            "add a field for each event it may emit, or quadrille.v1.Nothing");
+  }
+
+  void outcome_member(const FieldDescriptor& field, OutcomeGroup& group, const Step& step) {
+    const auto* type = field.message_type();
+    if (type != nullptr && is(*type, v1::Nothing::descriptor())) {
+      group.may_be_nothing = true;
+    } else if (type == nullptr || !is_event(*type)) {
+      fault(locate(field, *field.file()),
+            "field " + field.name() + " of the outcome of step " + step.name + " is not an event",
+            "give it the type of one event, or quadrille.v1.Nothing");
+    } else {
+      if (field.is_repeated() && !step.fan_out().empty())
+        fault(locate(field, *field.file()), "the outcome of step " + step.name + " has two repeated fields",
+              "fan out over one event type per step");
+      group.repeated = field.is_repeated();
+      event(*type);
+      group.fields.push_back(field.name());
+      group.events.push_back(type->full_name());
+    }
+  }
+};
+
+}  // namespace
+
+Step read_step(const MethodDescriptor& method, const Participant& participant, const EventFound& found,
+               std::vector<Fault>& faults) {
+  return StepReader{found, faults}.step(method, participant);
+}
+
+}  // namespace quadrille::contract

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quadrille {
+
+/// Partial joins and correlation values. A facet of Transaction; the caller holds the lock of the aggregate's key.
+class SagaRecords {
+ public:
+  virtual ~SagaRecords() = default;
+
+  /// An event that waits for the other events of its join.
+  struct Arrival {
+    std::string slot;  ///< unique within the join
+    std::string saga_id;
+    std::string trace_context;
+    std::string trigger;  ///< the serialized trigger message, with this event only
+  };
+  /// The number of arrivals in other slots than this one.
+  [[nodiscard]] virtual std::size_t count_others(const std::string& join, const std::string& slot) = 0;
+  /// In the byte order of their slots.
+  [[nodiscard]] virtual std::vector<Arrival> arrivals(const std::string& join) = 0;
+  /// Does nothing if the slot is taken.
+  virtual void add_arrival(const std::string& join, const Arrival& arrival) = 0;
+  virtual void remove_arrivals(const std::string& join) = 0;
+
+  /// Binds the value of a field to an aggregate. False if it is bound to another aggregate.
+  [[nodiscard]] virtual bool correlate(const std::string& field, const std::string& value, const std::string& key) = 0;
+  [[nodiscard]] virtual std::optional<std::string> correlated_key(const std::string& field,
+                                                                  const std::string& value) = 0;
+};
+
+}  // namespace quadrille

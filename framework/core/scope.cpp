@@ -1,0 +1,136 @@
+#include "core/scope.hpp"
+
+#include "core/sha256.hpp"
+#include "core/trace_context.hpp"
+#include "quadrille/error.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+namespace quadrille {
+namespace {
+
+constexpr std::string_view scope_entry = "quadrille=";
+constexpr std::size_t scope_hash_length = 12;
+
+std::string_view next_part(std::string_view& text, char separator) {
+  const auto part = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(part.size() + 1, text.size()));
+  return part;
+}
+
+bool read_count(std::string_view text, std::uint32_t& count) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
+  return error == std::errc{} && end == text.data() + text.size();
+}
+
+std::string segment_id(char kind, const std::string& name) { return kind + sha256(name).substr(0, scope_hash_length); }
+
+}  // namespace
+
+std::string Scope::Segment::text() const {
+  return id + "." + std::to_string(value.number) + (is_item() ? "." + std::to_string(value.count) : "");
+}
+
+Scope Scope::of(std::string_view trace_context) {
+  Scope scope;
+  for (auto entries = split_trace_context(trace_context).tracestate; !entries.empty() && scope.empty();) {
+    auto entry = next_part(entries, ',');
+    if (!entry.starts_with(scope_entry)) continue;
+    for (entry.remove_prefix(scope_entry.size()); !entry.empty();) {
+      auto text = next_part(entry, ':');
+      Segment segment{std::string(next_part(text, '.')), {}};
+      auto& [number, count] = segment.value;
+      if (segment.id.size() != scope_hash_length + 1 ||
+          segment.id.find_first_not_of("0123456789abcdef", 1) != std::string::npos ||
+          !read_count(next_part(text, '.'), number))
+        continue;
+      if (segment.is_item() ? read_count(text, count) && number <= count : segment.id.front() == 'r' && text.empty())
+        scope.segments_.push_back(std::move(segment));
+    }
+  }
+  return scope;
+}
+
+std::string Scope::into(const std::string& trace_context) const {
+  constexpr std::size_t max_value_bytes = 256;  // W3C Trace Context
+  auto [parent, entries] = split_trace_context(trace_context);
+  if (empty() && entries.empty()) return trace_context;
+  std::string state;
+  for (const auto& segment : segments_) state.append(state.empty() ? scope_entry : ":").append(segment.text());
+  if (state.size() > scope_entry.size() + max_value_bytes)
+    throw Error(Disposition::park, "too many loops and fan-outs are nested; at most 10 are supported",
+                ReasonClass::contract);
+  while (!entries.empty())
+    if (const auto entry = next_part(entries, ','); !entry.starts_with(scope_entry)) state.append(",").append(entry);
+  return join_trace_context(trace_id(trace_context).empty() ? next_traceparent("") : std::string(parent), state);
+}
+
+std::uint32_t Scope::rounds(const std::string& loop) const {
+  const auto found = std::ranges::find(segments_, segment_id('r', loop), &Segment::id);
+  return found == segments_.end() ? 0 : found->value.number;
+}
+
+std::uint32_t Scope::rounds() const {
+  std::uint32_t count = 0;
+  for (const auto& segment : segments_)
+    if (!segment.is_item()) count = segment.value.number;
+  return count;
+}
+
+void Scope::set_rounds(const std::string& loop, std::uint32_t count) {
+  const auto id = segment_id('r', loop);
+  auto found = std::ranges::find(segments_, id, &Segment::id);
+  if (found == segments_.end()) found = segments_.insert(found, {id, {}});
+  found->value.number = count;
+  if (count == 0) segments_.erase(found);
+}
+
+void Scope::merge_rounds(const Scope& other) {
+  for (const auto& segment : other.segments_) {
+    if (segment.is_item()) continue;
+    if (const auto found = std::ranges::find(segments_, segment.id, &Segment::id); found == segments_.end())
+      segments_.push_back(segment);
+    else
+      found->value.number = std::max(found->value.number, segment.value.number);
+  }
+}
+
+void Scope::enter_item(const std::string& fan_out, Item its_item) {
+  segments_.push_back({segment_id('i', fan_out), its_item});
+}
+
+std::string Scope::leave_item() {
+  const auto found = std::find_if(segments_.rbegin(), segments_.rend(), [](const auto& one) { return one.is_item(); });
+  if (found == segments_.rend()) return {};
+  auto id = found->id;
+  segments_.erase(std::prev(found.base()), segments_.end());
+  return id;
+}
+
+std::optional<Scope::Item> Scope::item() const {
+  std::optional<Item> innermost;
+  for (const auto& segment : segments_)
+    if (segment.is_item()) innermost = segment.value;
+  return innermost;
+}
+
+std::string Scope::item_text() const {
+  std::string text;
+  for (const auto& segment : segments_)
+    if (segment.is_item() && segment.value.number > 0) text = segment.text();
+  return text;
+}
+
+std::string Scope::key_suffix() const {
+  std::vector<std::string> parts;
+  for (const auto& segment : segments_)
+    if (segment.value.number > 0) parts.push_back(":" + segment.text());
+  std::ranges::sort(parts);  // after a join, their order depends on the order of arrival
+  std::string suffix;
+  for (const auto& part : parts) suffix += part;
+  return suffix;
+}
+
+}  // namespace quadrille

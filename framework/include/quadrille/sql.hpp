@@ -1,0 +1,126 @@
+#pragma once
+
+#include "quadrille/error.hpp"
+
+#include <array>
+#include <charconv>
+#include <concepts>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+namespace quadrille {
+
+/// The parameter of Step::sql() that stands for NULL. PostgreSQL's text cannot contain its NUL bytes.
+inline constexpr std::string_view sql_null{"\0NULL\0", 6};
+
+/// Converts a parameter or column of Step::query() to and from PostgreSQL's text format. Specialize it for your own
+/// types. read() returns false for a text that is no such value.
+template <class Value>
+struct SqlType;
+
+template <>
+struct SqlType<std::string> {
+  static std::string write(const std::string& value) { return value; }
+  static bool read(const std::string& text, std::string& value) {
+    value = text;
+    return true;
+  }
+};
+
+template <>
+struct SqlType<bool> {
+  static std::string write(bool value) { return value ? "t" : "f"; }
+  static bool read(const std::string& text, bool& value) {
+    value = text == "t";
+    return value || text == "f";
+  }
+};
+
+template <class Number>
+requires std::is_arithmetic_v<Number>
+struct SqlType<Number> {
+  static std::string write(Number value) {
+    std::array<char, 64> text{};
+    return {text.data(), std::to_chars(text.data(), text.data() + text.size(), value).ptr};
+  }
+  static bool read(const std::string& text, Number& value) {
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+    return error == std::errc{} && end == text.data() + text.size();
+  }
+};
+
+/// bytea
+template <>
+struct SqlType<std::vector<std::byte>> {
+  static std::string write(const std::vector<std::byte>& value) {
+    constexpr std::string_view digits = "0123456789abcdef";
+    std::string text = "\\x";
+    for (const auto byte : value)
+      text += {digits[static_cast<unsigned>(byte) / 16], digits[static_cast<unsigned>(byte) % 16]};
+    return text;
+  }
+  static bool read(const std::string& text, std::vector<std::byte>& value) {
+    if (!text.starts_with("\\x") || text.size() % 2 != 0) return false;
+    for (const char* at = text.data() + 2; at != text.data() + text.size(); at += 2) {
+      unsigned char byte = 0;
+      if (std::from_chars(at, at + 2, byte, 16).ptr != at + 2) return false;
+      value.push_back(std::byte{byte});
+    }
+    return true;
+  }
+};
+
+namespace sql_detail {
+
+template <class Value>
+concept Optional = std::same_as<Value, std::optional<typename Value::value_type>>;
+
+template <class Value>
+std::string parameter(const Value& value) {
+  if constexpr (std::same_as<Value, std::nullopt_t> || std::same_as<Value, std::nullptr_t>) {
+    return std::string(sql_null);
+  } else if constexpr (Optional<Value>) {
+    return value ? parameter(*value) : std::string(sql_null);
+  } else if constexpr (std::convertible_to<const Value&, std::string_view>) {
+    const std::string_view text = value;
+    if (text.find('\0') != std::string_view::npos)
+      throw Error(Disposition::park,
+                  "an SQL parameter contains a NUL byte; pass binary data as std::vector<std::byte>");
+    return std::string(text);
+  } else {
+    return parameter(SqlType<Value>::write(value));
+  }
+}
+
+template <class Value>
+void read_column(const std::optional<std::string>& text, std::size_t index, Value& value) {
+  if constexpr (Optional<Value>) {
+    if (text) read_column(text, index, value.emplace());
+  } else if (!text || !SqlType<Value>::read(*text, value)) {
+    throw Error(Disposition::park,
+                "column " + std::to_string(index + 1) + " of the query " +
+                    (text ? "does not fit the requested C++ type" : "is NULL; read it as std::optional"),
+                ReasonClass::technical);
+  }
+}
+
+template <class... Columns, std::size_t... Index>
+std::tuple<Columns...> read_row(const std::vector<std::optional<std::string>>& row, std::index_sequence<Index...>) {
+  if (sizeof...(Columns) > 0 && row.size() != sizeof...(Columns))
+    throw Error(Disposition::park,
+                "the query returns " + std::to_string(row.size()) + " columns, but " +
+                    std::to_string(sizeof...(Columns)) + " types are given",
+                ReasonClass::technical);
+  std::tuple<Columns...> values;
+  (read_column(row[Index], Index, std::get<Index>(values)), ...);
+  return values;
+}
+
+}  // namespace sql_detail
+}  // namespace quadrille

@@ -1,0 +1,44 @@
+#include "runtime/commands/responses.hpp"
+
+#include "http/body.hpp"
+
+namespace quadrille::runtime {
+
+http::Response unavailable(const std::string& detail) {
+  auto response = http::problem(503, "Service unavailable", detail);
+  response.headers["Retry-After"] = "1";
+  return response;
+}
+
+http::Response response_to(const Failure& failure, const std::string& shown, const telemetry::Log& log) {
+  if (failure.kind == Failure::Kind::permanent) return http::problem(422, "Command rejected", failure.reason);
+  if (failure.kind == Failure::Kind::unexpected || failure.kind == Failure::Kind::crashed) {
+    log.error("request failed: " + shown);
+    return http::problem(500, "Internal server error", "Nothing was done. The service's log says more.");
+  }
+  log.warn("request not served: " + shown);
+  // After a commit in doubt, only the next request with the same key can tell the result.
+  return unavailable(
+      (failure.step.empty() ? "The database did not answer" : "Step " + failure.step + " could not finish") +
+      ". Send the same request again, with the same Idempotency-Key if it has one: it is done once.");
+}
+
+http::Response key_in_use(bool same_request, const telemetry::Metrics& metrics) {
+  metrics.add(telemetry::Counter::idempotency_requests, {same_request ? "in_progress" : "mismatch"});
+  if (!same_request)
+    return http::problem(422, "The Idempotency-Key was used for another request", "Send a new key with a new request.");
+  auto response = http::problem(409, "The first request with this Idempotency-Key is still being served",
+                                "Send it again a little later.");
+  response.headers["Retry-After"] = "1";
+  return response;
+}
+
+http::Response no_saga_waits(const std::string& step, const std::string& value) {
+  auto response = http::problem(404, "No saga waits for this command",
+                                "No saga has reached step " + step + " for '" + value +
+                                    "'. Nothing was changed. If the request is early, send it again.");
+  response.headers["Retry-After"] = "1";
+  return response;
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "http/http_message.hpp"
+#include "runtime/steps/failure.hpp"
+#include "telemetry/log.hpp"
+#include "telemetry/metrics.hpp"
+
+namespace quadrille::runtime {
+
+/// 503 with Retry-After.
+[[nodiscard]] http::Response unavailable(const std::string& detail);
+/// Logs `shown`, the failure's reason without personal data, unless the caller is at fault.
+[[nodiscard]] http::Response response_to(const Failure& failure, const std::string& shown, const telemetry::Log& log);
+/// For a request whose idempotency key is taken by another request, or by an unfinished one.
+[[nodiscard]] http::Response key_in_use(bool same_request, const telemetry::Metrics& metrics);
+/// For a continuing command that is early or unmatched; the two look the same.
+[[nodiscard]] http::Response no_saga_waits(const std::string& step, const std::string& value);
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,74 @@
+#include "runtime/delivery/importer.hpp"
+
+#include "core/time_text.hpp"
+#include "core/uuid.hpp"
+#include "runtime/delivery/external_event.hpp"
+
+namespace quadrille::runtime {
+namespace {
+
+/// False if the message became pending instead.
+bool try_import(Engine& engine, const RetryPolicy& retry, Transaction& transaction, WaitingMessage message,
+                Tally& tally) {
+  const auto& context = engine.context();
+  const auto now = context.clock.now();
+  try {
+    import_event(context.part, transaction, message.message, engine.settings().limits, now);
+    return true;
+  } catch (const Error& error) {
+    if (error.reason_class() != ReasonClass::contract && error.reason_class() != ReasonClass::business) throw;
+    const bool parked = retry.note_failure(message, current_failure(""), false, now);
+    context.log.warn((parked ? "parked: " : "retrying later: ") + shown_error(message.reason),
+                     {.event = message.message_id});
+    ++(parked ? tally.parked : tally.retries)[message.reason_class];
+    transaction.inbox().put_waiting(context.part.name(), std::span(&message, 1));
+    return false;
+  }
+}
+
+}  // namespace
+
+Importer::Importer(Engine& engine, Broker& broker, const RetryPolicy& retry, ConsumerSpec consumer)
+    : engine_(engine), broker_(broker), retry_(retry), consumer_(std::move(consumer)) {
+  const auto transaction = engine.context().store.begin();
+  consumer_.since = transaction->inbox()
+                        .note_durables({{consumer_.name, to_rfc3339(engine.context().clock.now())}})
+                        .at(consumer_.name);
+  transaction->commit();
+}
+
+void Importer::poll(bool active, std::chrono::milliseconds timeout) {
+  const auto& context = engine_.context();
+  if (!receiver_) receiver_ = broker_.external_receiver(consumer_);
+  receiver_->listen(active ? std::vector{consumer_.name} : std::vector<std::string>{});
+  if (batch_.empty()) batch_ = receiver_->receive(engine_.settings().batch, timeout);
+  if (batch_.empty()) return;
+  Tally tally;
+  const auto transaction = context.store.begin();
+  for (const auto& delivery : batch_) {
+    // The time distinguishes a stream that was created again.
+    WaitingMessage message{.message_id = name_uuid(delivery.message.subject + " " + std::to_string(delivery.sequence) +
+                                                   " " + to_rfc3339(delivery.published_at)),
+                           .sequence = delivery.sequence,
+                           .message = delivery.message};
+    message.message.headers[import_header] = message.message_id;
+    try_import(engine_, retry_, *transaction, std::move(message), tally);
+  }
+  context.publish(transaction->commit());
+  tally.report(context.instruments.metrics);
+  receiver_->ack(std::exchange(batch_, {}));
+}
+
+void retry_import(Engine& engine, const RetryPolicy& retry, const std::string& message_id) {
+  const auto& context = engine.context();
+  const auto transaction = context.store.begin();
+  const auto message = transaction->inbox().find_waiting(context.part.name(), message_id);
+  if (!message || message->state == Waiting::parked || message->due_at > context.clock.now()) return;
+  Tally tally;
+  if (try_import(engine, retry, *transaction, *message, tally))
+    transaction->inbox().remove_waiting(context.part.name(), std::span(&message_id, 1));
+  context.publish(transaction->commit());
+  tally.report(context.instruments.metrics);
+}
+
+}  // namespace quadrille::runtime

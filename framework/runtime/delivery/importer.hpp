@@ -1,0 +1,30 @@
+#pragma once
+
+#include "runtime/engine/engine.hpp"
+#include "runtime/steps/retry_policy.hpp"
+
+namespace quadrille::runtime {
+
+/// Copies the messages of one external subject filter into the event store, and acknowledges them after the commit.
+/// From there they take the path of any other event. Used by one thread.
+class Importer {
+ public:
+  /// Stores when the participant first wanted these messages; a new consumer starts there.
+  Importer(Engine& engine, Broker& broker, const RetryPolicy& retry, ConsumerSpec consumer);
+
+  /// Imports one batch. Only one instance is `active`, which keeps the order. Throws Error if a server fails.
+  void poll(bool active, std::chrono::milliseconds timeout);
+
+ private:
+  Engine& engine_;
+  Broker& broker_;
+  const RetryPolicy& retry_;
+  ConsumerSpec consumer_;
+  std::unique_ptr<Receiver> receiver_;
+  std::vector<Delivery> batch_;  ///< stays here while the database fails
+};
+
+/// Tries a pending external message again.
+void retry_import(Engine& engine, const RetryPolicy& retry, const std::string& message_id);
+
+}  // namespace quadrille::runtime

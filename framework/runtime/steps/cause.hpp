@@ -1,0 +1,24 @@
+#pragma once
+
+#include "core/clock.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace quadrille::runtime {
+
+/// What led to a run of a step.
+struct Cause {
+  std::string key;      ///< of the aggregate that decides
+  std::string saga_id;  ///< empty for a command: its START event begins one
+  std::string id;       ///< event, deadline; becomes the causation id
+  std::uint32_t hops = 0;
+  std::string traceparent;
+  std::optional<TimePoint> recorded_at = {};  ///< of the event; empty where none started the step
+  std::uint32_t attempt = 1;
+  std::string request{};  ///< distinguishes the commands that continue one saga
+  bool joined = false;    ///< the trigger already has all events of its join
+};
+
+}  // namespace quadrille::runtime

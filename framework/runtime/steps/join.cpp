@@ -1,0 +1,72 @@
+#include "runtime/steps/join.hpp"
+
+#include "core/scope.hpp"
+#include "core/sha256.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+/// Item slots sort by number, so a step receives the results in the order of its fan-out.
+std::string slot_of(const contract::Step& step, const google::protobuf::Message& trigger,
+                    const std::optional<Scope::Item>& item) {
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  trigger.GetReflection()->ListFields(trigger, &fields);
+  const auto& field = *fields.at(0);
+  const auto number = item ? item->number : 0;
+  if (!step.gathers.empty() && (!item || field.is_repeated() != (number > 0)))
+    throw Error(Disposition::park,
+                "step " + step.name + " gathers " + field.message_type()->name() +
+                    ", but this event does not come from " +
+                    (field.is_repeated() ? "an item of a fan-out" : "an event that accompanies a fan-out") +
+                    "; run `quadrille check`, and let every service on the way pass the tracestate header on",
+                ReasonClass::contract);
+  constexpr std::uint64_t same_width = 10'000'000'000;
+  return field.is_repeated() ? "item " + std::to_string(same_width + number)
+                             : "field " + std::to_string(field.number());
+}
+
+}  // namespace
+
+const google::protobuf::Message* Join::arrive(const google::protobuf::Message& trigger, Cause& cause) {
+  const auto& step = *step_.declared;
+  if (step.start != contract::Start::all_of || cause.joined || step_.arms_what_it_chooses) return &trigger;
+  const bool gathers = !step.gathers.empty();
+  auto scope = Scope::of(cause.traceparent);
+  const auto item = scope.item();
+  const auto expected = step.triggers.size() - step.gathers.size() + (gathers && item ? item->count : 0);
+  id_ = step.name + "/" +
+        sha256(cause.saga_id + "\n" + cause.key + "\n" + (gathers ? scope.leave_item() : scope.item_text()));
+  const SagaRecords::Arrival arrival{slot_of(step, trigger, item), cause.saga_id, scope.into(cause.traceparent),
+                                     trigger.SerializeAsString()};
+
+  bool complete = false;
+  std::vector<SagaRecords::Arrival> all;
+  database_.read([&](Transaction& transaction) {
+    complete = transaction.sagas().count_others(id_, arrival.slot) + 1 >= expected;
+    if (complete) all = transaction.sagas().arrivals(id_);
+  });
+  if (!complete) {
+    database_.use([&](Transaction& transaction) { transaction.sagas().add_arrival(id_, arrival); });
+    return nullptr;
+  }
+  all.insert(std::ranges::lower_bound(all, arrival.slot, {}, &SagaRecords::Arrival::slot), arrival);
+  whole_.reset(trigger.New());
+  for (const auto& one : all) {
+    if (!whole_->MergeFromString(one.trigger))
+      throw Error(Disposition::park,
+                  "a stored event of join " + step.name + " no longer fits " + step.input +
+                      "; restore the field numbers of that message",
+                  ReasonClass::contract);
+    scope.merge_rounds(Scope::of(one.trace_context));
+  }
+  cause.traceparent = scope.into(cause.traceparent);
+  return whole_.get();
+}
+
+void Join::finish() {
+  if (whole_) database_.use([this](Transaction& transaction) { transaction.sagas().remove_arrivals(id_); });
+}
+
+}  // namespace quadrille::runtime

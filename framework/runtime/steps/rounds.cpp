@@ -1,0 +1,54 @@
+#include "runtime/steps/rounds.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+std::string loop_name(const contract::Step& step) {
+  return step.bound && !step.bound->loop.empty() ? step.bound->loop : step.full_name();
+}
+
+[[noreturn]] void exceed_bound(const contract::Step& step, const contract::Bound& bound) {
+  throw Error(Disposition::park,
+              "step " + step.name + " has used all " + std::to_string(bound.max) + " rounds of loop " +
+                  loop_name(step) + "; return " + bound.exit + " when step.round().last is true",
+              ReasonClass::contract);
+}
+
+/// Other participants decide which event leads round the loop, unless the exit has only one alternative.
+bool surely_repeats(const contract::Step& step, const std::multiset<std::string>& events) {
+  return std::ranges::any_of(step.outcomes, [&](const contract::OutcomeGroup& group) {
+    return group.events.size() == 2 && std::ranges::count(group.events, step.loop_exit()) > 0 &&
+           std::ranges::any_of(group.events, [&](const auto& name) { return events.contains(name); });
+  });
+}
+
+}  // namespace
+
+Step::Round round_of(const PlannedStep& step, const Scope& scope) {
+  const auto& bound = step.declared->bound;
+  if (!bound || bound->max == 0 || step.arms_what_it_chooses) return {scope.rounds() + 1, false};
+  const auto finished = scope.rounds(loop_name(*step.declared));
+  if (finished > bound->max) exceed_bound(*step.declared, *bound);
+  return {finished + 1, finished + 1 >= bound->max};
+}
+
+Scope scope_after(const PlannedStep& step, Scope scope, const std::multiset<std::string>& events) {
+  const auto& declared = *step.declared;
+  const auto& bound = declared.bound;
+  const bool perpetual = step.begins_anew && declared.timeout;
+  // An orchestrator repeats a command under the same idempotency key.
+  if ((!bound && !perpetual) || step.arms_what_it_chooses) return scope;
+  const auto loop = loop_name(declared);
+  const auto finished = scope.rounds(loop);
+  const bool exits = events.contains(declared.loop_exit());
+  if (bound && bound->max > 0 && finished >= bound->max && !exits && surely_repeats(declared, events))
+    exceed_bound(declared, *bound);
+  scope.set_rounds(loop, exits ? 0 : finished + 1);
+  if (bound)
+    for (const auto& inner : bound->resets) scope.set_rounds(inner, 0);
+  return scope;
+}
+
+}  // namespace quadrille::runtime

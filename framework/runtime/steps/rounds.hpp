@@ -1,0 +1,14 @@
+#pragma once
+
+#include "core/scope.hpp"
+#include "runtime/steps/part.hpp"
+
+namespace quadrille::runtime {
+
+/// Throws Error(park) if the step's loop has come round again after its bound.
+[[nodiscard]] Step::Round round_of(const PlannedStep& step, const Scope& scope);
+
+/// The scope of the events that the step has returned. Throws Error(park) if they begin a round beyond the bound.
+[[nodiscard]] Scope scope_after(const PlannedStep& step, Scope scope, const std::multiset<std::string>& events);
+
+}  // namespace quadrille::runtime

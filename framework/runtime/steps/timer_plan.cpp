@@ -1,0 +1,70 @@
+#include "runtime/steps/timer_plan.hpp"
+
+#include "core/scope.hpp"
+#include "core/trace_context.hpp"
+#include "core/uuid.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+/// An orchestrator may repeat a command without limit, so a repetition must not add hops.
+std::uint32_t hops_before_commands(const Part& part, const Cause& cause, std::span<const Event> recorded) {
+  const bool commands = std::ranges::any_of(
+      recorded, [&](const Event& event) { return event.stream.category != part.declared().aggregate; });
+  constexpr std::uint32_t command_and_answer = 2;
+  return commands ? cause.hops : cause.hops - std::min(cause.hops, command_and_answer);
+}
+
+}  // namespace
+
+void TimerPlan::add(const TimerPlan& later) {
+  for (const auto& change : later.changes) {
+    for (auto timer = armed.begin(); timer != armed.end();)
+      timer = change.apply(*timer) ? armed.erase(timer) : std::next(timer);
+    changes.push_back(change);
+  }
+  armed.insert(armed.end(), later.armed.begin(), later.armed.end());
+}
+
+void TimerPlan::write(Deadlines& deadlines) const {
+  if (!changes.empty()) deadlines.change(changes);
+  if (!armed.empty()) deadlines.arm(armed);
+}
+
+TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& cause, std::span<const Event> recorded,
+                      TimerRequests requests, TimePoint now) {
+  TimerPlan plan;
+  std::set<std::string> over;
+  for (const auto& [type, timer] : step.ends_waits)
+    if (std::ranges::find(recorded, type, &Event::type) != recorded.end() && !requests.changes.contains(timer))
+      over.insert(timer);
+  for (const auto& timer : step.timers) {
+    if (recorded.empty() || over.contains(timer.step)) continue;
+    if (const auto change = requests.changes.find(timer.step); change != requests.changes.end()) {
+      const auto after = std::exchange(change->second, std::nullopt);  // the new timer replaces the old ones
+      if (!after) continue;
+      requests.delays[timer.step] = *after;
+    }
+    const auto chosen = requests.delays.find(timer.step);
+    if (step.arms_what_it_chooses && chosen == requests.delays.end()) continue;
+    plan.armed.push_back(
+        {.id = new_uuid(),
+         .step = timer.step,
+         .key = cause.key,
+         .saga_id = cause.saga_id,
+         .causation_id = recorded.back().id,
+         .hops = step.arms_what_it_chooses ? hops_before_commands(part, cause, recorded) : cause.hops + 1,
+         .traceparent = next_traceparent(cause.traceparent),
+         .due_at = now + (chosen == requests.delays.end() ? timer.after : chosen->second)});
+  }
+  const auto item = Scope::of(cause.traceparent).item_text();
+  for (const auto& timer : over) plan.changes.push_back({timer, cause.key, cause.saga_id, item, std::nullopt});
+  for (const auto& [timer, after] : requests.changes)
+    plan.changes.push_back({timer, cause.key, step.outside_sagas ? "" : cause.saga_id, item,
+                            after ? std::optional(now + *after) : std::nullopt});
+  return plan;
+}
+
+}  // namespace quadrille::runtime

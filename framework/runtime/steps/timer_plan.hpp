@@ -1,0 +1,29 @@
+#pragma once
+
+#include "core/store.hpp"
+#include "runtime/steps/cause.hpp"
+#include "runtime/steps/part.hpp"
+
+namespace quadrille::runtime {
+
+/// What a step asked for through Step, by timer step.
+struct TimerRequests {
+  std::map<std::string, std::chrono::milliseconds> delays;                  ///< deadline()
+  std::map<std::string, std::optional<std::chrono::milliseconds>> changes;  ///< change_timer()
+};
+
+/// Timer writes that wait for the flush.
+struct TimerPlan {
+  std::vector<TimerChange> changes;  ///< to stored timers
+  std::vector<Deadline> armed;
+
+  /// Appends a later plan, whose changes also apply to the timers that this one arms.
+  void add(const TimerPlan& later);
+  void write(Deadlines& deadlines) const;
+};
+
+/// The timers that one run of a step arms, moves and cancels.
+[[nodiscard]] TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& cause,
+                                    std::span<const Event> recorded, TimerRequests requests, TimePoint now);
+
+}  // namespace quadrille::runtime

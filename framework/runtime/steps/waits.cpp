@@ -1,0 +1,79 @@
+#include "runtime/steps/waits.hpp"
+
+#include "core/envelope.hpp"
+#include "core/key.hpp"
+#include "core/scope.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+bool is_correlation_value(const std::string& value) { return is_key(value) && value.size() <= longest_header; }
+
+/// What the events of the step and of its rivals do to an open wait.
+std::map<std::string, Wait::State> wait_endings(const Part& part, const contract::Step& step) {
+  std::map<std::string, Wait::State> endings;
+  for (const auto& name : step.emits()) endings[name] = Wait::State::answered;
+  for (const auto& other : part.declared().steps)
+    for (const auto& name : other.emits())
+      if (&other != &step && (other.is_rival_of(step) || part.event_type(name).is_end()))
+        endings[name] = Wait::State::over;
+  return endings;
+}
+
+}  // namespace
+
+std::optional<std::string> waiting_aggregate(const PlannedStep& step, Transaction& transaction,
+                                             const std::string& value) {
+  if (!is_correlation_value(value)) return std::nullopt;
+  return step.correlation.empty() ? value : transaction.sagas().correlated_key(step.correlation, value);
+}
+
+Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transaction, const std::string& key,
+               const std::string& value) {
+  const auto& declared = *step.declared;
+  const auto endings = wait_endings(part, declared);
+  const auto emitted = declared.emits();
+  const auto stream = part.stream_of(key);
+  auto histories = transaction.events().load(std::span(&stream, 1));
+  Wait wait;
+  std::map<std::string, std::set<std::string>> runs;  // by saga: the causes of the step's events
+  for (const auto& event : histories[stream])
+    for (const auto& message : part.read(event.type, event.payload)) {
+      const auto type = message->GetTypeName();
+      if (std::ranges::count(emitted, type) > 0) runs[event.saga_id].insert(event.causation_id);
+      if (std::ranges::count(declared.continues, type) > 0 &&
+          (step.correlation.empty() || string_field(*message, step.correlation) == value)) {
+        wait = {Wait::State::open, {key, event.saga_id, event.id, event.hops, event.traceparent}, ""};
+      } else if (wait.state == Wait::State::open && event.saga_id == wait.cause.saga_id && endings.contains(type) &&
+                 wait.cause.traceparent.find(Scope::of(event.traceparent).item_text()) != std::string::npos) {
+        wait.state = endings.at(type);
+        wait.ended_by = message->GetDescriptor()->name();
+      }
+    }
+  // Each repetition of a command is a round of its own for the steps that follow.
+  if (const auto count = runs[wait.cause.saga_id].size(); count > 0 && declared.start == contract::Start::command) {
+    wait.cause.hops = 0;
+    auto scope = Scope::of(wait.cause.traceparent);
+    scope.set_rounds("command " + declared.full_name(), static_cast<std::uint32_t>(count));
+    wait.cause.traceparent = scope.into(wait.cause.traceparent);
+  }
+  return wait;
+}
+
+void store_correlations(const Part& part, StepDatabase& database, const google::protobuf::Message& event,
+                        const std::string& key) {
+  for (const auto& field : part.correlation_fields(event.GetDescriptor()->full_name())) {
+    const auto value = string_field(event, field);
+    const auto what = "correlation field " + field + " of " + event.GetDescriptor()->name();
+    if (!is_correlation_value(value))
+      throw Error(Disposition::park, what + " must have 1 to 1000 bytes of text, without spaces at its ends",
+                  ReasonClass::contract);
+    if (!database.query([&](Transaction& transaction) { return transaction.sagas().correlate(field, value, key); }))
+      throw Error(Disposition::park, what + " has a value that another aggregate uses; make it unique",
+                  ReasonClass::contract);
+  }
+}
+
+}  // namespace quadrille::runtime
