@@ -54,7 +54,7 @@ std::vector<Mutation> wiring() {
        }},
       {"QDR108",
        [](Model& model, const SagaPlan& plan) {
-         model.events.at(own_public_event(model, plan.pivot)).subject = "legacy.{nowhere}";
+         model.events.at(own_public_event(model, plan.pivot)).publish_to = "legacy.{nowhere}";
          model.streams.push_back({"LEGACY", {"legacy.>"}, v1::BrokerStream::LIMITS, {}, {}, {"s.proto", 1, 1}});
          return true;
        }},

@@ -1,6 +1,7 @@
 #include "checker/graph.hpp"
 
 #include "contract/orchestration.hpp"
+#include "contract/timers.hpp"
 
 #include <algorithm>
 #include <unordered_set>
@@ -70,11 +71,15 @@ Graph::Graph(const contract::Model& model) : model_(model) {
   seen_.resize(next_.size(), 0);
   for (const auto node : step_nodes_) {
     for (const auto& trigger : step(node).triggers) connect(event_node(trigger), node);
+    if (step(node).start == contract::Start::command)
+      for (const auto& awaited : step(node).continues)
+        if (event_by_name_.contains(awaited)) connect(event_node(awaited), node);
     for (const auto& emitted : step(node).emits()) connect(node, event_node(emitted));
     if (step(node).timeout)
       if (const auto arming = step_of(step(node).service, step(node).timeout->armed_by); arming >= 0)
         connect(arming, node);
   }
+  trace_fan_outs();
 }
 
 void Graph::connect(Node from, Node to) {
@@ -181,6 +186,9 @@ std::vector<std::vector<Graph::Node>> simultaneous(const Graph& graph, Graph::No
   for (const auto& group : graph.step(node).outcomes) {
     std::vector<Graph::Node> choice;
     for (const auto& event : group.events) choice.push_back(graph.event_node(event));
+    // An event after which no timer is armed has nothing beside it.
+    if (graph.step(node).outcomes.size() == 1 && graph.next(node).size() > choice.size())
+      std::erase_if(choice, [&](Graph::Node event) { return timers_after(graph, node, event).empty(); });
     branches.push_back(std::move(choice));
   }
   // Where a saga is orchestrated, one aggregate decides whether the answer or the clock came first.
@@ -190,9 +198,16 @@ std::vector<std::vector<Graph::Node>> simultaneous(const Graph& graph, Graph::No
   return branches;
 }
 
-bool has_role(const contract::EventType& event, v1::SagaRole::Role role) {
-  return std::ranges::any_of(event.roles, [&](const auto& entry) { return entry.role() == role; });
+std::vector<Graph::Node> timers_after(const Graph& graph, Graph::Node step, Graph::Node event) {
+  std::vector<Graph::Node> timers;
+  for (const auto timer : graph.next(step))
+    if (graph.is_step(timer) &&
+        !contract::ends_wait(graph.model(), graph.step(timer), graph.step(step), graph.event(event)))
+      timers.push_back(timer);
+  return timers;
 }
+
+bool has_role(const contract::EventType& event, v1::SagaRole::Role role) { return event.has_role(role); }
 
 bool ends_a_saga(const contract::EventType& event) {
   return has_role(event, v1::SagaRole::END_DONE) || has_role(event, v1::SagaRole::END_UNDONE) ||

@@ -6,15 +6,16 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
 namespace quadrille::checker {
 
-/// Steps and events of a model as one directed graph: event -> step (trigger), step -> event (outcome), step -> step
-/// (it arms a timer). One event with several consumers is a parallel split. Nodes are numbers; the model outlives the
-/// graph.
+/// Steps and events of a model as one directed graph: event -> step (trigger, or awaited command), step -> event
+/// (outcome), step -> step (it arms a timer). One event with several consumers is a parallel split. Nodes are numbers;
+/// the model outlives the graph.
 class Graph {
  public:
   using Node = int;
@@ -39,6 +40,17 @@ class Graph {
   [[nodiscard]] bool by_person(Node step_node) const;
   /// contract::Participant::begins_anew()
   [[nodiscard]] bool begins_anew(Node step_node) const;
+  /// A command that continues a saga.
+  [[nodiscard]] bool is_awaited(Node node) const {
+    return is_step(node) && step(node).start == contract::Start::command && !before(node).empty();
+  }
+  /// The fan-outs around a node, outermost first: the step that fans out, and whether the node follows one of its items
+  /// or an event that accompanies them.
+  using FanOuts = std::vector<std::pair<Node, bool>>;
+  static constexpr std::size_t max_fan_outs = 10;
+  /// One entry for each way to get there. For a step that gathers, the fan-outs that remain.
+  [[nodiscard]] const std::set<FanOuts>& fan_outs(Node node) const;
+  [[nodiscard]] bool is_per_item(Node node) const;
   /// -1 where there is none.
   [[nodiscard]] Node step_node(const contract::Step& step) const;
   [[nodiscard]] Node step_of(const std::string& service, const std::string& name) const;
@@ -63,6 +75,7 @@ class Graph {
 
  private:
   void connect(Node from, Node to);
+  void trace_fan_outs();
   void begin_search() const { ++search_; }
   /// True the first time a search comes to a node.
   [[nodiscard]] bool first_visit(Node node) const;
@@ -76,6 +89,7 @@ class Graph {
   std::unordered_map<std::string, Node> step_by_name_;  ///< service/step
   std::vector<std::vector<Node>> next_;
   std::vector<std::vector<Node>> before_;
+  std::map<Node, std::set<FanOuts>> fan_outs_;
   // Which search saw a node last: a search costs what it visits, not what there is. Graphs are used by one thread.
   mutable std::vector<unsigned> seen_;
   mutable unsigned search_ = 0;
@@ -99,6 +113,9 @@ struct SagaView {
 /// What one node leads to at the same time, each entry one choice: the consumers of an event; the groups of an outcome
 /// and the timers its step arms. (Members of one `oneof` exclude each other.)
 [[nodiscard]] std::vector<std::vector<Graph::Node>> simultaneous(const Graph& graph, Graph::Node node);
+
+/// The timers that run after the step has emitted this event.
+[[nodiscard]] std::vector<Graph::Node> timers_after(const Graph& graph, Graph::Node step, Graph::Node event);
 
 /// Every saga that has a START event, by name.
 [[nodiscard]] std::vector<SagaView> sagas(const Graph& graph);

@@ -34,9 +34,11 @@ struct Context {
 void check_wiring(const Context& context);    // QDR101 QDR102 QDR103 QDR109 QDR176
 void check_subjects(const Context& context);  // QDR104 QDR105 QDR106 QDR107 QDR108
 // Flow
-void check_flow(const Context& context);   // QDR110 QDR111 QDR112 QDR118
-void check_joins(const Context& context);  // QDR113 QDR114 QDR115
-void check_size(const Context& context);   // QDR117 QDR180
+void check_flow(const Context& context);     // QDR110 QDR111 QDR112 QDR118
+void check_joins(const Context& context);    // QDR113 QDR114 QDR115
+void check_waits(const Context& context);    // QDR119 QDR166
+void check_gathers(const Context& context);  // QDR120
+void check_size(const Context& context);     // QDR117 QDR180
 // Saga semantics
 void check_compensation(const Context& context);   // QDR121 QDR122 QDR124 QDR125 QDR126 QDR128
 void check_undo_design(const Context& context);    // QDR123 QDR181

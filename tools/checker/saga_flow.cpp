@@ -9,6 +9,7 @@ SagaFlow::SagaFlow(const Graph& graph, const SagaView& saga) : graph_(graph), sa
   for (const auto node : saga.nodes) (graph.is_step(node) ? steps_ : events_).push_back(node);
   find_ways();
   find_parallel();
+  find_alternatives();
 }
 
 std::vector<Graph::Node> SagaFlow::steps_of(v1::StepKind kind) const {
@@ -25,7 +26,7 @@ bool SagaFlow::reaches(Graph::Node from, Graph::Node to) const {
 
 bool SagaFlow::beside(Graph::Node one, Graph::Node other) const {
   return saga_.nodes.contains(one) && saga_.nodes.contains(other) &&
-         beside_[saga_.nodes.place(one)].test(saga_.nodes.place(other));
+         beside_[saga_.nodes.place(one)].test(saga_.nodes.place(other)) && !alternatives(one, other);
 }
 
 std::vector<Graph::Node> SagaFlow::way_without(const std::vector<Graph::Node>& from, Graph::Node to,
@@ -102,6 +103,7 @@ void SagaFlow::find_parallel() {
       branches.push_back(std::move(all));
     }
     if (branches.size() < 2) continue;
+    const auto merged = merged_after(node, branches);
     std::vector<Bits> before{Bits(nodes.size())};
     for (const auto& branch : branches) {
       before.push_back(before.back());
@@ -111,8 +113,11 @@ void SagaFlow::find_parallel() {
     for (std::size_t i = branches.size(); i-- > 0;) {
       auto others = before[i];
       others.merge(after);
+      auto unmerged = others;
       for (std::size_t place = 0; place < nodes.size(); ++place)
-        if (branches[i].test(place)) beside_[place].merge(others);
+        if (merged.test(place)) unmerged.reset(place);
+      for (std::size_t place = 0; place < nodes.size(); ++place)
+        if (branches[i].test(place)) beside_[place].merge(merged.test(place) ? unmerged : others);
       after.merge(branches[i]);
     }
   }

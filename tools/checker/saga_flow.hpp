@@ -13,6 +13,7 @@ class Bits {
  public:
   explicit Bits(std::size_t size = 0) : words_((size + 63) / 64, 0) {}
   void set(std::size_t at) { words_[at / 64] |= std::uint64_t{1} << (at % 64); }
+  void reset(std::size_t at) { words_[at / 64] &= ~(std::uint64_t{1} << (at % 64)); }
   [[nodiscard]] bool test(std::size_t at) const { return (words_[at / 64] >> (at % 64) & 1U) != 0; }
   void merge(const Bits& other) {
     for (std::size_t i = 0; i < words_.size(); ++i) words_[i] |= other.words_[i];
@@ -41,6 +42,10 @@ class SagaFlow {
   [[nodiscard]] bool reaches(Graph::Node from, Graph::Node to) const;
   /// Both may happen in one run, on branches that a parallel split began.
   [[nodiscard]] bool beside(Graph::Node one, Graph::Node other) const;
+  /// The two depend on different results of one decision: members of a oneof, or steps that settle each other.
+  [[nodiscard]] bool alternatives(Graph::Node one, Graph::Node other) const;
+  /// `node` can only happen after `earlier`.
+  [[nodiscard]] bool depends_on(Graph::Node node, Graph::Node earlier) const;
   /// Both may happen in one run.
   [[nodiscard]] bool together(Graph::Node one, Graph::Node other) const {
     return reaches(one, other) || reaches(other, one) || beside(one, other);
@@ -61,6 +66,11 @@ class SagaFlow {
  private:
   void find_ways();
   void find_parallel();
+  void find_alternatives();
+  /// The part of a split's branches that runs once, after a join has merged them.
+  [[nodiscard]] Bits merged_after(Graph::Node split, const std::vector<Bits>& branches) const;
+  /// What can happen if the saga takes none of the edges that `cut` names. A join needs all of its events.
+  [[nodiscard]] Bits possible(const std::function<bool(Graph::Node from, Graph::Node to)>& cut) const;
 
   const Graph& graph_;
   const SagaView& saga_;
@@ -68,6 +78,7 @@ class SagaFlow {
   std::vector<Graph::Node> events_;
   std::vector<Bits> reach_;
   std::vector<Bits> beside_;
+  std::vector<Bits> alternatives_;  ///< empty for a saga without joins and rivals
 };
 
 /// The compensation of a step; -1 where it has none.

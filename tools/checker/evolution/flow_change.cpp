@@ -129,6 +129,27 @@ class Changes {
             "let the new compensation understand what the old step did, and drain or pin the old sagas");
     promises(old, now);
     times(old, now);
+    identities(old, now, before);
+  }
+
+  /// Stored joins and waits were made for the old contract.
+  void identities(const contract::Step& old, const contract::Step& now, const contract::Model& before) {
+    const auto report = [&](const std::string& option, const std::string& what) {
+      error(now.location, {old.full_name(), option}, old.full_name() + what,
+            "let the running sagas end first, or add a new step for new sagas");
+    };
+    if (std::ranges::any_of(old.triggers, [&](const auto& name) {
+          return old.key_in(before.events.at(name)) != now.key_in(before.events.at(name));
+        }))
+      report("key", " uses another aggregate key, so running sagas lose their state");
+    const auto joins = [](const contract::Step& step) { return step.start == contract::Start::all_of; };
+    if ((joins(old) || joins(now)) &&
+        (old.start != now.start || old.triggers != now.triggers || old.gathers != now.gathers))
+      report("join", " joins other events, so the partial joins of running sagas may never complete");
+    if (!old.wait_is_inferred && std::ranges::any_of(old.continues, [&](const auto& name) {
+          return !has(now.continues, name) || old.input_key != now.input_key;
+        }))
+      report("continues", " no longer finds the sagas that wait for it");
   }
 
   /// A conducted saga that is in flight goes on with what it has not begun, in the order of the new contract.

@@ -44,7 +44,9 @@ std::vector<Graph::Node> may_be_done(const SagaFlow& saga, Graph::Node sayer) {
   });
   std::vector<Graph::Node> done;
   for (const auto step : saga.steps_of(v1::COMPENSATABLE))
-    if (step != sayer && (done_before(saga, step, sayer) || (without_it.contains(step) && saga.beside(step, sayer))))
+    if (step == sayer ? saga.graph().is_per_item(step)
+                      : (done_before(saga, step, sayer) ||
+                         (without_it.contains(step) && saga.beside(step, sayer) && !saga.depends_on(step, sayer))))
       done.push_back(step);
   return done;
 }
@@ -138,6 +140,11 @@ void compensation_that_may_overtake(const Context& context) {
         return std::ranges::find(graph.before(start), node) != graph.before(start).end();
       });
       if (begins_it) continue;  // nothing of the saga happens before it
+      // A second fan-out names the items that have succeeded.
+      if (graph.is_per_item(undo) && std::ranges::any_of(saga.steps(), [&](Graph::Node gather) {
+            return !graph.step(gather).gathers.empty() && saga.reaches(node, gather) && saga.depends_on(undo, gather);
+          }))
+        continue;
       auto roots = saga.saga().roots;
       std::erase(roots, node);
       for (const auto said : graph.next(node))  // when it says no itself, there is nothing to undo either
@@ -159,8 +166,14 @@ void compensation_nobody_triggers(const Context& context) {
   std::vector<Graph::Node> failures;
   for (const auto node : graph.all_events())
     if (graph.event(node).failure) failures.push_back(node);
-  for (const auto node : graph.all_steps())  // the conductor's clock leads back, too
-    if (graph.step(node).start == contract::Start::timer && graph.conducts(node)) failures.push_back(node);
+  for (const auto node : graph.all_steps()) {
+    const auto& step = graph.step(node);
+    // A timeout, a cancellation and the exit of a loop turn a saga round without a failure.
+    if (step.start == contract::Start::timer || graph.is_awaited(node) ||
+        (step.start == contract::Start::command && step.kind == v1::COMPENSATION))
+      failures.push_back(node);
+    if (const auto exit = step.loop_exit(); !exit.empty()) failures.push_back(graph.event_node(exit));
+  }
   const auto triggered = graph.reach(failures);
   for (const auto node : graph.all_steps())
     if (graph.step(node).kind == v1::COMPENSATION && !triggered.contains(node))

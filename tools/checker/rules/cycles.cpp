@@ -56,7 +56,8 @@ void unbounded_cycle(const Context& context) {
     std::vector<Graph::Node> without_timers;
     for (const auto node : component) {
       if (graph.is_step(node)) steps.push_back(node);
-      if (!graph.is_step(node) || graph.step(node).start != contract::Start::timer) without_timers.push_back(node);
+      if (!graph.is_step(node) || (graph.step(node).start != contract::Start::timer && !graph.is_awaited(node)))
+        without_timers.push_back(node);
     }
     const bool paced = cyclic_components(graph, NodeSet(std::move(without_timers))).empty();
     const bool meant = std::ranges::any_of(steps, [&](Graph::Node node) { return graph.begins_anew(node); });
@@ -67,7 +68,7 @@ void unbounded_cycle(const Context& context) {
                     std::to_string(steps.size()) + " steps",
                 paced ? "bound it, or say perpetual: true on its timer step if it is meant to go on for ever"
                       : "declare bound: { loop, max, exit } on a step of it that every way round passes and that "
-                        "nothing in it sets back; the step counts and leaves by exit",
+                        "nothing in it sets back; the framework counts the rounds",
                 witness_of(graph, component));
   }
 }

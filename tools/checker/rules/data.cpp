@@ -85,7 +85,7 @@ void key_that_changes(const Context& context) {
   for (const auto& saga : context.sagas)
     for (const auto node : saga.steps()) {
       const auto& step = graph.step(node);
-      if (step.triggers.empty() || step.new_instance) continue;
+      if (step.triggers.empty() || step.new_instance || !step.key.empty() || !step.continues.empty()) continue;
       for (const auto said : graph.next(node)) {
         if (graph.is_step(said)) continue;
         const auto& key = graph.event(said).key_field;
@@ -96,12 +96,12 @@ void key_that_changes(const Context& context) {
         });
         if (other == step.triggers.end()) continue;
         const auto& heard = graph.model().events.at(*other);
-        context.add(
-            "QDR171", Severity::error, {node, said},
-            graph.label(node) + " hears " + heard.short_name + " by " + heard.key_field + " and says " +
-                graph.event(said).short_name + " by " + key + ": the saga's key changes on the way",
-            "use one key through the saga, or say new_instance: true on the step if it begins another aggregate", {},
-            saga.saga().name);
+        context.add("QDR171", Severity::error, {node, said},
+                    graph.label(node) + " hears " + heard.short_name + " by " + heard.key_field + " and says " +
+                        graph.event(said).short_name + " by " + key + ": the saga's key changes on the way",
+                    "use one key through the saga, or name the trigger's field for the other aggregate with the step "
+                    "option `key`",
+                    {}, saga.saga().name);
       }
     }
 }

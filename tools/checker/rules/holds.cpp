@@ -29,7 +29,8 @@ NodeSet given_back(const SagaFlow& saga, const std::string& hold) {
   const auto leads_there = [&](Graph::Node node) {
     if (!graph.is_step(node))
       return !saga.saga().is_end(node) && std::ranges::any_of(graph.next(node), [&](Graph::Node consumer) {
-        return is_sure(consumer) && graph.step(consumer).start != contract::Start::all_of;
+        return is_sure(consumer) && !graph.is_awaited(consumer) &&
+               graph.step(consumer).start != contract::Start::all_of;
       });
     const auto& step = graph.step(node);
     return has(step.releases, hold) || std::ranges::any_of(step.outcomes, [&](const contract::OutcomeGroup& group) {

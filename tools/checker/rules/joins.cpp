@@ -39,16 +39,19 @@ void join_of_all(const Context& context, const SagaFlow& saga, Graph::Node node)
     for (std::size_t k = i + 1; k < triggers.size(); ++k) {
       const auto& one = graph.event(triggers[i]);
       const auto& other = graph.event(triggers[k]);
-      if (!saga.together(triggers[i], triggers[k]))
+      const auto& one_key = graph.step(node).key_in(one);
+      const auto& other_key = graph.step(node).key_in(other);
+      if (graph.step(node).gathers.empty() && !saga.together(triggers[i], triggers[k]))
         context.add("QDR113", Severity::error, {node, triggers[i], triggers[k]},
                     graph.label(node) + " waits for " + one.short_name + " and " + other.short_name +
                         ", of which only one can come",
                     "join them with ANY, or let both branches run", {}, saga.saga().name);
-      if (one.key_field != other.key_field && !one.key_field.empty() && !other.key_field.empty())
+      if (one_key != other_key && !one_key.empty() && !other_key.empty())
         context.add("QDR115", Severity::error, {node, triggers[i], triggers[k]},
-                    graph.label(node) + " joins " + one.short_name + " by " + one.key_field + " with " +
-                        other.short_name + " by " + other.key_field + ": nothing says that they belong together",
-                    "join events of one key", {}, saga.saga().name);
+                    graph.label(node) + " joins " + one.short_name + " by " + one_key + " with " + other.short_name +
+                        " by " + other_key + ": nothing says that they belong together",
+                    "join events of one key, or name a field that all have with the step option `key`", {},
+                    saga.saga().name);
     }
   const bool timed = std::ranges::any_of(saga.steps(), [&](Graph::Node other) {
     return graph.step(other).start == contract::Start::timer && graph.step(other).service == graph.step(node).service;

@@ -19,7 +19,7 @@ std::vector<Graph::Node> cancel_by_themselves(const SagaFlow& saga) {
   for (const auto event : saga.events())
     if (graph.event(event).failure) asking.push_back(event);
   for (const auto step : saga.steps())
-    if (graph.step(step).start == contract::Start::timer) asking.push_back(step);
+    if (graph.step(step).start == contract::Start::timer || graph.is_awaited(step)) asking.push_back(step);
   const auto asked = graph.reach(asking);
   std::vector<Graph::Node> steps;
   for (const auto end : saga.saga().undone)
@@ -39,7 +39,7 @@ void failure_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
       continue;
     const auto& step = graph.step(node);
     if (step.kind == v1::COMPENSATION || step.kind == v1::RETRIABLE || step.start == contract::Start::timer ||
-        (!can_fail(graph, node) && std::ranges::find(cancelling, node) == cancelling.end()))
+        graph.is_awaited(node) || (!can_fail(graph, node) && std::ranges::find(cancelling, node) == cancelling.end()))
       continue;
     context.add("QDR133", Severity::error, {node, pivot},
                 graph.label(node) + " can say no while pivot " + graph.label(pivot) + " goes ahead: both may win",
@@ -52,7 +52,10 @@ void command_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
   const auto& graph = context.graph;
   for (const auto node : graph.all_steps()) {
     const auto& narrowed = graph.step(node).sagas;
-    if (graph.step(node).start != contract::Start::command || !saga.outside(node) || saga.settled_by(pivot, node) ||
+    if (graph.step(node).start != contract::Start::command) continue;
+    const bool races =
+        graph.is_awaited(node) ? saga.beside(node, pivot) && !saga.depends_on(pivot, node) : saga.outside(node);
+    if (!races || saga.settled_by(pivot, node) ||
         (!narrowed.empty() && std::ranges::find(narrowed, saga.saga().name) == narrowed.end()))
       continue;
     const auto way = graph.path(
@@ -125,6 +128,9 @@ void two_ways_to_end(const Context& context, const SagaFlow& saga) {
     const auto completes = ender(graph, done);
     const auto cancels = ender(graph, undone);
     if (saga.settle_each_other(completes, cancels)) continue;
+    if (std::ranges::find_first_of(done, undone, [&](auto one, auto other) { return saga.alternatives(one, other); }) !=
+        done.end())
+      continue;
     const bool alone = graph.step(completes).participant == graph.step(cancels).participant;
     const auto message = alone ? graph.label(completes) + " may end saga " + saga.saga().name + " with " +
                                      graph.label(done.back()) + " beside " + graph.label(cancels) +
@@ -146,7 +152,8 @@ void timeout_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
   const auto& graph = context.graph;
   for (const auto timer : saga.steps()) {
     if (graph.step(timer).start != contract::Start::timer || saga.reaches(pivot, timer) ||
-        saga.settled_by(pivot, timer) || saga.exclude_each_other(pivot, timer))
+        saga.settled_by(pivot, timer) || saga.exclude_each_other(pivot, timer) ||
+        (saga.reaches(timer, pivot) && !saga.beside(timer, pivot)) || saga.depends_on(pivot, timer))
       continue;
     const auto way = graph.path(
         graph.next(timer), [&](Graph::Node node) { return undoes(graph, node); },

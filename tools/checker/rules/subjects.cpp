@@ -18,7 +18,10 @@ void one_subject_for_two(const Context& context, const SubjectIndex& index) {
   const auto& graph = context.graph;
   for (const auto node : graph.all_events())
     for (const auto other : index.overlapping(graph.event(node).subject_pattern())) {
-      if (other <= node) continue;
+      const auto& place = graph.event(node).format.type();
+      const bool typed =
+          !place.empty() && !graph.event(node).subject.empty() && place == graph.event(other).format.type();
+      if (other <= node || (typed && graph.event(node).type_name != graph.event(other).type_name)) continue;
       context.add("QDR104", Severity::error, {other, node},
                   graph.event(other).name + " and " + graph.event(node).name + " share subjects: " +
                       graph.event(other).subject_pattern() + " and " + graph.event(node).subject_pattern(),
@@ -42,17 +45,17 @@ void placeholder_that_breaks_the_subject(const Context& context) {
   const auto& graph = context.graph;
   for (const auto node : graph.all_events()) {
     const auto& event = graph.event(node);
-    for (const auto& name : placeholders(event.subject)) {
+    const auto& subject = event.subject.empty() ? event.publish_to : event.subject;
+    for (const auto& name : placeholders(subject)) {
       if (name == "Event") continue;
       const auto* field = event.find_field(name);
       if (field == nullptr)
-        context.add(
-            "QDR108", Severity::error, {node},
-            "subject " + event.subject + " of " + event.short_name + " names {" + name + "}, which is no field of it",
-            "name a field of the event, or {Event}");
+        context.add("QDR108", Severity::error, {node},
+                    "subject " + subject + " of " + event.short_name + " names {" + name + "}, which is no field of it",
+                    "name a field of the event, or {Event}");
       else if (field->text && !field->token)
         context.add("QDR108", Severity::error, {node},
-                    "subject " + event.subject + " of " + event.short_name + " is filled from " + name +
+                    "subject " + subject + " of " + event.short_name + " is filled from " + name +
                         ", which may hold a dot, a blank, '*' or '>'",
                     "say [(quadrille.v1.field).token = true] if its values never do, or take it out of the subject");
     }
@@ -63,14 +66,30 @@ void placeholder_that_breaks_the_subject(const Context& context) {
 void kept_by_no_stream_or_by_two(const Context& context) {
   const auto& graph = context.graph;
   for (const auto node : graph.all_events()) {
-    const auto& event = graph.event(node);
-    if (event.subject.empty()) continue;  // in EVT, by construction
+    if (graph.event(node).subject.empty() && graph.event(node).publish_to.empty()) continue;  // in EVT, by construction
+    auto event = graph.event(node);
+    const auto runs_on_quadrille = [&](Graph::Node step) {
+      return !graph.model().find_participant(graph.step(step).participant)->external;
+    };
+    if (!event.subject.empty() && std::ranges::any_of(graph.before(node), runs_on_quadrille)) {
+      context.add("QDR106", Severity::error, {node},
+                  event.name + " has a subject of its own, on which the runtime does not publish",
+                  "use publish_to; subject is for participants with external: true");
+      continue;
+    }
+    const bool imported = !event.subject.empty() && std::ranges::any_of(graph.next(node), runs_on_quadrille);
+    if (event.subject.empty()) event.subject = event.publish_to;
     std::string keepers;
     int count = 0;
     for (const auto& stream : graph.model().streams)
       if (std::ranges::any_of(stream.subjects,
                               [&](const auto& subject) { return covers(subject, event.subject_pattern()); })) {
         keepers += (count++ == 0 ? "" : " and ") + stream.name;
+        if (imported && stream.retention == v1::BrokerStream::WORK_QUEUE)
+          context.add(
+              "QDR106", Severity::error, {node},
+              event.name + " is kept by the work queue " + stream.name + ", from which the runtime does not consume",
+              "give the stream LIMITS or INTEREST retention");
       }
     if (count == 1) continue;
     context.add("QDR106", Severity::error, {node},

@@ -20,12 +20,23 @@ void consumed_but_never_emitted(const Context& context) {
   }
 }
 
+/// A timer carries the saga forward from this event: the event records a delay.
+bool begins_a_delay(const Graph& graph, Graph::Node event) {
+  return std::ranges::all_of(graph.before(event), [&](Graph::Node step) {
+    const auto goes_on = [&](Graph::Node node) {
+      return !graph.is_step(node) && has_role(graph.event(node), v1::SagaRole::END_DONE);
+    };
+    return !graph.path(timers_after(graph, step, event), goes_on).empty();
+  });
+}
+
 /// QDR102
 void emitted_but_never_consumed(const Context& context) {
   const auto& graph = context.graph;
   for (const auto node : graph.all_events()) {
     const auto& event = graph.event(node);
     if (graph.before(node).empty() || !graph.next(node).empty() || ends_a_saga(event)) continue;
+    if (!event.publish_to.empty() || (!event.failure && begins_a_delay(graph, node))) continue;
     if (!event.command_to.empty()) continue;                   // QDR139
     if (graph.conducts(graph.before(node).front())) continue;  // where the saga stands: for its own stream
     context.add("QDR102", event.is_public ? Severity::note : Severity::error, {node},
@@ -56,6 +67,14 @@ void heard_by_its_own_emitter_only(const Context& context) {
   for (const auto node : graph.all_events()) {
     if (graph.before(node).empty() || graph.next(node).empty() || graph.event(node).is_public ||
         !graph.event(node).roles.empty())
+      continue;
+    // These steps cannot be merged into the one before them.
+    if (graph.is_per_item(node) || !graph.event(node).publish_to.empty() ||
+        std::ranges::any_of(graph.next(node), [&](Graph::Node next) {
+          const auto& step = graph.step(next);
+          return graph.is_awaited(next) || step.start == contract::Start::all_of || !step.key.empty() ||
+                 !step.fan_out().empty();
+        }))
       continue;
     const auto& owner = graph.step(graph.before(node).front()).participant;
     if (!std::ranges::all_of(graph.next(node), [&](Graph::Node step) { return graph.step(step).participant == owner; }))

@@ -129,7 +129,7 @@ void Conformance::judge_event(const Event& event, const traffic::Instances::Adde
 /// clock has it say, for a timer of a newer cause may be the shorter one.
 void Conformance::judge_order(const Event& event, const traffic::Instances::Added& added) {
   const auto step = added.instance->happened[added.place].step;
-  if (step >= 0 && graph_.step(step).start == contract::Start::timer) return;
+  if (step >= 0 && (graph_.step(step).start == contract::Start::timer || graph_.is_awaited(step))) return;
   const auto origin = origins_.find(event.causation_id);
   if (origin == origins_.end()) return;
   auto& heard = heard_[event.source + "\n" + event.stream.text() + "\n" + origin->second.stream];
@@ -264,7 +264,7 @@ void Conformance::judge_repetition(const Instance& instance, const std::string& 
     const auto group = std::ranges::find_if(groups, [&](const contract::OutcomeGroup& one) {
       return std::ranges::find(one.events, graph_.event(happening.event).name) != one.events.end();
     });
-    if (group == groups.end()) continue;
+    if (group == groups.end() || group->repeated) continue;
     if (++said[{happening.cause, happening.step, graph_.event_node(group->events.front())}] == 2)
       tally("QDR213", Severity::error,
             graph_.label(happening.step) + " answered one " +
@@ -281,7 +281,7 @@ void Conformance::judge_loops(const Instance& instance, const std::string& saga)
     if (happening.step >= 0) ++runs[happening.step];
   for (const auto& [step, count] : runs) {
     const auto& bound = graph_.step(step).bound;
-    if (bound && bound->max > 0 && count > bound->max + 1)  // the exit is said once more
+    if (bound && bound->max > 0 && !graph_.is_per_item(step) && count > bound->max + 1)  // the exit is said once more
       tally("QDR208", Severity::error,
             graph_.label(step) + " ran more often than its bound of " + std::to_string(bound->max),
             "the loop has to be left by " + bound->exit, {step}, instance.saga_id, saga);

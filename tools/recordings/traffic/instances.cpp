@@ -9,16 +9,48 @@ namespace quadrille::traffic {
 Instances::Added Instances::take(const Event& event) {
   if (const auto known = by_event_id_.find(event.id); known != by_event_id_.end())
     return {&instances_[known->second.instance], known->second.happening, true};
-  const auto place = instance_of(event);
+  std::vector<Place> places;
+  for (const auto& [instance, cause] : instances_of(event)) places.push_back(add(event, instance, cause));
+  ++taken_;
+  const auto first = places.front();
+  begin_sagas(event, places);
+  by_event_id_[event.id] = places.front();
+  if (places.size() > 1) shared_[event.id] = std::move(places);
+  return {&instances_[first.instance], first.happening, false};
+}
+
+std::vector<std::pair<std::uint32_t, std::int32_t>> Instances::instances_of(const Event& event) {
+  std::vector<std::pair<std::uint32_t, std::int32_t>> found;
+  if (const auto shared = shared_.find(event.causation_id); shared != shared_.end())
+    for (const auto& [instance, cause] : shared->second)
+      if (instances_[instance].saga_id == event.saga_id &&
+          leads_to_end(instances_[instance], declared_.event_of(event.type)))
+        found.emplace_back(instance, cause);
+  if (!found.empty()) return found;
+  const auto instance = instance_of(event);
+  const auto cause = by_event_id_.find(event.causation_id);
+  return {{instance, cause != by_event_id_.end() && cause->second.instance == instance
+                         ? static_cast<std::int32_t>(cause->second.happening)
+                         : -1}};
+}
+
+bool Instances::leads_to_end(const Instance& instance, Graph::Node node) const {
+  if (instance.saga < 0 || node < 0) return false;
+  const auto& view = declared_.sagas()[static_cast<std::size_t>(instance.saga)];
+  return view.nodes.contains(node) && !declared_.graph()
+                                           .path(
+                                               {node}, [&](auto other) { return view.is_end(other); },
+                                               [&](auto other) { return !view.nodes.contains(other); })
+                                           .empty();
+}
+
+Instances::Place Instances::add(const Event& event, std::uint32_t place, std::int32_t cause_place) {
   auto& instance = instances_[place];
   Happening happening;
   happening.recorded_at = event.recorded_at;
-  happening.number = taken_++;
+  happening.number = taken_;
   happening.event = declared_.event_of(event.type);
-  if (const auto cause = by_event_id_.find(event.causation_id);
-      cause != by_event_id_.end() && cause->second.instance == place)
-    happening.cause = static_cast<std::int32_t>(cause->second.happening);
-  int next_saga = -1;
+  happening.cause = cause_place;
   if (happening.event >= 0) {
     const auto cause = happening.cause < 0 ? -1 : instance.happened[static_cast<std::size_t>(happening.cause)].event;
     happening.step = declared_.step_between(event.source, cause, happening.event);
@@ -28,19 +60,15 @@ Instances::Added Instances::take(const Event& event) {
       const bool starts = role.role() == v1::SagaRole::START;
       if (starts && instance.saga < 0)
         instance.saga = saga;
-      else if (starts)
-        next_saga = saga;
-      else if (instance.saga < 0 || instance.saga == saga)
+      else if (!starts && (instance.saga < 0 || instance.saga == saga))
         instance.ends.push_back(happening.event);
     }
   }
   instance.started = std::min(instance.started, event.recorded_at);
   instance.latest = std::max(instance.latest, event.recorded_at);
   const auto added = static_cast<std::uint32_t>(instance.happened.size());
-  by_event_id_[event.id] = {place, added};
   instance.happened.push_back(happening);
-  if (instance.has_ended() && next_saga >= 0) begin_next(event, happening, next_saga);
-  return {&instances_[place], added, false};
+  return {place, added};
 }
 
 /// Where its cause is; else the newest of its saga id.
@@ -57,18 +85,25 @@ std::uint32_t Instances::instance_of(const Event& event) {
   return entry->second;
 }
 
-void Instances::begin_next(const Event& event, Happening start, int saga) {
+void Instances::begin_sagas(const Event& event, std::vector<Place>& places) {
+  auto start = instances_[places.front().instance].happened.back();
+  if (start.event < 0) return;
   start.cause = -1;  // what led to it is the other saga's
   start.step = -1;
-  const auto place = static_cast<std::uint32_t>(instances_.size());
-  instances_.emplace_back();
-  auto& next = instances_.back();
-  next.saga_id = event.saga_id;
-  next.saga = saga;
-  next.started = next.latest = event.recorded_at;
-  next.happened.push_back(start);
-  by_saga_id_[event.saga_id] = place;
-  by_event_id_[event.id] = {place, 0};
+  const auto& type = declared_.graph().event(start.event);
+  for (const auto& role : type.roles) {
+    const auto saga = declared_.saga_of(role.saga());
+    // Each participant that imports an external START publishes a copy, possibly after the end.
+    const auto has_begun = [&](const Place& place) {
+      return instances_[place.instance].saga == saga &&
+             (!instances_[place.instance].has_ended() || !type.subject.empty());
+    };
+    if (role.role() != v1::SagaRole::START || saga < 0 || std::ranges::any_of(places, has_begun)) continue;
+    std::erase_if(places, [&](const Place& place) { return instances_[place.instance].has_ended(); });
+    places.push_back({static_cast<std::uint32_t>(instances_.size()), 0});
+    instances_.push_back({event.saga_id, saga, {start}, event.recorded_at, event.recorded_at, {}});
+    by_saga_id_[event.saga_id] = places.front().instance;
+  }
 }
 
 std::vector<Wait> Instances::waits_for(const Instance& instance) const {
@@ -96,7 +131,10 @@ std::vector<Wait> Instances::unanswered(const Instance& instance) const {
     if (graph.step(step).start == contract::Start::all_of ? ran.contains(step) : answers.contains({place, step}))
       return true;
     // Who conducts a saga commands again until it is answered, and is answered once.
-    if (!sayers.empty() && graph.conducts(sayers.front()) && answered_once.contains({event, step})) return true;
+    if (((!sayers.empty() && graph.conducts(sayers.front())) || !graph.event(event).subject.empty() ||
+         graph.is_awaited(step)) &&
+        answered_once.contains({event, step}))
+      return true;
     return std::ranges::any_of(
         ran, [&](Graph::Node other) { return settle_one_question(graph.step(step), graph.step(other)); });
   };
@@ -107,6 +145,10 @@ std::vector<Wait> Instances::unanswered(const Instance& instance) const {
     for (const auto step : graph.next(event)) {
       const auto& groups = graph.step(step).outcomes;
       const bool silent = std::ranges::any_of(groups, [](const auto& group) { return group.may_be_nothing; });
+      // A cancellation may come, but no saga waits for it. Nor does a saga wait for the steps of another one.
+      if (graph.is_awaited(step) && (graph.step(step).kind == v1::COMPENSATION || instance.has_ended())) continue;
+      if (graph.event(event).roles.size() > 1 && !graph.event(event).is_end() && !leads_to_end(instance, step))
+        continue;
       if (!silent && std::ranges::find(waits, step, &Wait::step) == waits.end() && !is_answered(i, step))
         waits.push_back({step, i});
     }

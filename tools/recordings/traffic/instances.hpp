@@ -37,7 +37,7 @@ struct Wait {
   std::size_t place = 0;
 };
 
-/// Recorded events by saga, laid over the declared graph. Tolerates events that come twice. Where an END is the START
+/// Recorded events by saga, laid over the declared graph. Tolerates events that come twice. Where an event is the START
 /// of another saga, the two have one saga id and are two instances.
 class Instances {
  public:
@@ -65,11 +65,17 @@ class Instances {
     std::uint32_t happening;
   };
   [[nodiscard]] std::uint32_t instance_of(const Event& event);
-  void begin_next(const Event& event, Happening start, int saga);
+  /// The instances that an event belongs to, each with the place of the event's cause.
+  [[nodiscard]] std::vector<std::pair<std::uint32_t, std::int32_t>> instances_of(const Event& event);
+  [[nodiscard]] bool leads_to_end(const Instance& instance, Graph::Node node) const;
+  Place add(const Event& event, std::uint32_t place, std::int32_t cause_place);
+  /// Adds an instance for each further saga that the event starts.
+  void begin_sagas(const Event& event, std::vector<Place>& places);
 
   const Declared& declared_;
   std::unordered_map<std::string, std::uint32_t> by_saga_id_;
   std::unordered_map<std::string, Place> by_event_id_;
+  std::unordered_map<std::string, std::vector<Place>> shared_;  ///< events of several instances
   std::vector<Instance> instances_;
   std::uint32_t taken_ = 0;
 };

@@ -1,0 +1,100 @@
+#include "checker/saga_flow.hpp"
+
+#include <algorithm>
+
+namespace quadrille::checker {
+
+Bits SagaFlow::possible(const std::function<bool(Graph::Node, Graph::Node)>& cut) const {
+  const auto& nodes = saga_.nodes;
+  Bits reached(nodes.size());
+  const auto is_ready = [&](Graph::Node node) {
+    if (!graph_.is_step(node) || graph_.step(node).start != contract::Start::all_of) return true;
+    return std::ranges::all_of(graph_.before(node), [&](Graph::Node event) {
+      return outside(event) || reached.test(nodes.place(event)) ||
+             std::ranges::count(graph_.step(node).gathers, graph_.event(event).name) > 0;
+    });
+  };
+  std::vector<Graph::Node> open;
+  for (const auto root : saga_.roots)
+    if (!cut(-1, root) &&
+        (graph_.is_step(root) || std::ranges::all_of(graph_.before(root), [&](auto step) { return outside(step); })))
+      open.push_back(root);
+  while (!open.empty()) {
+    const auto node = open.back();
+    open.pop_back();
+    if (outside(node) || reached.test(nodes.place(node))) continue;
+    reached.set(nodes.place(node));
+    if (saga_.is_end(node)) continue;
+    for (const auto follower : graph_.next(node))
+      if (!cut(node, follower) && is_ready(follower)) open.push_back(follower);
+  }
+  return reached;
+}
+
+bool SagaFlow::depends_on(Graph::Node node, Graph::Node earlier) const {
+  return reaches(earlier, node) &&
+         !possible([&](Graph::Node, Graph::Node to) { return to == earlier; }).test(saga_.nodes.place(node));
+}
+
+Bits SagaFlow::merged_after(Graph::Node split, const std::vector<Bits>& branches) const {
+  const auto& nodes = saga_.nodes;
+  Bits merged(nodes.size());
+  for (const auto join : steps_) {
+    if (graph_.step(join).start != contract::Start::all_of || graph_.conducts(join) ||
+        std::ranges::count_if(branches, [&](const Bits& branch) { return branch.test(nodes.place(join)); }) < 2)
+      continue;
+    const auto bypassing = graph_.reach({split}, [&](Graph::Node node) { return node == join || outside(node); });
+    Bits after(nodes.size());
+    for (const auto node : nodes)
+      if (reaches(join, node) && !bypassing.contains(node)) after.set(nodes.place(node));
+    // The first join counts; the ones after it merge later splits.
+    if (!merged.test(nodes.place(join))) merged = after;
+  }
+  return merged;
+}
+
+bool SagaFlow::alternatives(Graph::Node one, Graph::Node other) const {
+  if (alternatives_.empty() || outside(one) || outside(other) || one == other) return false;
+  const auto a = saga_.nodes.place(one);
+  const auto b = saga_.nodes.place(other);
+  return alternatives_[a].test(b) || alternatives_[b].test(a);
+}
+
+void SagaFlow::find_alternatives() {
+  // Without joins and rivals, parallel branches never merge into one again, so find_parallel() is exact enough.
+  if (std::ranges::none_of(steps_, [&](auto node) {
+        return !graph_.conducts(node) &&
+               (graph_.step(node).start == contract::Start::all_of || !graph_.step(node).settles.empty());
+      }))
+    return;
+  const auto size = saga_.nodes.size();
+  alternatives_.assign(size, Bits(size));
+  const auto separate = [&](const Bits& without_one, const Bits& without_others) {
+    Bits need_others(size);
+    for (std::size_t i = 0; i < size; ++i)
+      if (!without_others.test(i) && without_one.test(i)) need_others.set(i);
+    for (std::size_t i = 0; i < size; ++i)
+      if (!without_one.test(i) && without_others.test(i)) alternatives_[i].merge(need_others);
+  };
+  for (const auto node : steps_) {
+    const auto& step = graph_.step(node);
+    const auto repeats = [&](Graph::Node follower) { return reaches(follower, node); };
+    if (std::ranges::none_of(graph_.next(node), repeats))
+      separate(possible([&](auto, auto to) { return to == node; }), possible([&](auto, auto to) {
+                 return to != node && graph_.is_step(to) && graph_.step(to).is_rival_of(step);
+               }));
+    for (const auto& group : step.outcomes)
+      for (const auto& name : group.events) {
+        const auto chosen = graph_.event_node(name);
+        if (group.events.size() < 2 || repeats(chosen)) continue;
+        const auto is_other = [&](Graph::Node to) {
+          return to != chosen && !graph_.is_step(to) && !repeats(to) &&
+                 std::ranges::count(group.events, graph_.event(to).name) > 0;
+        };
+        separate(possible([&](auto from, auto to) { return from == node && to == chosen; }),
+                 possible([&](auto from, auto to) { return from == node && is_other(to); }));
+      }
+  }
+}
+
+}  // namespace quadrille::checker

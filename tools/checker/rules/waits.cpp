@@ -1,0 +1,97 @@
+#include "checker/rules.hpp"
+#include "contract/identity.hpp"
+#include "contract/timers.hpp"
+
+#include <algorithm>
+
+namespace quadrille::checker {
+namespace {
+
+bool runs_here(const Graph& graph, Graph::Node step) {
+  return !graph.model().find_participant(graph.step(step).participant)->external;
+}
+
+bool is_reported(const Context& context, Graph::Node node, const std::set<std::string>& codes) {
+  return std::ranges::any_of(context.findings, [&](const Finding& finding) {
+    return codes.contains(finding.code) && std::ranges::count(finding.about, context.graph.full_name(node)) > 0;
+  });
+}
+
+/// QDR119: a command that steers a saga under a saga id of its own.
+void command_outside_its_saga(const Context& context, Graph::Node command) {
+  const auto& graph = context.graph;
+  const auto way = graph.path(
+      {command}, [&](Graph::Node node) { return !graph.is_step(node) && ends_a_saga(graph.event(node)); },
+      [&](Graph::Node node) { return !graph.is_step(node) && has_role(graph.event(node), v1::SagaRole::START); });
+  if (way.empty() || is_reported(context, command, {"QDR133"})) return;
+  context.add("QDR119", Severity::warning, {command},
+              "command " + graph.label(command) + " leads to the end " + graph.label(way.back()) +
+                  ", but neither starts nor continues a saga",
+              "add continues: \"EVENT\", naming the participant's event after which the saga accepts the command",
+              graph.stations(way));
+}
+
+/// QDR119: an external service's messages carry no saga id.
+void reply_outside_its_saga(const Context& context, const SagaFlow& saga, Graph::Node node) {
+  const auto& graph = context.graph;
+  if (!graph.step(node).continues.empty() || graph.step(node).kind == v1::OBSERVER) return;
+  for (const auto event : graph.before(node))
+    if (!graph.is_step(event) && !graph.event(event).subject.empty() && !saga.outside(event) &&
+        !has_role(graph.event(event), v1::SagaRole::START) &&
+        std::ranges::none_of(graph.before(event), [&](auto emitter) { return runs_here(graph, emitter); }))
+      context.add(
+          "QDR119", Severity::error, {node, event},
+          graph.label(node) + " consumes the external event " + graph.label(event) + ", which carries no saga id",
+          "add continues: \"EVENT\", naming the participant's event after which the saga waits for it", {},
+          saga.saga().name);
+}
+
+/// QDR166
+void timer_after_completion(const Context& context, const SagaFlow& saga, Graph::Node timer) {
+  const auto& graph = context.graph;
+  const auto pivots = saga.steps_of(v1::PIVOT);
+  const auto asks_pivot = [&](Graph::Node node) {
+    return std::ranges::any_of(pivots, [&](auto pivot) { return saga.settled_by(pivot, node); });
+  };
+  const auto way = graph.path(
+      {timer}, [&](Graph::Node node) { return graph.is_step(node) && graph.step(node).kind == v1::COMPENSATION; },
+      [&](Graph::Node node) { return saga.outside(node) || asks_pivot(node); });
+  if (way.empty() || is_reported(context, timer, {"QDR160", "QDR161", "QDR164"}) ||
+      is_reported(context, way.back(), {"QDR127"}))
+    return;
+  for (const auto done : saga.saga().done) {
+    if (!saga.beside(timer, done) || saga.depends_on(done, timer)) continue;
+    const auto cancels = [&](Graph::Node node) {
+      return graph.is_step(node) && std::ranges::any_of(graph.next(node), [&](Graph::Node event) {
+               return !graph.is_step(event) && saga.reaches(event, done) &&
+                      contract::ends_wait(graph.model(), graph.step(timer), graph.step(node), graph.event(event));
+             });
+    };
+    if (saga.way_without(saga.saga().roots, done, [&](auto node) { return node == timer || cancels(node); }).empty())
+      continue;
+    return context.add("QDR166", Severity::warning, {timer, done},
+                       "timer " + graph.label(timer) + " stays armed after " + graph.label(done) +
+                           " and then leads to " + graph.label(way.back()),
+                       "let " + graph.step(timer).participant + " consume the success before the saga ends, and name " +
+                           graph.step(timer).name + " in that step's settles",
+                       graph.stations(way), saga.saga().name);
+  }
+}
+
+}  // namespace
+
+void check_waits(const Context& context) {
+  const auto& graph = context.graph;
+  if (context.sagas.empty()) return;
+  for (const auto node : graph.all_steps())
+    if (contract::is_outside_sagas(graph.model(), graph.step(node)) && runs_here(graph, node))
+      command_outside_its_saga(context, node);
+  for (const auto& saga : context.sagas)
+    for (const auto node : saga.steps()) {
+      if (!runs_here(graph, node) || graph.conducts(node)) continue;
+      reply_outside_its_saga(context, saga, node);
+      if (graph.step(node).timeout) timer_after_completion(context, saga, node);
+    }
+}
+
+}  // namespace quadrille::checker
