@@ -1,0 +1,46 @@
+#include "patterns/basket/steps.hpp"
+#include "patterns/credit/steps.hpp"
+#include "patterns/dunning/steps.hpp"
+#include "patterns/loan/steps.hpp"
+#include "patterns/retail/steps.hpp"
+#include "patterns/seats/signature.hpp"
+#include "patterns/seats/steps.hpp"
+#include "patterns/trip/steps.hpp"
+
+#include <filesystem>
+
+namespace {
+
+template <class Command>
+quadrille::Edge route(const std::string& step, quadrille::Edge edge = {}) {
+  edge.command<Command>("/" + step, step, [](const Command&) { return std::nullopt; });
+  return edge;
+}
+
+quadrille::Edge provider_route(const std::string& secret) {
+  using namespace seats;
+  quadrille::Edge edge;
+  edge.webhook<ConfirmPayment>("/paid", "Confirm", {.id = "id", .data = "data.object", .verify = signed_with(secret)});
+  return edge;
+}
+
+}  // namespace
+
+/// Runs the participant that the program is named after.
+int main(int argc, char** argv) {
+  using quadrille::run;
+  const auto name = std::filesystem::path(argv[0]).filename();
+  if (name == "orders") return run<credit::Orders>(argc, argv, route<credit::OpenOrder>("Open"));
+  if (name == "customers") return run<credit::Customers>(argc, argv, route<credit::EnrolCustomer>("Enrol"));
+  if (name == "hall") return run<seats::Hall>(argc, argv, route<seats::BookSeats>("Hold"));
+  if (name == "checkout") return run<seats::Checkout>(argc, argv, provider_route("test secret"));
+  if (name == "baskets") return run<basket::Baskets>(argc, argv, route<basket::PlaceBasket>("Place"));
+  if (name == "stock") return run<basket::Stock>(argc, argv);
+  if (name == "invoices") return run<dunning::Invoices>(argc, argv, route<dunning::IssueInvoice>("Issue"));
+  if (name == "quotes") return run<trip::Quotes>(argc, argv, route<trip::AskQuote>("Ask"));
+  if (name == "loans")
+    return run<loan::Loans>(
+        argc, argv,
+        route<loan::LendBook>("Lend", route<loan::RenewLoan>("Renew", route<loan::ReturnBook>("TakeBack"))));
+  return run<retail::Billing>(argc, argv);
+}
