@@ -7,7 +7,7 @@ v1::BookOutcome ParcelsService::book(const checkout::v1::BookParcel& command, co
   if (parcel.booked) return step.already_recorded();
   v1::BookOutcome outcome;
   // The carrier gives the same code for the same key, however often it is asked.
-  outcome.mutable_booked()->set_tracking_code("Q-" + command.command_key().substr(0, 8));
+  outcome.mutable_booked()->set_tracking_code("Q-" + command.command_key().substr(0, command.command_key().find(':')));
   return outcome;
 }
 

@@ -8,7 +8,7 @@ v1::BookOutcome ShippingService::book(const payment::v1::PaymentCaptured&, const
   v1::BookOutcome outcome;
   // The carrier gives the same code for the same key, however often it is asked.
   outcome.mutable_booked()->set_tracking_code(
-      step.outside<v1::BookOutcome>([](const std::string& key) { return "Q-" + key.substr(0, 8); },
+      step.outside<v1::BookOutcome>([](const std::string& key) { return "Q-" + key.substr(0, key.find(':')); },
                                     [](const v1::BookOutcome& said) { return said.booked().tracking_code(); }));
   return outcome;
 }

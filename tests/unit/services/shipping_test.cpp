@@ -10,7 +10,8 @@ TEST(ShippingService, BooksAParcelOnceUnderAKeyThatARepetitionHasToo) {
   payment::v1::PaymentCaptured captured;
   captured.set_order_id("o-1");
   v1::ShipmentBooked booked;
-  booked.set_tracking_code("Q-11111111");  // of the saga's id, which is the same however often the step runs
+  // The whole saga id: its first digits are a timestamp that many sagas share.
+  booked.set_tracking_code("Q-11111111-1111-4111-8111-111111111111");
   quadrille::testing::Scenario<ShippingService> scenario;
   scenario.when(captured).then(booked);
   scenario.when(captured).then();
