@@ -1,5 +1,8 @@
+#include "checker/components.hpp"
 #include "model_edit.hpp"
 #include "mutations.hpp"
+
+#include <algorithm>
 
 namespace quadrille::mutation {
 namespace {
@@ -190,7 +193,9 @@ std::vector<Mutation> cycles_and_races() {
          const auto answer = add_event(model, said(model, plan.retriable.back()), "Answer");
          also_say(step(model, plan.retriable.back()), answer);
          add_step(model, plan.compensatable.front(), "Hear", v1::OBSERVER, {answer});
-         return true;
+         // Smaller circles with a compensation are not reported.
+         return std::ranges::any_of(checker::service_circles(checker::Graph(model)),
+                                    [](const auto& circle) { return circle.size() > 3; });
        },
        true},
       {"QDR143",

@@ -120,7 +120,8 @@ const std::vector<RuleText>& rule_book() {
       {"QDR141", "a paced cycle that never ends", "It does no harm in a minute, and never ends in a year.",
        "Bound it; if it is meant to go on for ever, each round should be a saga of its own."},
       {"QDR142", "a conversation in a circle",
-       "Participants that hear each other in a circle are understood, tested and released together.",
+       "Participants that hear each other in a circle are understood, tested and released together. A circle of up to "
+       "three participants with a compensation is expected and not reported.",
        "No fault by itself: know it, and let no new circle in unseen."},
       {"QDR143", "compensations in a circle", "Each undo triggers the next, for ever.",
        "Let each be triggered by what failed, or by the one after it, in one direction."},

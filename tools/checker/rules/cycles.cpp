@@ -72,10 +72,20 @@ void unbounded_cycle(const Context& context) {
   }
 }
 
+/// A compensation subscribes to a later participant, so even the smallest saga that compensates has a circle.
+bool is_small_compensating_group(const Graph& graph, const std::vector<std::string>& circle) {
+  constexpr std::size_t max_participants = 3;
+  return circle.size() <= max_participants && std::ranges::any_of(circle, [&](const auto& name) {
+           return std::ranges::any_of(graph.model().find_participant(name)->steps,
+                                      [](const auto& step) { return step.kind == v1::COMPENSATION; });
+         });
+}
+
 /// QDR142: services that talk to each other in a circle. Harmless; a measure of coupling.
 void conversation(const Context& context) {
   const auto& graph = context.graph;
   for (const auto& circle : service_circles(graph)) {
+    if (is_small_compensating_group(graph, circle)) continue;
     std::string names;
     for (const auto& name : circle) names += (names.empty() ? "" : ", ") + name;
     context.findings.push_back(
