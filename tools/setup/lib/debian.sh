@@ -5,7 +5,7 @@ release_name() {
   case $1 in
     12) echo bookworm ;;
     13) echo trixie ;;
-    *) say "Debian $1 is not one this is made for: 12 or 13"; return 2 ;;
+    *) say "Debian $1 is not supported; choose 12 or 13"; return 2 ;;
   esac
 }
 
@@ -14,7 +14,7 @@ make_root() {
   local name
   name=$(release_name "$1") || return 2
   [ ! -e "$2/etc/debian_version" ] || return 0
-  [ "$(id -u)" -eq 0 ] || { say "A Debian root is made by root only: sudo tools/test --debian $1"; return 2; }
+  [ "$(id -u)" -eq 0 ] || { say "Creating a Debian root needs root privileges; run this command with sudo."; return 2; }
   command -v debootstrap >/dev/null || install_quietly debootstrap || return 2
   say "Making a root of Debian $1 ..."
   debootstrap --variant=minbase "$name" "$2" ${QUADRILLE_DEBIAN_MIRROR:+"$QUADRILLE_DEBIAN_MIRROR"} >"$setup_log" 2>&1 ||
@@ -31,10 +31,28 @@ copy_tree() {
   git ls-files --cached --others --exclude-standard -z | tar --null --ignore-failed-read --files-from=- -c | tar -x --touch -C "$1"
 }
 
+# copy_trust FOLDER: gives the root the CA certificates that this host trusts, such as those of a company proxy. Prints the
+# environment variables that make programs there use them.
+copy_trust() {
+  local bundle=/etc/ssl/host-certificates.pem name file files=(/etc/ssl/certs/ca-certificates.crt)
+  local names=(SSL_CERT_FILE CURL_CA_BUNDLE GIT_SSL_CAINFO NODE_EXTRA_CA_CERTS)
+  for name in "${names[@]}"; do files+=("${!name:-}"); done
+  files+=("$(npm config get cafile 2>/dev/null || true)")
+  mkdir -p "$1/etc/ssl" "$1/etc/apt/apt.conf.d"
+  printf '%s\n' "${files[@]}" | sort -u | while IFS= read -r file; do
+    # Certificates only: a PEM file can also hold a private key.
+    [ ! -f "$file" ] || awk '/-BEGIN CERTIFICATE-/,/-END CERTIFICATE-/' "$file"
+  done >"$1$bundle"
+  [ -s "$1$bundle" ] || return 0
+  printf 'Acquire::https::CaInfo "%s";\n' "$bundle" >"$1/etc/apt/apt.conf.d/90host-certificates"
+  for name in "${names[@]}"; do printf '%s=%s\n' "$name" "$bundle"; done
+}
+
 # in_root FOLDER COMMAND...: runs it there. The mounts are in a namespace of their own and go with it, as do all processes.
 in_root() {
-  local root=$1
+  local root=$1 trust
   shift
+  mapfile -t trust < <(copy_trust "$root")
   cp -L /etc/resolv.conf /etc/hosts "$root/etc/"
   unshare --mount --pid --fork --kill-child bash -ec '
     root=$1
@@ -43,5 +61,5 @@ in_root() {
     mount --rbind /dev "$root/dev"
     mount -t tmpfs tmpfs "$root/dev/shm"
     exec chroot "$root" env -i HOME=/root PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 "$@"
-  ' in_root "$root" "$@"
+  ' in_root "$root" "${trust[@]}" "$@"
 }
