@@ -262,7 +262,12 @@ void add_can_deploy(CLI::App& app, int& exit_code) {
       ->required();
   common(*command, *options);
   add_source(*command, options->traffic);
-  command->callback([options, &exit_code] { exit_code = run_can_deploy(*options); });
+  command->callback([options, &exit_code] {
+    // A comparison of files stays offline unless a source is given.
+    if (auto source = options->traffic; find_source(source) && options->before == source.nats.url)
+      options->traffic = source;
+    exit_code = run_can_deploy(*options);
+  });
 }
 
 }  // namespace quadrille::tool

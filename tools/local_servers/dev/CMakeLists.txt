@@ -1,5 +1,5 @@
 quadrille_library(dev
-  SOURCES system.cpp
+  SOURCES exports.cpp saved_settings.cpp system.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::embedded
   PRIVATE quadrille::migrate PkgConfig::pqxx PkgConfig::httplib)

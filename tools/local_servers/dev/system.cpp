@@ -41,14 +41,20 @@ std::string through(std::string url, const std::string& before_port, int port, c
 
 System::System(Options options) : options_(std::move(options)) {
   options_.progress("starting NATS");
+  std::vector<int> nats_ports;
+  for (std::size_t i = 1; i <= options_.nats_servers; ++i)
+    nats_ports.push_back(options_.port("nats-" + std::to_string(i)));
   nats_ =
       std::make_unique<embedded::NatsCluster>(embedded::NatsCluster::Options{.folder = options_.folder / "nats",
                                                                              .servers = options_.nats_servers,
                                                                              .extra_config = options_.nats_config,
-                                                                             .environment = options_.nats_environment});
+                                                                             .environment = options_.nats_environment,
+                                                                             .client_ports = nats_ports});
   options_.progress("starting PostgreSQL");
-  postgres_ = std::make_unique<embedded::PostgresServer>(embedded::PostgresServer::Options{
-      .folder = options_.folder / "postgres", .settings = options_.postgres_settings});
+  postgres_ = std::make_unique<embedded::PostgresServer>(
+      embedded::PostgresServer::Options{.folder = options_.folder / "postgres",
+                                        .port = options_.port("postgresql"),
+                                        .settings = options_.postgres_settings});
   for (const auto& service : options_.services) {
     options_.progress("preparing the database of " + service.participant);
     prepare_database(service);
@@ -63,7 +69,7 @@ void System::prepare_database(const ServiceSpec& service) {
     if (work.exec("SELECT FROM pg_database WHERE datname = " + work.quote(name)).empty())
       work.exec("CREATE DATABASE " + work.quote_name(name));
   }
-  passwords_[name] = new_uuid();
+  passwords_[name] = options_.password(name);
   if (service.owns_schema) return own_database(postgres_->conninfo("postgres"), name, passwords_[name]);
   const auto url = owner_url(name);
   migrate::apply(
@@ -96,7 +102,7 @@ const ServiceSpec& System::spec(const std::string& participant) const {
 void System::start(const std::string& participant, int instance) {
   const auto& service = spec(participant);
   const auto name = id(participant, instance);
-  if (!http_ports_.contains(name)) http_ports_[name] = embedded::free_port();
+  if (!http_ports_.contains(name)) http_ports_[name] = options_.port(name);
   auto environment = service.environment;
   if (options_.log_tailing) environment["QUADRILLE_RELAY"] = "log-tailing";
   environment["QUADRILLE_NATS_URL"] =

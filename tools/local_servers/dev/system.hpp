@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/uuid.hpp"
 #include "local_servers/embedded/child_process.hpp"
 #include "local_servers/embedded/nats_cluster.hpp"
 #include "local_servers/embedded/postgres_server.hpp"
@@ -41,6 +42,9 @@ class System {
     std::map<std::string, int> nats_through;
     std::map<std::string, int> postgres_through;
     std::function<void(const std::string&)> progress = [](const std::string&) {};
+    /// Chooses the port of a server or instance, and the database password of a participant, by name.
+    std::function<int(const std::string&)> port = [](const std::string&) { return embedded::free_port(); };
+    std::function<std::string(const std::string&)> password = [](const std::string&) { return new_uuid(); };
   };
 
   /// Starts NATS and PostgreSQL and prepares the databases; starts no service yet.

@@ -1,8 +1,8 @@
 #include "local_servers/embedded/child_process.hpp"
 
 #include "local_servers/embedded/probe.hpp"
+#include "local_servers/embedded/reserve_port.hpp"
 
-#include <arpa/inet.h>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -16,7 +16,6 @@
 #include <sstream>
 #include <stdexcept>
 #include <sys/prctl.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <thread>
 #include <unistd.h>
@@ -188,25 +187,8 @@ std::optional<int> ChildProcess::wait(std::chrono::milliseconds longest) {
 }
 
 int free_port() {
-  const int listening = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int leaving = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof address;
-  auto* const place = reinterpret_cast<sockaddr*>(&address);
-  const int yes = 1;
-  const bool connected = setsockopt(listening, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
-                         bind(listening, place, size) == 0 && getsockname(listening, place, &size) == 0 &&
-                         listen(listening, 1) == 0 && connect(leaving, place, size) == 0;
-  const int arrived = connected ? accept4(listening, nullptr, nullptr, SOCK_CLOEXEC) : -1;
-  const int error = errno;
-  // Whoever closes first keeps the port in TIME_WAIT: for a minute nobody else is given it, for listening or for
-  // leaving, and a server, which sets SO_REUSEADDR, may have it.
-  for (const int one : {arrived, leaving, listening})
-    if (one >= 0) close(one);
-  if (arrived < 0) throw std::runtime_error(std::string("no free port: ") + std::strerror(error));
-  return ntohs(address.sin_port);
+  if (const auto port = reserve_port(0)) return *port;
+  throw std::runtime_error(std::string("no free port: ") + std::strerror(errno));
 }
 
 std::filesystem::path find_program(const std::string& name, const std::vector<std::filesystem::path>& further) {

@@ -33,7 +33,7 @@ NatsCluster::NatsCluster(const Options& options) : folder_(options.folder) {
     servers_.emplace_back(NatsServer::Options{
         .folder = alone ? folder_ : folder_ / name(i),
         .name = alone ? "" : name(i),
-        .port = ports[i],
+        .port = options.client_ports.empty() ? ports[i] : options.client_ports.at(i),
         .extra_config = monitor + (alone ? "" : cluster_config(route_ports[i], route_ports)) + options.extra_config,
         .environment = options.environment});
   }

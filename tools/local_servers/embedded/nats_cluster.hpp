@@ -18,6 +18,7 @@ class NatsCluster {
     std::size_t servers = 3;
     std::string extra_config;                        ///< appended to the configuration of each
     std::map<std::string, std::string> environment;  ///< variables that the configuration names
+    std::vector<int> client_ports = {};              ///< one per server; default: free ports
   };
 
   /// Starts them and waits until they have a leader. Throws std::runtime_error with the end of a log when they do not.

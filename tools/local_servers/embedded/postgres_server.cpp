@@ -8,6 +8,8 @@
 
 #include <csignal>
 #include <cstdlib>
+#include <dirent.h>
+#include <fcntl.h>
 #include <fstream>
 #include <memory>
 #include <pwd.h>
@@ -67,8 +69,8 @@ void let_through(const std::filesystem::path& folder, const std::string& user) {
   }
 }
 
-/// A folder on the way there that the user may not enter, by its mode; empty where there is none.
-std::filesystem::path closed_to(const std::string& user, const std::filesystem::path& folder) {
+/// Whether the mode of the folder or of a parent keeps the user out.
+bool closed_to(const std::string& user, const std::filesystem::path& folder) {
   const auto* entry = getpwnam(user.c_str());
   std::filesystem::path place;
   for (const auto& part : folder) {
@@ -76,9 +78,9 @@ std::filesystem::path closed_to(const std::string& user, const std::filesystem::
     struct stat about {};
     if (entry == nullptr || stat(place.c_str(), &about) != 0) break;
     const auto needed = about.st_uid == entry->pw_uid ? S_IXUSR : about.st_gid == entry->pw_gid ? S_IXGRP : S_IXOTH;
-    if ((about.st_mode & needed) == 0) return place;
+    if ((about.st_mode & needed) == 0) return true;
   }
-  return {};
+  return false;
 }
 
 void make_folder(const std::filesystem::path& folder, const std::optional<std::string>& user) {
@@ -138,11 +140,25 @@ ChildProcess PostgresServer::run(std::vector<std::string> arguments,
                                  std::map<std::string, std::string> environment) const {
   arguments[0] = (binaries_ / arguments[0]).string();
   environment["LC_ALL"] = "C";
+  // The server's user may not enter a parent such as /root. It then reaches its own folder through an inherited
+  // descriptor, so that no permission has to change.
+  const bool closed =
+      user_ && (closed_to(*user_, options_.folder) || closed_to(*user_, std::filesystem::canonical(options_.folder)));
+  const auto close_folder = [](DIR* folder) { closedir(folder); };
+  const std::unique_ptr<DIR, decltype(close_folder)> inherited(closed ? opendir(options_.folder.c_str()) : nullptr);
+  if (inherited) {
+    const int descriptor = dirfd(inherited.get());
+    fcntl(descriptor, F_SETFD, 0);
+    const auto prefix = (options_.folder / "").string();
+    for (auto& argument : arguments)
+      if (argument.starts_with(prefix))
+        argument.replace(0, prefix.size(), "/proc/self/fd/" + std::to_string(descriptor) + "/");
+  }
   return ChildProcess(Command{.arguments = std::move(arguments),
                               .environment = std::move(environment),
                               .output = log(),
                               .user = user_,
-                              .directory = options_.folder});
+                              .directory = "/"});
 }
 
 void PostgresServer::make_cluster() {
@@ -165,14 +181,7 @@ void PostgresServer::initialize() const {
   const auto password_file = options_.folder / "password";
   auto initdb = run({"initdb", "-D", (options_.folder / "data").string(), "-U", "postgres", "-A", "scram-sha-256",
                      "--pwfile", password_file.string(), "-E", "UTF8", "--no-locale", "--no-sync"});
-  if (initdb.wait(patience) != 0) throw std::runtime_error("initdb failed" + reason());
-}
-
-std::string PostgresServer::reason() const {
-  const auto closed = user_ ? closed_to(*user_, options_.folder) : std::filesystem::path();
-  if (closed.empty()) return ":\n" + tail(log());
-  return ": it runs as user " + *user_ + ", who may not enter " + closed.string() +
-         "; choose a folder outside of that for the data, such as one in /var/tmp, or do not work as root";
+  if (initdb.wait(patience) != 0) throw std::runtime_error("initdb failed:\n" + tail(log()));
 }
 
 void PostgresServer::start() {
@@ -199,7 +208,7 @@ void PostgresServer::start() {
   };
   constexpr std::chrono::seconds until_children_noticed{10};
   if (!await(started, until_children_noticed))
-    throw std::runtime_error("PostgreSQL did not start on port " + std::to_string(port_) + reason());
+    throw std::runtime_error("PostgreSQL did not start on port " + std::to_string(port_) + ":\n" + tail(log()));
 }
 
 std::unique_ptr<PostgresServer> PostgresServer::follow(const std::filesystem::path& folder) const {

@@ -55,8 +55,6 @@ class PostgresServer {
   std::string ask(const std::string& statement) const;
   void make_cluster();
   void initialize() const;
-  /// Why it did not start, to be put behind that it did not.
-  [[nodiscard]] std::string reason() const;
   [[nodiscard]] bool answers() const;
 
   Options options_;

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "local_servers/dev/system.hpp"
+
+#include <string>
+
+namespace quadrille::dev {
+
+/// Quotes text as one word for a POSIX shell.
+[[nodiscard]] std::string shell_word(const std::string& text);
+
+/// Shell `export` lines with the addresses of a system. They contain the database passwords.
+[[nodiscard]] std::string export_lines(System& system, bool services_started);
+
+}  // namespace quadrille::dev
