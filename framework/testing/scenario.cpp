@@ -45,7 +45,8 @@ bool same(const runtime::MessagePtr& one, const runtime::MessagePtr& other) {
 }  // namespace
 
 struct ScenarioBase::Impl {
-  explicit Impl(Participant& participant) : witness(participant), part(witness), store(clock) {}
+  Impl(Participant& participant, Store* external)
+      : witness(participant), part(witness), in_memory(clock), store(external != nullptr ? *external : in_memory) {}
 
   void run(const runtime::PlannedStep& step, const google::protobuf::Message& trigger, const std::string& key,
            const std::string& saga) {
@@ -98,13 +99,15 @@ struct ScenarioBase::Impl {
   StoppedClock clock;
   Witness witness;  // for what is covered
   runtime::Part part;
-  memory::MemoryStore store;
+  memory::MemoryStore in_memory;
+  Store& store;
   std::string current_key;
   std::size_t versions_before = 0;
   std::optional<std::string> not_yet_said;
 };
 
-ScenarioBase::ScenarioBase(Participant& participant) : impl_(std::make_unique<Impl>(participant)) {}
+ScenarioBase::ScenarioBase(Participant& participant, Store* store)
+    : impl_(std::make_unique<Impl>(participant, store)) {}
 ScenarioBase::~ScenarioBase() = default;
 
 void ScenarioBase::add_resource(std::string_view resource, std::int64_t total) {

@@ -11,6 +11,10 @@
 #include <utility>
 #include <vector>
 
+namespace quadrille {
+class Store;
+}  // namespace quadrille
+
 /// given / when / then for the steps of a participant: no server, no thread, no clock of its own.
 namespace quadrille::testing {
 
@@ -18,7 +22,7 @@ namespace quadrille::testing {
 /// with what was said instead, which every test framework reports.
 class ScenarioBase {
  public:
-  explicit ScenarioBase(Participant& participant);
+  explicit ScenarioBase(Participant& participant, Store* store = nullptr);
   ~ScenarioBase();
   ScenarioBase(const ScenarioBase&) = delete;
   ScenarioBase& operator=(const ScenarioBase&) = delete;
@@ -49,6 +53,12 @@ class ScenarioBase {
 template <class Service>
 class Scenario {
  public:
+  Scenario() = default;
+  /// Runs the steps on Database::store() (testing/database.hpp), which must outlive the scenario.
+  explicit Scenario(Store& store) : base_(service_, &store) {}
+
+  /// The service under test, for example to point it at a test server.
+  [[nodiscard]] Service& service() { return service_; }
   /// A counted resource with that total.
   Scenario& resource(std::string_view name, std::int64_t total) {
     base_.add_resource(name, total);
