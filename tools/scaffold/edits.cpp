@@ -24,7 +24,7 @@ std::string_view without_indent(std::string_view line) {
 bool Edits::exists(const fs::path& path) const { return contents_.contains(path) || fs::exists(root_ / path); }
 
 void Edits::create(const fs::path& path, std::string content) {
-  if (exists(path)) throw std::runtime_error((root_ / path).string() + " is there already");
+  if (exists(path)) throw std::runtime_error((root_ / path).string() + " already exists");
   contents_[path] = std::move(content);
 }
 

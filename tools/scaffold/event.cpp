@@ -74,11 +74,17 @@ void add_event(Edits& edits, const Project& project, const NewEvent& event) {
 
   const auto state = Project::service_file(event.participant, ".hpp");
   const auto name = snake_case(event.name);
-  const bool first = edits.text(state).find("\n  bool ") == std::string::npos;
-  edits.insert_after_last(state, first ? "std::string last" : "bool ", "  bool " + name + " = false;\n");
-  edits.insert_at_end_of_block(state, "struct " + camel_case(event.participant),
-                               "\n  void apply(const v1::" + event.name + "&) {\n    " + name +
-                                   " = true;\n    last = \"" + event.name + "\";\n  }\n");
+  const auto type = "struct " + camel_case(event.participant);
+  const bool has_last = edits.text(state).find("std::string last") != std::string::npos;
+  const bool has_flags = edits.text(state).find("\n  bool ") != std::string::npos;
+  edits.insert_after_last(state,
+                          !has_last   ? type
+                          : has_flags ? "bool "
+                                      : "std::string last",
+                          "  bool " + name + " = false;\n");
+  edits.insert_at_end_of_block(state, type,
+                               "\n  void apply(const v1::" + event.name + "&) {\n    " + name + " = true;\n" +
+                                   (has_last ? "    last = \"" + event.name + "\";\n" : "") + "  }\n");
 }
 
 }  // namespace quadrille::scaffold

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <regex>
+#include <set>
 #include <stdexcept>
 
 namespace quadrille::scaffold {
@@ -38,6 +40,12 @@ constexpr const char* in_containers = R"(  @participant@-database:
 
 )";
 
+void add_containers(Edits& edits, const std::string& participant) {
+  const fs::path containers = "compose/compose.yaml";
+  if (edits.exists(containers))
+    edits.insert_before(containers, "volumes: {", filled(in_containers, {{"participant", participant}}));
+}
+
 std::vector<std::string> folders_in(const fs::path& folder) {
   std::vector<std::string> names;
   std::error_code none;
@@ -55,15 +63,17 @@ Project Project::find(const fs::path& folder) {
     if (names.size() == 1 && fs::is_directory(root / "services")) return {root, names.front()};
     if (root == root.root_path()) break;
   }
-  throw std::runtime_error(fs::absolute(folder).string() +
-                           " is in no project (a folder with contracts/NAME and services/); begin one with `quadrille "
-                           "new project NAME`, or name it with --project");
+  throw std::runtime_error(
+      fs::absolute(folder).string() +
+      " is not in a project (a folder with contracts/NAME and services/); create one with `quadrille "
+      "new project NAME`, or name it with --project");
 }
 
 Project Project::make(const fs::path& folder, const std::string& name, std::map<std::string, std::string> words) {
   check_project(name);
   Project project(folder / name, name);
-  if (fs::exists(project.root_)) throw std::runtime_error(project.root_.string() + " is there already");
+  if (fs::exists(project.root_))
+    throw std::runtime_error(project.root_.string() + " already exists; choose another name");
   Edits edits(project.root_);
   words["project"] = name;
   project.fill(edits, "project", words);
@@ -91,17 +101,42 @@ void Project::need_participant(const std::string& participant) const {
   if (std::ranges::find(all, participant) != all.end()) return;
   std::string known;
   for (const auto& one : all) known += (known.empty() ? "" : ", ") + one;
-  throw std::runtime_error("there is no participant '" + participant + "' in " + root_.string() + "; there is " +
-                           (known.empty() ? "none: begin with `quadrille new participant NAME`" : known));
+  throw std::runtime_error("there is no participant '" + participant + "' in " + root_.string() + "; participants: " +
+                           (known.empty() ? "none; add one with `quadrille new participant NAME`" : known));
 }
 
 void Project::add_participant(Edits& edits, const std::string& participant) const {
   check_participant(participant, name_);
   fill(edits, "participant",
        {{"project", name_}, {"participant", participant}, {"Participant", camel_case(participant)}});
-  const fs::path containers = "compose/compose.yaml";
-  if (edits.exists(containers))
-    edits.insert_before(containers, "volumes: {", filled(in_containers, {{"participant", participant}}));
+  add_containers(edits, participant);
+}
+
+void Project::add_example(Edits& edits) const {
+  const auto example = data::folder("example");
+  const auto renamed = [&](const std::string& text) {
+    return std::regex_replace(text, std::regex(example_name), name_);
+  };
+  Edits originals(example);
+  for (const auto* part : {"contracts", "services", "migrations"})
+    for (const auto& entry : fs::recursive_directory_iterator(example / part)) {
+      const auto path = entry.path().lexically_relative(example);
+      if (entry.is_regular_file()) edits.create(renamed(path.string()), renamed(originals.text(path)));
+    }
+  for (const auto* participant : example_participants) add_containers(edits, participant);
+}
+
+std::string Project::default_key() const {
+  const std::regex key_field(R"(string (\w+) = \d+ \[\(quadrille\.v1\.field\)\.key)");
+  Edits files(root_);
+  std::set<std::string> keys;
+  for (const auto& participant : participants()) {
+    if (!files.exists(events_file(participant))) continue;
+    const auto& text = files.text(events_file(participant));
+    for (std::sregex_iterator found(text.begin(), text.end(), key_field), end; found != end; ++found)
+      keys.insert(found->str(1));
+  }
+  return keys.size() == 1 ? *keys.begin() : name_ + "_id";
 }
 
 void Project::fill(Edits& edits, const std::string& part, const std::map<std::string, std::string>& words) const {

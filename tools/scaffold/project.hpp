@@ -2,6 +2,7 @@
 
 #include "scaffold/edits.hpp"
 
+#include <array>
 #include <filesystem>
 #include <map>
 #include <string>
@@ -9,13 +10,17 @@
 
 namespace quadrille::scaffold {
 
+/// The name and the participants of the example in tools/scaffold/example.
+inline constexpr const char* example_name = "webshop";
+inline constexpr std::array example_participants{"order", "payment", "shipping"};
+
 /// A project of participants, as `quadrille new project` lays it out.
 class Project {
  public:
   /// The project that `folder` is in or below. Throws std::runtime_error where there is none.
   [[nodiscard]] static Project find(const std::filesystem::path& folder);
   /// Makes the files of a new one in `folder`/`name`, without a participant. `words` stand for the other @marks@ in its
-  /// templates: `participant`, `version`, and the `debian` that packages of this version are built on.
+  /// templates: `request`, `version`, and the `debian` that packages of this version are built on.
   static Project make(const std::filesystem::path& folder, const std::string& name,
                       std::map<std::string, std::string> words);
 
@@ -31,6 +36,10 @@ class Project {
   [[nodiscard]] std::vector<std::string> participants() const;
 
   void add_participant(Edits& edits, const std::string& participant) const;
+  /// Copies the three-step example into a project without participants.
+  void add_example(Edits& edits) const;
+  /// The key field that all existing events share, or else PROJECT_id.
+  [[nodiscard]] std::string default_key() const;
 
  private:
   Project(std::filesystem::path root, std::string name) : root_(std::move(root)), name_(std::move(name)) {}

@@ -61,7 +61,7 @@ Plan plan_of(Edits& edits, const Project& project, const NewStep& step) {
   project.need_participant(step.participant);
   check_upper_name(step.name, "step");
   if (step.says.empty() && step.failures.empty() && step.kind != v1::OBSERVER)
-    throw std::runtime_error("--says is missing: name at least one event; only --kind observer may say nothing");
+    throw std::runtime_error("--emits is missing: name at least one event; only --kind observer may emit none");
   const int starts = (step.on.empty() ? 0 : 1) + (step.command.empty() ? 0 : 1) + (step.armed_by.empty() ? 0 : 1);
   if (starts != 1)
     throw std::runtime_error(
@@ -183,18 +183,21 @@ void edit_service(Edits& edits, const Plan& plan) {
     edits.insert_before(
         Project::service_file(step.participant, "_service.cpp"), end,
         head + "[[maybe_unused]] const " + plan.input_cpp + "& trigger, const " + plan.type() +
-            "&,\n    [[maybe_unused]] quadrille::Step& step) {\n  // What it notes down: step.sql(), in the "
-            "transaction in which the event is heard.\n  v1::" +
+            "&,\n    [[maybe_unused]] quadrille::Step& step) {\n  // Write to your tables with step.sql(), in the "
+            "transaction that handles the event.\n  v1::" +
             plan.outcome() + " outcome;\n  outcome.mutable_nothing();\n  return outcome;\n}\n\n");
     return;
   }
   std::string said;
   std::string others;
+  const auto& state = edits.text(Project::service_file(step.participant, ".hpp"));
   for (const auto& event : plan.outcomes) {
-    said += (said.empty() ? "" : " || ") + step.participant + "." + snake_case(event);
+    if (state.find("bool " + snake_case(event) + " ") != std::string::npos)
+      said += (said.empty() ? "" : " || ") + step.participant + "." + snake_case(event);
     if (event != plan.outcomes.front())
       others += (others.empty() ? "  // or mutable_" : ", mutable_") + snake_case(event) + "()";
   }
+  if (said.empty()) said = "false /* replace with a test of the state: has this step decided before? */";
   edits.insert_before(Project::service_file(step.participant, "_service.cpp"), end,
                       head + "[[maybe_unused]] " + arguments + " {\n  if (" + said +
                           ") return step.already_recorded();\n  v1::" + plan.outcome() +
@@ -213,7 +216,8 @@ void edit_program(Edits& edits, const Plan& plan) {
   edits.insert_before(file, "return quadrille::run",
                       "  edge.command<" + space + "::v1::" + step.command + ">(\"" + path + "\", \"" + step.name +
                           "\", [](const auto&) { return std::nullopt; });\n");
-  if (!first) return;
+  const auto& state = edits.text(Project::service_file(step.participant, ".hpp"));
+  if (!first || state.find("std::string last") == std::string::npos) return;
   edits.insert_before(file, "return quadrille::run",
                       "  edge.view<" + space + "::" + plan.type() + "Service::Folded>(\"" + path +
                           "\", [](const std::string& key, const " + space + "::" + plan.type() + "& " +
@@ -221,7 +225,7 @@ void edit_program(Edits& edits, const Plan& plan) {
                           "View view;\n    view.set_" + step.key + "(key);\n    view.set_last(" + step.participant +
                           ".last);\n    return view;\n  });\n");
   edits.insert_before(plan.project.steps_file(step.participant), "service ",
-                      "// What a caller sees of it.\nmessage " + plan.type() + "View {\n  string " + step.key +
+                      "// The response to a GET request.\nmessage " + plan.type() + "View {\n  string " + step.key +
                           " = 1;\n  string last = 2;\n}\n\n");
 }
 
@@ -238,9 +242,9 @@ void edit_test(Edits& edits, const Plan& plan) {
     when = "when(trigger)";
   }
   const bool silent = plan.outcomes.empty();
-  const auto expected = silent ? ".then_among();  // others may hear the same, and say something\n"
+  const auto expected = silent ? ".then_among();  // other steps with this trigger may emit events\n"
                                : ".then_among(v1::" + plan.outcomes.front() + "());\n  scenario." + when +
-                                     ".then();  // a repetition says nothing new\n";
+                                     ".then();  // a duplicate emits nothing\n";
   edits.insert_before(Project::service_file(step.participant, "_test.cpp"), "}  // namespace",
                       "TEST(" + plan.type() + "Service, " + step.name +
                           (silent ? "SaysNothing" : "Says" + plan.outcomes.front() + "Once") + ") {\n" + trigger +

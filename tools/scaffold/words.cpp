@@ -58,7 +58,8 @@ std::string camel_case(const std::string& snake) {
 
 void check_lower_name(const std::string& name, const std::string& what) {
   if (!std::regex_match(name, std::regex("[a-z][a-z0-9_]*")))
-    throw std::runtime_error(what + " '" + name + "' has to be of lower-case letters, digits and underscores");
+    throw std::runtime_error(what + " '" + name +
+                             "' must start with a letter and contain only lower-case letters, digits and underscores");
 }
 
 void check_project(const std::string& name) {
@@ -75,7 +76,8 @@ void check_participant(const std::string& name, const std::string& project) {
 
 void check_upper_name(const std::string& name, const std::string& what) {
   if (!std::regex_match(name, std::regex("[A-Z][A-Za-z0-9]*")))
-    throw std::runtime_error(what + " '" + name + "' has to be of letters and digits, an upper-case letter first");
+    throw std::runtime_error(what + " '" + name +
+                             "' must contain only letters and digits, with an upper-case letter first");
 }
 
 }  // namespace quadrille::scaffold

@@ -1,7 +1,11 @@
 #include "cli/commands/commands.hpp"
+#include "local_servers/dev/exports.hpp"
+#include "local_servers/dev/saved_settings.hpp"
 #include "local_servers/dev/system.hpp"
+#include "local_servers/embedded/private_file.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "local_servers/shop/load.hpp"
+#include "scaffold/project.hpp"
 
 #include <csignal>
 #include <iostream>
@@ -17,9 +21,11 @@ constexpr std::size_t cluster_servers = 3;  // the fewest of which one may be aw
 struct DevOptions {
   std::filesystem::path folder;
   std::filesystem::path migrations;
+  std::filesystem::path project;
   std::vector<std::string> services;
   bool orchestrated = false;
   bool no_stock = false;
+  bool no_tracker = false;
   bool cluster = false;
 };
 
@@ -29,6 +35,34 @@ dev::ServiceSpec parse_service(const std::string& text) {
   if (equals == std::string::npos || equals == 0)
     throw CLI::ValidationError("--service", "'" + text + "' is not PARTICIPANT=PROGRAM");
   return {text.substr(0, equals), std::filesystem::absolute(text.substr(equals + 1)), {}};
+}
+
+/// Derives the options that were not given from the layout of `quadrille new project`.
+DevOptions with_project(DevOptions options) {
+  if (options.project.empty()) return options;
+  const auto project = scaffold::Project::find(options.project);
+  for (const auto& name : project.participants())
+    if (std::filesystem::exists(project.root() / "services" / name / "main.cpp"))
+      options.services.push_back(name + "=" + (project.root() / "build" / "bin" / name).string());
+  if (options.services.empty())
+    throw std::runtime_error("the project has no participant; add one with `quadrille new participant NAME`");
+  if (options.folder.empty()) options.folder = project.root() / ".dev";
+  if (options.migrations.empty()) options.migrations = project.root() / "migrations";
+  return options;
+}
+
+void require_programs(const std::vector<dev::ServiceSpec>& services) {
+  for (const auto& service : services)
+    if (embedded::find_program(service.program).empty())
+      throw std::runtime_error(
+          "program not found: " + service.program.string() + "; build it first, or " +
+          (service.owns_schema ? "pass --no-tracker" : "select programs with --project or --service"));
+}
+
+void print_exports(dev::System& system, bool services_started, const std::filesystem::path& file) {
+  const auto lines = dev::export_lines(system, services_started);
+  embedded::write_private(file, lines);
+  std::cout << "\nIn another terminal, paste these lines or run: . " << dev::shell_word(file.string()) << "\n" << lines;
 }
 
 sigset_t block_stop_signals() {
@@ -77,17 +111,22 @@ void run(const DevOptions& options, bool start_services) {
       options.folder.empty() ? std::make_optional<embedded::TemporaryFolder>() : std::nullopt;
   const auto folder = temporary ? temporary->path() : std::filesystem::absolute(options.folder);
   std::filesystem::create_directories(folder);
+  dev::lock_folder(folder);
   std::vector<dev::ServiceSpec> services;
   for (const auto& text : options.services) services.push_back(parse_service(text));
   const bool shop = services.empty();
   const auto binaries = std::filesystem::canonical("/proc/self/exe").parent_path();
   if (shop) services = options.orchestrated ? dev::orchestrated_services(binaries) : dev::shop_services(binaries);
-  if (start_services) services.push_back(dev::tracker_service(binaries, folder));
+  const bool tracker = start_services && !options.no_tracker;
+  if (tracker) services.push_back(dev::tracker_service(binaries, folder));
+  if (start_services) require_programs(services);
   dev::System system({.folder = folder,
                       .services = services,
                       .migrations = options.migrations,
                       .nats_servers = options.cluster ? cluster_servers : 1,
-                      .progress = [](const std::string& text) { std::cerr << "  " << text << std::endl; }});
+                      .progress = [](const std::string& text) { std::cerr << "  " << text << std::endl; },
+                      .port = [&](const std::string& name) { return dev::saved_port(folder, name); },
+                      .password = [&](const std::string& name) { return dev::saved_password(folder, name); }});
   if (shop && !options.no_stock)
     (options.orchestrated ? shop::open_orchestrated_shop : shop::open_shop)(system, shop::usual_opening());
   if (start_services) {
@@ -98,14 +137,15 @@ void run(const DevOptions& options, bool start_services) {
   if (start_services)
     for (const auto& service : services)
       std::cout << "HTTP        http://" << system.http(service.participant) << "  (" << service.participant << ")\n";
-  if (start_services)
+  if (tracker)
     std::cout << "\nWatch sagas at http://" << system.http("tracker")
               << " or with\n  quadrille saga list --tracker http://" << system.http("tracker")
-              << "\nTo act there: " << (folder / "tracker-token").string() << "\n";
+              << "\nToken for operator actions: " << (folder / "tracker-token").string() << "\n";
   if (start_services && shop)
     std::cout << "\nPlace an order:\n  curl -i http://" << system.http(services.front().participant)
               << (options.orchestrated ? "/checkouts" : "/orders") << " -H 'Idempotency-Key: 1' \\\n"
               << "    -d '{\"customer_id\": \"ada\", \"item\": \"clock\", \"quantity\": 1, \"amount_cents\": 2500}'\n";
+  print_exports(system, start_services, folder / "env");
   std::cout << "\nLogs and data in " << folder.string() << (temporary ? " (removed at the end)" : "") << "\n";
   wait_for_stop(signals, system);
   const auto dead = system.ended();
@@ -115,7 +155,7 @@ void run(const DevOptions& options, bool start_services) {
 
 void add_options(CLI::App& command, DevOptions& options) {
   command.add_option("--folder", options.folder,
-                     "Keep data and logs in this folder and reuse existing data; default: a temporary folder");
+                     "Keep data, logs, ports and passwords in this folder and reuse them; default: a temporary folder");
   command
       .add_option("--migrations", options.migrations,
                   "Folder with one subfolder per participant; a framework/ subfolder overrides the installed one")
@@ -124,8 +164,16 @@ void add_options(CLI::App& command, DevOptions& options) {
   auto* service =
       command.add_option("--service", options.services,
                          "PARTICIPANT=PROGRAM, may be repeated; default: the example shop in this tool's folder");
+  auto* project =
+      command
+          .add_option("--project", options.project,
+                      "Use this project's participants, build/bin and migrations, and keep data in its .dev")
+          ->check(CLI::ExistingDirectory)
+          ->excludes(service);
   command.add_flag("--orchestrated", options.orchestrated, "Use the orchestrated example shop, contracts/orchestrated")
-      ->excludes(service);
+      ->excludes(service)
+      ->excludes(project);
+  command.add_flag("--no-tracker", options.no_tracker, "Do not start the tracker and its console");
   command.add_flag("--cluster", options.cluster, "Start a three-node NATS cluster with three replicas per stream");
   command.add_flag("--no-stock", options.no_stock, "Leave the shop's accounts and inventory empty");
 }
@@ -138,16 +186,17 @@ void add_dev(CLI::App& app, int&) {
       app.add_subcommand("dev",
                          "Start NATS and PostgreSQL for local development.\n\n"
                          "Runs the installed binaries on free ports, creates a migrated database and a role for each\n"
-                         "participant, and prints their URLs. It also works as root. Ctrl-C stops everything.\n\n"
+                         "participant, and prints `export` lines. It also works as root. Ctrl-C stops everything.\n\n"
                          "  quadrille dev                     servers only\n"
                          "  quadrille dev run                 the shop's services and the tracker\n"
+                         "  quadrille dev run --project .     your own project and the tracker\n"
                          "  quadrille dev run --orchestrated  the same flow, orchestrated\n"
-                         "  quadrille dev --folder .dev run   keep data and logs between runs\n"
+                         "  quadrille dev --folder .dev run   keep data, logs and ports between runs\n"
                          "  quadrille dev --cluster run       on a NATS cluster of three");
   add_options(*command, *options);
   auto* run_command = command->add_subcommand("run", "Also start the services");
   add_options(*run_command, *options);
-  command->callback([options, run_command] { run(*options, run_command->parsed()); });
+  command->callback([options, run_command] { run(with_project(*options), run_command->parsed()); });
 }
 
 }  // namespace quadrille::tool

@@ -22,6 +22,7 @@ struct ProjectOptions {
   std::string participant;
   fs::path folder = ".";
   bool empty = false;
+  bool example = false;
 };
 
 /// One participant that begins a saga when it is asked and ends it by itself: to be renamed, and grown.
@@ -47,19 +48,35 @@ void begin(scaffold::Project& project, const std::string& participant) {
 }
 
 void new_project(const ProjectOptions& options) {
+  if (options.name.empty() && !options.example) throw CLI::RequiredError("name");
+  const auto name = options.name.empty() ? scaffold::example_name : options.name;
   const auto participant = options.participant.empty() ? "desk" : options.participant;
-  scaffold::check_participant(participant, options.name);
+  auto variable = participant;
+  for (char& letter : variable) letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
+  auto request = "$" + variable + "_URL/" + participant + " -d '{}'";
+  if (options.example) {
+    for (const auto* one : scaffold::example_participants) scaffold::check_participant(one, name);
+    request = R"($ORDER_URL/orders -d '{"account": "ada", "item": "book", "cents": 1200}')";
+  } else {
+    scaffold::check_participant(participant, name);
+  }
   auto project = scaffold::Project::make(
-      options.folder, options.name,
-      {{"participant", participant}, {"version", QUADRILLE_VERSION}, {"debian", QUADRILLE_DEBIAN}});
+      options.folder, name, {{"request", request}, {"version", QUADRILLE_VERSION}, {"debian", QUADRILLE_DEBIAN}});
   const auto where = project.root().lexically_normal().string();
   std::cout << where << "\n";
-  if (!options.empty) begin(project, participant);
-  std::cout << "\nGo on there; its README.md says how:\n  cd " << where << "\n";
+  if (options.example) {
+    scaffold::Edits edits(project.root());
+    project.add_example(edits);
+    tell(project.root(), edits.write());
+  } else if (!options.empty) {
+    begin(project, participant);
+  }
+  std::cout << "\nNext steps, also in the project's README.md:\n  cd " << where << "\n";
   if (options.empty)
     std::cout << "  quadrille new participant " << participant << "\n";
   else
-    std::cout << "  quadrille check contracts\n  cmake -B build -G Ninja && ninja -C build && ctest --test-dir build\n";
+    std::cout << "  quadrille check contracts\n  cmake -B build -G Ninja && ninja -C build && ctest --test-dir build\n"
+                 "  quadrille dev run --project .\n";
 }
 
 void add_new_project(CLI::App& parent) {
@@ -68,12 +85,18 @@ void add_new_project(CLI::App& parent) {
       "project",
       "Create a project.\n\n"
       "Writes contracts, services, tests and build files, with one participant and a working saga.\n\n"
+      "  quadrille new project --example\n"
       "  quadrille new project cinema --participant desk\n"
       "  quadrille new project cinema --empty");
-  command->add_option("name", options->name, "Lower-case letters, digits and underscores")->required();
+  command->add_option("name", options->name, "Lower-case letters, digits and underscores; optional with --example");
   command->add_option("--participant", options->participant, "Name of the first participant; default: desk");
   command->add_option("--folder", options->folder, "Parent folder of the new project")->check(CLI::ExistingDirectory);
   command->add_flag("--empty", options->empty, "Create no participant");
+  command
+      ->add_flag("--example", options->example,
+                 "Copy the three-step example: place, charge, ship; default name: webshop")
+      ->excludes("--empty")
+      ->excludes("--participant");
   command->callback([options] { new_project(*options); });
 }
 
@@ -97,8 +120,7 @@ void add_new_participant(CLI::App& parent) {
     scaffold::Edits edits(project.root());
     project.add_participant(edits, *name);
     tell(project.root(), edits.write());
-    std::cout << "\nGive it steps:\n  quadrille new step " << *name
-              << ".Decide --on PARTICIPANT.Event --emits Decided\n";
+    std::cout << "\nAdd a step:\n  quadrille new step " << *name << ".Decide --on PARTICIPANT.Event --emits Decided\n";
   });
 }
 
@@ -131,7 +153,7 @@ void new_step(StepOptions options) {
   auto& step = options.step;
   std::tie(step.participant, step.name) = parts_of(options.name, "Step");
   step.kind = kind_of(options.kind);
-  if (step.key.empty()) step.key = project.name() + "_id";
+  if (step.key.empty()) step.key = project.default_key();
   if (!options.after.empty()) {
     const auto after = duration_from(options.after);
     if (!after) throw std::runtime_error("--after: '" + options.after + "' is not a time such as 30s, 15m or 2h");
@@ -140,8 +162,8 @@ void new_step(StepOptions options) {
   scaffold::Edits edits(project.root());
   scaffold::add_step(edits, project, step);
   tell(project.root(), edits.write());
-  std::cout << "\nIts decision is in services/" << step.participant << "/" << step.participant
-            << "_service.cpp. Whether the choreography holds:\n  quadrille check contracts\n";
+  std::cout << "\nImplement the step in services/" << step.participant << "/" << step.participant
+            << "_service.cpp, and check the design:\n  quadrille check contracts\n";
 }
 
 void add_new_step(CLI::App& parent) {
@@ -181,7 +203,8 @@ void add_new_step(CLI::App& parent) {
   command->add_option("--completes", step.completes, "Saga that the emitted event completes");
   command->add_option("--cancels", step.cancels,
                       "Saga that the step's failure event cancels, or its emitted event if it has no failure event");
-  command->add_option("--key", step.key, "Aggregate key field of the new events; default: PROJECT_id");
+  command->add_option("--key", step.key,
+                      "Aggregate key field of the new events; default: the key of all existing events, or PROJECT_id");
   add_place(*command, options->folder);
   command->callback([options] { new_step(*options); });
 }
@@ -203,13 +226,14 @@ void add_new_event(CLI::App& parent) {
   command->add_flag("--public", options->event.is_public,
                     "Make the event public, so that it needs no subscriber in this project");
   command->add_option("--starts", options->starts, "Saga that the event starts");
-  command->add_option("--key", options->event.key, "Aggregate key field; default: PROJECT_id");
+  command->add_option("--key", options->event.key,
+                      "Aggregate key field; default: the key of all existing events, or PROJECT_id");
   add_place(*command, options->folder);
   command->callback([options] {
     const auto project = scaffold::Project::find(*options->folder);
     auto event = options->event;
     std::tie(event.participant, event.name) = parts_of(options->name, "Event");
-    if (event.key.empty()) event.key = project.name() + "_id";
+    if (event.key.empty()) event.key = project.default_key();
     if (!options->starts.empty()) {
       event.saga = options->starts;
       event.role = v1::SagaRole::START;

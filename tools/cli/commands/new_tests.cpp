@@ -38,8 +38,8 @@ void run(const NewTestsOptions& options) {
   for (const auto& [file, count] : begun)
     std::cout << "  " << (project.root() / file).lexically_proximate(fs::current_path()).string() << ": " << count
               << (count == 1 ? " test" : " tests") << "\n";
-  std::cout << (begun.empty() ? "Every branch is taken, or its test is begun already.\n"
-                              : "\nThey are skipped until you say what was before and what arrives.\n");
+  std::cout << (begun.empty() ? "Every branch is covered or has a test skeleton.\n"
+                              : "\nThey are skipped until you fill in the earlier events and the trigger.\n");
 }
 
 }  // namespace

@@ -9,6 +9,7 @@ namespace fs = std::filesystem;
 
 fs::path in_source_tree(const std::string& name) {
   static const std::map<std::string, const char*> folders{{"contracts", "contracts"},
+                                                          {"example", "tools/scaffold/example"},
                                                           {"migrations", "migrations"},
                                                           {"rules", "tools/checker/examples"},
                                                           {"templates", "tools/scaffold/templates"}};

@@ -3,7 +3,7 @@
 FROM debian:@debian@-slim AS build
 COPY compose/packages/ /packages/
 RUN apt-get update -q \
- && apt-get install -q -y --no-install-recommends /packages/*.deb g++ cmake ninja-build libgtest-dev libgmock-dev
+ && apt-get install -q -y --no-install-recommends /packages/*.deb g++ cmake ninja-build libgtest-dev libgmock-dev postgresql
 COPY . /source
 RUN cmake -S /source -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release \
  && ninja -C /build \

@@ -13,6 +13,15 @@ foreach(main ${mains})
   target_link_libraries(${name} PRIVATE ${name}_steps quadrille::framework)
 
   add_executable(${name}_test ${folder}/${name}_test.cpp)
-  target_link_libraries(${name}_test PRIVATE ${name}_steps quadrille::testing GTest::gtest_main)
-  gtest_discover_tests(${name}_test)
+  target_link_libraries(${name}_test PRIVATE ${name}_steps quadrille::testing_postgres GTest::gtest_main)
+  gtest_discover_tests(${name}_test WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} DISCOVERY_TIMEOUT 60)
+  list(APPEND all_steps ${name}_steps)
 endforeach()
+
+# Tests in this folder can use all participants.
+file(GLOB saga_tests CONFIGURE_DEPENDS *_test.cpp)
+if(saga_tests)
+  add_executable(saga-tests ${saga_tests})
+  target_link_libraries(saga-tests PRIVATE ${all_steps} quadrille::testing GTest::gtest_main)
+  gtest_discover_tests(saga-tests DISCOVERY_TIMEOUT 60)
+endif()

@@ -6,7 +6,7 @@
 
 namespace @project@::@participant@ {
 
-/// What @participant@ knows of one instance, folded from its own events.
+/// The state of one aggregate, rebuilt from the events of @participant@.
 struct @Participant@ {
   std::string last;  ///< name of the newest event
 };

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "payment/payment.hpp"
+#include "quadrille/quadrille.hpp"
+#include "webshop/payment/v1/payment.quadrille.hpp"
+
+namespace webshop::payment {
+
+using quadrille::Step;
+
+class PaymentService final : public v1::PaymentSteps<Payment> {
+ public:
+  v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, const Payment& payment, Step& step) override;
+  v1::PaymentRefunded refund(const shipping::v1::ShipmentRefused& refused, const Payment& payment, Step& step) override;
+};
+
+}  // namespace webshop::payment

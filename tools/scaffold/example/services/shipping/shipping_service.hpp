@@ -1,0 +1,17 @@
+#pragma once
+
+#include "quadrille/quadrille.hpp"
+#include "shipping/shipping.hpp"
+#include "webshop/shipping/v1/shipping.quadrille.hpp"
+
+namespace webshop::shipping {
+
+using quadrille::Step;
+
+class ShippingService final : public v1::ShippingSteps<Shipping> {
+ public:
+  v1::ShipOutcome ship(const payment::v1::PaymentCharged& charged, const Shipping& shipping, Step& step) override;
+  v1::ShipmentRefused abandon(const order::v1::OrderExpired&, const Shipping& shipping, Step& step) override;
+};
+
+}  // namespace webshop::shipping
