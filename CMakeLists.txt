@@ -1,19 +1,31 @@
 cmake_minimum_required(VERSION 3.25)
 project(quadrille VERSION 0.1.0 LANGUAGES CXX DESCRIPTION "Event-sourced choreography for sagas over NATS JetStream and PostgreSQL")
 
+include(CMakeDependentOption)
+option(QUADRILLE_TOOLS "Build the command-line tool and the tracker" ${PROJECT_IS_TOP_LEVEL})
+cmake_dependent_option(QUADRILLE_SHOP "Build the example shop" ${PROJECT_IS_TOP_LEVEL} QUADRILLE_TOOLS OFF)
+cmake_dependent_option(QUADRILLE_TESTS "Build the tests and benchmarks" ${PROJECT_IS_TOP_LEVEL} QUADRILLE_SHOP OFF)
+
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/setup/cmake)
 include(QuadrilleBuild)
 include(QuadrilleContract)
 include(QuadrilleVersion)
 
-option(QUADRILLE_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Dev everyday)
-option(QUADRILLE_FAULT_POINTS "Let a process die where QUADRILLE_FAULT_POINT says: for tests, never in what ships" ${everyday})
+cmake_dependent_option(QUADRILLE_FAULT_POINTS "Crash at the point named by QUADRILLE_FAULT_POINT; for tests only"
+  ${everyday} PROJECT_IS_TOP_LEVEL OFF)
 
-add_subdirectory(contracts)
-add_subdirectory(framework)
-add_subdirectory(tools)
-add_subdirectory(services)
+# A parent project builds only the targets that it links or names.
+set(on_demand)
+if(NOT PROJECT_IS_TOP_LEVEL)
+  set(on_demand EXCLUDE_FROM_ALL)
+endif()
+add_subdirectory(contracts ${on_demand})
+add_subdirectory(framework ${on_demand})
+add_subdirectory(tools ${on_demand})
+if(QUADRILLE_SHOP)
+  add_subdirectory(services)
+endif()
 if(PROJECT_IS_TOP_LEVEL)
   include(QuadrilleInstall)
 endif()

@@ -4,6 +4,10 @@ set(QUADRILLE_CONTRACTS_DIR ${CMAKE_CURRENT_SOURCE_DIR} CACHE INTERNAL "Where qu
 quadrille_messages(quadrille_options PROTOS quadrille/v1/options.proto quadrille/v1/orchestration.proto quadrille/v1/registration.proto quadrille/v1/supervision_events.proto quadrille/control/v1/control.proto)
 add_library(quadrille::options ALIAS quadrille_options)
 
+if(NOT QUADRILLE_SHOP)
+  return()
+endif()
+
 set(shop_protos)
 foreach(participant order payment inventory shipping)
   list(APPEND shop_protos shop/${participant}/v1/${participant}_events.proto shop/${participant}/v1/${participant}.proto)

@@ -6,6 +6,7 @@ add_library(quadrille_api INTERFACE)
 add_library(quadrille::api ALIAS quadrille_api)
 target_include_directories(quadrille_api INTERFACE $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>)
 target_link_libraries(quadrille_api INTERFACE quadrille::options)
+target_compile_features(quadrille_api INTERFACE cxx_std_20)
 
 add_subdirectory(core)
 add_subdirectory(contract)

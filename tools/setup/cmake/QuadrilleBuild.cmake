@@ -8,16 +8,19 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
 # Dev: optimised enough to run sagas by the hundred, cheap enough to compile, asserts on.
-if(NOT CMAKE_CXX_FLAGS_DEV)  # project() has put an empty one into the cache
+if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_FLAGS_DEV)  # project() has put an empty one into the cache
   set(CMAKE_CXX_FLAGS_DEV "-O1 -g1" CACHE STRING "Flags of the Dev build type" FORCE)
 endif()
-if(NOT CMAKE_BUILD_TYPE)
+if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Dev CACHE STRING "" FORCE)
 endif()
 
 # With -DCMAKE_UNITY_BUILD=ON, as tools/test has it, the files of a target are compiled as one: less than half the time for a
 # whole build, more for a changed file. Two files of one target may not give the same name to two things then.
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+if(NOT PROJECT_IS_TOP_LEVEL AND NOT DEFINED CMAKE_UNITY_BUILD)
+  set(CMAKE_UNITY_BUILD ON)  # applies to this folder only
+endif()
 
 find_program(QUADRILLE_CCACHE ccache)
 if(QUADRILLE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
@@ -71,9 +74,11 @@ if(QUADRILLE_JEMALLOC)
   pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
   set(quadrille_allocator PkgConfig::jemalloc)
 endif()
-pkg_check_modules(yaml_cpp REQUIRED IMPORTED_TARGET yaml-cpp)
-pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
-pkg_check_modules(zlib REQUIRED IMPORTED_TARGET zlib)
+if(QUADRILLE_TOOLS)
+  pkg_check_modules(yaml_cpp REQUIRED IMPORTED_TARGET yaml-cpp)
+  pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
+  pkg_check_modules(zlib REQUIRED IMPORTED_TARGET zlib)
+endif()
 
 function(quadrille_warnings target)
   target_compile_options(${target} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
@@ -82,7 +87,8 @@ function(quadrille_warnings target)
                          -Wno-missing-field-initializers  # what a designated initializer leaves out has its default
                          $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>  # g++ 12 sees ghosts in moved optionals at -O2 and under sanitizers
                          $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>             # g++ 12 again, for "literal" + string (GCC bug 105329)
-                         $<$<CXX_COMPILER_ID:GNU>:-Werror>)  # another compiler's are told, and stop nothing
+                         # Warnings from another compiler or from a parent project's flags do not stop the build.
+                         $<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${PROJECT_IS_TOP_LEVEL}>>:-Werror>)
 endfunction()
 
 # quadrille_library(NAME SOURCES ... DEPS ... PRIVATE ... [INCLUDE dir]): static library quadrille_NAME, alias

@@ -12,6 +12,9 @@ set(quadrille_linked
   quadrille_api quadrille_options quadrille_core quadrille_version quadrille_manual quadrille_contract quadrille_jetstream quadrille_postgres quadrille_telemetry
   quadrille_http quadrille_orchestrator quadrille_memory quadrille_casefile quadrille_casefile_messages quadrille_runtime quadrille_testing quadrille_rerun
   quadrille_framework)
+list(APPEND quadrille_linked quadrille_testing_postgres quadrille_embedded quadrille_migrate quadrille_temporary quadrille_data)
+target_compile_definitions(quadrille_testing_postgres INTERFACE
+  $<INSTALL_INTERFACE:QUADRILLE_FRAMEWORK_MIGRATIONS="$<INSTALL_PREFIX>/${quadrille_share}/migrations/framework">)
 foreach(target ${quadrille_linked})
   string(REGEX REPLACE "^quadrille_" "" name ${target})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
@@ -46,13 +49,18 @@ file(RELATIVE_PATH quadrille_up /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 configure_file(${PROJECT_SOURCE_DIR}/tools/setup/cmake/quadrille.pc.in ${PROJECT_BINARY_DIR}/quadrille.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/quadrille.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
 
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/contracts/quadrille DESTINATION ${quadrille_share}/contracts COMPONENT tools)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/migrations/framework DESTINATION ${quadrille_share}/migrations COMPONENT tools)
+if(NOT QUADRILLE_TOOLS)
+  return()
+endif()
+
 install(TARGETS quadrille quadrille-tracker RUNTIME COMPONENT tools)
 install(FILES ${PROJECT_BINARY_DIR}/tools/cli/quadrille.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions
   RENAME quadrille COMPONENT tools)
 install(DIRECTORY ${PROJECT_BINARY_DIR}/tools/cli/man1 DESTINATION ${CMAKE_INSTALL_MANDIR} COMPONENT tools)
 install(FILES ${PROJECT_BINARY_DIR}/tools/cli/protoc-gen-quadrille.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT dev)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/contracts/quadrille DESTINATION ${quadrille_share}/contracts COMPONENT tools)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/migrations/framework DESTINATION ${quadrille_share}/migrations COMPONENT tools)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/scaffold/example DESTINATION ${quadrille_share} COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/scaffold/templates DESTINATION ${quadrille_share} COMPONENT tools)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/checker/examples/ DESTINATION ${quadrille_share}/rules COMPONENT tools)
 
@@ -80,5 +88,5 @@ set(CPACK_DEBIAN_TOOLS_PACKAGE_RECOMMENDS "nats-server, postgresql, graphviz")
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libquadrille-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
-  "quadrille (= ${PROJECT_VERSION}), protobuf-compiler, libprotobuf-dev, libnats-dev, libpq-dev, libspdlog-dev, prometheus-cpp-dev, libcli11-dev, nlohmann-json3-dev, libssl-dev, uuid-dev, libjemalloc-dev, pkg-config")
+  "quadrille (= ${PROJECT_VERSION}), protobuf-compiler, libprotobuf-dev, libnats-dev, libpq-dev, libpqxx-dev, libcpp-httplib-dev, zlib1g-dev, libbrotli-dev, libspdlog-dev, prometheus-cpp-dev, libcli11-dev, nlohmann-json3-dev, libssl-dev, uuid-dev, libjemalloc-dev, pkg-config")
 include(CPack)
