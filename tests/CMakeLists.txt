@@ -22,6 +22,7 @@ if(NOT QUADRILLE_SANITIZE)  # it builds projects as users do, who have none
   add_subdirectory(packaging)
 endif()
 add_subdirectory(docs)
+add_subdirectory(recipes)
 add_subdirectory(walkthrough)
 add_subdirectory(wire)
 add_subdirectory(compile_fail)

@@ -4,7 +4,6 @@
 
 namespace shop::payment {
 
-// [ten lines]
 v1::AuthorizeOutcome PaymentService::authorize(const order::v1::OrderPlaced& placed, const Payment& payment,
                                                quadrille::Step& step) {
   if (payment.stage != Stage::none) return step.already_recorded();  // voided before it was authorized, say
@@ -20,7 +19,6 @@ v1::AuthorizeOutcome PaymentService::authorize(const order::v1::OrderPlaced& pla
   authorized.set_quantity(placed.quantity());
   return outcome;
 }
-// [ten lines]
 
 v1::LapseOutcome PaymentService::lapse(const quadrille::v1::Timer&, const Payment& payment, quadrille::Step&) {
   v1::LapseOutcome outcome;

@@ -13,6 +13,7 @@
 #include <fstream>
 #include <regex>
 #include <set>
+#include <sstream>
 
 namespace quadrille {
 namespace {
@@ -41,12 +42,21 @@ TEST(Pages, HaveSnippetsOfFilesThatAreBuiltOrRun) {
 TEST(Pages, HaveCommandsThatRun) {
   std::size_t count = 0;
   for (const auto& block : blocks()) {
-    if (!block.is("sh") || block.is("running")) continue;
+    if (!block.is("sh") || block.is("running") || block.page == source / "README.md") continue;
     const auto answer = shell(block.text);
     EXPECT_EQ(answer.exit_code, block.is("fails") ? 1 : 0) << block.page << "\n" << block.text << answer.output;
     ++count;
   }
   EXPECT_GT(count, 0U);
+}
+
+TEST(Readme, HasOnlyCommandsFromTheQuickStart) {
+  const auto tested = content(pages() / "quickstart.md");
+  for (const auto& block : blocks()) {
+    if (block.page != source / "README.md" || !block.is("sh") || block.text.starts_with("tools/demo")) continue;
+    std::istringstream lines(block.text);
+    for (std::string line; std::getline(lines, line);) EXPECT_NE(tested.find(line), std::string::npos) << line;
+  }
 }
 
 bool has_anchor(const fs::path& page, const std::string& anchor) {

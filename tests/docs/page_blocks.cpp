@@ -56,7 +56,9 @@ std::vector<Block> blocks() {
   for (const auto& entry : fs::directory_iterator(pages()))
     if (entry.path().extension() == ".md") files.insert(entry.path());
   // tests/packaging, tests/walkthrough and tests/checker run these pages.
-  for (const auto* name : {"tutorial.md", "debugging.md", "adopting.md"}) files.erase(pages() / name);
+  for (const auto* name : {"quickstart.md", "insert-a-step.md", "tutorial.md", "debugging.md", "adopting.md"})
+    files.erase(pages() / name);
+  files.insert(root() / "README.md");
   for (const auto& page : files) {
     std::ifstream stream(page);
     std::string file;

@@ -2,3 +2,28 @@ quadrille_test(packaging_test SOURCES checks_test.cpp setup_test.cpp tutorial_te
 target_compile_definitions(packaging_test PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" QUADRILLE_BUILD_DIR="${PROJECT_BINARY_DIR}")
 # What is installed has to be built.
 add_dependencies(packaging_test quadrille quadrille-completion quadrille-manual quadrille-tracker protoc-gen-quadrille quadrille_framework quadrille_testing quadrille_rerun shop-demo)
+add_dependencies(packaging_test quadrille_testing_postgres library-headers)
+
+quadrille_test(first_use_test SOURCES first_use_test.cpp DEPS quadrille::embedded LABELS integration TIMEOUT 300)
+add_dependencies(first_use_test quadrille quadrille-tracker webshop)
+
+# The projects that these tests build share one precompiled header. It has only third-party headers, so it cannot hide a
+# header that is missing from the installation.
+set(headers ${CMAKE_CURRENT_BINARY_DIR}/library_headers.hpp)
+file(CONFIGURE OUTPUT ${headers} CONTENT [[
+#if __cplusplus >= 202002L
+#include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/wire_format.h>
+#include <gtest/gtest.h>
+#endif
+]])
+add_custom_command(OUTPUT ${headers}.gch
+  COMMAND ${CMAKE_CXX_COMPILER} -std=gnu++20 -DGTEST_HAS_PTHREAD=1 -MD -MF ${headers}.d -MT ${headers}.gch -x c++-header ${headers} -o ${headers}.gch
+  DEPENDS ${headers} DEPFILE ${headers}.d VERBATIM)
+add_custom_target(library-headers DEPENDS ${headers}.gch)
+set(project_flags "-DGTEST_HAS_PTHREAD=1 -include ${headers} -fuse-ld=mold")
+target_compile_definitions(packaging_test PRIVATE QUADRILLE_PROJECT_FLAGS="${project_flags}")
+
+add_test(NAME QuickStart.RunsChangesRepairsAndExtendsTheExample COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/quickstart ${PROJECT_BINARY_DIR})
+set_tests_properties(QuickStart.RunsChangesRepairsAndExtendsTheExample PROPERTIES LABELS integration TIMEOUT 1800 COST 200
+  ENVIRONMENT "CXXFLAGS=${project_flags};QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")

@@ -61,20 +61,19 @@ class Installed : public ::testing::Test {
     return {{"PATH", (prefix_ / "bin").string() + ":" + std::getenv("PATH")},
             {"CMAKE_PREFIX_PATH", prefix_.string()},
             {"PKG_CONFIG_PATH", (prefix_ / "lib" / "pkgconfig").string()},
-            {"DESK", desk_},
-            {"TRACKER", tracker_},
-            {"NATS", nats_},
-            {"BOARD", board_}};
+            {"CXXFLAGS", QUADRILLE_PROJECT_FLAGS}};
   }
   /// As a person's terminal would, staying in the folder that it went to.
   Answer shell(const std::string& script) {
     const auto number = std::to_string(++count_);
     const auto output = folder_.path() / ("output-" + number);
     const auto where = folder_.path() / ("where-" + number);
-    embedded::ChildProcess child({.arguments = {"bash", "-c", "set -e\n" + script + "\npwd > " + where.string()},
-                                  .environment = environment(),
-                                  .output = output,
-                                  .directory = here_});
+    embedded::ChildProcess child(
+        {.arguments = {"bash", "-c",
+                       "set -e\n[ ! -e .dev/env ] || . .dev/env\n" + script + "\npwd > " + where.string()},
+         .environment = environment(),
+         .output = output,
+         .directory = here_});
     const auto code = child.wait(std::chrono::minutes(4)).value_or(-1);
     if (code == 0) here_ = content(where).substr(0, content(where).find('\n'));
     return {code, content(output)};
@@ -90,15 +89,6 @@ class Installed : public ::testing::Test {
     ASSERT_TRUE(
         embedded::await([&] { return content(output).find("Ctrl-C") != std::string::npos; }, std::chrono::seconds(60)))
         << content(output);
-    const auto said = content(output);
-    const auto find = [&](const std::string& pattern) {
-      std::smatch match;
-      return std::regex_search(said, match, std::regex(pattern)) ? match[1].str() : "";
-    };
-    desk_ = find(R"((http://[0-9.:]+)  \(desk\))");
-    tracker_ = find(R"((http://[0-9.:]+)  \(tracker\))");
-    nats_ = find("(nats://[0-9.:]+)");
-    board_ = find("(host=[0-9.]+ port=[0-9]+ dbname=board .*)");
   }
   void stop() {
     terminal_->signal(SIGINT);
@@ -107,7 +97,7 @@ class Installed : public ::testing::Test {
   bool await_ends(std::size_t sagas) {
     return embedded::await(
         [&] {
-          const auto list = shell("quadrille saga list --format json --tracker $TRACKER || true").output;
+          const auto list = shell("quadrille saga list --format json || true").output;
           return std::distance(std::sregex_iterator(list.begin(), list.end(), ended_), std::sregex_iterator()) ==
                  static_cast<std::ptrdiff_t>(sagas);
         },
@@ -118,7 +108,6 @@ class Installed : public ::testing::Test {
   embedded::TemporaryFolder folder_;
   fs::path prefix_ = folder_.path() / "prefix";
   fs::path here_ = folder_.path();
-  std::string desk_, tracker_, nats_, board_;
   std::optional<embedded::ChildProcess> terminal_;
   int count_ = 0;
 };
@@ -133,7 +122,7 @@ TEST_F(Installed, IsEnoughToFollowTheTutorial) {
       continue;
     }
     const bool looks_at_ends = script.starts_with("quadrille saga list");
-    ASSERT_TRUE(!looks_at_ends || await_ends(2)) << shell("quadrille saga list --tracker $TRACKER || true").output;
+    ASSERT_TRUE(!looks_at_ends || await_ends(2)) << shell("quadrille saga list || true").output;
     const auto answer = shell(script);
     ASSERT_EQ(answer.exit_code, how == "fails" ? 1 : 0) << script << "\n" << answer.output;
     all += answer.output;
@@ -236,7 +225,7 @@ TEST_F(Installed, BeginsAProjectWhoseTestsPassAndRefusesToGarbleOne) {
   EXPECT_THAT(made.output, HasSubstr("0 errors, 0 warnings"));
   EXPECT_THAT(made.output, HasSubstr("100% tests passed"));
   EXPECT_THAT(made.output, HasSubstr("oven_test.cpp: 6 tests"));
-  EXPECT_THAT(made.output, HasSubstr("Every branch is taken, or its test is begun already."));
+  EXPECT_THAT(made.output, HasSubstr("Every branch is covered or has a test skeleton."));
   EXPECT_THAT(made.output, testing::ContainsRegex("oven.Open says OvenOpened +success +[1-9]"));
   EXPECT_THAT(made.output, testing::ContainsRegex("oven.Watch says OvenLost +failure +no test"));
   EXPECT_THAT(shell("ar t build/services/liboven_steps.a").output, HasSubstr("domain.cpp.o"));
@@ -251,7 +240,7 @@ TEST_F(Installed, BeginsAProjectWhoseTestsPassAndRefusesToGarbleOne) {
            {"step stove.Open --command Again --says Opened", "there is no participant 'stove'"},
            {"step oven.Cool --on OvenBurnt --says Cooled", "declares no event OvenBurnt"},
            {"step oven.Cool --says Cooled", "exactly one of the three"},
-           {"step oven.Cool --on OvenClosed", "--says is missing"},
+           {"step oven.Cool --on OvenClosed", "--emits is missing"},
            {"step oven.Cool --after 5m --armed-by Bake --says Cooled", "declares no step Bake"},
            {"step oven.Cool --command Cool --field degrees:int --says Cooled", "there is no type int"},
            {"event oven.Baked --field loaves", "is not NAME:TYPE"},
@@ -259,7 +248,7 @@ TEST_F(Installed, BeginsAProjectWhoseTestsPassAndRefusesToGarbleOne) {
            {"event oven.baked", "an upper-case letter first"},
            {"participant bakery", "choose another name"},
            {"participant register", "choose another name"},
-           {"participant oven", "is there already"}}) {
+           {"participant oven", "already exists"}}) {
     const auto before = shell("find . -type f -newer CMakeLists.txt | xargs md5sum | md5sum").output;
     const auto refused = shell("quadrille new " + command);
     EXPECT_EQ(refused.exit_code, 2) << command;

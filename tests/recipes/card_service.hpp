@@ -1,0 +1,43 @@
+#pragma once
+
+#include "payment/payment_service.hpp"
+#include "recipes/provider.hpp"
+
+namespace webshop::payment {
+
+using recipes::post;
+
+/// The example's payment participant with a card provider in place of prepaid accounts.
+struct CardService final : v1::PaymentSteps<Payment> {
+  std::string url;  ///< of the provider
+
+  v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, const Payment& payment, Step& step) override {
+    if (payment.decided()) return step.already_recorded();
+    const httplib::Params form{{"account", order.account()}, {"cents", std::to_string(order.cents())}};
+    const auto call = [&](const std::string& key) { return post(url, "/charges", key, form, 402).status != 402; };
+    v1::ChargeOutcome outcome;
+    if (step.outside<v1::ChargeOutcome>(call, [](const auto& recorded) { return recorded.has_charged(); })) {
+      outcome.mutable_charged()->set_item(order.item());
+      outcome.mutable_charged()->set_cents(order.cents());
+    } else {
+      outcome.mutable_declined();
+    }
+    return outcome;
+  }
+
+  v1::PaymentRefunded refund(const shipping::v1::ShipmentRefused& refused, const Payment& payment,
+                             Step& step) override {
+    if (payment.payment_refunded) return step.already_recorded();
+    // Cancel even if no charge is recorded, because its response may have been lost.
+    const auto call = [&](const std::string& key) {
+      post(url, "/cancellations", key, {{"charge", quadrille::key_of_call(step, "Charge")}});
+    };
+    step.outside<v1::PaymentRefunded>(call, [](const auto&) {});
+    v1::PaymentRefunded refunded;
+    refunded.set_cents(payment.cents);
+    refunded.set_reason(refused.reason());
+    return refunded;
+  }
+};
+
+}  // namespace webshop::payment

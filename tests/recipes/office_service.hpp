@@ -1,0 +1,40 @@
+#pragma once
+
+#include "office/v1/office.quadrille.hpp"
+#include "recipes/provider.hpp"
+
+namespace recipes {
+
+using office::v1::MailSent;
+using office::v1::RecordSaleOutcome;
+using quadrille::Step;
+using webshop::order::v1::OrderPlaced;
+using webshop::payment::v1::PaymentCharged;
+
+struct Office {
+  bool mail_sent = false;
+  void apply(const MailSent&) { mail_sent = true; }
+};
+
+struct OfficeService final : office::v1::OfficeSteps<Office> {
+  std::string url;  ///< of the mail provider
+
+  MailSent send_mail(const OrderPlaced& order, const Office& office, Step& step) override {
+    if (office.mail_sent) return step.already_recorded();
+    const httplib::Params mail{{"to", order.account()}, {"subject", "We received order " + order.order_id()}};
+    const auto send = [&](const std::string& key) { return post(url, "/mails", key, mail).body; };
+    MailSent sent;
+    sent.set_mail_id(step.outside<MailSent>(send, [](const MailSent& recorded) { return recorded.mail_id(); }));
+    return sent;
+  }
+
+  RecordSaleOutcome record_sale(const PaymentCharged& charged, const Office&, Step& step) override {
+    const std::vector<std::string> values{charged.order_id(), std::to_string(charged.cents())};
+    step.sql("INSERT INTO sales (order_id, cents) VALUES ($1, $2) ON CONFLICT DO NOTHING", values);
+    RecordSaleOutcome outcome;
+    outcome.mutable_nothing();
+    return outcome;
+  }
+};
+
+}  // namespace recipes
