@@ -32,6 +32,20 @@ function readCommands(build) {
 }
 
 /**
+ * Whether an include refers to a header. If several headers match the name, it must be the nearest to the includer.
+ * @param {string} includer
+ * @param {string} name
+ * @param {string} header
+ * @param {Iterable<string>} files
+ */
+function refersTo(includer, name, header, files) {
+  if (!header.endsWith(`/${name}`)) return false;
+  /** @param {string} file */
+  const distance = file => path.relative(includer, file).split('/').length;
+  return ![...files].some(other => other.endsWith(`/${name}`) && distance(other) < distance(header));
+}
+
+/**
  * A header borrows the command of the first source that includes it, directly or through other headers.
  * @param {string} file
  * @param {Map<string, CompileCommand>} commands
@@ -43,7 +57,7 @@ function commandFor(file, commands, includes) {
     const command = commands.get(candidate);
     if (command) return command;
     for (const [includer, names] of includes) {
-      const matches = names.some(name => name.includes('/') ? candidate.endsWith(`/${name}`)
+      const matches = names.some(name => name.includes('/') ? refersTo(includer, name, candidate, includes.keys())
                                                             : candidate === path.resolve(includer, '..', name));
       if (matches) candidates.add(includer);
     }
