@@ -8,20 +8,15 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <thread>
 
 namespace quadrille::postgres {
 namespace {
 
 constexpr const char* doing = "read all events";
-constexpr const char* newest_event =
-    "SELECT coalesce((SELECT tx FROM quadrille.events ORDER BY tx DESC LIMIT 1), '0'::xid8)";
-// Below the horizon, as every reader of all events: what commits late is not passed (event_log.cpp).
 constexpr const char* copy =
     "COPY (SELECT id, type, source, subject, category, key, version, saga_id, causation_id, hops, contract, "
-    "traceparent, recorded_at, attempt, payload FROM quadrille.events WHERE tx < "
-    "pg_snapshot_xmin(pg_current_snapshot()) ORDER BY tx, position) TO STDOUT (FORMAT binary)";
-// The index in commit order is nearly the order on disk, so walking it is much cheaper than sorting everything, which
+    "traceparent, recorded_at, attempt, payload FROM quadrille.events ORDER BY position) TO STDOUT (FORMAT binary)";
+// Position order is nearly the order on disk, so walking it is much cheaper than sorting everything, which
 // the planner prefers: it does not know that nothing is ever deleted or updated.
 constexpr const char* walk_the_index = "SET LOCAL enable_sort = off; SET LOCAL idle_in_transaction_session_timeout = 0";
 constexpr std::uint16_t columns = 15;
@@ -84,30 +79,12 @@ void read(ByteReader& row, Event& event) {
   field(row, event.payload);
 }
 
-/// Until nothing older runs than what is committed now: the copy would leave that out without a word.
-void wait_for_older_transactions(PlainConnection& connection, std::chrono::milliseconds patience) {
-  const auto newest = connection.run(newest_event, doing, PGRES_TUPLES_OK);
-  const auto is_below_horizon =
-      std::string("SELECT pg_snapshot_xmin(pg_current_snapshot()) > '") + PQgetvalue(newest.get(), 0, 0) + "'::xid8";
-  const auto end = std::chrono::steady_clock::now() + patience;
-  while (std::string_view(PQgetvalue(connection.run(is_below_horizon, doing, PGRES_TUPLES_OK).get(), 0, 0)) != "t") {
-    if (std::chrono::steady_clock::now() >= end)
-      throw Error(Disposition::retry,
-                  "PostgreSQL, read all events: a transaction that began before the newest events is still open, and "
-                  "may have more of them. Try again when it has ended; SELECT pid, application_name, xact_start FROM "
-                  "pg_stat_activity WHERE backend_xid IS NOT NULL ORDER BY age(backend_xid) DESC names it first");
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
-}
-
 }  // namespace
 
-void copy_events(const PostgresSettings& settings, const std::function<void(const Event&)>& take,
-                 std::chrono::milliseconds patience) {
+void copy_events(const PostgresSettings& settings, const std::function<void(const Event&)>& take) {
   auto reading = settings;
   reading.reads_only = true;
   PlainConnection connection(reading);  // it takes as long as there are events
-  wait_for_older_transactions(connection, patience);
   connection.begin();
   connection.run(walk_the_index, doing);
   connection.run(copy, doing, PGRES_COPY_OUT);

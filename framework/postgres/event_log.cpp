@@ -59,12 +59,14 @@ constexpr Statement append_or_fail{"append events at last",
                                    "SELECT p.position, " TIME_OF_TRANSACTION
                                    " FROM unnest(quadrille.append_or_fail(" COLUMNS_OF_EVENTS ")) AS p (position)"};
 
+constexpr Statement find_settled{"find the settled position", "SELECT quadrille.settled_position()",
+                                 Statement::Effect::reads};
+
 constexpr Statement read_events{
     "read all events",
     "SELECT " EVENT_COLUMNS
-    ", e.tx, e.position FROM quadrille.events e "
-    "WHERE (e.tx, e.position) > ($1::xid8, $2::bigint) AND e.tx < pg_snapshot_xmin(pg_current_snapshot()) "
-    "ORDER BY e.tx, e.position LIMIT $3::bigint",
+    ", e.position FROM quadrille.events e WHERE e.position > $1::bigint AND e.position <= $2::bigint "
+    "ORDER BY e.position LIMIT $3::bigint",
     Statement::Effect::reads};
 
 // Ids that are no UUIDs are nobody's here, and no error.
@@ -234,12 +236,11 @@ std::vector<EventLog::Place> PostgresEventLog::find(std::span<const std::string>
 }
 
 std::vector<std::pair<EventLog::Position, Event>> PostgresEventLog::read_all(Position after, std::size_t limit) {
-  const auto rows = session_.run(
-      read_events, {std::to_string(after.transaction), std::to_string(after.position), std::to_string(limit)});
+  const auto settled = session_.run(find_settled).text(0, 0);  // before the snapshot of the next statement
+  const auto rows = session_.run(read_events, {std::to_string(after.position), settled, std::to_string(limit)});
   std::vector<std::pair<Position, Event>> events;
   for (std::size_t i = 0; i < rows.size(); ++i)
-    events.emplace_back(Position{rows.count(i, event_column_count), rows.count(i, event_column_count + 1)},
-                        to_event(rows, i));
+    events.emplace_back(Position{.position = rows.count(i, event_column_count)}, to_event(rows, i));
   return events;
 }
 

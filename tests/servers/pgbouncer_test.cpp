@@ -60,8 +60,7 @@ TEST_F(Pooler, StoreLeavesNoSessionState) {
     const auto store = postgres::connect(settings);
     EXPECT_EQ(store->begin()->sql("SHOW statement_timeout", {}).at(0).at(0), "30s");
     for (int poll = 0; poll < 3; ++poll) EXPECT_TRUE(store->await_ring(60s));
-    postgres::copy_events(
-        settings, [](const Event&) {}, 60s);
+    postgres::copy_events(settings, [](const Event&) {});
     EXPECT_EQ(sql(settings.url, leftovers), "");
   }
 }
