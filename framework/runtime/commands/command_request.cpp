@@ -21,12 +21,13 @@ bool is_short_ascii(const std::string& name) {
          std::ranges::all_of(name, [](char c) { return c >= 0x20 && c < 0x7f; });
 }
 
-/// The content of an RFC 8941 string, without its parameters. Any other value is a key as it stands.
+/// The content of an RFC 8941 string, without its parameters. Empty for a list. Any other value is a key as it stands.
 std::string unquote_idempotency_key(const std::string& value) {
   if (!value.starts_with('"')) return value;
   std::string key;
   for (std::size_t at = 1; at < value.size(); ++at) {
     if (value[at] == '"') {
+      if (value[at + 1] == ',') return "";  // a list, or the header was sent twice
       const bool ends = at + 1 == value.size() || value[at + 1] == ';';
       // Content that is itself quoted would collide with the legacy form of another key.
       return ends && !key.starts_with('"') ? key : value;

@@ -4,6 +4,7 @@
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/commands/command_request.hpp"
+#include "runtime/commands/idempotency_policy.hpp"
 #include "runtime/steps/personal_text.hpp"
 
 #include <google/protobuf/util/json_util.h>
@@ -59,9 +60,10 @@ void EdgeService::serve(http::HttpServer& server) {
     static_cast<void>(part_.step(route.step));  // a wrong name stops the start, not the first request
     server.post(route.path, [this, &route](const Request& request) {
       return in_turn(command_places_, std::chrono::seconds(2),
-                     [&](MessagePtr& asked) { return command(route, request, asked); });
+                     [&](MessagePtr& asked) { return with_policy_link(command(route, request, asked)); });
     });
   }
+  server.get(idempotency_policy_path, [](const Request&) { return idempotency_policy(); });
   for (const auto& route : edge_.views())
     server.get_below(route.path, [this, &route](const Request& request) {
       return in_turn(view_places_, std::chrono::seconds(10), [&](MessagePtr&) { return view(route, request); });
