@@ -51,6 +51,19 @@ groups:
           description: >-
             Money or stock is set aside for sagas that should have ended. The log of {{ $labels.participant }} names the sagas once an
             hour; `quadrille replay --saga ID` shows where each stopped, `quadrille parked list` whether its timer step is stuck.
+  - name: health
+    interval: 5s
+    rules:
+      - alert: HealthCheckFails
+        expr: >-
+          max by (participant, check) (health_check_failing{check!~"broker|database|leases|steps"}
+          or min_over_time(health_check_failing{check=~"broker|database"}[15s])) == 1
+        for: 0s  # the participant has waited already
+        labels: {severity: critical}
+        annotations:
+          summary: "the {{ $labels.check }} check of {{ $labels.participant }} fails"
+          description: >-
+            `quadrille status` and /ready give the cause. For the checks topology and stream, run `quadrille recover`.
   - name: participants
     rules:
       - alert: ParticipantSilent

@@ -23,6 +23,16 @@ tests:
       - expr: ALERTS{alertname="SagaRunsLong", alertstate="firing"}
         eval_time: 25m
         exp_samples: [{labels: 'ALERTS{alertname="SagaRunsLong", alertstate="firing", severity="warning", saga="checkout"}', value: 1}]
+  - name: HealthCheckFails
+    interval: 1m
+    input_series:
+      - {series: 'health_check_failing{participant="payment", check="outbox"}', values: 0x10 1x20}
+      - {series: 'health_check_failing{participant="payment", check="timers"}', values: 0x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="HealthCheckFails", alertstate="firing"}', eval_time: 10m, exp_samples: []}
+      - expr: ALERTS{alertname="HealthCheckFails", alertstate="firing"}
+        eval_time: 11m
+        exp_samples: [{labels: 'ALERTS{alertname="HealthCheckFails", alertstate="firing", severity="critical", participant="payment", check="outbox"}', value: 1}]
   - name: StepHangs
     interval: 1m
     input_series:

@@ -20,6 +20,7 @@ quadrille_library(runtime
     control/control_messages.cpp
     control/database_probe.cpp
     control/desk.cpp
+    control/health_monitor.cpp
     control/questions.cpp
     control/registrar.cpp
     control/vitals.cpp

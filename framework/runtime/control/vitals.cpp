@@ -25,6 +25,16 @@ Response answer(Vitals::State state, const std::string& status) {
   return response;
 }
 
+std::string health_series(const Vitals::State& state, const std::string& participant) {
+  std::string text =
+      "# HELP health_check_failing 1 while a health check fails; /ready gives the cause.\n# TYPE health_check_failing "
+      "gauge\n";
+  for (const auto& [check, reason] : state.reasons)
+    text += "health_check_failing{participant=\"" + participant + "\",check=\"" + check + "\"} " +
+            (reason == "ok" ? "0\n" : "1\n");
+  return text;
+}
+
 std::string database_state(Store& store) {
   try {
     static_cast<void>(store.begin()->outbox().oldest(1));
@@ -48,20 +58,6 @@ Vitals::State Vitals::live() const {
   return {silent.empty(), {{"loops", silent.empty() ? "ok" : silent}}};
 }
 
-Vitals::State Vitals::ready(const std::string& database) const {
-  std::map<std::string, std::string> reasons{
-      {"database", database},
-      {"broker", broker_.connected() ? "ok" : "the broker is away; what is accepted is published when it is back"},
-      {"topology", "ok"},
-      {"leases", leases_.current() ? "ok" : "leases could not be renewed in time"}};
-  const auto health = engine_ == nullptr ? Engine::Health{} : engine_->health();
-  reasons["transactions"] = health.failing.empty() ? "ok" : "no step can commit: " + health.failing;
-  bool good = true;
-  for (const auto& [what, state] : reasons) good = good && state == "ok";
-  reasons["steps"] = health.hanging.empty() ? "ok" : health.hanging;  // other sagas go on, so it stays ready
-  return {good, std::move(reasons)};
-}
-
 Response Vitals::metrics() const {
   std::uint32_t lanes = 0;
   for (std::uint32_t lane = 0; lane < Layout::max_partitions; ++lane) lanes += leases_.held(lane_lease(lane)) ? 1 : 0;
@@ -69,7 +65,10 @@ Response Vitals::metrics() const {
   instruments_.metrics.set(telemetry::Gauge::relay_leader, leases_.held(Relay::lease_name) ? 1 : 0);
   instruments_.metrics.set(telemetry::Gauge::broker_connected, broker_.connected() ? 1 : 0);
   instruments_.metrics.set(telemetry::Gauge::leases_current, leases_.current() ? 1 : 0);
-  return {200, instruments_.metrics.text(), "text/plain; version=0.0.4; charset=utf-8", {}};
+  return {200,
+          instruments_.metrics.text() + health_series(health_.readiness(), participant_),
+          "text/plain; version=0.0.4; charset=utf-8",
+          {}};
 }
 
 }  // namespace quadrille::runtime

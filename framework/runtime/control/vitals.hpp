@@ -3,6 +3,7 @@
 #include "core/broker.hpp"
 #include "core/store.hpp"
 #include "http/http_server.hpp"
+#include "runtime/control/health_monitor.hpp"
 #include "runtime/leases/lease_keeper.hpp"
 #include "telemetry/instruments.hpp"
 
@@ -11,27 +12,28 @@
 
 namespace quadrille::runtime {
 
-class Engine;
-
 /// What an operator and a supervisor ask a running instance: /live, /ready and /metrics. Thread-safe.
 class Vitals {
  public:
-  /// The topology has been verified before this is made: a service does not start otherwise.
   Vitals(Store& store, const Broker& broker, const LeaseKeeper& leases, telemetry::Instruments& instruments,
-         const Engine* engine = nullptr)
-      : store_(store), broker_(broker), leases_(leases), instruments_(instruments), engine_(engine) {}
+         const Engine* engine = nullptr, std::string participant = "")
+      : store_(store),
+        broker_(broker),
+        leases_(leases),
+        instruments_(instruments),
+        participant_(std::move(participant)),
+        health_(store, broker, leases, instruments.heartbeats, engine) {}
 
   /// The server does not outlive this object.
   void serve(http::HttpServer& server);
 
-  struct State {
-    bool good = false;
-    std::map<std::string, std::string> reasons;  ///< by what is looked at: "ok", or why not
-  };
+  [[nodiscard]] HealthMonitor& health() { return health_; }
+
+  using State = HealthMonitor::Verdict;
   /// Not when a loop hangs: nothing but a restart helps.
   [[nodiscard]] State live() const;
   /// Not when something it needs is away: it goes on by itself when that is back. `database`: "ok", or why not.
-  [[nodiscard]] State ready(const std::string& database) const;
+  [[nodiscard]] State ready(const std::string& database) const { return health_.readiness(database); }
 
  private:
   [[nodiscard]] http::Response metrics() const;
@@ -40,7 +42,8 @@ class Vitals {
   const Broker& broker_;
   const LeaseKeeper& leases_;
   telemetry::Instruments& instruments_;
-  const Engine* const engine_;
+  const std::string participant_;
+  HealthMonitor health_;
 };
 
 }  // namespace quadrille::runtime

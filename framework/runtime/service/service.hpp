@@ -36,6 +36,9 @@ class Service {
   /// Where /live, /ready and /metrics are: beside the edge, or on a server of their own.
   [[nodiscard]] int metrics_port() const { return metrics_port_; }
 
+  [[nodiscard]] HealthMonitor& health() { return vitals_->health(); }
+  [[nodiscard]] bool runs_relay() { return loops_->leases().held(Relay::lease_name).has_value(); }
+
  private:
   void open_servers();
 

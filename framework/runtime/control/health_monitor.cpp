@@ -1,0 +1,106 @@
+#include "runtime/control/health_monitor.hpp"
+
+#include "core/redact.hpp"
+#include "core/time_text.hpp"
+#include "runtime/engine/engine.hpp"
+
+#include <array>
+
+namespace quadrille::runtime {
+namespace {
+
+struct HealthCheck {
+  const char* name;
+  bool decides_readiness;  ///< false if the instance can still take new sagas to their end
+};
+
+constexpr std::array<HealthCheck, 11> health_checks{{{"database", true},
+                                                     {"broker", true},
+                                                     {"topology", true},
+                                                     {"leases", true},
+                                                     {"transactions", true},
+                                                     {"outbox", true},
+                                                     {"relay", true},
+                                                     {"steps", false},
+                                                     {"timers", false},
+                                                     {"slot", false},
+                                                     {"stream", false}}};
+
+}  // namespace
+
+bool StallDetector::stalled(const std::string& value) {
+  const auto now = std::chrono::steady_clock::now();
+  if (std::exchange(value_, value) != value) since_ = now;
+  return !value.empty() && now - since_ >= patience;
+}
+
+HealthMonitor::HealthMonitor(Store& store, const Broker& broker, const LeaseKeeper& leases,
+                             const telemetry::Heartbeats& heartbeats, const Engine* engine)
+    : store_(store),
+      broker_(broker),
+      leases_(leases),
+      heartbeats_(heartbeats),
+      engine_(engine),
+      thread_([this](const std::stop_token& stopping) { run(stopping); }) {}
+
+void HealthMonitor::report(const std::string& check, const std::string& cause) {
+  const std::scoped_lock lock(mutex_);
+  causes_[check] = without_password(cause);
+}
+
+HealthMonitor::Verdict HealthMonitor::readiness(const std::string& database) const {
+  auto causes = [this] {
+    const std::scoped_lock lock(mutex_);
+    return causes_;
+  }();
+  if (!database.empty()) causes["database"] = database;
+  if (!broker_.connected()) causes["broker"] = "NATS is unreachable; events wait in the outbox";
+  if (!leases_.current()) causes["leases"] = "leases could not be renewed in time";
+  const auto engine = engine_ == nullptr ? Engine::Health{} : engine_->health();
+  if (!engine.failing.empty()) causes["transactions"] = "no step can commit: " + engine.failing;
+  causes["steps"] = engine.hanging;
+  constexpr std::chrono::seconds longest_relay_round{17};  // a publish timeout and a retry delay
+  for (const auto& silent : heartbeats_.silent_for(longest_relay_round))
+    if (silent.find("relay") != std::string::npos)
+      causes["relay"] = "the relay is blocked; look for lock waits in pg_stat_activity";
+  Verdict verdict{.good = true};
+  for (const auto& [name, decides_readiness] : health_checks) {
+    const auto& reason = verdict.reasons[name] = causes[name].empty() ? "ok" : causes[name];
+    if (decides_readiness && reason != "ok") verdict.good = false;
+  }
+  return verdict;
+}
+
+void HealthMonitor::run(const std::stop_token& stopping) {
+  std::mutex idle;
+  std::condition_variable_any timer;
+  std::unique_lock lock(idle);
+  while (!timer.wait_for(lock, stopping, std::chrono::seconds(1), [&] { return stopping.stop_requested(); })) {
+    try {
+      sample();
+      report("database", "");
+    } catch (const std::exception& error) {
+      report("database", error.what());
+      outbox_ = timers_ = {};
+    }
+  }
+}
+
+void HealthMonitor::sample() {
+  const auto now = store_.now();
+  const auto transaction = store_.begin();
+  // A backlog that drains is healthy, so these checks watch its head and not its age.
+  const auto oldest = transaction->outbox().backlog(1).oldest;
+  const auto recorded = oldest && broker_.connected() ? to_rfc3339(*oldest) : "";
+  report("outbox", outbox_.stalled(recorded) ? "the event recorded at " + recorded +
+                                                   " cannot be published; check the relay, the stream's limits and "
+                                                   "the disk of NATS"
+                                             : "");
+  const auto next = transaction->deadlines().backlog(1).oldest;
+  const auto due = next && *next < now ? to_rfc3339(*next) : "";
+  report("timers", timers_.stalled(due) ? "a timer is overdue since " + due +
+                                              "; its step or key is blocked, or no running version has the step"
+                                        : "");
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,62 @@
+#pragma once
+
+#include "core/broker.hpp"
+#include "core/store.hpp"
+#include "runtime/leases/lease_keeper.hpp"
+#include "telemetry/heartbeats.hpp"
+
+#include <condition_variable>
+#include <mutex>
+#include <thread>
+
+namespace quadrille::runtime {
+
+class Engine;
+
+/// Notices that a measurement has kept one value for too long.
+class StallDetector {
+ public:
+  /// Longer than the longest retry delay and the default lease time.
+  static constexpr std::chrono::seconds patience{15};
+
+  /// An empty `value` means that nothing is waiting.
+  [[nodiscard]] bool stalled(const std::string& value);
+
+ private:
+  std::string value_;
+  std::chrono::steady_clock::time_point since_;
+};
+
+/// Decides whether an instance is healthy. /ready, /metrics, `quadrille status` and the console all show its verdict.
+/// Thread-safe.
+class HealthMonitor {
+ public:
+  HealthMonitor(Store& store, const Broker& broker, const LeaseKeeper& leases, const telemetry::Heartbeats& heartbeats,
+                const Engine* engine);
+
+  struct Verdict {
+    bool good = false;
+    std::map<std::string, std::string> reasons;  ///< by check: "ok", or the cause
+  };
+  /// `database` is the result of the caller's own probe. Without it, the last sample counts.
+  [[nodiscard]] Verdict readiness(const std::string& database = "") const;
+  /// Takes the result of a check that needs an adapter. An empty cause means that it passed.
+  void report(const std::string& check, const std::string& cause);
+
+ private:
+  void run(const std::stop_token& stopping);
+  void sample();
+
+  Store& store_;
+  const Broker& broker_;
+  const LeaseKeeper& leases_;
+  const telemetry::Heartbeats& heartbeats_;
+  const Engine* const engine_;
+  StallDetector outbox_;
+  StallDetector timers_;
+  mutable std::mutex mutex_;
+  std::map<std::string, std::string> causes_;
+  std::jthread thread_;
+};
+
+}  // namespace quadrille::runtime
