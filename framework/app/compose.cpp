@@ -1,4 +1,6 @@
 // The one place where ports meet adapters.
+#include "app/recovery/guard.hpp"
+#include "app/recovery/restore_effects.hpp"
 #include "core/stop_signals.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "postgres/postgres_store.hpp"
@@ -142,9 +144,11 @@ int serve(Participant& participant, const Edge& edge, const runtime::Settings& s
   std::atomic<bool> closed = false;
   nats.closed = [&closed] { closed = true; };
   const auto broker = jetstream::connect(nats);
+  recovery::Guard guard(part, *store, *broker, nats, settings, log);
   connecting.reset();
   {
-    const runtime::Service service(part, edge, *store, *source, *broker, clock, log, instruments, stopper, settings);
+    runtime::Service service(part, edge, *store, *source, *broker, clock, log, instruments, stopper, settings);
+    const auto watching = guard.watch(service, stopper);
     log.info("ready, " +
              (service.http_port() == 0 ? "" : "http on port " + std::to_string(service.http_port()) + ", ") +
              "metrics on port " + std::to_string(service.metrics_port()));
@@ -178,6 +182,8 @@ int run(int argc, char** argv, Participant& participant, const Edge& edge) {
     return rerun::case_command(argc, argv, participant, name, scratch_stores);
   if (argc > 1 && std::string_view(argv[1]) == "openapi")
     return runtime::openapi_command(argc, argv, participant, edge);
+  if (argc > 1 && std::string_view(argv[1]) == "restore-effects")
+    return recovery::restore_effects_command(argc, argv, participant, name);
   const StopSignals signals;
   const auto [settings, exit_code] = runtime::parse_settings(argc, argv, name);
   if (exit_code) return *exit_code;

@@ -1,5 +1,7 @@
 #include "jetstream/consumer_begin.hpp"
 
+#include "core/time_text.hpp"
+
 #include <nlohmann/json.hpp>
 
 #include <cstdint>
@@ -9,15 +11,25 @@ namespace quadrille::jetstream {
 namespace {
 
 constexpr std::string_view message = "message ";
+constexpr std::string_view began_prefix = "first began at ";
 
 }  // namespace
 
 std::string where_it_began(const nlohmann::json& info) {
   const auto& config = info.at("config");
+  if (const auto text = config.value("description", ""); text.starts_with(began_prefix))
+    return text.substr(began_prefix.size());
   const auto policy = config.value("deliver_policy", "");
   if (policy == "by_start_sequence")
     return std::string(message) + std::to_string(config.value("opt_start_seq", std::uint64_t{0}));
   return policy == "by_start_time" ? config.value("opt_start_time", "") : info.value("created", "");
+}
+
+std::string began_description(const std::string& since) { return std::string(began_prefix) + since; }
+
+bool precedes(const Delivery& delivery, const std::string& since) {
+  if (since.starts_with(message)) return delivery.sequence < std::stoull(since.substr(message.size()));
+  return delivery.published_at < from_rfc3339(since);
 }
 
 bool is_of_a_lost_stream(const std::string& since, std::uint64_t last) {

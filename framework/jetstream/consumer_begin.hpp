@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/broker.hpp"
+
 #include <nlohmann/json_fwd.hpp>
 
 #include <cstdint>
@@ -13,6 +15,12 @@ namespace quadrille::jetstream {
 
 /// What a configuration has to say for a consumer to begin there.
 [[nodiscard]] nlohmann::json begin_at(const std::string& since);
+
+/// The description with which a rewound consumer keeps reporting its original start.
+[[nodiscard]] std::string began_description(const std::string& since);
+
+/// True if the stream stored the message before that start.
+[[nodiscard]] bool precedes(const Delivery& delivery, const std::string& since);
 
 /// `since` names a message that a stream whose last one is `last` has not had: it was of another, which is lost.
 [[nodiscard]] bool is_of_a_lost_stream(const std::string& since, std::uint64_t last);

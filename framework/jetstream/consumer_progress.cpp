@@ -18,6 +18,16 @@ std::uint64_t sequence(const nlohmann::json& info, const char* place) {
 
 }  // namespace
 
+ConsumerProgress progress_in(const nlohmann::json& info) {
+  return {.name = info.value("name", ""),
+          .pending = info.value("num_pending", std::uint64_t{0}),
+          .unacknowledged = info.value("num_ack_pending", std::uint64_t{0}),
+          .redelivered = info.value("num_redelivered", std::uint64_t{0}),
+          .delivered = sequence(info, "delivered"),
+          .ack_floor = sequence(info, "ack_floor"),
+          .since = where_it_began(info)};
+}
+
 std::vector<ConsumerProgress> consumer_progress(Connection& connection, const std::string& stream, const Layout& layout,
                                                 std::span<const std::string> consumers) {
   Inquiry inquiry(connection, inquiry_patience);
@@ -29,13 +39,7 @@ std::vector<ConsumerProgress> consumer_progress(Connection& connection, const st
     if (!answer) break;
     const auto info = nlohmann::json::parse(answer->payload, nullptr, false);
     if (!info.is_object() || !info.contains("config")) continue;  // it is not there, or not for long
-    all.push_back({.name = info.value("name", ""),
-                   .pending = info.value("num_pending", std::uint64_t{0}),
-                   .unacknowledged = info.value("num_ack_pending", std::uint64_t{0}),
-                   .redelivered = info.value("num_redelivered", std::uint64_t{0}),
-                   .delivered = sequence(info, "delivered"),
-                   .ack_floor = sequence(info, "ack_floor"),
-                   .since = where_it_began(info)});
+    all.push_back(progress_in(info));
   }
   return all;
 }

@@ -3,11 +3,16 @@
 #include "core/broker.hpp"
 #include "jetstream/connection.hpp"
 
+#include <nlohmann/json_fwd.hpp>
+
 #include <span>
 #include <string>
 #include <vector>
 
 namespace quadrille::jetstream {
+
+/// Reads a reply to CONSUMER.INFO.
+[[nodiscard]] ConsumerProgress progress_in(const nlohmann::json& info);
 
 /// Broker::progress: all durables are asked for at once.
 [[nodiscard]] std::vector<ConsumerProgress> consumer_progress(Connection& connection, const std::string& stream,

@@ -165,6 +165,7 @@ Stream ensure_stream(const Connection& connection, const Topology& topology, jso
   if (error_code(answer) != 0) refuse(what, answer);
   // How long events are kept depends on how long an outage may last: whoever runs the servers may have changed it.
   wanted.erase("max_age");
+  if (answer["config"]["duplicate_window"] == forgetting_window.count()) wanted.erase("duplicate_window");
   compare(what, wanted, answer["config"]);
   return {answer.value("created", ""), missing, last_of(answer)};
 }

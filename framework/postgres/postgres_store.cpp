@@ -20,7 +20,7 @@ namespace quadrille::postgres {
 namespace {
 
 /// The newest migration of framework/ this program relies on.
-constexpr const char* needed_migration = "framework/0015_attempts.sql";
+constexpr const char* needed_migration = "framework/0018_recovery.sql";
 
 constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM quadrille.migrations WHERE name = $1"};
 constexpr Statement tell_time{"tell the time", "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",

@@ -150,6 +150,22 @@ std::vector<std::string> apply(const std::string& database_url, const std::vecto
   }
 }
 
+void check_owner(const std::string& database_url, const std::string& participant, bool claim) {
+  auto connection = connect(database_url);
+  pqxx::work work(connection);
+  work.exec(transaction_setup);
+  if (work.exec("SELECT to_regclass('quadrille.identity')")[0][0].is_null()) return;
+  if (claim)
+    work.exec("INSERT INTO quadrille.identity (participant) VALUES (" + work.quote(participant) +
+              ") ON CONFLICT DO NOTHING");
+  for (const auto& row : work.exec("SELECT participant, current_database() FROM quadrille.identity"))
+    if (row[0].c_str() != participant)
+      throw Error(Disposition::stop, std::string("database ") + row[1].c_str() + " belongs to participant " +
+                                         row[0].c_str() + ", not to " + participant +
+                                         ": correct --database-url or --participant");
+  work.commit();
+}
+
 void make_login_role(const std::string& database_url, const std::string& role, const std::string& password) {
   auto connection = connect(database_url);
   pqxx::work work(connection);

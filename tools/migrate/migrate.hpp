@@ -26,6 +26,9 @@ struct Migration {
 std::vector<std::string> apply(const std::string& database_url, const std::vector<Migration>& migrations, bool dry_run,
                                bool framework_only = false);
 
+/// Throws Error(stop) if the database belongs to another participant. With `claim`, one without an owner gets this one.
+void check_owner(const std::string& database_url, const std::string& participant, bool claim);
+
 /// Makes a role that may log in, or sets its password.
 void make_login_role(const std::string& database_url, const std::string& role, const std::string& password);
 

@@ -1,5 +1,6 @@
 #include "runtime/delivery/beginning.hpp"
 
+#include "core/republished.hpp"
 #include "core/subject.hpp"
 #include "core/time_text.hpp"
 
@@ -44,12 +45,18 @@ void Beginning::note(const Layout& layout) {
     const auto transaction = store_.begin();
     const auto first = transaction->inbox().note_durables(made);
     transaction->commit();
+    since_ = first;
     for (const auto& [name, time] : made)
       if (!same_begin(first.at(name), time))
         log_.warn("consumer " + name + " begins at " + time + ", and this participant began at " + first.at(name) +
                   ": what was published in between is not heard, and streams that begin with a gap there are parked");
   }
   noted_ = true;
+}
+
+bool Beginning::predates(const Delivery& delivery) const {
+  const auto since = since_.find(delivery.consumer);
+  return since != since_.end() && republished_from_before(delivery.message, since->second);
 }
 
 Beginning::Answer Beginning::ask(const WaitingMessage& message) {

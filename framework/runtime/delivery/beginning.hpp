@@ -21,6 +21,9 @@ class Beginning {
   /// Notes, once, where the durables began, before anything is received from them. Throws what the store throws.
   void note(const Layout& layout);
 
+  /// True for a republished event from before the participant subscribed. Call it on the thread that notes.
+  [[nodiscard]] bool predates(const Delivery& delivery) const;
+
   enum class Answer {
     here,      ///< what is older was published before the participant listened
     not_yet,   ///< something older may still come; ask again
@@ -37,6 +40,7 @@ class Beginning {
   Store& store_;
   Broker& broker_;
   const telemetry::Log& log_;
+  std::map<std::string, std::string> since_;  ///< by consumer
   bool noted_ = false;
 };
 

@@ -93,6 +93,11 @@ void Dispatcher::receive() {
   if (!engine_.await_room(poll_)) return;
   auto deliveries = receiver_->receive(engine_.settings().batch, poll_);
   pass_over_strays(deliveries);
+  std::erase_if(deliveries, [this](const Delivery& delivery) {
+    if (!beginning_.predates(delivery)) return false;
+    receiver_->ack(std::span(&delivery, 1));
+    return true;
+  });
   if (deliveries.empty()) return;
   show_pending(deliveries);
   submit(std::move(deliveries));

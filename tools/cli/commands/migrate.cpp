@@ -38,10 +38,12 @@ void run(const MigrateOptions& options) {
   if (!options.participant.empty() && !migrations.back().name.starts_with(options.participant + "/"))
     std::cerr << options.participant << " has no migrations of its own in " << options.folder.string()
               << " (--migrations)\n";
+  if (!options.participant.empty()) migrate::check_owner(options.database_url, options.participant, false);
   const auto names = migrate::apply(options.database_url, migrations, options.dry_run, options.participant.empty());
   for (const auto& name : names) std::cout << (options.dry_run ? "would apply " : "applied ") << name << "\n";
   if (names.empty()) std::cout << "up to date\n";
   if (options.dry_run) return;
+  if (!options.participant.empty()) migrate::check_owner(options.database_url, options.participant, true);
   if (!options.service_role.empty()) migrate::restore_privileges(options.database_url, migrations);
   if (!options.password_file.empty()) {
     migrate::grant_service_role(options.database_url, options.service_role, read_password(options.password_file));
@@ -81,7 +83,8 @@ void add_migrate(CLI::App& app, int&) {
       ->envname("QUADRILLE_MIGRATIONS")
       ->capture_default_str()
       ->check(CLI::ExistingDirectory);
-  command->add_option("--participant", options->participant, "Also apply this participant's migrations");
+  command->add_option("--participant", options->participant,
+                      "The database's participant; also applies its own migrations");
   command->add_flag("--dry-run", options->dry_run, "List the pending migrations without applying them");
   auto* role = command->add_option("--service-role", options->service_role,
                                    "Also grant or restore the privileges of the service's login role; creates the role "

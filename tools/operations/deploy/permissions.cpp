@@ -63,6 +63,8 @@ Lines says(const contract::Model& model, const contract::Participant& participan
   Lines subjects;
   for (const auto& context : contexts) subjects.push_back("evt.*." + context + ".>");
   subjects.push_back("evt.*.supervision." + participant.name + ".>");  // that a step of its own is stuck
+  // Reading back its own last events lets a participant notice a restored database or a shortened stream.
+  for (const auto& own : Lines(subjects)) subjects.push_back("$JS.API.DIRECT.GET.*." + own);
   const auto topology = contract::topology_of(participant, layout);
   subjects.push_back("$JS.API.STREAM.INFO." + topology.stream);
   subjects.push_back("$JS.API.STREAM.INFO.KV_" + topology.registry);

@@ -1,0 +1,102 @@
+#include "app/recovery/database_checks.hpp"
+
+#include "app/recovery/query.hpp"
+#include "core/envelope.hpp"
+#include "postgres/replication/names.hpp"
+
+namespace quadrille::recovery {
+namespace {
+
+std::string restored_because(const std::string& evidence) {
+  return "the database seems to be restored from an older backup: " + evidence +
+         ". Continuing would repeat steps and reuse versions. Run `quadrille recover CONTRACTS --database-url URL "
+         "--apply` first";
+}
+
+constexpr const char* commits_vanished = "committed events have disappeared";
+
+/// Messages that no version of this participant wrote are no evidence.
+void require_recorded(Store& store, const runtime::Part& part, const Message& message) {
+  Event event;
+  try {
+    event = to_event(message);
+  } catch (const Error&) {
+    return;
+  }
+  if (event.source != part.name() || !store.begin()->events().find(std::span(&event.id, 1)).empty()) return;
+  const bool genuine =
+      part.fingerprint().starts_with(event.contract) ||
+      !query(store, "SELECT 1 FROM quadrille.versions WHERE starts_with(fingerprint, $1)", {event.contract}).empty();
+  if (genuine && !event.contract.empty() &&
+      event.recorded_at > query_time(store, "SELECT accepted_until FROM quadrille.identity"))
+    throw Error(Disposition::stop,
+                restored_because("it lacks event " + event.id + ", which " + part.name() + " has published"));
+}
+
+}  // namespace
+
+void claim_database(Store& store, const std::string& participant) {
+  constexpr const char* select_owner = "SELECT participant, current_database() FROM quadrille.identity";
+  if (query(store, select_owner).empty())
+    query(store, "INSERT INTO quadrille.identity (participant) VALUES ($1) ON CONFLICT DO NOTHING", {participant});
+  const auto owner = query(store, select_owner).at(0);
+  if (owner[0] != participant)
+    throw Error(Disposition::stop, "database " + owner[1] + " belongs to participant " + owner[0] + ", not to " +
+                                       participant + ": correct the setting database_url");
+}
+
+void refuse_restored_database(Store& store, const runtime::Part& part, const jetstream::StreamAdmin& admin,
+                              const Topology& topology) {
+  if (query_text(store, "SELECT lost_commits FROM quadrille.identity") == "t")
+    throw Error(Disposition::stop, restored_because(commits_vanished));
+  if (const auto open = query_number(store, "SELECT count(*) FROM quadrille.unproven"); open > 0)
+    throw Error(Disposition::stop, "the recovery of this database has " + std::to_string(open) +
+                                       " items to review: list them with `quadrille recover`, then confirm with "
+                                       "--apply --accept");
+  std::set<std::string> subjects{"evt.*.supervision." + part.name() + ".>"};
+  for (const auto& step : part.declared().steps)
+    for (const auto& type : step.emits()) subjects.insert("evt.*." + part.event_type(type).context + ".>");
+  for (std::uint32_t shard = 0; shard < topology.layout.streams; ++shard) {
+    const auto stream = admin.stream(topology, topology.layout.stream_of(shard));
+    if (!stream || stream->messages == 0 || !stream->readable) continue;
+    for (const auto& subject : subjects)
+      if (const auto last = admin.last_message(stream->name, subject)) require_recorded(store, part, last->message);
+  }
+}
+
+std::string LostCommitCheck::run(Store& store) {
+  const auto row = query(store,
+                         "SELECT concat(pg_postmaster_start_time(), 'quadrille.events'::regclass::oid, "
+                         "(SELECT oid FROM pg_database WHERE datname = current_database())), "
+                         "(SELECT id FROM quadrille.events ORDER BY position DESC LIMIT 1), "
+                         "(SELECT lost_commits FROM quadrille.identity)")
+                       .at(0);
+  if (row[2] == "t") return restored_because(commits_vanished);
+  if (row[0] != server_ && !newest_event_.empty() &&
+      store.begin()->events().find(std::span(&newest_event_, 1)).empty()) {
+    query(store, "UPDATE quadrille.identity SET lost_commits = true");
+    return restored_because(commits_vanished);
+  }
+  server_ = row[0];
+  if (!row[1].empty()) newest_event_ = row[1];
+  return "";
+}
+
+std::string SlotCheck::run(Store& store) {
+  const auto row =
+      query(store, std::string("SELECT n.name, s.active, s.confirmed_flush_lsn, (SELECT max(position) FROM "
+                               "quadrille.events) FROM (") +
+                       postgres::select_slot_name +
+                       ") AS n (name) LEFT JOIN pg_replication_slots s ON s.slot_name = n.name")
+          .at(0);
+  if (std::exchange(confirmed_, row[2]) != row[2]) newest_event_ = row[3];
+  const bool active = row[1] == "t";
+  if (!detector_.stalled(!active || newest_event_ != row[3] ? "at " + confirmed_ : "")) return "";
+  return "replication slot " + row[0] +
+         (row[1].empty() ? " is missing"
+          : active       ? " does not advance"
+                         : " has no reader") +
+         "; see the relay's log and pg_replication_slots";
+}
+
+}  // namespace quadrille::recovery

@@ -1,0 +1,113 @@
+#include "app/recovery/guard.hpp"
+
+#include "app/recovery/query.hpp"
+#include "contract/topology.hpp"
+#include "runtime/delivery/beginning.hpp"
+
+namespace quadrille::recovery {
+namespace {
+
+Topology guarded_topology(const runtime::Part& part, Broker& broker, const runtime::Settings& settings) {
+  auto topology = contract::topology_of(part.declared(), broker.layout());
+  topology.replicas = settings.replicas;
+  return topology;
+}
+
+}  // namespace
+
+Guard::Guard(const runtime::Part& part, Store& store, Broker& broker, const jetstream::JetStreamSettings& nats,
+             const runtime::Settings& settings, const telemetry::Log& log)
+    : store_(store),
+      log_(log),
+      tails_log_(settings.relay == runtime::RelayKind::log_tailing),
+      topology_(guarded_topology(part, broker, settings)),
+      admin_(nats),
+      context_{part.name(), store, broker, admin_, topology_, log} {
+  claim_database(store, part.name());
+  try {
+    refuse_restored_database(store, part, admin_, topology_);
+  } catch (const jetstream::Forbidden& error) {
+    log.warn(std::string("cannot check for a restored database, because ") + error.what() +
+             "; update the permissions with `quadrille export --format nats-permissions`");
+  }
+}
+
+std::jthread Guard::watch(runtime::Service& service, runtime::Stopper& stopper) {
+  return std::jthread([this, &service, &stopper](const std::stop_token& stopping) { run(service, stopper, stopping); });
+}
+
+void Guard::doubt_all() {
+  for (auto& [stream, repair] : repairs_) repair.doubt();
+}
+
+void Guard::run(runtime::Service& service, runtime::Stopper& stopper, const std::stop_token& stopping) {
+  using std::chrono::steady_clock;
+  runtime::StallDetector failures;
+  while (!stopping.stop_requested()) {
+    const auto reconnects = admin_.reconnects();
+    const bool leads = service.runs_relay();
+    std::string failure;
+    bool database_responds = false;  // otherwise another check reports the cause
+    try {
+      if (const auto reason = commits_.run(store_); !reason.empty()) return stopper.stop_because(reason);
+      database_responds = true;
+      if (tails_log_) service.health().report("slot", slot_.run(store_));
+      if (admin_.connected()) check_streams(service, stopping);
+      service.health().report("stream", query_text(store_, "SELECT stream_alarm FROM quadrille.identity"));
+    } catch (const std::exception& error) {
+      failure = std::string("cannot verify the stream: ") + error.what();
+      log_.debug(failure);
+      doubt_all();
+    }
+    if (failures.stalled(failure.empty() || !database_responds ? "" : "failing"))
+      service.health().report("stream", failure);
+    const auto next = steady_clock::now() + std::chrono::seconds(failure.empty() && faulty_rounds_ == 0 ? 3 : 1);
+    while (!stopping.stop_requested() && steady_clock::now() < next && admin_.reconnects() == reconnects &&
+           service.runs_relay() == leads)
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    if (admin_.reconnects() != reconnects) doubt_all();
+  }
+}
+
+std::string Guard::observe(std::vector<StreamRepair::Observation>& all) const {
+  const auto published = published_position(store_);
+  const auto root = admin_.stream(topology_, topology_.stream);
+  if (!root) return "stream " + topology_.stream + " is missing";
+  if (root->repartitioning || root->layout != topology_.layout) return "";  // the instance restarts afterwards
+  for (std::uint32_t shard = 0; shard < topology_.layout.streams; ++shard) {
+    const auto name = topology_.layout.stream_of(shard);
+    const auto stream = name == root->name ? root : admin_.stream(topology_, name);
+    if (!stream) return "stream " + name + " is missing";
+    if (stream->drift.stops_events) return "stream " + name + " has " + stream->drift.text;
+    const auto consumers = admin_.consumers(topology_, name);
+    for (const auto& consumer : consumers) {
+      if (!consumer.exists) return "consumer " + consumer.spec.name + " is missing";
+      if (consumer.drift.stops_events) return "consumer " + consumer.spec.name + " has " + consumer.drift.text;
+    }
+    all.push_back({published, *stream, consumers});
+  }
+  return "";
+}
+
+void Guard::check_streams(runtime::Service& service, const std::stop_token& stopping) {
+  std::vector<StreamRepair::Observation> all;
+  const auto fault = observe(all);
+  // A repair elsewhere removes consumers for a moment, and nats-server 2.9 needs time to remove a stream's files.
+  faulty_rounds_ = fault.empty() ? 0 : faulty_rounds_ + 1;
+  const bool lasting = faulty_rounds_ >= 3;
+  service.health().report("topology", lasting ? fault + "; run `quadrille recover --apply`" : "");
+  if (!service.runs_relay()) return repairs_.clear();
+  if (fault.empty()) {
+    for (const auto& seen : all) repairs_.try_emplace(seen.stream.name, context_).first->second.run(seen, stopping);
+    return;
+  }
+  doubt_all();
+  if (!lasting) return;
+  if (faulty_rounds_ == 3) log_.warn(fault);
+  auto topology = topology_;
+  topology.begin_with_young_stream = true;
+  runtime::begin_where_it_did(store_, topology);
+  admin_.create_missing(std::move(topology));
+}
+
+}  // namespace quadrille::recovery

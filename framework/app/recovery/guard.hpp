@@ -1,0 +1,38 @@
+#pragma once
+
+#include "app/recovery/database_checks.hpp"
+#include "app/recovery/stream_repair.hpp"
+#include "runtime/service/service.hpp"
+
+namespace quadrille::recovery {
+
+/// Protects an instance against a wrong or restored database and against a broker that has lost data.
+class Guard {
+ public:
+  /// Throws Error(stop) if the participant must not start on this database. The arguments outlive the guard.
+  Guard(const runtime::Part& part, Store& store, Broker& broker, const jetstream::JetStreamSettings& nats,
+        const runtime::Settings& settings, const telemetry::Log& log);
+
+  /// Checks and repairs until the returned thread is destroyed, which must happen before the service is.
+  [[nodiscard]] std::jthread watch(runtime::Service& service, runtime::Stopper& stopper);
+
+ private:
+  void run(runtime::Service& service, runtime::Stopper& stopper, const std::stop_token& stopping);
+  void check_streams(runtime::Service& service, const std::stop_token& stopping);
+  /// Returns the first fault of the topology; empty if it has none.
+  [[nodiscard]] std::string observe(std::vector<StreamRepair::Observation>& all) const;
+  void doubt_all();
+
+  Store& store_;
+  const telemetry::Log& log_;
+  const bool tails_log_;
+  const Topology topology_;
+  jetstream::StreamAdmin admin_;
+  const StreamRepair::Context context_;
+  LostCommitCheck commits_;
+  SlotCheck slot_;
+  std::map<std::string, StreamRepair> repairs_;  ///< by stream, while this instance runs the relay
+  int faulty_rounds_ = 0;
+};
+
+}  // namespace quadrille::recovery

@@ -1,0 +1,207 @@
+#include "jetstream/stream_admin.hpp"
+
+#include "core/time_text.hpp"
+#include "jetstream/config.hpp"
+#include "jetstream/consumer_begin.hpp"
+#include "jetstream/consumer_progress.hpp"
+#include "jetstream/inquiry.hpp"
+#include "jetstream/topology.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+
+namespace quadrille::jetstream {
+namespace {
+
+using nlohmann::json;
+
+/// One reply per request, in any order.
+std::vector<Message> request_all(const Connection& connection, const std::vector<Message>& requests) {
+  Inquiry inquiry(connection, std::chrono::seconds(3));
+  for (const auto& request : requests) {
+    // The server logs every violation, so a refused subject is not tried again.
+    if (connection.is_refused(request.subject)) throw Forbidden(request.subject);
+    inquiry.send(request);
+  }
+  std::vector<Message> replies;
+  while (replies.size() < requests.size()) {
+    auto reply = inquiry.next();
+    if (!inquiry.refused().empty()) throw Forbidden(inquiry.refused().front());
+    if (!reply) throw Error(Disposition::retry, "NATS does not respond to " + requests.front().subject);
+    replies.push_back(std::move(*reply));
+  }
+  return replies;
+}
+
+/// Null for "not found".
+json api_result(const Message& reply, const std::string& action) {
+  auto result = json::parse(reply.payload, nullptr, false);
+  const int code = result.is_object() ? result.value("/error/code"_json_pointer, 200) : 503;
+  if (code == 404) return nullptr;
+  if (code != 200) throw Error(Disposition::retry, "$JS.API." + action + " failed: " + reply.payload);
+  return result;
+}
+
+json api_request(const Connection& connection, const std::string& action, const json& body = nullptr) {
+  return api_result(request_all(connection, {{"$JS.API." + action, {}, body.is_null() ? "" : body.dump()}}).front(),
+                    action);
+}
+
+json required_config(const Topology& topology, const std::string& stream) {
+  auto config = stream_config(topology);
+  for (std::uint32_t shard = 0; stream != topology.stream && shard < topology.layout.streams; ++shard)
+    if (topology.layout.stream_of(shard) == stream) config = shard_config(topology, shard);
+  config.erase("max_age");
+  config.erase("num_replicas");
+  return config;
+}
+
+Drift drift_of(const json& required, const json& found) {
+  Drift drift;
+  for (const auto& [field, value] : required.items()) {
+    const auto actual = found.value(field, json());
+    if (actual == value) continue;
+    drift.text += (drift.text.empty() ? "" : ", ") + field + " " + actual.dump() + " instead of " + value.dump();
+    drift.stops_events |= field == "subjects" || field == "filter_subject" || field == "ack_policy";
+  }
+  return drift;
+}
+
+/// Early 2.9 servers write "2026-01-01 10:00:00.5 +0000 UTC" in headers.
+TimePoint server_time(std::string text) {
+  if (const auto zone = text.find(" +0000"); zone != std::string::npos) text = text.substr(0, zone) + "Z";
+  std::ranges::replace(text, ' ', 'T');
+  return text.starts_with("0001") ? TimePoint{} : from_rfc3339(text).value_or(TimePoint{});
+}
+
+std::optional<Delivery> fetched_message(Message reply) {
+  auto& headers = reply.headers;
+  if (!headers.contains("Nats-Sequence")) return std::nullopt;
+  return Delivery{.message = {headers["Nats-Subject"], headers, ""},
+                  .sequence = std::strtoull(headers["Nats-Sequence"].c_str(), nullptr, 10),
+                  .published_at = server_time(headers["Nats-Time-Stamp"])};
+}
+
+void update_stream(const Connection& connection, const std::string& stream, const json& changes) {
+  auto config = api_request(connection, "STREAM.INFO." + stream)["config"];
+  if (config.is_null()) return;
+  config.update(changes);
+  api_request(connection, "STREAM.UPDATE." + stream, config);
+}
+
+}  // namespace
+
+StreamAdmin::StreamAdmin(JetStreamSettings settings) {
+  settings.warn = [](const std::string&) {};  // the other connections log outages
+  settings.reconnected = [] {};
+  connection_ = std::make_unique<Connection>(settings, "recovery", true);
+}
+
+StreamAdmin::~StreamAdmin() = default;
+
+bool StreamAdmin::connected() const { return connection_->connected(); }
+
+std::uint64_t StreamAdmin::reconnects() const { return connection_->generation(); }
+
+std::optional<StreamState> StreamAdmin::stream(const Topology& topology, const std::string& name) const {
+  const auto info = api_request(*connection_, "STREAM.INFO." + name);
+  if (!info.contains("config")) return std::nullopt;
+  const auto leader = info.value("/cluster/leader"_json_pointer, "");
+  const auto& config = info.at("config");
+  const auto& state = info.at("state");
+  const auto replicas = config.value("num_replicas", 1U);
+  if (replicas > 1 && leader.empty()) throw Error(Disposition::retry, "stream " + name + " has no leader");
+  const auto description = config.value("description", "");
+  return StreamState{.name = name,
+                     .first = std::max(1ULL, state.value("first_seq", 0ULL)),
+                     .last = state.value("last_seq", 0ULL),
+                     .messages = state.value("messages", 0ULL),
+                     .first_time = server_time(state.value("first_ts", "")),
+                     .last_time = server_time(state.value("last_ts", "")),
+                     .incarnation = info.value("created", "") + leader,
+                     .max_age = std::chrono::seconds(config.value("max_age", 0LL) / 1'000'000'000),
+                     .replicas = replicas,
+                     .readable = config.value("allow_direct", false),
+                     .layout = Layout::from_text(description),
+                     .repartitioning = description.ends_with(layout_changing),
+                     .drift = drift_of(required_config(topology, name), config)};
+}
+
+std::vector<ConsumerState> StreamAdmin::consumers(const Topology& topology, const std::string& stream) const {
+  std::vector<ConsumerState> states;
+  std::vector<Message> requests;
+  for (const auto& spec : topology.consumers) {
+    if (topology.layout.stream_of_consumer(spec.name) != stream) continue;
+    states.push_back({.spec = spec});
+    requests.push_back({"$JS.API.CONSUMER.INFO." + stream + "." + spec.name, {}, ""});
+  }
+  std::map<std::string, json> by_name;
+  for (const auto& reply : request_all(*connection_, requests))
+    if (const auto info = api_result(reply, "CONSUMER.INFO." + stream); info.contains("config"))
+      by_name[info.value("name", "")] = info;
+  for (auto& state : states) {
+    const auto& info = by_name[state.spec.name];
+    if (info.is_null()) continue;
+    auto required = consumer_config(state.spec);
+    required.erase("deliver_policy");
+    state.exists = true;
+    state.progress = progress_in(info);
+    state.drift = drift_of(required, info.at("config"));
+  }
+  return states;
+}
+
+std::vector<Delivery> StreamAdmin::messages(const std::string& stream, std::uint64_t first, std::uint64_t last) const {
+  std::vector<Delivery> found;
+  // The first request goes alone, in case it is forbidden. 32 large messages fit into the server's write buffer.
+  for (std::size_t at_once = 1; first <= last; at_once = 32) {
+    std::vector<Message> requests;
+    while (first <= last && requests.size() < at_once)
+      requests.push_back({"$JS.API.DIRECT.GET." + stream, {}, json{{"seq", first++}}.dump()});
+    for (auto& reply : request_all(*connection_, requests))
+      if (auto message = fetched_message(std::move(reply))) found.push_back(std::move(*message));
+  }
+  return found;
+}
+
+std::optional<Delivery> StreamAdmin::last_message(const std::string& stream, const std::string& subject) const {
+  return fetched_message(request_all(*connection_, {{"$JS.API.DIRECT.GET." + stream + "." + subject, {}, ""}}).front());
+}
+
+void StreamAdmin::create_missing(Topology topology) const { ensure_topology(*connection_, topology); }
+
+void StreamAdmin::reconfigure(const Topology& topology, const std::string& stream) const {
+  update_stream(*connection_, stream, required_config(topology, stream));
+}
+
+void StreamAdmin::remove(const std::string& stream) const { api_request(*connection_, "STREAM.DELETE." + stream); }
+
+void StreamAdmin::forget_message_ids(const Topology& topology, const std::string& stream) const {
+  update_stream(*connection_, stream, {{"duplicate_window", forgetting_window.count()}});
+  std::this_thread::sleep_for(5 * forgetting_window);
+  reconfigure(topology, stream);
+}
+
+void StreamAdmin::rewind(const StreamState& stream, const ConsumerState& consumer, std::uint64_t sequence) const {
+  const auto& since = consumer.progress.since;
+  sequence = std::min(sequence, stream.last + 1);
+  auto start = begin_at("message " + std::to_string(sequence));
+  if (!consumer.spec.from_beginning && !is_of_a_lost_stream(since, stream.last)) {
+    const auto before = sequence > 1 ? messages(stream.name, sequence - 1, sequence - 1) : std::vector<Delivery>{};
+    if (before.empty() || precedes(before.front(), since)) start = begin_at(since);
+  }
+  auto config = consumer_config(consumer.spec);
+  config.update(start);
+  config["description"] = began_description(since);
+  const auto name = stream.name + "." + consumer.spec.name;
+  api_request(*connection_, "CONSUMER.DELETE." + name);
+  try {
+    api_request(*connection_, "CONSUMER.DURABLE.CREATE." + name, {{"stream_name", stream.name}, {"config", config}});
+  } catch (const Error&) {
+    // A running instance may have recreated it first, from its original start.
+    if (api_request(*connection_, "CONSUMER.INFO." + name).is_null()) throw;
+  }
+}
+
+}  // namespace quadrille::jetstream

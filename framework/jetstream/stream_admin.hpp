@@ -1,0 +1,81 @@
+#pragma once
+
+#include "jetstream/jetstream_broker.hpp"
+#include "quadrille/error.hpp"
+
+#include <optional>
+
+namespace quadrille::jetstream {
+
+class Connection;
+
+/// The NATS user lacks the permission for a request.
+class Forbidden final : public Error {
+ public:
+  explicit Forbidden(const std::string& subject)
+      : Error(Disposition::stop, "this NATS user may not publish to " + subject) {}
+};
+
+/// How a stream or consumer differs from the configuration that the contracts need.
+struct Drift {
+  std::string text;  ///< empty if it does not
+  bool stops_events = false;
+};
+
+struct StreamState {
+  std::string name;
+  std::uint64_t first = 0;
+  std::uint64_t last = 0;
+  std::uint64_t messages = 0;
+  TimePoint first_time{};
+  TimePoint last_time{};
+  std::string incarnation;  ///< changes when the stream is recreated or gets another leader
+  std::chrono::seconds max_age{0};
+  std::uint32_t replicas = 1;
+  bool readable = false;  ///< single messages can be fetched
+  Layout layout;          ///< of `EVT` only
+  bool repartitioning = false;
+  Drift drift;
+};
+
+struct ConsumerState {
+  ConsumerSpec spec;
+  bool exists = false;
+  ConsumerProgress progress;
+  Drift drift;
+};
+
+/// Inspects and repairs the event streams over a connection of its own. Every call throws Forbidden, or Error(retry)
+/// if the server does not respond. Used by one thread at a time.
+class StreamAdmin {
+ public:
+  explicit StreamAdmin(JetStreamSettings settings);
+  ~StreamAdmin();
+
+  [[nodiscard]] bool connected() const;
+  [[nodiscard]] std::uint64_t reconnects() const;
+
+  /// Empty if the stream does not exist.
+  [[nodiscard]] std::optional<StreamState> stream(const Topology& topology, const std::string& name) const;
+  /// The topology's consumers that belong on this stream.
+  [[nodiscard]] std::vector<ConsumerState> consumers(const Topology& topology, const std::string& stream) const;
+  /// The messages of an inclusive range, without their payloads.
+  [[nodiscard]] std::vector<Delivery> messages(const std::string& stream, std::uint64_t first,
+                                               std::uint64_t last) const;
+  /// Without its payload. Needs the permission for this subject only.
+  [[nodiscard]] std::optional<Delivery> last_message(const std::string& stream, const std::string& subject) const;
+
+  void create_missing(Topology topology) const;
+  /// Keeps the stream's retention time and replicas.
+  void reconfigure(const Topology& topology, const std::string& stream) const;
+  void remove(const std::string& stream) const;
+  /// Empties the duplicate window, which outlives a purge and would drop republished events.
+  void forget_message_ids(const Topology& topology, const std::string& stream) const;
+  /// Recreates the consumer so that it delivers from this sequence, but from no earlier than `progress.since`.
+  void rewind(const StreamState& stream, const ConsumerState& consumer, std::uint64_t sequence) const;
+
+ private:
+  std::unique_ptr<Connection> connection_;
+};
+
+}  // namespace quadrille::jetstream
