@@ -1,0 +1,123 @@
+#include "operations/recover/recover.hpp"
+
+#include "local_servers/embedded/child_process.hpp"
+#include "operations/recover/restore.hpp"
+#include "operations/recover/stream_comparison.hpp"
+#include "operations/recover/topology_repair.hpp"
+
+#include <algorithm>
+#include <thread>
+
+namespace quadrille::recover {
+namespace {
+
+void rerun_steps(const Database& database, const std::string& program) {
+  embedded::ChildProcess child(
+      {.arguments = {program, "restore-effects"}, .environment = {{"QUADRILLE_DATABASE_URL", database.url}}});
+  if (child.wait(std::chrono::days(7)) != 0)
+    throw Error(Disposition::stop,
+                program + " restore-effects failed; --program must name the program of " + database.participant.name);
+}
+
+/// Prints what is left for an operator. Returns true if the participant may start.
+bool review(const Deployment& deployment, const Database& database) {
+  const auto& name = database.participant.name;
+  const auto items =
+      query(*database.store, "SELECT saga_id, step, reason FROM quadrille.unproven ORDER BY position, reason");
+  if (items.empty()) return true;
+  for (const auto& item : items)
+    deployment.print(name + ": review " + item[1] + (item[0].empty() ? "" : " of saga " + item[0]) + ": " + item[2]);
+  if (!deployment.options.accept) {
+    deployment.print(name + ": correct these " + std::to_string(items.size()) +
+                     " items, then repeat with --apply --accept");
+    return false;
+  }
+  query(*database.store,
+        "WITH accepted AS (DELETE FROM quadrille.unproven RETURNING *), "
+        "given_up AS (UPDATE quadrille.identity SET accepted_until = now() WHERE EXISTS (SELECT FROM accepted WHERE "
+        "step = 'events')) "
+        "INSERT INTO quadrille.audit (who, act, consumer, message_id, why) "
+        "SELECT 'quadrille recover', 'accept', $1, '', concat(step, ' of saga ' || nullif(saga_id, ''), ': ', reason) "
+        "FROM accepted",
+        {name});
+  deployment.print(name + ": accepted " + std::to_string(items.size()) + " items");
+  return true;
+}
+
+bool check_databases(const Deployment& deployment) {
+  const auto& options = deployment.options;
+  auto unrecorded = find_unrecorded(deployment);
+  bool complete = true;
+  for (const auto& [name, database] : deployment.databases) {
+    auto& events = unrecorded[name];
+    if (!events.empty() || has_lost_commits(deployment, database)) {
+      deployment.print(name + ": the database has lost commits; " + std::to_string(events.size()) +
+                       " of its missing events are in the streams or archives");
+      if (options.apply) restore(deployment, database, std::move(events));
+      complete &= options.apply;
+    }
+    if (options.apply && options.programs.contains(name)) rerun_steps(database, options.programs.at(name));
+    complete &= review(deployment, database);
+  }
+  return complete;
+}
+
+/// `EVT` skips the reused sequence numbers of a stream that was shortened. A new `EVT` copies everything.
+void rebuild_copy(const Deployment& deployment, bool databases_complete) {
+  if (!databases_complete || deployment.databases.size() < deployment.model.participants.size())
+    return deployment.print(
+        "EVT may hold the only copy of some events. Archive it, delete it, and repeat this command");
+  deployment.print("recreating EVT from the other streams");
+  auto topology = deployment.topology;
+  if (const auto old = deployment.admin.stream(topology, topology.stream)) topology.max_age = old->max_age;
+  deployment.admin.remove(topology.stream);
+  std::this_thread::sleep_for(std::chrono::seconds(1));  // nats-server 2.9 removes the files in the background
+  deployment.admin.create_missing(topology);
+}
+
+/// Repairs until a comparison finds nothing, or the differences stop shrinking.
+bool check_streams(const Deployment& deployment, bool databases_complete) {
+  constexpr int max_fruitless = 6;
+  std::size_t previous = SIZE_MAX;
+  for (int fruitless = 0; fruitless < max_fruitless;) {
+    const auto faults = check_topology(deployment);
+    StreamComparison comparison(deployment);
+    const auto differences = faults + comparison.run();
+    if (!deployment.options.apply) return differences == 0;
+    if (differences == 0) {
+      comparison.confirm();
+      return true;
+    }
+    if (differences >= std::exchange(previous, differences)) {
+      for (const auto& name : deployment.streams()) deployment.admin.forget_message_ids(deployment.topology, name);
+      if (++fruitless == 2 && comparison.uncopied() > 0) rebuild_copy(deployment, databases_complete);
+      std::this_thread::sleep_for(std::chrono::seconds(fruitless - 1));
+    }
+    deployment.print("Verifying the repair");
+  }
+  return false;
+}
+
+}  // namespace
+
+bool run(const contract::Model& model, const Options& options, std::ostream& out) {
+  try {
+    const Deployment deployment(model, options, out);
+    for (const auto& participant : model.participants)
+      if (!deployment.databases.contains(participant.name))
+        deployment.print(participant.name + ": not compared, because no --database-url belongs to it");
+    // The databases come first: rewinding the consumers of a restored one would repeat its steps.
+    deployment.print("Checking the databases");
+    const bool databases_complete = check_databases(deployment);
+    deployment.print("Checking the streams and consumers");
+    const bool complete = check_streams(deployment, databases_complete) && databases_complete;
+    deployment.print(complete        ? "Nothing is missing."
+                     : options.apply ? "The recovery is incomplete; see above."
+                                     : "Repeat with --apply to repair this.");
+    return complete;
+  } catch (const jetstream::Forbidden& error) {
+    throw Error(Disposition::stop, std::string(error.what()) + ": log in as the owner of the streams (deployer)");
+  }
+}
+
+}  // namespace quadrille::recover

@@ -1,0 +1,342 @@
+#include "operations/recover/restore.hpp"
+
+#include "app/recovery/delivery_audit.hpp"
+#include "app/recovery/event_scan.hpp"
+#include "core/envelope.hpp"
+#include "core/time_text.hpp"
+#include "core/trace_context.hpp"
+#include "core/uuid.hpp"
+#include "postgres/array_text.hpp"
+#include "support/terminal/progress.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <regex>
+#include <thread>
+
+namespace quadrille::recover {
+namespace {
+
+bool includes(const Texts& texts, const std::string& text) { return std::ranges::find(texts, text) != texts.end(); }
+
+bool is_operational(const Event& event) { return event.stream.category == "supervision"; }
+
+/// A step has committed for the event's cause, or an operator has discarded that message.
+bool settles_cause(const Event& event) { return !is_operational(event) || event.type == "quadrille.v1.StepResumed"; }
+
+/// A backup can contain leases that are still valid. Only a running instance renews them.
+void require_stopped(const Database& database) {
+  constexpr const char* newest = "SELECT max(expires_at) FROM quadrille.leases WHERE expires_at > clock_timestamp()";
+  const auto first = query_text(*database.store, newest);
+  for (auto expiry = first; !expiry.empty(); expiry = query_text(*database.store, newest)) {
+    if (expiry != first)
+      throw Error(Disposition::stop,
+                  "stop all instances of " + database.participant.name + " before its events are restored");
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+}
+
+/// By time, but each aggregate in version order.
+void sort_for_append(std::vector<Event>& events) {
+  std::ranges::stable_sort(events, {}, &Event::version);
+  std::map<StreamName, TimePoint> newest;
+  std::map<std::string, TimePoint> times;
+  for (const auto& event : events)
+    times[event.id] = newest[event.stream] = std::max(newest[event.stream], event.recorded_at);
+  std::ranges::stable_sort(events, {}, [&](const Event& event) { return times.at(event.id); });
+}
+
+std::string lost_version(const StreamName& stream, std::uint64_t version) {
+  return "version " + std::to_string(version) + " of " + stream.text() +
+         " was handled by a subscriber and is lost; add an --archive that has it";
+}
+
+/// The aggregates of which a subscriber has handled more than the database has.
+std::map<StreamName, std::uint64_t> applied_by_subscribers(const Deployment& deployment, const Database& own) {
+  std::map<StreamName, std::uint64_t> ahead;
+  for (const auto& [name, database] : deployment.databases)
+    for (std::string after; includes(database.participant.hears, own.participant.name);) {
+      const auto page =
+          query(*database.store,
+                "SELECT max(key), array_agg(key), array_agg(version) FROM (SELECT key, version FROM quadrille.applied "
+                "WHERE consumer = $1 AND category = $2 AND key > $3 ORDER BY key LIMIT 5000) AS page",
+                {name, own.participant.aggregate, after})
+              .at(0);
+      after = page[0];
+      if (after.empty()) break;
+      for (const auto& row :
+           query(*own.store,
+                 "SELECT * FROM unnest($2::text[], $3::bigint[]) AS a (key, version) WHERE NOT EXISTS (SELECT FROM "
+                 "quadrille.events e WHERE e.category = $1 AND e.key = a.key AND e.version = a.version OFFSET 0)",
+                 {own.participant.aggregate, page[1], page[2]})) {
+        auto& version = ahead[{own.participant.aggregate, row[0]}];
+        version = std::max<std::uint64_t>(version, std::stoull(row[1]));
+      }
+    }
+  // Losses that an operator has accepted are not listed again.
+  std::set<std::string> accepted;
+  for (const auto& row : query(*own.store, "SELECT why FROM quadrille.audit WHERE act = 'accept'"))
+    accepted.insert(row[0]);
+  std::erase_if(ahead, [&](const auto& entry) {
+    return accepted.contains("events: " + lost_version(entry.first, entry.second));
+  });
+  return ahead;
+}
+
+class Restoration {
+ public:
+  Restoration(const Deployment& deployment, const Database& database, std::vector<Event> events)
+      : deployment_(deployment),
+        participant_(database.participant),
+        store_(*database.store),
+        events_(std::move(events)) {}
+
+  void run() {
+    sort_for_append(events_);
+    find_handled();
+    const auto applied = applied_by_subscribers(deployment_, deployment_.databases.at(participant_.name));
+    transaction_ = store_.begin();
+    if (query_text(*transaction_, "SELECT has_table_privilege('quadrille.events', 'UPDATE')") != "t")
+      throw Error(Disposition::stop,
+                  "restoring the events of " + participant_.name + " needs the database's owner in --database-url");
+    query(*transaction_, "UPDATE quadrille.identity SET lost_commits = false");
+    query(*transaction_, "DELETE FROM quadrille.unproven WHERE step = 'events'");  // an archive may have them now
+    append();
+    mark_handled();
+    for (const auto& outcome : outcomes_) note_step(outcome);
+    for (const auto& [stream, version] : applied)
+      if (version > version_of(stream)) list("", "events", lost_version(stream, version));
+    transaction_->audit().record({.who = "quadrille recover",
+                                  .act = "restore",
+                                  .consumer = participant_.name,
+                                  .why = std::to_string(events_.size()) + " events were missing"});
+    transaction_->commit();
+  }
+
+ private:
+  using Outcome = std::vector<const Event*>;  ///< the events that one trigger led to
+
+  void read_subscribed(const std::function<void(const Event&)>& take) const {
+    const auto take_subscribed = [&](const Event& event) {
+      const auto* type = deployment_.model.find_event(event.type);
+      if (includes(participant_.hears, type != nullptr ? type->context : event.source)) take(event);
+    };
+    deployment_.read_copies(take_subscribed);
+    for (const auto& [name, database] : deployment_.databases)
+      recovery::EventScan(*database.store, false)
+          .read(0, recovery::inbox_horizon(*database.store),
+                [&](std::vector<Event>& events) { std::ranges::for_each(events, take_subscribed); });
+  }
+
+  /// An aggregate's events are handled in order, so a trigger also proves all versions before it.
+  void find_handled() {
+    std::multimap<std::string, const Event*> effects;
+    for (const auto& event : events_)
+      if (settles_cause(event)) effects.emplace(event.causation_id, &event);
+    read_subscribed([&](const Event& event) {
+      const auto [first, end] = effects.equal_range(event.id);
+      // A timer's events also name one of the participant's own events as their cause.
+      if (std::none_of(first, end, [&](const auto& effect) {
+            return event.source != participant_.name || !steps_for(*effect.second, &event).empty();
+          }))
+        return;
+      triggers_.insert(event.id);
+      handled_up_to_[event.stream] = std::max(handled_up_to_[event.stream], event.version);
+    });
+    std::vector<StreamName> streams;
+    for (const auto& [stream, version] : handled_up_to_) streams.push_back(stream);
+    applied_before_ = store_.begin()->inbox().applied(participant_.name, streams);
+    read_subscribed([&](const Event& event) {
+      const auto newest = handled_up_to_.find(event.stream);
+      if (newest != handled_up_to_.end() && event.version <= newest->second &&
+          (event.version > applied_before_[event.stream] || triggers_.contains(event.id)))
+        handled_.emplace(event.id, event);
+    });
+  }
+
+  std::uint64_t version_of(const StreamName& stream) {
+    return query_number(*transaction_, "SELECT max(version) FROM quadrille.events WHERE category = $1 AND key = $2",
+                        {stream.category, stream.key});
+  }
+
+  void append() {
+    terminal::Progress progress("events restored", events_.size());
+    std::uint64_t done = 0;
+    std::set<StreamName> diverged;
+    std::map<Texts, std::size_t> places;
+    for (auto& event : events_) {
+      progress.at(++done);
+      if (const auto version = version_of(event.stream);
+          event.version != version + 1 || diverged.contains(event.stream)) {
+        diverged.insert(event.stream);
+        list(event.saga_id, "events",
+             "event " + event.id + " (version " + std::to_string(event.version) + " of " + event.stream.text() +
+                 ") was not restored: " +
+                 (event.version > version + 1 ? "an earlier version is lost; add an --archive that has it"
+                                              : "the database has a different history; reconcile it by hand"));
+        continue;
+      }
+      // Stored subjects name one of the default partitions.
+      event.subject =
+          "evt." + std::to_string(lane_of(event.stream.key)) + event.subject.substr(event.subject.find('.', 4));
+      transaction_->events().append({event});
+      const auto time = to_rfc3339(event.recorded_at);
+      query(
+          *transaction_,
+          "WITH unlocked AS (DELETE FROM quadrille.attempts WHERE key = $3), "
+          "dated AS (UPDATE quadrille.events SET recorded_at = $2::timestamptz WHERE id = $1::uuid RETURNING position) "
+          "DELETE FROM quadrille.outbox WHERE position = (SELECT position FROM dated)",
+          {event.id, time, event.stream.key});
+      if (is_operational(event)) continue;
+      const auto [place, added] = places.emplace(Texts{event.causation_id, event.saga_id, time}, outcomes_.size());
+      if (added) outcomes_.emplace_back();
+      outcomes_[place->second].push_back(&event);
+    }
+  }
+
+  void mark_handled() {
+    auto& inbox = transaction_->inbox();
+    for (const auto& [id, event] : handled_) {
+      const Inbox::Key key{id, event.recorded_at};
+      static_cast<void>(inbox.claim(participant_.name, std::span(&key, 1)));
+      inbox.remove_waiting(participant_.name, std::span(&id, 1));
+      query(*transaction_, "DELETE FROM quadrille.attempts WHERE job = $1", {id});
+      for (const auto& step : participant_.steps)
+        if (!triggers_.contains(id) && includes(step.triggers, event.type))
+          list(event.saga_id, step.name, "it handled event " + id + " and recorded nothing; check its holds and SQL");
+    }
+    // A pending message may be the only copy of a trigger.
+    for (const auto& event : events_) {
+      if (!settles_cause(event) || handled_.contains(event.causation_id)) continue;
+      const auto pending = inbox.find_waiting(participant_.name, event.causation_id);
+      if (!pending || pending->stream.category == participant_.aggregate) continue;
+      handled_.emplace(pending->message_id, to_event(pending->message));
+      handled_up_to_[pending->stream] = std::max(handled_up_to_[pending->stream], pending->version);
+      inbox.remove_waiting(participant_.name, std::span(&pending->message_id, 1));
+    }
+    inbox.set_applied(participant_.name, handled_up_to_);
+  }
+
+  /// The steps that can have returned the event.
+  [[nodiscard]] std::vector<const contract::Step*> steps_for(const Event& event, const Event* trigger) const {
+    std::vector<const contract::Step*> steps;
+    for (const auto& step : participant_.steps) {
+      const bool started = trigger != nullptr           ? includes(step.triggers, trigger->type)
+                           : event.causation_id.empty() ? step.start == contract::Start::command
+                                                        : step.start != contract::Start::command;
+      if (started && includes(step.emits(), event.type)) steps.push_back(&step);
+    }
+    return steps;
+  }
+
+  void note_step(const Outcome& outcome) {
+    const auto& first = *outcome.front();
+    const auto handled = handled_.find(first.causation_id);
+    const auto* trigger = handled == handled_.end() ? nullptr : &handled->second;
+    const bool own_cause = !transaction_->events().find(std::span(&first.causation_id, 1)).empty();
+    if (own_cause && steps_for(first, trigger).empty()) trigger = nullptr;
+    std::map<std::string, const Event*> last_by_step;
+    for (const auto* event : outcome) {
+      auto steps = steps_for(*event, trigger);
+      if (trigger == nullptr)
+        std::erase_if(steps, [&](const auto* step) { return (step->start == contract::Start::timer) != own_cause; });
+      if (steps.size() == 1) last_by_step[steps.front()->name] = event;
+    }
+    std::string names;
+    for (const auto& [name, event] : last_by_step) {
+      names += (names.empty() ? "" : ", ") + name;
+      query(*transaction_,
+            "DELETE FROM quadrille.deadlines WHERE saga_id = $1 AND causation_id = $2 AND step = $3 AND key = $4",
+            {event->saga_id, event->causation_id, name, event->stream.key});
+      arm_timers(name, *event);
+    }
+    list(first.saga_id, names.empty() ? "unknown step" : names,
+         first.causation_id.empty()
+             ? "the command for " + first.stream.text() +
+                   " and its Idempotency-Key are lost; check its holds, SQL and timers"
+             : "the holds and SQL for " + first.stream.text() + " are not restored; rerun it with --program",
+         outcome, trigger);
+  }
+
+  void arm_timers(const std::string& step, const Event& last) {
+    if (participant_.orchestration) return;  // an orchestrator chooses its timers at run time
+    for (const auto& timer : participant_.steps) {
+      const auto timeout = timer.timeout.value_or(contract::Timeout{});
+      if (timeout.armed_by != step) continue;
+      const Deadline deadline{.id = new_uuid(),
+                              .step = timer.name,
+                              .key = last.stream.key,
+                              .saga_id = last.saga_id,
+                              .causation_id = last.id,
+                              .hops = last.hops,
+                              .traceparent = next_traceparent(last.traceparent),
+                              .due_at = last.recorded_at + timeout.after};
+      transaction_->deadlines().arm(std::span(&deadline, 1));
+    }
+  }
+
+  void list(const std::string& saga, const std::string& step, const std::string& reason, const Outcome& outcome = {},
+            const Event* trigger = nullptr) {
+    Texts ids;
+    for (const auto* event : outcome) ids.push_back(event->id);
+    const auto message = trigger != nullptr ? to_message(*trigger) : Message{};
+    query(*transaction_,
+          "INSERT INTO quadrille.unproven VALUES ($1::uuid, coalesce((SELECT position FROM quadrille.events WHERE id = "
+          "($5::text[])[1]::uuid), 0), $2, $3, $4, $5::text[], nullif($6, ''), $7::jsonb, $8::bytea)",
+          {new_uuid(), saga, step, reason, postgres::array_of(ids), message.subject,
+           nlohmann::json(message.headers).dump(), postgres::to_bytea(message.payload)});
+  }
+
+  const Deployment& deployment_;
+  const contract::Participant& participant_;
+  Store& store_;
+  std::vector<Event> events_;
+  std::vector<Outcome> outcomes_;
+  std::set<std::string> triggers_;
+  std::map<std::string, Event> handled_;  ///< since the backup, by id
+  std::map<StreamName, std::uint64_t> handled_up_to_;
+  std::map<StreamName, std::uint64_t> applied_before_;
+  std::unique_ptr<Transaction> transaction_;
+};
+
+}  // namespace
+
+std::map<std::string, std::vector<Event>> find_unrecorded(const Deployment& deployment) {
+  static const std::regex uuid("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+  std::map<std::string, std::vector<Event>> unrecorded;
+  std::map<std::string, std::vector<Event>> batches;
+  std::set<std::string> found;
+  const auto look_up = [&](const std::string& participant) {
+    auto& store = *deployment.databases.at(participant).store;
+    const auto batch = std::exchange(batches[participant], {});
+    const auto accepted = query_time(store, "SELECT accepted_until FROM quadrille.identity");
+    Texts ids;
+    for (const auto& event : batch) ids.push_back(event.id);
+    std::set<std::string> recorded;
+    for (const auto& place : store.begin()->events().find(ids)) recorded.insert(place.event.id);
+    for (const auto& event : batch)
+      if (!recorded.contains(event.id) && event.recorded_at > accepted && std::regex_match(event.id, uuid) &&
+          found.insert(event.id).second)
+        unrecorded[participant].push_back(event);
+  };
+  deployment.read_copies([&](const Event& event) {
+    if (!deployment.databases.contains(event.source)) return;
+    batches[event.source].push_back(event);
+    if (batches[event.source].size() >= 1'000) look_up(event.source);
+  });
+  for (const auto& [name, database] : deployment.databases) look_up(name);
+  return unrecorded;
+}
+
+bool has_lost_commits(const Deployment& deployment, const Database& database) {
+  return query_text(*database.store, "SELECT lost_commits FROM quadrille.identity") == "t" ||
+         !applied_by_subscribers(deployment, database).empty();
+}
+
+void restore(const Deployment& deployment, const Database& database, std::vector<Event> events) {
+  require_stopped(database);
+  Restoration(deployment, database, std::move(events)).run();
+}
+
+}  // namespace quadrille::recover
