@@ -3,7 +3,7 @@ add_library(skewed-clock MODULE ${PROJECT_SOURCE_DIR}/tests/support/skewed_clock
 quadrille_warnings(skewed-clock)
 set_target_properties(skewed-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 quadrille_test(chaos_test
-  SOURCES chaos_test.cpp link_faults.cpp nats_faults.cpp postgres_faults.cpp process_faults.cpp scene.cpp watch.cpp
+  SOURCES backup_faults.cpp chaos_test.cpp link_faults.cpp nats_faults.cpp postgres_faults.cpp process_faults.cpp scene.cpp watch.cpp
   DEPS quadrille::shop_load quadrille::jetstream quadrille::small_disk quadrille::tcp_link nlohmann_json::nlohmann_json PkgConfig::pqxx
   LABELS chaos TIMEOUT 400)
 add_dependencies(chaos_test quadrille skewed-clock shop-order shop-payment shop-inventory shop-shipping)

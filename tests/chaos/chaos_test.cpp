@@ -22,6 +22,8 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
+constexpr const char* database_restored = "database restored from a backup";
+
 /// One round, as the tests of every day have it, or long ones for as many minutes, with all orders that get through.
 struct Extent {
   std::chrono::minutes length{0};
@@ -31,18 +33,21 @@ struct Extent {
   std::chrono::milliseconds between_faults{0};
   std::chrono::minutes patience{2};  ///< for what is left when nothing goes wrong any more
   std::chrono::seconds round{0};     ///< each fault once, and again for so long, before the books are checked
+  std::size_t sagas = 0;             ///< at least
 
   static Extent asked_for() {
     const char* minutes = std::getenv("QUADRILLE_CHAOS_MINUTES");
     if (minutes == nullptr) return {};
     const char* customers = std::getenv("QUADRILLE_CHAOS_CUSTOMERS");
+    const char* sagas = std::getenv("QUADRILLE_CHAOS_SAGAS");
     return {.length = std::chrono::minutes(std::atoi(minutes)),
             .customers = customers == nullptr ? 16 : std::strtoul(customers, nullptr, 10),
             .at_once = 40,
             .customers_patience = std::chrono::seconds(20),
             .between_faults = std::chrono::milliseconds(200),
             .patience = std::chrono::minutes(5),
-            .round = std::chrono::seconds(150)};
+            .round = std::chrono::seconds(150),
+            .sagas = sagas == nullptr ? 0 : std::strtoul(sagas, nullptr, 10)};
   }
 };
 
@@ -85,6 +90,8 @@ class Chaos : public ::testing::Test {
     const auto seed = test_seed(usual_seed);
     std::mt19937_64 random(seed);
     const auto end = Clock::now() + extent_.length;
+    const bool restores = scene_.system().cluster().size() == 1 && !wanted({{database_restored, nullptr}}).empty();
+    if (restores) back_up_payment(scene_);
     scene_.start_all();
     for (std::size_t i = 0; i < extent_.customers; ++i)
       loads_.emplace_back(scene_.system(), opening_, random(), static_cast<int>(i) % instances);
@@ -92,7 +99,13 @@ class Chaos : public ::testing::Test {
     do {
       round(random);
       expect_sound();
-    } while (!HasFailure() && Clock::now() < end);
+    } while (!HasFailure() && (Clock::now() < end || all_orders().size() < extent_.sagas));
+    if (restores && !HasFailure()) {
+      loads_.front().place(10);
+      restore_payment(scene_);
+      ++inflicted_[database_restored];
+      expect_sound();
+    }
     for (const auto& violation : watch.violations()) ADD_FAILURE() << violation;
     EXPECT_GT(watch.looks(), 0U);
     tell(watch.looks());
@@ -147,26 +160,27 @@ class Chaos : public ::testing::Test {
       }
   }
 
-  void expect_sound() {
+  [[nodiscard]] std::vector<shop::Order> all_orders() const {
     std::vector<shop::Order> orders;
     for (const auto& load : loads_) orders.insert(orders.end(), load.orders().begin(), load.orders().end());
-    const bool lost_a_stream = inflicted_.contains("stream deleted") || inflicted_.contains("stream purged");
-    int looks = 0;
+    return orders;
+  }
+
+  void expect_sound() {
+    const auto orders = all_orders();
+    const bool loses_data = scene_.system().cluster().size() == 1;
     const auto quiet = [&] {
-      constexpr int enough = 3;
-      if (lost_a_stream) retry_what_is_parked(scene_, ++looks > enough);
-      if (!shop::await_quiet(scene_.system(), orders.size(), std::chrono::seconds(lost_a_stream ? 10 : 120)))
-        return false;
-      return !lost_a_stream || shop::audit(scene_.system(), opening_, orders).empty();  // or something is parked still
+      if (shop::await_quiet(scene_.system(), orders.size(), std::chrono::seconds(40)) &&
+          shop::audit(scene_.system(), opening_, orders).empty() && shop::unpublished(scene_.system()) == 0)
+        return true;
+      if (loses_data) std::cout << "not settled; running quadrille recover:\n" << run_recover(scene_).output;
+      return false;
     };
     EXPECT_TRUE(embedded::await(quiet, extent_.patience)) << "something never ends";
     for (const auto& violation : shop::audit(scene_.system(), opening_, orders)) ADD_FAILURE() << violation;
-    if (!lost_a_stream) {
-      EXPECT_EQ(shop::unpublished(scene_.system()), 0U) << "recorded, and not in the broker's stream";
-    }
+    EXPECT_EQ(shop::unpublished(scene_.system()), 0U) << "recorded, and not in the broker's stream";
     for (const auto& [name, end] : scene_.system().ended())
       ADD_FAILURE() << name << " has given up with exit code " << end.code << ":\n" << embedded::tail(end.log);
-    scene_.all_have_heard();
     ++audits_;
   }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "chaos/scene.hpp"
+#include "support/program.hpp"
 
 #include <random>
 #include <vector>
@@ -19,10 +20,12 @@ struct Fault {
 [[nodiscard]] std::vector<Fault> postgres_faults(const Scene& scene);
 [[nodiscard]] std::vector<Fault> nats_faults(Scene& scene);
 
-/// What people do after a stream was lost (framework/docs/recovery.md): what came too early for what was said again has
-/// been parked, and is tried again.
-/// `hear_again`: what has been tried again and is parked once more lacks something: its consumers are deleted before.
-void retry_what_is_parked(Scene& scene, bool hear_again);
+/// `quadrille recover --apply` with all databases.
+Answer run_recover(Scene& scene, std::vector<std::string> arguments = {});
+/// Call it before the services start.
+void back_up_payment(Scene& scene);
+/// Puts that backup in place and follows framework/docs/recovery.md. No other fault may be active.
+void restore_payment(Scene& scene);
 
 /// Of the participants.
 [[nodiscard]] inline std::string any_participant(std::mt19937_64& random) {

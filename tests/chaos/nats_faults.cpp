@@ -1,17 +1,12 @@
 #include "chaos/faults.hpp"
-#include "core/time_text.hpp"
 #include "jetstream/server_api.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/audit.hpp"
-#include "support/places.hpp"
+#include "support/data_loss.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <functional>
-#include <map>
-#include <regex>
-#include <set>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -53,38 +48,28 @@ void fill_disk_of_nats(Scene& scene, std::mt19937_64& random) {
   scene.system().nats().start();
 }
 
-std::filesystem::path tools_log(Scene& scene) { return scene.system().nats().log().parent_path() / "mend.log"; }
-
-bool run_tool(Scene& scene, const std::string& command, std::map<std::string, std::string> environment) {
-  environment["QUADRILLE"] = binaries() / "quadrille";
-  environment["QUADRILLE_NATS_URL"] = scene.system().nats().url();
-  embedded::ChildProcess tool(
-      {.arguments = {"bash", "-c", command}, .environment = std::move(environment), .output = tools_log(scene)});
-  return tool.wait(60s) == 0;
-}
-
-/// What all participants have recorded since everybody had heard everything; the broker drops what it has.
-bool say_again(Scene& scene) {
-  return std::ranges::all_of(participants, [&](const char* participant) {
-    return run_tool(scene,
-                    "echo $QUADRILLE_NATS_URL | $QUADRILLE republish --live --target $QUADRILLE_NATS_URL --pace max "
-                    "--from $SINCE --database-url \"$DATABASE\"",
-                    {{"DATABASE", scene.database(participant)}, {"SINCE", to_rfc3339(scene.all_heard_at())}});
-  });
-}
-
-/// What framework/docs/recovery.md says for a stream that is gone: it and its consumers are made again, and what may
-/// not have been heard is said again.
 void mend_stream(Scene& scene) {
-  await("the stream is not mended", [&] {
-    if (!run_tool(scene, "$QUADRILLE deploy " + (root() / "contracts/shop").string(), {})) return false;
-    const bool said = say_again(scene);
-    // nats-server 2.9 still removes the old stream's files, and where its disk is slow the new one's too: it then
-    // stores nothing more ("error opening msg block file") until the stream is made once more.
-    if (!said && embedded::tail(tools_log(scene)).find("the server does not take") != std::string::npos)
-      ask(scene, "STREAM.DELETE.EVT");
-    return said;
+  await("the stream is not recovered", [&] {
+    const auto answer = run_recover(scene);
+    // nats-server 2.9 may remove the new stream's files with those of the old one, and then stores nothing.
+    if (answer.output.find("NATS did not store") != std::string::npos) ask(scene, "STREAM.DELETE.EVT");
+    return answer.exit_code == 0;
   });
+}
+
+/// The participants repair this by themselves.
+void lose_tail(Scene& scene, std::mt19937_64& random) {
+  const embedded::TemporaryFolder folder;
+  const auto files = support::stream_files(scene.system());
+  if (!std::filesystem::exists(files)) return;  // a full disk can cost the whole stream
+  support::copy_nats_folder(scene.system(), files, folder.path() / "older");
+  std::this_thread::sleep_for(2s + a_while(random));
+  support::copy_nats_folder(scene.system(), folder.path() / "older", files);
+}
+
+void lose_disk(Scene& scene, std::mt19937_64&) {
+  support::lose_nats_disk(scene.system());
+  await("no participant recreates the stream", [&] { return !ask(scene, "STREAM.INFO.EVT").empty(); });
 }
 
 void delete_stream(Scene& scene, std::mt19937_64& random) {
@@ -93,11 +78,10 @@ void delete_stream(Scene& scene, std::mt19937_64& random) {
   mend_stream(scene);
 }
 
-/// The server remembers ids for ten minutes, also of what it has no more: it takes them again in a new stream only.
 void purge_stream(Scene& scene, std::mt19937_64& random) {
   ask(scene, "STREAM.PURGE.EVT");
   std::this_thread::sleep_for(a_while(random));
-  delete_stream(scene, random);
+  mend_stream(scene);
 }
 
 std::string leader(Scene& scene) {
@@ -139,34 +123,12 @@ void rolling_restart(Scene& scene, std::mt19937_64&) {
 
 }  // namespace
 
-/// Answers to messages of the lost stream may have come to the new one, which has others of the same numbers: who hears
-/// everything again misses none.
-void have_heard_again(Scene& scene, const std::string& participant) {
-  static const std::regex made_anew("consumer ([a-z0-9_-]+) was made anew");
-  std::set<std::string> consumers;
-  for (const auto& parked : shop::parked(scene.system(), participant))
-    if (std::smatch found; std::regex_search(parked.reason, found, made_anew)) consumers.insert(found[1]);
-  for (const auto& consumer : consumers) ask(scene, "CONSUMER.DELETE.EVT." + consumer);
-}
-
-void retry_what_is_parked(Scene& scene, bool hear_again) {
-  for (const auto* participant : participants) {
-    if (hear_again) have_heard_again(scene, participant);
-    embedded::ChildProcess({.arguments = {binaries() / "quadrille", "parked", "retry", "--participant", participant,
-                                          "--all", "--class", "contract", "--why", "the stream was lost"},
-                            .environment = {{"QUADRILLE_NATS_URL", scene.system().nats().url()}},
-                            .output = tools_log(scene)})
-        .wait(30s);
-  }
-}
-
 std::vector<Fault> nats_faults(Scene& scene) {
   if (scene.system().cluster().size() > 1)
     return {{"kill the stream's leader", kill_leader}, {"restart the cluster's servers in turn", rolling_restart}};
-  std::vector<Fault> faults{{"kill NATS", kill_nats},
-                            {"consumers deleted", delete_consumers},
-                            {"stream deleted", delete_stream},
-                            {"stream purged", purge_stream}};
+  std::vector<Fault> faults{
+      {"kill NATS", kill_nats},         {"consumers deleted", delete_consumers}, {"tail of the stream lost", lose_tail},
+      {"disk of NATS lost", lose_disk}, {"stream deleted", delete_stream},       {"stream purged", purge_stream}};
   if (scene.nats_disk()) faults.push_back({"disk of NATS full", fill_disk_of_nats});
   return faults;
 }

@@ -39,7 +39,9 @@ std::vector<dev::ServiceSpec> Scene::services() const {
                         {"QUADRILLE_SKEWED_CLOCK", clock_file(spec.participant)},
                         {"LD_PRELOAD", binaries() / "libskewed-clock.so"},
                         {"ASAN_OPTIONS", "verify_asan_link_order=0"}};
-  specs.front().environment["QUADRILLE_TIMEOUT"] = "GiveUp=8s";  // of order: some are in time, some are not
+  // Some orders time out. In a long run the faults never pause, so most would with the short limit.
+  specs.front().environment["QUADRILLE_TIMEOUT"] =
+      std::getenv("QUADRILLE_CHAOS_MINUTES") == nullptr ? "GiveUp=8s" : "GiveUp=3m";
   return specs;
 }
 

@@ -44,9 +44,6 @@ class Scene {
   void set_clock(const std::string& participant, std::chrono::seconds ahead) const;
 
   // Thread-safe:
-  /// Nothing recorded before is of interest to anybody any more.
-  [[nodiscard]] TimePoint all_heard_at() const { return all_heard_at_; }
-  void all_have_heard() { all_heard_at_ = SystemClock().now(); }
   /// Again, after it has died.
   void start(const std::string& participant, int instance);
   /// Of a participant's database, as superuser, on the server that it is on now.
@@ -65,7 +62,6 @@ class Scene {
   std::optional<support::SmallDisk> nats_disk_;
   std::map<std::string, std::unique_ptr<support::TcpLink>> to_nats_;
   std::map<std::string, std::unique_ptr<support::TcpLink>> to_postgres_;
-  std::atomic<TimePoint> all_heard_at_ = SystemClock().now();
   std::mutex starting_;
   std::optional<dev::System> system_;
 };

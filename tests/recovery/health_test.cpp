@@ -1,0 +1,102 @@
+// Causes the rows of the table in framework/docs/monitoring.md.
+#include "recovery/fixture.hpp"
+
+namespace quadrille {
+namespace {
+
+class Health : public RecoveryFixture {
+ protected:
+  /// Expects the cause in /ready, in the alert's metric and in `quadrille status`.
+  void expect_failing(const std::string& check, const std::string& cause, int ready) {
+    SCOPED_TRACE(check);
+    ASSERT_TRUE(reports("till", cause)) << get("till", "/ready").body;
+    EXPECT_TRUE(in_time([&] { return get("till", "/ready").status == ready; }));
+    EXPECT_TRUE(in_time([&] { return metric("health_check_failing", check) == 1; }));
+    if (check == "broker") return;  // the command needs it
+    EXPECT_TRUE(in_time([&] {
+      const auto status = tool({"status", "--format", "json", "--nats-url", system_->nats().url()});
+      return status.output.find(cause) != std::string::npos && (ready == 200 || status.exit_code == 1);
+    }));
+  }
+  void expect_passing(const std::string& check) {
+    EXPECT_TRUE(in_time([&] {
+      return metric("health_check_failing", check) == 0 && get("till", "/ready").status == 200;
+    })) << check;
+  }
+};
+
+TEST_F(Health, FailingTransactions) {
+  start();
+  sql("CREATE FUNCTION public.fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no space'; END $$;"
+      "CREATE TRIGGER fail BEFORE INSERT ON quadrille.inbox EXECUTE FUNCTION public.fail()");
+  order(1);
+  expect_failing("transactions", "no space", 503);
+  sql("DROP TRIGGER fail ON quadrille.inbox");
+  expect_passing("transactions");
+}
+
+TEST_F(Health, WrongTopologyReachesTheConsoleAndIsRepaired) {
+  prepare_with({.services = {dev::tracker_service(binaries(), folder_.path())}});
+  launch();
+  launch("tracker");
+  edit_stream({{"subjects", {"elsewhere.>"}}});
+  order(1);
+  expect_failing("topology", "stream EVT has subjects", 503);
+  EXPECT_TRUE(in_time(
+      [&] { return get("tracker", "/api/instances").body.find("stream EVT has subjects") != std::string::npos; }));
+  recover(0, {"--apply"});
+  expect_passing("topology");
+  EXPECT_TRUE(charged(1));
+}
+
+TEST_F(Health, FullStreamStopsTheOutbox) {
+  start();
+  edit_stream({{"max_msgs", 1}});
+  order(1);
+  expect_failing("outbox", "cannot be published", 503);
+  edit_stream({{"max_msgs", -1}});
+  expect_passing("outbox");
+}
+
+TEST_F(Health, BlockedRelay) {
+  start();
+  sql("CREATE FUNCTION public.wait() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_advisory_xact_lock(1); "
+      "RETURN NULL; END $$;"
+      "CREATE TRIGGER wait BEFORE DELETE ON quadrille.outbox EXECUTE FUNCTION public.wait(); SELECT "
+      "pg_advisory_lock(1)");
+  order(1);
+  expect_failing("relay", "the relay is blocked", 503);
+  sql("SELECT pg_advisory_unlock(1)");
+  expect_passing("relay");
+}
+
+TEST_F(Health, OverdueTimerStalledSlotHangingStepAndPurgeLeaveTheInstanceReady) {
+  prepare_with({.log_tailing = true});
+  launch();
+  await_checkpoints();
+  send("Open", "a");
+  order(1, "Charge:call Charge:wait");
+  ASSERT_TRUE(called(1));
+  nats("STREAM.PURGE.EVT");
+  sql("UPDATE quadrille.deadlines SET step = 'Removed', due_at = now(); ALTER ROLE till NOREPLICATION");
+  sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'till' AND backend_type = 'walsender'");
+  expect_failing("stream", "was purged", 200);
+  expect_failing("steps", "has not returned", 200);
+  release();
+  expect_failing("timers", "a timer is overdue", 200);
+  expect_failing("slot", "has no reader", 200);
+  sql("UPDATE quadrille.deadlines SET step = 'Expire'; ALTER ROLE till REPLICATION");
+  for (const auto* check : {"steps", "timers", "slot"}) expect_passing(check);
+}
+
+TEST_F(Health, UnreachableServers) {
+  start({{"QUADRILLE_LEASE_TIME", "3s"}});
+  system_->postgres().stop();
+  expect_failing("database", "Connection refused", 503);
+  expect_failing("leases", "could not be renewed", 503);
+  system_->nats().stop();
+  expect_failing("broker", "NATS is unreachable", 503);
+}
+
+}  // namespace
+}  // namespace quadrille
