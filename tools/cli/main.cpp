@@ -40,7 +40,7 @@ void add_commands(CLI::App& app, int& exit_code) {
   add_group("Graph", {add_graph, add_export});
   add_group("Debug", {add_replay, add_where, add_case, add_conform, add_archive, add_republish});
   add_group("Deploy", {add_diff, add_can_deploy, add_migrate, add_deploy, add_retire});
-  add_group("Operate", {add_status, add_saga, add_parked, add_rebuild});
+  add_group("Operate", {add_status, add_saga, add_parked, add_recover, add_rebuild});
   add_group("Help", {add_manual});
 }
 

@@ -24,6 +24,7 @@ void add_new(CLI::App& app, int& exit_code);
 void add_parked(CLI::App& app, int& exit_code);
 void add_rebuild(CLI::App& app, int& exit_code);
 void add_replay(CLI::App& app, int& exit_code);
+void add_recover(CLI::App& app, int& exit_code);
 void add_republish(CLI::App& app, int& exit_code);
 void add_retire(CLI::App& app, int& exit_code);
 void add_saga(CLI::App& app, int& exit_code);

@@ -11,7 +11,7 @@ set(quadrille_cmake ${CMAKE_INSTALL_LIBDIR}/cmake/quadrille)
 set(quadrille_linked
   quadrille_api quadrille_options quadrille_core quadrille_version quadrille_manual quadrille_contract quadrille_jetstream quadrille_postgres quadrille_telemetry
   quadrille_http quadrille_orchestrator quadrille_memory quadrille_casefile quadrille_casefile_messages quadrille_runtime quadrille_testing quadrille_rerun
-  quadrille_framework)
+  quadrille_recovery quadrille_framework)
 foreach(target ${quadrille_linked})
   string(REGEX REPLACE "^quadrille_" "" name ${target})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
@@ -35,7 +35,7 @@ install(FILES ${PROJECT_BINARY_DIR}/quadrille-config.cmake ${PROJECT_BINARY_DIR}
 
 # For those who build without CMake: every archive, in the order of who needs whom.
 set(quadrille_archives
-  framework testing rerun orchestrator runtime manual memory postgres jetstream http telemetry contract casefile casefile_messages version core options)
+  framework recovery testing rerun orchestrator runtime manual memory postgres jetstream http telemetry contract casefile casefile_messages version core options)
 list(TRANSFORM quadrille_archives PREPEND "-lquadrille_")
 list(JOIN quadrille_archives " " quadrille_archives)
 if(QUADRILLE_JEMALLOC)
