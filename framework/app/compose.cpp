@@ -20,6 +20,7 @@
 #include <string_view>
 #include <thread>
 #include <unistd.h>
+#include "app/recovery/guard.hpp"
 
 namespace quadrille {
 namespace {
@@ -93,9 +94,11 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
   std::atomic<bool> closed = false;
   nats.closed = [&closed] { closed = true; };
   const auto broker = jetstream::connect(nats);
+  recovery::Guard guard(part, *store, *broker, nats, settings, log);
   connecting.reset();
   {
     runtime::Service service(part, edge, *store, *source, *broker, clock, log, instruments, host, settings);
+    const auto watching = guard.watch(service, host);
     const auto serving = host.serving(service);
     log.info("ready, " +
              (service.http_port() == 0 ? "" : "http on port " + std::to_string(service.http_port()) + ", ") +

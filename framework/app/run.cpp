@@ -11,6 +11,7 @@
 #include <csignal>
 #include <thread>
 #include <unistd.h>
+#include "app/recovery/restore_effects.hpp"
 
 /// jemalloc reads it, where it is linked; the environment's MALLOC_CONF goes before. A participant's few threads need
 /// few arenas, and what a burst has taken goes back within a second: a quarter less memory at the peak.
@@ -82,6 +83,8 @@ int run(int argc, char** argv, Participant& participant, const Edge& edge) {
     return rerun::case_command(argc, argv, participant, name, scratch_stores);
   if (argc > 1 && std::string_view(argv[1]) == "openapi")
     return runtime::openapi_command(argc, argv, participant, edge);
+  if (argc > 1 && std::string_view(argv[1]) == "restore-effects")
+    return recovery::restore_effects_command(argc, argv, participant, name);
   const StopSignals signals;
   const auto [settings, exit_code] = runtime::parse_settings(argc, argv, name);
   if (exit_code) return *exit_code;

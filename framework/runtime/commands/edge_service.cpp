@@ -7,6 +7,7 @@
 #include "quadrille/error.hpp"
 #include "runtime/commands/command_request.hpp"
 #include "runtime/commands/saga_result.hpp"
+#include "runtime/commands/idempotency_policy.hpp"
 #include "runtime/steps/personal_text.hpp"
 
 #include <google/protobuf/util/json_util.h>
@@ -69,7 +70,7 @@ void EdgeService::serve(http::HttpServer& server) {
                       " needs `id`, the place of the delivery id, and `verify`, a function that checks the signature");
     server.post(route.path, [this, &route](const Request& request) {
       return in_turn(command_places_, std::chrono::seconds(2),
-                     [&](MessagePtr& asked) { return command(route, request, asked); });
+                     [&](MessagePtr& asked) { return with_policy_link(command(route, request, asked)); });
     });
   }
   if (!edge_.commands().empty())
@@ -77,6 +78,7 @@ void EdgeService::serve(http::HttpServer& server) {
       return in_turn(command_places_, std::chrono::seconds(2),
                      [&](MessagePtr&) { return saga(request.asked("key"), request.rest, request); });
     });
+  server.get(idempotency_policy_path, [](const Request&) { return idempotency_policy(); });
   for (const auto& route : edge_.views())
     server.get_below(route.path, [this, &route](const Request& request) {
       return in_turn(view_places_, std::chrono::seconds(10), [&](MessagePtr&) { return view(route, request); });
