@@ -149,6 +149,9 @@ Runtime::Receipt Runtime::submit(const SqlExecutor& transaction, const std::stri
                                  const google::protobuf::Message& command, const std::string& idempotency_key) {
   const auto loops = impl_->use();
   const auto nested = postgres::nested_in(transaction);
+  if (nested->sql("SELECT 1 FROM quadrille.identity WHERE participant = $1", std::vector{impl_->name}).empty())
+    throw Error(Disposition::stop, "the transaction is not on the database of participant " + impl_->name +
+                                       "; connect to its database-url");
   return to_receipt(loops->commands().run_in(*nested, command_step(*loops, step, command), command,
                                              runtime::library_request(command, idempotency_key)));
 }

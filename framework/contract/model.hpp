@@ -34,6 +34,7 @@ struct Field {
   std::string type;    ///< as the .proto says it: string, repeated uint32, shop.v1.Address
   bool text = false;   ///< string or bytes: may hold anything
   bool token = false;  ///< declared to be safe in a subject
+  int number = 0;
 };
 
 struct EventType {

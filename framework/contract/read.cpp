@@ -95,7 +95,8 @@ class Reader {
     for (int i = 0; i < message.field_count(); ++i) {
       const auto& use = message.field(i)->options().GetExtension(v1::field);
       type.fields.push_back({message.field(i)->name(), type_text(*message.field(i)),
-                             message.field(i)->cpp_type() == FieldDescriptor::CPPTYPE_STRING, use.token()});
+                             message.field(i)->cpp_type() == FieldDescriptor::CPPTYPE_STRING, use.token(),
+                             message.field(i)->number()});
       if (use.pii() == v1::Field::DIRECT) type.personal_fields.push_back(message.field(i)->name());
       if (!use.key()) continue;
       if (!can_be_key(*message.field(i)) || !type.key_field.empty())

@@ -32,6 +32,8 @@ class Rerun final : runtime::StepDatabase {
       if (calls_outside_) before_outside_call();  // the step has caught the error
       if (!same_events(decision.events)) return "the step returns other events now; check its holds and SQL";
       if (after_unproven && uses_database_) return "its holds and SQL depend on an earlier unproven step of the saga";
+      if (decision.timers.has_requested_changes)
+        return "the step moves or cancels timers; check its timers, holds and SQL";
       restore_timers(decision);
       recovery::query(*transaction_, "DELETE FROM quadrille.unproven WHERE id = $1::uuid", {id_});
       transaction_->commit();
@@ -123,10 +125,14 @@ class Rerun final : runtime::StepDatabase {
 
   /// Replaces the timers that were derived from the contract with those that the step arms.
   void restore_timers(const runtime::Decision& decision) {
+    std::set<std::string> derived;  // a later step has cancelled the others
     for (const auto& place : places_)
-      recovery::query(*transaction_, "DELETE FROM quadrille.deadlines WHERE saga_id = $1 AND causation_id = $2",
-                      {place.event.saga_id, place.event.id});
-    for (auto timer : decision.deadlines) {
+      for (const auto& row : recovery::query(
+               *transaction_, "DELETE FROM quadrille.deadlines WHERE saga_id = $1 AND causation_id = $2 RETURNING step",
+               {place.event.saga_id, place.event.id}))
+        derived.insert(row[0]);
+    for (auto timer : decision.timers.armed) {
+      if (!part_.orchestrates() && !derived.contains(timer.step)) continue;
       timer.causation_id = original_ids_.at(timer.causation_id);
       const auto stream = part_.stream_of(timer.key);
       const auto fired =

@@ -25,6 +25,7 @@ void TimerPlan::add(const TimerPlan& later) {
       timer = change.apply(*timer) ? armed.erase(timer) : std::next(timer);
     changes.push_back(change);
   }
+  has_requested_changes |= later.has_requested_changes;
   armed.insert(armed.end(), later.armed.begin(), later.armed.end());
 }
 
@@ -35,7 +36,7 @@ void TimerPlan::write(Deadlines& deadlines) const {
 
 TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& cause, std::span<const Event> recorded,
                       TimerRequests requests, TimePoint now) {
-  TimerPlan plan;
+  TimerPlan plan{.has_requested_changes = !requests.changes.empty()};
   std::set<std::string> over;
   for (const auto& [type, timer] : step.ends_waits)
     if (std::ranges::find(recorded, type, &Event::type) != recorded.end() && !requests.changes.contains(timer))

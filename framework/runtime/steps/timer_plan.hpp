@@ -16,6 +16,7 @@ struct TimerRequests {
 struct TimerPlan {
   std::vector<TimerChange> changes;  ///< to stored timers
   std::vector<Deadline> armed;
+  bool has_requested_changes = false;  ///< by a step's code, so the contract does not imply them
 
   /// Appends a later plan, whose changes also apply to the timers that this one arms.
   void add(const TimerPlan& later);

@@ -13,7 +13,11 @@ class Holding : public PaymentBench {
   std::optional<runtime::OpenTransaction> database_;
   /// What step the event starts, in a transaction of its own with 100 cents of ada's.
   runtime::StepContext started_by(const std::string& event) {
-    return {*part().started_by(event).front(), database_.emplace(*transaction_), "order-1", "saga-1", clock_.now()};
+    return {part(),
+            *part().started_by(event).front(),
+            database_.emplace(*transaction_),
+            {"order-1", "saga-1"},
+            clock_.now()};
   }
   static std::string refusal(runtime::StepContext& step, std::int64_t amount) {
     try {

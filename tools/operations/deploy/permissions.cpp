@@ -1,5 +1,7 @@
 #include "operations/deploy/permissions.hpp"
 
+#include "checker/subject_pattern.hpp"
+#include "contract/external.hpp"
 #include "contract/topology.hpp"
 #include "core/subject.hpp"
 
@@ -55,12 +57,46 @@ void let_answer(User& user, const std::string& asker, const Lines& subjects) {
   for (const auto& subject : subjects) user.imports.push_back(stream(asker, subject));
 }
 
+/// The subjects of `publish_to`.
+std::set<std::string> exported_subjects(const contract::Model& model, const contract::Participant& participant) {
+  std::set<std::string> subjects;
+  for (const auto& step : participant.steps)
+    for (const auto& name : step.emits())
+      if (auto event = model.events.at(name); !event.publish_to.empty()) {
+        event.subject = event.publish_to;
+        subjects.insert(event.subject_pattern());
+      }
+  return subjects;
+}
+
+/// For the participant's own consumers on the declared streams of external services.
+Lines importing(const contract::Model& model, const contract::Participant& participant) {
+  std::set<std::string> subjects;
+  for (const auto& consumer : contract::external_consumers(model, participant))
+    for (const auto& stream : model.streams) {
+      if (std::ranges::none_of(stream.subjects,
+                               [&](const auto& subject) { return checker::overlap(subject, consumer.filter); }))
+        continue;
+      const auto durable = stream.name + "." + consumer.name;
+      subjects.insert({"$JS.API.STREAM.NAMES", "$JS.API.STREAM.INFO." + stream.name,
+                       "$JS.API.CONSUMER.DURABLE.CREATE." + durable, "$JS.API.CONSUMER.INFO." + durable,
+                       "$JS.API.CONSUMER.MSG.NEXT." + durable, "$JS.ACK." + durable + ".>",
+                       "$JS.ACK.*.*." + durable + ".>"});
+    }
+  return {subjects.begin(), subjects.end()};
+}
+
 /// What the participant may say, and what reading its durables takes.
 Lines says(const contract::Model& model, const contract::Participant& participant, const Layout& layout) {
   std::set<std::string> contexts;
   for (const auto& step : participant.steps)
     for (const auto& event : step.emits()) contexts.insert(model.events.at(event).context);
-  Lines subjects;
+  for (const auto& [name, event] : model.events)
+    if (const auto context = event.import_context(participant.name);
+        !event.subject.empty() && std::ranges::count(participant.hears, context) > 0)
+      contexts.insert(context);
+  auto subjects = importing(model, participant);
+  std::ranges::copy(exported_subjects(model, participant), std::back_inserter(subjects));
   for (const auto& context : contexts) subjects.push_back("evt.*." + context + ".>");
   subjects.push_back("evt.*.supervision." + participant.name + ".>");  // that a step of its own is stuck
   // Reading back its own last events lets a participant notice a restored database or a shortened stream.
@@ -142,8 +178,15 @@ std::string account(const User& user) {
          (user.exports.empty() ? "" : "\n    exports: " + list("    ", user.exports)) + "\n  }\n";
 }
 
-std::string owners_account() {
+std::string owners_account(const contract::Model& model) {
+  std::set<std::string> external;
+  for (const auto& participant : model.participants) {
+    external.merge(exported_subjects(model, participant));
+    if (!importing(model, participant).empty())
+      external.insert({"$JS.API.STREAM.NAMES", "$JS.API.CONSUMER.DURABLE.CREATE.*.*"});
+  }
   Lines exports;
+  for (const auto& subject : external) exports.push_back("{ service: \"" + subject + "\" }");
   for (const auto* subject : {"quadrille.nothing.>", "evt.>", "$KV.>", "$JS.ACK.>", "$JS.FC.>", "$JS.API.STREAM.INFO.*",
                               "$JS.API.STREAM.MSG.GET.*", "$JS.API.DIRECT.GET.>", "$JS.API.CONSUMER.CREATE.*",
                               "$JS.API.CONSUMER.NAMES.*", "$JS.API.CONSUMER.LIST.*", "$JS.API.CONSUMER.INFO.*.*"})
@@ -169,8 +212,8 @@ std::string nats_permissions(const contract::Model& model, const Layout& layout)
   tracker.publish.push_back(inbox("tracker"));  // who asks it as the same user
   let_answer(tracker, "operator", {control_subject("tracker")});
   std::string text = "# Derived from the contracts by `quadrille export`; do not edit.\naccounts {\n" +
-                     owners_account() + account(asker("operator", {"quadrille.control.>", "quadrille.act.>"}, layout)) +
-                     account(tracker);
+                     owners_account(model) +
+                     account(asker("operator", {"quadrille.control.>", "quadrille.act.>"}, layout)) + account(tracker);
   for (const auto& participant : model.participants) text += account(participant_user(model, participant, layout));
   return text + "}\n";
 }

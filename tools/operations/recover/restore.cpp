@@ -6,6 +6,7 @@
 #include "core/time_text.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
+#include "operations/recover/saga_rows.hpp"
 #include "postgres/array_text.hpp"
 #include "support/terminal/progress.hpp"
 
@@ -120,7 +121,9 @@ class Restoration {
   void read_subscribed(const std::function<void(const Event&)>& take) const {
     const auto take_subscribed = [&](const Event& event) {
       const auto* type = deployment_.model.find_event(event.type);
-      if (includes(participant_.hears, type != nullptr ? type->context : event.source)) take(event);
+      if (includes(participant_.hears, type != nullptr ? type->context : event.source) ||
+          (event.source != participant_.name && recorder_of(deployment_.model, event) == participant_.name))
+        take(event);
     };
     deployment_.read_copies(take_subscribed);
     for (const auto& [name, database] : deployment_.databases)
@@ -133,7 +136,7 @@ class Restoration {
   void find_handled() {
     std::multimap<std::string, const Event*> effects;
     for (const auto& event : events_)
-      if (settles_cause(event)) effects.emplace(event.causation_id, &event);
+      if (settles_cause(event) && event.source == participant_.name) effects.emplace(event.causation_id, &event);
     read_subscribed([&](const Event& event) {
       const auto [first, end] = effects.equal_range(event.id);
       // A timer's events also name one of the participant's own events as their cause.
@@ -188,7 +191,7 @@ class Restoration {
           "dated AS (UPDATE quadrille.events SET recorded_at = $2::timestamptz WHERE id = $1::uuid RETURNING position) "
           "DELETE FROM quadrille.outbox WHERE position = (SELECT position FROM dated)",
           {event.id, time, event.stream.key});
-      if (is_operational(event)) continue;
+      if (is_operational(event) || event.source != participant_.name) continue;
       const auto [place, added] = places.emplace(Texts{event.causation_id, event.saga_id, time}, outcomes_.size());
       if (added) outcomes_.emplace_back();
       outcomes_[place->second].push_back(&event);
@@ -202,6 +205,7 @@ class Restoration {
       static_cast<void>(inbox.claim(participant_.name, std::span(&key, 1)));
       inbox.remove_waiting(participant_.name, std::span(&id, 1));
       query(*transaction_, "DELETE FROM quadrille.attempts WHERE job = $1", {id});
+      if (!triggers_.contains(id) && restore_arrival(participant_, event, *transaction_)) continue;
       for (const auto& step : participant_.steps)
         if (!triggers_.contains(id) && includes(step.triggers, event.type))
           list(event.saga_id, step.name, "it handled event " + id + " and recorded nothing; check its holds and SQL");
@@ -222,9 +226,10 @@ class Restoration {
   [[nodiscard]] std::vector<const contract::Step*> steps_for(const Event& event, const Event* trigger) const {
     std::vector<const contract::Step*> steps;
     for (const auto& step : participant_.steps) {
-      const bool started = trigger != nullptr           ? includes(step.triggers, trigger->type)
-                           : event.causation_id.empty() ? step.start == contract::Start::command
-                                                        : step.start != contract::Start::command;
+      const bool started = trigger != nullptr ? includes(step.triggers, trigger->type)
+                           : event.causation_id.empty()
+                               ? step.start == contract::Start::command
+                               : step.start != contract::Start::command || !step.continues.empty();
       if (started && includes(step.emits(), event.type)) steps.push_back(&step);
     }
     return steps;
@@ -236,44 +241,32 @@ class Restoration {
     const auto* trigger = handled == handled_.end() ? nullptr : &handled->second;
     const bool own_cause = !transaction_->events().find(std::span(&first.causation_id, 1)).empty();
     if (own_cause && steps_for(first, trigger).empty()) trigger = nullptr;
-    std::map<std::string, const Event*> last_by_step;
+    std::map<std::string, Outcome> by_step;
     for (const auto* event : outcome) {
       auto steps = steps_for(*event, trigger);
       if (trigger == nullptr)
-        std::erase_if(steps, [&](const auto* step) { return (step->start == contract::Start::timer) != own_cause; });
-      if (steps.size() == 1) last_by_step[steps.front()->name] = event;
+        std::erase_if(steps, [&](const auto* step) {
+          return !first.causation_id.empty() && step->triggers.empty() != own_cause;
+        });
+      if (steps.size() == 1) by_step[steps.front()->name].push_back(event);
     }
     std::string names;
-    for (const auto& [name, event] : last_by_step) {
+    bool command = first.causation_id.empty();
+    for (const auto& [name, events] : by_step) {
+      const auto* event = events.back();
+      const auto& step = *participant_.find_step(name);
+      command = command || step.start == contract::Start::command;
       names += (names.empty() ? "" : ", ") + name;
       query(*transaction_,
             "DELETE FROM quadrille.deadlines WHERE saga_id = $1 AND causation_id = $2 AND step = $3 AND key = $4",
             {event->saga_id, event->causation_id, name, event->stream.key});
-      arm_timers(name, *event);
+      restore_saga_rows(deployment_.model, participant_, step, events, *transaction_);
     }
     list(first.saga_id, names.empty() ? "unknown step" : names,
-         first.causation_id.empty()
-             ? "the command for " + first.stream.text() +
-                   " and its Idempotency-Key are lost; check its holds, SQL and timers"
-             : "the holds and SQL for " + first.stream.text() + " are not restored; rerun it with --program",
+         command ? "the command for " + first.stream.text() +
+                       " and its Idempotency-Key are lost; check its holds, SQL and timers"
+                 : "the holds and SQL for " + first.stream.text() + " are not restored; rerun it with --program",
          outcome, trigger);
-  }
-
-  void arm_timers(const std::string& step, const Event& last) {
-    if (participant_.orchestration) return;  // an orchestrator chooses its timers at run time
-    for (const auto& timer : participant_.steps) {
-      const auto timeout = timer.timeout.value_or(contract::Timeout{});
-      if (timeout.armed_by != step) continue;
-      const Deadline deadline{.id = new_uuid(),
-                              .step = timer.name,
-                              .key = last.stream.key,
-                              .saga_id = last.saga_id,
-                              .causation_id = last.id,
-                              .hops = last.hops,
-                              .traceparent = next_traceparent(last.traceparent),
-                              .due_at = last.recorded_at + timeout.after};
-      transaction_->deadlines().arm(std::span(&deadline, 1));
-    }
   }
 
   void list(const std::string& saga, const std::string& step, const std::string& reason, const Outcome& outcome = {},
@@ -321,9 +314,10 @@ std::map<std::string, std::vector<Event>> find_unrecorded(const Deployment& depl
         unrecorded[participant].push_back(event);
   };
   deployment.read_copies([&](const Event& event) {
-    if (!deployment.databases.contains(event.source)) return;
-    batches[event.source].push_back(event);
-    if (batches[event.source].size() >= 1'000) look_up(event.source);
+    const auto recorder = recorder_of(deployment.model, event);
+    if (!deployment.databases.contains(recorder)) return;
+    batches[recorder].push_back(event);
+    if (batches[recorder].size() >= 1'000) look_up(recorder);
   });
   for (const auto& [name, database] : deployment.databases) look_up(name);
   return unrecorded;

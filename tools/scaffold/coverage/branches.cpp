@@ -1,5 +1,6 @@
 #include "scaffold/coverage/branches.hpp"
 
+#include "contract/timers.hpp"
 #include "core/short_name.hpp"
 
 namespace quadrille::coverage {
@@ -14,6 +15,15 @@ Kind kind_of(const contract::Model& model, const contract::Step& step, const std
   if (step.kind == v1::COMPENSATION) return Kind::compensation;
   if (step.start == contract::Start::timer) return Kind::timeout;
   return is_failure(model, event) ? Kind::failure : Kind::success;
+}
+
+/// The runtime cancels the timer when its wait is over, so a test may be unable to make it return Nothing.
+bool is_cancelled_in_time(const contract::Model& model, const contract::Participant& participant,
+                          const contract::Step& timer) {
+  for (const auto& step : participant.steps)
+    for (const auto& event : step.emits())
+      if (contract::ends_wait(model, timer, step, model.events.at(event))) return true;
+  return false;
 }
 
 bool may_say_nothing(const contract::Step& step) {
@@ -50,7 +60,7 @@ std::vector<Branch> branches_of(const contract::Model& model) {
       if (step.start == contract::Start::any_of)
         for (const auto& trigger : step.triggers) add(trigger, "");
       for (const auto& event : step.emits()) add("", event);
-      if (may_say_nothing(step)) add("", std::string(nothing));
+      if (may_say_nothing(step) && !is_cancelled_in_time(model, participant, step)) add("", std::string(nothing));
     }
   }
   return branches;
