@@ -4,6 +4,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/layout_arguments.hpp"
 #include "cli/commands/nats_arguments.hpp"
+#include "contract/external.hpp"
 #include "contract/topology.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "operations/deploy/durables.hpp"
@@ -47,12 +48,15 @@ int run(const DeployOptions& options) {
         "--from-message needs a single stream, because each stream numbers its own messages; use start_from: "
         "BEGINNING");
   std::ostringstream done;
+  std::vector<ConsumerSpec> external;
   for (const auto& participant : contracts.reading().model.participants) {
     if (!options.participant.empty() && participant.name != options.participant) continue;
     auto consumers = contract::topology_of(participant, all.layout).consumers;
     done << participant.name << ": stream " << all.stream << ", " << consumers.size()
          << " consumers are as its contract wants them\n";
     std::ranges::move(consumers, std::back_inserter(all.consumers));
+    std::ranges::move(contract::external_consumers(contracts.reading().model, participant),
+                      std::back_inserter(external));
   }
   if (done.view().empty() && !options.participant.empty())
     throw std::runtime_error("--participant " + options.participant + ": no contract given declares it");
@@ -60,6 +64,7 @@ int run(const DeployOptions& options) {
     deploy::repartition(jetstream::ServerApi(options.nats), all, std::chrono::seconds(20),
                         [](const std::string& text) { std::cerr << text << "\n"; });
   broker->ensure(all);
+  for (const auto& consumer : external) static_cast<void>(broker->external_receiver(consumer));
   if (all.layout != Layout{}) std::cout << all.layout.text() << "\n";
   std::cout << done.view();
   return 0;

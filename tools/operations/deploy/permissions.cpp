@@ -78,8 +78,7 @@ Lines importing(const contract::Model& model, const contract::Participant& parti
                                [&](const auto& subject) { return checker::overlap(subject, consumer.filter); }))
         continue;
       const auto durable = stream.name + "." + consumer.name;
-      subjects.insert({"$JS.API.STREAM.NAMES", "$JS.API.STREAM.INFO." + stream.name,
-                       "$JS.API.CONSUMER.DURABLE.CREATE." + durable, "$JS.API.CONSUMER.INFO." + durable,
+      subjects.insert({"$JS.API.STREAM.NAMES", "$JS.API.STREAM.INFO." + stream.name, "$JS.API.CONSUMER.INFO." + durable,
                        "$JS.API.CONSUMER.MSG.NEXT." + durable, "$JS.ACK." + durable + ".>",
                        "$JS.ACK.*.*." + durable + ".>"});
     }
@@ -182,8 +181,7 @@ std::string owners_account(const contract::Model& model) {
   std::set<std::string> external;
   for (const auto& participant : model.participants) {
     external.merge(exported_subjects(model, participant));
-    if (!importing(model, participant).empty())
-      external.insert({"$JS.API.STREAM.NAMES", "$JS.API.CONSUMER.DURABLE.CREATE.*.*"});
+    if (!importing(model, participant).empty()) external.insert("$JS.API.STREAM.NAMES");
   }
   Lines exports;
   for (const auto& subject : external) exports.push_back("{ service: \"" + subject + "\" }");
