@@ -10,6 +10,7 @@
 #include "recordings/rerun/case_command.hpp"
 #include "runtime/commands/openapi.hpp"
 #include "runtime/config/settings.hpp"
+#include "runtime/config/tracing.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
 #include "runtime/service/store_clock.hpp"
@@ -104,6 +105,7 @@ postgres::PostgresSettings store_settings(const runtime::Settings& settings, con
   store.connect_timeout = settings.start_timeout;
   store.pooling = settings.database_pooling;
   store.frozen_timeout = settings.lease_time;
+  store.step_record_retention = settings.step_record_retention;
   store.pooler_detected = [&log, logged = std::make_shared<std::once_flag>()](const std::string& text) {
     std::call_once(*logged, [&] { log.info(text); });
   };
@@ -133,6 +135,7 @@ int serve(Participant& participant, const Edge& edge, const runtime::Settings& s
   log.info("starting with contract " + part.fingerprint().substr(0, 12) + ", " + printable(settings));
   SignalStopper stopper(log);
   telemetry::Instruments instruments(part.name());
+  instruments.spans = runtime::make_span_exporter(settings, part.name(), log);
   std::optional<EndsWhileConnecting> connecting(std::in_place, signals, log);
   const auto database = store_settings(settings, part.name(), log, instruments.metrics);
   const auto store = postgres::connect(database);

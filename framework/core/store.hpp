@@ -336,6 +336,8 @@ struct BatchStart {
   std::map<StreamName, History> histories{};
 };
 
+class HistoryStore;
+
 /// One transaction; rolls back unless committed. Used by one thread.
 class Transaction {
  public:
@@ -349,6 +351,8 @@ class Transaction {
   virtual IdempotencyKeys& idempotency() = 0;
   virtual KeyLocks& key_locks() = 0;
   virtual AuditTrail& audit() = 0;
+  /// Null for a store that does not outlive its process.
+  virtual HistoryStore* history() { return nullptr; }
   /// Leases::verify, Inbox::claim, applied and waiting_streams, EventLog::load_rest: where the store is another
   /// process, in one way there and back.
   [[nodiscard]] virtual BatchStart start_batch(const BatchStart::Question& question);

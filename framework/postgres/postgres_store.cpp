@@ -9,6 +9,7 @@
 #include "postgres/event_log.hpp"
 #include "postgres/inbox.hpp"
 #include "postgres/pool.hpp"
+#include "postgres/postgres_history.hpp"
 #include "postgres/session.hpp"
 #include "quadrille/error.hpp"
 
@@ -20,7 +21,7 @@ namespace quadrille::postgres {
 namespace {
 
 /// The newest migration of framework/ this program relies on.
-constexpr const char* needed_migration = "framework/0015_attempts.sql";
+constexpr const char* needed_migration = "framework/0016_step_records.sql";
 
 constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM quadrille.migrations WHERE name = $1"};
 constexpr Statement tell_time{"tell the time", "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
@@ -64,7 +65,7 @@ auto as_fault_of_step(const Work& work) {
 
 class PostgresTransaction final : public Transaction {
  public:
-  explicit PostgresTransaction(Pool& pool) : session_(pool) {}
+  PostgresTransaction(Pool& pool, bool records_steps) : session_(pool), history_(session_, records_steps) {}
   EventLog& events() override { return events_; }
   Outbox& outbox() override { return outbox_; }
   Inbox& inbox() override { return inbox_; }
@@ -74,6 +75,7 @@ class PostgresTransaction final : public Transaction {
   IdempotencyKeys& idempotency() override { return idempotency_; }
   KeyLocks& key_locks() override { return key_locks_; }
   AuditTrail& audit() override { return audit_; }
+  HistoryStore* history() override { return &history_; }
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); });
   }
@@ -101,14 +103,20 @@ class PostgresTransaction final : public Transaction {
   PostgresIdempotencyKeys idempotency_{session_};
   PostgresKeyLocks key_locks_{session_};
   PostgresAuditTrail audit_{session_};
+  PostgresHistory history_;
 };
 
 class PostgresStore final : public Store {
  public:
   explicit PostgresStore(const PostgresSettings& settings)
-      : inbox_days_(settings.inbox_days), pool_(settings), bell_(settings) {}
+      : inbox_days_(settings.inbox_days),
+        record_retention_(settings.step_record_retention),
+        pool_(settings),
+        bell_(settings) {}
 
-  [[nodiscard]] std::unique_ptr<Transaction> begin() override { return std::make_unique<PostgresTransaction>(pool_); }
+  [[nodiscard]] std::unique_ptr<Transaction> begin() override {
+    return std::make_unique<PostgresTransaction>(pool_, record_retention_.count() > 0);
+  }
   [[nodiscard]] TimePoint now() override { return Session(pool_).run(tell_time).time(0, 0); }
   [[nodiscard]] std::optional<std::vector<std::uint64_t>> remove_published(std::span<const std::uint64_t> positions,
                                                                            const Lease& lease,
@@ -127,6 +135,7 @@ class PostgresStore final : public Store {
     alone(forget_instances);
     alone(forget_attempts);
     alone(forget_left, {std::to_string(inbox_days_)});  // nobody has come for it
+    expire_step_records(pool_, record_retention_);
   }
   void rest_what_is_behind() override { Session(pool_).run_and_commit({.statement = &rest_behind}); }
   void check_schema() {
@@ -138,6 +147,7 @@ class PostgresStore final : public Store {
 
  private:
   const int inbox_days_;
+  const std::chrono::milliseconds record_retention_;
   Pool pool_;
   Bell bell_;
 };

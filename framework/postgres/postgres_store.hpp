@@ -27,6 +27,8 @@ struct PostgresSettings {
   std::chrono::milliseconds frozen_timeout{60'000};
   /// Receives a message for the log, for every connection that turns out to lead to a pooler.
   std::function<void(const std::string&)> pooler_detected = [](const std::string&) {};
+  /// How long step records are retained. Zero turns recording off.
+  std::chrono::milliseconds step_record_retention = std::chrono::days(7);
 };
 
 /// The Store over one participant's database. Waits for the server up to connect_timeout, then throws Error(stop) that

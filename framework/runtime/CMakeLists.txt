@@ -15,11 +15,13 @@ quadrille_library(runtime
     config/settings.cpp
     config/step_limit_text.cpp
     config/settings_file.cpp
+    config/tracing.cpp
     control/acts.cpp
     control/control.cpp
     control/control_messages.cpp
     control/database_probe.cpp
     control/desk.cpp
+    control/history_query.cpp
     control/questions.cpp
     control/registrar.cpp
     control/vitals.cpp
@@ -43,6 +45,8 @@ quadrille_library(runtime
     service/metered_broker.cpp
     service/service.cpp
     service/store_clock.cpp
+    steps/edited_retry.cpp
+    steps/effect_step.cpp
     steps/event_handler.cpp
     steps/failure.cpp
     steps/hand.cpp
@@ -50,6 +54,8 @@ quadrille_library(runtime
     steps/patience.cpp
     steps/personal_text.cpp
     steps/step_context.cpp
+    steps/step_recorder.cpp
+    steps/step_spans.cpp
     steps/supervision.cpp
     steps/tally.cpp
     steps/unit_of_work.cpp

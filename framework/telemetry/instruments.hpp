@@ -4,9 +4,12 @@
 #include "telemetry/metrics.hpp"
 
 #include <chrono>
+#include <memory>
 #include <string>
 
 namespace quadrille::telemetry {
+
+class SpanExporter;
 
 /// What the loops of one process report to. Thread-safe.
 struct Instruments {
@@ -14,6 +17,7 @@ struct Instruments {
 
   Metrics metrics;
   Heartbeats heartbeats;
+  std::shared_ptr<SpanExporter> spans;  ///< null without a collector
 };
 
 /// Seconds since it was made.

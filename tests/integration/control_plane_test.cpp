@@ -167,7 +167,7 @@ TEST_F(ControlPlane, FindsWhatIsStuckAndMendsItWithoutAnyDatabase) {
   EXPECT_EQ(retried.exit_code, 0) << retried.output;
   ASSERT_TRUE(embedded::await([&] { return acts_taken().size() == 1; }, std::chrono::seconds(30)));
   const auto act = acts_taken().front();
-  EXPECT_EQ(act.act(), "retry");
+  EXPECT_EQ(act.act(), "retry-edited:amount_cents");
   EXPECT_EQ(act.who(), "ada");
   EXPECT_EQ(act.why(), "ticket 7");
   EXPECT_EQ(act.saga_id(), saga);

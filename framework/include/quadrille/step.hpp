@@ -1,11 +1,15 @@
 #pragma once
 
+#include "quadrille/recordable.hpp"
+
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace google::protobuf {
@@ -41,11 +45,31 @@ class Step {
   /// `{saga}:{step}:{do|undo}`: the same at every repetition of this step, for calls to the outside.
   [[nodiscard]] virtual std::string idempotency_key() const = 0;
 
-  /// What the outside answers. `call` gets the idempotency key. When recorded sagas run again nobody is called:
-  /// `recorded` tells from what the step said then (Outcome is what it returns) what the answer had been.
+  /// Calls another system. `call` receives the idempotency key and returns a Recordable answer. `request` describes the
+  /// call, such as "charge 1900 EUR", and must contain no secrets. Replay does not run `call`: it compares `request`
+  /// and returns the recorded answer.
+  template <class Call>
+  [[nodiscard]] auto outside(std::string_view request, const Call& call) -> decltype(call(std::string())) {
+    return recorded_call(request, call, false).value();
+  }
+
+  /// Like the other overload, for any type of answer. If the answer was not recorded, replay calls `recorded` to derive
+  /// it from the Outcome that the step returned at the time.
   template <class Outcome, class Call, class Recorded>
   [[nodiscard]] auto outside(const Call& call, const Recorded& recorded) -> decltype(call(std::string())) {
-    if (const auto* said = recorded_outcome()) return recorded(dynamic_cast<const Outcome&>(*said));
+    if constexpr (Recordable<decltype(call(std::string()))>) {
+      if (auto answer = recorded_call({}, call, true)) return std::move(*answer);
+    }
+    if (const auto* outcome = recorded_outcome()) return recorded(dynamic_cast<const Outcome&>(*outcome));
+    return call(idempotency_key());
+  }
+
+  /// The untyped part of outside(), for implementations of Step. Returns the encoded answer. Returns nothing only if
+  /// the caller `can_derive` the answer from recorded_outcome().
+  virtual std::optional<std::string> call_outside([[maybe_unused]] std::string_view request,
+                                                  const std::function<std::string(std::string)>& call,
+                                                  bool can_derive) {
+    if (can_derive && recorded_outcome() != nullptr) return std::nullopt;
     return call(idempotency_key());
   }
   /// In such a run: what the step returned then, where that is recorded. Else nullptr.
@@ -76,6 +100,20 @@ class Step {
   /// into the text. Rows of texts, absent for NULL.
   using Row = std::vector<std::optional<std::string>>;
   virtual std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) = 0;
+
+ private:
+  template <class Call>
+  auto recorded_call(std::string_view request, const Call& call, bool can_derive)
+      -> std::optional<decltype(call(std::string()))> {
+    using Answer = decltype(call(std::string()));
+    static_assert(Recordable<Answer>, "an outside call returns a std::string, a number, a bool or a Protobuf message");
+    std::optional<Answer> answer;
+    const auto bytes = call_outside(
+        request, [&](std::string call_key) { return detail::encode_answer(answer.emplace(call(std::move(call_key)))); },
+        can_derive);
+    if (!answer && bytes) answer = detail::decode_answer<Answer>(*bytes);
+    return answer;
+  }
 };
 
 }  // namespace quadrille

@@ -80,7 +80,8 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
                         .legacy_key = sent_key != key && is_short_ascii(sent_key) ? scope + sent_key : "",
                         .hash = sha256(route.path + "\n" + deterministic_bytes(command)),
                         .trace_context = next_traceparent(
-                            join_trace_context(request.header("traceparent"), request.header("tracestate")))};
+                            join_trace_context(request.header("traceparent"), request.header("tracestate"))),
+                        .caller_traceparent = request.header("traceparent")};
 }
 
 }  // namespace quadrille::runtime

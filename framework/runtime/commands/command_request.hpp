@@ -14,6 +14,7 @@ struct CommandRequest {
   std::string legacy_key;       ///< the key with its quotes, as release 0.1.0 stored it; empty for an unquoted key
   std::string hash;             ///< of route and command, independent of the JSON spelling
   std::string trace_context;
+  std::string caller_traceparent = {};
 };
 
 /// Validates the headers and reads the body into `command`. Returns a problem document for an invalid request.

@@ -46,7 +46,11 @@ class CommandJob final : public Job {
     return known == rows.responses.end();
   }
   void decide(UnitOfWork& unit) const override {
-    unit.run(step_, *command_, {about.key, about.log.saga, "", 0, request_.trace_context});
+    unit.run(step_, *command_,
+             {.key = about.key,
+              .saga_id = about.log.saga,
+              .traceparent = request_.trace_context,
+              .caller_traceparent = request_.caller_traceparent});
   }
   void record(JobRows& rows, bool admitted) override {
     if (admitted && state.decision && !state.decision->events.empty()) {

@@ -103,6 +103,28 @@ void add_connections(CLI::App& app, Settings& settings) {
       ->type_name("KIND");
 }
 
+void add_diagnostics(CLI::App& app, Settings& settings) {
+  app.add_option("--otlp-endpoint", settings.otlp_endpoint,
+                 "Export spans to this OTLP/HTTP collector, such as http://127.0.0.1:4318")
+      ->envname("QUADRILLE_OTLP_ENDPOINT")
+      ->type_name("URL");
+  app.add_option("--otlp-headers-file", settings.otlp_headers_file,
+                 "File with request headers for the collector, one `Name: value` per line")
+      ->envname("QUADRILLE_OTLP_HEADERS_FILE")
+      ->check(CLI::ExistingFile);
+  app.add_option_function<std::string>(
+         "--step-records",
+         [&settings](const std::string& text) {
+           settings.step_record_retention =
+               text == "off" ? std::chrono::milliseconds(0) : duration("--step-records", text);
+         },
+         "How long to retain each step's holds, timers, SQL and outside calls for replay, or off. They may contain "
+         "personal data")
+      ->envname("QUADRILLE_STEP_RECORDS")
+      ->type_name("TIME")
+      ->default_str("168h");
+}
+
 void add_behaviour(CLI::App& app, Settings& settings) {
   app.add_option("--http", settings.http, "Serve the HTTP API, /live, /ready and /metrics on host:port")
       ->envname("QUADRILLE_HTTP");
@@ -168,6 +190,7 @@ ParsedSettings parse_settings(int argc, char** argv, const std::string& particip
   Configuration configuration(app);
   add_connections(app, parsed.settings);
   add_behaviour(app, parsed.settings);
+  add_diagnostics(app, parsed.settings);
   configuration.required("database-url");
   configuration.together("nats-nkey", "nats-nkey-seed");
   configuration.together("tls-certificate", "tls-key");

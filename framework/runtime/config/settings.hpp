@@ -39,6 +39,9 @@ struct Settings {
   std::string http_caller;      ///< header that names who asks; empty: everybody is one caller
   std::string metrics_listen;   ///< host:port; empty: beside the edge, or a free port of loopback where there is none
   std::string instance;
+  std::string otlp_endpoint;
+  std::string otlp_headers_file;
+  std::chrono::milliseconds step_record_retention = std::chrono::days(7);
   telemetry::Level log_level = telemetry::Level::info;
   telemetry::Format log_format = telemetry::Format::text;
   std::chrono::milliseconds start_timeout{30'000};

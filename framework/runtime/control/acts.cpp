@@ -4,6 +4,7 @@
 #include "core/utf8.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
+#include "runtime/steps/edited_retry.hpp"
 
 #include <algorithm>
 #include <array>
@@ -35,16 +36,18 @@ bool Acts::retry(const std::string& message_id, const Edit& edit) {
   auto message = transaction->inbox().find_waiting(speaker_.participant, message_id);
   if (!message || !message->stuck) return false;
   std::string original;
+  std::string act = "retry";
   if (edit) {
     original = message->message.payload;
     message->message.payload = edit(*message);
+    act = record_edited_retry(*transaction, speaker_.participant, *message, original);
   }
   message->state = Waiting::retry;
   message->attempts = 0;
   message->due_at = TimePoint{};  // now, whatever the clocks of two machines say
   transaction->inbox().put_waiting(speaker_.participant, std::span(&*message, 1));
-  if (const auto stuck = stuck_step(*message)) say_act(*transaction, speaker_, *stuck, "retry", hand_, clock_.now());
-  record(*transaction, "retry", message_id, original);
+  if (const auto stuck = stuck_step(*message)) say_act(*transaction, speaker_, *stuck, act, hand_, clock_.now());
+  record(*transaction, act, message_id, original);
   transaction->commit();
   store_.ring();
   return true;
@@ -112,7 +115,7 @@ void Acts::finish(Transaction& transaction, const Deadline& timer, const std::st
 void Acts::note(const std::string& saga_id, const std::string& act) {
   check_text("a saga", saga_id);
   check_text("what is declared", act);
-  if (std::ranges::find(own_acts, act) != own_acts.end())
+  if (std::ranges::find(own_acts, act) != own_acts.end() || act.starts_with(edited_retry_action))
     throw Error(Disposition::park, "'" + act + "' is an act of its own and cannot be declared only");
   const auto transaction = store_.begin();
   StuckStep saga;

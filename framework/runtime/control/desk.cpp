@@ -2,6 +2,7 @@
 
 #include "runtime/control/acts.hpp"
 #include "runtime/control/control_messages.hpp"
+#include "runtime/control/history_query.hpp"
 
 namespace quadrille::runtime {
 namespace {
@@ -38,6 +39,9 @@ void Desk::answer(const Ask& ask, Answer& answer) const {
     switch (ask.what_case()) {
       case Ask::kLocate:
         *answer.mutable_located() = questions_.locate(ask.locate());
+        return;
+      case Ask::kHistory:
+        *answer.mutable_history() = read_history(store_.begin()->history(), ask.history());
         return;
       case Ask::kListStuck:
         *answer.mutable_stuck() = questions_.list(ask.list_stuck());

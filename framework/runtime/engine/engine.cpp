@@ -1,6 +1,7 @@
 #include "runtime/engine/engine.hpp"
 
 #include "core/backoff.hpp"
+#include "runtime/steps/step_spans.hpp"
 
 #include <algorithm>
 
@@ -157,6 +158,7 @@ void Engine::transact(StepSession& session, std::span<const JobPtr> jobs) {
   if (result.committed) {
     context_.publish(std::move(result.recorded));
     result.tally.report(metrics);
+    if (const auto& spans = context_.instruments.spans) spans->add(step_spans(result.tally));
     metrics.observe(telemetry::Histogram::transaction_duration, watch.seconds(), {jobs.front()->source.traits.label});
   }
   settle(jobs, result.committed);

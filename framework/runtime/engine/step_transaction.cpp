@@ -1,5 +1,7 @@
 #include "runtime/engine/step_transaction.hpp"
 
+#include "runtime/steps/step_recorder.hpp"
+
 #include <algorithm>
 
 namespace quadrille::runtime {
@@ -38,6 +40,7 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   auto& state = job->state;
   state.interruptions = 0;
   if (failure) {
+    failure->run = failed_run(unit.tally(), job->shown(failure->reason), failure->reason_class);
     store_failure(state, std::move(*failure));
     return exit;
   }
@@ -130,6 +133,7 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
     const bool runs = state.plan == Job::Plan::run;
     if ((runs && !run_inline(job, unit, follows)) || !adopt(*job, unit, runs)) return false;
   }
+  if (admitted && state.failure && state.failure->run) rows.tally.runs.push_back(state.failure->run);
   if (!state.cancelled) job->record(rows, admitted);
   guard.end_attempt(*job);
   state.fate = Job::Fate::done;
@@ -178,6 +182,7 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
   reached_commit_ = true;
   auto& transaction = rows.transaction;
   unit.flush_last();
+  store_step_records(transaction, unit.tally());
   rows.gate.store();
   if (!rows.new_pending.empty()) transaction.inbox().put_waiting(environment_.part.name(), rows.new_pending);
   if (!rows.new_responses.empty()) transaction.idempotency().put(rows.new_responses, response_retention);

@@ -2,9 +2,12 @@
 
 #include "quadrille/error.hpp"
 
+#include <memory>
 #include <string>
 
 namespace quadrille::runtime {
+
+struct RecordedRun;
 
 /// Why an attempt of a step failed.
 struct Failure {
@@ -19,7 +22,8 @@ struct Failure {
   Kind kind = Kind::transient;
   std::string reason;
   ReasonClass reason_class = ReasonClass::technical;
-  std::string step;  ///< empty if no step had begun
+  std::string step;                            ///< empty if no step had begun
+  std::shared_ptr<RecordedRun> run = nullptr;  ///< set if the step itself threw
 
   [[nodiscard]] bool hopeless() const { return kind == Kind::permanent || kind == Kind::crashed; }
 };

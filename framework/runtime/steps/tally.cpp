@@ -14,6 +14,7 @@ void Tally::add_steps(const Tally& other) {
   for (const auto& [step, times] : other.triggered) append(triggered[step], times);
   append(started, other.started);
   append(finished, other.finished);
+  append(runs, other.runs);
 }
 
 void Tally::report(const telemetry::Metrics& metrics) const {

@@ -6,12 +6,15 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace quadrille::runtime {
+
+struct RecordedRun;
 
 /// What a transaction adds to the numbers of this process. Reported after the commit only: what is rolled back and run
 /// again must not count twice.
@@ -27,6 +30,7 @@ struct Tally {
   std::map<std::string, std::vector<TimePoint>> triggered;             ///< by step: when what started it was recorded
   std::vector<std::string> started;                                    ///< sagas
   std::vector<Finish> finished;
+  std::vector<std::shared_ptr<RecordedRun>> runs;  ///< for step records and spans
   std::map<ReasonClass, std::uint64_t> retries;
   std::map<ReasonClass, std::uint64_t> parked;
   std::uint64_t resumed = 0;

@@ -8,6 +8,7 @@
 #include "quadrille/error.hpp"
 #include "runtime/steps/patience.hpp"
 #include "runtime/steps/step_context.hpp"
+#include "runtime/steps/step_recorder.hpp"
 #include "telemetry/instruments.hpp"
 
 #include <algorithm>
@@ -169,8 +170,9 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   based_on_.emplace(cause.key, event_count(loaded(cause.key)));
   StepResult result{cause.saga_id.empty() ? new_time_uuid(now_) : cause.saga_id, {}};
   StepContext context(step, database_, cause.key, result.saga_id, now_);
+  StepRecorder recorder(context, part_, step, trigger, cause, event_count(loaded(cause.key)), tally_);
   const telemetry::Stopwatch watch;
-  const auto outcome = part_.participant().handle(step.index, trigger, aggregate, context);
+  const auto outcome = part_.participant().handle(step.index, trigger, aggregate, recorder);
   tally_.step_seconds[running_step_].push_back(watch.seconds());
   if (cause.recorded_at) tally_.triggered[running_step_].push_back(*cause.recorded_at);
   if (!context.nothing_new())
@@ -180,6 +182,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
     ++tally_.steps[{running_step_, "nothing"}];
   else
     arm(step, cause, result, context.chosen_times());
+  recorder.finish(result, events_, deadlines_);
   running_step_.clear();
   return result;
 }

@@ -26,6 +26,8 @@ struct Cause {
   std::string traceparent;
   std::optional<TimePoint> recorded_at = {};  ///< of the event; empty where none started the step
   std::uint32_t attempt = 1;
+  std::string subject = {};             ///< on which the event arrived
+  std::string caller_traceparent = {};  ///< of the request that carried a command
 };
 
 /// What no event may exceed.

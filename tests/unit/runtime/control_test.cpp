@@ -248,13 +248,14 @@ TEST_F(ControlTest, RetriesWithAnEditedPayloadAndKeepsTheOriginal) {
   ASSERT_TRUE(answer.has_done()) << answer.ShortDebugString();
   ASSERT_TRUE(eventually([&] { return recorded("bad") == Names{"PaymentAuthorized"}; }));
   ASSERT_EQ(audit().size(), 1U);
-  EXPECT_EQ(audit()[0].act, "retry");
+  EXPECT_TRUE(audit()[0].act.starts_with("retry-edited:") && audit()[0].act.ends_with("amount_cents"))
+      << audit()[0].act;
   EXPECT_EQ(audit()[0].who, "ada");
   EXPECT_EQ(audit()[0].why, "ticket 7");
   EXPECT_EQ(audit()[0].original, order.payload);
   ASSERT_EQ(acts_taken().size(), 1U);
   const auto act = acts_taken()[0];
-  EXPECT_EQ(act.act(), "retry");
+  EXPECT_EQ(act.act(), audit()[0].act);
   EXPECT_EQ(act.who(), "ada");
   EXPECT_EQ(act.why(), "ticket 7");
   EXPECT_EQ(act.saga_id(), "saga-bad");

@@ -1,0 +1,35 @@
+#pragma once
+
+#include "core/event.hpp"
+
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+
+namespace quadrille {
+
+/// Indexed access to past sagas and their step records, within one transaction.
+class HistoryStore {
+ public:
+  virtual ~HistoryStore() = default;
+
+  /// Reads return up to this many rows whose position is above `after`, keyed by position.
+  static constexpr std::size_t page_rows = 500;
+
+  struct Record {
+    std::string saga_id;
+    std::string bytes;
+  };
+  /// Takes effect with the commit. Does nothing if recording is turned off.
+  virtual void append(std::span<const Record> records) = 0;
+  [[nodiscard]] virtual std::map<std::uint64_t, std::string> records(std::span<const std::string> saga_ids,
+                                                                     std::uint64_t after) = 0;
+
+  /// The sagas with this saga id, event id or aggregate key, each with the time of a matching event.
+  [[nodiscard]] virtual std::map<std::string, TimePoint> find_sagas(const std::string& id) = 0;
+  [[nodiscard]] virtual std::map<std::uint64_t, Event> saga_events(const std::string& saga_id, std::uint64_t after) = 0;
+  [[nodiscard]] virtual std::map<std::uint64_t, Event> stream_events(const StreamName& stream, std::uint64_t after) = 0;
+};
+
+}  // namespace quadrille

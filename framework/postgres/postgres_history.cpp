@@ -1,0 +1,105 @@
+#include "postgres/postgres_history.hpp"
+
+#include "postgres/array_text.hpp"
+#include "postgres/batch_start.hpp"
+
+namespace quadrille::postgres {
+namespace {
+
+constexpr Statement insert_step_records{
+    "append step records",
+    "INSERT INTO quadrille.step_records (saga_id, record) SELECT * FROM unnest($1::text[], $2::bytea[])"};
+constexpr Statement select_step_records{
+    "read step records",
+    "SELECT position, record FROM quadrille.step_records WHERE saga_id = ANY ($1::text[]) AND position > $2::bigint "
+    "ORDER BY position LIMIT $3::bigint",
+    Statement::Effect::reads};
+constexpr Statement delete_step_records{
+    "delete expired step records",
+    "WITH gone AS (DELETE FROM quadrille.step_records WHERE ctid = ANY (ARRAY(SELECT ctid FROM quadrille.step_records "
+    "WHERE recorded_at < now() - $1::bigint * interval '1 millisecond' ORDER BY recorded_at LIMIT 20000)) RETURNING 1) "
+    "SELECT count(*) FROM gone"};
+
+// The recursion lists the few categories, so that the index on (category, key, version) can find a key.
+constexpr Statement select_matching_sagas{"find sagas", R"(
+  WITH RECURSIVE c (name) AS (
+    SELECT min(category) FROM quadrille.events
+    UNION ALL
+    SELECT (SELECT min(category) FROM quadrille.events WHERE category > c.name) FROM c WHERE c.name IS NOT NULL)
+  SELECT saga_id, (extract(epoch FROM min(recorded_at)) * 1000000)::bigint FROM (
+    SELECT saga_id, recorded_at FROM quadrille.events WHERE saga_id COLLATE "C" = $1::text
+    UNION ALL
+    SELECT saga_id, recorded_at FROM quadrille.events
+    WHERE id = (SELECT CASE WHEN g ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN g::uuid END
+                FROM unnest(ARRAY[$1::text]) AS g)
+    UNION ALL
+    SELECT e.* FROM c CROSS JOIN LATERAL (
+      SELECT saga_id, recorded_at FROM quadrille.events WHERE category = c.name AND key = $1::text
+      ORDER BY version DESC LIMIT 200) AS e
+  ) AS matches GROUP BY saga_id)",
+                                          Statement::Effect::reads};
+
+/// `selection` yields rows of quadrille.events with one more column, `place`, by which they are paged.
+std::map<std::uint64_t, Event> read_event_page(Session& session, const std::string& selection,
+                                               const std::vector<std::string>& parameters) {
+  constexpr std::size_t place_column = 15;
+  const auto rows = session.run_once(
+      "SELECT id, type, source, subject, category, key, version, saga_id, causation_id, hops, contract, traceparent, "
+      "(extract(epoch FROM recorded_at) * 1000000)::bigint, attempt, payload, place FROM (" +
+          selection + ") AS e WHERE place > $1::bigint ORDER BY place LIMIT " + std::to_string(HistoryStore::page_rows),
+      parameters);
+  std::map<std::string, std::uint64_t> places;
+  for (std::size_t i = 0; i < rows.size(); ++i) places[rows.text(i, 0)] = rows.count(i, place_column);
+  std::map<std::uint64_t, Event> page;
+  for (const auto& [stream, history] : read_histories(rows))
+    for (const auto& event : history.events) page.emplace(places.at(event.id), event);
+  return page;
+}
+
+}  // namespace
+
+void PostgresHistory::append(std::span<const Record> records) {
+  if (!recording_ || records.empty()) return;
+  ArrayText sagas;
+  ArrayText bytes;
+  for (const auto& record : records) {
+    sagas.add(record.saga_id);
+    bytes.add_bytes(record.bytes);
+  }
+  session_.later(insert_step_records, {sagas.str(), bytes.str()});
+}
+
+std::map<std::uint64_t, std::string> PostgresHistory::records(std::span<const std::string> saga_ids,
+                                                              std::uint64_t after) {
+  const auto rows =
+      session_.run(select_step_records, {array_of(saga_ids), std::to_string(after), std::to_string(page_rows)});
+  std::map<std::uint64_t, std::string> page;
+  for (std::size_t i = 0; i < rows.size(); ++i) page[rows.count(i, 0)] = from_bytea(rows.view(i, 1));
+  return page;
+}
+
+std::map<std::string, TimePoint> PostgresHistory::find_sagas(const std::string& id) {
+  const auto rows = session_.run(select_matching_sagas, {id});
+  std::map<std::string, TimePoint> sagas;
+  for (std::size_t i = 0; i < rows.size(); ++i) sagas[rows.text(i, 0)] = rows.time(i, 1);
+  return sagas;
+}
+
+std::map<std::uint64_t, Event> PostgresHistory::saga_events(const std::string& saga_id, std::uint64_t after) {
+  // OFFSET 0 keeps the planner from walking the primary key to avoid the sort.
+  return read_event_page(session_,
+                         R"(SELECT *, position AS place FROM quadrille.events WHERE saga_id COLLATE "C" = $2 OFFSET 0)",
+                         {std::to_string(after), saga_id});
+}
+
+std::map<std::uint64_t, Event> PostgresHistory::stream_events(const StreamName& stream, std::uint64_t after) {
+  return read_event_page(session_, "SELECT *, version AS place FROM quadrille.events WHERE category = $2 AND key = $3",
+                         {std::to_string(after), stream.category, stream.key});
+}
+
+void expire_step_records(Pool& pool, std::chrono::milliseconds retention) {
+  const Command command{.statement = &delete_step_records, .parameters = {std::to_string(retention.count())}};
+  for (bool more = true; more;) more = Session(pool).run_and_commit(command).count(0, 0) > 0;
+}
+
+}  // namespace quadrille::postgres

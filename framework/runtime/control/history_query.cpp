@@ -1,0 +1,59 @@
+#include "runtime/control/history_query.hpp"
+
+#include "core/envelope.hpp"
+#include "quadrille/error.hpp"
+
+namespace quadrille::runtime {
+namespace {
+
+using control::v1::HistoryPage;
+
+std::size_t size_on_page(const Event& event) { return wire_bytes(to_message(event)); }
+std::size_t size_on_page(const std::string& record) { return record.size(); }
+
+void add_to_page(const Event& event, HistoryPage& page) {
+  const auto message = to_message(event);
+  auto& added = *page.add_event();
+  added.set_subject(message.subject);
+  added.mutable_headers()->insert(message.headers.begin(), message.headers.end());
+  added.set_payload(message.payload);
+}
+
+void add_to_page(const std::string& record, HistoryPage& page) {
+  if (!page.add_step_record()->ParseFromString(record)) page.mutable_step_record()->RemoveLast();
+}
+
+template <class Row>
+HistoryPage history_page(const std::map<std::uint64_t, Row>& rows) {
+  constexpr std::size_t max_bytes = 256U << 10U;
+  HistoryPage page;
+  std::size_t bytes = 0;
+  for (const auto& [position, row] : rows) {
+    bytes += size_on_page(row);
+    if (bytes > max_bytes && page.next() != 0) return page;
+    add_to_page(row, page);
+    page.set_next(position);
+  }
+  if (rows.size() < HistoryStore::page_rows) page.clear_next();
+  return page;
+}
+
+}  // namespace
+
+HistoryPage read_history(HistoryStore* history, const control::v1::HistoryQuery& query) {
+  if (history == nullptr) throw Error(Disposition::park, "this store does not support history queries");
+  if (query.has_events_of_saga()) return history_page(history->saga_events(query.events_of_saga(), query.after()));
+  if (query.has_events_of_stream())
+    return history_page(history->stream_events(StreamName::parse(query.events_of_stream()), query.after()));
+  if (query.has_step_records()) {
+    const auto& ids = query.step_records().saga_id();
+    return history_page(history->records(std::vector<std::string>(ids.begin(), ids.end()), query.after()));
+  }
+  if (!query.has_find()) throw Error(Disposition::park, "unknown kind of history query");
+  HistoryPage page;
+  for (const auto& [id, time] : history->find_sagas(query.find()))
+    (*page.mutable_saga())[id] = time.time_since_epoch().count();
+  return page;
+}
+
+}  // namespace quadrille::runtime

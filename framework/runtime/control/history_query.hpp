@@ -1,0 +1,11 @@
+#pragma once
+
+#include "core/history_store.hpp"
+#include "quadrille/control/v1/history.pb.h"
+
+namespace quadrille::runtime {
+
+/// Reads one page, small enough for a NATS reply. Throws Error(park) for an invalid query, or if `history` is null.
+[[nodiscard]] control::v1::HistoryPage read_history(HistoryStore* history, const control::v1::HistoryQuery& query);
+
+}  // namespace quadrille::runtime

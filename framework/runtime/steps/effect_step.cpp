@@ -1,0 +1,95 @@
+#include "runtime/steps/effect_step.hpp"
+
+namespace quadrille::runtime {
+namespace {
+
+EffectStep::Effect make_effect(const char* function, std::initializer_list<std::string_view> arguments) {
+  EffectStep::Effect effect;
+  effect.set_function(function);
+  for (const auto argument : arguments) effect.add_argument(std::string(argument));
+  return effect;
+}
+
+void store_rows(std::vector<Step::Row> rows, EffectStep::Effect& effect) {
+  for (auto& row : rows) {
+    auto& stored = *effect.add_row();
+    for (auto& value : row) {
+      auto& cell = *stored.add_cell();
+      if (value) cell.set_value(std::move(*value));
+    }
+  }
+}
+
+}  // namespace
+
+std::int64_t EffectStep::perform_numeric(Effect effect, const std::function<std::int64_t()>& execute) const {
+  perform(effect, [&] { effect.set_number(execute()); });
+  return effect.number();
+}
+
+std::string EffectStep::idempotency_key() const {
+  auto effect = make_effect("idempotency_key", {});
+  std::string result;
+  perform(effect, [&] { result = inner_.idempotency_key(); });
+  return result;
+}
+
+std::optional<std::string> EffectStep::call_outside(std::string_view request,
+                                                    const std::function<std::string(std::string)>& call,
+                                                    bool can_derive) {
+  auto effect = make_effect("outside", {request});
+  bool answered = true;
+  perform(effect, [&] {
+    auto answer = inner_.call_outside(request, call, can_derive);
+    answered = answer.has_value();
+    if (answer) effect.set_answer(std::move(*answer));
+  });
+  return answered ? std::optional(std::move(*effect.mutable_answer())) : std::nullopt;
+}
+
+bool EffectStep::hold(std::string_view resource, std::int64_t amount) {
+  return perform_numeric(make_effect("hold", {resource, std::to_string(amount)}),
+                         [&] { return inner_.hold(resource, amount); }) != 0;
+}
+
+std::int64_t EffectStep::release(std::string_view resource) {
+  return perform_numeric(make_effect("release", {resource}), [&] { return inner_.release(resource); });
+}
+
+std::int64_t EffectStep::settle(std::string_view resource) {
+  return perform_numeric(make_effect("settle", {resource}), [&] { return inner_.settle(resource); });
+}
+
+bool EffectStep::add(std::string_view resource, std::int64_t delta) {
+  return perform_numeric(make_effect("add", {resource, std::to_string(delta)}),
+                         [&] { return inner_.add(resource, delta); }) != 0;
+}
+
+void EffectStep::deadline(std::string_view timer_step, std::chrono::milliseconds after) {
+  auto effect = make_effect("deadline", {timer_step, std::to_string(after.count()) + " ms"});
+  perform(effect, [&] { inner_.deadline(timer_step, after); });
+}
+
+std::vector<Step::Row> EffectStep::sql(std::string_view statement, std::span<const std::string> parameters) {
+  auto effect = make_effect("sql", {statement});
+  for (const auto& parameter : parameters) effect.add_argument(parameter);
+  perform(effect, [&] { store_rows(inner_.sql(statement, parameters), effect); });
+  std::vector<Row> rows;
+  for (auto& stored : *effect.mutable_row()) {
+    auto& row = rows.emplace_back();
+    for (auto& cell : *stored.mutable_cell())
+      row.push_back(cell.has_value() ? std::optional(std::move(*cell.mutable_value())) : std::nullopt);
+  }
+  return rows;
+}
+
+std::vector<control::v1::Effect> timer_effects(const Part& part, const PlannedStep& step) {
+  std::vector<control::v1::Effect> effects;
+  if (step.arms_what_it_chooses) return effects;
+  for (const auto& timer : step.timers)
+    if (const auto& timeout = part.step(timer.step).declared->timeout)
+      effects.push_back(make_effect("timer", {timer.step, std::to_string(timeout->after.count()) + " ms"}));
+  return effects;
+}
+
+}  // namespace quadrille::runtime

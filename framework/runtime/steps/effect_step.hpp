@@ -1,0 +1,47 @@
+#pragma once
+
+#include "quadrille/control/v1/history.pb.h"
+#include "quadrille/step.hpp"
+#include "runtime/steps/part.hpp"
+
+namespace quadrille::runtime {
+
+/// A Step decorator that describes each call as an Effect and passes it to perform(). Recording and replay both derive
+/// from it, so a new function of Step needs one override, here.
+class EffectStep : public Step {
+ public:
+  using Effect = control::v1::Effect;
+
+  explicit EffectStep(Step& inner) : inner_(inner) {}
+
+  [[nodiscard]] const std::string& saga_id() const override { return inner_.saga_id(); }
+  [[nodiscard]] const std::string& key() const override { return inner_.key(); }
+  [[nodiscard]] std::chrono::system_clock::time_point now() const override { return inner_.now(); }
+  [[nodiscard]] AlreadyRecorded already_recorded() override { return inner_.already_recorded(); }
+  [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override { return inner_.recorded_outcome(); }
+
+  [[nodiscard]] std::string idempotency_key() const override;
+  std::optional<std::string> call_outside(std::string_view request, const std::function<std::string(std::string)>& call,
+                                          bool can_derive) override;
+  [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override;
+  std::int64_t release(std::string_view resource) override;
+  std::int64_t settle(std::string_view resource) override;
+  [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override;
+  void deadline(std::string_view timer_step, std::chrono::milliseconds after) override;
+  std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override;
+
+ protected:
+  /// Gives `effect` its result. `execute` does that by calling the decorated step.
+  virtual void perform(Effect& effect, const std::function<void()>& execute) const = 0;
+
+ private:
+  std::int64_t perform_numeric(Effect effect, const std::function<std::int64_t()>& execute) const;
+
+  Step& inner_;
+};
+
+/// The timers that the contract arms when `step` records an event. Uses the contract's delays, because an override by
+/// --timeout belongs to the deployment and not to the program.
+[[nodiscard]] std::vector<control::v1::Effect> timer_effects(const Part& part, const PlannedStep& step);
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,118 @@
+#include "runtime/steps/step_recorder.hpp"
+
+#include "core/history_store.hpp"
+#include "core/reason.hpp"
+#include "core/redact.hpp"
+#include "quadrille/outside.hpp"
+#include "runtime/steps/supervision.hpp"
+
+#include <algorithm>
+#include <typeinfo>
+
+namespace quadrille::runtime {
+namespace {
+
+void note_current_exception(EffectStep::Effect& effect) {
+  using Effect = EffectStep::Effect;
+  effect.set_exception(Effect::OTHER);
+  try {
+    throw;
+  } catch (const Error& error) {
+    effect.set_error(without_password(error.what()));
+    if (typeid(error) == typeid(Unknown)) effect.set_exception(Effect::UNKNOWN_RESULT);
+    if (typeid(error) == typeid(Error))
+      effect.set_exception(error.disposition() == Disposition::retry ? Effect::RETRY : Effect::PARK);
+  } catch (const std::exception& error) {
+    effect.set_error(without_password(error.what()));
+  } catch (...) {
+    effect.set_error("an exception that is not a std::exception");
+  }
+}
+
+}  // namespace
+
+StepRecorder::StepRecorder(Step& inner, const Part& part, const PlannedStep& step,
+                           const google::protobuf::Message& trigger, const Cause& cause, std::uint64_t version,
+                           Tally& tally)
+    : EffectStep(inner), part_(part), step_(step), run_(*tally.runs.emplace_back(std::make_shared<RecordedRun>())) {
+  run_.step = step.declared;
+  run_.cause = cause;
+  run_.began = std::chrono::system_clock::now();
+  auto& record = run_.record;
+  record.set_participant(part.name());
+  record.set_saga_id(inner.saga_id());
+  record.set_step(step.declared->name);
+  record.set_key(inner.key());
+  record.set_cause_id(cause.id);
+  record.set_time_us(std::chrono::duration_cast<std::chrono::microseconds>(inner.now().time_since_epoch()).count());
+  record.set_version(version);
+  if (step.declared->start == contract::Start::command && trigger.ByteSizeLong() <= max_bytes / 2) {
+    record.set_command(trigger.SerializeAsString());
+    bytes_ = record.command().size();
+  }
+}
+
+void StepRecorder::perform(Effect& effect, const std::function<void()>& execute) const {
+  // Replay skips the body of an outside call, and with it any effect in there.
+  if (std::exchange(in_effect_, true)) {
+    execute();
+    return;
+  }
+  std::exception_ptr exception;
+  try {
+    execute();
+  } catch (...) {
+    note_current_exception(effect);
+    exception = std::current_exception();
+  }
+  in_effect_ = false;
+  append(effect);
+  if (exception) std::rethrow_exception(exception);
+}
+
+void StepRecorder::append(const Effect& effect) const {
+  constexpr std::size_t framing = 4;
+  bytes_ += effect.ByteSizeLong() + framing;
+  if (bytes_ > max_bytes)
+    run_.record.set_truncated(true);
+  else
+    *run_.record.add_effect() = effect;
+}
+
+void StepRecorder::finish(const StepResult& result, const std::map<std::string, std::vector<Event>>& events,
+                          const std::vector<Deadline>& timers) {
+  run_.ended = std::chrono::system_clock::now();
+  if (result.recorded.empty()) return;
+  for (const auto& effect : timer_effects(part_, step_)) append(effect);
+  for (const auto& id : result.recorded) run_.record.add_event_id(id);
+  const auto is_own = [&](const std::string& id) {
+    return std::ranges::find(result.recorded, id) != result.recorded.end();
+  };
+  for (const auto& entry : events)
+    for (const auto& event : entry.second)
+      if (is_own(event.id)) run_.outputs.push_back({event.type, event.traceparent, event.id, event.subject});
+  for (const auto& timer : timers)
+    if (is_own(timer.causation_id)) run_.outputs.push_back({timer.step, timer.traceparent, {}, {}});
+}
+
+std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& error, ReasonClass reason) {
+  if (tally.runs.empty() || tally.runs.back()->ended != std::chrono::system_clock::time_point{}) return nullptr;
+  auto run = tally.runs.back();
+  run->ended = std::chrono::system_clock::now();
+  run->record.set_error(error.empty() ? "an exception without a message" : shown_error(error));
+  run->error_class = name_of(reason);
+  return run;
+}
+
+void store_step_records(Transaction& transaction, const Tally& tally) {
+  auto* history = transaction.history();
+  if (history == nullptr) return;
+  std::vector<HistoryStore::Record> records;
+  for (const auto& run : tally.runs) {
+    const bool has_saga = !run->cause.id.empty() || !run->record.event_id().empty();
+    if (has_saga) records.push_back({run->record.saga_id(), run->record.SerializeAsString()});
+  }
+  history->append(records);
+}
+
+}  // namespace quadrille::runtime

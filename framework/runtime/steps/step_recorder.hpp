@@ -1,0 +1,55 @@
+#pragma once
+
+#include "runtime/steps/effect_step.hpp"
+#include "runtime/steps/unit_of_work.hpp"
+
+namespace quadrille::runtime {
+
+/// One run of a step, from which its step record and its spans are made.
+struct RecordedRun {
+  struct Output {
+    std::string name;  ///< event type or timer step
+    std::string traceparent;
+    std::string event_id;  ///< empty for a timer
+    std::string subject;
+  };
+  control::v1::StepRecord record;
+  const contract::Step* step = nullptr;
+  Cause cause;
+  std::chrono::system_clock::time_point began;
+  std::chrono::system_clock::time_point ended;
+  std::vector<Output> outputs;
+  std::string error_class;
+};
+
+/// Records the effects of one run of a step, and adds the run to a Tally.
+class StepRecorder final : public EffectStep {
+ public:
+  /// The limit for the command and the effects of one run.
+  static constexpr std::size_t max_bytes = 64U << 10U;
+
+  /// `version` is the number of events of the aggregate.
+  StepRecorder(Step& inner, const Part& part, const PlannedStep& step, const google::protobuf::Message& trigger,
+               const Cause& cause, std::uint64_t version, Tally& tally);
+
+  /// Called when the step has succeeded. `events` and `timers` may also contain those of earlier steps.
+  void finish(const StepResult& result, const std::map<std::string, std::vector<Event>>& events,
+              const std::vector<Deadline>& timers);
+
+ private:
+  void perform(Effect& effect, const std::function<void()>& execute) const override;
+  void append(const Effect& effect) const;
+
+  const Part& part_;
+  const PlannedStep& step_;
+  RecordedRun& run_;
+  mutable std::size_t bytes_ = 0;
+  mutable bool in_effect_ = false;
+};
+
+/// The run that has just thrown, marked with its error. Null if no step had begun.
+[[nodiscard]] std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& error, ReasonClass reason);
+
+void store_step_records(Transaction& transaction, const Tally& tally);
+
+}  // namespace quadrille::runtime
