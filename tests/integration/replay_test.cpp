@@ -219,7 +219,8 @@ void Replay::an_archive_of_a_stream_is_what_the_stream_was() {
   EXPECT_EQ(run({"case", "run", "a.case", "--participant", payment()}).exit_code, 0);
   const auto told = run({"replay", "--saga", saga(0), "--archive", "all.qarc"});
   EXPECT_TRUE(has(told.text, "PaymentVoided")) << told.text;
-  EXPECT_EQ(told.text, run({"replay", "--saga", saga(0), "--nats-url", recorded_->nats()}).text);
+  const auto live = run({"replay", "--saga", saga(0), "--nats-url", recorded_->nats()}).text;
+  EXPECT_EQ(told.text, live.substr(live.find("saga "))) << "after the note that no participant runs";
   const auto what_if = run({"case", "what-if", "--archive", "all.qarc", "--participant", payment()});
   EXPECT_TRUE(has(what_if.text, "50 sagas: 50 the same")) << what_if.text;
 

@@ -34,3 +34,6 @@ quadrille_program(bench-path
 target_include_directories(bench-participant PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_include_directories(bench-path PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/tools)
 add_dependencies(bench-path bench-participant)
+
+quadrille_program(bench-lookup SOURCES lookup_bench.cpp DEPS quadrille::shop_load quadrille::jetstream PkgConfig::pqxx)
+add_dependencies(bench-lookup quadrille shop-order shop-payment shop-inventory shop-shipping)

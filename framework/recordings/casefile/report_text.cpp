@@ -57,7 +57,17 @@ std::string counts_text(const v1::Report& report) {
   std::string text;
   for (const auto& [verdict, count] : counts)
     text += (text.empty() ? "" : ", ") + std::to_string(count) + " " + name_of(verdict);
-  return text.empty() ? "no step of it was started" : text;
+  if (!is_fully_checked(report)) text += " (partly checked)";
+  return text.empty() ? "no step was run" : text;
+}
+
+std::string unchecked_text(const v1::Report& report) {
+  std::map<std::string, std::string> steps;
+  for (const auto& run : report.run())
+    for (const auto& reason : run.unchecked()) steps[reason] += (steps[reason].empty() ? "" : ", ") + run.step();
+  std::string text;
+  for (const auto& [reason, names] : steps) text += "  not checked   in " + names + ": " + reason + "\n";
+  return text;
 }
 
 std::string fuzz_text(const v1::Fuzz& fuzz) {
@@ -73,6 +83,10 @@ std::string fuzz_text(const v1::Fuzz& fuzz) {
 }
 
 }  // namespace
+
+bool is_fully_checked(const v1::Report& report) {
+  return std::ranges::all_of(report.run(), [](const v1::Run& run) { return run.unchecked().empty(); });
+}
 
 bool has_findings(const v1::Report& report) {
   if (report.fuzz().diverged() > 0) return true;
@@ -113,6 +127,7 @@ std::string as_text(const v1::Report& report) {
   if (report.fuzz().tried() > 0 && report.fuzz().diverged() == 0) return text;
   text += (report.has_fuzz() ? "  what the steps did then: " : "") + counts_text(report) + "\n";
   for (const auto& run : report.run()) text += run_text(run);
+  text += unchecked_text(report);
   for (const auto& standing : report.standing())
     text += "  at the end    " + standing.stream() + "@" + std::to_string(standing.version()) + "  " +
             short_name(standing.last().type()) + " " + standing.last().json() + "\n";

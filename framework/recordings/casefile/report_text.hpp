@@ -19,4 +19,7 @@ namespace quadrille::casefile {
 [[nodiscard]] std::string to_json(const v1::Report& report);
 [[nodiscard]] v1::Report from_json(const std::string& line);
 
+/// False if the recording lacks something that is needed to compare all effects of a step.
+[[nodiscard]] bool is_fully_checked(const v1::Report& report);
+
 }  // namespace quadrille::casefile

@@ -17,9 +17,12 @@ using casefile::v1::Report;
 using casefile::v1::Run;
 
 casefile::v1::Verdict judge(const Did& did, const Run& run) {
-  if (did.watch.unanswerable) return casefile::v1::NOT_RECORDED;
-  if (!did.error.empty()) return run.recorded_error().empty() ? casefile::v1::NEW_ERROR : casefile::v1::SAME;
-  const bool same = run.difference().empty() && run.recorded_error().empty();
+  const bool differs = !run.difference().empty();
+  if (did.watch.unanswerable)
+    return differs && did.watch.effects ? casefile::v1::DIFFERENT : casefile::v1::NOT_RECORDED;
+  if (!did.error.empty() && run.recorded_error().empty()) return casefile::v1::NEW_ERROR;
+  if (!did.error.empty()) return differs ? casefile::v1::DIFFERENT : casefile::v1::SAME;
+  const bool same = !differs && run.recorded_error().empty();
   if (same) return casefile::v1::SAME;
   return did.watch.asked.empty() ? casefile::v1::DIFFERENT : casefile::v1::NOT_RECORDED;
 }
@@ -35,6 +38,8 @@ class AsRecorded {
     while (!queue_.empty()) {
       auto item = std::move(queue_.front());
       queue_.pop_front();
+      if (postpone(item)) continue;
+      for (const auto& event : item.recorded) ++versions_[event.stream.key];
       now_ = std::max(now_, item.at);
       take(std::move(item));
     }
@@ -53,6 +58,20 @@ class AsRecorded {
     Line line;
     Did did;
   };
+
+  /// Moves a run without events behind the next events, until its aggregate has the version in its step record.
+  bool postpone(Item& item) {
+    if (!item.run || item.run->record == nullptr || !item.recorded.empty()) return false;
+    const auto version = versions_[item.run->cause.key];
+    if (version == item.run->record->version()) return false;
+    const auto next = std::ranges::find_if(queue_, [](const Item& other) { return !other.recorded.empty(); });
+    if (version > item.run->record->version() || next == queue_.end()) {
+      item.run->record = nullptr;  // the case lacks the state that the step saw
+      return false;
+    }
+    queue_.insert(std::next(next), std::move(item));
+    return true;
+  }
 
   void take(Item item) {
     if (!item.run) {
@@ -89,6 +108,10 @@ class AsRecorded {
   void take_silent(PlannedRun run, Line line) {
     auto did = bench_.run(run, {}, now_, Bench::Keep::silent);
     *line->mutable_at() = to_timestamp(now_);
+    if (run.record != nullptr) {
+      *line->mutable_at() = to_timestamp(TimePoint(std::chrono::microseconds(run.record->time_us())));
+      return end_line(line, {}, did);
+    }
     if (!run.recorded_error.empty() || (did.error.empty() && did.said.empty())) return end_line(line, {}, did);
     undecided_.push_back({std::move(run), line, std::move(did)});
   }
@@ -149,6 +172,12 @@ class AsRecorded {
     line.mutable_wanted()->Assign(did.watch.wanted.begin(), did.watch.wanted.end());
     if (did.error.empty())
       for (auto& text : difference(part_, recorded, did.said)) line.add_difference(std::move(text));
+    if (const auto& effects = did.watch.effects) {
+      for (auto& text : effects->differences(!did.watch.unanswerable)) line.add_difference(std::move(text));
+      for (const auto& text : effects->unchecked()) line.add_unchecked(text);
+    } else {
+      line.add_unchecked("holds, timers, SQL and outside calls, because the recording has no step record");
+    }
     line.set_verdict(judge(did, line));
   }
 
@@ -182,6 +211,7 @@ class AsRecorded {
   Plan plan_;
   std::list<Item> queue_;
   std::list<Run> lines_;
+  std::map<std::string, std::uint64_t> versions_;  ///< number of events so far, by key
   std::vector<Undecided> undecided_;
   TimePoint now_{};
   Report report_;

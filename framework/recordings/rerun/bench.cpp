@@ -3,6 +3,7 @@
 #include "quadrille/error.hpp"
 #include "recordings/rerun/compare.hpp"
 #include "recordings/rerun/recorded_outcome.hpp"
+#include "runtime/steps/effect_step.hpp"
 
 #include <algorithm>
 #include <span>
@@ -20,7 +21,12 @@ bool is_failure(const runtime::Part& part, const Event& recorded) {
 
 Did Bench::run(const PlannedRun& planned, const std::vector<Event>& recorded, TimePoint at, Keep keep) {
   Did did;
-  did.watch.outcome_recorded = !recorded.empty();
+  did.watch.outcome_recorded = !recorded.empty() || planned.record != nullptr;
+  did.watch.run =
+      planned.step->declared->name + ":" + (planned.start == casefile::v1::Run::COMMAND ? "" : planned.heard.id);
+  if (planned.record != nullptr) did.watch.effects.emplace(*planned.record);
+  const auto step_time =
+      planned.record != nullptr ? TimePoint(std::chrono::microseconds(planned.record->time_us())) : at;
   did.watch.said_no = std::ranges::any_of(recorded, [&](const Event& event) { return is_failure(part_, event); });
   did.watch.recorded = recorded_outcome(part_, *planned.step, recorded);
   participant_.watch(did.watch);
@@ -28,9 +34,11 @@ Did Bench::run(const PlannedRun& planned, const std::vector<Event>& recorded, Ti
   clock_.set(at);
   auto transaction = store_->begin();
   try {
-    runtime::UnitOfWork unit(part_, *transaction, {}, at);
+    runtime::UnitOfWork unit(part_, *transaction, {}, step_time);
     unit.run(*planned.step, *planned.trigger, planned.cause);
     for (const auto& [key, events] : unit.said()) did.said.insert(did.said.end(), events.begin(), events.end());
+    if (did.watch.effects && !did.said.empty())
+      for (const auto& timer : runtime::timer_effects(part_, *planned.step)) did.watch.effects->match(timer);
     if (keep == Keep::own) unit.flush();
   } catch (const Error& error) {
     did.error = error.what();

@@ -24,9 +24,11 @@ struct Options {
   std::vector<std::string> timeouts;
   FuzzOptions fuzz;
   std::string latest = "1m";
+  std::string report_file;
+  std::string break_at;
 };
 
-int run_file(const Options& options, const std::string& file, Rerunner& rerunner) {
+int run_file(const Options& options, const std::string& file, Rerunner& rerunner, std::ostream& output) {
   std::ifstream input(file, std::ios::binary);
   if (!input) throw std::runtime_error("cannot read " + file);
   casefile::Reader reader(input, file);
@@ -34,9 +36,9 @@ int run_file(const Options& options, const std::string& file, Rerunner& rerunner
   while (const auto one = reader.next()) {
     const auto report = options.fuzz.tries == 0 ? rerunner.run(*one) : rerunner.fuzz(*one, options.fuzz);
     if (options.format == "json")
-      std::cout << casefile::to_json(report) << "\n";
+      output << casefile::to_json(report) << std::endl;
     else
-      std::cout << casefile::as_text(report);
+      output << casefile::as_text(report);
     exit_code = std::max(exit_code, !report.could_not().empty() ? 2 : casefile::has_findings(report) ? 1 : 0);
   }
   return exit_code;
@@ -100,6 +102,11 @@ int case_command(int argc, char** argv, Participant& participant, const std::str
                       "Run in PostgreSQL instead of memory, including writes to the steps' own tables. This migrated "
                       "database is copied for each saga; it must have no open connections, and its role needs CREATEDB")
           ->envname("QUADRILLE_SCRATCH_DATABASE");
+  run->add_option("--report-file", options.report_file,
+                  "Write the reports to this file, apart from the steps' own output")
+      ->envname("QUADRILLE_REPORT_FILE");
+  run->add_option("--break-at", options.break_at, "Raise SIGTRAP before this step, as `quadrille debug --gdb` needs")
+      ->type_name("STEP:CAUSE-ID");
   add_fuzz(*run, options);
   run->get_option("--fuzz")->excludes(database);
   try {
@@ -110,8 +117,13 @@ int case_command(int argc, char** argv, Participant& participant, const std::str
     options.fuzz.latest = *latest;
     Rerunner rerunner(participant, timeouts_of(options),
                       options.scratch_database.empty() ? Scratch() : open_scratch(options.scratch_database));
+    rerunner.break_at(options.break_at);
+    std::ofstream report_file;
+    if (!options.report_file.empty()) report_file.open(options.report_file);
+    auto& output = options.report_file.empty() ? std::cout : report_file;
     int exit_code = 0;
-    for (const auto& file : options.files) exit_code = std::max(exit_code, run_file(options, file, rerunner));
+    for (const auto& file : options.files) exit_code = std::max(exit_code, run_file(options, file, rerunner, output));
+    if (!report_file) throw std::runtime_error("--report-file: cannot write " + options.report_file);
     return exit_code;
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 2;

@@ -7,6 +7,7 @@
 #include "recordings/casefile/case_events.hpp"
 #include "recordings/rerun/compare.hpp"
 #include "recordings/rerun/order.hpp"
+#include "recordings/rerun/step_records.hpp"
 
 #include <google/protobuf/util/json_util.h>
 
@@ -50,6 +51,7 @@ bool moved_by(const runtime::Part& part, const runtime::PlannedStep& step, const
 class Planner {
  public:
   Planner(const runtime::Part& part, const casefile::v1::Case& one) : part_(part), case_(one) {
+    if (!one.header().has_variation()) edits_ = edited_payloads(one, part.name());
     for (const auto& recorded : one.event()) {
       if (!events_.emplace(recorded.id(), casefile::to_event(recorded)).second) continue;  // came twice
       order_.push_back(recorded.id());
@@ -69,7 +71,10 @@ class Planner {
     for (const auto& id : order_) {
       const auto& event = events_.at(id);
       if (event.saga_id != case_.header().saga_id()) continue;  // brought along for its stream's sake
-      add_heard(plan, event);
+      auto delivered = event;
+      if (const auto edit = edits_.find(id); edit != edits_.end())
+        delivered.payload = edit->second.value_or(event.payload);
+      add_heard(plan, delivered);
     }
     for (const auto& id : order_)
       if (unexplained_.contains(id)) explain(plan, events_.at(id));
@@ -139,6 +144,10 @@ class Planner {
     if (const auto error = errors_.find({event.id, step.declared->name}); error != errors_.end())
       run.recorded_error = error->second;
     run.cause = {"", event.saga_id, event.id, event.hops, event.traceparent, event.recorded_at};
+    if (const auto edit = edits_.find(event.id); edit != edits_.end()) {
+      run.note = "an operator edited this message before retrying it";
+      if (!edit->second) run.missing = "the edited payload, which is only in the participant's step records";
+    }
     if (left_out_.contains(event.id)) {
       run.missing = "the payload of " + event.type +
                     ", which was left out because no descriptor said what of it is "
@@ -218,8 +227,8 @@ class Planner {
     run.start = Run::COMMAND;
     run.heard = recorded;
     run.cause = {recorded.stream.key, recorded.saga_id, "", 0, recorded.traceparent, {}};
-    run.note =
-        "commands are not recorded: it was rebuilt from the fields of the same name that " + recorded.type + " carries";
+    run.note = "the command is not in the recording: it was rebuilt from the fields of the same name that " +
+               recorded.type + " carries";
     try {
       const auto event = std::move(part_.read(recorded.type, recorded.payload).at(0));
       const auto* input = part_.participant().contract().method(step.index)->input_type();
@@ -247,6 +256,7 @@ class Planner {
   std::map<std::string, Event> events_;
   std::vector<std::string> order_;
   std::set<std::string> left_out_;
+  std::map<std::string, std::optional<std::string>> edits_;
   std::set<std::string> unexplained_;
   std::map<std::pair<std::string, std::string>, std::string> errors_;
 };

@@ -23,6 +23,7 @@ struct PlannedRun {
   std::string recorded_error;
   std::string missing;  ///< what the record lacks to run it
   std::string note;
+  const control::v1::StepRecord* record = nullptr;  ///< null if the case has none for this run
 };
 
 /// One transaction of the participant: a run with what it recorded, or events whose run the record does not explain.

@@ -2,6 +2,7 @@
 
 #include "recordings/rerun/as_recorded.hpp"
 #include "recordings/rerun/plan.hpp"
+#include "recordings/rerun/step_records.hpp"
 #include "recordings/rerun/varied.hpp"
 
 #include <utility>
@@ -16,6 +17,7 @@ casefile::v1::Report Rerunner::run(const casefile::v1::Case& one) {
   watched_.ledger().clear();
   casefile::v1::Report report;
   auto planned = plan(part_, one);
+  if (!one.header().has_variation()) attach_step_records(part_, one, planned);
   if (!planned.could_not.empty())
     report.set_could_not(planned.could_not);
   else if (one.header().has_variation())
@@ -40,6 +42,7 @@ casefile::v1::Report Rerunner::fuzz(const casefile::v1::Case& one, const FuzzOpt
 void Rerunner::sign(casefile::v1::Report& report, const casefile::v1::Case& one) const {
   report.set_saga_id(one.header().saga_id());
   report.set_participant(part_.name());
+  report.set_reads_step_records(true);
   report.set_fingerprint(part_.fingerprint());
   if (report.variation().empty()) report.set_variation(one.header().variation().name());
 }

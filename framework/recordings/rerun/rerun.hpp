@@ -23,6 +23,9 @@ class Rerunner {
                     Scratch scratch = {});
 
   [[nodiscard]] const runtime::Part& part() const { return part_; }
+
+  /// See WatchedParticipant::break_at().
+  void break_at(std::string run) { watched_.break_at(std::move(run)); }
   /// Never throws for what a step does or a case lacks: the report says so.
   [[nodiscard]] casefile::v1::Report run(const casefile::v1::Case& one);
   /// The same saga with its deliveries disturbed in many ways; a variation of the case is disturbed further.

@@ -1,16 +1,16 @@
 #include "recordings/rerun/watched.hpp"
 
 #include "memory/memory_store.hpp"
+#include "recordings/rerun/replayed_step.hpp"
 
 #include <algorithm>
 #include <cctype>
+#include <csignal>
 #include <optional>
 #include <span>
 
 namespace quadrille::rerun {
-namespace {
 
-/// A statement that answers with rows: what they were, only the database of then knows.
 bool asks_for_rows(std::string_view statement) {
   std::string words(statement);
   std::ranges::transform(words, words.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
@@ -18,6 +18,8 @@ bool asks_for_rows(std::string_view statement) {
   return words.starts_with("SELECT") || words.starts_with("WITH") || words.starts_with("VALUES") ||
          words.starts_with("TABLE") || words.find("RETURNING") != std::string::npos;
 }
+
+namespace {
 
 class WatchedStep final : public Step {
  public:
@@ -119,7 +121,13 @@ std::unique_ptr<google::protobuf::Message> WatchedParticipant::handle(int step_i
                                                                       const google::protobuf::Message& trigger,
                                                                       const Aggregate& aggregate, Step& step) {
   WatchedStep watched(step, *watch_, ledger_, scratch_ != nullptr);
-  return inner_.handle(step_index, trigger, aggregate, watched);
+  if (!break_at_.empty() && break_at_ == watch_->run) {
+    break_at_.clear();
+    std::raise(SIGTRAP);
+  }
+  if (!watch_->effects) return inner_.handle(step_index, trigger, aggregate, watched);
+  ReplayedStep replayed(watched, *watch_, *watch_->effects);
+  return inner_.handle(step_index, trigger, aggregate, replayed);
 }
 
 }  // namespace quadrille::rerun

@@ -3,12 +3,14 @@
 #include "core/store.hpp"
 #include "quadrille/casefile/v1/report.pb.h"
 #include "quadrille/participant.hpp"
+#include "recordings/rerun/effect_comparison.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,7 +27,12 @@ struct Watch {
   bool unanswerable = false;       ///< one of them ended the step
   std::vector<casefile::v1::Wanted> wanted;
   std::map<std::string, std::chrono::milliseconds> chosen;  ///< deadlines, by timer step
+  std::optional<EffectComparison> effects;                  ///< set if the run has a step record
+  std::string run;                                          ///< STEP:CAUSE-ID
 };
+
+/// Whether an SQL statement returns rows.
+[[nodiscard]] bool asks_for_rows(std::string_view statement);
 
 /// Holds and sums of counted resources, by name.
 using Ledger = std::map<std::string, casefile::v1::Resource>;
@@ -45,6 +52,8 @@ class WatchedParticipant final : public Participant {
 
   /// For the runs that follow.
   void watch(Watch& watch) { watch_ = &watch; }
+  /// Raises SIGTRAP, for a debugger, just before the step of this run (STEP:CAUSE-ID) is called.
+  void break_at(std::string run) { break_at_ = std::move(run); }
   [[nodiscard]] Ledger& ledger() { return ledger_; }
 
   [[nodiscard]] const google::protobuf::ServiceDescriptor& contract() const override { return inner_.contract(); }
@@ -60,6 +69,7 @@ class WatchedParticipant final : public Participant {
   const Scratch scratch_;
   Watch* watch_ = nullptr;
   Ledger ledger_;
+  std::string break_at_;
 };
 
 }  // namespace quadrille::rerun

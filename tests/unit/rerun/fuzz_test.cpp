@@ -136,7 +136,7 @@ TEST(Fuzz, ASagaInWhichNothingIsHeardIsNotDisturbed) {
   shop::payment::PaymentService payment;
   auto one = paid_order(payment);
   one.clear_event();
-  EXPECT_NE(Rerunner(payment).fuzz(one, tries(1)).could_not().find("hears nothing"), std::string::npos);
+  EXPECT_NE(Rerunner(payment).fuzz(one, tries(1)).could_not().find("consumes no event"), std::string::npos);
 }
 
 TEST(Disturb, MovesRepeatsAndDelays) {

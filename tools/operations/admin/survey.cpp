@@ -95,7 +95,7 @@ std::vector<Health> survey(Broker& broker, const std::vector<Member>& members) {
 
 std::vector<std::string> problems(const std::vector<Health>& all, const Limits& limits, TimePoint now) {
   std::vector<std::string> found;
-  if (all.empty()) found.emplace_back("nobody is registered, and nobody answers");
+  if (all.empty()) found.emplace_back("no participant is registered or responding");
   for (const auto& health : all) {
     const auto add = [&](const std::string& text) { found.push_back(health.participant + " " + text); };
     if (health.instances.empty()) add("is SILENT: no instance answers");

@@ -105,12 +105,14 @@ bool Trace::found() const {
 }
 
 Trace trace(Broker& broker, const jetstream::JetStreamSettings& settings, const std::vector<Member>& members,
-            const std::string& id) {
+            const std::string& id, const std::function<std::string()>& saga_of_key) {
   Trace trace;
   trace.id = id;
   const asking::Asker asker(broker);
   for (const auto& member : members) trace.said.push_back(locate(asker, member.participant, id));
   trace.saga = saga(asker, id);
+  if (!trace.found() && saga_of_key)
+    if (const auto saga_id = saga_of_key(); saga_id != id) return admin::trace(broker, settings, members, saga_id);
   // The stored subject is the published one only in the default layout.
   if (const auto subject = subject_of(trace))
     trace.in_stream = find_in_stream(settings, broker.layout_changed() ? "evt.>" : *subject, id);

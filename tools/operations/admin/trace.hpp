@@ -42,8 +42,10 @@ struct Trace {
 };
 
 /// `id` of an event or of a saga. Reads the stream to find an event: one subject of it where its recorder answers.
+/// If no participant knows the id, `saga_of_key` is asked for the saga that has it as its business key.
 [[nodiscard]] Trace trace(Broker& broker, const jetstream::JetStreamSettings& settings,
-                          const std::vector<Member>& members, const std::string& id);
+                          const std::vector<Member>& members, const std::string& id,
+                          const std::function<std::string()>& saga_of_key = {});
 
 [[nodiscard]] std::string as_text(const Trace& trace, TimePoint now);
 [[nodiscard]] nlohmann::ordered_json as_json(const Trace& trace);

@@ -43,7 +43,7 @@ std::string about(const Json& saga, TimePoint now) {
 
 void add_part(std::string& text, const Json& part, TimePoint now) {
   text += text_of(part, "saga") + " " + text_of(part, "saga_id") + " is " + text_of(part, "state") +
-          (part.value("resolved", false) ? " by a person's word" : "") + "\n";
+          (part.value("resolved", false) ? " (resolved by an operator)" : "") + "\n";
   text += "  key " + text_of(part, "key") + ", started " + text_of(part, "started_at") + " (" +
           age_of(part, "started_at", now) + " ago)";
   if (part["ended_at"].is_string())
@@ -63,8 +63,8 @@ void add_part(std::string& text, const Json& part, TimePoint now) {
   for (const auto& waiting : part["waiting"])
     text += "  waits for " + text_of(waiting, "step") + " since " + age_of(waiting, "since", now) + "\n";
   if (part["failure"].is_object())
-    text += "  turned round by " + text_of(part["failure"], "event") + " of " +
-            text_of(part["failure"], "participant") + "\n";
+    text +=
+        "  failed with " + text_of(part["failure"], "event") + " of " + text_of(part["failure"], "participant") + "\n";
   if (!part["remaining"].empty()) text += "  may still come: " + joined(part["remaining"]) + "\n";
   for (const auto& timer : part["timers"])
     text += "  timer " + text_of(timer, "step") + " at " + text_of(timer, "due_at") + "\n";
@@ -105,6 +105,7 @@ std::string list_text(const Json& page, TimePoint now) {
 std::string saga_text(const Json& saga, TimePoint now) {
   std::string text;
   for (const auto& part : saga["parts"]) add_part(text, part, now);
+  if (const auto trace = text_of(saga, "trace_id"); !trace.empty()) text += "  trace " + trace + "\n";
   std::map<std::string, std::string> names;
   for (const auto& event : saga["timeline"]) {
     const auto type = text_of(event, "type");

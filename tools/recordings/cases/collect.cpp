@@ -47,39 +47,29 @@ Case with_history(const std::string& saga_id, std::vector<Event> found,
   std::unordered_set<std::string> seen;
   std::erase_if(found, [&](const Event& event) { return !seen.insert(event.id).second; });
   const auto streams = reach(found);
-  if (!is_whole(found, streams))
-    for (const auto& [stream, newest] : streams)
-      for (auto& event : history(stream))
-        if (event.version < newest && seen.insert(event.id).second) found.push_back(std::move(event));
+  for (const auto& [stream, newest] : streams)
+    for (auto& event : is_whole(found, {{stream, newest}}) ? std::vector<Event>() : history(stream))
+      if (event.version < newest && seen.insert(event.id).second) found.push_back(std::move(event));
   return to_case(saga_id, std::move(found));
 }
 
 }  // namespace
 
+Case collect(SagaFinder& finder, const std::string& saga_id) {
+  auto one = with_history(saga_id, finder.saga(saga_id), [&](const StreamName& name) { return finder.stream(name); });
+  finder.add_step_records({&one, 1});
+  return one;
+}
+
 Case collect(const traffic::Source& source, const std::string& saga_id) {
-  if (!source.archive.empty()) {
-    const archive::Archive archive(source.archive);
-    return with_history(saga_id, archive.saga(saga_id),
-                        [&](const StreamName& stream) { return archive.stream(stream); });
-  }
-  std::vector<Event> events;
-  std::unordered_set<std::string> seen;  // a stream may hold an event twice
-  traffic::read(source, [&](const Event& event) {
-    if (event.saga_id == saga_id && seen.insert(event.id).second) events.push_back(event);
-  });
-  const auto streams = reach(events);
-  if (!is_whole(events, streams))
-    traffic::read(source, [&](const Event& event) {
-      const auto stream = streams.find(event.stream);
-      if (stream != streams.end() && event.version < stream->second && seen.insert(event.id).second)
-        events.push_back(event);
-    });
-  return to_case(saga_id, std::move(events));
+  SagaFinder finder(source);
+  return collect(finder, saga_id);
 }
 
 void collect_all(traffic::Source source, const archive::Window& began,
                  const std::function<void(const Case&, std::uint64_t sagas)>& take) {
   const embedded::TemporaryFolder folder;
+  SagaFinder finder(source);
   if (source.archive.empty()) {
     const auto file = folder.path() / "sagas.qarc";
     source.any_order = true;  // a case has its own
@@ -91,6 +81,12 @@ void collect_all(traffic::Source source, const archive::Window& began,
   }
   const archive::Archive archive(source.archive);
   FrameCache frames(archive);
+  constexpr std::size_t sagas_per_query = 100;
+  std::vector<Case> batch;
+  const auto flush = [&] {
+    finder.add_step_records(batch);
+    for (const auto& one : std::exchange(batch, {})) take(one, archive.directory().sagas());
+  };
   for (std::uint32_t number = 0; number < archive.frames(); ++number) {
     std::unordered_set<std::string> met;
     const auto frame = frames.at(number);
@@ -99,11 +95,12 @@ void collect_all(traffic::Source source, const archive::Window& began,
       if (frames.first_of(event.saga_id) != number) continue;
       auto events = frames.saga(event.saga_id);
       if (events.front().id != event.id) continue;  // it began outside of the window
-      take(with_history(event.saga_id, std::move(events),
-                        [&](const StreamName& stream) { return frames.stream(stream); }),
-           archive.directory().sagas());
+      batch.push_back(with_history(event.saga_id, std::move(events),
+                                   [&](const StreamName& stream) { return frames.stream(stream); }));
+      if (batch.size() == sagas_per_query) flush();
     }
   }
+  flush();
 }
 
 std::set<std::string> participants(const Case& one) {

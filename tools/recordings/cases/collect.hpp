@@ -1,6 +1,7 @@
 #pragma once
 
 #include "quadrille/casefile/v1/case.pb.h"
+#include "recordings/cases/saga_finder.hpp"
 #include "recordings/traffic/sources.hpp"
 
 #include <functional>
@@ -9,9 +10,9 @@
 
 namespace quadrille::cases {
 
-/// The events of one saga, and of the streams it recorded in also what other sagas had recorded there before: without
-/// them no state can be folded. Reads the source twice, of an archive only what is needed. A case without events where
-/// the saga is not there; throws as traffic::read does.
+/// A saga's events and step records, with the earlier events of its streams, from which their state is rebuilt. The
+/// case has no events if the saga is unknown. Throws as traffic::read does.
+[[nodiscard]] casefile::v1::Case collect(SagaFinder& finder, const std::string& saga_id);
 [[nodiscard]] casefile::v1::Case collect(const traffic::Source& source, const std::string& saga_id);
 
 /// The same of every saga that a source holds and that began in the window, in the order of their beginnings, with how

@@ -3,12 +3,28 @@
 #include "local_servers/embedded/child_process.hpp"
 #include "recordings/casefile/case_file.hpp"
 #include "recordings/casefile/report_text.hpp"
+#include "support/terminal/table.hpp"
 
 #include <chrono>
 #include <fstream>
+#include <iostream>
 #include <stdexcept>
 
 namespace quadrille::cases {
+
+namespace {
+
+/// Programs of release 0.1.0 write their reports between the output of their steps.
+bool is_report_line(const std::string& line) {
+  if (!line.starts_with("{\"saga_id\":")) return false;
+  try {
+    return !casefile::from_json(line).fingerprint().empty();
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+}
+
+}  // namespace
 
 Program Program::parse(const std::string& text) {
   const auto equals = text.find('=');
@@ -31,26 +47,32 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
   for (const auto& timeout : program.timeouts)
     command.arguments.insert(command.arguments.end(), {"--timeout", timeout});
   command.arguments.insert(command.arguments.end(), program.options.begin(), program.options.end());
+  const auto report_file = folder.path() / "reports";
+  command.environment["QUADRILLE_REPORT_FILE"] = report_file.string();
   embedded::ChildProcess child(command);
   constexpr auto patience = std::chrono::hours(1);
   const auto exit_code = child.wait(patience);
 
-  // Both outputs of the program are in there: a line that is no report is what it has to say.
   std::vector<casefile::v1::Report> reports;
-  std::string said;
-  std::ifstream input(answer);
-  for (std::string line; std::getline(input, line);) {
-    if (line.starts_with("{"))
+  std::ifstream written(report_file);
+  for (std::string line; std::getline(written, line);) reports.push_back(casefile::from_json(line));
+  std::ifstream printed(answer);
+  for (std::string line; std::getline(printed, line);) {
+    if (!written.is_open() && is_report_line(line))
       reports.push_back(casefile::from_json(line));
     else
-      said += "\n  " + line;
+      std::cerr << terminal::printable_lines(line + "\n");
   }
+  for (auto& report : reports)
+    for (auto& step : *report.mutable_run())
+      if (!report.reads_step_records())
+        step.add_unchecked("holds, timers, SQL and outside calls; rebuild the program with this release");
   if (reports.size() != cases.size())
-    throw std::runtime_error("--participant " + program.participant + "=" + program.path + " answered for " +
-                             std::to_string(reports.size()) + " of " + std::to_string(cases.size()) + " cases" +
-                             (exit_code ? ", exit code " + std::to_string(*exit_code) : ", and did not end") + said);
+    throw std::runtime_error(program.path + " answered for " + std::to_string(reports.size()) + " of " +
+                             std::to_string(cases.size()) + " cases" +
+                             (exit_code ? ", exit code " + std::to_string(*exit_code) : ", and did not end"));
   for (const auto& report : reports)
-    if (report.participant() != program.participant)
+    if (!program.participant.empty() && report.participant() != program.participant)
       throw std::runtime_error("--participant " + program.participant + "=" + program.path +
                                ": that is the program of " + report.participant());
   return reports;

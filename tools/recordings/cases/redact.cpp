@@ -7,6 +7,7 @@
 
 #include <google/protobuf/dynamic_message.h>
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -35,8 +36,11 @@ class Redaction {
     return "redacted-" + sha256(salt_ + value).substr(0, digits);
   }
 
+  [[nodiscard]] bool found_personal_data() const { return found_; }
+
  private:
   void replace(Message& message, const FieldDescriptor& field) {
+    found_ = true;
     const auto& reflection = *message.GetReflection();
     if (field.cpp_type() != FieldDescriptor::CPPTYPE_STRING) return reflection.ClearField(&message, &field);
     if (!field.is_repeated())
@@ -53,6 +57,7 @@ class Redaction {
   }
 
   std::string salt_ = new_uuid();
+  bool found_ = false;
 };
 
 bool has_personal_key(const google::protobuf::Descriptor& type) {
@@ -61,25 +66,64 @@ bool has_personal_key(const google::protobuf::Descriptor& type) {
   return false;
 }
 
+/// False, and the payload cleared, if it cannot be decoded.
+bool redact_payload(const google::protobuf::Descriptor* type, Redaction& redaction, std::string& payload) {
+  google::protobuf::DynamicMessageFactory factory;
+  const std::unique_ptr<Message> message(type == nullptr ? nullptr : factory.GetPrototype(type)->New());
+  if (const auto original = std::exchange(payload, {}); message == nullptr || !message->ParseFromString(original))
+    return false;
+  message->DiscardUnknownFields();
+  redaction.apply(*message);
+  payload = message->SerializeAsString();
+  return true;
+}
+
+/// No contract marks the personal parts of SQL or outside calls, so all their values are removed.
+/// Resource names remain unless they are `tainted`: possibly derived from personal data.
+void redact_effects(control::v1::StepRecord& record, bool tainted) {
+  for (auto& effect : *record.mutable_effect()) {
+    const auto& function = effect.function();
+    if (function == "timer" || function == "deadline") continue;
+    const bool on_resource = function == "hold" || function == "add" || function == "release" || function == "settle";
+    for (int i = function == "sql" ? 1 : 0; i < effect.argument_size(); ++i) {
+      if (effect.argument(i).empty() || (on_resource && (i > 0 || !tainted))) continue;
+      effect.set_argument(i, "(redacted)");
+      effect.add_redacted_argument(static_cast<std::uint32_t>(i));
+    }
+    if (!effect.error().empty()) effect.set_error(record.error().empty() ? "(redacted)" : record.error());
+    if (effect.row().empty() && effect.answer().empty()) continue;
+    effect.clear_row();
+    effect.clear_answer();
+    effect.set_redacted_result(true);
+    tainted = true;
+  }
+}
+
 }  // namespace
 
 void redact(casefile::v1::Case& one, const google::protobuf::DescriptorPool& pool) {
   Redaction redaction;
-  google::protobuf::DynamicMessageFactory factory;
+  std::map<std::string, const google::protobuf::Descriptor*> types;  // by event id
+  std::map<std::string, std::string> keys;
+  bool undecoded = false;
   for (auto& event : *one.mutable_event()) {
-    const auto* type = pool.FindMessageTypeByName(event.type());
-    const std::unique_ptr<Message> message(type == nullptr ? nullptr : factory.GetPrototype(type)->New());
-    if (message == nullptr || !message->ParseFromString(event.payload())) {
-      event.clear_payload();
-      event.set_left_out(true);
-      continue;
-    }
-    message->DiscardUnknownFields();
-    redaction.apply(*message);
-    event.set_payload(message->SerializeAsString());
-    if (!has_personal_key(*type)) continue;
-    event.set_key(redaction.pseudonym(event.key()));
+    const auto* type = types[event.id()] = pool.FindMessageTypeByName(event.type());
+    event.set_left_out(!redact_payload(type, redaction, *event.mutable_payload()));
+    undecoded |= event.left_out();
+    keys.emplace(event.key(), event.key());
+    if (event.left_out() || !has_personal_key(*type)) continue;
+    event.set_key(keys[event.key()] = redaction.pseudonym(event.key()));
     event.clear_subject();  // holds a lane of the key, and nothing here reads it
+  }
+  for (auto& record : *one.mutable_header()->mutable_step_record()) {
+    if (record.has_edited_payload() &&
+        !redact_payload(types[record.cause_id()], redaction, *record.mutable_edited_payload()))
+      record.clear_edited_payload();
+    const bool tainted = undecoded || redaction.found_personal_data();
+    if (tainted)
+      record.set_key(keys.contains(record.key()) ? keys.at(record.key()) : redaction.pseudonym(record.key()));
+    redact_effects(record, tainted || record.has_command());
+    record.clear_command();
   }
   one.mutable_header()->set_personal_data(casefile::v1::REDACTED);
 }

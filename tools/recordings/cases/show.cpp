@@ -2,6 +2,7 @@
 
 #include "core/short_name.hpp"
 #include "recordings/casefile/case_events.hpp"
+#include "recordings/casefile/effect_text.hpp"
 #include "recordings/cases/descriptors.hpp"
 #include "recordings/replay/decode.hpp"
 #include "recordings/replay/timeline.hpp"
@@ -37,6 +38,22 @@ std::string contracts_text(const Case& one) {
   return text;
 }
 
+std::string step_records_text(const Case& one, const google::protobuf::DescriptorPool& pool) {
+  std::string text;
+  for (const auto& record : one.header().step_record()) {
+    for (const auto& effect : record.effect())
+      text += "  " + record.participant() + "." + record.step() + "  " + casefile::call_text(effect) + "\n";
+    if (!record.has_edited_payload()) continue;
+    for (auto event : casefile::events_of(one)) {
+      if (event.id != record.cause_id()) continue;
+      event.payload = record.edited_payload();
+      text += "  " + record.participant() + "  retried with edited " + short_name(event.type) + " " +
+              replay::decode(event, pool).dump() + "\n";
+    }
+  }
+  return text.empty() ? "" : "\nStep records\n" + text;
+}
+
 }  // namespace
 
 std::string as_text(const Case& one) {
@@ -54,7 +71,7 @@ std::string as_text(const Case& one) {
             std::to_string(entry.event.version) +
             (entry.event.saga_id == header.saga_id() ? "" : ", of another saga: brought along for its stream's state") +
             "\n  " + replay::decode(entry.event, *pool).dump() + "\n";
-  return terminal::printable_lines(text);
+  return terminal::printable_lines(text + step_records_text(one, *pool));
 }
 
 std::string as_json(const Case& one) {

@@ -26,8 +26,8 @@ std::string change_of(const Run& run) {
   const auto before = run.recorded_error().empty() ? names(run.recorded()) : "an error";
   const auto now = !run.error().empty() ? "an error" : names(run.said());
   const auto trigger = run.start() == Run::TIMER ? std::string("the clock") : short_name(run.cause_type());
-  return run.step() + " on " + trigger + ": " + before + " -> " + now + (before == now ? " with other content" : "") +
-         " (" + casefile::name_of(run.verdict()) + ")";
+  return run.step() + " on " + trigger + ": " + before + " -> " + now +
+         (before == now ? " with other content or effects" : "") + " (" + casefile::name_of(run.verdict()) + ")";
 }
 
 bool is_finding(const Run& run) {
@@ -64,6 +64,7 @@ void Tally::add(const Report& report) {
   std::set<std::string> changes;
   for (const auto& run : report.run()) {
     ++runs_[run.verdict()];
+    for (const auto& reason : run.unchecked()) ++unchecked_[reason];
     if (is_finding(run)) changes.insert(change_of(run));
   }
   for (const auto& change : changes) count(changes_[change]);
@@ -83,6 +84,8 @@ std::string Tally::as_text() const {
     text += std::string(runs == runs_.begin()->second && verdict == runs_.begin()->first ? " " : ", ") +
             std::to_string(runs) + " " + casefile::name_of(verdict);
   text += "\n";
+  for (const auto& [reason, steps] : unchecked_)
+    text += "not checked in " + std::to_string(steps) + " steps: " + reason + "\n";
   if (!changes_.empty()) text += "\nwhat changes:\n";
   for (const auto& [what, change] : changes_)
     text += "  " + std::to_string(change.sagas) + " x  " + what + ", first in saga " + change.first + "\n";
@@ -91,7 +94,7 @@ std::string Tally::as_text() const {
     text += "  " + std::to_string(change.sagas) + " x  " + why + ", first saga " + change.first + "\n";
   for (const auto& report : differing_) text += "\n" + casefile::as_text(report);
   if (differing_.size() < differ_)
-    text += "\nand " + std::to_string(differ_ - differing_.size()) + " more; --show N tells more of them\n";
+    text += "\nand " + std::to_string(differ_ - differing_.size()) + " more; --show N prints more\n";
   return text;
 }
 
@@ -101,6 +104,7 @@ std::string Tally::as_json() const {
       {"differ", differ_},           {"could_not", could_not_}, {"not_compared", not_compared_}};
   json["steps"] = nlohmann::ordered_json::object();
   for (const auto& [verdict, runs] : runs_) json["steps"][casefile::name_of(verdict)] = runs;
+  json["unchecked"] = unchecked_;
   json["changes"] = nlohmann::ordered_json::array();
   for (const auto& [what, change] : changes_)
     json["changes"].push_back({{"what", what}, {"sagas", change.sagas}, {"first", change.first}});

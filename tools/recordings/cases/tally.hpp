@@ -23,6 +23,7 @@ class Tally {
 
   [[nodiscard]] bool has_findings() const { return differ_ > 0; }
   [[nodiscard]] std::size_t sagas() const { return sagas_; }
+  [[nodiscard]] bool is_fully_checked() const { return unchecked_.empty(); }
   /// Some could not be run, or none was compared.
   [[nodiscard]] bool is_partial() const { return could_not_ > 0 || not_compared_ == sagas_; }
   /// Counts, which outcomes change how often, and the first sagas that differ in full.
@@ -42,7 +43,8 @@ class Tally {
   std::size_t not_compared_ = 0;  ///< sagas without a finished step of this participant
   std::map<casefile::v1::Verdict, std::size_t> runs_;
   std::map<std::string, Change> changes_;
-  std::map<std::string, Change> reasons_;  ///< why not
+  std::map<std::string, Change> reasons_;         ///< why not
+  std::map<std::string, std::size_t> unchecked_;  ///< number of steps, by reason
   std::vector<casefile::v1::Report> differing_;
 };
 

@@ -30,16 +30,17 @@ class TestWriter {
       case casefile::v1::NOT_RUN:
         for (const auto& said : run.recorded()) body_ += "  scenario.given(" + message(said) + ");\n";
         return;
-      case casefile::v1::IN_FLIGHT:
-        return;  // nobody knows yet what it will say
       default:
         break;
     }
     if (!run.recorded_error().empty()) {
       body_ +=
           "  // " + run.step() + " failed when it was recorded: " + contract::cpp_literal(run.recorded_error()) + "\n";
-      return;
     }
+    if (run.start() != Run::TIMER && !run.has_trigger()) return;
+    const bool unfinished = !run.recorded_error().empty() || run.verdict() == casefile::v1::IN_FLIGHT;
+    if (unfinished)
+      body_ += "  // No outcome was recorded. This fails while the step throws; add the events that you expect.\n";
     for (const auto& wanted : run.wanted())
       if (wanted.granted())
         body_ += "  scenario.resource(" + contract::cpp_literal(wanted.resource()) + ", " +
@@ -50,7 +51,7 @@ class TestWriter {
                                        : "  scenario.when(" + message(run.trigger()) + ")";
     std::string said;
     for (const auto& one : run.recorded()) said += (said.empty() ? "" : ",\n                ") + message(one);
-    body_ += "\n      .then(" + said + ");\n";
+    body_ += unfinished ? "\n      .then_among();\n" : "\n      .then(" + said + ");\n";
     ++runs_;
   }
 
@@ -130,7 +131,7 @@ TestNames usual_names(const casefile::v1::Case& one, const std::string& particip
 
 std::string as_test(const casefile::v1::Case& one, const casefile::v1::Report& report, const TestNames& names) {
   if (names.service.empty())
-    throw std::runtime_error("--service: the case does not say which class has the steps of " + report.participant());
+    throw std::runtime_error("--service: the case does not name the class with the steps of " + report.participant());
   if (!report.could_not().empty()) throw std::runtime_error(report.could_not());
   TestWriter writer(one, names);
   for (const auto& run : report.run()) writer.add(run);

@@ -1,0 +1,10 @@
+#pragma once
+
+#include "quadrille/control/v1/history.pb.h"
+
+namespace quadrille::casefile {
+
+/// The call without its result, such as `hold(account/ada, 1900)`. Valid UTF-8.
+[[nodiscard]] std::string call_text(const control::v1::Effect& effect);
+
+}  // namespace quadrille::casefile

@@ -1,0 +1,39 @@
+#pragma once
+
+#include "quadrille/control/v1/history.pb.h"
+
+#include <set>
+#include <string>
+#include <vector>
+
+namespace quadrille::rerun {
+
+/// Compares the effects of a rerun with those in a step record, which must outlive it.
+class EffectComparison {
+ public:
+  using Effect = control::v1::Effect;
+
+  explicit EffectComparison(const control::v1::StepRecord& record);
+
+  /// The first unused recorded effect with the same function and arguments. Null, and a difference, if there is none.
+  const Effect* match(const Effect& call);
+
+  /// The step derived an answer from its recorded outcome, so it does not ask for the key as the original run did.
+  void note_derived_answer();
+
+  /// `ran_to_end`: replay did not stop the step, so recorded effects that it did not repeat count too.
+  [[nodiscard]] std::vector<std::string> differences(bool ran_to_end) const;
+  [[nodiscard]] const std::set<std::string>& unchecked() const { return unchecked_; }
+
+  /// Whether the original step ended with the exception of this effect.
+  [[nodiscard]] bool ended_step(const Effect& recorded) const;
+
+ private:
+  const control::v1::StepRecord* record_;
+  std::vector<const Effect*> unused_;
+  std::vector<std::string> added_;
+  std::string reordered_;
+  std::set<std::string> unchecked_;
+};
+
+}  // namespace quadrille::rerun
