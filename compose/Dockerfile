@@ -14,10 +14,10 @@ RUN cmake --preset release -DQUADRILLE_TESTS=OFF \
  && strip /programs/*
 
 FROM debian:12-slim
-# What the programs are linked with (tests/compose/image_test.cpp compares), and curl for the healthchecks.
+# What the programs are linked with (tests/compose/image_test.cpp compares), curl for the healthchecks, and Graphviz.
 RUN apt-get update -q \
  && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends \
-      ca-certificates curl \
+      ca-certificates curl graphviz \
       libcpp-httplib0.11 libfmt9 libjemalloc2 libnats3.4 libpq5 libpqxx-6.4 libprometheus-cpp-core1.0 libprotobuf32 libspdlog1.10 \
       libssl3 libstdc++6 libuuid1 libyaml-cpp0.7 libzstd1 zlib1g \
  && rm -rf /var/lib/apt/lists/* \

@@ -338,8 +338,9 @@ TEST(Tool, OffersTheViewsThereAre) {
 TEST(Tool, WarnsWhereContractsThatADrawingNeedsAreNotGiven) {
   const auto answer = tool({"graph", "contracts/shop/payment"});
   EXPECT_EQ(answer.exit_code, 0);
-  EXPECT_NE(answer.output.find("warning: nobody in these contracts says OrderPlaced; add the folder of order\n"),
-            std::string::npos)
+  EXPECT_NE(
+      answer.output.find("warning: no participant in these contracts emits OrderPlaced; add the folder of order\n"),
+      std::string::npos)
       << answer.output;
   EXPECT_EQ(tool({"graph", "contracts/shop"}).output.find("warning"), std::string::npos);
 }

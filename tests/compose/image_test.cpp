@@ -38,7 +38,7 @@ TEST(Image, InstallsExactlyWhatItsProgramsAreLinkedWith) {
 #ifdef QUADRILLE_SANITIZED
   GTEST_SKIP() << "the image has no sanitizer, and these programs no allocator of their own";
 #endif
-  std::set<std::string> linked{"ca-certificates", "curl"};
+  std::set<std::string> linked{"ca-certificates", "curl", "graphviz"};
   linked.merge(packages_of({"quadrille", "shop-order", "shop-payment", "shop-inventory", "shop-shipping"}));
   for (const auto* base : {"libc6", "libgcc-s1"}) linked.erase(base);  // of every Debian
   const auto file = content(compose("Dockerfile"));

@@ -73,7 +73,7 @@ TEST(Report, HasAViewForEveryLink) {
   expect("#/saga/checkout", "saga", "Saga checkout", "Sagas", "after 15 min");
   expect("#/event", "event", "Events", "Events", "shop.order.v1.OrderPlaced");
   expect("#/event/shop.payment.v1.PaymentDeclined/3", "event", "Around PaymentDeclined", "Events", "order.Reject");
-  expect("#/matrix", "matrix", "Who says and hears what", "Matrix", "▼ hears");
+  expect("#/matrix", "matrix", "Emitters and consumers", "Matrix", "▼ hears");
   expect("#/participant", "participant", "Contracts", "Contracts", "logistics-team");
   expect("#/participant/payment", "participant", "Contract of payment", "Contracts",
          "PaymentAuthorized or PaymentDeclined");
@@ -81,6 +81,25 @@ TEST(Report, HasAViewForEveryLink) {
   EXPECT_EQ(seen["#/services"]["nodes"], 4);
   EXPECT_EQ(seen["#/saga/checkout"]["nodes"], 16);
   EXPECT_GT(seen["#/event/shop.payment.v1.PaymentDeclined/3"]["nodes"], 4);
+}
+
+TEST(Report, ShowsEventFieldsSwimlanesAndHiddenPaths) {
+  const auto seen = look(report_of("contracts/shop"), R"(
+    await go('#/event/shop.payment.v1.PaymentAuthorized');
+    const card = page().querySelector('main .card');
+    const event = {text: card.textContent, comment: card.querySelector('p').textContent.trim()};
+    await go('#/saga/checkout');
+    for (const select of page().querySelectorAll('main select')) {
+      select.selectedIndex = select.length - 1;
+      select.dispatchEvent(new Event('change'));
+    }
+    return {...event, lanes: page().querySelectorAll('.picture .lane').length, nodes: page().querySelectorAll('.picture .node').length};
+  )");
+  EXPECT_THAT(seen["text"].get<std::string>(), HasSubstr("amount_cents: uint64"));
+  EXPECT_THAT(content(root() / "contracts/shop/payment/v1/payment_events.proto"),
+              HasSubstr("// " + seen["comment"].get<std::string>().substr(0, 30)));
+  EXPECT_EQ(seen["lanes"], 4);
+  EXPECT_EQ(seen["nodes"], 8);
 }
 
 TEST(Report, FitsANarrowPage) {

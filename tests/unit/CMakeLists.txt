@@ -22,7 +22,7 @@ quadrille_test(scaffold_test SOURCES scaffold/scaffold_test.cpp DEPS quadrille::
 quadrille_test(terminal_test SOURCES terminal/table_test.cpp DEPS quadrille::telemetry quadrille::terminal LABELS unit)
 quadrille_test(embedded_test SOURCES embedded/free_port_test.cpp DEPS quadrille::embedded quadrille::http LABELS unit)
 quadrille_test(temporary_test SOURCES temporary/temporary_path_test.cpp DEPS quadrille::embedded LABELS unit)
-quadrille_test(graph_test SOURCES graph/layout_test.cpp graph/order_test.cpp graph/svg_test.cpp DEPS quadrille::graph LABELS unit)
+quadrille_test(graph_test SOURCES graph/layout_test.cpp graph/svg_test.cpp DEPS quadrille::graph LABELS unit)
 add_subdirectory(evolution)
 add_subdirectory(conform)
 add_subdirectory(inspect)

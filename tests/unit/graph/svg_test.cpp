@@ -36,7 +36,7 @@ TEST(Svg, SaysInWordsWhatItShows) {
   const auto svg = as_svg(with_name("order.Place"));
   EXPECT_TRUE(has(svg, "role=\"img\" aria-labelledby=\"t d\""));
   EXPECT_TRUE(has(svg, "<title id=\"t\">order.Place</title>"));
-  EXPECT_TRUE(has(svg, "2 nodes, 1 connections, from left to right. order.Place to other: order.Place (failure)."));
+  EXPECT_TRUE(has(svg, "2 nodes, 1 connections, from top to bottom. order.Place to other: order.Place (failure)."));
 }
 
 TEST(Svg, DiffersInShapeAndDashNotInColourAlone) {

@@ -60,8 +60,8 @@ const char* look(Line line) {
 
 std::string as_dot(const Drawing& drawing) {
   std::string text = "digraph " + quoted(drawing.title) +
-                     " {\n  rankdir=LR;\n  node [fontname=\"sans-serif\", fontsize=11, style=filled];\n"
-                     "  edge [fontname=\"sans-serif\", fontsize=9];\n";
+                     " {\n  rankdir=TB;\n  node [fontname=\"sans-serif\", fontsize=13, style=filled];\n"
+                     "  edge [fontname=\"sans-serif\", fontsize=12];\n";
   for (const auto& node : drawing.nodes)
     text += "  " + quoted(node.id) +
             " [label=" + (node.subtitle.empty() ? quoted(node.title) : lines({node.title, node.subtitle})) + ", " +

@@ -15,6 +15,7 @@ struct Node {
   std::string title;
   std::string subtitle;
   Kind kind = Kind::participant;
+  std::string state = {};  ///< style class: visited, unvisited, waiting or stuck
 };
 
 enum class Line {
@@ -30,6 +31,7 @@ struct Edge {
   std::string to;
   std::vector<std::string> labels;
   Line line = Line::forward;
+  std::string state = {};  ///< style class: visited or unvisited
 };
 
 /// One picture, before any format. Nodes and edges are in a fixed order.
@@ -37,6 +39,7 @@ struct Drawing {
   std::string title;
   std::vector<Node> nodes;
   std::vector<Edge> edges;
+  bool swimlanes = false;  ///< one column per participant, instead of a straight happy path
 };
 
 /// Participants and the events between them.
@@ -64,7 +67,7 @@ struct Drawing {
 /// Who brings svg_style() along.
 enum class Style { inside, page };
 
-/// Laid out by us, for light and dark pages; complete in itself unless its page has the style. Throws
+/// Laid out by Graphviz, for light and dark pages; complete in itself unless its page has the style. Throws
 /// std::runtime_error with a way out above 300 nodes.
 [[nodiscard]] std::string as_svg(const Drawing& drawing, Style style = Style::inside);
 

@@ -52,14 +52,6 @@ std::string ellipse(const Box& box) {
          radii + " 0 1 1 " + point(box.x, box.middle_y()) + "Z";
 }
 
-double round_inset(double radius, double beyond) {
-  if (beyond <= 0) return 0;
-  return radius - std::sqrt(std::max(0.0, radius * radius - beyond * beyond));
-}
-
-/// The border of an ellipse, as a part of its half axis.
-double bulge(double part) { return std::sqrt(std::max(0.0, 1 - part * part)); }
-
 }  // namespace
 
 double text_width(std::string_view text, double size) {
@@ -81,7 +73,7 @@ std::string shortened(std::string_view text, std::size_t most) {
   return valid;
 }
 
-Box size_of(const Node& node, std::size_t edges) {
+Box size_of(const Node& node) {
   const double text = std::max(text_width(shortened(node.title, longest_title), title_size) * bold,
                                text_width(shortened(node.subtitle, longest_title), small_size));
   const double lines = node.subtitle.empty() ? line_height : 2 * line_height;
@@ -104,41 +96,12 @@ Box size_of(const Node& node, std::size_t edges) {
     default:
       break;
   }
-  constexpr double apart = 7;
-  constexpr double tallest = 220;
-  box.height = std::max(box.height, std::min(tallest, apart * static_cast<double>(edges + 2)));
   return box;
 }
 
 std::pair<double, double> middle_of_text(Kind kind, const Box& box) {
   const double aside = kind == Kind::participant ? depth_of_box / 2 : 0;  // on its front
   return {box.middle_x() - aside, box.middle_y() + aside};
-}
-
-double side_inset(Kind kind, const Box& box, double y) {
-  const double half = box.height / 2;
-  const double away = std::min(half, std::abs(y - box.middle_y()));
-  switch (kind) {
-    case Kind::pivot:
-      return point_of_hexagon * away / half;
-    case Kind::query:
-      return box.width / 2 * away / half;
-    case Kind::observer:
-      return box.width / 2 * (1 - bulge(away / half));
-    case Kind::done:
-    case Kind::undone:
-      return round_inset(half, away);
-    case Kind::retriable:
-      return round_inset(corner, away - (half - corner));
-    default:
-      return 0;
-  }
-}
-
-double top_inset(Kind kind, const Box& box, double from_middle) {
-  const double part = std::min(1.0, std::abs(from_middle) / (box.width / 2));
-  if (kind == Kind::query) return box.height / 2 * part;
-  return kind == Kind::observer ? box.height / 2 * (1 - bulge(part)) : 0;
 }
 
 std::string border(Kind kind, const Box& box) {

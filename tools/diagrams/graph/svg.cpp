@@ -32,6 +32,13 @@ std::string group(const std::string& look, const std::string& data, const std::s
   return "<g class=\"" + look + "\"" + data + "><title>" + escaped(title) + "</title>" + content + "</g>\n";
 }
 
+std::string extra_class(const std::string& name) { return name.empty() ? "" : " " + name; }
+
+std::string draw_lane(const Swimlane& lane) {
+  return group("lane", "", lane.name,
+               path("band", border(Kind::outside, lane.box)) + text_at(lane.box.middle_x(), 22, lane.name, "title"));
+}
+
 std::string draw_node(const Node& node, const PlacedNode& placed) {
   const auto& box = placed.box;
   const auto [middle_x, middle_y] = middle_of_text(node.kind, box);
@@ -39,7 +46,8 @@ std::string draw_node(const Node& node, const PlacedNode& placed) {
   std::string content = path("border", border(node.kind, box)) + path("inner", inner_lines(node.kind, box)) +
                         text_at(middle_x, middle_y - lift + 4.5, placed.title, "title");
   if (!placed.subtitle.empty()) content += text_at(middle_x, middle_y + lift + 4, placed.subtitle, "small");
-  return group(std::string("node ") + name_of(node.kind), " data-node=\"" + escaped(node.id) + "\"",
+  return group(std::string("node ") + name_of(node.kind) + extra_class(node.state),
+               " data-node=\"" + escaped(node.id) + "\"",
                node.subtitle.empty() ? node.title : node.title + " (" + node.subtitle + ")", content);
 }
 
@@ -56,20 +64,19 @@ std::string sentence(const Edge& edge) {
 
 std::string draw_edge(const Edge& edge, const PlacedEdge& placed) {
   std::string content = path("line", line_path(placed)) + path("head", head_path(placed));
-  constexpr double line = 13;
   for (std::size_t i = 0; i < placed.lines.size(); ++i)
-    content +=
-        text_at(placed.label.middle_x(), placed.label.y + 11 + line * static_cast<double>(i), placed.lines[i], "small");
-  return group(std::string("edge ") + name_of(edge.line),
+    content += text_at(placed.label.middle_x(), placed.label.y + 11 + line_height * static_cast<double>(i),
+                       placed.lines[i], "small");
+  return group(std::string("edge ") + name_of(edge.line) + (placed.happy ? " happy" : "") + extra_class(edge.state),
                " data-from=\"" + escaped(edge.from) + "\" data-to=\"" + escaped(edge.to) + "\"", sentence(edge),
                content);
 }
 
 /// What the kinds of lines mean, for those that are there.
 std::string draw_legend(const Drawing& drawing, double y) {
-  const std::vector<std::pair<Line, const char*>> meanings{{Line::forward, "goes on"},
+  const std::vector<std::pair<Line, const char*>> meanings{{Line::forward, "event"},
                                                            {Line::failure, "failure"},
-                                                           {Line::timer, "time-out"},
+                                                           {Line::timer, "timeout"},
                                                            {Line::never, "never seen"},
                                                            {Line::undeclared, "undeclared"}};
   const auto other = [&](const Edge& edge) { return edge.line != Line::forward; };
@@ -88,7 +95,7 @@ std::string draw_legend(const Drawing& drawing, double y) {
 
 std::string description(const Drawing& drawing) {
   std::string text = std::to_string(drawing.nodes.size()) + " nodes, " + std::to_string(drawing.edges.size()) +
-                     " connections, from left to right.";
+                     " connections, from top to bottom.";
   for (const auto& edge : drawing.edges) text += " " + sentence(edge) + ".";
   return text;
 }
@@ -105,7 +112,9 @@ const char* svg_style() {
 .drawing text{font-family:system-ui,-apple-system,"Segoe UI","DejaVu Sans",Arial,sans-serif;fill:var(--ink);text-anchor:middle}
 .drawing .heading{font-size:16px;font-weight:600;text-anchor:start}
 .drawing .title{font-size:13px;font-weight:600}
-.drawing .small{font-size:11px}
+.drawing .small{font-size:12px}
+.drawing .edge text{paint-order:stroke;stroke:var(--paper);stroke-width:3px;stroke-linejoin:round}
+.drawing .band{fill:var(--line);fill-opacity:.06;stroke:var(--line);stroke-opacity:.3}
 .drawing .start{text-anchor:start}
 .drawing .border{stroke:var(--ink);stroke-width:1.2;stroke-linejoin:round}
 .drawing .inner{fill:none;stroke:var(--ink);stroke-width:1.2}
@@ -129,6 +138,14 @@ const char* svg_style() {
 .drawing .never .head{opacity:.45}
 .drawing .undeclared .line{stroke:var(--bad);stroke-width:3}
 .drawing .undeclared .head,.drawing .undeclared text{fill:var(--bad)}
+.drawing .happy .line{stroke-width:2.6}
+.drawing .unvisited path{opacity:.3}
+.drawing .unvisited text{opacity:.7}
+.drawing .visited .line,.drawing .visited .border{stroke-width:3}
+.drawing .waiting .border{stroke:#2f7fd8;stroke-width:4}
+.drawing .waiting .small,.drawing .stuck .small{font-weight:600}
+.drawing .stuck .border{fill:var(--bad);stroke-width:3}
+.drawing .stuck text{fill:var(--paper)}
 )";
 }
 
@@ -146,6 +163,7 @@ std::string as_svg(const Drawing& drawing, Style style) {
       "<rect class=\"paper\" width=\"100%\" height=\"100%\"/>\n" +
       text_at(margin, margin + 12, drawing.title, "heading") + "\n<g transform=\"translate(" + number(margin) + " " +
       number(margin + heading) + ")\">\n";
+  for (const auto& lane : layout.lanes) text += draw_lane(lane);
   for (std::size_t i = 0; i < drawing.edges.size(); ++i) text += draw_edge(drawing.edges[i], layout.edges[i]);
   for (std::size_t i = 0; i < drawing.nodes.size(); ++i) text += draw_node(drawing.nodes[i], layout.nodes[i]);
   return text + "</g>\n" + draw_legend(drawing, height - margin) + "</svg>\n";

@@ -58,6 +58,23 @@ std::string fill(std::string_view page, const std::map<std::string, std::string,
 
 }  // namespace
 
+std::map<std::string, std::string> event_comments(const contract::Model& model,
+                                                  const google::protobuf::DescriptorPool& pool) {
+  std::map<std::string, std::string> comments;
+  const auto add = [&](const auto& declaration) {
+    google::protobuf::SourceLocation source;
+    if (declaration.GetSourceLocation(&source))
+      comments[declaration.full_name()] = source.leading_comments + source.trailing_comments;
+  };
+  for (const auto& [name, event] : model.events) {
+    const auto* type = pool.FindMessageTypeByName(name);
+    if (type == nullptr) continue;
+    add(*type);
+    for (int i = 0; i < type->field_count(); ++i) add(*type->field(i));
+  }
+  return comments;
+}
+
 std::string as_html(const Report& input) {
   const auto style = graph::svg_style() + std::string(page_style());
   const std::string script(page_script());

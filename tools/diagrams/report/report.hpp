@@ -4,6 +4,7 @@
 #include "checker/graph.hpp"
 #include "diagrams/graph/scenario.hpp"
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,12 @@ struct Report {
   const checker::Graph& graph;
   std::vector<Saga> sagas;
   std::vector<checker::Finding> findings;
+  std::map<std::string, std::string> comments = {};  ///< by full name of an event, or EVENT.FIELD
 };
+
+/// The comments in the contracts on events and their fields.
+[[nodiscard]] std::map<std::string, std::string> event_comments(const contract::Model& model,
+                                                                const google::protobuf::DescriptorPool& pool);
 
 /// One HTML file that needs nothing else: no network, no other file. Equal input gives equal bytes. Names of the
 /// contracts are data in it and never markup or script.

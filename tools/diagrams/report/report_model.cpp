@@ -4,6 +4,7 @@
 #include "core/lower_case.hpp"
 #include "core/time_text.hpp"
 #include "diagrams/graph/layout.hpp"
+#include "diagrams/graph/paths.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -71,13 +72,18 @@ ordered_json step_json(const Graph& graph, const Places& places, Graph::Node nod
   return json;
 }
 
-ordered_json event_json(const Graph& graph, const Places& places, Graph::Node node) {
+ordered_json event_json(const Report& input, const Places& places, Graph::Node node) {
+  const auto& graph = input.graph;
+  const auto comment = [&](const std::string& name) {
+    return input.comments.contains(name) ? input.comments.at(name) : "";
+  };
   const auto& event = graph.event(node);
   auto roles = ordered_json::array();
   for (const auto& role : event.roles)
     roles.push_back({{"saga", role.saga()}, {"role", lower_case(v1::SagaRole::Role_Name(role.role()))}});
   auto fields = ordered_json::array();
-  for (const auto& field : event.fields) fields.push_back(field.name);
+  for (const auto& field : event.fields)
+    fields.push_back({{"name", field.name}, {"type", field.type}, {"comment", comment(event.name + "." + field.name)}});
   return {{"name", event.name},
           {"short", event.short_name},
           {"context", event.context},
@@ -89,6 +95,7 @@ ordered_json event_json(const Graph& graph, const Places& places, Graph::Node no
           {"deprecated", event.deprecated},
           {"roles", roles},
           {"fields", fields},
+          {"comment", comment(event.name)},
           {"personal", event.personal_fields},
           {"by", places.among(graph, graph.before(node), true)},
           {"to", places.among(graph, graph.next(node), true)},
@@ -126,6 +133,7 @@ ordered_json edge_json(const graph::Edge& edge, const graph::PlacedEdge& placed)
           {"kind", graph::name_of(edge.line)},
           {"labels", edge.labels},
           {"lines", placed.lines},
+          {"happy", placed.happy},
           {"path", graph::line_path(placed)},
           {"head", graph::head_path(placed)},
           {"x", graph::number(placed.label.middle_x())},
@@ -146,11 +154,39 @@ ordered_json drawing_json(const graph::Drawing& drawing) {
     edges.push_back(drawable ? edge_json(edge, layout.edges[i])
                              : ordered_json{{"from", edge.from}, {"to", edge.to}, {"labels", edge.labels}});
   }
+  auto lanes = ordered_json::array();
+  for (const auto& lane : layout.lanes)
+    lanes.push_back({{"name", lane.name}, {"x", lane.box.x}, {"width", lane.box.width}});
   return {{"drawable", drawable},
+          {"lanes", lanes},
           {"width", graph::number(layout.width)},
           {"height", graph::number(layout.height)},
           {"nodes", nodes},
           {"edges", edges}};
+}
+
+/// The nodes that remain when the reader hides failures, timeouts or both.
+ordered_json remaining_json(const graph::Drawing& drawing) {
+  const auto ids = [&](const graph::Presentation& presentation) {
+    std::vector<std::string> nodes;
+    if (drawing.nodes.size() > graph::most_nodes) return nodes;
+    for (const auto& node : graph::present(drawing, presentation).nodes) nodes.push_back(node.id);
+    return nodes;
+  };
+  return {{"failure", ids({.hide_failures = true})},
+          {"timer", ids({.hide_timeouts = true})},
+          {"failure timer", ids({.hide_failures = true, .hide_timeouts = true})}};
+}
+
+/// Null if the saga is too large for swimlanes, or Graphviz fails on them. The report works without.
+ordered_json swimlanes_json(const graph::Drawing& drawing) {
+  constexpr std::size_t max_nodes = 60;
+  if (drawing.nodes.size() > max_nodes) return nullptr;
+  try {
+    return drawing_json(graph::present(drawing, {.swimlanes = true}));
+  } catch (const std::runtime_error&) {
+    return nullptr;
+  }
 }
 
 ordered_json saga_json(const Graph& graph, const Saga& saga) {
@@ -160,11 +196,15 @@ ordered_json saga_json(const Graph& graph, const Saga& saga) {
     for (const auto node : scenario.nodes) lit.push_back(graph.label(node));
     scenarios.push_back({{"name", scenario.name}, {"lit", lit}});
   }
+
+  const auto drawing = graph::draw_saga(graph, saga.view);
   const auto* declared = graph.model().find_saga(saga.view.name);
   return {{"name", saga.view.name},
           {"deadline", declared == nullptr ? "" : duration_text(declared->deadline)},
           {"scenarios", scenarios},
-          {"drawing", drawing_json(graph::draw_saga(graph, saga.view))}};
+          {"drawing", drawing_json(drawing)},
+          {"swimlanes", swimlanes_json(drawing)},
+          {"without", remaining_json(drawing)}};
 }
 
 ordered_json finding_json(const checker::Finding& finding) {
@@ -190,7 +230,7 @@ ordered_json model_of(const Report& input) {
   auto& steps = model["steps"] = ordered_json::array();
   for (const auto node : graph.all_steps()) steps.push_back(step_json(graph, places, node));
   auto& events = model["events"] = ordered_json::array();
-  for (const auto node : graph.all_events()) events.push_back(event_json(graph, places, node));
+  for (const auto node : graph.all_events()) events.push_back(event_json(input, places, node));
   auto& sagas = model["sagas"] = ordered_json::array();
   for (const auto& saga : input.sagas) sagas.push_back(saga_json(graph, saga));
   model["services"] = drawing_json(graph::draw_services(graph));

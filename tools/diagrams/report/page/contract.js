@@ -37,7 +37,7 @@ function stepCard(step, chosen) {
       element('h3', {}, step.name, ' ', element('span', {class: 'badge kind ' + step.kind}, step.kind)),
       element('dl', {},
           definition('started by', triggerOf(step)),
-          definition('says', outcomesOf(step)),
+          definition('emits', outcomesOf(step)),
           definition('undone by', step.compensated_by && sibling(step.compensated_by)),
           definition('arms', listed(step.arms.map((i) => link(hrefOfStep(model.steps[i]),
                                                              model.steps[i].name + ' after ' + model.steps[i].timeout.after)))),
@@ -54,15 +54,17 @@ function stepCard(step, chosen) {
 function eventCard(event) {
   return element('article', {class: 'card'},
       element('h3', {}, link(hrefOfEvent(event), event.short), event.failure && element('span', {class: 'badge warning'}, '✖ failure'),
-              event.public && element('span', {class: 'badge'}, 'for anybody'), event.deprecated && element('span', {class: 'badge'}, 'deprecated')),
+              event.public && element('span', {class: 'badge'}, 'public'), event.deprecated && element('span', {class: 'badge'}, 'deprecated')),
+      event.comment && element('p', {}, event.comment),
       element('dl', {},
           definition('full name', placeText(event.name)),
-          definition('said by', listed(event.by.map((i) => link(hrefOfStep(model.steps[i]), model.steps[i].name)))),
-          definition('heard by', listed(event.to.map((i) => link(hrefOfStep(model.steps[i]), model.steps[i].name)))),
+          definition('emitted by', listed(event.by.map((i) => link(hrefOfStep(model.steps[i]), model.steps[i].name)))),
+          definition('consumed by', listed(event.to.map((i) => link(hrefOfStep(model.steps[i]), model.steps[i].name)))),
           definition('means', event.roles.map((one) => one.role.replace('_', ' ') + ' of ' + one.saga).join(', ')),
           definition('subject', event.subject && placeText(event.subject)),
-          definition('fields', listed(event.fields.map((name) => element('span', {}, element('code', {}, name),
-              name === event.key ? ' (key)' : '', event.personal.includes(name) ? ' (personal)' : '')))),
+          definition('fields', event.fields.map(({name, type, comment}) => element('div', {class: 'event-field'},
+              element('code', {}, name), ': ', type, name === event.key ? ' (key)' : '', event.personal.includes(name) ? ' (personal)' : '',
+              comment && element('div', {}, element('em', {}, comment))))),
           definition('declared', placeText(event.place))));
 }
 
@@ -94,7 +96,7 @@ function participantView(name, stepName) {
           element('div', {class: 'cards'}, participant.steps.map((step) => stepCard(step, step.name === stepName))),
           element('h2', {}, plural(own.length, 'event') + ' of its own'),
           element('div', {class: 'cards'}, own.map(eventCard)),
-          element('h2', {}, plural(heard.length, 'event') + ' it hears'),
+          element('h2', {}, plural(heard.length, 'event') + ' consumed'),
           element('div', {class: 'cards'}, heard.map(eventCard)),
           element('p', {}, link(path('services', name), 'Who it talks to'), ' · ', link('#/participant', 'All contracts'))];
 }

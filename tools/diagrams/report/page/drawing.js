@@ -2,9 +2,9 @@
 
 function drawnEdge(edge, lit) {
   const sentence = edge.from + ' to ' + edge.to + (edge.labels.length ? ': ' + edge.labels.join(', ') : '');
-  return svgElement('g', {class: 'edge ' + edge.kind + (lit ? ' lit' : '')}, svgElement('title', {}, sentence),
+  return svgElement('g', {class: 'edge ' + edge.kind + (edge.happy ? ' happy' : '') + (lit ? ' lit' : '')}, svgElement('title', {}, sentence),
                     svgElement('path', {class: 'line', d: edge.path}), svgElement('path', {class: 'head', d: edge.head}),
-                    edge.lines.map((text, i) => svgElement('text', {class: 'small', x: edge.x, y: Number(edge.y) + 11 + 13 * i}, text)));
+                    edge.lines.map((text, i) => svgElement('text', {class: 'small', x: edge.x, y: Number(edge.y) + 11 + 15 * i}, text)));
 }
 
 function drawnNode(node, href, lit) {
@@ -20,7 +20,7 @@ function drawnNode(node, href, lit) {
 }
 
 function legend(edges) {
-  const meanings = [['forward', 'goes on'], ['failure', 'failure'], ['timer', 'time-out']];
+  const meanings = [['forward', 'event'], ['failure', 'failure'], ['timer', 'timeout']];
   const there = meanings.filter(([kind]) => edges.some((edge) => edge.kind === kind));
   if (there.length < 2) return null;
   return element('ul', {class: 'legend', 'aria-label': 'Lines'},
@@ -46,9 +46,7 @@ function scrollable(svg, width, height, label, centre) {
   button('+', 'Larger', () => show(scale * 1.25));
   button('Fit', 'Fit the width', () => show(fitting()));
   button('1:1', 'Natural size', () => show(1));
-  // Shrunk to fit as long as it can still be read.
   requestAnimationFrame(() => {
-    show(Math.max(0.7, fitting()));
     box.scrollTo(centre.x * scale - box.clientWidth / 2, centre.y * scale - box.clientHeight / 2);
   });
   return element('div', {}, sizes, box);
@@ -61,10 +59,13 @@ function picture(drawing, label, hrefOf, lit) {
   const on = lit || (() => false);
   const svg = svgElement('svg', {class: 'drawing' + (lit ? ' some-lit' : ''), viewBox: '-12 -12 ' + width + ' ' + height,
                                  width, height, role: 'group', 'aria-label': label},
-                         drawing.edges.map((edge) => drawnEdge(edge, on(edge))),
+                         drawing.lanes.map((lane) => svgElement('g', {class: 'lane'},
+          svgElement('rect', {class: 'band', x: lane.x, width: lane.width, height: drawing.height}),
+          svgElement('text', {class: 'title', x: lane.x + lane.width / 2, y: 22}, lane.name))),
+      drawing.edges.map((edge) => drawnEdge(edge, on(edge))),
                          drawing.nodes.map((node) => drawnNode(node, hrefOf(node), on(node))));
-  const leftmost = drawing.nodes.reduce((best, node) => (Number(node.x) < Number(best.x) ? node : best), drawing.nodes[0] || {x: 0, y: 0});
-  return [scrollable(svg, width, height, label, {x: Number(leftmost.x), y: Number(leftmost.y)}), legend(drawing.edges)];
+  const first = drawing.nodes[0] || {x: 0, y: 0};
+  return [scrollable(svg, width, height, label, {x: Number(first.x), y: Number(first.y)}), legend(drawing.edges)];
 }
 
 // The same as text: for screen readers, for searching, and for what is too large to draw.

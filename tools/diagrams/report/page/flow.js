@@ -19,7 +19,7 @@ function oneServiceView(participant) {
   };
   const levels = around(participant, 1, services.neighbours);
   return [element('h1', {}, 'Around ' + participant.name),
-          element('p', {class: 'lead'}, 'Who it hears, and who hears it.'),
+          element('p', {class: 'lead'}, 'Its upstream and downstream services.'),
           levels.size <= mostDrawn ? columnsPicture(participant, levels, services) : columnsList(levels, services),
           element('p', {}, link(hrefOfParticipant(participant.name), 'Contract of ' + participant.name), ' · ', link('#/services', 'All services'))];
 }
@@ -60,6 +60,28 @@ function scenarioChoice(saga, chosen) {
                          saga.scenarios.map((one, i) => entry(one.name, path('saga', saga.name, String(i + 1)), i === chosen))));
 }
 
+/**
+ * A saga's diagram with controls for its layout and paths.
+ * @param {any} saga
+ * @param {string} label
+ * @param {?function(object): boolean} lit
+ */
+function sagaPicture(saga, label, lit) {
+  let layout = 'drawing';
+  let hidden = '';
+  const [holder, again] = live(() => {
+    const drawing = saga[layout];
+    const remains = (id) => !hidden || saga.without[hidden].includes(id);
+    const nodes = drawing.nodes.filter((node) => remains(node.id));
+    const edges = drawing.edges.filter((edge) => !hidden.includes(edge.kind) && remains(edge.from) && remains(edge.to));
+    return element('div', {}, pictureOrList({...drawing, nodes, edges}, label, hrefOfNode, lit));
+  });
+  return [saga.swimlanes && choice('Layout', [['drawing', 'top-down'], ['swimlanes', 'swimlanes']], layout, (value) => { layout = value; again(); }), ' ',
+          saga.drawing.drawable && choice('Hide', [['', 'nothing'], ['failure', 'failures'], ['timer', 'timeouts'], ['failure timer', 'failures and timeouts']],
+                                          hidden, (value) => { hidden = value; again(); }),
+          holder];
+}
+
 function sagaView(name, number) {
   const saga = sagaByName.get(name) || (model.sagas.length === 1 && name === undefined ? model.sagas[0] : null);
   if (!saga) return sagaList();
@@ -71,7 +93,7 @@ function sagaView(name, number) {
     const {names, edgeIsLit} = litBy(scenario);
     const reached = new Set(saga.drawing.edges.filter(edgeIsLit).map((edge) => edge.to));
     lit = (part) => ('from' in part ? edgeIsLit(part) : names.has(part.id) || reached.has(part.id));
-    const taking = saga.drawing.nodes.filter(lit).sort((a, b) => Number(a.x) - Number(b.x));  // as they come in the picture
+    const taking = saga.drawing.nodes.filter(lit).sort((a, b) => Number(a.y) - Number(b.y));  // as they come in the picture
     steps = element('section', {'aria-label': 'Steps of the scenario'}, element('h2', {}, 'Steps that take part'),
                     element('ol', {class: 'rows'}, taking.map((node) => {
                       const href = hrefOfNode(node);
@@ -79,9 +101,9 @@ function sagaView(name, number) {
                     })));
   }
   return [element('h1', {}, 'Saga ' + saga.name),
-          saga.deadline && element('p', {class: 'lead'}, 'Somebody has to look when it takes longer than ' + saga.deadline + '.'),
+          saga.deadline && element('p', {class: 'lead'}, 'It counts as stuck after ' + saga.deadline + '.'),
           saga.scenarios.length > 0 && scenarioChoice(saga, chosen),
-          pictureOrList(saga.drawing, 'Flow of saga ' + saga.name + (scenario ? ', ' + scenario.name : ''), hrefOfNode, lit),
+          sagaPicture(saga, 'Flow of saga ' + saga.name + (scenario ? ', ' + scenario.name : ''), lit),
           steps,
           model.sagas.length > 1 && element('p', {}, link('#/saga', 'All sagas'))];
 }

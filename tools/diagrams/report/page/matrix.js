@@ -11,7 +11,7 @@ function matrixTable(events, participants) {
     const text = says && hears ? '▲▼ both' : says ? '▲ says' : hears ? '▼ hears' : '';
     return element('td', {class: says ? 'says' : hears ? 'hears' : null}, text);
   };
-  return element('div', {class: 'wide', role: 'region', 'aria-label': 'Who says and hears what', tabindex: '0'},
+  return element('div', {class: 'wide', role: 'region', 'aria-label': 'Emitters and consumers', tabindex: '0'},
       element('table', {class: 'matrix'},
           element('thead', {}, element('tr', {}, element('th', {scope: 'col'}, 'Event'),
                                        participants.map((one) => element('th', {scope: 'col'}, link(hrefOfParticipant(one.name), one.name))))),
@@ -40,8 +40,8 @@ function matrixView() {
         matrixTable(rows, columns));
   });
   const set = (name) => (value) => { wanted[name] = value; wanted.row = wanted.column = 0; again(); };
-  return [element('h1', {}, 'Who says and hears what'),
-          element('p', {class: 'lead'}, '▲ says the event, ▼ hears it. Participants without any of the events shown are left out.'),
+  return [element('h1', {}, 'Emitters and consumers'),
+          element('p', {class: 'lead'}, '▲ emits the event, ▼ consumes it. Participants without any of the events shown are left out.'),
           element('div', {class: 'filters'}, textFilter('Events', '', set('event')), textFilter('Participants', '', set('participant'))),
           table];
 }

@@ -43,7 +43,7 @@ function neighbourhoodView(name, depthText) {
   return [element('h1', {}, 'Around ' + event.short),
           element('p', {class: 'lead'}, element('code', {}, event.name), ' of ',
                   participantByName.has(event.context) ? link(hrefOfParticipant(event.context), event.context) : event.context,
-                  event.failure ? ', a failure' : '', event.public ? ', for anybody' : ''),
+                  event.failure ? ', a failure' : '', event.public ? ', public' : ''),
           element('nav', {class: 'scenarios', 'aria-label': 'Depth in steps'},
                   element('ul', {}, element('li', {class: 'plain'}, 'Steps either way:'), depths.map((one) => element('li', {},
                       element('a', {href: path('event', event.name, String(one)), 'aria-current': one === depth ? 'true' : null}, String(one)))))),
@@ -51,5 +51,6 @@ function neighbourhoodView(name, depthText) {
               ? [columnsPicture(event, levels, eventsAndSteps), element('details', {}, element('summary', {}, 'The same as a list'), columnsList(levels, eventsAndSteps))]
               : [element('p', {class: 'hint'}, levels.size + ' nodes are more than a picture can show (' + mostDrawn + '); fewer steps may help.'),
                  columnsList(levels, eventsAndSteps)],
+          eventCard(event),
           element('p', {}, link('#/event', 'All events'))];
 }

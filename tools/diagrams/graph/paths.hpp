@@ -1,0 +1,21 @@
+#pragma once
+
+#include "diagrams/graph/drawing.hpp"
+
+#include <set>
+
+namespace quadrille::graph {
+
+/// The indexes of the edges on a shortest path from the first node to COMPLETED, without failures and timeouts.
+[[nodiscard]] std::set<std::size_t> happy_path(const Drawing& drawing);
+
+struct Presentation {
+  bool swimlanes = false;
+  bool hide_failures = false;
+  bool hide_timeouts = false;
+};
+
+/// Hiding a kind of edge also removes the nodes that can only be reached through it.
+[[nodiscard]] Drawing present(Drawing drawing, const Presentation& presentation);
+
+}  // namespace quadrille::graph
