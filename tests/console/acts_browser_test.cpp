@@ -42,6 +42,7 @@ class ConsoleActs : public ::testing::Test {
   }
   /// Answers the dialog of an act; the token is asked for once.
   void decide(const std::string& why, const std::string& button) {
+    browser_.await("document.querySelector('dialog')");
     if (browser_.evaluate("!!document.querySelector('dialog.token')") == true) {
       fill("token", ConsoleSystem::token);
       click("dialog", "Use it");
@@ -97,7 +98,7 @@ TEST_F(ConsoleActs, RetriesDiscardsAndEditsWhatIsParked) {
   fill("token", ConsoleSystem::token);
   click("dialog", "Use it");
   browser_.await("!document.querySelector('dialog.act')");
-  browser_.await("document.getElementById('main').innerText.includes('Acts taken')");
+  browser_.await("document.getElementById('main').innerText.includes('Audit trail')");
   EXPECT_THAT(main_text(), HasSubstr("ada"));
   EXPECT_THAT(main_text(), HasSubstr("short"));
   EXPECT_TRUE(await_state(first, "COMPLETED"));
@@ -114,6 +115,9 @@ TEST_F(ConsoleActs, RetriesDiscardsAndEditsWhatIsParked) {
   decide("the amount was wrong", "Retry with this payload");
   EXPECT_TRUE(await_state(edited["saga_id"], "COMPLETED"));
   EXPECT_THAT(system_.get("/api/sagas/" + edited["saga_id"].get<std::string>())["timeline"].dump(), HasSubstr("2600"));
+  go("#/saga/" + edited["saga_id"].get<std::string>());
+  browser_.await("document.getElementById('main').innerText.includes('retry-edited:amount_cents')");
+  go("#/parked");
 
   // One is discarded.
   browser_.await("document.querySelectorAll('main article').length === 3");
@@ -164,7 +168,7 @@ TEST_F(ConsoleActs, GetARetriableStepGoingThatThrowsForEver) {
   decide("the card network is back", "Retry");
   EXPECT_TRUE(await_state(id, "COMPLETED"));
   browser_.await("document.querySelector('.standing')?.innerText.includes('COMPLETED')");
-  for (const auto* part : {"Acts taken", "ada", "the card network is back"}) EXPECT_THAT(main_text(), HasSubstr(part));
+  for (const auto* part : {"Audit trail", "ada", "the card network is back"}) EXPECT_THAT(main_text(), HasSubstr(part));
   pqxx::connection payment(system_.system().owner_url("payment"));
   pqxx::nontransaction look(payment);
   const auto audit = look.exec("SELECT who, act, why FROM quadrille.audit");
@@ -294,7 +298,7 @@ TEST_F(ConsoleActs, RecordsHowASagaEndedOutside) {
   browser_.evaluate("document.querySelector('dialog.act [name=outcome]').value = 'CANCELLED'");
   decide("paid back in cash", "Resolve");
   ASSERT_TRUE(await_state("saga-forgotten", "CANCELLED"));
-  browser_.await("document.getElementById('main').innerText.includes('resolved by a person')");
+  browser_.await("document.getElementById('main').innerText.includes('resolved by an operator')");
   EXPECT_THAT(main_text(), HasSubstr("paid back in cash"));
 
   go("#/overview");

@@ -35,6 +35,7 @@ class Console : public ::testing::Test {
     EXPECT_THAT(browser_.complaints(), IsEmpty());
     auto origins = browser_.origins();
     origins.erase("about");
+    origins.erase("data");  // Chromium's own icon in a date field
     const auto own = system_.url();
     EXPECT_THAT(origins, ElementsAre(own.substr(0, own.size() - 1)));
   }
@@ -58,7 +59,7 @@ TEST_F(Console, ShowsWhatIsThereInEveryView) {
   browser_.await("document.querySelector('svg.drawing [data-node=\"payment.Authorize\"]')");
   EXPECT_THAT(main_text(), HasSubstr("payment.Authorize"));
   EXPECT_THAT(browser_.evaluate("document.querySelector('[data-node=\"payment.Authorize\"]').textContent"),
-              HasSubstr("3 waiting for"));
+              HasSubstr("3 STUCK"));
   browser_.evaluate(
       "document.querySelector('[data-node=\"payment.Authorize\"]').dispatchEvent("
       "new MouseEvent('click', {bubbles: true}))");
@@ -73,7 +74,7 @@ TEST_F(Console, ShowsWhatIsThereInEveryView) {
   go("#/saga/" + id);
   browser_.await("document.querySelector('svg.sequence')");
   for (const auto* part : {"STUCK", "technical", "payment.Authorize", "the card network is away", "3, parked",
-                           "Compensation ledger", "order.Reject", "What may be done"})
+                           "Compensation ledger", "order.Reject", "Actions"})
     EXPECT_THAT(main_text(), HasSubstr(part));
   browser_.evaluate("document.querySelector('.sequence .event').onclick(new MouseEvent('click'))");
   browser_.await("document.querySelector('main pre.json').innerText.includes('customer_id')");

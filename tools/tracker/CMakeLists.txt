@@ -6,7 +6,7 @@ set(console_sources ${console}/act.js ${console}/api.js ${console}/base.css ${co
     ${console}/findings.js ${console}/flow.js ${console}/health.js ${console}/icon.svg ${console}/list.css ${console}/list.js ${console}/live.js
     ${console}/morph.js ${console}/overview.js ${console}/pages.js ${console}/parked.js ${console}/participants.js ${console}/rows.js
     ${console}/saga.js ${console}/sequence.js ${console}/start.js ${console}/time.js ${console}/token.js ${console}/view.js ${console}/views.css
-    ${console}/words.js)
+    ${console}/words.js ${console}/bulk.js ${console}/diagram.js)
 set(console_cpp ${CMAKE_CURRENT_BINARY_DIR}/console_files.cpp)
 add_custom_command(OUTPUT ${console_cpp}
   COMMAND ${CMAKE_COMMAND} "-DOUTPUT=${console_cpp}" "-DSOURCES=${console_sources}" -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
@@ -18,10 +18,11 @@ quadrille_library(tracker
   SOURCES access.cpp act_body.cpp acts.cpp answering.cpp causes.cpp console_routes.cpp control_client.cpp ${console_cpp}
           census.cpp choreographies.cpp contract_watch.cpp engine.cpp filter_query.cpp flow_drawing.cpp fold.cpp inquiries.cpp judge.cpp legal_acts.cpp list.cpp
           metrics.cpp payloads.cpp projection.cpp question.cpp row.cpp run.cpp schema.cpp server.cpp settings.cpp standing.cpp supervision.cpp tables.cpp token.cpp trail.cpp
-          view.cpp
+          operators.cpp view.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::traffic quadrille::checker quadrille::deploy quadrille::postgres quadrille::telemetry quadrille::http quadrille::graph nlohmann_json::nlohmann_json
-  PRIVATE quadrille::asking quadrille::replay quadrille::runtime CLI11::CLI11 PkgConfig::prometheus OpenSSL::Crypto quadrille_tracker_messages)
+  PRIVATE quadrille::asking quadrille::cases quadrille::replay quadrille::runtime CLI11::CLI11 PkgConfig::prometheus OpenSSL::Crypto quadrille_tracker_messages)
+set_source_files_properties(${console_cpp} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # editing the console recompiles only this
 target_compile_definitions(quadrille_tracker PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
 
 quadrille_program(quadrille-tracker SOURCES main.cpp DEPS quadrille::tracker)

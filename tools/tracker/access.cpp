@@ -1,5 +1,6 @@
 #include "tracker/access.hpp"
 
+#include "core/lower_case.hpp"
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
 #include "tracker/token.hpp"
@@ -32,14 +33,17 @@ Access::Access(Tokens tokens, const std::string& address, const http::Tls& tls)
 
 void Access::check_start() const {
   if (!tokens_.acting.empty() && tokens_.acting == tokens_.reading)
-    throw Error(
-        Disposition::stop,
-        "settings token-file and read-token-file hold the same token: whoever may read could act; make another");
-  if (loopback_ || (tls_ && !tokens_.acting.empty())) return;
+    throw Error(Disposition::stop,
+                "settings token-file and read-token-file hold the same token: readers could run operator actions; "
+                "create a second token");
+  for (const auto& entry : tokens_.operators)
+    if (!entry.token.empty() && (entry.token == tokens_.acting || entry.token == tokens_.reading))
+      throw Error(Disposition::stop, "setting operators-file: " + entry.name + " has a shared token; create a new one");
+  if (loopback_ || (tls_ && has_tokens())) return;
   throw Error(Disposition::stop, "setting http: " + address_ + " can be reached from other machines; set " +
                                      (tls_ ? "" : "http-certificate and http-key") +
-                                     (tls_ || !tokens_.acting.empty() ? "" : ", and ") +
-                                     (tokens_.acting.empty() ? "token-file" : "") + ", or listen on 127.0.0.1");
+                                     (tls_ || has_tokens() ? "" : ", and ") + (has_tokens() ? "" : "token-file") +
+                                     ", or listen on 127.0.0.1");
 }
 
 std::optional<http::Response> Access::refused(const http::Request& request) const {
@@ -49,15 +53,42 @@ std::optional<http::Response> Access::refused(const http::Request& request) cons
   if (is_public(request.path)) return std::nullopt;
   if (comes_from_elsewhere(request))
     return http::problem(403, "Cross-site request refused", "this can be asked by the console's own page only");
-  const bool reads = !tokens_.reading.empty() && same_secret(request.header("authorization"), bearer + tokens_.reading);
-  return loopback_ || reads ? std::nullopt : refused_without_token(request, "Every request");
+  const bool reads = (loopback_ && !has_named_operators()) || identify(request).role != Role::none;
+  return reads ? std::nullopt : refused_without_token(request, "Every request");
+}
+
+Identity Access::proxy_user(const http::Request& request) const {
+  Identity user{request.header(lower_case(tokens_.proxy_user_header))};
+  // A comma means that the proxy appended to a header from the client.
+  if (user.name.empty() || user.name.find(',') != std::string::npos) return {};
+  for (const auto& entry : tokens_.operators) {
+    if (!entry.token.empty()) continue;
+    if (entry.name == user.name) return {user.name, entry.role};
+    if (entry.name == "*") user.role = entry.role;
+  }
+  return user;
+}
+
+Identity Access::identify(const http::Request& request) const {
+  const auto carries = [&](const std::string& token) {
+    return !token.empty() && same_secret(request.header("authorization"), bearer + token);
+  };
+  for (const auto& entry : tokens_.operators)
+    if (carries(entry.token)) return entry.role == Role::proxy ? proxy_user(request) : Identity{entry.name, entry.role};
+  if (carries(tokens_.acting)) return {"", Role::act};
+  return {"", carries(tokens_.reading) ? Role::read : Role::none};
 }
 
 std::optional<http::Response> Access::refused_without_token(const http::Request& request,
                                                             const std::string& wish) const {
-  if (tokens_.acting.empty())
+  if (!has_tokens())
     return http::problem(403, wish + " requires a configured token", "the tracker was started without a token-file");
-  if (same_secret(request.header("authorization"), bearer + tokens_.acting)) return std::nullopt;
+  const auto identity = identify(request);
+  if (identity.role == Role::act) return std::nullopt;
+  if (!identity.name.empty())
+    return http::problem(403, "Permission denied",
+                         identity.role == Role::read ? wish + " requires the role act in the operators file"
+                                                     : "this user is not in the operators file");
   auto refusal = http::problem(401, wish + " requires a valid token", "send Authorization: Bearer TOKEN");
   refusal.headers["WWW-Authenticate"] = "Bearer";
   return refusal;

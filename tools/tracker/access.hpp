@@ -1,6 +1,7 @@
 #pragma once
 
 #include "http/http_server.hpp"
+#include "tracker/operators.hpp"
 
 #include <optional>
 #include <string>
@@ -11,6 +12,13 @@ namespace quadrille::tracker {
 struct Tokens {
   std::string acting;   ///< for acts, personal data and everything else
   std::string reading;  ///< from other machines, for what is free on this one: Prometheus need not be able to act
+  std::vector<OperatorEntry> operators = {};  ///< if there are any, reading needs a token on loopback too
+  std::string proxy_user_header = "X-Forwarded-User";
+};
+
+struct Identity {
+  std::string name;  ///< empty for a shared token
+  Role role = Role::none;
 };
 
 /// Who may ask what. Reading is free on the loopback interface, to pages of our own and to programs; anywhere else
@@ -32,7 +40,13 @@ class Access {
   [[nodiscard]] std::optional<http::Response> refused_without_token(const http::Request& request,
                                                                     const std::string& wish) const;
 
+  [[nodiscard]] Identity identify(const http::Request& request) const;
+  [[nodiscard]] bool has_named_operators() const { return !tokens_.operators.empty(); }
+
  private:
+  [[nodiscard]] Identity proxy_user(const http::Request& request) const;
+  [[nodiscard]] bool has_tokens() const { return !tokens_.acting.empty() || has_named_operators(); }
+
   const Tokens tokens_;
   const std::string address_;
   const bool loopback_;

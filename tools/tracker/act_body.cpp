@@ -51,8 +51,12 @@ nlohmann::ordered_json parse_act_json(const std::string& body) {
 
 }  // namespace
 
-ActBody::ActBody(const std::string& body) : body_(parse_act_json(body)) {
+ActBody::ActBody(const std::string& body, const std::string& authenticated_name) : body_(parse_act_json(body)) {
   if (!body_.is_object()) throw Error(Disposition::park, "the body is no JSON object");
+  // The audit trail rejects a name with too few letters, which a user id may be.
+  const bool is_id =
+      std::ranges::count_if(authenticated_name, [](unsigned char c) { return std::isalpha(c) != 0; }) < 2;
+  if (!authenticated_name.empty()) body_["who"] = (is_id ? "user " : "") + authenticated_name;
   check_fields();
   check(runtime::Hand{who(), why()});
 }

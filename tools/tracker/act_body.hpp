@@ -14,7 +14,8 @@ namespace quadrille::tracker {
 class ActBody {
  public:
   /// Reads and checks it: a JSON object with an act, the fields of that act, and who and why.
-  explicit ActBody(const std::string& body);
+  /// An `authenticated_name` replaces who.
+  explicit ActBody(const std::string& body, const std::string& authenticated_name = {});
 
   [[nodiscard]] std::string act() const { return needed("act"); }
   [[nodiscard]] std::string who() const { return needed("who"); }

@@ -86,10 +86,10 @@ std::optional<Json> possible(const Json& saga, const std::string& act, const Tar
 
 }  // namespace
 
-Response Acts::act(const http::Request& request) {
+Response Acts::act(const http::Request& request, const std::string& authenticated_name) {
   if (!request.header("content-type").starts_with("application/json"))
     return http::problem(415, "Content-Type not supported", "send Content-Type: application/json");
-  const ActBody body(request.body);
+  const ActBody body(request.body, authenticated_name);
   const auto name = body.act();
   Ask ask;
   ask.set_who(body.who());
@@ -144,7 +144,8 @@ Response Acts::about_saga(const std::string& name, const ActBody& body, Ask ask)
     throw Error(Disposition::park, "outcome: '" + outcome + "' is not COMPLETED or CANCELLED");
   const auto begun =
       std::ranges::find_if(saga->at("timeline"), [](const Json& event) { return !event["supervision"]; });
-  if (begun == saga->at("timeline").end()) return refuse("nobody is known who has begun it, to keep the record");
+  if (begun == saga->at("timeline").end())
+    return refuse("the participant that started the saga is unknown, so the action cannot be recorded");
   ask.mutable_note()->set_saga_id(id);
   ask.mutable_note()->set_act("resolve:" + outcome);
   return told(begun->at("participant"), control_.act(begun->at("participant"), ask), About::saga);

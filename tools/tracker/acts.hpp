@@ -27,7 +27,7 @@ class Acts {
       : engine_(engine), view_(view), control_(control), log_(log) {}
 
   /// The answer to POST /api/acts, from somebody who may act. Throws Error(park) that says what is wrong with it.
-  [[nodiscard]] http::Response act(const http::Request& request);
+  [[nodiscard]] http::Response act(const http::Request& request, const std::string& authenticated_name);
 
  private:
   [[nodiscard]] http::Response about_message(const std::string& name, const std::string& participant,

@@ -66,10 +66,12 @@ std::string Answering::reply(const std::string& question) {
     if (!ask.ParseFromString(question)) throw runtime::Refusal(Why::REFUSED, "the bytes are not an Ask");
     if (ask.has_status())
       *answer.mutable_status() = status();
+    else if (ask.has_history())
+      *answer.mutable_history() = view_.history(ask.history());
     else if (ask.has_show_saga())
       *answer.mutable_saga() = saga(ask.show_saga().saga_id());
     else
-      throw runtime::Refusal(Why::REFUSED, "the tracker answers Status and ShowSaga only");
+      throw runtime::Refusal(Why::REFUSED, "the tracker answers Status, ShowSaga and HistoryQuery only");
   });
   return answer.SerializeAsString();
 }

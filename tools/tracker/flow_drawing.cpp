@@ -1,48 +1,98 @@
 #include "tracker/flow_drawing.hpp"
 
-#include "core/short_name.hpp"
-
 #include <algorithm>
+#include <set>
 
 namespace quadrille::tracker {
 namespace {
 
-/// As far as somebody looks: 45 s, 12 min, 7 h, 3 d.
-std::string about(std::chrono::seconds age) {
-  using namespace std::chrono;
-  if (age >= hours(48)) return std::to_string(age / hours(24)) + " d";
-  if (age >= minutes(100)) return std::to_string(age / hours(1)) + " h";
-  if (age >= seconds(100)) return std::to_string(age / minutes(1)) + " min";
-  return std::to_string(age.count()) + " s";
+/// 45 s, 12 min, 7 h or 3 d.
+std::string rounded_age(TimePoint since, TimePoint now) {
+  using namespace std::chrono_literals;
+  const auto age = now - std::min(since, now);
+  if (age >= 48h) return std::to_string(age / 24h) + " d";
+  if (age >= 100min) return std::to_string(age / 1h) + " h";
+  if (age >= 100s) return std::to_string(age / 1min) + " min";
+  return std::to_string(age / 1s) + " s";
+}
+
+/// Regroups counts by step and short event name. Drops a count that could belong to several steps.
+PassedByKind counts_by_step(const Choreography& choreography, const PassedByKind& passed) {
+  const auto& flow = choreography.graph;
+  const auto& declared = choreography.declared;
+  PassedByKind result;
+  for (const auto& [key, amount] : passed) {
+    const auto& [participant, types] = key;
+    const auto space = types.find(' ');  // release 0.1.0 stored no cause
+    const auto event = declared.event_of(types.substr(0, space));
+    if (event < 0) continue;
+    auto step = space == std::string::npos
+                    ? -1
+                    : declared.step_between(participant, declared.event_of(types.substr(space + 1)), event);
+    if (flow.before(event).size() == 1) step = flow.before(event).front();
+    if (step >= 0) result[{flow.label(step), flow.label(event)}].add(amount);
+  }
+  return result;
+}
+
+void mark_incident(graph::Node& node, const Standing& standing) {
+  if (is_over(standing.state)) return;
+  if (std::ranges::count(standing.waiting, node.id, &WaitedStep::step) > 0) node.state = node.subtitle = "waiting";
+  for (const auto& reason : standing.stuck) {
+    if (reason.step != node.id) continue;
+    node.state = "stuck";
+    node.subtitle = "STUCK: " + reason.error;
+  }
 }
 
 }  // namespace
 
-graph::Drawing draw_flow(const checker::Graph& graph, const checker::SagaView& saga, const Census::Counts& counts,
-                         const std::map<std::string, std::chrono::seconds>& longest, TimePoint now) {
-  auto drawing = graph::draw_saga(graph, saga);
+PassedByKind::key_type traffic_key(const Trail& trail, const Event& event) {
+  const auto cause =
+      std::ranges::find_if(trail.events(), [&](const Recorded& one) { return one.event.id == event.causation_id; });
+  return {event.source, event.type + " " + (cause == trail.events().end() ? "" : cause->event.type)};
+}
+
+void mark_traffic(graph::Drawing& drawing, const Choreography& choreography, const PassedByKind& passed,
+                  const std::map<std::string, StepLoad>& loads, TimePoint now) {
   for (auto& node : drawing.nodes) {
-    const auto waiting = counts.waiting.find(node.id);
-    if (waiting == counts.waiting.end() || waiting->second <= 0) continue;
-    node.subtitle += (node.subtitle.empty() ? "" : ", ") + std::to_string(waiting->second) + " waiting";
-    if (const auto age = longest.find(node.id); age != longest.end()) node.subtitle += " for " + about(age->second);
+    const auto load = loads.contains(node.id) ? loads.at(node.id) : StepLoad();
+    const auto waiting = std::to_string(load.waiting) + " waiting";
+    if (load.stuck > 0) {
+      node.state = "stuck";
+      node.subtitle = std::to_string(load.stuck) + " STUCK" + (load.waiting > 0 ? ", " + waiting : "");
+    } else if (load.waiting > 0) {
+      node.state = "waiting";
+      node.subtitle = waiting + " for " + rounded_age(load.oldest, now);
+    }
   }
-  // An event is told by its participant and its short name, which is what a drawing's edge shows first.
-  PassedByKind said;
-  for (const auto& [what, passed] : counts.passed) said[{what.first, short_name(what.second)}].add(passed);
+  auto counts = counts_by_step(choreography, passed);
   for (auto& edge : drawing.edges) {
     if (edge.line == graph::Line::timer || edge.labels.empty()) continue;
-    const auto participant = edge.from.substr(0, edge.from.find('.'));
-    const auto found = said.find({participant, edge.labels.front()});
-    if (found == said.end()) {
-      edge.labels.emplace_back("0");
-      continue;
-    }
-    const auto age = std::chrono::duration_cast<std::chrono::seconds>(now - found->second.latest);
-    edge.labels.push_back(std::to_string(found->second.count) + ", " + about(std::max(age, std::chrono::seconds(0))) +
-                          " ago");
+    const auto& events = counts[{edge.from, edge.labels.front()}];
+    edge.labels.push_back(std::to_string(events.count) +
+                          (events.count == 0 ? "" : " (" + rounded_age(events.latest, now) + " ago)"));
   }
-  return drawing;
+}
+
+void mark_path(graph::Drawing& drawing, const Choreography& choreography, const Trail& trail, TimePoint now) {
+  PassedByKind passed;
+  for (const auto& recorded : trail.events()) passed[traffic_key(trail, recorded.event)].add({1, {}});
+  const auto emitted = counts_by_step(choreography, passed);
+  std::set<std::string> visited;
+  for (const auto& entry : emitted) visited.insert(entry.first.first);
+  for (auto& edge : drawing.edges) {
+    const bool taken = edge.line == graph::Line::timer
+                           ? visited.contains(edge.to)
+                           : !edge.labels.empty() && emitted.contains({edge.from, edge.labels.front()});
+    edge.state = taken ? "visited" : "unvisited";
+    if (taken) visited.insert(edge.to);
+  }
+  const auto standings = judge(trail, &choreography, now);
+  for (auto& node : drawing.nodes) {
+    node.state = visited.contains(node.id) ? "visited" : "unvisited";
+    for (const auto& standing : standings) mark_incident(node, standing);
+  }
 }
 
 }  // namespace quadrille::tracker

@@ -5,6 +5,7 @@
 #include "core/timestamp.hpp"
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
+#include "recordings/cases/saga_finder.hpp"
 #include "recordings/traffic/base64.hpp"
 #include "tracker/causes.hpp"
 #include "tracker/question.hpp"
@@ -99,6 +100,17 @@ std::optional<http::Response> unknown_participant(View& view, const std::string&
   if (std::ranges::find(known, participant) != known.end()) return std::nullopt;
   return http::problem(404, "No such participant",
                        "'" + participant + "' is not known; known: " + either({known.begin(), known.end()}));
+}
+
+std::vector<std::string> Inquiries::find_sagas(const std::string& id) {
+  control::v1::Ask question;
+  question.mutable_history()->set_find(id);
+  auto matches = view_.history(question.history());
+  // Event ids and the keys of other aggregates are indexed only in the participants' databases.
+  if (matches.saga().empty())
+    for (const auto& [participant, answer] : control_.ask_each(view_.participants(), question))
+      matches.MergeFrom(answer.history());
+  return cases::rank_matches(id, matches);
 }
 
 Json Inquiries::parked(const std::string& reason_class) {

@@ -27,6 +27,9 @@ class Inquiries {
   /// A line for each participant whose contract is known, with its instances.
   [[nodiscard]] Json instances();
 
+  /// The sagas with this saga id, business key or event id, newest first.
+  [[nodiscard]] std::vector<std::string> find_sagas(const std::string& id);
+
  private:
   [[nodiscard]] std::vector<control::v1::Answer> asked_lately();
 

@@ -31,7 +31,7 @@ void add_cancel(const Standing& standing, const Choreography* choreography, std:
   LegalAct refused{"cancel", "", "", "", false, ""};
   const int saga = choreography == nullptr ? -1 : choreography->declared.saga_of(standing.saga);
   if (saga < 0)
-    refused.reason = "no contract known to the tracker says what kind of saga it is";
+    refused.reason = "the tracker has no contract for this saga";
   else if (is_over(standing.state))
     refused.reason = "the saga is over";
   else if (standing.pivot == Pivot::passed)
@@ -62,7 +62,7 @@ void add_resolve(const Standing& standing, std::vector<LegalAct>& acts) {
   else if (message != standing.stuck.end())
     act.reason = "a message waits at " + message->participant + ": retry or discard that first";
   else
-    act = {"resolve", "", "", "", true, "records how it ended outside; no participant hears of it"};
+    act = {"resolve", "", "", "", true, "records how it ended outside; participants are not notified"};
   acts.push_back(std::move(act));
 }
 
@@ -86,10 +86,10 @@ std::vector<LegalAct> legal_acts(const Standing& standing, const Choreography* c
       continue;
     }
     acts.push_back({"retry", reason.participant, reason.message_id, "", true,
-                    "tries " + reason.step + " again now; what waits behind it goes on in order"});
+                    "tries " + reason.step + " again now; blocked messages then follow in order"});
     if (reason.parked)
       acts.push_back({"discard", reason.participant, reason.message_id, "", true,
-                      reason.step + " never runs for this message; what waits behind it goes on"});
+                      reason.step + " never runs for this message; blocked messages proceed"});
   }
   if (standing.stuck.empty()) acts.push_back({"retry", "", "", "", false, "nothing of it is parked"});
   add_cancel(standing, choreography, acts);

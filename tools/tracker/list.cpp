@@ -81,6 +81,7 @@ void narrow(Query& query, const Filter& filter) {
     query.where("s.stuck_class = ?::smallint", std::to_string(static_cast<int>(*filter.reason_class)));
   if (!filter.error.empty()) query.where("position(?::text in s.error) > 0", filter.error);
   if (filter.started_before) query.where("s.started < ?::bigint", micros(*filter.started_before));
+  if (filter.started_from) query.where("s.started >= ?::bigint", micros(*filter.started_from));
 }
 
 /// Not to look where nothing can be: only what is STUCK has an error.
@@ -141,7 +142,7 @@ std::vector<Line> lines_of(Session& session, const Filter& filter, const std::ve
 
 bool is_by_type_and_state(const Filter& filter) {
   return filter.step.empty() && filter.key.empty() && filter.id.empty() && !filter.reason_class &&
-         filter.error.empty() && !filter.started_before;
+         filter.error.empty() && !filter.started_before && !filter.started_from;
 }
 
 Page list(postgres::Pool& pool, const Filter& filter) {

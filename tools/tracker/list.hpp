@@ -19,6 +19,7 @@ struct Filter {
   std::optional<ReasonClass> reason_class;  ///< STUCK for that
   std::string error;                        ///< STUCK, and its error has this in it
   std::optional<TimePoint> started_before;
+  std::optional<TimePoint> started_from;
   std::size_t limit = 50;
   bool newest_first = false;
   std::string after;  ///< `next` of the page before

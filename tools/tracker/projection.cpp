@@ -1,6 +1,7 @@
 #include "tracker/projection.hpp"
 
 #include "core/utf8.hpp"
+#include "tracker/flow_drawing.hpp"
 
 #include <algorithm>
 #include <array>
@@ -90,7 +91,7 @@ bool Projection::apply(const Events& by_saga, Change change, TimePoint now) {
       const auto added = entry.known.trail.add(*recorded);
       grown = grown || added != Trail::Added::nothing;
       if (added == Trail::Added::event)
-        change.passed[{recorded->event.source, recorded->event.type}].add({1, recorded->event.recorded_at});
+        change.passed[traffic_key(entry.known.trail, recorded->event)].add({1, recorded->event.recorded_at});
     }
     if (grown) change.trails.push_back(&entry.known.trail);
     if (!grown && !events.empty() && !whatever_comes_) continue;  // nothing new

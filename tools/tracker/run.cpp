@@ -25,7 +25,8 @@ bool serve(Settings settings, const telemetry::Log& log, const StopSignals& sign
   settings.engine.nats.closed = [&closed] { closed = true; };
   const SystemClock clock;
   const Tokens tokens{read_token("token-file", settings.token_file),
-                      read_token("read-token-file", settings.read_token_file)};
+                      read_token("read-token-file", settings.read_token_file), read_operators(settings.operators_file),
+                      settings.proxy_user_header};
   Engine engine(settings.engine, clock, log);
   View view(engine, settings.engine, clock);
   if (settings.acting) {

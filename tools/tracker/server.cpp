@@ -56,6 +56,7 @@ Server::Server(Engine& engine, View& view, Inquiries& inquiries, Acts& acts, con
   http_.guard([this](const Request& request) { return access_.refused(request); });
   route_console(http_);
   route_reads();
+  route_operations();
   route_participants();
   route_health();
 }
@@ -80,15 +81,46 @@ void Server::route_reads() {
   http_.get("/api/contracts", answered({}, [this](const Request&) { return json(view_.contracts()); }));
   http_.get("/api/findings", answered({}, [this](const Request&) { return Response{.body = view_.findings()}; }));
   http_.get(
-      "/api/flow", answered({"saga", "style"}, [this](const Request& request) {
+      "/api/flow",
+      answered({"saga", "style", "id", "swimlanes", "hide_failures", "hide_timeouts"}, [this](const Request& request) {
         const auto style = request.asked("style");
         if (!style.empty() && style != "page") refuse_value("style", style, "page");
-        const auto svg =
-            view_.flow_svg(request.asked("saga"), style == "page" ? graph::Style::page : graph::Style::inside);
+        const auto svg = view_.flow_svg(
+            request.asked("saga"), request.asked("id"),
+            {asked_for(request, "swimlanes"), asked_for(request, "hide_failures"), asked_for(request, "hide_timeouts")},
+            style == "page" ? graph::Style::page : graph::Style::inside);
         if (!svg) return http::problem(404, "No such saga type", "no contract declares " + request.asked("saga"));
         return Response{.body = *svg, .content_type = "image/svg+xml", .headers = {{"Cache-Control", "no-store"}}};
       }));
   http_.stream("/api/moves", "text/event-stream", [this](const Request&) { return moves(); });
+}
+
+void Server::route_operations() {
+  http_.get("/api/me", answered({}, [this](const Request& request) {
+              const auto identity = access_.identify(request);
+              return json({{"name", identity.name}, {"role", identity.role == Role::act ? "act" : "read"}});
+            }));
+  http_.get("/api/find", answered({"id"}, [this](const Request& request) {
+              return json({{"saga_ids", inquiries_.find_sagas(request.asked("id"))}});
+            }));
+  auto plan_parameters = filter_parameters;
+  plan_parameters.emplace_back("act");
+  http_.get("/api/plan", answered(plan_parameters, [this](const Request& request) {
+              const auto action = request.asked("act");
+              if (action != "retry" && action != "cancel") refuse_value("act", action, "retry or cancel");
+              return json(view_.plan(filter_of(request, clock_.now()), action));
+            }));
+  http_.get_below("/api/cases", answered({"personal"}, [this](const Request& request) {
+                    const bool personal = asked_for(request, "personal");
+                    if (personal)
+                      if (auto refused = access_.refused_without_token(request, "Personal data")) return *refused;
+                    const auto file = view_.case_file(request.rest, personal);
+                    if (!file)
+                      return http::problem(404, "No such saga", "no event of saga " + request.rest + " is available");
+                    return Response{.body = *file,
+                                    .content_type = "application/octet-stream",
+                                    .headers = {{"Cache-Control", "no-store"}}};
+                  }));
 }
 
 void Server::route_participants() {
@@ -108,7 +140,9 @@ void Server::route_participants() {
   http_.get("/api/instances", answered({}, [this](const Request&) { return json(inquiries_.instances()); }));
   http_.post("/api/acts", answered({}, [this](const Request& request) {
                if (auto refused = access_.refused_without_token(request, "Operator action")) return *refused;
-               return acts_.act(request);
+               const auto name = access_.identify(request).name;
+               // The holder of a shared token must not be able to sign as a named operator.
+               return acts_.act(request, name.empty() && access_.has_named_operators() ? "shared token" : name);
              }));
 }
 

@@ -24,6 +24,11 @@ struct ServerSettings {
 ///   GET /api/overview   counts, oldest waits, how far the tracker is
 ///   GET /api/causes     why sagas are STUCK, and how many for each cause
 ///   GET /api/flow       the drawing of a saga type: ?saga=NAME; without its style where its page has it: &style=page
+///                       swimlanes, hide_failures, hide_timeouts (1); id draws the path of one saga
+///   GET /api/find       the sagas with a business key, saga id or event id: ?id=
+///   GET /api/plan       a dry run of ?act=retry or cancel on a page of /api/sagas
+///   GET /api/cases/ID   a saga as a case file; personal
+///   GET /api/me         the caller's name and role
 ///   GET /api/findings   what the checker says of the contracts that run
 ///   GET /api/contracts  which contracts run
 ///   GET /api/moves      server-sent events: one whenever something has moved, at most one every half second
@@ -43,6 +48,7 @@ class Server {
 
  private:
   void route_reads();
+  void route_operations();
   void route_participants();
   void route_health();
   [[nodiscard]] View::Json instances_if_asked();

@@ -82,6 +82,15 @@ void add_behaviour(CLI::App& app, Settings& settings) {
                  "no access to personal data")
       ->envname("QUADRILLE_READ_TOKEN_FILE")
       ->check(CLI::ExistingFile);
+  app.add_option("--operators-file", settings.operators_file,
+                 "File with one line NAME ROLE [TOKEN] per operator; roles are read, act and proxy. The audit trail "
+                 "records these names, and all API requests need a token")
+      ->envname("QUADRILLE_OPERATORS_FILE")
+      ->check(CLI::ExistingFile);
+  app.add_option("--proxy-user-header", settings.proxy_user_header,
+                 "Header that names the user in requests that carry a token with the role proxy")
+      ->envname("QUADRILLE_PROXY_USER_HEADER")
+      ->capture_default_str();
   app.add_option_function<std::string>(
          "--keep-finished",
          [&settings](const std::string& text) {

@@ -19,6 +19,8 @@ struct Settings {
   std::optional<jetstream::JetStreamSettings> acting;  ///< as whom people's acts go; without it as whoever reads
   std::string token_file;  ///< what an act has to carry as its bearer; empty: nobody acts here
   std::string read_token_file;
+  std::string operators_file;
+  std::string proxy_user_header = "X-Forwarded-User";
   telemetry::Level log_level = telemetry::Level::info;
   telemetry::Format log_format = telemetry::Format::text;
 };

@@ -49,7 +49,7 @@ struct Passed {
   }
   auto operator<=>(const Passed&) const = default;
 };
-using PassedByKind = std::map<std::pair<std::string, std::string>, Passed>;  ///< by participant and type
+using PassedByKind = std::map<std::pair<std::string, std::string>, Passed>;  ///< by traffic_key()
 
 struct Change {
   std::vector<const Trail*> trails;  ///< that have grown

@@ -22,7 +22,8 @@ std::string read_token(const std::string& setting, const std::string& file) {
   auto token = read_secret_file("setting " + setting, file);
   if (token.size() < shortest_token)
     throw Error(Disposition::stop, "setting " + setting + ": " + file + " holds no token of at least " +
-                                       std::to_string(shortest_token) + " signs; make one with: openssl rand -hex 24");
+                                       std::to_string(shortest_token) +
+                                       " characters; create one with: openssl rand -hex 24");
   return token;
 }
 

@@ -5,7 +5,12 @@
 #include "checker/report.hpp"
 #include "core/reason.hpp"
 #include "core/time_text.hpp"
+#include "core/trace_context.hpp"
 #include "postgres/session.hpp"
+#include "recordings/casefile/case_file.hpp"
+#include "recordings/cases/collect.hpp"
+#include "recordings/cases/descriptors.hpp"
+#include "recordings/cases/redact.hpp"
 #include "recordings/replay/decode.hpp"
 #include "recordings/replay/personal.hpp"
 #include "recordings/replay/timeline.hpp"
@@ -18,6 +23,7 @@
 #include <google/protobuf/util/time_util.h>
 
 #include <algorithm>
+#include <sstream>
 
 namespace quadrille::tracker {
 namespace {
@@ -28,6 +34,14 @@ constexpr std::uint64_t most_counted = 1'000'000;
 
 constexpr postgres::Statement oldest_wait{"find the oldest wait",
                                           "SELECT since FROM waiting WHERE step = $1 ORDER BY since LIMIT 1"};
+constexpr postgres::Statement stuck_by_step{"count stuck sagas by step",
+                                            "SELECT s.summary::json #>> '{stuck,0,step}', count(*), count(w.step) FROM "
+                                            "saga s LEFT JOIN waiting w ON w.saga_id = "
+                                            "s.saga_id AND w.part = s.part AND w.step = s.summary::json #>> "
+                                            "'{stuck,0,step}' WHERE s.saga = $1 AND s.state = 5 GROUP BY 1"};
+constexpr postgres::Statement by_id_or_key{
+    "find sagas by id or key",
+    "SELECT saga_id, started FROM saga WHERE saga_id = $1 OR key = $1 ORDER BY started DESC LIMIT 200"};
 constexpr postgres::Statement oldest_open{"find the oldest open saga",
                                           "SELECT min(started) FROM (SELECT (SELECT started FROM saga WHERE saga = $1 "
                                           "AND state = n.state ORDER BY started LIMIT 1) AS started FROM "
@@ -43,10 +57,36 @@ void add_others(Json& part, const Standing& standing, const Causes& known) {
   }
 }
 
+std::map<std::string, StepLoad> step_loads(postgres::Pool& pool, const std::string& saga,
+                                           const Census::Counts& counts) {
+  std::map<std::string, StepLoad> loads;
+  postgres::Session session(pool);
+  for (const auto& [step, number] : counts.waiting)
+    if (const auto oldest = session.run(oldest_wait, {step}); !oldest.empty())
+      loads[step] = {number, 0, oldest.time(0, 0)};
+  const auto stuck = session.run(stuck_by_step, {saga});
+  for (std::size_t i = 0; i < stuck.size(); ++i) {
+    auto& load = loads[stuck.text(i, 0)];
+    load.stuck = stuck.number(i, 1);
+    load.waiting -= stuck.number(i, 2);
+  }
+  return loads;
+}
+
+void add_to_plan(const LegalAct& legal, Json& row) {
+  if (legal.allowed || row["requests"].empty()) row["reason"] = legal.reason;
+  if (!legal.allowed) return;
+  auto request = legal.message_id.empty() ? Json{{"saga_id", row["saga_id"]}, {"part", row["part"]}}
+                                          : Json{{"participant", legal.participant}, {"message_id", legal.message_id}};
+  request["act"] = legal.act;
+  if (legal.message_id.empty() && legal.act == "retry") request["step"] = legal.step;
+  row["requests"].push_back(std::move(request));
+}
+
 }  // namespace
 
 View::View(const Engine& engine, const EngineSettings& settings, const Clock& clock)
-    : engine_(engine), clock_(clock), pool_(settings.database), payloads_(settings.nats) {}
+    : engine_(engine), clock_(clock), pool_(settings.database), payloads_(settings.nats), nats_(settings.nats) {}
 
 Json View::sagas(const Filter& filter) const {
   const auto tables = engine_.served();
@@ -106,6 +146,7 @@ std::optional<Json> View::saga(const std::string& id, bool personal) {
                              {"step", act.step}});
     json["parts"].push_back(std::move(part));
   }
+  json["trace_id"] = trail.events().empty() ? "" : trace_id(trail.events().front().event.traceparent);
   json["timeline"] = timeline(trail, declared.get(), personal);
   return json;
 }
@@ -200,21 +241,73 @@ Json View::causes() {
   return json;
 }
 
-std::optional<std::string> View::flow_svg(const std::string& saga, graph::Style style) {
-  const std::lock_guard lock(mutex_);
-  const auto declared = choreography({});
+std::optional<std::string> View::flow_svg(const std::string& saga, const std::string& id,
+                                          const graph::Presentation& presentation, graph::Style style) {
+  const auto tables = engine_.served();
+  const auto known = id.empty() ? std::map<std::string, Known>() : tables->load({id});
+  if (!id.empty() && known.empty()) return std::nullopt;
+  const auto* trail = id.empty() ? nullptr : &known.begin()->second.trail;
+  std::unique_lock lock(mutex_);
+  const auto declared = trail == nullptr ? choreography({}) : choreography(spoken_contracts(*trail));
   const int place = declared == nullptr ? -1 : declared->declared.saga_of(saga);
   if (place < 0) return std::nullopt;
-  const auto counts = engine_.counts();
-  std::map<std::string, std::chrono::seconds> longest;
+  auto drawing = graph::draw_saga(declared->graph, declared->sagas[static_cast<std::size_t>(place)]);
+  if (trail != nullptr) {
+    mark_path(drawing, *declared, *trail, clock_.now());
+  } else {
+    const auto counts = engine_.counts();
+    mark_traffic(drawing, *declared, counts.passed, step_loads(tables->pool(), saga, counts), clock_.now());
+  }
+  lock.unlock();
+  return graph::as_svg(graph::present(std::move(drawing), presentation), style);
+}
+
+control::v1::HistoryPage View::history(const control::v1::HistoryQuery& query) const {
   const auto tables = engine_.served();
-  postgres::Session session(tables->pool());
-  for (const auto& [step, number] : counts.waiting)
-    if (const auto oldest = session.run(oldest_wait, {step}); number > 0 && !oldest.empty())
-      longest[step] = std::chrono::duration_cast<std::chrono::seconds>(clock_.now() - oldest.time(0, 0));
-  return graph::as_svg(
-      draw_flow(declared->graph, declared->sagas[static_cast<std::size_t>(place)], counts, longest, clock_.now()),
-      style);
+  control::v1::HistoryPage page;
+  if (query.has_find()) {
+    const auto rows = postgres::Session(tables->pool()).run(by_id_or_key, {query.find()});
+    for (std::size_t i = 0; i < rows.size(); ++i) (*page.mutable_saga())[rows.text(i, 0)] = rows.number(i, 1);
+  } else if (query.has_events_of_saga()) {
+    for (const auto& [id, known] : tables->load({query.events_of_saga()}))
+      for (const auto& recorded : known.trail.events()) page.add_sequence(recorded.sequence);
+  }
+  return page;
+}
+
+Json View::plan(const Filter& filter, const std::string& action) {
+  auto page = sagas(filter);
+  std::vector<std::string> ids;
+  for (const auto& row : page["sagas"]) ids.push_back(row["saga_id"]);
+  const auto known = engine_.served()->load(ids);
+  const std::lock_guard lock(mutex_);
+  for (auto& row : page["sagas"]) {
+    row["requests"] = Json::array();
+    row["reason"] = "the action does not apply";
+    const auto found = known.find(row["saga_id"].get<std::string>());
+    if (found == known.end()) continue;
+    const auto declared = choreography(spoken_contracts(found->second.trail));
+    for (const auto& standing : judge(found->second.trail, declared.get(), clock_.now()))
+      for (const auto& legal : legal_acts(standing, declared.get()))
+        if (row["part"] == standing.part && legal.act == action) add_to_plan(legal, row);
+  }
+  return page;
+}
+
+std::optional<std::string> View::case_file(const std::string& id, bool personal) {
+  if (engine_.served()->load({id}).empty()) return std::nullopt;
+  auto one = cases::collect({.nats = nats_}, id);
+  if (one.event().empty()) return std::nullopt;
+  auto& header = *one.mutable_header();
+  header.set_exported_by("quadrille-tracker " QUADRILLE_VERSION);
+  header.set_source("the console");
+  header.set_personal_data(casefile::v1::KEPT);
+  const std::lock_guard lock(mutex_);
+  if (const auto declared = choreography({})) cases::describe(one, declared->contracts);
+  if (!personal) cases::redact(one, *cases::pool_of(one));
+  std::ostringstream bytes;
+  casefile::write(one, bytes);
+  return bytes.str();
 }
 
 std::string View::findings() {

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "diagrams/graph/drawing.hpp"
+#include "diagrams/graph/paths.hpp"
+#include "quadrille/control/v1/history.pb.h"
 #include "tracker/engine.hpp"
 #include "tracker/list.hpp"
 #include "tracker/payloads.hpp"
@@ -34,7 +36,15 @@ class View {
   /// Why sagas are STUCK: {"causes": [...], "more": there are more STUCK ones than were looked at}
   [[nodiscard]] Json causes();
   /// A saga type's flow as a drawing: nodes and edges, with how many events passed each.
-  [[nodiscard]] std::optional<std::string> flow_svg(const std::string& saga, graph::Style style);
+  /// With an `id`, it shows the path of that saga instead.
+  [[nodiscard]] std::optional<std::string> flow_svg(const std::string& saga, const std::string& id,
+                                                    const graph::Presentation& presentation, graph::Style style);
+  /// Finds sagas by id or business key, or returns the stream sequences of a saga's events.
+  [[nodiscard]] control::v1::HistoryPage history(const control::v1::HistoryQuery& query) const;
+  /// For each saga on a page of the list, the requests to POST /api/acts that apply `action`, or why there are none.
+  [[nodiscard]] Json plan(const Filter& filter, const std::string& action);
+  /// Redacted unless `personal`. Empty if the saga is unknown.
+  [[nodiscard]] std::optional<std::string> case_file(const std::string& id, bool personal);
   /// What the checker says of the contracts that run, as `quadrille check --format json` does.
   [[nodiscard]] std::string findings();
   /// Whose contract is known, except for those that do not run the framework.
@@ -52,6 +62,7 @@ class View {
   const Clock& clock_;
   mutable postgres::Pool pool_;
   Payloads payloads_;
+  const jetstream::JetStreamSettings nats_;
   std::mutex mutex_;  ///< of what is below: graphs are used by one thread
   Choreographies choreographies_;
   std::uint64_t contracts_seen_ = 0;

@@ -1,8 +1,7 @@
 // Acts of people. Each is asked for in a dialog that says what will happen, and needs a name, a reason and the token.
 
-import {post} from './api.js';
+import {authorize, post} from './api.js';
 import {button, element, field, say} from './dom.js';
-import {askForToken, token} from './token.js';
 
 const namePlace = 'quadrille-who';
 const shortestReason = 5;
@@ -14,11 +13,12 @@ function input(name, attributes) {
 /**
  * Asks for who and why and does it. `body` is what is sent; `more` are further fields, each {node, take(body)}, where
  * take may throw to say what is wrong; `why` is a reason given before. Resolves to the answer with the reason given, or
- * to null when nothing was done.
+ * to null when nothing was done. `submit` replaces the single request.
  */
-export async function act({title, what, body, more = [], why: before = ''}) {
-  if (!token() && !await askForToken('An act needs the tracker’s token.')) return null;
-  const who = input('who', {value: sessionStorage.getItem(namePlace) || '', minlength: 2});
+export async function act({title, what, body, more = /** @type {object[]} */ ([]), why: before = '', submit = (request) => post('api/acts', request)}) {
+  const me = await authorize('Operator actions need a token.');
+  if (!me) return null;
+  const who = input('who', {value: me.name || sessionStorage.getItem(namePlace) || '', minlength: 2, readonly: Boolean(me.name)});
   const why = input('why', {minlength: shortestReason, value: before});
   const problem = element('p', {class: 'bad', role: 'alert', hidden: true});
   const confirm = element('button', {type: 'submit', class: 'first'}, title);
@@ -32,7 +32,7 @@ export async function act({title, what, body, more = [], why: before = ''}) {
     try {
       const said = {...body, who: who.value.trim(), why: why.value.trim()};
       for (const {take} of more) take(said);
-      answer = {...await post('api/acts', said), why: said.why};
+      answer = {...await submit(said), why: said.why};
       dialog.close();
       say('Done: ' + title);
     } catch (error) {
@@ -43,7 +43,7 @@ export async function act({title, what, body, more = [], why: before = ''}) {
   };
   dialog.append(element('form', {method: 'dialog', onsubmit: send},
       element('h2', {id: 'act-title'}, title), element('p', {}, what), more.map(({node}) => node),
-      field('Who you are', who), field('Why (kept in the audit trail)', why), problem,
+      field('Operator', who), field('Why (kept in the audit trail)', why), problem,
       element('p', {class: 'buttons'}, confirm, button('Cancel', () => dialog.close()))));
   document.body.append(dialog);
   return new Promise((done) => {

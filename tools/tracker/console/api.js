@@ -24,12 +24,24 @@ async function explain(response) {
 export async function request(path, options = {}) {
   const send = () => fetch(path, {...options, headers: headers(options.headers), cache: 'no-store', redirect: 'error'});
   let response = await send();
-  if (response.status === 401 && await askForToken(token() ? 'This is not the tracker’s token.' : 'This tracker answers nobody without its token.')) response = await send();
+  if (response.status === 401 && await askForToken(token() ? 'This is not the tracker’s token.' : 'This tracker requires a token.')) response = await send();
   if (!response.ok) throw await explain(response);
   return response;
 }
 
 export const get = async (path) => (await request(path)).json();
+
+/**
+ * Asks for a token unless there is one, or a proxy identifies the user.
+ * @param {string} why
+ * @returns {Promise<?{name: string}>} null if the user declines
+ */
+export async function authorize(why) {
+  const identify = () => get('api/me').catch(() => ({name: ''}));  // the action itself reports errors
+  const me = await identify();
+  if (me.name || token()) return me;
+  return await askForToken(why) ? identify() : null;
+}
 
 export async function post(path, body) {
   return (await request(path, {method: 'POST', headers: {'Content-Type': 'application/json'}, body: JSON.stringify(body)})).json();

@@ -4,7 +4,7 @@ import {button, choice, element, field} from './dom.js';
 import {latest} from './health.js';
 import {classes, known, states} from './words.js';
 
-const names = ['saga', 'step', 'key', 'id', 'older_than', 'class', 'error', 'newest'];
+const names = ['saga', 'step', 'key', 'id', 'older_than', 'class', 'error', 'newest', 'from', 'to'];
 
 export function filterOf(parameters) {
   const filter = {state: parameters.getAll('state')};
@@ -21,6 +21,20 @@ function text(label, filter, name, changed, attributes) {
     timer = setTimeout(() => changed({...filter(), [name]: event.target.value.trim()}), untilQuiet);
   };
   return field(label, element('input', {type: 'text', name, value: filter()[name], autocomplete: 'off', spellcheck: 'false', oninput: later, ...attributes}));
+}
+
+/**
+ * Shows local time, and stores UTC so that a shared link means the same everywhere.
+ * @param {string} label
+ * @param {string} name
+ * @param {string} value
+ * @param {(value: string) => void} changed
+ */
+function timeField(label, name, value, changed) {
+  const time = new Date(value);
+  const local = isNaN(time) ? '' : new Date(time - time.getTimezoneOffset() * 60000).toISOString().slice(0, 16);
+  return field(label, element('input', {type: 'datetime-local', name, value: local, max: '9999-12-31T23:59',
+                                        onchange: ({target}) => changed(target.value && new Date(target.value).toISOString())}));
 }
 
 function stateBoxes(filter, changed) {
@@ -44,6 +58,8 @@ export function filterForm(filter, changed) {
       text('Key begins with', filter, 'key', changed),
       text('Saga id begins with', filter, 'id', changed),
       text('Older than', filter, 'older_than', changed, {placeholder: '15m', size: 6}),
+      timeField('Started from', 'from', filter().from, pick('from')),
+      timeField('Started before', 'to', filter().to, pick('to')),
       choice('Cause', [['', 'any'], ...classes.map((one) => [one, one])], filter().class, pick('class')),
       text('Error has', filter, 'error', changed),
       choice('Order', [['', 'oldest first'], ['1', 'newest first']], filter().newest, pick('newest')),

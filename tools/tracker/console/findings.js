@@ -24,7 +24,7 @@ export const findingsView = () => reloading({
     const numbers = order.map((severity) => [severity, sorted.filter((one) => one.severity === severity).length]);
     return [
       element('h1', {}, 'Findings'),
-      element('p', {class: 'soft'}, 'What the checker says of the contracts that run now.'),
+      element('p', {class: 'soft'}, 'Checker results for the deployed contracts.'),
       element('p', {}, numbers.map(([severity, number], index) => [index > 0 && ', ', plural(number, severity, severity + 's')]), '.'),
       sorted.map(card),
     ];

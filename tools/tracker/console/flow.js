@@ -1,6 +1,6 @@
 // The declared flow of a saga type with what is on it now. A step leads to the sagas that wait for it.
 
-import {getDrawing, query} from './api.js';
+import {diagram, loadDiagram} from './diagram.js';
 import {element, link} from './dom.js';
 import {latest} from './health.js';
 import {age} from './time.js';
@@ -17,7 +17,6 @@ function linkSteps(svg, saga, waiting) {
     anchor.setAttribute('href', sagasHref({saga, step}));
     anchor.setAttribute('data-key', step);
     anchor.setAttribute('aria-label', step + ', ' + plural(waiting.get(step)?.count || 0, 'saga waits', 'sagas wait'));
-    if (waiting.has(step)) anchor.setAttribute('class', 'waited');
     node.replaceWith(anchor);
     anchor.append(node);
   }
@@ -37,7 +36,6 @@ function kinds(sagas, chosen) {
 }
 
 export function flowView([asked]) {
-  let fitted = matchMedia('(min-width: 1000px)').matches;  // the whole at first; a narrow screen would show dots
   const view = reloading({
     title: asked ? 'Flow of ' + asked : 'Flow',
     async load() {
@@ -45,7 +43,7 @@ export function flowView([asked]) {
       const sagas = Object.keys(overview.sagas).filter(known);
       const saga = asked || sagas[0];
       if (!saga) return {sagas};
-      const svg = await getDrawing('api/flow' + query({saga, style: 'page'}));
+      const svg = await loadDiagram({saga});
       const steps = new Set([...svg.querySelectorAll('[data-node]')].map((node) => node.getAttribute('data-node')));
       const waiting = new Map(overview.waiting.filter(({step}) => steps.has(step)).map((one) => [one.step, one]));
       return {sagas: sagas.includes(saga) ? sagas : [...sagas, saga], saga, waiting, svg: linkSteps(svg, saga, waiting)};
@@ -55,9 +53,8 @@ export function flowView([asked]) {
       return [
         element('h1', {}, 'Flow of ' + saga),
         sagas.length > 1 && kinds(sagas, saga),
-        element('p', {class: 'soft'}, 'On a line: how many events went there, and when the last did. On a step: how many sagas wait for it, and for how long. Choose a step to list them.'),
-        element('label', {class: 'tick'}, element('input', {type: 'checkbox', name: 'fitted', checked: fitted, onchange: (event) => { fitted = event.target.checked; view.redraw(); }}), 'Fit the width'),
-        element('div', {class: fitted ? 'picture fitted' : 'picture', role: 'region', 'aria-label': 'Flow of ' + saga, tabindex: '0'}, svg.cloneNode(true)),
+        element('p', {class: 'soft'}, 'Edges show the number of events and the age of the latest. Steps show waiting and stuck sagas; select one to list them.'),
+        diagram(svg, 'Flow of ' + saga, view.reload),
         element('h2', {}, 'Waiting'), asList(saga, waiting),
       ];
     },

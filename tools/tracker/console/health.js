@@ -33,8 +33,8 @@ function complaints() {
   if (!silent && !tracker.broker) bad('The broker does not answer the tracker: what is shown stands still.');
   if (!silent && !tracker.database) bad('The tracker’s database does not answer.');
   const stuck = stuckIn(overview);
-  if (stuck > 0) bad(link(sagasHref({state: 'STUCK'}), plural(stuck, 'saga is', 'sagas are') + ' STUCK'), ' and will not go on without somebody.');
-  if (missed.length > 0 && tracker.broker) bad(link('#/participants', missed.join(', ') + (missed.length === 1 ? ' is' : ' are') + ' SILENT'), ': no instance answers, and what waits there stands still.');
+  if (stuck > 0) bad(link(sagasHref({state: 'STUCK'}), plural(stuck, 'saga is', 'sagas are') + ' STUCK'), ' and cannot continue without an operator.');
+  if (missed.length > 0 && tracker.broker) bad(link('#/participants', missed.join(', ') + (missed.length === 1 ? ' is' : ' are') + ' SILENT'), ': no instance responds, so its steps are not running.');
   if (tracker.lag_ms > lagWorthSaying) warn('The tracker is ' + span(tracker.lag_ms) + ' behind.');
   if (tracker.rebuild) warn('The tracker is being rebuilt: ' + rebuildShare(tracker.rebuild) + ' %, begun ', age(tracker.rebuild.started_at), ' ago.');
   if (tracker.rebuild_error) warn('The rebuild that was asked for has not begun: ' + tracker.rebuild_error);

@@ -1,6 +1,7 @@
 // All sagas, by filters. Live: what is in sight is read again when something moves, and stays where it is.
 
 import {get, query} from './api.js';
+import {bulkActions} from './bulk.js';
 import {element, say} from './dom.js';
 import {filterForm, filterOf} from './filters.js';
 import {Pages, keyOf} from './pages.js';
@@ -13,7 +14,7 @@ function why(row) {
   if (row.waiting.length > 0)
     return row.waiting.map(({step, since}, index) => [index > 0 && ', ', step, ' for ', age(since)]);
   if (row.owed.length > 0) return ['owes ', row.owed.join(', ')];
-  if (row.resolved) return 'resolved by a person';
+  if (row.resolved) return 'resolved by an operator';
   const took = row.ended_at && element('span', {class: 'soft'}, 'took ' + duration(row.started_at, row.ended_at));
   return row.failure ? [row.failure.event, ', ', took] : took || '';
 }
@@ -80,7 +81,8 @@ export function listView(_, parameters) {
       form = filterForm(() => filter, changed);
       const narrow = matchMedia('(max-width: 700px)').matches;
       root.replaceChildren(element('h1', {}, 'Sagas'),
-          element('details', {open: !narrow, class: 'filtering'}, element('summary', {}, 'Filters'), form), found, problem, rows.box);
+          element('details', {open: !narrow, class: 'filtering'}, element('summary', {}, 'Filters'), form), found,
+          bulkActions(() => filter), problem, rows.box);
       await again();
     },
     refresh: again,

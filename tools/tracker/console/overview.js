@@ -35,7 +35,7 @@ function stuckTable({causes, more}) {
 }
 
 const rebuild = () => act({title: 'Rebuild', body: {act: 'rebuild'},
-                           what: 'Folds all events of the stream anew, beside what is shown, which stays until the new is complete.'});
+                           what: 'Projects the whole stream again. The current data stays available until that is complete.'});
 
 function trackerState({sequence, stream_last, lag_ms, broker, database, generation, rebuild: rebuilding}) {
   const answers = (yes) => (yes ? mark('completed', '✔ answers') : mark('stuck', '✖ away'));

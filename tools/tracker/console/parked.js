@@ -1,10 +1,9 @@
 // Messages that wait for a person, of all participants.
 
 import {act} from './act.js';
-import {get, query} from './api.js';
+import {authorize, get, query} from './api.js';
 import {button, element, field, link, say} from './dom.js';
 import {age} from './time.js';
-import {askForToken, token} from './token.js';
 import {reloading} from './view.js';
 import {classes, code, count, json, mark, plural, sagaLink, shortName} from './words.js';
 
@@ -31,7 +30,7 @@ function editor(payload) {
 }
 
 async function retryEdited(message) {
-  if (!token() && !await askForToken('A payload with personal data needs the tracker’s token.')) return null;
+  if (!await authorize('A payload with personal data needs the tracker’s token.')) return null;
   const {payload} = await get(pathOf(message, true));
   if (payload === null) {
     say('This payload cannot be shown as JSON, so it cannot be edited here.');
@@ -99,9 +98,9 @@ export function parkedView(_, parameters) {
               element('span', {class: 'soft'}, isTriedNow(message) ? 'is being tried again' :
                   [message.state, ', ', plural(message.attempts, 'try', 'tries'), ', for ', age(message.first_failed_at) || 'unknown'])),
       element('p', {class: 'buttons', hidden: isTriedNow(message)},
-          button('Retry', attempt(() => act({title: 'Retry', what: 'Tried again now, with all its patience; what waits behind it goes on in order.', body: {act: 'retry', ...idOf(message)}}))),
+          button('Retry', attempt(() => act({title: 'Retry', what: 'Retries now, with a new count of attempts; blocked messages then follow in order.', body: {act: 'retry', ...idOf(message)}}))),
           button('Retry edited', attempt(() => retryEdited(message))),
-          button('Discard', attempt(() => act({title: 'Discard', what: 'The step never runs for this message. What waits behind it goes on.', body: {act: 'discard', ...idOf(message)}})))),
+          button('Discard', attempt(() => act({title: 'Discard', what: 'The step never runs for this message. Blocked messages proceed.', body: {act: 'discard', ...idOf(message)}})))),
       element('details', {ontoggle: (event) => showPayload(message, event.target.open)}, element('summary', {}, 'Payload'),
               element('p', {class: 'soft'}, 'Message ', code(message.message_id), message.reason === message.cause ? '' : ': ' + message.reason), payloadOf(message)));
   const group = ([key, messages]) => element('section', {class: 'card', 'data-key': key, 'aria-label': messages[0].cause},

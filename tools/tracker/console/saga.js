@@ -1,13 +1,13 @@
 // One saga: where it stands, why, what it owes, what may be done, and how it went.
 
 import {actButton} from './act.js';
-import {Refused, get} from './api.js';
+import {Refused, authorize, get, query, request} from './api.js';
+import {diagram, loadDiagram} from './diagram.js';
 import {button, element, link, table} from './dom.js';
 import {mostDrawn, sequence} from './sequence.js';
 import {age, clock, duration} from './time.js';
-import {askForToken, token} from './token.js';
 import {reloading} from './view.js';
-import {code, json, mark, plural, sagasHref, shortName, stateMark} from './words.js';
+import {code, json, mark, plural, sagaLink, sagasHref, shortName, stateMark} from './words.js';
 
 const stepOf = (name, part) => (part.waiting.some(({step}) => step === name) ? mark('running', name) : name);
 
@@ -15,12 +15,12 @@ const pivots = {open: 'not decided', passed: 'decided: it only goes forward', re
 
 function stuckCard(part) {
   if (part.stuck.length === 0) return null;
-  return element('section', {class: 'card silent', 'aria-label': 'Why it is stuck'}, element('h2', {}, 'Why it does not go on'),
+  return element('section', {class: 'card silent', 'aria-label': 'Why it is stuck'}, element('h2', {}, 'Incident'),
       part.stuck.map((reason) => element('dl', {'data-key': reason.participant + reason.message_id + reason.step},
           element('dt', {}, 'Cause'), element('dd', {}, mark('stuck', '✖ ' + reason.class)),
           element('dt', {}, 'Step'), element('dd', {}, reason.step),
           element('dt', {}, 'Error'), element('dd', {}, reason.error),
-          element('dt', {}, 'Tries'), element('dd', {}, String(reason.attempts), reason.parked ? ', parked: nobody tries again' : ''),
+          element('dt', {}, 'Tries'), element('dd', {}, String(reason.attempts), reason.parked ? ', parked until an operator acts' : ''),
           element('dt', {}, 'Since'), element('dd', {}, age(reason.since)),
           element('dt', {}, 'Same cause'), element('dd', {}, reason.same_cause > 1
               ? link(sagasHref({state: 'STUCK', class: reason.class, error: reason.like}), plural(reason.same_cause, 'saga', 'sagas')) : 'no other saga'),
@@ -29,12 +29,12 @@ function stuckCard(part) {
 
 function standsCard(part) {
   const none = element('span', {class: 'soft'}, 'none');
-  return element('section', {class: 'card'}, element('h2', {}, 'Where it stands'), element('dl', {},
+  return element('section', {class: 'card'}, element('h2', {}, 'Status'), element('dl', {},
       element('dt', {}, 'Begun'), element('dd', {}, age(part.started_at), ' ago'),
-      part.ended_at && [element('dt', {}, 'Ended'), element('dd', {}, age(part.ended_at), ' ago, after ', duration(part.started_at, part.ended_at), part.resolved && ', resolved by a person')],
+      part.ended_at && [element('dt', {}, 'Ended'), element('dd', {}, age(part.ended_at), ' ago, after ', duration(part.started_at, part.ended_at), part.resolved && ', resolved by an operator')],
       part.deadline_at && !part.ended_at && [element('dt', {}, 'Deadline'), element('dd', {}, age(part.deadline_at))],
       element('dt', {}, 'Pivot'), element('dd', {}, pivots[part.pivot]),
-      part.failure && [element('dt', {}, 'Turned round by'), element('dd', {}, part.failure.event + ' of ' + part.failure.participant)],
+      part.failure && [element('dt', {}, 'Failure'), element('dd', {}, part.failure.event + ' of ' + part.failure.participant)],
       element('dt', {}, 'Waits for'), element('dd', {}, part.waiting.length === 0 ? none.cloneNode(true) :
           part.waiting.map(({step, since}, index) => [index > 0 && ', ', step, ' for ', age(since)])),
       element('dt', {}, 'Timers'), element('dd', {}, part.timers.length === 0 ? none.cloneNode(true) :
@@ -47,13 +47,13 @@ function ledger(part) {
   const undone = (line) => line.proof ? [mark('completed', '✔ undone'), ' ', age(line.undone_at), ' ago by ', code(line.proof)] :
       line.owed ? mark('stuck', '✖ owed') : element('span', {class: 'soft'}, 'stands');
   return [element('h2', {}, 'Compensation ledger'),
-          table('Compensation ledger', ['Step', 'Said', 'Done', 'Compensation', 'State'],
+          table('Compensation ledger', ['Step', 'Event', 'Done', 'Compensation', 'State'],
                 part.ledger.map((line) => [line.step, line.event, [age(line.done_at), ' ago'], line.compensation, undone(line)]),
-                'Nothing that could have to be undone was done.')];
+                'No compensatable step has completed.')];
 }
 
 function mayBeDone(part, id) {
-  return element('section', {class: 'card'}, element('h2', {}, 'What may be done'),
+  return element('section', {class: 'card'}, element('h2', {}, 'Actions'),
       element('ul', {class: 'acts'}, part.can.map((act) => element('li', {'data-key': act.act + act.message_id + act.step},
           actButton(act, {saga_id: id, part: part.part}), element('span', {class: act.allowed ? '' : 'soft'},
               act.allowed ? '' : 'Refused: ', act.reason, act.allowed && act.participant ? ' (' + act.participant + ')' : '')))));
@@ -61,7 +61,7 @@ function mayBeDone(part, id) {
 
 function actsTaken(part) {
   if (part.acts.length === 0) return null;
-  return [element('h2', {}, 'Acts taken'), table('Acts taken', ['Act', 'Who', 'Why', 'At', 'When'],
+  return [element('h2', {}, 'Audit trail'), table('Audit trail', ['Action', 'Who', 'Why', 'At', 'When'],
       part.acts.map((act) => [act.act, act.who, act.why, act.participant, [age(act.at), ' ago']]))];
 }
 
@@ -77,7 +77,7 @@ function partView(part, id, number) {
 function timeline(events, chosen, choose) {
   const picked = events.find((event) => event.event_id === chosen);
   return [
-    element('h2', {}, 'How it went'),
+    element('h2', {}, 'History'),
     events.length > mostDrawn && element('p', {class: 'soft'}, 'The first ' + mostDrawn + ' of ' + plural(events.length, 'event', 'events') + '; the table has all.'),
     element('div', {class: 'picture', role: 'region', 'aria-label': 'Sequence', tabindex: '0'}, sequence(events, chosen, choose)),
     element('div', {role: 'status', 'data-key': 'payload'}, picked
@@ -90,26 +90,53 @@ function timeline(events, chosen, choose) {
   ];
 }
 
+/**
+ * @param {string} id
+ * @param {boolean} personal
+ */
+async function downloadCase(id, personal) {
+  const response = await request('api/cases/' + encodeURIComponent(id) + (personal ? '?personal=1' : ''));
+  const href = URL.createObjectURL(await response.blob());
+  element('a', {href, download: id + '.case'}).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60000);
+}
+
+/** @param {string[]} ids of the sagas with the key or event id in the address */
+function matchList(ids) {
+  if (ids.length === 0) return element('p', {}, 'No event of this saga is known to the tracker. For older sagas, use quadrille debug.');
+  return [element('p', {}, 'Matching sagas, newest first:'), element('ul', {class: 'rows'}, ids.map((id) => element('li', {}, sagaLink(id))))];
+}
+
 export function sagaView([id]) {
+  let downloadError = '';
   let personal = false;
   let chosen = null;
   const view = reloading({
     title: 'Saga ' + (id || ''),
     async load() {
       try {
-        return await get('api/sagas/' + encodeURIComponent(id || '') + (personal ? '?personal=1' : ''));
+        const saga = await get('api/sagas/' + encodeURIComponent(id || '') + (personal ? '?personal=1' : ''));
+        const types = [...new Set(saga.parts.map((part) => part.saga))].filter(Boolean);
+        return {...saga, paths: await Promise.all(types.map((type) => loadDiagram({saga: type, id})))};
       } catch (error) {
-        if (error instanceof Refused && error.status === 404) return {parts: []};
+        if (error instanceof Refused && error.status === 404)
+          return {parts: [], matches: (await get('api/find' + query({id}))).saga_ids.filter((match) => match !== id)};
         if (error instanceof Refused && personal) personal = false;
         throw error;
       }
     },
-    draw: ({parts, timeline: events}) => parts.length === 0
-      ? [element('h1', {}, 'Saga ' + id), element('p', {}, 'No event of this saga is known to the tracker.')]
-      : [element('h1', {}, 'Saga ', code(id)), parts.map((part) => partView(part, id, parts.length)),
+    draw: ({parts, timeline: events, paths, matches, trace_id: trace}) => parts.length === 0
+      ? [element('h1', {}, 'Saga ' + id), matchList(matches)]
+      : [element('h1', {}, 'Saga ', code(id)), element('p', {class: 'standing'}, trace && element('span', {}, 'Trace ', code(trace)),
+           button(personal ? 'Download case file with personal data' : 'Download case file', async () => {
+             downloadError = await downloadCase(id, personal).catch((error) => error.message);
+             view.redraw();
+           }), downloadError && element('span', {class: 'bad', role: 'alert'}, downloadError)),
+         parts.map((part) => partView(part, id, parts.length)),
+         paths.map((svg) => [element('h2', {}, 'Path'), diagram(svg, 'Path of this saga', view.reload)]),
          timeline(events, chosen, (event) => { chosen = event === chosen ? null : event; view.redraw(); }),
          element('p', {}, button(personal ? 'Mask personal data' : 'Show personal data', async () => {
-           if (!personal && !token() && !await askForToken('Personal data need the tracker’s token.')) return;
+           if (!personal && !await authorize('Personal data need the tracker’s token.')) return;
            personal = !personal;
            view.reload();
          }))],

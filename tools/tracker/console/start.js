@@ -1,5 +1,6 @@
 // Which view the address asks for, and what keeps it up.
 
+import {get, query} from './api.js';
 import {byId, element} from './dom.js';
 import {findingsView} from './findings.js';
 import {flowView} from './flow.js';
@@ -73,11 +74,13 @@ async function refresh() {
 }
 
 function startSearch() {
-  byId('find').onsubmit = (event) => {
+  byId('find').onsubmit = async (event) => {
     event.preventDefault();
     const text = byId('wanted').value.trim();
     if (!text) return;
-    location.hash = /^[0-9a-f]{8}-[0-9a-f-]{27}$/i.test(text) ? sagaHref(text) : sagasHref({key: text});
+    const {saga_ids: ids} = await get('api/find' + query({id: text})).catch(() => ({saga_ids: []}));
+    if (ids.length === 0) location.hash = sagasHref({key: text});
+    else location.hash = sagaHref(ids.length === 1 ? ids[0] : text);
   };
   addEventListener('keydown', (event) => {
     if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey) return;

@@ -38,7 +38,9 @@ export function age(at) {
 }
 
 export function clock(at) {
-  return element('time', {datetime: at, title: exact(at)}, new Date(at).toLocaleTimeString(undefined, {fractionalSecondDigits: 3}));
+  return element('time', {datetime: at, title: exact(at)}, new Date(at).toLocaleString(undefined, {
+    year: 'numeric', month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', second: '2-digit', fractionalSecondDigits: 3,
+    hourCycle: 'h23', timeZoneName: 'short'}));
 }
 
 /** Ages go on while nothing else moves. */

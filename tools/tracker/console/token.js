@@ -25,7 +25,7 @@ export function askForToken(why) {
   const form = element('form', {method: 'dialog', onsubmit: () => setToken(input.value.trim())},
       element('h2', {id: 'token-title'}, 'Token'),
       element('p', {}, why),
-      element('label', {class: 'field'}, element('span', {}, 'Token (first line of the tracker’s token-file)'), input),
+      element('label', {class: 'field'}, element('span', {}, 'Your operator token, or the shared token'), input),
       element('p', {class: 'soft'}, 'Kept in this tab until it is closed; sent to this tracker only.'),
       element('p', {class: 'buttons'}, element('button', {type: 'submit', class: 'first'}, 'Use it'),
               token() && button('Forget it', () => { setToken(''); dialog.close(); }),
@@ -42,5 +42,5 @@ export function askForToken(why) {
 export function showButton() {
   const there = byId('token');
   there.textContent = token() ? 'Token: set' : 'Token: none';
-  there.onclick = () => askForToken('Acts and personal data need the tracker’s token.');
+  there.onclick = () => askForToken('Operator actions and personal data need a token.');
 }
