@@ -2,6 +2,7 @@
 function(quadrille_service name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES")
   quadrille_library(shop_${name} SOURCES ${arg_SOURCES} INCLUDE ${CMAKE_CURRENT_SOURCE_DIR} DEPS quadrille::api shop_contracts)
+  target_compile_options(quadrille_shop_${name} PRIVATE "$<$<CONFIG:Dev>:-O0;-g2>")  # variables for `quadrille debug --gdb`
   quadrille_program(shop-${name} SOURCES ${name}/main.cpp DEPS quadrille::shop_${name} quadrille::framework)
 endfunction()
 

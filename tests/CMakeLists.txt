@@ -23,6 +23,7 @@ if(NOT QUADRILLE_SANITIZE)  # it builds projects as users do, who have none
 endif()
 add_subdirectory(docs)
 add_subdirectory(walkthrough)
+add_subdirectory(debugging)
 add_subdirectory(wire)
 add_subdirectory(compile_fail)
 add_subdirectory(servers)

@@ -1,6 +1,8 @@
 quadrille_program(quadrille
   SOURCES main.cpp called_environment.cpp completion.cpp unknown_command.cpp commands/archive.cpp commands/case.cpp commands/case_program.cpp commands/case_runs.cpp commands/check.cpp commands/conform.cpp commands/contract_arguments.cpp commands/coverage.cpp commands/deploy.cpp commands/dev.cpp commands/diff.cpp commands/explain.cpp commands/export.cpp commands/graph.cpp commands/manual.cpp commands/migrate.cpp commands/nats_arguments.cpp commands/new.cpp commands/new_tests.cpp commands/parked.cpp commands/person.cpp commands/read_model.cpp commands/rebuild.cpp commands/replay.cpp commands/republish.cpp commands/retire.cpp commands/saga.cpp commands/source_arguments.cpp commands/status.cpp commands/where.cpp
   DEPS quadrille::core quadrille::version quadrille::manual quadrille::data quadrille::admin quadrille::archive quadrille::terminal quadrille::cases quadrille::asking quadrille::runtime quadrille::checker quadrille::deploy quadrille::dev quadrille::conform quadrille::coverage quadrille::evolution quadrille::export quadrille::graph quadrille::inspect quadrille::shop_load quadrille::migrate quadrille::replay quadrille::republish quadrille::report quadrille::saga quadrille::scaffold quadrille::jetstream quadrille::postgres CLI11::CLI11)
+target_sources(quadrille PRIVATE commands/debug.cpp commands/saga_reference.cpp)
+target_link_libraries(quadrille PRIVATE quadrille::asyncapi)
 target_include_directories(quadrille PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 
 # Packages that are built here can be installed in containers of the same release.

@@ -38,7 +38,7 @@ void add_commands(CLI::App& app, int& exit_code) {
   };
   add_group("Build", {add_new, add_check, add_explain, add_dev, add_coverage});
   add_group("Graph", {add_graph, add_export});
-  add_group("Debug", {add_replay, add_where, add_case, add_conform, add_archive, add_republish});
+  add_group("Debug", {add_debug, add_replay, add_where, add_case, add_conform, add_archive, add_republish});
   add_group("Deploy", {add_diff, add_can_deploy, add_migrate, add_deploy, add_retire});
   add_group("Operate", {add_status, add_saga, add_parked, add_rebuild});
   add_group("Help", {add_manual});
@@ -55,6 +55,7 @@ int main(int argc, char** argv) {
       "  quadrille dev run                            run NATS, PostgreSQL and the shop locally\n"
       "  quadrille coverage contracts --record FILE   report the branches that tests cover\n"
       "  quadrille graph contracts/shop --view saga   draw a saga\n"
+      "  quadrille debug ORDER-ID --program PATH      find a saga's error and rerun it\n"
       "  quadrille replay --saga ID                   show a saga's history\n"
       "  quadrille where ID                           locate an event or a saga's pending work\n"
       "  quadrille case export --saga ID              save a saga for reruns and tests\n"

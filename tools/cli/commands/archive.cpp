@@ -2,6 +2,7 @@
 
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
@@ -246,7 +247,8 @@ void add_read(CLI::App& archives, int& exit_code) {
       "  quadrille archive read november.qarc --from 2026-11-27T08:00:00Z > black-friday.ndjson\n\n"
       "Exit code: 0 events found, 1 none found, 2 the archive is damaged.");
   command->add_option("file", options->file, "Archive")->required()->check(CLI::ExistingFile);
-  auto* saga = command->add_option("--saga", options->saga, "Only this saga");
+  auto* saga =
+      command->add_option("--saga", options->saga, "Only the saga with this business key, saga id or event id");
   command->add_option("--stream", options->stream, "Only this stream, <aggregate>-<key>")->excludes(saga);
   add_window(*command, options->window, "Only events recorded");
   command->callback([options, &exit_code] {
@@ -258,7 +260,9 @@ void add_read(CLI::App& archives, int& exit_code) {
       exit_code = 0;
     };
     if (!options->saga.empty())
-      for (const auto& event : archive.saga(options->saga)) take(event);
+      for (const auto& event :
+           archive.saga(newest_saga(options->saga, cases::SagaFinder({.archive = options->file}).find(options->saga))))
+        take(event);
     else if (!options->stream.empty())
       for (const auto& event : archive.stream(StreamName::parse(options->stream))) take(event);
     else

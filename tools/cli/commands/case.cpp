@@ -1,6 +1,7 @@
 #include "cli/commands/case_options.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "recordings/casefile/case_file.hpp"
 #include "recordings/cases/collect.hpp"
@@ -66,7 +67,8 @@ int export_all(const CaseExportOptions& options, const checker::Contracts& contr
 }
 
 int export_one(const CaseExportOptions& options, const checker::Contracts& contracts) {
-  auto one = cases::collect(options.source, options.saga);
+  cases::SagaFinder finder(options.source);
+  auto one = cases::collect(finder, resolve_saga(finder, options.saga));
   if (one.event().empty()) {
     std::cerr << "quadrille: no event of saga " << options.saga << " in " << options.source.text()
               << "; is the id complete, and has the source kept it?\n";
@@ -103,7 +105,7 @@ void add_export_case(CLI::App& cases, int& exit_code) {
       "A participant's database holds the events that it recorded, but not those that it consumed. To rerun\n"
       "a saga, export it from NATS or NDJSON.");
   add_source(*command, options->source);
-  auto* saga = command->add_option("--saga", options->saga, "Id of the saga");
+  auto* saga = command->add_option("--saga", options->saga, saga_reference_help);
   auto* all = command->add_flag("--all", options->all, "Export all sagas of the source to one file")->excludes(saga);
   command
       ->add_option(
@@ -111,7 +113,8 @@ void add_export_case(CLI::App& cases, int& exit_code) {
           "Folders of .proto files, a descriptor set or nats://HOST; default: the contracts deployed at --nats-url")
       ->envname("QUADRILLE_CONTRACTS");
   add_window(*command, options->began, "With --all: only sagas started");
-  command->add_flag("--with-personal-data", options->with_personal_data, "Do not pseudonymize direct personal data");
+  command->add_flag("--with-personal-data", options->with_personal_data,
+                    "Keep direct personal data, commands, SQL values and the answers of outside calls");
   command->add_option("-o,--output", options->output, "File to write; default: <saga>.case");
   command->callback([=, &exit_code] {
     if (saga->empty() == all->empty()) throw CLI::ValidationError("case export", "needs --saga ID or --all");

@@ -84,6 +84,8 @@ class Batches {
   std::vector<Case> waiting_;
 };
 
+constexpr const char* strict_help = "Exit with 2 if the recording is not sufficient to compare every effect";
+
 int exit_code_of(const casefile::v1::Report& report) {
   return !report.could_not().empty() ? 2 : casefile::has_findings(report) ? 1 : 0;
 }
@@ -123,6 +125,7 @@ void add_run(CLI::App& cases, int& exit_code) {
     FuzzArguments fuzz;
     std::vector<std::filesystem::path> files;
     std::string store = "memory";
+    bool strict = false;
     std::filesystem::path migrations = migrate::default_folder();
     std::string format = "text";
   };
@@ -131,13 +134,14 @@ void add_run(CLI::App& cases, int& exit_code) {
       "run",
       "Rerun a recorded saga through a participant's current program.\n\n"
       "Reports each step as identical, different (field by field), newly failing, or requesting unrecorded\n"
-      "data. Time, order and holds come from the recording, and no external calls are made. --store\n"
+      "data. Holds, timers, SQL and outside calls are compared with the recording and answered from it. --store\n"
       "postgres starts a server and also executes writes to the steps' own tables.\n\n"
       "  quadrille case run double.case --participant payment=build/dev/bin/shop-payment\n"
       "  quadrille case run double.case --participant payment=bin/shop-payment --fuzz 1000\n\n"
       "Exit code: 0 identical, 1 different, 2 the case could not be run.");
   command->add_option("files", options->files, "Case files")->required()->check(CLI::ExistingFile);
   options->program.add_to(*command);
+  command->add_flag("--strict", options->strict, strict_help);
   command->add_option("--store", options->store, "Store to run on: memory or postgres")
       ->check(CLI::IsMember({"memory", "postgres"}))
       ->capture_default_str();
@@ -169,6 +173,7 @@ void add_run(CLI::App& cases, int& exit_code) {
         std::cout << (options->format == "json" ? casefile::to_json(report) + "\n"
                                                 : terminal::printable_lines(casefile::as_text(report)));
         exit_code = std::max(exit_code, exit_code_of(report));
+        if (options->strict && !casefile::is_fully_checked(report)) exit_code = 2;
       }
       for (std::size_t i = 0; i < reports.size(); ++i)
         if (const auto why = cases::why_incomplete(all.at(i), reports[i]); !why.empty()) {
@@ -252,6 +257,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
     archive::Window began;
     std::string format = "text";
     std::size_t show = 3;
+    bool strict = false;
   };
   auto options = std::make_shared<Options>();
   auto* command = cases.add_subcommand(
@@ -267,6 +273,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
   add_source(*command, options->source);
   add_window(*command, options->began, "Only sagas started");
   options->program.add_to(*command);
+  command->add_flag("--strict", options->strict, strict_help);
   command->add_option("--show", options->show, "Number of changed sagas to show in full")->capture_default_str();
   command->add_option("--format", options->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}))
@@ -302,6 +309,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
                                  ", so nothing was compared");
       std::cout << (options->format == "json" ? tally.as_json() : terminal::printable_lines(tally.as_text()));
       exit_code = std::max(exit_code, tally.is_partial() ? 2 : tally.has_findings() ? 1 : 0);
+      if (options->strict && !tally.is_fully_checked()) exit_code = 2;
     }
   });
 }

@@ -1,5 +1,6 @@
 #include "checker/check.hpp"
 
+#include "checker/asyncapi/design.hpp"
 #include "checker/evolution/evolution.hpp"
 #include "checker/metrics.hpp"
 #include "checker/policy.hpp"
@@ -74,8 +75,8 @@ void look_at_servers(const CheckOptions& options, const contract::Model& model,
   }
 }
 
-std::vector<checker::Finding> judge(const CheckOptions& options, const contract::Reading& reading) {
-  auto findings = checker::check(reading);
+std::vector<checker::Finding> judge(const CheckOptions& options, const contract::Reading& reading,
+                                    std::vector<checker::Finding> findings) {
   const auto& model = reading.model;
   for (const auto& old : options.contracts.load_older()) {
     auto mixed = evolution::merge(model, old.reading().model);
@@ -134,8 +135,12 @@ std::string report(const CheckOptions& options, const contract::Model& model,
 }
 
 int run(const CheckOptions& options) {
-  const auto reading = options.contracts.load().reading();
-  const auto findings = judge(options, reading);
+  const auto design = asyncapi::read_design(options.contracts.paths);
+  if (design && !options.server.empty())
+    throw std::runtime_error("--server needs Protobuf contracts; omit it for AsyncAPI documents");
+  const auto reading = design ? contract::Reading{design->model, {}} : options.contracts.load().reading();
+  const auto findings =
+      judge(options, reading, design ? asyncapi::check_design(checker::Graph(reading.model)) : checker::check(reading));
   auto inputs = options.contracts.paths;
   inputs.push_back(options.policy);
   if (!options.write_baseline.empty()) {
@@ -169,6 +174,7 @@ void add_check(CLI::App& app, int& exit_code) {
       "compensations after the pivot, failures in steps that must not fail, unbounded cycles and competing\n"
       "decisions.\n\n"
       "  quadrille check contracts/shop\n"
+      "  quadrille check orders.yaml billing.json                  AsyncAPI 2 or 3: wiring and cycles\n"
       "  quadrille check contracts/shop --format sarif -o findings.sarif\n"
       "  quadrille check nats://127.0.0.1:4222                     all deployed versions\n"
       "  quadrille check contracts/shop --server nats://127.0.0.1:4222 --database-url 'host=... dbname=payment'\n"

@@ -1,8 +1,10 @@
+#include "checker/asyncapi/design.hpp"
 #include "checker/check.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/output_format.hpp"
 #include "diagrams/graph/drawing.hpp"
+#include "diagrams/graph/paths.hpp"
 #include "diagrams/graph/scenario.hpp"
 #include "diagrams/report/report.hpp"
 #include "support/terminal/table.hpp"
@@ -22,6 +24,13 @@ struct GraphOptions {
   std::string scenario;
   std::string format = "text";
   std::filesystem::path output;
+  graph::Presentation presentation;
+};
+
+/// The parts that differ between Protobuf contracts and AsyncAPI documents.
+struct GraphInput {
+  std::function<std::vector<checker::Finding>(const checker::Graph&)> check;
+  std::map<std::string, std::string> comments;
 };
 
 const checker::SagaView& choose_saga(const std::vector<checker::SagaView>& sagas, const std::string& view) {
@@ -31,7 +40,8 @@ const checker::SagaView& choose_saga(const std::vector<checker::SagaView>& sagas
     names += " saga:" + saga.name;
   }
   if (view == "saga" && sagas.empty())
-    throw std::runtime_error("no saga is declared: no event has a role START. --view services draws who hears whom");
+    throw std::runtime_error(
+        "no saga is declared: no event has a role START. --view services draws the events between services");
   if (view == "saga")
     throw std::runtime_error(std::to_string(sagas.size()) + " sagas are declared; add --view with one of" + names);
   throw std::runtime_error("--view " + view + ": choose one of" + names + " services event:TYPE finding:ID");
@@ -59,9 +69,8 @@ graph::Drawing draw_around(const checker::Graph& graph, std::string what) {
   throw std::runtime_error("--view event:" + what + ": no contract declares such an event");
 }
 
-graph::Drawing draw_one_finding(const checker::Graph& graph, const std::vector<checker::SagaView>& sagas,
+graph::Drawing draw_one_finding(const checker::Graph& graph, std::vector<checker::Finding> findings,
                                 const std::string& id) {
-  auto findings = checker::check(graph, sagas);
   std::erase_if(findings, [&](const checker::Finding& finding) {
     return finding.code != id && (id.size() < 6 || !checker::fingerprint(finding).starts_with(id));
   });
@@ -82,10 +91,10 @@ graph::Drawing draw_one_finding(const checker::Graph& graph, const std::vector<c
 }
 
 graph::Drawing draw(const GraphOptions& options, const checker::Graph& graph,
-                    const std::vector<checker::SagaView>& sagas) {
+                    const std::vector<checker::SagaView>& sagas, const GraphInput& source) {
   if (options.view == "services") return graph::draw_services(graph);
   if (options.view.starts_with("event:")) return draw_around(graph, options.view.substr(6));
-  if (options.view.starts_with("finding:")) return draw_one_finding(graph, sagas, options.view.substr(8));
+  if (options.view.starts_with("finding:")) return draw_one_finding(graph, source.check(graph), options.view.substr(8));
   return graph::draw_saga(graph, choose_saga(sagas, options.view));
 }
 
@@ -109,15 +118,24 @@ std::string tell_scenarios(const GraphOptions& options, const checker::Graph& gr
 }
 
 /// Whatever the view: the report has them all.
-std::string everything(const checker::Graph& graph, const std::vector<checker::SagaView>& sagas) {
-  report::Report input{graph, {}, checker::check(graph, sagas)};
+std::string everything(const checker::Graph& graph, const std::vector<checker::SagaView>& sagas,
+                       const GraphInput& source) {
+  report::Report input{graph, {}, source.check(graph), source.comments};
   for (const auto& saga : sagas) input.sagas.push_back({saga, graph::scenarios(graph, saga)});
   return report::as_html(input);
 }
 
-std::string picture(const GraphOptions& options, const checker::Graph& graph) {
+std::string connections_text(const graph::Drawing& drawing) {
+  std::vector<std::vector<std::string>> rows{{"FROM", "TO", "EVENT"}};
+  for (const auto& edge : drawing.edges)
+    for (const auto& event : edge.labels) rows.push_back({edge.from, edge.to, event});
+  return terminal::table(rows);
+}
+
+std::string picture(const GraphOptions& options, const checker::Graph& graph, const GraphInput& source) {
   const auto sagas = checker::sagas(graph);
-  if (options.format == "html") return everything(graph, sagas);
+  if (options.format == "html") return everything(graph, sagas, source);
+  if (options.format == "text" && options.view == "services") return connections_text(graph::draw_services(graph));
   if (options.format == "text" || options.format == "sequence" || options.format == "plantuml") {
     if (!options.view.starts_with("saga"))
       throw std::runtime_error("--format " + options.format +
@@ -125,7 +143,7 @@ std::string picture(const GraphOptions& options, const checker::Graph& graph) {
     const auto& saga = choose_saga(sagas, options.view);
     return options.format == "text" ? graph::as_outline(graph, saga) : tell_scenarios(options, graph, saga);
   }
-  const auto drawing = draw(options, graph, sagas);
+  const auto drawing = graph::present(draw(options, graph, sagas, source), options.presentation);
   if (options.format == "dot") return graph::as_dot(drawing);
   if (options.format == "graphml") return graph::as_graphml(drawing);
   return options.format == "mermaid" ? graph::as_mermaid(drawing) : graph::as_svg(drawing);
@@ -140,24 +158,40 @@ void warn_of_absent_participants(const checker::Graph& graph) {
     names += (names.empty() ? "" : ", ") + graph.event(node).short_name;
   }
   for (const auto& [participant, names] : events)
-    std::cerr << terminal::printable("warning: nobody in these contracts says " + names + "; add the folder of " +
-                                     participant)
+    std::cerr << terminal::printable("warning: no participant in these contracts emits " + names +
+                                     "; add the folder of " + participant)
               << "\n";
 }
 
-int run(const GraphOptions& options) {
+void write_picture(const GraphOptions& options, const contract::Model& model, const GraphInput& source) {
+  const checker::Graph graph(model);
+  warn_of_absent_participants(graph);
+  const auto drawn = picture(options, graph, source);
+  // Names in the contracts must not control the terminal.
+  write_output(options.output, options.format == "html" ? drawn : terminal::printable_lines(drawn),
+               options.contracts.paths);
+}
+
+int run(GraphOptions options) {
+  const auto& shown = options.presentation;
+  if (shown.swimlanes && options.format != "svg") throw std::runtime_error("--swimlanes needs --format svg");
+  if ((shown.hide_failures || shown.hide_timeouts) &&
+      !std::set<std::string>{"svg", "dot", "mermaid", "graphml"}.contains(options.format))
+    throw std::runtime_error("--hide-failures and --hide-timeouts need --format svg, dot, mermaid or graphml");
   if (const auto extension = lower_case(options.output.extension().string());
       extension == ".png" || extension == ".pdf" || extension == ".jpg")
     throw std::runtime_error("-o: " + extension +
                              " is not supported; write .svg, or write .dot and convert it with Graphviz");
+  if (const auto design = asyncapi::read_design(options.contracts.paths)) {
+    if (options.view == "saga") options.view = "services";
+    write_picture(options, design->model, {asyncapi::check_design, design->comments});
+    return 0;
+  }
   const auto contracts = options.contracts.load();
   if (report_faults(contracts)) return 1;
-  const checker::Graph graph(contracts.reading().model);
-  warn_of_absent_participants(graph);
-  const auto drawn = picture(options, graph);
-  // Whatever the contracts call something must not steer the terminal that shows it. Pages are for browsers.
-  const auto written = options.format == "html" ? drawn : terminal::printable_lines(drawn);
-  write_output(options.output, written, options.contracts.paths);
+  const auto& model = contracts.reading().model;
+  const auto check = [](const checker::Graph& graph) { return checker::check(graph, checker::sagas(graph)); };
+  write_picture(options, model, {check, report::event_comments(model, contracts.pool())});
   return 0;
 }
 
@@ -168,7 +202,8 @@ void add_graph(CLI::App& app, int& exit_code) {
   auto* command = app.add_subcommand(
       "graph",
       "Draw the flow that the contracts declare.\n\n"
-      "The output is deterministic.\n\n"
+      "Also reads AsyncAPI 2 and 3 documents, one per service. SVG and HTML need Graphviz.\n\n"
+      "  quadrille graph orders.yaml billing.json -o services.svg\n"
       "  quadrille graph contracts/shop                                   a saga for the terminal\n"
       "  quadrille graph contracts/shop --format svg -o checkout.svg\n"
       "  quadrille graph contracts/shop --format html -o report.html      an interactive report\n"
@@ -183,6 +218,9 @@ void add_graph(CLI::App& app, int& exit_code) {
                    "services, saga (if there is only one), saga:NAME, event:TYPE[:DEPTH] or finding:ID; ID is a rule "
                    "code, or the prefix of a fingerprint from check --format json")
       ->capture_default_str();
+  command->add_flag("--swimlanes", options->presentation.swimlanes, "Give each participant a column (svg)");
+  command->add_flag("--hide-failures", options->presentation.hide_failures, "Leave out failure paths");
+  command->add_flag("--hide-timeouts", options->presentation.hide_timeouts, "Leave out timeout paths");
   command->add_option("--scenario", options->scenario, "One scenario by name; default: all (sequence and plantuml)");
   command
       ->add_option("--format", options->format,

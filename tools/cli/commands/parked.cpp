@@ -2,6 +2,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/nats_arguments.hpp"
 #include "cli/commands/person.hpp"
+#include "cli/commands/saga_reference.hpp"
 #include "core/reason.hpp"
 #include "core/strict_json.hpp"
 #include "core/text_file.hpp"
@@ -131,7 +132,11 @@ int list(const ParkedOptions& options) {
   auto& which = *asked.mutable_list_stuck();
   which.set_reason(options.reason);
   which.set_reason_class(reason_class(options.reason_class));
-  which.set_saga_id(options.saga);
+  if (!options.saga.empty()) {
+    traffic::Source source{.database_url = options.database_url};
+    if (!source.is_set()) source.nats = options.nats.settings();
+    which.set_saga_id(newest_saga(options.saga, cases::SagaFinder(source).find_indexed(options.saga)));
+  }
   which.set_limit(1'000);
   return terminal::show(options.watch, [&] { return look(options, asked); });
 }
@@ -253,7 +258,7 @@ void add_parked(CLI::App& app, int& exit_code) {
       ->check(CLI::IsMember({"table", "json"}));
   listing->add_flag("--watch", options->watch, "Refresh every two seconds until interrupted");
   add_filter(*listing, *options);
-  listing->add_option("--saga", options->saga, "Only messages of this saga");
+  listing->add_option("--saga", options->saga, "Only messages of the saga with this business key, saga id or event id");
   auto* showing = add(*parked, options, exit_code, "show", "Show one message in full, as JSON", show);
   showing->add_option("--message", options->message, "Message id")->required();
   showing

@@ -2,6 +2,7 @@
 #include "cli/commands/case_options.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "core/time_text.hpp"
 #include "jetstream/stream_follower.hpp"
@@ -65,25 +66,6 @@ std::vector<Event> read_case(const ReplayOptions& options, std::optional<checker
   return events;
 }
 
-/// Every event of the source that `wanted` picks.
-std::vector<Event> read_events(const ReplayOptions& options, const std::function<bool(const Event&)>& wanted) {
-  std::vector<Event> events;
-  traffic::read(options.source, [&](const Event& event) {
-    if (wanted(event)) events.push_back(event);
-  });
-  return events;
-}
-
-std::vector<Event> read_saga(const ReplayOptions& options) {
-  if (!options.source.archive.empty()) return archive::Archive(options.source.archive).saga(options.saga);
-  return read_events(options, [&](const Event& event) { return event.saga_id == options.saga; });
-}
-
-std::vector<Event> read_stream(const ReplayOptions& options, const StreamName& name) {
-  if (!options.source.archive.empty()) return archive::Archive(options.source.archive).stream(name);
-  return read_events(options, [&](const Event& event) { return event.stream == name; });
-}
-
 void keep_as_of(const std::string& time, std::vector<Event>& events) {
   if (time.empty()) return;
   const auto until = from_rfc3339(time);
@@ -140,17 +122,19 @@ std::optional<checker::Contracts> find_contracts(const ReplayOptions& options) {
     return contracts_for(options.contracts, options.source);
   } catch (const std::exception& error) {
     if (options.step || !options.contracts.empty()) throw;
-    std::cerr << "quadrille: told without what the events hold: " << error.what() << "\n";
+    std::cerr << "quadrille: showing events without their payloads: " << error.what() << "\n";
     return std::nullopt;
   }
 }
 
-int replay_saga(const ReplayOptions& options) {
+int replay_saga(ReplayOptions options) {
   std::optional<checker::Contracts> contracts;
   std::vector<Event> events;
   if (options.case_file.empty()) {
     contracts = find_contracts(options);
-    events = read_saga(options);
+    cases::SagaFinder finder(options.source);
+    options.saga = resolve_saga(finder, options.saga);
+    events = finder.saga(options.saga);
   } else {
     if (!options.contracts.empty()) contracts = contracts_for(options.contracts, {});
     events = read_case(options, contracts);
@@ -173,9 +157,11 @@ int follow_saga(const ReplayOptions& options) {
   const auto contracts = find_contracts(options);
   if (!contracts) std::cerr << "quadrille: so it is not known which event ends the saga; stop with Ctrl-C\n";
   replay::Story story;
+  auto saga = newest_saga(options.saga, cases::SagaFinder(options.source).find_indexed(options.saga));
   if (options.format != "json") std::cout << replay::line_heading() << std::endl;
   follow_events(options.source, [&](const Event& event) {
-    if (event.saga_id != options.saga || story.has(event.id)) return true;
+    if (event.stream.key == saga) saga = event.saga_id;  // it had not started yet
+    if (event.saga_id != saga || story.has(event.id)) return true;
     const auto entry = story.add(event);
     if (options.format == "json")
       std::cout << replay::as_json({entry}).front().dump() << std::endl;
@@ -190,9 +176,9 @@ int follow_saga(const ReplayOptions& options) {
 int replay_stream(const ReplayOptions& options) {
   const auto name = StreamName::parse(options.stream);
   if (options.step || options.format == "mermaid" || options.format == "html")
-    throw std::runtime_error("--stream is told as text or json; --step, mermaid and html tell a saga");
+    throw std::runtime_error("--stream supports text and json; --step, mermaid and html need a saga");
   const auto contracts = contracts_for(options.contracts, options.source);
-  auto events = read_stream(options, name);
+  auto events = cases::SagaFinder(options.source).stream(name);
   keep_as_of(options.as_of, events);
   if (events.empty()) {
     std::cerr << "quadrille: no event of stream " << options.stream << " at " << options.source.text()
@@ -225,9 +211,7 @@ void add_replay(CLI::App& app, int& exit_code) {
       "  quadrille replay --saga 7f3c... --follow\n\n"
       "The default source is QUADRILLE_NATS_URL, or else nats://127.0.0.1:4222. --step reads commands from\n"
       "the terminal or from a script on standard input; `help` lists them.");
-  auto* saga = command->add_option(
-      "--saga", options->saga,
-      "Saga id, as found in every log line and in the response to the request that started the saga");
+  auto* saga = command->add_option("--saga", options->saga, saga_reference_help);
   auto* id = command->add_option("id", options->saga, "The same as --saga")->excludes(saga);
   command->add_option("--stream", options->stream, "Name of a stream, <aggregate>-<key>")->excludes(saga)->excludes(id);
   command->add_option("--case", options->case_file, "Read the saga from this case file instead of --nats-url")

@@ -1,5 +1,6 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/person.hpp"
+#include "cli/commands/saga_reference.hpp"
 #include "core/time_text.hpp"
 #include "operations/saga/act.hpp"
 #include "operations/saga/show.hpp"
@@ -30,6 +31,14 @@ saga::TrackerClient client_of(const SagaOptions& options) {
   return {options.tracker, saga::read_token_file(options.token_file), options.tls_ca};
 }
 
+std::vector<std::string> matching_sagas(const saga::TrackerClient& client, const std::string& id) {
+  try {
+    return client.get("/api/find", {{"id", id}}).at("saga_ids").get<std::vector<std::string>>();
+  } catch (const saga::NotThere&) {
+    return {};  // a tracker of release 0.1.0
+  }
+}
+
 int list(const SagaOptions& options) {
   const auto client = client_of(options);
   auto query = options.query;
@@ -44,10 +53,11 @@ int list(const SagaOptions& options) {
 
 int show_one(const SagaOptions& options) {
   const auto client = client_of(options);
+  const auto id = newest_saga(options.id, matching_sagas(client, options.id));
   const saga::TrackerClient::Query query =
       options.personal ? saga::TrackerClient::Query{{"personal", "1"}} : saga::TrackerClient::Query{};
   return terminal::show(options.watch, [&]() -> terminal::Look {
-    const auto told = client.get("/api/sagas/" + saga::TrackerClient::segment(options.id), query);
+    const auto told = client.get("/api/sagas/" + saga::TrackerClient::segment(id), query);
     return {terminal::as_table(options.format) ? saga::saga_text(told, SystemClock().now())
                                                : terminal::printable_json(told.dump(2)) + "\n"};
   });
@@ -55,7 +65,11 @@ int show_one(const SagaOptions& options) {
 
 int act(const SagaOptions& options) {
   const auto client = client_of(options);
-  for (const auto& line : saga::act(client, options.id, options.act)) std::cout << line << "\n";
+  const auto matches = matching_sagas(client, options.id);
+  if (matches.size() > 1)
+    throw std::runtime_error("several sagas match " + options.id + ", such as " + matches[0] + " and " + matches[1] +
+                             "; pass a saga id");
+  for (const auto& line : saga::act(client, newest_saga(options.id, matches), options.act)) std::cout << line << "\n";
   return 0;
 }
 
@@ -105,6 +119,8 @@ void add_list(CLI::App& saga, const std::shared_ptr<SagaOptions>& options, int& 
              "Only STUCK sagas with this error class: technical, business, contract, configuration, overload");
   add_filter(*command, *options, "--error", "error", "Only STUCK sagas whose error contains this text");
   add_filter(*command, *options, "--older-than", "older_than", "Minimum age: 30s, 15m, 2h");
+  add_filter(*command, *options, "--from", "from", "Only sagas started at or after this time, RFC 3339");
+  add_filter(*command, *options, "--to", "to", "Only sagas started before this time");
   add_filter(*command, *options, "--limit", "limit", "Maximum number of rows, up to 1000; default 50");
   add_filter(*command, *options, "--after", "after", "Continue from the previous page's cursor");
   command->add_flag("--newest", options->newest, "List the newest first");
@@ -116,7 +132,7 @@ void add_show(CLI::App& saga, const std::shared_ptr<SagaOptions>& options, int& 
   auto* command = saga.add_subcommand(
       "show", "Show a saga's status and its cause, outstanding steps, available actions and history.");
   add_common(*command, *options);
-  command->add_option("ID", options->id, "Saga id")->required();
+  command->add_option("ID", options->id, saga_reference_help)->required();
   command->add_flag("--personal", options->personal, "Show personal data in payloads; needs --token-file");
   command->add_flag("--watch", options->watch, "Refresh every two seconds until interrupted");
   command->callback([options, &exit_code] { exit_code = show_one(*options); });
@@ -126,11 +142,12 @@ void add_act(CLI::App& saga, const std::shared_ptr<SagaOptions>& options, int& e
              const std::string& help) {
   auto* command = saga.add_subcommand(name, help);
   add_common(*command, *options);
-  command->add_option("ID", options->id, "Saga id")->required();
+  command->add_option("ID", options->id, saga_reference_help)->required();
   command->add_option("--why", options->act.why, "Reason for the audit trail and the saga's history")->required();
   command
       ->add_option("--who", options->act.who,
-                   "Operator name for the audit trail and the saga's history; default: the login name")
+                   "Operator name for the audit trail and the saga's history; default: the login name. Ignored with a "
+                   "named token")
       ->envname("QUADRILLE_WHO");
   if (name == "resolve")
     command->add_option("--as", options->act.outcome, "Outcome reached outside the system: COMPLETED or CANCELLED")

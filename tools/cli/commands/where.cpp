@@ -1,5 +1,6 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/nats_arguments.hpp"
+#include "cli/commands/saga_reference.hpp"
 #include "operations/admin/trace.hpp"
 #include "support/terminal/table.hpp"
 
@@ -18,13 +19,16 @@ struct WhereOptions {
 int run(const WhereOptions& options) {
   const auto settings = options.nats.settings();
   const auto broker = jetstream::connect(settings);
-  const auto trace = admin::trace(*broker, settings, admin::members(settings), options.id);
+  const auto members = admin::members(settings);
+  const auto trace = admin::trace(*broker, settings, members, options.id, [&] {
+    return newest_saga(options.id, cases::SagaFinder({.nats = settings}).find_indexed(options.id));
+  });
   if (options.format == "json")
     std::cout << terminal::printable_json(admin::as_json(trace).dump(2)) << "\n";
   else
     std::cout << admin::as_text(trace, SystemClock().now());
   if (trace.found()) return 0;
-  std::cerr << "quadrille: nobody who answers knows " << options.id
+  std::cerr << "quadrille: no responding participant knows " << options.id
             << ", and of a saga nothing waits and no timer is armed; is the id complete? `quadrille replay --saga` "
                "tells what happened\n";
   return 1;
@@ -42,7 +46,7 @@ void add_where(CLI::App& app, int& exit_code) {
       "messages and armed timers.\n\n"
       "  quadrille where 7f3c...\n\n"
       "Exit code: 0 found, 1 not found, 2 the request failed.");
-  command->add_option("id", options->id, "Id of an event or of a saga")->required();
+  command->add_option("id", options->id, saga_reference_help)->required();
   options->nats.add_to(*command);
   command->add_option("--format", options->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}))

@@ -1,0 +1,133 @@
+#include "cli/commands/case_options.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/commands/saga_reference.hpp"
+#include "cli/commands/source_arguments.hpp"
+#include "core/trace_context.hpp"
+#include "quadrille/v1/supervision_events.pb.h"
+#include "recordings/casefile/case_events.hpp"
+#include "recordings/casefile/report_text.hpp"
+#include "recordings/cases/collect.hpp"
+#include "recordings/cases/debugger.hpp"
+#include "recordings/cases/program.hpp"
+#include "recordings/cases/tally.hpp"
+#include "recordings/replay/timeline.hpp"
+#include "support/terminal/table.hpp"
+
+#include <iostream>
+
+namespace quadrille::tool {
+namespace {
+
+struct DebugOptions {
+  traffic::Source source;
+  std::string id;
+  std::string case_file;
+  std::string program;
+  std::string step;
+  bool gdb = false;
+};
+
+casefile::v1::Case case_to_debug(DebugOptions options) {
+  if (options.case_file.empty()) {
+    if (!find_source(options.source)) options.source.nats.url = "nats://127.0.0.1:4222";
+    cases::SagaFinder finder(options.source);
+    return cases::collect(finder, resolve_saga(finder, options.id));
+  }
+  casefile::v1::Case found;
+  for_each_case(options.case_file, [&](const casefile::v1::Case& one) {
+    for (const auto& event : one.event())
+      if (event.saga_id() == one.header().saga_id() &&
+          (event.saga_id() == options.id || event.id() == options.id || event.key() == options.id))
+        found = one;
+  });
+  return found;
+}
+
+/// Errors and operator actions. Step records also know the errors of steps that are still being retried.
+std::string incidents_text(const casefile::v1::Case& one) {
+  std::map<std::string, std::string> errors;
+  std::string actions;
+  for (const auto& record : one.header().step_record())
+    if (!record.error().empty()) errors[record.participant() + "." + record.step()] = record.error();
+  for (const auto& event : one.event()) {
+    if (v1::StepStuck stuck; event.type() == stuck.GetTypeName() && stuck.ParseFromString(event.payload()))
+      errors[stuck.participant() + "." + stuck.step()] = stuck.last_error();
+    if (v1::ActTaken action; event.type() == action.GetTypeName() && action.ParseFromString(event.payload()))
+      actions += "action by " + action.who() + ": " + action.act() + " (" + action.why() + ")\n";
+  }
+  std::string text;
+  for (const auto& [step, error] : errors)
+    text.append("error in ").append(step).append(": ").append(error).append("\n");
+  return (text.empty() ? "no error was recorded\n" : text) + actions;
+}
+
+void print_history(const casefile::v1::Case& one) {
+  auto events = casefile::events_of(one);
+  std::erase_if(events, [&](const Event& event) { return event.saga_id != one.header().saga_id(); });
+  const auto trace = trace_id(events.at(0).traceparent);
+  std::cout << terminal::printable_lines("saga " + one.header().saga_id() + (trace.empty() ? "" : ", trace " + trace) +
+                                         "\n" + replay::as_text(replay::timeline(events)) + "\n" + incidents_text(one))
+            << std::flush;
+}
+
+bool needs_attention(const casefile::v1::Run& step) {
+  return !step.error().empty() || step.verdict() == casefile::v1::DIFFERENT;
+}
+
+int rerun_for_debugging(const DebugOptions& options, const casefile::v1::Case& one) {
+  casefile::v1::Report report;
+  try {
+    report = cases::run({.path = options.program}, {one}).front();
+  } catch (const std::runtime_error& error) {
+    if (!options.gdb) throw;
+    std::cerr << terminal::printable(error.what()) << "\n";
+    cases::exec_gdb(options.program, one, nullptr);  // gdb stops at the crash
+  }
+  report.clear_standing();  // payloads may hold personal data
+  std::cout << "\n" << terminal::printable_lines(casefile::as_text(report)) << std::flush;
+  if (!report.could_not().empty()) return 2;
+  if (report.run().empty())
+    throw std::runtime_error(report.participant() + " has no step in this saga; pass another --program");
+  if (const auto why = cases::why_incomplete(one, report); !why.empty()) throw std::runtime_error(why);
+  if (!options.gdb) return casefile::has_findings(report) || std::ranges::any_of(report.run(), needs_attention) ? 1 : 0;
+  std::string steps;
+  for (const auto& step : report.run()) {
+    if (options.step.empty() ? needs_attention(step) : step.step() == options.step)
+      cases::exec_gdb(options.program, one, &step);
+    steps += " " + step.step();
+  }
+  throw std::runtime_error((options.step.empty() ? "no step fails or differs" : options.step + " did not run") +
+                           "; choose where to stop with --step, one of:" + steps);
+}
+
+}  // namespace
+
+void add_debug(CLI::App& app, int& exit_code) {
+  auto options = std::make_shared<DebugOptions>();
+  auto* command = app.add_subcommand(
+      "debug",
+      "Find a saga, show its timeline and errors, and rerun it.\n\n"
+      "The rerun answers holds, SQL and outside calls from the recording, and changes nothing.\n\n"
+      "  quadrille debug order-42\n"
+      "  quadrille debug order-42 --program build/dev/bin/shop-payment\n"
+      "  quadrille debug order-42 --program build/dev/bin/shop-payment --gdb\n\n"
+      "Exit code: 0 no step fails or differs in the rerun, 1 one does, 2 the saga was not found or not run.");
+  command->add_option("id", options->id, saga_reference_help)->required();
+  auto* program = command->add_option("--program", options->program, "Participant program to rerun the saga with")
+                      ->type_name("PATH");
+  auto* gdb =
+      command->add_flag("--gdb", options->gdb, "Stop in gdb at the first step that fails or differs")->needs(program);
+  command->add_option("--step", options->step, "Stop at this step instead, such as Authorize")->needs(gdb);
+  command->add_option("--case", options->case_file, "Read the saga from this case file")->check(CLI::ExistingFile);
+  add_source(*command, options->source);
+  command->callback([options, &exit_code] {
+    const auto one = case_to_debug(*options);
+    if (one.event().empty())
+      throw std::runtime_error("no saga has the business key, saga id or event id '" + options->id +
+                               "'; check the id and the event source");
+    print_history(one);
+    if (!options->program.empty()) exit_code = rerun_for_debugging(*options, one);
+  });
+}
+
+}  // namespace quadrille::tool
