@@ -6,6 +6,7 @@
 #include "postgres/replication/tailing_source.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/config/settings.hpp"
+#include "runtime/config/tracing.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
 #include "runtime/service/store_clock.hpp"
@@ -57,6 +58,7 @@ postgres::PostgresSettings store_settings(const runtime::Settings& settings, con
   store.connect_timeout = settings.start_timeout;
   store.pooling = settings.database_pooling;
   store.frozen_timeout = settings.lease_time;
+  store.step_record_retention = settings.step_record_retention;
   store.pooler_detected = [&log, logged = std::make_shared<std::once_flag>()](const std::string& text) {
     std::call_once(*logged, [&] { log.info(text); });
   };
@@ -85,6 +87,7 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
   const runtime::Part part(participant, settings.timeouts);
   log.info("starting with contract " + part.fingerprint().substr(0, 12) + ", " + printable(settings));
   telemetry::Instruments instruments(part.name());
+  instruments.spans = runtime::make_span_exporter(settings, part.name(), log);
   auto connecting = host.connecting();
   const auto database = store_settings(settings, part.name(), log, instruments.metrics);
   const auto store = postgres::connect(database);

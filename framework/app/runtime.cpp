@@ -148,7 +148,7 @@ Runtime::Receipt Runtime::submit(const std::string& step, const google::protobuf
 Runtime::Receipt Runtime::submit(const SqlExecutor& transaction, const std::string& step,
                                  const google::protobuf::Message& command, const std::string& idempotency_key) {
   const auto loops = impl_->use();
-  const auto nested = postgres::nested_in(transaction);
+  const auto nested = postgres::nested_in(transaction, impl_->settings.step_record_retention.count() > 0);
   if (nested->sql("SELECT 1 FROM quadrille.identity WHERE participant = $1", std::vector{impl_->name}).empty())
     throw Error(Disposition::stop, "the transaction is not on the database of participant " + impl_->name +
                                        "; connect to its database-url");

@@ -27,6 +27,8 @@ struct PostgresSettings {
   std::chrono::milliseconds frozen_timeout{60'000};
   /// Receives a message for the log, for every connection that turns out to lead to a pooler.
   std::function<void(const std::string&)> pooler_detected = [](const std::string&) {};
+  /// How long step records are retained. Zero turns recording off.
+  std::chrono::milliseconds step_record_retention = std::chrono::days(7);
 };
 
 /// The Store over one participant's database. Waits for the server up to connect_timeout, then throws Error(stop) that
@@ -35,6 +37,6 @@ struct PostgresSettings {
 
 using Executor = std::function<std::vector<SqlRow>(const std::string& statement, const SqlRow& parameters)>;
 /// A Transaction nested in one that the calling program has begun and will commit.
-[[nodiscard]] std::unique_ptr<Transaction> nested_in(Executor execute);
+[[nodiscard]] std::unique_ptr<Transaction> nested_in(Executor execute, bool records_steps);
 
 }  // namespace quadrille::postgres

@@ -18,12 +18,14 @@ quadrille_library(runtime
     config/settings.cpp
     config/step_limit_text.cpp
     config/settings_file.cpp
+    config/tracing.cpp
     control/acts.cpp
     control/control.cpp
     control/control_messages.cpp
     control/database_probe.cpp
     control/desk.cpp
     control/health_monitor.cpp
+    control/history_query.cpp
     control/questions.cpp
     control/registrar.cpp
     control/vitals.cpp
@@ -49,6 +51,8 @@ quadrille_library(runtime
     service/metered_broker.cpp
     service/service.cpp
     service/store_clock.cpp
+    steps/edited_retry.cpp
+    steps/effect_step.cpp
     steps/event_handler.cpp
     steps/failure.cpp
     steps/hand.cpp
@@ -60,6 +64,8 @@ quadrille_library(runtime
     steps/patience.cpp
     steps/personal_text.cpp
     steps/step_context.cpp
+    steps/step_recorder.cpp
+    steps/step_spans.cpp
     steps/supervision.cpp
     steps/tally.cpp
     steps/unit_of_work.cpp

@@ -15,6 +15,7 @@ struct CommandRequest {
   std::string hash;             ///< of route and command, independent of the JSON spelling
   std::string trace_context;
   bool webhook = false;
+  std::string caller_traceparent = {};
 };
 
 /// For a command that the program itself submits.

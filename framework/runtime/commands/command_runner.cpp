@@ -2,6 +2,7 @@
 
 #include "core/uuid.hpp"
 #include "runtime/commands/command_job.hpp"
+#include "runtime/steps/step_recorder.hpp"
 
 namespace quadrille::runtime {
 
@@ -39,6 +40,7 @@ http::Response CommandRunner::run_in(Transaction& transaction, const PlannedStep
   job->decide(unit);
   unit.adopt(job->state.decision.emplace(unit.take_decision()));
   unit.flush_last();
+  store_step_records(transaction, unit.tally());
   job->record(rows, true);
   transaction.idempotency().put(rows.new_responses, response_retention);
   transaction.commit();

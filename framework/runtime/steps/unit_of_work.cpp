@@ -12,6 +12,7 @@
 #include "runtime/steps/rounds.hpp"
 #include "runtime/steps/step_context.hpp"
 #include "runtime/steps/waits.hpp"
+#include "runtime/steps/step_recorder.hpp"
 #include "telemetry/instruments.hpp"
 
 #include <algorithm>
@@ -176,16 +177,19 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   if (cause.saga_id.empty()) cause.saga_id = new_time_uuid(now_);
   StepResult result{cause.saga_id, {}};
   Join join(step, database_);
-  if (const auto* input = join.arrive(trigger, cause)) {
-    StepContext context(part_, step, database_, cause, now_);
+  const auto* input = join.arrive(trigger, cause);
+  StepContext context(part_, step, database_, cause, now_);
+  StepRecorder recorder(context, part_, step, trigger, cause, event_count(loaded(cause.key)), tally_);
+  if (input != nullptr) {
     const telemetry::Stopwatch watch;
-    const auto outcome = part_.participant().handle(step.index, *input, aggregate, context);
+    const auto outcome = part_.participant().handle(step.index, *input, aggregate, recorder);
     tally_.step_seconds[running_step_].push_back(watch.seconds());
     if (cause.recorded_at) tally_.triggered[running_step_].push_back(*cause.recorded_at);
     result.recorded = conclude(step, *outcome, cause, context);
     if (result.recorded.empty()) ++tally_.steps[{running_step_, "nothing"}];
     join.finish();
   }
+  recorder.finish(result, events_, timers_.armed);
   running_step_.clear();
   return result;
 }
