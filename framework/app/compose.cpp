@@ -1,6 +1,7 @@
 // The one place where ports meet adapters.
 #include "app/compose.hpp"
 
+#include "app/recovery/guard.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "postgres/postgres_store.hpp"
 #include "postgres/replication/tailing_source.hpp"
@@ -21,7 +22,6 @@
 #include <string_view>
 #include <thread>
 #include <unistd.h>
-#include "app/recovery/guard.hpp"
 
 namespace quadrille {
 namespace {

@@ -66,7 +66,8 @@ auto as_fault_of_step(const Work& work) {
 class PostgresTransaction final : public Transaction {
  public:
   PostgresTransaction(Pool& pool, bool records_steps) : session_(pool), history_(session_, records_steps) {}
-  PostgresTransaction(Executor execute, bool records_steps) : session_(std::move(execute)), history_(session_, records_steps) {}
+  PostgresTransaction(Executor execute, bool records_steps)
+      : session_(std::move(execute)), history_(session_, records_steps) {}
   EventLog& events() override { return events_; }
   Outbox& outbox() override { return outbox_; }
   Inbox& inbox() override { return inbox_; }

@@ -55,7 +55,11 @@ struct ScenarioBase::Impl {
     runtime::UnitOfWork unit(part, *transaction, {}, clock.now());
     try {
       unit.run(step, trigger,
-               {.key = key, .saga_id = saga, .id = "22222222-2222-4222-8222-222222222222", .traceparent = trace_context(step), .joined = joined});
+               {.key = key,
+                .saga_id = saga,
+                .id = "22222222-2222-4222-8222-222222222222",
+                .traceparent = trace_context(step),
+                .joined = joined});
     } catch (const NotYet& not_yet) {
       not_yet_said = not_yet.what();
       return;

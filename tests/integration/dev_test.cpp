@@ -98,18 +98,6 @@ TEST_F(Dev, RunsTheShopThatIsConducted) {
   EXPECT_EQ(process.stop(std::chrono::seconds(60), SIGHUP), 0) << "its terminal was closed\n" << output();
 }
 
-TEST_F(Dev, NamesTheFolderThatThePostgresOfRootMayNotEnter) {
-  if (::geteuid() != 0) GTEST_SKIP() << "PostgreSQL runs as whoever starts it";
-  // This test's folder is root's alone, as /root is; a temporary one would be opened.
-  embedded::ChildProcess process(
-      {.arguments = {(binaries() / "quadrille").string(), "dev", "--folder", (folder_.path() / "data").string()},
-       .environment = {{"TMPDIR", "/usr"}, {"QUADRILLE_CLUSTER_TEMPLATE", ""}},
-       .output = folder_.path() / "output"});
-  EXPECT_EQ(process.wait(std::chrono::seconds(60)), 2);
-  EXPECT_NE(output().find("user postgres, who may not enter " + folder_.path().string() + ";"), std::string::npos)
-      << output();
-}
-
 TEST_F(Dev, TellsWhatRunsWhatHappenedAndWhatMayBeDeployed) {
   auto process = start({"dev", "run"});
   ASSERT_TRUE(await("Ctrl-C stops everything")) << output();

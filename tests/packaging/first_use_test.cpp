@@ -67,6 +67,7 @@ TEST_F(FirstUse, DevKeepsItsAddressesInAPrivateHomeAndCommandsUseThem) {
     retry quadrille status
     quadrille replay $saga
     quadrille case export --saga $saga --output one.case
+    quadrille case what-if --participant order=$BIN/webshop-order
     quadrille archive create all.qarc
     quadrille conform $example/contracts
     quadrille deploy $example/contracts

@@ -19,8 +19,9 @@ using nlohmann::json;
 /// Participants of patterns_main.cpp on real servers.
 class PatternSystem : public ::testing::Test {
  protected:
-  void prepare(const std::vector<std::string>& names, bool tracker = false) {
-    quadrille::dev::System::Options options{.folder = folder_.path() / "system"};
+  void prepare(const std::vector<std::string>& names, bool tracker = false,
+               quadrille::dev::System::Options options = {}) {
+    options.folder = folder_.path() / "system";
     for (const auto& name : names) {
       std::filesystem::create_symlink(quadrille::binaries() / "patterns", folder_.path() / name);
       options.services.push_back({name, folder_.path() / name, {{"QUADRILLE_LEASE_TIME", "3s"}}});
@@ -86,7 +87,7 @@ class PatternSystem : public ::testing::Test {
   }
 
   quadrille::jetstream::JetStreamSettings store_login() {
-    return {.url = system_->nats_url("store"), .client_name = "store"};
+    return {.url = system_->nats_url("deployer"), .client_name = "deployer"};
   }
   /// Publishes as the existing JSON service, and first creates its stream.
   void store_publishes(const std::string& type, int order) {

@@ -13,7 +13,7 @@ namespace {
 
 template <class Command>
 quadrille::Edge route(const std::string& step, quadrille::Edge edge = {}) {
-  edge.command<Command>("/" + step, step, [](const Command&) { return std::nullopt; });
+  edge.command<Command>("/" + step, step);
   return edge;
 }
 

@@ -31,6 +31,38 @@ TEST_P(StoreContract, HandsOutDeadlinesThatAreDueOldestFirst) {
   EXPECT_EQ(due[1].due_at, now);
 }
 
+TEST_P(StoreContract, ChangesOnlyTheMatchingTimers) {
+  const auto due_after = [&](const TimerChange& change) {
+    commit([&](Transaction& transaction) { transaction.deadlines().change(std::span(&change, 1)); });
+    return store().begin()->deadlines().take_due(now, 10).size();
+  };
+  commit([&](Transaction& transaction) {
+    transaction.deadlines().arm(std::vector{deadline("A", now), deadline("B", now)});
+  });
+  EXPECT_EQ(due_after({"A", "other", "saga", "", {}}), 2U);
+  EXPECT_EQ(due_after({"A", "key", "other", "", {}}), 2U);
+  EXPECT_EQ(due_after({"A", "key", "saga", "other", {}}), 2U);
+  EXPECT_EQ(due_after({"A", "key", "saga", "race", now + hours(1)}), 1U);
+  EXPECT_EQ(due_after({"B", "key", "", "", {}}), 0U);
+  EXPECT_EQ(store().begin()->deadlines().armed("saga", 10).size(), 1U);
+}
+
+TEST_P(StoreContract, KeepsTheFirstArrivalAndTheFirstCorrelation) {
+  const auto transaction = store().begin();
+  auto& sagas = transaction->sagas();
+  for (const auto* slot : {"b", "a"})
+    for (const auto* trigger : {"first\xff", "second"}) sagas.add_arrival("join", {slot, "saga", "", trigger});
+  EXPECT_EQ(sagas.count_others("join", "a"), 1U);
+  EXPECT_EQ(sagas.arrivals("join").at(0).slot, "a");
+  EXPECT_EQ(sagas.arrivals("join").at(1).trigger, "first\xff");
+  sagas.remove_arrivals("join");
+  EXPECT_TRUE(sagas.arrivals("join").empty());
+  EXPECT_FALSE(sagas.correlated_key("ref", "1"));
+  EXPECT_TRUE(sagas.correlate("ref", "1", "a"));
+  EXPECT_FALSE(sagas.correlate("ref", "1", "b"));
+  EXPECT_EQ(sagas.correlated_key("ref", "1"), "a");
+}
+
 TEST_P(StoreContract, PutsADeadlineOffOnlyWhileItIsArmed) {
   auto armed = deadline("GiveUp", now);
   commit([&](Transaction& transaction) { transaction.deadlines().arm(std::span(&armed, 1)); });

@@ -207,6 +207,15 @@ std::vector<Graph::Node> timers_after(const Graph& graph, Graph::Node step, Grap
   return timers;
 }
 
+bool begins_a_delay(const Graph& graph, Graph::Node event) {
+  return std::ranges::all_of(graph.before(event), [&](Graph::Node step) {
+    const auto goes_on = [&](Graph::Node node) {
+      return !graph.is_step(node) && has_role(graph.event(node), v1::SagaRole::END_DONE);
+    };
+    return !graph.path(timers_after(graph, step, event), goes_on).empty();
+  });
+}
+
 bool has_role(const contract::EventType& event, v1::SagaRole::Role role) { return event.has_role(role); }
 
 bool ends_a_saga(const contract::EventType& event) {

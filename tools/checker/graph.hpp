@@ -117,6 +117,9 @@ struct SagaView {
 /// The timers that run after the step has emitted this event.
 [[nodiscard]] std::vector<Graph::Node> timers_after(const Graph& graph, Graph::Node step, Graph::Node event);
 
+/// A timer carries the saga forward from this event: the event records a delay.
+[[nodiscard]] bool begins_a_delay(const Graph& graph, Graph::Node event);
+
 /// Every saga that has a START event, by name.
 [[nodiscard]] std::vector<SagaView> sagas(const Graph& graph);
 

@@ -61,7 +61,9 @@ void Census::pass(const PassedByKind& events) {
 
 Census::Counts Census::counts() const {
   const std::lock_guard lock(mutex_);
-  return counts_;
+  auto counts = counts_;
+  counts.by_state.erase({"", State::completed});  // commands outside of all sagas
+  return counts;
 }
 
 }  // namespace quadrille::tracker

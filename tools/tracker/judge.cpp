@@ -1,5 +1,6 @@
 // judge(): from a saga's events to where it stands.
 #include "checker/saga_flow.hpp"
+#include "contract/timers.hpp"
 #include "recordings/replay/timeline.hpp"
 #include "recordings/traffic/instances.hpp"
 #include "tracker/standing.hpp"
@@ -79,15 +80,15 @@ class Judgement {
   }
 
   /// Events of a command that begins no declared saga, and that nobody has still to hear of. No end will ever be said.
-  [[nodiscard]] bool is_no_saga(const Standing& standing) const {
-    return view_ == nullptr && waits_.empty() && standing.timers.empty() &&
+  [[nodiscard]] bool is_no_saga() const {
+    return view_ == nullptr && waits_.empty() &&
            std::ranges::all_of(instance_.happened, [](const Happening& one) { return one.event >= 0; });
   }
 
   [[nodiscard]] State state(const Standing& standing) const {
     if (said(v1::SagaRole::END_STUCK)) return State::stuck;
     if (said(v1::SagaRole::END_UNDONE)) return standing.owed().empty() ? State::cancelled : State::compensating;
-    if (instance_.has_ended() || is_no_saga(standing)) return State::completed;
+    if (instance_.has_ended() || is_no_saga()) return State::completed;
     return standing.undoing ? State::compensating : State::running;
   }
 
@@ -123,7 +124,10 @@ class Judgement {
                         {}};
       for (std::size_t j = 0; j < instance_.happened.size(); ++j) {
         if (!proves(instance_.happened[j], undo) || used.contains(j)) continue;
-        used.insert(j);
+        // One compensation may undo all items, or all events, of a fan-out.
+        const bool undoes_all =
+            !graph_.step(done.step).fan_out().empty() || (graph_.is_per_item(done.step) && !graph_.is_per_item(undo));
+        if (!undoes_all) used.insert(j);
         entry.undone_by = event_of(j).id;
         entry.undone_at = instance_.happened[j].recorded_at;
         break;
@@ -163,6 +167,14 @@ class Judgement {
       if (happening.step < 0) continue;
       for (const auto step : graph_.next(happening.step)) {
         if (!graph_.is_step(step) || has_happened(step) || !graph_.step(step).timeout) continue;
+        const auto cancels = [&](const Happening& later) {
+          return later.step >= 0 && later.recorded_at >= happening.recorded_at &&
+                 contract::ends_wait(graph_.model(), graph_.step(step), graph_.step(later.step),
+                                     graph_.event(later.event));
+        };
+        if (graph_.event(happening.event).name == graph_.step(happening.step).fan_out() ||
+            (!graph_.is_per_item(step) && std::ranges::any_of(instance_.happened, cancels)))
+          continue;
         armed.push_back({graph_.full_name(step), happening.recorded_at + graph_.step(step).timeout->after});
       }
     }

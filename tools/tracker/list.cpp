@@ -73,6 +73,9 @@ std::string prefix_pattern(const std::string& text) {
 std::string micros(TimePoint time) { return std::to_string(time.time_since_epoch().count()); }
 
 void narrow(Query& query, const Filter& filter) {
+  // A finished command outside of all sagas is found only by its key or id.
+  if (filter.saga.empty() && filter.key.empty() && filter.id.empty())
+    query.where_as_is("(s.state <> 3 OR s.saga <> '')");
   if (!filter.saga.empty()) query.where("s.saga = ?", filter.saga);
   if (!filter.step.empty()) query.where("w.step = ?", filter.step);
   if (!filter.key.empty()) query.where("s.key LIKE ?", prefix_pattern(filter.key));

@@ -38,10 +38,10 @@ class Edge {
   /// says what is wrong with a command (400), empty when nothing is.
   template <class Command>
   void command(std::string path, std::string step,
-               std::function<std::optional<std::string>(const Command&)> complaint) {
+               std::function<std::optional<std::string>(const Command&)> complaint = nullptr) {
     commands_.push_back({std::move(path), std::move(step), [] { return std::make_unique<Command>(); },
                          [complaint = std::move(complaint)](const google::protobuf::Message& message) {
-                           return complaint(static_cast<const Command&>(message));
+                           return complaint ? complaint(static_cast<const Command&>(message)) : std::nullopt;
                          }});
   }
 
@@ -49,7 +49,7 @@ class Edge {
   /// changes nothing is answered with 200, so that the provider does not repeat it.
   template <class Command>
   void webhook(std::string path, std::string step, Webhook options) {
-    command<Command>(std::move(path), std::move(step), [](const Command&) { return std::nullopt; });
+    command<Command>(std::move(path), std::move(step));
     commands_.back().webhook = std::move(options);
   }
 

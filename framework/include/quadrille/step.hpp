@@ -1,7 +1,7 @@
 #pragma once
 
-#include "quadrille/sql.hpp"
 #include "quadrille/recordable.hpp"
+#include "quadrille/sql.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -92,6 +92,7 @@ class AsRecorded {
       const auto did = bench_.run(run, item.recorded, run.at, Bench::Keep::recorded);
       end_line(line, item.recorded, did);
       expect_timers(run, item.recorded, did);
+      forget_changed_timers(did);
     }
     if (!item.recorded.empty()) look_again(item.recorded.back());
   }
@@ -179,6 +180,15 @@ class AsRecorded {
       line.add_unchecked("holds, timers, SQL and outside calls, because the recording has no step record");
     }
     line.set_verdict(judge(did, line));
+  }
+
+  /// A timer that was moved or cancelled did not run at the time for which it was armed.
+  void forget_changed_timers(const Did& did) {
+    for (const auto& change : did.timer_changes)
+      std::erase_if(queue_, [&](const Item& item) {
+        return item.run && item.run->start == Run::TIMER && item.run->record == nullptr && item.recorded.empty() &&
+               item.run->step->declared->name == change.step && item.run->cause.key == change.key;
+      });
   }
 
   /// Timers that a step armed and that recorded nothing leave no trace. Those whose time has come within the record are

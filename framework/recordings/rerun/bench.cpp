@@ -39,6 +39,7 @@ Did Bench::run(const PlannedRun& planned, const std::vector<Event>& recorded, Ti
     for (const auto& [key, events] : unit.said()) did.said.insert(did.said.end(), events.begin(), events.end());
     if (did.watch.effects && !did.said.empty())
       for (const auto& timer : runtime::timer_effects(part_, *planned.step)) did.watch.effects->match(timer);
+    did.timer_changes = unit.timers().changes;
     if (keep == Keep::own) unit.flush();
   } catch (const Error& error) {
     did.error = error.what();

@@ -29,6 +29,7 @@ struct Did {
   std::string error;   ///< what it threw; empty when it decided
   bool later = false;  ///< the error is one after which the runtime hands it the same again
   Watch watch;
+  std::vector<TimerChange> timer_changes;
 };
 
 /// The participant's steps over a store of their own. Used by one thread.

@@ -130,6 +130,9 @@ class Planner {
 
   void add_heard(Plan& plan, const Event& event, const Event& today) {
     for (const auto* step : part_.started_by(today.type)) {
+      if (const auto& type = part_.event_type(today.type);
+          !type.subject.empty() && event.stream.category != type.import_context(part_.name()))
+        return;  // another participant's copy of an external event
       auto recorded = recorded_by(*step, event);
       const bool by_person = part_.orchestrates() && step->declared->name == contract::continue_step;
       if (!by_person || !recorded.empty()) add(plan, heard_run(*step, today), std::move(recorded));
@@ -156,7 +159,7 @@ class Planner {
     }
     try {
       auto message = part_.parse(event.type, event.payload);
-      run.cause.key = part_.key_of(*message);
+      run.cause.key = part_.key_for(step, *message, event.stream.key);
       run.trigger = part_.trigger_for(step, std::move(message));
     } catch (const Error& error) {
       run.missing = error.what();
@@ -186,16 +189,32 @@ class Planner {
     return recorded;
   }
 
+  /// A command and the timeout that competes with it may emit the same event; the step record decides.
+  [[nodiscard]] bool was_another_step(const contract::Step& step, const Event& event) const {
+    const auto& records = case_.header().step_record();
+    return std::any_of(records.begin(), records.end(), [&](const auto& record) {
+      return record.step() != step.name && part_.declared().find_step(record.step()) != nullptr &&
+             std::count(record.event_id().begin(), record.event_id().end(), event.id) > 0;
+    });
+  }
+
   /// An own event that no event started a step for: a timer's, a command's, or one whose cause is not in the case.
   void explain(Plan& plan, const Event& event) {
     for (const auto& declared : part_.declared().steps) {
       const auto& step = part_.step(declared.name);
       if (!may_say(step, event) || event.saga_id != case_.header().saga_id()) continue;
+      if (was_another_step(declared, event)) continue;
       const auto armed_by = events_.find(event.causation_id);
       if (declared.start == contract::Start::timer && armed_by != events_.end() && is_own(part_, armed_by->second))
         return add(plan, timer_run(step, armed_by->second), recorded_by(step, armed_by->second));
       if (declared.start == contract::Start::command && event.causation_id.empty())
         return add(plan, command_run(step, event), recorded_by(step, {}));
+      if (declared.start == contract::Start::command && armed_by != events_.end() &&
+          std::ranges::count(declared.continues, armed_by->second.type) > 0) {
+        auto run = command_run(step, event);
+        run.cause.id = event.causation_id;
+        return add(plan, std::move(run), recorded_by(step, armed_by->second));
+      }
     }
     unexplained_.erase(event.id);
     plan.items.push_back({std::nullopt, {event}, event.recorded_at});

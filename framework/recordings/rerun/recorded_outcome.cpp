@@ -16,8 +16,10 @@ bool put(const Message& event, Message& outcome) {
   const auto& fields = *outcome.GetDescriptor();
   for (int i = 0; i < fields.field_count(); ++i) {
     const auto* field = fields.field(i);
-    if (field->message_type() != event.GetDescriptor() || field->is_repeated()) continue;
-    outcome.GetReflection()->MutableMessage(&outcome, field)->CopyFrom(event);
+    if (field->message_type() != event.GetDescriptor()) continue;
+    const auto* reflection = outcome.GetReflection();
+    (field->is_repeated() ? reflection->AddMessage(&outcome, field) : reflection->MutableMessage(&outcome, field))
+        ->CopyFrom(event);
     return true;
   }
   return false;

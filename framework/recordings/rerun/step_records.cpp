@@ -38,7 +38,11 @@ void add_eventless_run(const runtime::Part& part, const StepRecord& record, Plan
     run.step = &part.step(record.step());
     run.start = casefile::v1::Run::TIMER;
     run.trigger = std::make_unique<v1::Timer>();
-    run.cause = {.key = record.key(), .saga_id = record.saga_id(), .id = armed_by->id, .hops = armed_by->hops};
+    run.cause = {.key = record.key(),
+                 .saga_id = record.saga_id(),
+                 .id = armed_by->id,
+                 .hops = armed_by->hops,
+                 .traceparent = armed_by->traceparent};
     run.heard = *armed_by;
     run.at = item->at;
     plan.items.insert(std::next(item), Item{std::move(run), {}, item->at});

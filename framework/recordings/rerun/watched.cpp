@@ -44,7 +44,11 @@ class WatchedStep final : public Step {
     if (!already)
       answer_from_outcome("whether " + std::to_string(amount) + " of " + std::string(resource) + " was free");
     if (!already && !watch_.said_no) static_cast<void>(inner_.add(resource, amount));  // so that it is free
-    const bool granted = inner_.hold(resource, amount);
+    bool granted = inner_.hold(resource, amount);
+    if (already && !granted && !watch_.said_no) {  // another item of a fan-out adds to the hold
+      granted = inner_.add(resource, amount) && inner_.hold(resource, amount);
+      entry.set_held(entry.held() + amount);
+    }
     if (granted && !already) entry.set_held(amount);
     if (!already) note_wanted(resource, amount, granted);
     return granted;

@@ -38,9 +38,10 @@ CommandJob::CommandJob(JobSource& its_source, const Engine::Context& context, co
       command_(std::move(command)),
       request_(std::move(request)),
       name_{step.declared->name, request_.idempotency_key},
-      cause_{.key = key, .saga_id = about.log.saga,
-.traceparent = Scope().into(request_.trace_context),  // a caller cannot choose rounds or items
-.caller_traceparent = request_.caller_traceparent} {}
+      cause_{.key = key,
+             .saga_id = about.log.saga,
+             .traceparent = Scope().into(request_.trace_context),  // a caller cannot choose rounds or items
+             .caller_traceparent = request_.caller_traceparent} {}
 
 void CommandJob::request(RowRequest& rows) {
   rows.requests.push_back(name_);

@@ -17,10 +17,10 @@ struct Cause {
   std::string traceparent;
   std::optional<TimePoint> recorded_at = {};  ///< of the event; empty where none started the step
   std::uint32_t attempt = 1;
-  std::string subject{};  ///< on which the event arrived
+  std::string subject{};             ///< on which the event arrived
   std::string caller_traceparent{};  ///< of the request that carried a command
-  std::string request{};  ///< distinguishes the commands that continue one saga
-  bool joined = false;    ///< the trigger already has all events of its join
+  std::string request{};             ///< distinguishes the commands that continue one saga
+  bool joined = false;               ///< the trigger already has all events of its join
 };
 
 }  // namespace quadrille::runtime

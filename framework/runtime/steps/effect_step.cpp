@@ -71,7 +71,8 @@ void EffectStep::deadline(std::string_view timer_step, std::chrono::milliseconds
 }
 
 void EffectStep::change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) {
-  auto effect = after ? make_effect("move_timer", {timer_step, std::to_string(after->count()) + " ms"}) : make_effect("cancel_timer", {timer_step});
+  auto effect = after ? make_effect("move_timer", {timer_step, std::to_string(after->count()) + " ms"})
+                      : make_effect("cancel_timer", {timer_step});
   perform(effect, [&] { inner_.change_timer(timer_step, after); });
 }
 

@@ -47,7 +47,8 @@ void EventHandler::run(const PlannedStep& step, const google::protobuf::Message&
   own->CopyFrom(message);
   const auto trigger = part_.trigger_for(step, std::move(own));
   const auto result = unit.run(
-      step, *trigger, {key, event.saga_id, event.id, event.hops, event.traceparent, event.recorded_at, attempt, event.subject});
+      step, *trigger,
+      {key, event.saga_id, event.id, event.hops, event.traceparent, event.recorded_at, attempt, event.subject});
   unit.note_end(part_.event_type(message.GetTypeName()), event.saga_id);
   log_.debug(result.recorded.empty() ? "step had nothing new to say" : "step decided",
              {.saga = event.saga_id,

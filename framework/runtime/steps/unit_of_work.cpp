@@ -11,8 +11,8 @@
 #include "runtime/steps/patience.hpp"
 #include "runtime/steps/rounds.hpp"
 #include "runtime/steps/step_context.hpp"
-#include "runtime/steps/waits.hpp"
 #include "runtime/steps/step_recorder.hpp"
+#include "runtime/steps/waits.hpp"
 #include "telemetry/instruments.hpp"
 
 #include <algorithm>

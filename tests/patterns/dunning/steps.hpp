@@ -15,7 +15,7 @@ struct Invoices : InvoiceSteps<Stateless> {
   Issued issue(const IssueInvoice&, const Stateless&, Step&) override { return {}; }
   ChargeOutcome charge(const Due&, const Stateless&, Step& step) override {
     ChargeOutcome outcome;
-    if (step.outside<ChargeOutcome>(provider, [](const ChargeOutcome& recorded) { return recorded.has_paid(); }))
+    if (step.outside("charge", provider))
       outcome.mutable_paid();
     else
       outcome.mutable_declined();

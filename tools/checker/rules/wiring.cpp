@@ -20,16 +20,6 @@ void consumed_but_never_emitted(const Context& context) {
   }
 }
 
-/// A timer carries the saga forward from this event: the event records a delay.
-bool begins_a_delay(const Graph& graph, Graph::Node event) {
-  return std::ranges::all_of(graph.before(event), [&](Graph::Node step) {
-    const auto goes_on = [&](Graph::Node node) {
-      return !graph.is_step(node) && has_role(graph.event(node), v1::SagaRole::END_DONE);
-    };
-    return !graph.path(timers_after(graph, step, event), goes_on).empty();
-  });
-}
-
 /// QDR102
 void emitted_but_never_consumed(const Context& context) {
   const auto& graph = context.graph;

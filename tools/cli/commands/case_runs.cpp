@@ -279,6 +279,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   command->callback([options, &exit_code] {
+    if (options->files.empty()) static_cast<void>(find_source(options->source));
     if (options->source.is_set() != options->files.empty())
       throw CLI::ValidationError("case what-if",
                                  "needs case files, or one of --nats-url, --database-url, --archive and --file");

@@ -27,7 +27,13 @@ Kind kind_of(const contract::Step& step) {
   }
 }
 
-std::string kind_text(const contract::Step& step) { return lower_case(v1::StepKind_Name(step.kind)); }
+std::string kind_text(const contract::Step& step) {
+  auto text = lower_case(v1::StepKind_Name(step.kind));
+  if (step.start == contract::Start::command && !step.continues.empty()) text += ", command";
+  if (step.start == contract::Start::all_of && step.input != step.output)
+    text += step.gathers.empty() ? ", join" : ", gather";
+  return step.fan_out().empty() ? text : text + ", fan-out";
+}
 
 /// Steps that hear an event, within a saga.
 std::vector<checker::Graph::Node> hearers(const checker::Graph& graph, const checker::SagaView& saga,
@@ -50,8 +56,9 @@ void draw_outcome(const checker::Graph& graph, const checker::SagaView& saga, ch
     drawing.edges.push_back({from, "COMPLETED", {type.short_name}, line});
   if (std::ranges::find(saga.undone, event) != saga.undone.end())
     drawing.edges.push_back({from, "CANCELLED", {type.short_name}, line});
-  if (graph.next(event).empty() && !saga.is_end(event))
-    drawing.edges.push_back({from, type.is_public ? "anybody" : "nobody", {type.short_name}, line});
+  if (graph.next(event).empty() && !saga.is_end(event) && (type.is_public || !checker::begins_a_delay(graph, event)))
+    drawing.edges.push_back(
+        {from, type.is_public || !type.publish_to.empty() ? "anybody" : "nobody", {type.short_name}, line});
 }
 
 void add_outcome_nodes(Drawing& drawing) {

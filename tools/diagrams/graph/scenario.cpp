@@ -95,13 +95,18 @@ class Play {
       return rank(node) < rank(best);
     };
     for (const auto member : members)
-      if (at(to_end_, member) != unreachable && !another_round(member) && better(member)) best = member;
+      if ((at(to_end_, member) != unreachable || (!is_bounded(graph_.step(step)) && graph_.next(member).empty() &&
+                                                  !graph_.conducts(step) && checker::begins_a_delay(graph_, member))) &&
+          !another_round(member) && better(member))
+        best = member;
     if (best < 0 && (!group.may_be_nothing || step == timer_) && !members.empty()) best = members.front();
     return best;
   }
 
   void perform(NodeIndex node) {
     const auto& step = graph_.step(node);
+    if (step.timeout && node != timer_) scenario_.beats.push_back({Beat::Kind::timer, node, -1, {node}, {}});
+    if (graph_.is_awaited(node)) scenario_.beats.push_back({Beat::Kind::command, -1, -1, {node}, {}});
     for (const auto& group : step.outcomes) {
       const auto event = choice(node, group);
       if (event < 0 || !saga_.nodes.contains(event)) continue;
@@ -113,6 +118,7 @@ class Play {
             beat.otherwise.push_back(alternative);
       const bool ends = saga_.is_end(event);
       if (!ends && node != hangs_) beat.to = hearers(event);
+      if (!ends && node != hangs_ && graph_.next(event).empty()) delay_after(node, event);
       scenario_.beats.push_back(beat);
       if (ends) scenario_.beats.push_back({Beat::Kind::end, node, event, {}, {}});
       for (const auto hearer : beat.to) open_.push_back(hearer);
@@ -123,14 +129,34 @@ class Play {
     }
   }
 
+  /// A timer that is the way forward fires in every scenario.
+  void delay_after(NodeIndex step, NodeIndex event) {
+    for (const auto timer : checker::timers_after(graph_, step, event))
+      if (!graph_.conducts(timer) && at(to_done_, timer) != unreachable && seen_.insert(timer).second)
+        open_.push_back(timer);
+  }
+
+  /// A command arrives if the scenario is about it, or if the saga needs it to complete.
+  [[nodiscard]] bool is_sent(NodeIndex command, NodeIndex event) const {
+    const auto is_wanted = [&](NodeIndex step) {
+      return std::ranges::any_of(graph_.next(step), [&](NodeIndex next) { return chosen_.contains(next); });
+    };
+    return is_wanted(command) ||
+           (std::ranges::none_of(graph_.next(event), is_wanted) && at(to_done_, command) < at(to_done_, event));
+  }
+
   /// Steps the event starts now: each once, a join only when all it waits for has been said.
   std::vector<NodeIndex> hearers(NodeIndex event) {
     std::vector<NodeIndex> steps;
     for (const auto step : graph_.next(event)) {
-      if (!saga_.nodes.contains(step) || seen_.contains(step)) continue;
+      if (!saga_.nodes.contains(step) || seen_.contains(step) || (graph_.is_awaited(step) && !is_sent(step, event)))
+        continue;
+      const auto& gathers = graph_.step(step).gathers;
       const auto& triggers = graph_.step(step).triggers;
-      const bool all_said = std::ranges::all_of(
-          triggers, [&](const auto& trigger) { return seen_.contains(graph_.event_node(trigger)); });
+      const auto has_come = [&](const auto& trigger) { return seen_.contains(graph_.event_node(trigger)); };
+      const bool all_said = std::ranges::all_of(triggers, [&](const auto& trigger) {
+        return std::ranges::count(gathers, trigger) > 0 ? std::ranges::any_of(gathers, has_come) : has_come(trigger);
+      });
       if (graph_.step(step).start == contract::Start::all_of && !all_said) continue;
       seen_.insert(step);
       steps.push_back(step);

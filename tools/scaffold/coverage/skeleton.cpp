@@ -21,6 +21,14 @@ std::string test_name(const Branch& branch) {
 /// What arrives; `then` follows the last.
 std::string when(const contract::Model& model, const contract::Step& step, const Branch& branch) {
   if (step.start == contract::Start::timer) return "  scenario.when_timer(\"" + step.name + "\", \"1\")";
+  if (!step.gathers.empty()) {
+    const auto plain = std::ranges::find_if(
+        step.triggers, [&](const auto& name) { return std::ranges::count(step.gathers, name) == 0; });
+    if (plain != step.triggers.end())
+      return "  " + contract::cpp_scope(step.input) + " trigger;\n  trigger.mutable_" +
+             step.trigger_fields[plain - step.triggers.begin()] + "()->set_" + step.key_in(model.events.at(*plain)) +
+             "(\"1\");\n  scenario.when(trigger)";
+  }
   auto triggers = step.triggers;
   if (step.start == contract::Start::command) triggers = {step.input};
   if (step.start == contract::Start::any_of) triggers = {branch.trigger.empty() ? triggers.front() : branch.trigger};

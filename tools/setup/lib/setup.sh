@@ -91,17 +91,20 @@ install_those_missing() {
   install_quietly "${missing[@]}"
 }
 
-# build PRESET [TARGET ...]: progress on a terminal as ninja shows it, one line in a log.
+. "$(dirname "${BASH_SOURCE[0]}")/progress.sh"
+
+# build PRESET [TARGET ...]: shows progress on a terminal and in a log.
 build() { alone build_now "$@"; }
 build_now() {
-  local preset=$1
+  local - preset=$1
+  set -o pipefail
   shift
   say "Building ($preset) with $(nproc) cores ..."
   cmake --preset "$preset" >"$setup_log" 2>&1 || { tail -n 30 "$setup_log" >&2; say "cmake failed (above)."; return 2; }
   if [ -t 2 ]; then
     ninja -C "build/$preset" "$@" >&2 || return 2
   else
-    ninja -C "build/$preset" "$@" >"$setup_log" 2>&1 || { grep -vE '^\[[0-9]+/[0-9]+\] (Building|Linking)' "$setup_log" | tail -n 60 >&2; say "The build failed (above)."; return 2; }
+    ninja -C "build/$preset" "$@" 2>&1 | tee "$setup_log" | show_progress >&2 || { grep -vE '^\[[0-9]+/[0-9]+\] (Building|Linking)' "$setup_log" | tail -n 60 >&2; say "The build failed (above)."; return 2; }
   fi
 }
 

@@ -1,0 +1,68 @@
+#include "checker/load.hpp"
+#include "contract/identity.hpp"
+#include "contract/timers.hpp"
+#include "patterns/make.hpp"
+#include "recordings/traffic/instances.hpp"
+#include "support/places.hpp"
+
+#include <gmock/gmock.h>
+
+namespace patterns {
+namespace {
+
+using namespace quadrille;
+
+contract::Model model_of(const std::string& design) {
+  const auto folder = root() / "tests/patterns";
+  return checker::Contracts({folder / design}, {folder}).reading().model;
+}
+
+TEST(Inference, FindsTheWaitOfACommandAndTheKeyOfANewInstance) {
+  contract::Reading seats{model_of("seats"), {}};
+  auto& confirm = seats.model.participants.at(0).steps.at(1);
+  confirm.continues.clear();
+  contract::resolve_identities(seats.model.participants.at(0), seats);
+  EXPECT_THAT(confirm.continues, ::testing::ElementsAre("seats.PageOpened"));
+
+  contract::Reading credit{model_of("credit"), {}};
+  auto& customers = credit.model.participants.at(0);
+  customers.steps.at(1).key.clear();
+  customers.steps.at(1).new_instance = true;
+  customers.steps.at(0).continues = {"Taken"};
+  contract::resolve_identities(customers, credit);
+  EXPECT_EQ(customers.steps.at(1).key, "customer_id");
+  ASSERT_EQ(credit.faults.size(), 1);
+  EXPECT_THAT(credit.faults[0].what, ::testing::HasSubstr("shared aggregate"));
+}
+
+TEST(Inference, AnEndCancelsOnlyTheTimeoutsOfItsOwnSaga) {
+  auto model = model_of("loan");
+  auto& take_back = model.participants.at(0).steps.at(2);
+  auto& write_off = model.participants.at(0).steps.at(4);
+  take_back.settles.clear();
+  EXPECT_TRUE(contract::ends_wait(model, write_off, take_back, model.events.at("loan.Returned")));
+  write_off.sagas = {"another"};
+  EXPECT_FALSE(contract::ends_wait(model, write_off, take_back, model.events.at("loan.Returned")));
+}
+
+TEST(SharedEvent, StartsTwoSagasThatEndSeparately) {
+  auto model = model_of("trip");
+  model.events.at("trip.Asked").roles = {make<v1::SagaRole>("saga: 'flight' role: START"),
+                                         make<v1::SagaRole>("saga: 'hotel' role: START")};
+  model.events.at("trip.FlightFound").roles = {make<v1::SagaRole>("saga: 'flight' role: END_DONE")};
+  model.events.at("trip.HotelFound").roles = {make<v1::SagaRole>("saga: 'hotel' role: END_DONE")};
+  const checker::Graph graph(model);
+  const auto views = checker::sagas(graph);
+  const traffic::Declared declared(graph, views);
+  traffic::Instances instances(declared);
+  instances.take({.id = "1", .type = "trip.Asked", .source = "quotes", .saga_id = "s"});
+  instances.take({.id = "2", .type = "trip.HotelFound", .source = "quotes", .saga_id = "s", .causation_id = "1"});
+  ASSERT_EQ(instances.all().size(), 2);
+  EXPECT_TRUE(instances.all()[1].has_ended());
+  const auto waits = instances.waits_for(instances.all()[0]);
+  ASSERT_EQ(waits.size(), 1);
+  EXPECT_EQ(graph.label(waits[0].step), "quotes.FindFlight");
+}
+
+}  // namespace
+}  // namespace patterns
