@@ -46,7 +46,7 @@ constexpr const char* tables[] = {
     "smallint NOT NULL, started bigint NOT NULL, ended bigint, deadline bigint, stuck_class smallint, error text NOT "
     "NULL, resolved boolean NOT NULL, summary text NOT NULL, PRIMARY KEY (saga_id, part))",
     // With the key, so that passing over those with another one reads no row.
-    "CREATE INDEX ON %.saga (state, started, saga_id, part) INCLUDE (key)",
+    "CREATE INDEX ON %.saga (state, started, saga_id, part) INCLUDE (key, saga)",
     "CREATE INDEX ON %.saga (saga, state, started, saga_id, part)",
     "CREATE INDEX ON %.saga (key, state, started)",
     "CREATE INDEX ON %.saga (deadline) WHERE state IN (1, 2)",

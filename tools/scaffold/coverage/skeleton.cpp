@@ -4,6 +4,7 @@
 #include "scaffold/words.hpp"
 
 #include <algorithm>
+#include <set>
 #include <stdexcept>
 
 namespace quadrille::coverage {
@@ -25,7 +26,7 @@ std::string when(const contract::Model& model, const contract::Step& step, const
     const auto plain = std::ranges::find_if(
         step.triggers, [&](const auto& name) { return std::ranges::count(step.gathers, name) == 0; });
     if (plain != step.triggers.end())
-      return "  " + contract::cpp_scope(step.input) + " trigger;\n  trigger.mutable_" +
+      return "  " + cpp_type(step.input) + " trigger;\n  trigger.mutable_" +
              step.trigger_fields[plain - step.triggers.begin()] + "()->set_" + step.key_in(model.events.at(*plain)) +
              "(\"1\");\n  scenario.when(trigger)";
   }
@@ -37,7 +38,8 @@ std::string when(const contract::Model& model, const contract::Step& step, const
     const auto name = triggers.size() == 1 ? std::string("trigger") : "trigger_" + std::to_string(i + 1);
     text += "  " + cpp_type(triggers[i]) + " " + name + ";\n";
     if (const auto* event = model.find_event(triggers[i]); event != nullptr)
-      text += "  " + name + ".set_" + event->key_field + "(\"1\");\n";
+      for (const auto& key : std::set{event->key_field, step.key_in(*event)})
+        text += "  " + name + ".set_" + key + "(\"1\");\n";
     for (const auto& field : step.input_fields) text += "  // " + name + ".set_" + field + "(...);\n";
     text += "  scenario.when(" + name + ")" + (i + 1 < triggers.size() ? ";\n" : "");
   }

@@ -24,7 +24,8 @@ endif()
 
 find_program(QUADRILLE_CCACHE ccache)
 if(QUADRILLE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${QUADRILLE_CCACHE})
+  # CCACHE_NOHASHDIR lets build/demo and build/dev share objects.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${QUADRILLE_CCACHE})
 endif()
 # No object says in which folder it was made: packages come out alike everywhere, and another clone or worktree finds in
 # ccache what this one has compiled.
