@@ -237,8 +237,8 @@ std::vector<BrokenLaw> broken_laws(const Orchestration& saga, const Location& pl
         pivot = &step;
     }
   if (pivot == nullptr)
-    broken.push_back(
-        {"QDR135", place, "", "the saga has no pivot", "give the step that decides that it goes ahead kind: PIVOT"});
+    broken.push_back({"QDR135", place, "", "the saga has no pivot",
+                      "set kind: PIVOT on the step that commits the saga to completion"});
   bool past = false;
   for (const auto& step : saga.steps) {
     past = past || &step == pivot;
@@ -248,12 +248,12 @@ std::vector<BrokenLaw> broken_laws(const Orchestration& saga, const Location& pl
       broken.push_back(
           {"QDR136", step.location, step.name,
            "step " + step.name + " has a compensation" +
-               (&step == pivot ? " but is the pivot" : " but comes after, or beside, pivot " + pivot->name),
-           "from the pivot on the saga only goes forward: make the step RETRIABLE, or move it before"});
+               (&step == pivot ? " but is the pivot" : " but comes after, or in parallel with, pivot " + pivot->name),
+           "after the pivot the saga only goes forward: make the step RETRIABLE, or move it before"});
     else if (!past && !beside && pivot != nullptr && step.kind == v1::RETRIABLE)
       broken.push_back({"QDR137", step.location, step.name,
                         "step " + step.name + " is RETRIABLE but comes before pivot " + pivot->name +
-                            ": when a later step says no, what it did stays done",
+                            ": when a later step fails, its effect is not compensated",
                         "make it COMPENSATABLE with a compensation, QUERY if it leaves nothing, or move it after"});
     else if (step.kind == v1::COMPENSATABLE) {
       const auto* undo = saga.find_step(step.compensated_by);
@@ -262,7 +262,7 @@ std::vector<BrokenLaw> broken_laws(const Orchestration& saga, const Location& pl
             {"QDR137", step.location, step.name,
              "step " + step.name +
                  (undo == nullptr ? " is COMPENSATABLE but nothing undoes it"
-                                  : " names " + undo->name + " as its compensation, which is no COMPENSATION step"),
+                                  : " names " + undo->name + " as its compensation, which is not a COMPENSATION step"),
              "add compensated_by with an rpc of kind COMPENSATION, or make it QUERY if it leaves nothing"});
     }
     auto replies = step.ok;
@@ -271,8 +271,8 @@ std::vector<BrokenLaw> broken_laws(const Orchestration& saga, const Location& pl
       if (const auto [known, added] = answers.emplace(reply, step.name); !added)
         broken.push_back({"QDR138", step.location, step.name,
                           reply + " answers both " + known->second + " and " + step.name +
-                              ": which of them was done nobody can tell",
-                          "let each step be answered by an event of its own"});
+                              ": the saga cannot determine which one completed",
+                          "give each step its own reply event"});
   }
   return broken;
 }

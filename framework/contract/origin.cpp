@@ -41,8 +41,8 @@ std::optional<std::string> wrong_origin(const Model& model, const Event& event) 
     own = own && owner.context == category && owner.aggregate == event.source &&
           event.stream.key.starts_with(event.source + "-");
   if (own) return std::nullopt;
-  return "event " + event.type + " of stream " + event.stream.text() + " came by " + event.subject +
-         ": who may publish there has no say in that";
+  return "event " + event.type + " of stream " + event.stream.text() + " arrived on " + event.subject +
+         ": publishers on that subject do not own this event";
 }
 
 }  // namespace quadrille::contract

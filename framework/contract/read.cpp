@@ -78,7 +78,7 @@ class Reader {
     type.deprecated = message.options().deprecated();
     type.lite = message.file()->options().optimize_for() == google::protobuf::FileOptions::LITE_RUNTIME;
     if (type.context.empty())
-      fault(type.location, "event " + message.name() + " stands in a file without a stream option",
+      fault(type.location, "event " + message.name() + " is declared in a file without a stream option",
             "add `option (quadrille.v1.stream) = { context: \"...\" };` to " + message.file()->name());
     if (type.aggregate.find('-') != std::string::npos)
       fault(type.location,
@@ -134,7 +134,7 @@ class Reader {
                 "' is empty or has a character that subjects, consumer names or C++ cannot hold",
             "name it in lower-case letters, digits and underscores");
     if (is_own_name(participant.name))
-      fault(participant.location, "participant name '" + participant.name + "' is one of the framework's own",
+      fault(participant.location, "participant name '" + participant.name + "' is reserved by the framework",
             "choose another name");
     if (service.options().HasExtension(v1::orchestration)) {
       orchestrated(service, participant);
@@ -187,7 +187,7 @@ class Reader {
       if (participants[i].name == participants[i - 1].name && !participants[i].name.empty())
         fault(participants[i].location,
               "participant name '" + participants[i].name + "' is also that of " + participants[i - 1].service +
-                  ": their consumers and their database role would be one",
+                  ": they would share consumers and a database role",
               "put the steps into one service, or give each participant a name of its own");
     std::ranges::sort(reading_.model.sagas, {}, &Saga::name);
     for (std::size_t i = 1; i < reading_.model.sagas.size(); ++i)

@@ -50,11 +50,12 @@ class SagaReader {
                        "add `rpc Start(StartOrder) returns (OrderSays);`, with a message that has a key field");
     if (service_.FindMethodByName(time_out_step) == nullptr)
       fault_at_service("saga " + service_.name() + " has no rpc TimeOut",
-                       "add `rpc TimeOut(quadrille.v1.Timer) returns (OrderSays);`: the clock runs it");
+                       "add `rpc TimeOut(quadrille.v1.Timer) returns (OrderSays);`: it handles step timeouts");
     if (const auto* person = service_.FindMethodByName(continue_step);
         person == nullptr || person->input_type()->full_name() != saga_.moved)
-      fault_at_service("saga " + service_.name() + " has no rpc Continue that takes its event without a role",
-                       "add `rpc Continue(OrderMoved) returns (OrderSays);`: a person runs it where the saga is STUCK");
+      fault_at_service(
+          "saga " + service_.name() + " has no rpc Continue that takes its event without a role",
+          "add `rpc Continue(OrderMoved) returns (OrderSays);`: an operator runs it when the saga is STUCK");
     if (saga_.steps.empty())
       fault_at_service("saga " + service_.name() + " has no step",
                        "add an rpc that takes a command: an event with command_to in its option");
@@ -83,12 +84,12 @@ class SagaReader {
     } else if (is_event(input) && method.name() == continue_step) {
       reader_.event(input);
     } else if (is_event(input)) {
-      return fault(place, "rpc " + method.name() + " of a saga takes " + input.name() + ", which is no command",
-                   "say command_to: \"<participant>\" in the event option of " + input.name());
+      return fault(place, "rpc " + method.name() + " of a saga takes " + input.name() + ", which is not a command",
+                   "set command_to: \"<participant>\" in the event option of " + input.name());
     } else {
       if (!saga_.start.empty())
-        fault(place, "saga " + service_.name() + " begins in two ways, " + saga_.start + " and " + method.name(),
-              "let one message begin it");
+        fault(place, "saga " + service_.name() + " has two start rpcs, " + saga_.start + " and " + method.name(),
+              "keep only one start rpc");
       if (const auto lack = lack_of_key(input); !lack.empty())
         fault(place, method.name() + " takes the command " + input.name() + ", which " + lack,
               "mark the one string field that names the saga's aggregate with [(quadrille.v1.field).key = true]");
@@ -96,7 +97,7 @@ class SagaReader {
     }
     if (says_ != nullptr && says_ != method.output_type())
       fault(place, "rpc " + method.name() + " returns " + method.output_type()->name() + ", others " + says_->name(),
-            "let them return the one message whose fields are all that the saga says");
+            "return the same message from each, with a field forevery event and command that the saga emits");
     says_ = method.output_type();
     saga_.says = says_->full_name();
   }
@@ -118,11 +119,11 @@ class SagaReader {
     reader_.event(command);
     replies(*method.output_type(), step);
     if (step.kind == v1::STEP_KIND_UNSPECIFIED || step.kind == v1::OBSERVER)
-      fault(step.location, "step " + step.name + " does not say what kind it is",
+      fault(step.location, "has no success reply " + step.name + " does not declare its kind",
             "add `option (quadrille.v1.step) = { kind: ... };` with COMPENSATABLE, PIVOT, RETRIABLE, QUERY or "
             "COMPENSATION");
     if (step.ok.empty())
-      fault(step.location, "step " + step.name + " has no answer that is not a failure",
+      fault(step.location, "has no success reply " + step.name + " has no answer that is not a failure",
             "let " + method.output_type()->name() + " be an event, or have one that is not failure: true");
     if (!has_field(command, [](const auto& field) {
           return field.options().GetExtension(v1::field).command_key() && can_be_key(field);
@@ -153,7 +154,7 @@ class SagaReader {
       const auto* type = says_->field(i)->message_type();
       if (type == nullptr || !is_event(*type)) {
         fault(place, "field " + says_->field(i)->name() + " of " + says_->name() + " is not an event",
-              "what a saga says are its own events and its commands");
+              "a saga emits only its own events and commands");
         continue;
       }
       reader_.event(*type);
@@ -165,14 +166,14 @@ class SagaReader {
         if (role.role() == v1::SagaRole::END_UNDONE) own = &saga_.cancelled;
       }
       if (!own->empty())
-        fault(place, says_->name() + " has two events for one thing, " + *own + " and " + type->full_name(),
+        fault(place, says_->name() + " has two events with the same role, " + *own + " and " + type->full_name(),
               "let one event have role START, one END_DONE, one END_UNDONE, and one none");
       *own = type->full_name();
       context_of(*type, place);
     }
     for (const auto& own : {saga_.started, saga_.moved, saga_.completed, saga_.cancelled})
       if (own.empty()) {
-        fault(place, says_->name() + " lacks one of the four events that a saga says of itself",
+        fault(place, says_->name() + " lacks one of the saga's four lifecycle events",
               "let one event have role START, one END_DONE, one END_UNDONE, and one none");
         break;
       }
@@ -191,11 +192,11 @@ class SagaReader {
       if (type == nullptr || type->full_name() == move) continue;
       if (!saga_.context.empty() && saga_.context != type->full_name())
         fault(place, "event " + event.name() + " has a context of another type than others",
-              "let all have one field of the message that the saga remembers");
+              "give all four events a field of the saga's context type");
       saga_.context = type->full_name();
       return;
     }
-    fault(place, "event " + event.name() + " has no field for what the saga remembers",
+    fault(place, "event " + event.name() + " has no field for the saga's context",
           "add a field of one message type, the same in all four: ids and amounts that later commands need");
   }
 
@@ -203,8 +204,8 @@ class SagaReader {
     for (const auto& step : saga_.steps)
       if (!step.compensated_by.empty() && saga_.find_step(step.compensated_by) == nullptr)
         fault(step.location,
-              "step " + step.name + ": compensated_by names '" + step.compensated_by + "', which is not a step of " +
-                  service_.name(),
+              "has no success reply " + step.name + ": compensated_by names '" + step.compensated_by +
+                  "', which is not a step of " + service_.name(),
               "name an rpc of the same service");
     for (std::size_t i = 2; i < saga_.steps.size(); ++i)
       for (std::size_t j = 0; j + 1 < i; ++j)

@@ -55,7 +55,7 @@ struct StepReader {
                          option.bound().exit(),
                          {option.bound().resets().begin(), option.bound().resets().end()}};
     if (step.kind == v1::STEP_KIND_UNSPECIFIED)
-      fault(step.location, "step " + step.name + " does not say what kind it is",
+      fault(step.location, "step " + step.name + " does not declare its kind",
             "add `option (quadrille.v1.step) = { kind: ... };` with COMPENSATABLE, PIVOT, RETRIABLE, COMPENSATION, "
             "QUERY or OBSERVER");
     input(*method.input_type(), step);
@@ -67,7 +67,7 @@ struct StepReader {
     if (is(message, v1::Timer::descriptor())) {
       step.start = Start::timer;
       if (!step.timeout)
-        fault(step.location, "step " + step.name + " is started by the clock but does not say when",
+        fault(step.location, "step " + step.name + " is triggered by a timer but declares no timeout",
               "add timeout: { armed_by: \"...\", after: { seconds: ... } } to its step option");
     } else if (is_event(message)) {
       step.start = Start::event;
@@ -87,7 +87,7 @@ struct StepReader {
             "event");
     }
     if (step.timeout && step.start != Start::timer)
-      fault(step.location, "step " + step.name + " has a timeout but is not started by the clock",
+      fault(step.location, "step " + step.name + " has a timeout but is not triggered by a timer",
             "make its input quadrille.v1.Timer");
   }
 
@@ -95,7 +95,8 @@ struct StepReader {
     const auto join = message.options().GetExtension(v1::trigger).join();
     step.start = join == v1::Trigger::ALL ? Start::all_of : Start::any_of;
     if (join == v1::Trigger::JOIN_UNSPECIFIED)
-      fault(locate(message, *message.file()), "trigger " + message.name() + " does not say how its events are joined",
+      fault(locate(message, *message.file()),
+            "trigger " + message.name() + " does not declare how its events are joined",
             "add join: ALL or join: ANY to its trigger option");
     for (int i = 0; i < message.field_count(); ++i) {
       const auto* type = message.field(i)->message_type();

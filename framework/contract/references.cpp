@@ -31,11 +31,11 @@ std::vector<Fault> unresolved(const Participant& participant) {
     if (step.timeout) must_exist(step, step.timeout->armed_by, "timeout.armed_by");
     if (step.timeout && (step.timeout->armed_by.empty() || step.timeout->after.count() <= 0))
       fault(step.location, "step " + step.name + " has a timeout without armed_by or with no time",
-            "say timeout: { armed_by: \"...\", after: { seconds: ... } }");
+            "set timeout: { armed_by: \"...\", after: { seconds: ... } }");
     if (step.bound && !step.bound->loop.empty() && (step.bound->max == 0 || step.bound->exit.empty()))
       fault(step.location, "step " + step.name + " bounds loop " + step.bound->loop + " without max or exit",
-            "say bound: { loop: \"...\", max: 3, exit: \"...\" }, exit being the field of its outcome that leaves "
-            "the loop");
+            "set bound: { loop: \"...\", max: 3, exit: \"...\" }, exit being the field of its outcome that leaves the "
+            "loop");
     if (step.bound && !step.bound->exit.empty() && !has_outcome_field(step, step.bound->exit))
       fault(step.location,
             "step " + step.name + ": bound.exit names '" + step.bound->exit + "', which is not a field of its outcome",

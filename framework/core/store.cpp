@@ -20,11 +20,12 @@ bool Quantities::hold(std::string_view resource, std::string_view holder, std::i
 
 bool Quantities::repeats(std::string_view resource, std::int64_t held, std::int64_t amount) {
   if (held == amount) return true;
-  throw Error(Disposition::park,
-              "this saga holds " + std::to_string(held) + " of " + std::string(resource) + " and wants to hold " +
-                  std::to_string(amount) +
-                  " as well; a saga has one hold on a resource, so that a repetition can be told: hold the sum at once",
-              ReasonClass::technical);
+  throw Error(
+      Disposition::park,
+      "this saga holds " + std::to_string(held) + " of " + std::string(resource) + " and wants to hold " +
+          std::to_string(amount) +
+          " as well; a saga has one hold on a resource, so that duplicates can be detected: hold the sum at once",
+      ReasonClass::technical);
 }
 
 BatchStart Transaction::start_batch(const BatchStart::Question& question) {

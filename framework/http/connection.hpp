@@ -90,8 +90,8 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     boost::beast::http::async_read_header(stream_, buffer_, *parser_, [self = self()](const Code& error, std::size_t) {
       if (error) return self->not_read(error);
       if (self->hides_its_end())
-        return self->refuse(problem(400, "Transfer-Encoding not supported",
-                                    "The only Transfer-Encoding there is here is 'chunked', by itself."));
+        return self->refuse(
+            problem(400, "Transfer-Encoding not supported", "Only Transfer-Encoding: chunked is supported."));
       self->site_.crowd.wait_for(*self, self->parser_->content_length().value_or(
                                             self->parser_->chunked() ? self->site_.limits.largest_body : 0));
       if (boost::beast::iequals(self->parser_->get()[Field::expect], "100-continue")) return self->ask_for_body();
@@ -132,13 +132,14 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     if (error == header_limit)
       return refuse(
           problem(431, "Request headers too large",
-                  "An address and its headers have at most " + std::to_string(site_.limits.largest_head) + " bytes."));
+                  "The URL and headers are limited to " + std::to_string(site_.limits.largest_head) + " bytes."));
     if (error == body_limit)
       return refuse(problem(413, "Request body too large",
-                            "A body has at most " + std::to_string(site_.limits.largest_body) + " bytes."));
+                            "The body is limited to " + std::to_string(site_.limits.largest_body) + " bytes."));
     if (late_ && begun)
-      return refuse(problem(408, "Request timeout",
-                            "It has to be here as a whole within " + duration_text(site_.limits.longest_wait) + "."));
+      return refuse(
+          problem(408, "Request timeout",
+                  "The complete request must arrive within " + duration_text(site_.limits.longest_wait) + "."));
     const bool gone = error == boost::beast::http::error::end_of_stream ||
                       error == boost::beast::http::error::partial_message ||
                       error.category() != make_error_code(body_limit).category();
@@ -168,7 +169,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     if (!route->chunks)
       return work([route, request = std::move(request)](Site& site) { return answer(site, *route, request); });
     if (site_.streams >= site_.limits.most_streams)
-      return write(problem(503, "Too many streams", "Close another page of it first."));
+      return write(problem(503, "Too many streams", "Close another open page first."));
     begin_stream(*route, std::move(request));
   }
 
@@ -184,7 +185,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
       auto refused = site.guard ? site.guard(request) : std::nullopt;
       return refused ? std::move(*refused) : route.handler(request);
     } catch (const std::exception&) {  // not even what handlers do about errors has worked: no memory, most likely
-      return problem(500, "Internal server error", "It could not say why.");
+      return problem(500, "Internal server error", "The cause is unknown.");
     }
   }
 

@@ -155,7 +155,7 @@ void Connection::on_reconnected(natsConnection*, void* self) {
 
 void Connection::on_disconnected(natsConnection*, void* self) {
   auto& us = *static_cast<Connection*>(self);
-  if (!us.closing_) us.settings_.warn("NATS at " + us.shown_url_ + " is away, reconnecting");
+  if (!us.closing_) us.settings_.warn("NATS at " + us.shown_url_ + " is unreachable, reconnecting");
 }
 
 void Connection::on_closed(natsConnection* connection, void* self) {
@@ -163,8 +163,8 @@ void Connection::on_closed(natsConnection* connection, void* self) {
   if (!us.closing_) {
     const char* last = nullptr;
     natsConnection_GetLastError(connection, &last);
-    us.settings_.warn("NATS at " + us.shown_url_ + " has closed the connection for good (" +
-                      (last == nullptr ? "" : last) + "), waiting until it takes another");
+    us.settings_.warn("NATS at " + us.shown_url_ + " has closed the connection permanently (" +
+                      (last == nullptr ? "" : last) + "), waiting until it accepts a new one");
   }
   const std::scoped_lock lock(us.mutex_);
   if (!us.closing_) us.knocking_ = std::jthread([&us](const std::stop_token& stopping) { us.knock(stopping); });

@@ -20,7 +20,7 @@ namespace quadrille::jetstream {
 /// The server says that nobody takes questions on that subject, as it does of the API of a JetStream that is off.
 class NobodyServes final : public Error {
  public:
-  explicit NobodyServes(const std::string& subject) : Error(Disposition::retry, "nobody serves " + subject) {}
+  explicit NobodyServes(const std::string& subject) : Error(Disposition::retry, "no responders on " + subject) {}
 };
 
 /// So many messages may each be a write of their own; more go over a connection that collects.

@@ -55,11 +55,11 @@ ConnectionHandle connect_with_retries(natsOptions* options, const std::string& s
     const std::string why = natsStatus_GetText(status);
     refusals = disposition_of(status) == Disposition::stop ? refusals + 1 : 0;
     if (refusals == max_refusals)
-      throw Error(Disposition::stop, "NATS at " + shown_url + " (setting nats_url) refuses the connection: " + why +
+      throw Error(Disposition::stop, "NATS at " + shown_url + " (setting nats-url) refuses the connection: " + why +
                                          refusal_advice(status));
     if (refusals == 0 && std::chrono::steady_clock::now() >= deadline)
       throw Error(Disposition::stop,
-                  "cannot reach NATS at " + shown_url + " (setting nats_url) within " + duration_text(timeout) +
+                  "cannot reach NATS at " + shown_url + " (setting nats-url) within " + duration_text(timeout) +
                       ": start it or correct the setting; " + why,
                   ReasonClass::technical);
     std::this_thread::sleep_for(backoff.delay(refusals > 0 ? 1 : attempt));

@@ -15,7 +15,7 @@ void Inquiry::send(const Message& question) {
   auto routed = question;
   routed.subject = connection_.in_domain(question.subject);
   check(natsConnection_PublishMsg(connection_.get(), to_nats(routed, inbox_.address().c_str()).get()),
-        "ask at " + question.subject);
+        "send a request to " + question.subject);
   asked_.push_back(question.subject);
 }
 

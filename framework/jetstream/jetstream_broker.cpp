@@ -34,7 +34,7 @@ class JetStreamBroker final : public Broker {
   [[nodiscard]] std::unique_ptr<Receiver> receiver() override {
     const auto restore = [this](const std::string& consumer) {
       if (restore_consumer(consume_, topology_, consumer))
-        warn_("consumer " + consumer + " was deleted; it is made again and begins where it had begun");
+        warn_("consumer " + consumer + " was deleted; recreating it at its original start position");
     };
     return std::make_unique<PullReceiver>(consume_, acknowledge_, topology_.stream, topology_.layout, restore, warn_);
   }

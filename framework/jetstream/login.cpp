@@ -41,18 +41,18 @@ natsStatus sign_nonce(char**, unsigned char** signature, int* length, const char
 void set_keys(natsOptions* options, const JetStreamSettings& settings) {
   if (const auto& file = settings.credentials_file; !file.empty()) {
     if (find_credential(file, jwt_prefix).empty() || find_credential(file, user_seed_prefix).empty())
-      throw Error(Disposition::stop, "setting nats_credentials: cannot read a user JWT and seed from " + file +
+      throw Error(Disposition::stop, "setting nats-credentials: cannot read a user JWT and seed from " + file +
                                          "; `nsc generate creds` writes such a file");
     auto* closure = const_cast<std::string*>(&file);
     check(natsOptions_SetUserCredentialsCallbacks(options, supply_jwt, closure, sign_nonce, closure),
-          "setting nats_credentials");
+          "setting nats-credentials");
   }
   if (const auto& file = settings.nkey_seed_file; !file.empty()) {
     if (find_credential(file, user_seed_prefix).empty())
       throw Error(Disposition::stop,
-                  "setting nats_nkey_seed: cannot read a user seed (58 characters, starting with SU) from " + file);
+                  "setting nats-nkey-seed: cannot read a user seed (58 characters, starting with SU) from " + file);
     check(natsOptions_SetNKey(options, settings.nkey.c_str(), sign_nonce, const_cast<std::string*>(&file)),
-          "settings nats_nkey and nats_nkey_seed");
+          "settings nats-nkey and nats-nkey-seed");
   }
 }
 
@@ -68,8 +68,8 @@ ServerUrl default_login(const std::vector<ServerUrl>& urls, const JetStreamSetti
     if (!url.user.empty()) return url;
   if (settings.password_file.empty()) return {};
   if (settings.user.empty())
-    throw Error(Disposition::stop, "setting nats_password_file needs a user name: set --nats-user");
-  return {.user = settings.user, .password = read_secret_file("setting nats_password_file", settings.password_file)};
+    throw Error(Disposition::stop, "setting nats-password-file needs a user name: set --nats-user");
+  return {.user = settings.user, .password = read_secret_file("setting nats-password-file", settings.password_file)};
 }
 
 /// Only a login that differs from the default one has to pass through the URL parser of nats.c.
@@ -78,7 +78,7 @@ std::string url_for_client(const ServerUrl& url, const ServerUrl& login) {
   const auto own = json_escaped(url.user + (url.password.empty() ? "" : ":" + url.password));
   if (own.find('%') != std::string::npos || url.user.find(':') != std::string::npos)
     throw Error(Disposition::stop,
-                "setting nats_url: logins that differ between servers cannot contain a percent sign, or a colon in the "
+                "setting nats-url: logins that differ between servers cannot contain a percent sign, or a colon in the "
                 "user name; use one login for all servers");
   return "nats://" + own + "@" + url.address;
 }
@@ -88,7 +88,7 @@ void set_servers(natsOptions* options, const std::vector<ServerUrl>& urls, const
   for (const auto& url : urls) texts.push_back(url_for_client(url, login));
   std::vector<const char*> servers;
   for (const auto& text : texts) servers.push_back(text.c_str());
-  check(natsOptions_SetServers(options, servers.data(), static_cast<int>(servers.size())), "setting nats_url");
+  check(natsOptions_SetServers(options, servers.data(), static_cast<int>(servers.size())), "setting nats-url");
   if (login.user.empty()) return;
   const auto user = json_escaped(login.user);
   check(login.password.empty() ? natsOptions_SetToken(options, user.c_str())
@@ -103,10 +103,10 @@ void set_tls(natsOptions* options, const std::vector<ServerUrl>& urls, const Jet
     check(natsOptions_SetSecure(options, true), "require TLS");
   if (!settings.tls_ca.empty())
     check(natsOptions_LoadCATrustedCertificates(options, settings.tls_ca.c_str()),
-          "setting tls_ca '" + settings.tls_ca + "'");
+          "setting tls-ca '" + settings.tls_ca + "'");
   if (has_certificate)
     check(natsOptions_LoadCertificatesChain(options, settings.tls_certificate.c_str(), settings.tls_key.c_str()),
-          "settings tls_certificate '" + settings.tls_certificate + "' and tls_key");
+          "settings tls-certificate '" + settings.tls_certificate + "' and tls_key");
 }
 
 }  // namespace
@@ -119,7 +119,7 @@ Options login_options(const JetStreamSettings& settings) {
   set_servers(raw, urls, default_login(urls, settings));
   set_keys(raw, settings);
   set_tls(raw, urls, settings);
-  check(natsOptions_SetTimeout(raw, 5'000), "set the connect time-out");
+  check(natsOptions_SetTimeout(raw, 5'000), "set the connect timeout");
   return options;
 }
 

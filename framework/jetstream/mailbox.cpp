@@ -41,7 +41,7 @@ void Mailbox::check_not_refused() const {
   if (!connection_.is_refused(address_)) return;
   connection_.forget_refusal(address_);
   throw Error(Disposition::stop,
-              "the broker forbids this user to hear answers at " + address_ +
+              "this NATS user may not subscribe to replies on " + address_ +
                   "; connect under the user's own name, or set --nats-inbox-prefix to a prefix that it may subscribe "
                   "to, such as _INBOX",
               ReasonClass::configuration);

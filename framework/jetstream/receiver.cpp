@@ -110,7 +110,7 @@ void PullReceiver::restore_what_is_gone() {
   try {
     for (const auto& consumer : gone) restore_(consumer);
   } catch (const Error& error) {  // so will the others be: their next requests tell
-    warn_(std::string("a consumer does not answer, and cannot be made again: ") + error.what());
+    warn_(std::string("a consumer does not respond and cannot be recreated: ") + error.what());
   }
 }
 
@@ -124,7 +124,8 @@ void PullReceiver::pull_where_needed() {
   for (auto& [consumer, pull] : pulls_) {
     const bool silent = pull.outstanding > 0 && now - pull.heard > max_silence;
     if (silent) {
-      warn_("no sign of consumer " + consumer + " for " + std::to_string(max_silence.count()) + " s, asking again");
+      warn_("no heartbeat from consumer " + consumer + " for " + std::to_string(max_silence.count()) +
+            " s, pulling again");
       pull.gone = true;
       pull.outstanding = 0;
     }

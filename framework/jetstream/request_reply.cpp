@@ -44,7 +44,7 @@ class NatsServing final : public Serving {
       if (status == NATS_TIMEOUT || status == NATS_SLOW_CONSUMER) continue;
       if (status != NATS_OK) {
         if (!stopping.stop_requested())
-          warn_("nothing is answered at " + subject_ + " any more: " + natsStatus_GetText(status));
+          warn_("requests are not served on " + subject_ + " any more: " + natsStatus_GetText(status));
         return;
       }
       const Msg owned(raw);
@@ -85,8 +85,8 @@ std::vector<std::string> ask(Connection& connection, const std::string& subject,
   }
   if (!inquiry.refused().empty())
     throw Error(Disposition::stop,
-                "the broker forbids this user to ask at " + subject +
-                    "; `quadrille export --format nats-permissions` says who may",
+                "this NATS user may not send requests to " + subject +
+                    "; `quadrille export --format nats-permissions` lists the permissions",
                 ReasonClass::configuration);
   return answers;
 }

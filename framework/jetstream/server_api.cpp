@@ -29,10 +29,11 @@ std::optional<std::string> ServerApi::request(const Message& question, std::chro
 std::string ServerApi::answer(const Message& question) const {
   constexpr std::chrono::seconds patience{5};
   if (auto answer = request(question, patience)) return std::move(*answer);
-  throw Error(Disposition::stop, refused(question.subject)
-                                     ? "the broker forbids this user to ask at " + question.subject +
-                                           ": log in as one that may, such as the streams' owner (deployer)"
-                                     : question.subject + " is not answered: is JetStream enabled on the server?");
+  throw Error(Disposition::stop,
+              refused(question.subject)
+                  ? "this NATS user may not send requests to " + question.subject +
+                        ": log in as a user with that permission, such as the streams' owner (deployer)"
+                  : question.subject + " is not answered: is JetStream enabled on the server?");
 }
 
 bool ServerApi::refused(const std::string& subject) const { return parts_->connection.is_refused(subject); }

@@ -13,7 +13,7 @@ namespace quadrille::jetstream {
 namespace {
 
 [[noreturn]] void reject_url(const std::string& problem) {
-  throw Error(Disposition::stop, "setting nats_url " + problem +
+  throw Error(Disposition::stop, "setting nats-url " + problem +
                                      "; use nats://host:4222 or tls://user:password@host:4222, and percent-encode "
                                      "special characters in a password, such as %2C for a comma");
 }
@@ -75,7 +75,7 @@ std::vector<ServerUrl> parse_server_urls(const std::string& list) {
   for (std::string entry; std::getline(entries, entry, ',');)
     if (const auto begin = entry.find_first_not_of(blanks); begin != std::string::npos)
       urls.push_back(parse_server_url(entry.substr(begin, entry.find_last_not_of(blanks) + 1 - begin)));
-  if (urls.empty()) throw Error(Disposition::stop, "setting nats_url is empty; such as nats://127.0.0.1:4222");
+  if (urls.empty()) throw Error(Disposition::stop, "setting nats-url is empty; such as nats://127.0.0.1:4222");
   return urls;
 }
 

@@ -25,8 +25,8 @@ bool matches(std::string_view filter, std::string_view subject) {
 void same_or_refuse(const std::string& name, const std::string& field, const std::string& wanted,
                     const std::string& found) {
   if (wanted != found)
-    throw Error(Disposition::stop, "consumer " + name + " is not as the contract and the settings want it:\n  " +
-                                       field + ": wanted " + wanted + ", found " + found);
+    throw Error(Disposition::stop, "consumer " + name + " does not match the contract and the settings:\n  " + field +
+                                       ": wanted " + wanted + ", found " + found);
 }
 
 }  // namespace

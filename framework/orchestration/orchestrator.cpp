@@ -50,11 +50,11 @@ void SagaInstance::apply(const Message& event) {
   const auto* move = move_of(event);
   const auto* remembered = contract::field_of_type(*event.GetDescriptor(), context_->GetTypeName());
   if (move == nullptr || remembered == nullptr)
-    throw Error(Disposition::park,
-                "the stream of a saga holds " + event.GetTypeName() +
-                    ", which says neither where it stands nor what it remembers: was this program built with an older "
-                    "contract?",
-                ReasonClass::contract);
+    throw Error(
+        Disposition::park,
+        "the stream of a saga holds " + event.GetTypeName() +
+            ", which has neither the saga's state nor its context: was this program built with an older contract?",
+        ReasonClass::contract);
   progress_ = move->progress();
   context_->CopyFrom(event.GetReflection()->GetMessage(event, remembered));
 }
@@ -97,11 +97,11 @@ struct Orchestrator::Conduct {
     const auto bytes = context.ByteSizeLong();
     if (bytes <= saga.context_limit) return;
     throw Error(Disposition::park,
-                "saga " + move.progress().saga_id() + " would remember " + std::to_string(bytes) + " bytes" +
-                    (move.step().empty() ? " from its beginning" : " after step " + move.step()) + ", and " +
+                "saga " + move.progress().saga_id() + " would have a context of " + std::to_string(bytes) + " bytes" +
+                    (move.step().empty() ? " at its start" : " after step " + move.step()) + ", and " +
                     std::to_string(saga.context_limit) + " is the limit: let " + context.GetTypeName() +
-                    " hold ids and amounts, not baskets; what is larger stays with the participant that owns it, and "
-                    "is asked for by its id (orchestration.context_limit in the contract moves the limit)",
+                    " hold only ids and amounts; leave larger data with the participant that owns it and look it up by "
+                    "id (orchestration.context_limit in the contract sets the limit)",
                 ReasonClass::contract);
   }
 };

@@ -4,7 +4,7 @@
 namespace quadrille::postgres {
 namespace {
 
-constexpr Statement record_act{"record an act",
+constexpr Statement record_act{"record an operator action",
                                "INSERT INTO quadrille.audit (who, act, consumer, message_id, why, original) "
                                "VALUES ($1, $2, $3, $4, $5, nullif($6::bytea, ''))"};
 

@@ -33,7 +33,7 @@ Keywords resolved(Keywords keywords) {
   const ConnectionHandle attempt(PQconnectStart(text_of(keywords).c_str()));
   auto all = to_keywords(PQconninfo(attempt.get()));
   if (all.empty())  // the service is undefined, or its file is malformed
-    throw Error(Disposition::stop, std::string("setting database_url: ") + PQerrorMessage(attempt.get()));
+    throw Error(Disposition::stop, std::string("setting database-url: ") + PQerrorMessage(attempt.get()));
   return all;
 }
 
@@ -44,7 +44,7 @@ Keywords keywords_of(const std::string& url) {
   if (options == nullptr)
     throw Error(
         Disposition::stop,
-        "setting database_url: not a PostgreSQL URL or list of keywords; such as postgresql://user@host/database");
+        "setting database-url: not a PostgreSQL URL or list of keywords; such as postgresql://user@host/database");
   return to_keywords(options);
 }
 
@@ -60,8 +60,8 @@ std::string connection_string(const PostgresSettings& settings) {
   // libpq would quote the port, which may be part of a password: postgresql://user:pass/1@host has the port "pass".
   if (effective["port"].find_first_not_of("0123456789, ") != std::string::npos)
     throw Error(Disposition::stop,
-                "setting database_url has a port that is no number; special signs of a password are encoded in a URL, "
-                "such as %23 for #");
+                "setting database-url has a port that is not a number; percent-encode special characters in the "
+                "password, such as %23 for #");
   const Keywords defaults{{"application_name", settings.application_name},
                           {"connect_timeout", "5"},
                           {"keepalives_idle", "10"},

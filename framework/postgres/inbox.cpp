@@ -38,12 +38,12 @@ constexpr Statement find_claimed{
     "SELECT m.message_id FROM unnest($2::text[]) AS m (message_id) WHERE EXISTS (SELECT FROM quadrille.inbox i WHERE "
     "i.consumer = $1 AND i.message_id = m.message_id OFFSET 0)"};
 
-constexpr Statement note_made{"note when durables were made",
+constexpr Statement note_made{"note when consumers were created",
                               "INSERT INTO quadrille.beginnings (durable, made) SELECT g.durable, g.made FROM "
                               "unnest($1::text[], $2::text[]) AS g "
                               "(durable, made) ORDER BY 1 ON CONFLICT DO NOTHING"};
 
-constexpr Statement read_made{"read when durables were made",
+constexpr Statement read_made{"read when consumers were created",
                               "SELECT durable, made FROM quadrille.beginnings WHERE durable = ANY ($1::text[])"};
 
 constexpr Statement note_running{
@@ -52,7 +52,7 @@ constexpr Statement note_running{
     "fingerprint) DO UPDATE SET types = excluded.types, noted_at = now()"};
 
 constexpr Statement find_newer{
-    "find what newer versions hear",
+    "find subscriptions of newer versions",
     "SELECT DISTINCT unnest(n.types) FROM quadrille.versions n JOIN quadrille.versions o USING (consumer) WHERE "
     "consumer = $1 AND o.fingerprint = $2 AND n.since > o.since AND n.noted_at > now() - interval '7 days'",
     Statement::Effect::reads};

@@ -15,9 +15,8 @@ Error failure(PGconn* connection, const PGresult* result, const char* doing) {
   std::string text = PQerrorMessage(connection);
   text = std::string("PostgreSQL, ") + doing + ": " + text.substr(0, text.find('\n'));
   if (code.starts_with("42"))  // no such table or schema, or no right to it
-    return {Disposition::stop, text +
-                                   "; is setting database_url a participant's database, and its role a member of "
-                                   "quadrille_service?"};
+    return {Disposition::stop,
+            text + "; is setting database-url a participant's database, and its role a member of quadrille_service?"};
   return {Disposition::retry, text};
 }
 

@@ -14,7 +14,7 @@ ConnectionPtr Pool::take() {
     if (!freed_.wait_for(lock, patience, [this] { return !idle_.empty() || open_ < settings_.connections; }))
       throw Error(Disposition::retry,
                   "all " + std::to_string(settings_.connections) +
-                      " database connections are in use (setting database_connections)",
+                      " database connections are in use (setting database-connections)",
                   ReasonClass::overload);
     if (!idle_.empty()) {
       auto connection = std::move(idle_.back());

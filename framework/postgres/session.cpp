@@ -72,7 +72,7 @@ std::vector<Rows> Session::commit_with(std::vector<Command> commands) {
   auto answers = exchange(std::move(commands));
   // The server ends a transaction in which something has failed without complaint, and undoes it.
   if (answers.back().tag() != "COMMIT")
-    throw Error(Disposition::retry, "PostgreSQL, commit: undone, because a statement before had failed");
+    throw Error(Disposition::retry, "PostgreSQL, commit: rolled back because an earlier statement failed");
   return answers;
 }
 

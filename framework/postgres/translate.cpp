@@ -9,10 +9,10 @@ std::string advice(const std::string& sqlstate) {
   if (sqlstate == "42P01" || sqlstate == "3F000" || sqlstate == "42883")
     return "; the schema is missing or old: run `quadrille migrate` on this database";
   if (sqlstate == "42501")
-    return "; the role lacks a right: run `quadrille migrate --service-role ...` on this database";
+    return "; the role lacks a privilege: run `quadrille migrate --service-role ...` on this database";
   if (sqlstate == "25006") return "; the server is a standby or read-only, reconnecting";
-  if (sqlstate.starts_with("28")) return "; correct user and password in the setting database_url";
-  if (sqlstate == "3D000") return "; correct the database's name in the setting database_url, or create it";
+  if (sqlstate.starts_with("28")) return "; correct user and password in the setting database-url";
+  if (sqlstate == "3D000") return "; correct the database's name in the setting database-url, or create it";
   return "";
 }
 

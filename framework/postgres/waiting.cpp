@@ -19,7 +19,7 @@ constexpr Statement find_streams{"find waiting streams",
                                  Statement::Effect::reads};
 
 constexpr Statement put{
-    "put into the waiting room",
+    "store pending messages",
     "INSERT INTO quadrille.waiting AS w (consumer, message_id, category, key, version, state, reason, attempts, "
     "due_at, subject, headers, payload, reason_class, step, stuck, first_failed_at, sequence, left_type, "
     "left_category, left_key, "
@@ -50,7 +50,7 @@ constexpr Statement put{
   "l.left_type = ANY ($4::text[]) AND l.left_category = w.category AND l.left_key = w.key AND "              \
   "l.left_version < w.version OFFSET 0) "
 
-constexpr Statement take{"take what is due from the waiting room",
+constexpr Statement take{"take due pending messages",
                          "SELECT " WAITING_COLUMNS
                          "FROM quadrille.waiting w WHERE w.consumer = $1 AND w.state <> 4 AND w.left_type = '' AND "
                          "w.due_at <= to_timestamp($2::bigint / 1000000.0) AND " IS_HEAD
@@ -66,7 +66,7 @@ constexpr Statement take_left{
     "l.left_version < w.left_version OFFSET 0) LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED"};
 
 // A gap is over when the version before it was applied.
-constexpr Statement take_gaps{"take gaps that are over from the waiting room",
+constexpr Statement take_gaps{"take pending messages whose gap has closed",
                               "SELECT " WAITING_COLUMNS
                               "FROM quadrille.waiting w WHERE w.consumer = $1 AND w.state = 2 AND "
                               "w.due_at > to_timestamp($2::bigint / 1000000.0) AND w.version = "
@@ -75,12 +75,12 @@ constexpr Statement take_gaps{"take gaps that are over from the waiting room",
                               "ORDER BY w.category, w.key LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED"};
 
 // Whose deletion a trigger follows: what stood behind it is due.
-constexpr Statement remove{"remove from the waiting room",
+constexpr Statement remove{"remove from the pending messages",
                            "DELETE FROM quadrille.waiting WHERE consumer = $1 AND message_id = $2"};
 
 // The header of the saga stands in the bytes as name, NUL, value, NUL, like every header.
 constexpr Statement look_around{
-    "look around the waiting room",
+    "check for pending messages",
     "SELECT " WAITING_COLUMNS
     "FROM quadrille.waiting w WHERE w.consumer = $1 "
     "AND ($2::text[] = '{}' OR w.message_id = ANY ($2::text[])) "
@@ -89,7 +89,7 @@ constexpr Statement look_around{
     "AND strpos(w.reason, $4::text) > 0 AND ($5::smallint = 0 OR w.reason_class = $5::smallint) "
     "AND (w.stuck OR NOT $6::boolean) ORDER BY w.first_failed_at, w.message_id LIMIT $7::bigint"};
 
-constexpr Statement find_one{"find in the waiting room",
+constexpr Statement find_one{"find in the pending messages",
                              "SELECT " WAITING_COLUMNS
                              "FROM quadrille.waiting w WHERE w.consumer = $1 AND w.message_id = $2 FOR UPDATE OF w"};
 
@@ -97,7 +97,7 @@ constexpr Statement find_oldest{
     "find the head of a stream",
     "SELECT min(version) FROM quadrille.waiting WHERE consumer = $1 AND category = $2 AND key = $3"};
 
-constexpr Statement count{"count the waiting room",
+constexpr Statement count{"count the pending messages",
                           "SELECT w.state, w.stuck, w.reason_class, count(*) FROM (SELECT state, stuck, reason_class "
                           "FROM quadrille.waiting WHERE consumer = $1 LIMIT $2::bigint) AS w GROUP BY 1, 2, 3"};
 

@@ -3,7 +3,7 @@
 namespace quadrille::telemetry {
 namespace {
 
-constexpr std::array<const char*, 4> names{"dispatcher", "relay", "sweeper", "lease keeper"};
+constexpr std::array<const char*, 4> names{"dispatcher", "relay", "timer worker", "lease keeper"};
 
 }  // namespace
 
@@ -19,7 +19,7 @@ std::vector<std::string> Heartbeats::silent_for(std::chrono::milliseconds longes
   for (std::size_t i = 0; i < names.size(); ++i) {
     const auto silence = std::chrono::duration_cast<std::chrono::seconds>(now - last_[i].load());
     if (silence > longest)
-      sentences.push_back(std::string("the ") + names[i] + " has not gone round for " +
+      sentences.push_back(std::string("the ") + names[i] + " has made no progress for " +
                           std::to_string(silence.count()) + " s");
   }
   return sentences;

@@ -204,7 +204,7 @@ void Choreography::expect_state(const std::string& saga_id, SagaState expected) 
   const auto actual = state(saga_id);
   if (actual == expected) return;
   std::ostringstream text;
-  text << "saga " << saga_id << " is " << actual << ", not " << expected << "; said:" << listed(said(saga_id));
+  text << "saga " << saga_id << " is " << actual << ", not " << expected << "; emitted:" << listed(said(saga_id));
   for (const auto& role : impl_->roles)
     for (const auto& reason : stuck(role->part.name())) text << "\nstuck at " << role->part.name() << ": " << reason;
   throw std::runtime_error(text.str());
@@ -221,7 +221,7 @@ void Choreography::expect_said(const std::string& saga_id, const std::vector<std
   const auto actual = said(saga_id);
   if (actual != expected)
     throw std::runtime_error("expected in saga " + saga_id + ":" + listed(expected) +
-                             "\nbut said was:" + listed(actual));
+                             "\nbut the saga emitted:" + listed(actual));
 }
 
 std::int64_t Choreography::free(const std::string& participant, std::string_view resource) {

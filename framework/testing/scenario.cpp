@@ -92,7 +92,7 @@ struct ScenarioBase::Impl {
 
   /// What the steps have said since begin(). Throws where one has said NotYet.
   [[nodiscard]] std::vector<runtime::MessagePtr> said() {
-    if (not_yet_said) throw std::runtime_error("the step said " + *not_yet_said);
+    if (not_yet_said) throw std::runtime_error("the step returned " + *not_yet_said);
     std::vector<runtime::MessagePtr> events;
     const auto all = history(current_key);
     for (std::size_t i = versions_before; i < all.size(); ++i)
@@ -205,7 +205,7 @@ void ScenarioBase::expect(const std::vector<const google::protobuf::Message*>& e
   const auto actual = impl_->said();
   const auto expected = impl_->filled(events);
   if (!std::ranges::equal(actual, expected, same))
-    throw std::runtime_error("expected:" + shown_all(expected) + "\nbut the participant said:" + shown_all(actual));
+    throw std::runtime_error("expected:" + shown_all(expected) + "\nbut the participant emitted:" + shown_all(actual));
 }
 
 void ScenarioBase::expect_among(const std::vector<const google::protobuf::Message*>& events) {
@@ -216,7 +216,7 @@ void ScenarioBase::expect_among(const std::vector<const google::protobuf::Messag
     from = std::find_if(from, actual.end(), [&](const auto& one) { return same(one, event); });
     if (from == actual.end())
       throw std::runtime_error("expected among others:" + shown_all(expected) +
-                               "\nbut the participant said:" + shown_all(actual));
+                               "\nbut the participant emitted:" + shown_all(actual));
     ++from;
   }
 }

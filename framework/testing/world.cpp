@@ -119,7 +119,7 @@ bool World::step(Instance& instance, Loop loop) {
 }
 
 void World::throw_if_stopped() const {
-  if (!stopped_because_.empty()) throw std::runtime_error("a participant has stopped for good: " + stopped_because_);
+  if (!stopped_because_.empty()) throw std::runtime_error("a participant has stopped permanently: " + stopped_because_);
 }
 
 bool World::has_work(const Instance& instance, Loop loop) {
@@ -197,16 +197,16 @@ std::string World::command(const google::protobuf::Message& command) {
       const auto place =
           std::ranges::find_if(actor->instances, [&](auto i) { return instances_[i]->loops != nullptr; });
       if (place == actor->instances.end())
-        throw std::runtime_error("when: " + actor->role.part.name() + " is away and takes no command");
+        throw std::runtime_error("when: " + actor->role.part.name() + " is stopped and accepts no command");
       const auto answer = instances_[*place]->loops->commands().run(
           actor->role.part.step(step.name), command,
           {.idempotency_key = new_uuid(), .hash = type, .trace_context = next_traceparent("")});
       google::protobuf::Struct body;
       if (answer.status != 201 || !google::protobuf::util::JsonStringToMessage(answer.body, &body).ok())
-        throw std::runtime_error("when: " + type + " was not taken: " + answer.body);
+        throw std::runtime_error("when: " + type + " was not accepted: " + answer.body);
       return body.fields().at("saga_id").string_value();
     }
-  throw std::runtime_error("when: " + type + " is a command of nobody who takes part");
+  throw std::runtime_error("when: " + type + " is not a command of any participant in this test");
 }
 
 std::vector<Event> World::recorded(const std::string& saga_id) {

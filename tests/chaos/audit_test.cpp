@@ -31,7 +31,7 @@ const std::vector<Damage> damages{
      "contract, traceparent, payload) SELECT gen_random_uuid(), type, source, subject, category, key, version + 100, "
      "saga_id, causation_id, hops, contract, traceparent, payload FROM quadrille.events "
      "WHERE type LIKE '%.PaymentAuthorized' LIMIT 1",
-     "payment has said shop.payment.v1.PaymentAuthorized 2 times for one reason"},
+     "payment has emitted shop.payment.v1.PaymentAuthorized 2 times for one reason"},
     {"payment",
      "INSERT INTO quadrille.events (id, type, source, subject, category, key, version, saga_id, causation_id, hops, "
      "contract, traceparent, payload) SELECT gen_random_uuid(), 'shop.payment.v1.PaymentVoided', source, subject, "

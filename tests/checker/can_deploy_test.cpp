@@ -119,7 +119,7 @@ TEST_F(CanDeploy, TakesAStepAwayWhereNoSagaWaits) {
   const auto answer = ask(next, "contracts/shop", {"--file", traffic.string()});
   EXPECT_EQ(answer.exit_code, 0) << answer.output;
   EXPECT_THAT(answer.output,
-              HasSubstr("shipping.Book is gone: sagas in flight that come to it hang; no saga in flight"));
+              HasSubstr("shipping.Book was removed: sagas in flight that reach it hang; no saga in flight"));
   said("payment.v1.PaymentCaptured", "payment", "e2", "e1");
   const auto refused = ask(next, "contracts/shop", {"--file", traffic.string()});
   EXPECT_EQ(refused.exit_code, 1) << refused.output;

@@ -77,9 +77,9 @@ TEST(Policy, RefusesWhatNobodyAnswersFor) {
               HasSubstr("policy.textproto:2: a waiver needs"));
   EXPECT_THAT(complaint("rule { code: \"QDR999\" severity: OFF }"), HasSubstr("(is \"QDR999\")"));
   EXPECT_THAT(complaint("rule { code: \"QDR100\" severity: OFF }"),
-              HasSubstr("policy.textproto:1: QDR100 cannot be excused: no other rule looks"));
+              HasSubstr("policy.textproto:1: QDR100 cannot be waived: no other rule runs"));
   EXPECT_THAT(complaint("waiver { code: \"QDR100\" reason: \"r\" owner: \"o\" expires: \"2027-01-01\" }"),
-              HasSubstr("cannot be excused"));
+              HasSubstr("cannot be waived"));
   EXPECT_THAT(complaint("ruel { }"), HasSubstr("policy.textproto:1:6: "));
 }
 

@@ -121,7 +121,7 @@ TEST(Exposure, MasksWhatIsParkedAndWhatPagesAndToolsShow) {
                               {"message_id", id}, {"payload", system.get(path)["payload"]},
                               {"who", "grace"},   {"why", "only a test"}};
   EXPECT_THAT(client.Post("/api/acts", right, masked.dump(), "application/json")->body,
-              HasSubstr("(personal) where a value was hidden"));
+              HasSubstr("contains the placeholder (personal)"));
 
   Browser browser;
   browser.open(system.url() + "#/saga/" + saga);

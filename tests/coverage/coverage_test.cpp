@@ -45,20 +45,21 @@ class Coverage : public ::testing::Test {
 TEST_F(Coverage, AsksForEachWayIntoAStepAndOutOfIt) {
   std::map<std::string, Kind> kinds;
   for (const auto& branch : shop()) kinds[text_of(branch)] = branch.kind;
-  EXPECT_EQ(kinds.at("payment.Authorize says PaymentAuthorized"), Kind::success);
-  EXPECT_EQ(kinds.at("payment.Authorize says PaymentDeclined"), Kind::failure);
-  EXPECT_EQ(kinds.at("payment.Void says PaymentVoided"), Kind::compensation);
-  EXPECT_EQ(kinds.at("order.GiveUp says CheckoutTimedOut"), Kind::timeout);
+  EXPECT_EQ(kinds.at("payment.Authorize emits PaymentAuthorized"), Kind::success);
+  EXPECT_EQ(kinds.at("payment.Authorize emits PaymentDeclined"), Kind::failure);
+  EXPECT_EQ(kinds.at("payment.Void emits PaymentVoided"), Kind::compensation);
+  EXPECT_EQ(kinds.at("order.GiveUp emits CheckoutTimedOut"), Kind::timeout);
 }
 
 TEST_F(Coverage, NamesWhatTheShopsTestsDoNotTake) {
   const auto record = record_of("ShopChoreography.AnOrderGoesThrough*");
   const auto answer = coverage_of(record, "90");
   EXPECT_EQ(answer.exit_code, 1);
-  EXPECT_THAT(answer.output, ::testing::ContainsRegex("payment.Capture says PaymentCaptured +success +1 time\n"));
-  EXPECT_THAT(answer.output, ::testing::ContainsRegex("payment.Authorize says PaymentDeclined +failure +no test\n"));
+  EXPECT_THAT(answer.output, ::testing::ContainsRegex("payment.Capture emits PaymentCaptured +success +1 time\n"));
+  EXPECT_THAT(answer.output, ::testing::ContainsRegex("payment.Authorize emits PaymentDeclined +failure +no test\n"));
   EXPECT_THAT(answer.output, HasSubstr("compensation 0/"));
-  EXPECT_THAT(answer.output, HasSubstr("--threshold asks for 90; `quadrille new tests` begins tests for the others"));
+  EXPECT_THAT(answer.output,
+              HasSubstr("--threshold asks for 90; `quadrille new tests` generates test skeletons for the others"));
 }
 
 TEST_F(Coverage, FindsEveryWayOfTheShopInItsTestsOnVirtualTime) {
@@ -66,7 +67,7 @@ TEST_F(Coverage, FindsEveryWayOfTheShopInItsTestsOnVirtualTime) {
   const auto answer = coverage_of(record, "100");
   EXPECT_EQ(answer.exit_code, 0) << answer.output;
   EXPECT_THAT(answer.output, HasSubstr("branches (100 %)"));
-  EXPECT_THAT(answer.output, Not(HasSubstr("speak of what these contracts do not have")));
+  EXPECT_THAT(answer.output, Not(HasSubstr("did not match these contracts")));
 }
 
 TEST_F(Coverage, AddsUpWhatSeveralProcessesWrote) {
@@ -75,7 +76,7 @@ TEST_F(Coverage, AddsUpWhatSeveralProcessesWrote) {
   const std::array records{record_of("*WithoutMoney*")};
   EXPECT_EQ(coverage::count_taken(records, branches), 0);
   const auto declined = std::ranges::find_if(
-      branches, [](const auto& one) { return text_of(one) == "payment.Authorize says PaymentDeclined"; });
+      branches, [](const auto& one) { return text_of(one) == "payment.Authorize emits PaymentDeclined"; });
   ASSERT_NE(declined, branches.end());
   EXPECT_EQ(declined->times, 2);
 }
@@ -83,11 +84,11 @@ TEST_F(Coverage, AddsUpWhatSeveralProcessesWrote) {
 TEST_F(Coverage, SaysWhatIsNoRecordOrOneOfOtherContracts) {
   const auto file = folder_.path() / "taken.tsv";
   std::ofstream(file) << "payment\tAuthorize\tshop.order.v1.OrderPlaced\tshop.payment.v1.PaymentGone\t1\n";
-  EXPECT_THAT(coverage_of(file).output, HasSubstr("1 line of the record speak of what these contracts do not have"));
+  EXPECT_THAT(coverage_of(file).output, HasSubstr("1 line of the record did not match these contracts"));
   std::ofstream(file, std::ios::app) << "a log line\n";
   const auto broken = coverage_of(file);
   EXPECT_EQ(broken.exit_code, 2);
-  EXPECT_THAT(broken.output, HasSubstr("taken.tsv:2: no line of a coverage record"));
+  EXPECT_THAT(broken.output, HasSubstr("taken.tsv:2: not a line of a coverage record"));
 }
 
 TEST_F(Coverage, WritesHtmlAndJunit) {
@@ -95,7 +96,7 @@ TEST_F(Coverage, WritesHtmlAndJunit) {
                                      {"a<b", "Do", "", "x.v1.NotDone", Kind::failure, 0},
                                      {"c", "Undo", "x.v1.NotDone", "", Kind::compensation, 1}};
   const auto html = coverage::as_html(branches);
-  EXPECT_THAT(html, HasSubstr("<tr class=\"missing\"><td>a&lt;b.Do says NotDone</td><td>failure</td>"));
+  EXPECT_THAT(html, HasSubstr("<tr class=\"missing\"><td>a&lt;b.Do emits NotDone</td><td>failure</td>"));
   EXPECT_THAT(html, HasSubstr("2 of 3 branches (66 %)"));
   const auto junit = coverage::as_junit(branches, 67);
   EXPECT_THAT(junit, HasSubstr("tests=\"4\" skipped=\"1\" failures=\"1\""));
@@ -107,14 +108,14 @@ TEST_F(Coverage, BeginsATestForEachWayNobodyTook) {
   const checker::Contracts contracts({root() / "contracts/shop"}, {});
   const auto& model = contracts.reading().model;
   auto branches = coverage::branches_of(model);
-  for (auto& branch : branches) branch.times = text_of(branch) == "payment.Authorize says PaymentDeclined" ? 0 : 1;
+  for (auto& branch : branches) branch.times = text_of(branch) == "payment.Authorize emits PaymentDeclined" ? 0 : 1;
   const auto begun = coverage::skeletons(model, branches);
   ASSERT_EQ(begun.size(), 1);
   EXPECT_EQ(begun[0].participant, "payment");
-  EXPECT_EQ(begun[0].text, R"(TEST(PaymentService, AuthorizeSaysPaymentDeclined) {
-  GTEST_SKIP() << "no test takes this failure branch yet: say what was before and what the trigger holds";
+  EXPECT_EQ(begun[0].text, R"(TEST(PaymentService, AuthorizeEmitsPaymentDeclined) {
+  GTEST_SKIP() << "no test takes this failure branch yet: fill in the earlier events and the trigger";
   Scenario<PaymentService> scenario;
-  // scenario.resource(...).given(...): what there was before
+  // scenario.resource(...).given(...): the earlier events
   ::shop::order::v1::OrderPlaced trigger;
   trigger.set_order_id("1");
   scenario.when(trigger).then(::shop::payment::v1::PaymentDeclined());

@@ -154,7 +154,7 @@ TEST_F(Dev, TellsWhatRunsWhatHappenedAndWhatMayBeDeployed) {
   const auto without_book =
       ask({"can-deploy", (folder_.path() / "next" / "shop").string(), "--deployed", nats, "--nats-url", nats});
   EXPECT_EQ(without_book.first, 0);
-  EXPECT_NE(without_book.second.find("shipping.Book is gone"), std::string::npos) << without_book.second;
+  EXPECT_NE(without_book.second.find("shipping.Book was removed"), std::string::npos) << without_book.second;
   EXPECT_NE(without_book.second.find("no saga in flight waits there now"), std::string::npos) << without_book.second;
   EXPECT_EQ(process.stop(std::chrono::seconds(60), SIGINT), 0) << output();
 }

@@ -81,7 +81,7 @@ TEST_F(JetStream, AnswersOnlyWhereAnswersGo) {
 TEST_F(JetStream, SaysWhereItCouldNotConnectAndKeepsThePasswordToItself) {
   const auto port = std::to_string(embedded::free_port());
   const auto text = stop_text([&] { connect("nats://shop:s3cret@127.0.0.1:" + port, milliseconds(300)); });
-  EXPECT_NE(text.find("cannot reach NATS at nats://shop:***@127.0.0.1:" + port + " (setting nats_url)"),
+  EXPECT_NE(text.find("cannot reach NATS at nats://shop:***@127.0.0.1:" + port + " (setting nats-url)"),
             std::string::npos)
       << text;
   EXPECT_EQ(text.find("s3cret"), std::string::npos);
@@ -225,7 +225,7 @@ TEST_F(JetStream, DoesNotTakeHalfOfAStreamForAll) {
     FAIL() << "took " << read << " messages for all";
   } catch (const Error& error) {
     EXPECT_LT(read, all);
-    EXPECT_NE(std::string(error.what()).find("is silent after"), std::string::npos) << error.what();
+    EXPECT_NE(std::string(error.what()).find("stopped sending after"), std::string::npos) << error.what();
   }
   server.start();
   read = 0;

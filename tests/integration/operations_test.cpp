@@ -124,7 +124,7 @@ TEST_F(Operations, RetryWhatIsStuckOnceItIsMended) {
   EXPECT_EQ(listed().size(), 2U) << "nothing was tried again without --all";
   const auto retried = parked({"retry", "--all", "--reason", "card network", "--why", "it is mended"});
   EXPECT_EQ(retried.exit_code, 0) << retried.output;
-  EXPECT_NE(retried.output.find("tried again: " + id), std::string::npos) << retried.output;
+  EXPECT_NE(retried.output.find("retried: " + id), std::string::npos) << retried.output;
   ASSERT_TRUE(shop::await_quiet(system_, 2, std::chrono::seconds(60))) << "the sagas go on to their end";
   for (const auto& violation : shop::audit(system_, opening_, load.orders())) ADD_FAILURE() << violation;
   ASSERT_TRUE(embedded::await([&] { return said().size() == 6; }, std::chrono::seconds(30)));
@@ -296,7 +296,8 @@ TEST(NatsClosedAllConnections, AndEverybodyIsBackOnceItTakesOthers) {
     });
   };
   reload("max_connections: 1");
-  ASSERT_TRUE(embedded::await([&] { return all_say("has closed the connection for good"); }, std::chrono::seconds(60)));
+  ASSERT_TRUE(
+      embedded::await([&] { return all_say("has closed the connection permanently"); }, std::chrono::seconds(60)));
   reload("");
   ASSERT_TRUE(embedded::await([&] { return all_say("starting again"); }, std::chrono::seconds(60)));
   system.await_all_ready();

@@ -34,7 +34,7 @@ TEST(Postgres, SaysWhereItCouldNotConnectAndKeepsThePasswordToItself) {
                                .application_name = "test",
                                .connect_timeout = milliseconds(300)});
   EXPECT_NE(
-      text.find("cannot reach PostgreSQL at postgresql://shop:***@127.0.0.1:" + port + "/db (setting database_url)"),
+      text.find("cannot reach PostgreSQL at postgresql://shop:***@127.0.0.1:" + port + "/db (setting database-url)"),
       std::string::npos)
       << text;
   EXPECT_EQ(text.find("s3cret"), std::string::npos);
@@ -58,7 +58,7 @@ TEST(Postgres, SaysThatTheSchemaIsMissing) {
 
 TEST(Postgres, RefusesAUrlItCannotReadWithoutRepeatingIt) {
   const auto text = stop_text({.url = "nonsense s3cret", .application_name = "test"});
-  EXPECT_NE(text.find("setting database_url"), std::string::npos) << text;
+  EXPECT_NE(text.find("setting database-url"), std::string::npos) << text;
   EXPECT_EQ(text.find("s3cret"), std::string::npos);
 }
 

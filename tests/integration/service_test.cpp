@@ -63,7 +63,7 @@ TEST(ServiceProgram, EndsWithOneAndOneSentenceWhenItsDatabaseCannotBeReached) {
                           {{"QUADRILLE_DATABASE_URL", "postgresql://shop:s3cret@127.0.0.1:" + port + "/payment"}});
   EXPECT_EQ(answer.exit_code, 1);
   expect_in(answer.output,
-            {"cannot reach PostgreSQL at postgresql://shop:***@127.0.0.1:" + port, "setting database_url"});
+            {"cannot reach PostgreSQL at postgresql://shop:***@127.0.0.1:" + port, "setting database-url"});
   EXPECT_EQ(answer.output.find("s3cret"), std::string::npos);
 }
 
@@ -98,7 +98,7 @@ TEST_F(ShopProgram, EndsWithOneWhenNatsCannotBeReached) {
   settings["QUADRILLE_NATS_URL"] = "nats://shop:s3cret@127.0.0.1:" + port;
   const auto answer = run("shop-payment", {"--start-timeout", "300ms"}, settings);
   EXPECT_EQ(answer.exit_code, 1);
-  expect_in(answer.output, {"cannot reach NATS at nats://shop:***@127.0.0.1:" + port, "setting nats_url"});
+  expect_in(answer.output, {"cannot reach NATS at nats://shop:***@127.0.0.1:" + port, "setting nats-url"});
   EXPECT_EQ(answer.output.find("s3cret"), std::string::npos);
 }
 
@@ -163,7 +163,7 @@ TEST_F(ShopProgram, TailsTheLogWhereTheToolHasPreparedIt) {
   settings["QUADRILLE_RELAY"] = "log-tailing";
   const auto unprepared = run("shop-payment", {}, settings);
   EXPECT_EQ(unprepared.exit_code, 2);
-  expect_in(unprepared.output, {"role payment has no right to replicate", "there is no publication",
+  expect_in(unprepared.output, {"role payment lacks the REPLICATION privilege", "there is no publication",
                                 "there is no replication slot", "quadrille migrate --log-tailing"});
   const std::map<std::string, std::string> owner{{"QUADRILLE_DATABASE_URL", system_.owner_url("payment")}};
   const auto prepared = run("quadrille", {"migrate", "--log-tailing", "--service-role", "payment"}, owner);
@@ -212,7 +212,7 @@ TEST_F(ShopProgram, RefusesToStartOnATopologyThatIsNotAsItsContractWants) {
   broker->ensure(topology);
   const auto answer = run("shop-payment", {}, environment("payment"));
   EXPECT_EQ(answer.exit_code, 2);
-  expect_in(answer.output, {"consumer payment-order-3 of stream EVT is not as the contract and the settings want it",
+  expect_in(answer.output, {"consumer payment-order-3 of stream EVT does not match the contract and the settings",
                             "filter_subject: wanted \"evt.3.order.>\", found \"evt.4.order.>\"",
                             "delete it and let it be created again"});
 }

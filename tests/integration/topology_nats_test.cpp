@@ -182,7 +182,7 @@ TEST_F(JetStream, MakesAConsumerAgainThatWasDeletedAndMissesNothing) {
   ASSERT_EQ(publish(*broker, "after"), Published::stored);
   hear("after");
   EXPECT_EQ(heard, (std::set<std::string>{"before", "while it was gone", "after"})) << warnings();
-  EXPECT_NE(warnings().find("it is made again"), std::string::npos) << warnings();
+  EXPECT_NE(warnings().find("recreating it"), std::string::npos) << warnings();
 }
 
 TEST_F(JetStream, AsksAgainWhereAnAnswerSaysNothingBecauseWhatItAsksForIsBeingDeleted) {

@@ -226,8 +226,8 @@ TEST_F(Installed, BeginsAProjectWhoseTestsPassAndRefusesToGarbleOne) {
   EXPECT_THAT(made.output, HasSubstr("100% tests passed"));
   EXPECT_THAT(made.output, HasSubstr("oven_test.cpp: 6 tests"));
   EXPECT_THAT(made.output, HasSubstr("Every branch is covered or has a test skeleton."));
-  EXPECT_THAT(made.output, testing::ContainsRegex("oven.Open says OvenOpened +success +[1-9]"));
-  EXPECT_THAT(made.output, testing::ContainsRegex("oven.Watch says OvenLost +failure +no test"));
+  EXPECT_THAT(made.output, testing::ContainsRegex("oven.Open emits OvenOpened +success +[1-9]"));
+  EXPECT_THAT(made.output, testing::ContainsRegex("oven.Watch emits OvenLost +failure +no test"));
   EXPECT_THAT(shell("ar t build/services/liboven_steps.a").output, HasSubstr("domain.cpp.o"));
   EXPECT_EQ(shell("grep -rnE '@[A-Za-z_]+@|\\.invalid' --exclude-dir=build . || true").output, "") << "of a template";
   const auto release = shell(". /etc/os-release && echo $VERSION_ID").output;

@@ -149,7 +149,7 @@ TEST_P(BeginsWithNewEvents, ButParksWhatMayHaveBeenPublishedWhileItsConsumerWasG
   send(confirmed("a", 2));
   ASSERT_TRUE(eventually([&] { return waiting() && waiting()->state == Waiting::parked; }));
   EXPECT_EQ(version_applied(stream_), 0U);
-  EXPECT_NE(waiting()->reason.find("consumer " + durable_ + " was made anew"), std::string::npos) << waiting()->reason;
+  EXPECT_NE(waiting()->reason.find("consumer " + durable_ + " was recreated"), std::string::npos) << waiting()->reason;
 }
 
 TEST_P(BeginsWithNewEvents, AndItsConsumersAreTheSameAfterTheBrokerWasRestarted) {

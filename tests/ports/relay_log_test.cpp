@@ -127,7 +127,7 @@ TEST_F(LogTailing, PublishesFromTheOutboxWhenItsSlotWasDroppedByHand) {
       sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE database = current_database()");
     } catch (const pqxx::sql_error&) {  // it was quicker
     }
-    return noted("was missing and is made anew") > 0;
+    return noted("was missing and is recreated") > 0;
   };
   ASSERT_TRUE(embedded::await(dropped, patience));
   ASSERT_TRUE(await_tailing(2));
@@ -150,7 +150,7 @@ TEST_F(LogTailing, PublishesFromTheOutboxWhenItsSlotWasLost) {
   ASSERT_TRUE(await_empty());
   record("a");
   ASSERT_TRUE(await_empty());
-  EXPECT_EQ(noted("was lost and is made anew"), 1U);
+  EXPECT_EQ(noted("was lost and is recreated"), 1U);
   EXPECT_EQ(expect_sound(), 0U);
 }
 
@@ -241,8 +241,8 @@ TEST_F(LogTailing, DoesNotStartWithoutWhatItNeedsAndNamesAllOfIt) {
     EXPECT_EQ(error.disposition(), Disposition::stop);
     const std::string text = error.what();
     for (const auto* part :
-         {"role tester has no right to replicate: ALTER ROLE \"tester\" REPLICATION", "no publication quadrille_outbox",
-          "no replication slot quadrille_", "quadrille migrate --log-tailing"})
+         {"role tester lacks the REPLICATION privilege: ALTER ROLE \"tester\" REPLICATION",
+          "no publication quadrille_outbox", "no replication slot quadrille_", "quadrille migrate --log-tailing"})
       EXPECT_NE(text.find(part), std::string::npos) << text;
   }
   EXPECT_EQ(migrate::prepare_log_tailing(database_.owner_url(), "tester").size(), 3U);

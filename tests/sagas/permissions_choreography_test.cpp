@@ -227,8 +227,7 @@ TEST_F(LeastPrivilege, IsWhatTheCheckOfARunningServerSays) {
     return std::to_string(code) + "\n" + embedded::tail(folder_.path() / "check.log");
   };
   // Nothing is there yet; then everything is; each participant may do what its contract says and no more.
-  EXPECT_THAT(check({"--server", system_.nats_url("deployer")}),
-              ::testing::HasSubstr("QDR193: stream EVT is not there"));
+  EXPECT_THAT(check({"--server", system_.nats_url("deployer")}), ::testing::HasSubstr("QDR193: stream EVT is missing"));
   ASSERT_EQ(deploy_shop(), 0);
   EXPECT_THAT(check({"--server", system_.nats_url("deployer")}), ::testing::StartsWith("0\n"));
   for (const auto* participant : {"order", "payment"}) {
@@ -237,7 +236,7 @@ TEST_F(LeastPrivilege, IsWhatTheCheckOfARunningServerSays) {
     EXPECT_THAT(own, ::testing::Not(::testing::HasSubstr("QDR195")));
   }
   EXPECT_THAT(check({"--server", system_.nats_url("payment"), "--as", "order"}),
-              ::testing::HasSubstr("forbids this user to hear answers at _INBOX_order."));
+              ::testing::HasSubstr("user may not subscribe to replies on _INBOX_order."));
   const embedded::NatsServer narrow(
       {.folder = folder_.path() / "narrow", .extra_config = R"(authorization { users: [ { user: order, password: pw,
       permissions: { publish: { deny: ["evt.*.order.>"] } } } ] })"});

@@ -116,7 +116,7 @@ TEST_F(Hostile, AnEventThatCameByAnothersSubjectEndsNoSagaAndShowsNothingUnderAn
   const auto& events = known.at("s1").trail.events();
   ASSERT_EQ(events.size(), 1U);
   EXPECT_EQ(events.front().sequence, 1U) << "its payload is looked up there";
-  EXPECT_THAT(fold.passed_over(), AllOf(HasSubstr("passed over 2 events"), HasSubstr("came by " + forged.subject)));
+  EXPECT_THAT(fold.passed_over(), AllOf(HasSubstr("skipped 2 events"), HasSubstr("arrived on " + forged.subject)));
   EXPECT_EQ(fold.passed_over(), "");
 }
 

@@ -118,7 +118,7 @@ TEST_F(Walkthrough, FindsThePlantedBugFromARecordedSagaOnly) {
   EXPECT_EQ(recorded.exit_code, 0) << recorded.text;
   const auto wanted = build_and_run("wanted_test.cpp");
   EXPECT_EQ(wanted.exit_code, 1) << wanted.text;
-  EXPECT_TRUE(has(wanted.text, "but the participant said:\n  PaymentVoided")) << wanted.text;
+  EXPECT_TRUE(has(wanted.text, "but the participant emitted:\n  PaymentVoided")) << wanted.text;
   ASSERT_EQ(shell("sed -i 's/DoubleVoidService/PaymentService/' wanted_test.cpp").exit_code, 0);
   const auto fixed = build_and_run("wanted_test.cpp");
   EXPECT_EQ(fixed.exit_code, 0) << fixed.text;

@@ -241,7 +241,7 @@ TEST(UpcastCircle, IsToldAndNotGoneRoundForEver) {
     FAIL();
   } catch (const Error& error) {
     EXPECT_EQ(error.disposition(), Disposition::stop);
-    EXPECT_NE(std::string(error.what()).find("round in a circle"), std::string::npos);
+    EXPECT_NE(std::string(error.what()).find("form a cycle"), std::string::npos);
   }
 }
 

@@ -20,13 +20,14 @@ Baseline::Baseline(const std::filesystem::path& file) {
     ours = document.at("schema") == schema;
     for (const auto& entry : document.at("findings")) known_.insert(entry.at("fingerprint").get<std::string>());
   } catch (const JsonError& error) {
-    throw std::runtime_error("--baseline: " + file.string() + " is no baseline (" + error.what() +
+    throw std::runtime_error("--baseline: " + file.string() + " is not a baseline (" + error.what() +
                              "); make one with --write-baseline FILE");
   } catch (const nlohmann::json::exception&) {
     ours = false;
   }
   if (!ours)
-    throw std::runtime_error("--baseline: " + file.string() + " is no baseline; make one with --write-baseline FILE");
+    throw std::runtime_error("--baseline: " + file.string() +
+                             " is not a baseline; make one with --write-baseline FILE");
 }
 
 void Baseline::apply(std::vector<Finding>& findings) const {

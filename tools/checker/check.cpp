@@ -19,7 +19,7 @@ std::vector<Finding> check(const Graph& graph, const std::vector<SagaView>& view
                           Severity::error,
                           graph.location(view.starts.front()),
                           "saga " + view.name + " has " + std::to_string(view.nodes.size()) +
-                              " steps and events, more than can be judged",
+                              " steps and events, more than can be analysed",
                           "cut it into sagas that start each other: an END of one may be the START of the next",
                           {},
                           {graph.full_name(view.starts.front())},

@@ -56,8 +56,8 @@ Contracts::Contracts(const std::vector<fs::path>& paths, const std::vector<fs::p
   if (!parsed && contract::parse_without_options(bytes, set)) refuse_unsupported(set, file.string());
   if (!parsed || set.file_size() == 0)
     throw std::runtime_error(file.string() +
-                             " is no descriptor set; make one with protoc --descriptor_set_out=FILE --include_imports "
-                             "--include_source_info");
+                             " is not a descriptor set; make one with protoc --descriptor_set_out=FILE "
+                             "--include_imports --include_source_info");
   read_descriptor_set(set, file.string());
 }
 

@@ -92,9 +92,9 @@ Policy::Policy(const std::filesystem::path& file) : content_(std::make_unique<Co
   parser.RecordErrorsTo(&complaints);
   parser.WriteLocationsTo(&places);
   if (!parser.ParseFromString(text, &content_->policy))
-    throw std::runtime_error(complaints.first +
-                             "\n  repair: write it as quadrille/policy/v1/policy.proto says, such as rule { "
-                             "code: \"QDR178\" severity: OFF }");
+    throw std::runtime_error(
+        complaints.first +
+        "\n  repair: follow quadrille/policy/v1/policy.proto, such as rule { code: \"QDR178\" severity: OFF }");
   const auto line_of = [&](const char* field, int index) {
     const auto* descriptor = policy::v1::Policy::descriptor()->FindFieldByName(field);
     return places.GetLocation(descriptor, index).line + 1;
@@ -102,8 +102,8 @@ Policy::Policy(const std::filesystem::path& file) : content_(std::make_unique<Co
   const auto check_excusable = [&](const std::string& code, const char* field, int index) {
     if (code == unreadable)
       throw std::runtime_error(line_place(content_->file, line_of(field, index)) + code +
-                               " cannot be excused: no other rule looks at contracts that cannot be read\n  repair: "
-                               "remove this, and correct the contracts as the finding says");
+                               " cannot be waived: no other rule runs on unreadable contracts\n  repair: remove this "
+                               "entry and fix the reported error");
   };
   for (int i = 0; i < content_->policy.rule_size(); ++i) {
     const auto& rule = content_->policy.rule(i);
@@ -149,7 +149,7 @@ void Policy::apply(std::vector<Finding>& findings, year_month_day today) const {
          {content_->file, content_->waiver_lines[static_cast<std::size_t>(i)], 1},
          "the waiver of " + waiver.code() + (waiver.about().empty() ? "" : " for " + waiver.about()) +
              (used ? " by " + waiver.owner() + " expired on " + waiver.expires() : " suppresses nothing"),
-         used ? "repair what it waives, or decide again" : "remove it",
+         used ? "fix the waived finding, or renew the waiver" : "remove it",
          {},
          {waiver.code(), waiver.about()},
          waiver.saga()});

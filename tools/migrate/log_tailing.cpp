@@ -57,7 +57,7 @@ void check_server(pqxx::connection& connection) {
 
 /// Managed servers reserve the attribute and offer a role instead, which the service may already have.
 std::string allow_replication(pqxx::connection& connection, const std::string& role) {
-  return transact(connection, "give the role the right to replicate", [&](pqxx::work& work) {
+  return transact(connection, "give the role the REPLICATION privilege", [&](pqxx::work& work) {
     try {
       pqxx::subtransaction attempt(work);
       attempt.exec("ALTER ROLE " + work.quote_name(role) + " REPLICATION");
@@ -98,7 +98,7 @@ std::vector<std::string> prepare_log_tailing(const std::string& database_url, co
   const bool useless = status && (new_publication || *status == "lost");
   if (useless) drop_slot(connection, slot);
   if (!status || useless) {
-    transact(connection, "create the replication slot (it takes the right to replicate)", [&](pqxx::work& work) {
+    transact(connection, "create the replication slot (it takes the REPLICATION privilege)", [&](pqxx::work& work) {
       return work.exec("SELECT pg_create_logical_replication_slot(" + work.quote(slot) + ", 'pgoutput')");
     });
     done.push_back("made replication slot " + slot);

@@ -105,8 +105,8 @@ void write_class(Printer& out, const ServiceDescriptor& service, const contract:
   const auto events = join(recorded_events(participant, *service.file()), ", ");
   out.Print(
       "/// The steps of participant \"$participant$\". State is folded from the events it records: it needs one\n"
-      "/// `void apply(const Event&)` for each of them. A step decides: it returns the outcome, and what it returns is "
-      "said.\n"
+      "/// `void apply(const Event&)` for each of them. A step returns its outcome, and the framework records its "
+      "events.\n"
       "template <class State>\n"
       "class $name$ : public ::quadrille::Participant {\n"
       " public:\n"
@@ -133,10 +133,9 @@ void write_saga(Printer& out, const ServiceDescriptor& service, const contract::
   const auto context = type(saga.context);
   const auto& start = *service.FindMethodByName(saga.start);
   out.Print(
-      "/// The saga that participant \"$participant$\" conducts. Write pure functions alone: what each command says, "
-      "and "
-      "what\n"
-      "/// the saga remembers of each reply. What comes next, is repeated or undone, is the framework's.\n"
+      "/// The saga that participant \"$participant$\" orchestrates. Implement pure functions that build each command "
+      "and\n"
+      "/// fold each reply into the context. The framework handles ordering, retries and compensation.\n"
       "class $name$ : public ::quadrille::Orchestrator {\n"
       " public:\n"
       "  using Context = $context$;\n"

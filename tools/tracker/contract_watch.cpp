@@ -81,7 +81,7 @@ bool ContractWatch::look() {
     try {
       learned = choreographies_.learn(*registration);
     } catch (const std::exception& error) {
-      log_.warn("passing over contract " + registration->fingerprint().substr(0, 12) + " of " +
+      log_.warn("skipping contract " + registration->fingerprint().substr(0, 12) + " of " +
                 registration->participant() + ", which cannot be joined with what the others run: " + error.what());
     }
     if (!learned) continue;

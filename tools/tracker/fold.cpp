@@ -27,7 +27,7 @@ Fold::Fold(const EngineSettings& settings, std::shared_ptr<Tables> tables, Chore
 /// Where the tables are, if the stream is still the one they were filled from.
 void Fold::start() {
   const auto stream = follower_.look();
-  if (!stream) throw Error(Disposition::retry, "the broker does not answer");
+  if (!stream) throw Error(Disposition::retry, "the broker does not respond");
   stream_created_ = stream->created;
   stream_first_ = stream->first;
   const auto& position = projection_.position();
@@ -93,7 +93,7 @@ std::optional<std::uint64_t> Fold::look() {
 
 std::string Fold::passed_over() {
   if (passed_over_ == 0) return "";
-  return "passed over " + std::to_string(std::exchange(passed_over_, 0)) + " events, at last: " + latest_wrong_;
+  return "skipped " + std::to_string(std::exchange(passed_over_, 0)) + " events, most recently: " + latest_wrong_;
 }
 
 bool Fold::has_caught_up_with(const Fold& other) const {

@@ -17,14 +17,14 @@ constexpr Statement make_generations{"make the tracker's generations",
                                      "CREATE TABLE IF NOT EXISTS tracker.generation (number integer PRIMARY KEY, "
                                      "served boolean NOT NULL DEFAULT false)"};
 constexpr Statement add_fold_format{
-    "say how a generation was folded",
+    "add the fold_format column",
     "ALTER TABLE tracker.generation ADD COLUMN IF NOT EXISTS fold_format integer NOT NULL DEFAULT 0"};
 constexpr Statement make_contracts{
     "make the tracker's contracts",
     "CREATE TABLE IF NOT EXISTS tracker.contract (participant text NOT NULL, fingerprint text NOT NULL, registration "
     "bytea NOT NULL, PRIMARY KEY (participant, fingerprint))"};
 constexpr Statement add_retired{
-    "say which contracts run no more",
+    "add the retired column",
     "ALTER TABLE tracker.contract ADD COLUMN IF NOT EXISTS retired boolean NOT NULL DEFAULT false"};
 constexpr Statement lock{"lock the tracker's generations", "LOCK TABLE tracker.generation IN EXCLUSIVE MODE"};
 constexpr Statement find_served{"find the served generation", "SELECT number FROM tracker.generation WHERE served"};

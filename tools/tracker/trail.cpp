@@ -58,7 +58,7 @@ std::string Trail::pack() const {
 Trail Trail::unpack(std::string_view bytes) {
   v1::Trail from;
   if (!from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    throw Error(Disposition::stop, "the tracker's database holds a trail that is none; rebuild it");
+    throw Error(Disposition::stop, "the tracker's database holds an invalid saga history; rebuild it");
   Trail trail(from.saga_id());
   for (const auto& entry : from.entry()) {
     Event event;

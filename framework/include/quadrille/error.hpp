@@ -53,7 +53,7 @@ class Error : public std::runtime_error {
 class VersionConflict final : public Error {
  public:
   explicit VersionConflict(const std::string& stream)
-      : Error(Disposition::retry, "stream " + stream + " has moved since it was read") {}
+      : Error(Disposition::retry, "stream " + stream + " has changed since it was read") {}
 };
 
 /// Another transaction was in the way: a deadlock, or an order that no two could have run in. Nobody is at fault.

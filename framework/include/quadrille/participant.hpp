@@ -54,12 +54,11 @@ class AggregateOf final : public Aggregate {
 
   void apply(const google::protobuf::Message& event) override {
     if (!(apply_if<Events>(event) || ...))
-      throw Error(
-          Disposition::park,
-          "an aggregate's stream holds " + event.GetTypeName() +
-              ", which no step of this program's contract says: was it built with an older one? An event that is "
-              "no longer said stays in the contract with `option deprecated = true`",
-          ReasonClass::contract);
+      throw Error(Disposition::park,
+                  "an aggregate's stream holds " + event.GetTypeName() +
+                      ", which no step of this program's contract emits: was it built with an older one? Keep an event "
+                      "that is no longer emitted in the contract, with `option deprecated = true`",
+                  ReasonClass::contract);
   }
   [[nodiscard]] std::string shape() const override {
     if constexpr (Storable<State>) {
@@ -90,7 +89,7 @@ class AggregateOf final : public Aggregate {
   template <class Event>
   bool apply_if(const google::protobuf::Message& event) {
     static_assert(Applies<State, Event>,
-                  "the state needs `void apply(const Event&)` for every event its participant records");
+                  "the state needs `void apply(const Event&)` forevery event its participant records");
     if (event.GetDescriptor() != Event::descriptor()) return false;
     state_.apply(static_cast<const Event&>(event));
     return true;

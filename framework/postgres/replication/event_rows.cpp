@@ -41,7 +41,7 @@ template <class Number>
 Number number(std::string_view text) {
   Number value{};
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc{} || end != text.data() + text.size()) unreadable("has a number that is none");
+  if (error != std::errc{} || end != text.data() + text.size()) unreadable("has an invalid number");
   return value;
 }
 

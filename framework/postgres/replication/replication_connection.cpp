@@ -26,7 +26,7 @@ const std::string& plain(const std::string& name) {
   constexpr std::size_t longest_name = 63;
   const auto allowed = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_'; };
   if (name.empty() || name.size() > longest_name || !std::ranges::all_of(name, allowed))
-    throw Error(Disposition::stop, "'" + name + "' is no name for a replication slot or publication");
+    throw Error(Disposition::stop, "'" + name + "' is not a valid name for a replication slot or publication");
   return name;
 }
 

@@ -98,9 +98,9 @@ std::vector<std::string> Slot::check(const std::string& conninfo) {
   if (found[1] == "0") lacks("max_wal_senders is 0", "ALTER SYSTEM SET max_wal_senders = 10, then restart PostgreSQL");
   if (!truth(found[6]) && truth(found[2]))
     lacks("all of max_replication_slots are taken",
-          "drop a slot nobody reads (pg_replication_slots), or ALTER SYSTEM SET max_replication_slots, then restart");
+          "drop an unused slot (pg_replication_slots), or ALTER SYSTEM SET max_replication_slots, then restart");
   if (is_replication_denied(conninfo))
-    lacks("role " + role + " has no right to replicate",
+    lacks("role " + role + " lacks the REPLICATION privilege",
           "ALTER ROLE \"" + role + "\" REPLICATION, or grant it the provider's replication role");
   if (!truth(found[5])) lacks(no_publication(), "quadrille migrate --log-tailing");
   // A failover loses the slot. If nothing else is missing, the relay creates it again.

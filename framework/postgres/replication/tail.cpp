@@ -132,7 +132,7 @@ void Tail::ready_slot(const std::string& name) {
   if (state == Slot::State::lost) slot_.drop(name);
   slot_.create(name);
   settings_.warn("replication slot " + name + (state == Slot::State::lost ? " was lost" : " was missing") +
-                 " and is made anew; what it would have shown is published from the outbox");
+                 " and is recreated; the missed events are published from the outbox");
 }
 
 void Tail::read(const std::string& slot, const std::stop_token& stopping) {

@@ -49,7 +49,7 @@ void Reader::fail(std::uint64_t offset, const std::string& what) const {
   std::string text = name_ + ": " + what + " at byte " + std::to_string(offset);
   if (reading_.has_header())
     text += "; " + std::to_string(reading_.event_size()) + " events of saga " + reading_.header().saga_id() +
-            " before it are whole";
+            " before it are intact";
   throw BadFile(text, reading_);
 }
 
@@ -73,7 +73,7 @@ v1::Record Reader::record() {
   const auto part =
       reading_.has_header() ? "record " + std::to_string(reading_.event_size() + 2) : std::string("the header");
   const auto size = number(take(length_bytes, part));
-  if (size > largest) fail(begin, "is damaged: " + part + " says it has " + std::to_string(size) + " bytes,");
+  if (size > largest) fail(begin, "is damaged: " + part + " declares a size of " + std::to_string(size) + " bytes,");
   const auto expected = take(digits, part);
   const auto bytes = take(size, part);
   if (checksum(bytes) != expected) fail(begin, "is damaged: the checksum of " + part + " does not match,");
@@ -85,14 +85,14 @@ v1::Record Reader::record() {
 std::optional<v1::Case> Reader::next() {
   reading_.Clear();
   if (input_.peek() == std::istream::traits_type::eof()) {
-    if (offset_ == 0) fail(0, "is empty, and a case file has a case at least,");
+    if (offset_ == 0) fail(0, "is empty (at least one case is required),");
     if (more_)
       fail(offset_, "lacks cases: behind the " + std::to_string(cases_) + " in it more were written, the next");
     return std::nullopt;
   }
   const auto begin = offset_;
   const auto first = take(magic.size() + 1, "the first word");
-  if (!first.starts_with(magic)) fail(begin, "is no case file, which begins with " + std::string(magic) + ",");
+  if (!first.starts_with(magic)) fail(begin, "is not a case file, which begins with " + std::string(magic) + ",");
   if (first.back() != version)
     fail(begin, std::string("is a case file of format ") + first.back() + ", this program reads format " + version +
                     ": use a newer one,");

@@ -83,7 +83,7 @@ void compare_contents(const std::string& what, const std::vector<std::string>& b
     return;
   }
   for (std::size_t i = 0; i < now.size(); ++i)
-    if (now[i] != before[i]) lines.push_back(what + " says " + now[i] + " instead of " + before[i]);
+    if (now[i] != before[i]) lines.push_back(what + " contains " + now[i] + " instead of " + before[i]);
 }
 
 template <class Map>

@@ -113,7 +113,7 @@ class Varied {
       const bool behind = std::ranges::any_of(
           waiting_, [&](const Waiting& waiting) { return waiting.run->heard.stream == run.heard.stream; });
       if (!run.missing.empty())
-        wait(run, item.recorded, "the record does not hold " + run.missing);
+        wait(run, item.recorded, "the recording does not contain " + run.missing);
       else if (behind)
         wait(run, item.recorded, "an older message of its stream waits");
       else if (attempt(run, item.recorded, ""))

@@ -14,13 +14,13 @@ http::Response response_to(const Failure& failure, const std::string& shown, con
   if (failure.kind == Failure::Kind::permanent) return http::problem(422, "Command rejected", failure.reason);
   if (failure.kind == Failure::Kind::unexpected || failure.kind == Failure::Kind::crashed) {
     log.error("request failed: " + shown);
-    return http::problem(500, "Internal server error", "Nothing was done. The service's log says more.");
+    return http::problem(500, "Internal server error", "Nothing was done. See the service's log for details.");
   }
   log.warn("request not served: " + shown);
   // After a commit in doubt, only the next request with the same key can tell the result.
   return unavailable(
-      (failure.step.empty() ? "The database did not answer" : "Step " + failure.step + " could not finish") +
-      ". Send the same request again, with the same Idempotency-Key if it has one: it is done once.");
+      (failure.step.empty() ? "The database did not respond" : "Step " + failure.step + " could not finish") +
+      ". Send the same request again, with the same Idempotency-Key if it has one: it is applied only once.");
 }
 
 http::Response key_in_use(bool same_request, const telemetry::Metrics& metrics) {

@@ -157,7 +157,7 @@ std::string Configuration::origin(const CLI::Option& option) const {
 std::string Configuration::text() const {
   std::ostringstream out;
   out << "# " << app_.get_name() << " " << version()
-      << ": a flag has the most weight, then the environment, then the file of --config\n";
+      << ": flags take precedence, then the environment, then the --config file\n";
   for (const auto* option : settings_of(app_)) {
     const auto from = origin(*option);
     const auto line =

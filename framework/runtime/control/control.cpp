@@ -70,7 +70,7 @@ std::string Control::reply(const std::string& question, Asked how) {
   result.set_instance(instance_.name);
   Ask ask;
   if (!ask.ParseFromString(question))
-    set_failure(result, Why::REFUSED, "the bytes are not an Ask");
+    set_failure(result, Why::REFUSED, "the request is not a valid Ask message");
   else if (const auto why = misdirected(ask, how); !why.empty())
     set_failure(result, Why::REFUSED, why);
   else
@@ -79,8 +79,9 @@ std::string Control::reply(const std::string& question, Asked how) {
 }
 
 std::string Control::misdirected(const Ask& ask, Asked how) const {
-  if (is_act(ask) && how != Asked::to_act) return "this is an act: it goes to " + act_subject(part_.name());
-  if (!is_act(ask) && how == Asked::to_act) return "this is no act: it goes to " + control_subject(part_.name());
+  if (is_act(ask) && how != Asked::to_act) return "this is an operator action: send it to " + act_subject(part_.name());
+  if (!is_act(ask) && how == Asked::to_act)
+    return "this is not an operator action: send it to " + control_subject(part_.name());
   if (!ask.has_status() && how == Asked::instances) return std::string("only Status goes to ") + instances_subject;
   return {};
 }
@@ -93,7 +94,8 @@ void Control::answer(const Ask& ask, Answer& answer) {
 
 void Control::log_act(const Ask& ask) const {
   const auto act = Ask::descriptor()->FindFieldByNumber(ask.what_case())->name();
-  log_.info(to_text(ask.who()) + " has acted: " + act + " " + to_text(about(ask)) + "; " + to_text(ask.why()));
+  log_.info(to_text(ask.who()) + " ran an operator action: " + act + " " + to_text(about(ask)) + "; " +
+            to_text(ask.why()));
 }
 
 control::v1::StatusReport Control::status(const control::v1::Status& asked) {

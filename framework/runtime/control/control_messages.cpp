@@ -43,7 +43,7 @@ std::unique_ptr<google::protobuf::Message> new_message(const std::string& type) 
 }
 
 Error will_not_do(const std::string& why) {
-  return {Disposition::park, "the edited payload will not do: " + why, ReasonClass::contract};
+  return {Disposition::park, "the edited payload is invalid: " + why, ReasonClass::contract};
 }
 
 /// The text of the field that says which aggregate an event is about.
@@ -116,7 +116,7 @@ control::v1::StuckMessage in_full(const WaitingMessage& message) {
 std::string payload_from_json(const WaitingMessage& message, const std::string& json) {
   // What was shown without personal data must not come back as if those words were the data.
   if (json.find("\"(personal)\"") != std::string::npos)
-    throw will_not_do("it says (personal) where a value was hidden; ask for the message with its personal data");
+    throw will_not_do("it contains the placeholder (personal); request the message with its personal data");
   const auto type = header(message, "ce-type");
   const auto content = new_message(type);
   if (!content) throw will_not_do("this program was not built with event type '" + type + "'");

@@ -32,7 +32,7 @@ DatabaseProbe::Result DatabaseProbe::look(std::chrono::milliseconds longest) {
   wanted_ = ours;
   bell_.notify_all();
   if (bell_.wait_for(lock, longest, [&] { return done_ >= ours; })) return last_;
-  return {"the database has not answered within " + duration_text(longest), {}};
+  return {"the database has not responded within " + duration_text(longest), {}};
 }
 
 void DatabaseProbe::run(const std::stop_token& stopping) {

@@ -56,9 +56,9 @@ void Registrar::run(const std::stop_token& stopping) {
     try {
       const std::array<Message, 1> messages{registration()};
       said = broker_.publish(messages).front() == Published::stored;
-      if (!said) log_.warn("the broker has not taken which contract this instance runs; trying again");
+      if (!said) log_.warn("the broker has not confirmed this instance's contract registration; retrying");
     } catch (const Error& error) {
-      log_.warn(std::string("cannot tell the broker which contract this instance runs: ") + error.what());
+      log_.warn(std::string("cannot register this instance's contract with the broker: ") + error.what());
     }
     std::unique_lock lock(mutex_);
     refused = said ? 0 : refused + 1;

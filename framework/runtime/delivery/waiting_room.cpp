@@ -51,12 +51,12 @@ JobPtr WaitingRoom::after_gap(const WaitingMessage& message, bool may_begin) {
       case Beginning::Answer::here:
         return job;
       case Beginning::Answer::not_yet:
-        context.log.info("an older version may still come, waits on", job->about.log);
+        context.log.info("still waiting for an older version", job->about.log);
         put_off(message, context.clock.now() + gap_wait);
         return nullptr;
       case Beginning::Answer::not_told:
         reason += "; consumer " + consumer_of(context.part.name(), message.message.subject) +
-                  " was made anew after this participant had begun, so it may have been published in between";
+                  " was recreated after this participant first started, so it may have been published in between";
     }
   job->state.failure = Failure{Failure::Kind::permanent, std::move(reason), ReasonClass::contract};
   return job;

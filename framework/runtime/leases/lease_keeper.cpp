@@ -30,7 +30,7 @@ LeaseKeeper::~LeaseKeeper() {
     transaction->leases().release(owner_);
     transaction->commit();
   } catch (const Error& error) {
-    log_.warn(std::string("leases run out by themselves: ") + error.what());
+    log_.warn(std::string("leases are left to expire: ") + error.what());
   }
 }
 
@@ -100,7 +100,7 @@ void LeaseKeeper::renew() {
     transaction->leases().give_back(surplus, owner_);
     transaction->commit();
   } catch (const Error& error) {
-    log_.info(std::string("surplus leases run out by themselves: ") + error.what());
+    log_.info(std::string("surplus leases are left to expire: ") + error.what());
   }
 }
 

@@ -85,7 +85,7 @@ bool Relay::drain(std::chrono::milliseconds longest) {
     }
     return rest.take(1).empty();
   } catch (const Error& error) {
-    log_.warn(std::string("outbox not drained, the next start goes on: ") + error.what());
+    log_.warn(std::string("outbox not drained; publishing resumes at the next start: ") + error.what());
     return false;
   }
 }
@@ -99,7 +99,7 @@ void Relay::run(const std::stop_token& stopping) {
   try {  // else the next relay publishes it again
     if (const auto lease = leases_.held(lease_name)) remove(*lease);
   } catch (const Error& error) {
-    log_.debug(std::string("relay, at its end: ") + error.what());
+    log_.debug(std::string("relay, during shutdown: ") + error.what());
   }
 }
 
@@ -180,7 +180,7 @@ void Relay::listen(const std::stop_token& stopping) {
     try {
       if (store_.await_ring(between_looks_at_stopping) && leases_.held(lease_name)) ring();
     } catch (const Error& error) {
-      log_.debug(std::string("cannot hear other processes, polling instead: ") + error.what());
+      log_.debug(std::string("cannot receive notifications from other processes, polling instead: ") + error.what());
       std::unique_lock lock(mutex_);
       bell_.wait_for(lock, stopping, settings_.slow_poll, [] { return false; });
     }

@@ -19,7 +19,7 @@ void check(const std::string& name, const std::string& text, int fewest_letters,
   const auto letters = std::ranges::count_if(text, [](unsigned char c) { return std::isalpha(c) != 0 || c >= 0xC0; });
   if (letters < fewest_letters || text.size() > longest || !is_text(text))
     throw Error(Disposition::park, name + " needs at least " + std::to_string(fewest_letters) +
-                                       " letters, and at most " + std::to_string(longest) +
+                                       " characters, and at most " + std::to_string(longest) +
                                        " bytes: it stays in the audit trail");
 }
 

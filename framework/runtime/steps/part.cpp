@@ -42,8 +42,8 @@ void check_laws(const contract::Participant& participant) {
     text += "\n  " + law.location.file + (law.location.line > 0 ? ":" + std::to_string(law.location.line) : "") + ": " +
             law.code + ": " + law.what + "; " + law.repair;
   if (!text.empty())
-    throw Error(Disposition::stop, "the saga that " + participant.name + " conducts cannot be run:" + text +
-                                       "\n`quadrille check` says the same before the program is built");
+    throw Error(Disposition::stop, "the saga that " + participant.name + " orchestrates cannot be run:" + text +
+                                       "\n`quadrille check` reports the same before the program is built");
 }
 
 }  // namespace
@@ -62,7 +62,7 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
   auto reading = contract::read_participant(participant.contract());
   if (!reading.faults.empty())
     throw Error(Disposition::stop,
-                "the contract of " + participant.contract().full_name() + " has faults:" + faults_text(reading.faults));
+                "the contract of " + participant.contract().full_name() + " has errors:" + faults_text(reading.faults));
   if (participant.fingerprint() != fingerprint_)
     throw Error(Disposition::stop, "contract drift: the steps of " + participant.contract().full_name() +
                                        " were generated from contract " +
@@ -89,12 +89,12 @@ void Part::plan(const std::map<std::string, std::chrono::milliseconds>& timeouts
   const auto& contract = participant_.contract();
   if (orchestrates() && !timeouts.empty())
     throw Error(Disposition::stop, "setting timeout: '" + timeouts.begin()->first + "' cannot be set for " + name() +
-                                       ", which conducts a saga; its contract says how long each step may take");
+                                       ", which orchestrates a saga; its contract declares the timeout of each step");
   for (const auto& [name, after] : timeouts) {
     const auto* timer = declared().find_step(name);
     if (timer == nullptr || !timer->timeout)
       throw Error(Disposition::stop, "setting timeout: '" + name + "' is not a timer step of " + this->name() +
-                                         "; its contract says which steps have a timeout");
+                                         "; its contract declares which steps have a timeout");
   }
   std::set<std::string> categories;
   for (const auto& [name, event] : model_.events)
@@ -188,7 +188,7 @@ std::vector<MessagePtr> Part::read(const std::string& type, const std::string& p
 void Part::upcast(const std::string& type, const std::string& payload, int depth,
                   std::vector<MessagePtr>& today) const {
   constexpr int most = 32;
-  if (depth == most) throw Error(Disposition::stop, "the upcasters of " + name() + " go round in a circle at " + type);
+  if (depth == most) throw Error(Disposition::stop, "the upcasters of " + name() + " form a cycle at " + type);
   for (auto& event : upcasters_.upcast(type, payload)) {
     const auto newer = event->GetTypeName();
     if (newer != type && upcasters_.knows(newer))
@@ -255,7 +255,7 @@ std::vector<google::protobuf::Message*> Part::events_of(const PlannedStep& step,
         throw Error(Disposition::park,
                     "step " + step.declared->name + " returned an outcome without '" +
                         (choice == nullptr ? field->name() : choice->name()) +
-                        "'; a step says one thing of each group, or step.already_recorded()",
+                        "'; a step returns one event of each group, or step.already_recorded()",
                     ReasonClass::contract);
       continue;
     }

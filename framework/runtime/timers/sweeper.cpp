@@ -60,7 +60,7 @@ std::optional<std::chrono::milliseconds> Sweeper::step() {
       engine_.context().stopper.stop_because(error.what());
       return std::nullopt;
     }
-    log_.warn(std::string("sweeper: ") + error.what());
+    log_.warn(std::string("timer worker: ") + error.what());
   }
   return settings_.interval;
 }

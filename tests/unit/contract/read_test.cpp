@@ -86,10 +86,10 @@ service Steps { rpc Hear(Done) returns (Done) { option (quadrille.v1.step) = { k
 }
 
 TEST(Read, SaysWhatCannotBeSaidInAModel) {
-  EXPECT_EQ(fault_of(service("rpc Begin(Go) returns (Done) {}")), "step Begin does not say what kind it is");
+  EXPECT_EQ(fault_of(service("rpc Begin(Go) returns (Done) {}")), "step Begin does not declare its kind");
   EXPECT_EQ(fault_of(service(
                 "rpc Tick(quadrille.v1.Timer) returns (Done) { option (quadrille.v1.step) = { kind: QUERY }; }")),
-            "step Tick is started by the clock but does not say when");
+            "step Tick is triggered by a timer but declares no timeout");
   EXPECT_EQ(fault_of("message Plain { string id = 1; }\n" +
                      service("rpc Begin(Plain) returns (Done) { option (quadrille.v1.step) = { kind: QUERY }; }")),
             "step Begin takes the command Plain, which has no key field");
@@ -101,7 +101,7 @@ TEST(Read, SaysWhatCannotBeSaidInAModel) {
             "field text of the outcome of step Begin is not an event");
   EXPECT_EQ(fault_of("message Join { option (quadrille.v1.trigger) = {}; Done done = 1; }\n" +
                      service("rpc Begin(Join) returns (Done) { option (quadrille.v1.step) = { kind: QUERY }; }")),
-            "trigger Join does not say how its events are joined");
+            "trigger Join does not declare how its events are joined");
 }
 
 TEST(Read, TakesOneStringForAKeyAndOneEventForATrigger) {

@@ -138,7 +138,7 @@ TEST_F(Shop, MayLoseAFieldWhoseNumberAndNameAreReserved) {
 
 TEST_F(Shop, MayNotLoseAFieldWhoseNumberMayBeUsedAgain) {
   replace("payment/v1/payment_events.proto", "string reason = 2;", "");
-  EXPECT_THAT(verdict(), ::testing::HasSubstr("QDR173 error: shop.payment.v1.PaymentDeclined.reason is gone"));
+  EXPECT_THAT(verdict(), ::testing::HasSubstr("QDR173 error: shop.payment.v1.PaymentDeclined.reason was removed"));
 }
 
 TEST_F(Shop, MayNotGiveAFieldAnotherNumberNameOrRepetition) {
@@ -183,7 +183,7 @@ TEST_F(Shop, MayNotMakeAChoiceIntoBoth) {
   replace("payment/v1/payment.proto",
           "  oneof result {\n    PaymentAuthorized authorized = 1;\n    PaymentDeclined declined = 2;\n  }",
           "  PaymentAuthorized authorized = 1;\n  PaymentDeclined declined = 2;");
-  EXPECT_THAT(verdict(), ::testing::HasSubstr("QDR174 error: payment.Authorize said one of several before"));
+  EXPECT_THAT(verdict(), ::testing::HasSubstr("QDR174 error: payment.Authorize emitted one of several events before"));
 }
 
 TEST_F(Shop, MayNotMoveItsEventsElsewhere) {
@@ -200,7 +200,7 @@ TEST_F(Shop, MayFireEarlierButSaysSo) {
 
 TEST_F(Shop, MayNotTakeAStepAwayFromSagasInFlight) {
   replace("shipping/v1/shipping.proto", "rpc Book(", "rpc Post(");
-  EXPECT_THAT(verdict(), ::testing::HasSubstr("QDR174 error: shipping.Book is gone"));
+  EXPECT_THAT(verdict(), ::testing::HasSubstr("QDR174 error: shipping.Book was removed"));
 }
 
 TEST_F(Shop, MayTakeAnObserverAwayButSaysSo) {
@@ -209,7 +209,7 @@ TEST_F(Shop, MayTakeAnObserverAwayButSaysSo) {
   replace("shipping/v1/shipping.proto", "rpc Book(", "rpc Post(");
   const auto findings = changes(listening, Contracts({copy()}, {}));
   ASSERT_FALSE(findings.empty());
-  EXPECT_EQ(findings[0].message, "shipping.Book is gone");
+  EXPECT_EQ(findings[0].message, "shipping.Book was removed");
   EXPECT_EQ(findings[0].severity, Severity::warning);
 }
 
@@ -223,8 +223,8 @@ TEST_F(Shop, IsDeployedHearersFirst) {
       "shipping/v1/shipping.proto", "service ShippingSteps {",
       "message Silence { quadrille.v1.Nothing nothing = 1; }\nservice ShippingSteps {\n  rpc "
       "Watch(shop.payment.v1.PaymentFlagged) returns (Silence) { option (quadrille.v1.step) = { kind: OBSERVER }; }");
-  EXPECT_THAT(verdict(), ::testing::HasSubstr("QDR175 warning: payment begins to say shop.payment.v1.PaymentFlagged, "
-                                              "which shipping only hears in its new version"));
+  EXPECT_THAT(verdict(), ::testing::HasSubstr("QDR175 warning: payment starts emitting shop.payment.v1.PaymentFlagged, "
+                                              "which shipping only consumes in its new version"));
   const Contracts before({root() / "contracts" / "shop"}, {});
   const Contracts after({copy()}, {});
   EXPECT_THAT(deploy_order(before.reading().model, after.reading().model),

@@ -97,11 +97,11 @@ TEST(HttpServer, SaysWhichLimitWasMet) {
     const auto more = client.Post("/echo", largest + "x", type);
     ASSERT_TRUE(more) << "who is still sending has to get the answer";
     EXPECT_EQ(more->status, 413);
-    EXPECT_THAT(more->body, HasSubstr("A body has at most 1048576 bytes"));
+    EXPECT_THAT(more->body, HasSubstr("The body is limited to 1048576 bytes"));
   }
   RawClient endless(echo.port());
   ASSERT_TRUE(endless.say("GET /hello HTTP/1.1\r\nX: " + std::string(20'000, 'x')));
-  EXPECT_THAT(endless.hear(), AllOf(StartsWith("HTTP/1.1 431 "), HasSubstr("have at most 16384 bytes")));
+  EXPECT_THAT(endless.hear(), AllOf(StartsWith("HTTP/1.1 431 "), HasSubstr("are limited to 16384 bytes")));
   RawClient other(echo.port());
   ASSERT_TRUE(other.say("SSH-2.0-OpenSSH_9.2\r\n\r\n"));
   EXPECT_THAT(other.hear(), AllOf(StartsWith("HTTP/1.1 400 "), HasSubstr("This is not HTTP/1.1")));

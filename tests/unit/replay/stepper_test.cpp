@@ -72,7 +72,7 @@ TEST(Stepper, TellsStateBeforeAndAfterAndWhy) {
 }
 
 TEST(Stepper, AnswersAWordItDoesNotKnowWithItsCommands) {
-  EXPECT_NE(say("jump\n", false).find("'jump' is no command"), std::string::npos);
+  EXPECT_NE(say("jump\n", false).find("'jump' is not a command"), std::string::npos);
 }
 
 TEST(Stepper, ShowsNothingThatSteersATerminal) {

@@ -97,7 +97,7 @@ TEST(Republish, SaysWhatIsForbidden) {
     republisher.finish();
     FAIL();
   } catch (const Error& error) {
-    EXPECT_NE(std::string(error.what()).find("forbids to publish at evt.1.test.thing.Happened; 0 events"),
+    EXPECT_NE(std::string(error.what()).find("denies publishing to evt.1.test.thing.Happened; 0 events"),
               std::string::npos)
         << error.what();
   }

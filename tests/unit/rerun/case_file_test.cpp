@@ -85,7 +85,7 @@ TEST(CaseFile, SaysWhatCouldBeSavedOfADamagedOne) {
     FAIL() << "a file without its end was taken for whole";
   } catch (const BadFile& bad) {
     EXPECT_GE(bad.whole().event_size(), 1);
-    EXPECT_NE(std::string(bad.what()).find("of saga one before it are whole"), std::string::npos) << bad.what();
+    EXPECT_NE(std::string(bad.what()).find("of saga one before it are intact"), std::string::npos) << bad.what();
   }
 }
 
@@ -93,7 +93,7 @@ TEST(CaseFile, NamesTheFormatItDoesNotKnow) {
   auto newer = bytes_of(small_case("one"));
   newer[7] = '2';
   EXPECT_NE(complaint(newer).find("case file of format 2"), std::string::npos);
-  EXPECT_NE(complaint("{\"id\": 1}\n").find("is no case file"), std::string::npos);
+  EXPECT_NE(complaint("{\"id\": 1}\n").find("is not a case file"), std::string::npos);
 }
 
 }  // namespace

@@ -106,8 +106,8 @@ TEST_F(CourseOfASaga, OfADelayEndsTheSameAndLater) {
 
 TEST_F(CourseOfASaga, CarriesAFieldFromOneToTheNext) {
   const auto text = told(recorded(4).at(3), {Change::parse_set("OrderPlaced.quantity=2")});
-  EXPECT_THAT(text, HasSubstr("otherwise   OrderPlaced of o-3 (order): quantity: "));
-  EXPECT_THAT(text, HasSubstr("otherwise   PaymentCaptured of o-3 (payment): quantity: ")) << "who heard it says so";
+  EXPECT_THAT(text, HasSubstr("changed     OrderPlaced of o-3 (order): quantity: "));
+  EXPECT_THAT(text, HasSubstr("changed     PaymentCaptured of o-3 (payment): quantity: ")) << "who heard it says so";
 }
 
 TEST_F(CourseOfASaga, LeavesStandingWhatOthersRecordedAsLongAsItsCauseDoes) {

@@ -289,7 +289,7 @@ TEST_F(Delivering, WhatCameBySomebodyElsesSubjectIsParkedAndMovesNothing) {
   for (const auto& id : {forged.id, unknown.id}) {
     const auto waiting = store_.begin()->inbox().find_waiting("payment", id);
     ASSERT_TRUE(waiting);
-    EXPECT_NE(waiting->reason.find("came by " + elsewhere), std::string::npos) << waiting->reason;
+    EXPECT_NE(waiting->reason.find("arrived on " + elsewhere), std::string::npos) << waiting->reason;
   }
   publish(refused("a"));
   ASSERT_TRUE(eventually([&] { return recorded("a") == Names{"PaymentVoided"}; })) << "the real one";

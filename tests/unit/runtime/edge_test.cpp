@@ -147,7 +147,7 @@ TEST_F(EdgeTest, TakesOnlyKeysThatEverybodyReadsAsTheyAre) {
   for (const auto* key : {"o-1 ", " o-1", "o-1\\n", "o-1\\r\\nce-id: x"}) {
     const auto answer = post_called(key);
     expect_problem(answer, 422);
-    EXPECT_NE(answer->body.find("blanks at its ends"), std::string::npos) << key;
+    EXPECT_NE(answer->body.find("leading or trailing spaces"), std::string::npos) << key;
   }
   EXPECT_EQ(events(), 0U);
   for (const auto* key : {"a.b.*.>", "'; DROP TABLE events; --", "<b>\\\"\\\\{}", "\u202e€", "a/b?c#d%41"})

@@ -95,7 +95,7 @@ TEST(Heartbeats, NameTheLoopThatHasStopped) {
     heartbeats.beat(loop, later);
   EXPECT_TRUE(heartbeats.silent_for(seconds(200), later).empty());
   ASSERT_EQ(heartbeats.silent_for(seconds(60), later).size(), 1U);
-  EXPECT_NE(heartbeats.silent_for(seconds(60), later)[0].find("the relay has not gone round for"), std::string::npos);
+  EXPECT_NE(heartbeats.silent_for(seconds(60), later)[0].find("the relay has made no progress for"), std::string::npos);
 }
 
 TEST(Vitals, WhoHangsLeavesItsLeasesToOthers) {
@@ -134,7 +134,7 @@ TEST(Vitals, AnswersWith503AndTheReasonWhenALoopHangsOrLeasesAreLost) {
   const auto live = client.Get("/live");
   ASSERT_TRUE(live);
   EXPECT_EQ(live->status, 503);
-  EXPECT_NE(live->body.find("the sweeper has not gone round for 3600 s"), std::string::npos) << live->body;
+  EXPECT_NE(live->body.find("the timer worker has made no progress for 3600 s"), std::string::npos) << live->body;
   const auto end = std::chrono::steady_clock::now() + seconds(20);
   httplib::Result ready = client.Get("/ready");
   while (ready->status == 200 && std::chrono::steady_clock::now() < end) ready = client.Get("/ready");

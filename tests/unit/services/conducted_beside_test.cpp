@@ -81,7 +81,7 @@ TEST_F(Beside, WhatAReplyWouldMakeTooLargeToRememberWaitsForAPerson) {
   const auto stuck = shop.stuck("checkout");
   ASSERT_EQ(stuck.size(), 1U);
   EXPECT_NE(stuck[0].find("bytes after step Authorize, and 60 is the limit"), std::string::npos) << stuck[0];
-  EXPECT_NE(stuck[0].find("ids and amounts, not baskets"), std::string::npos) << stuck[0];
+  EXPECT_NE(stuck[0].find("hold only ids and amounts"), std::string::npos) << stuck[0];
 }
 
 }  // namespace

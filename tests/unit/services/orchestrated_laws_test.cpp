@@ -110,7 +110,7 @@ TEST(LawsOfASaga, RefuseACompensationAfterThePivot) {
     step.set_kind(quadrille::v1::COMPENSATABLE);
     step.set_compensated_by("Void");
   });
-  EXPECT_NE(why.find("QDR136: step Book has a compensation but comes after, or beside, pivot Capture"),
+  EXPECT_NE(why.find("QDR136: step Book has a compensation but comes after, or in parallel with, pivot Capture"),
             std::string::npos)
       << why;
 }
@@ -119,7 +119,7 @@ TEST(LawsOfASaga, RefuseACompensationBesideThePivot) {
   const auto why = refusal([](const auto& rpc, Step& step) {
     if (rpc == "Reserve" || rpc == "Capture") step.set_group("both");
   });
-  EXPECT_NE(why.find("QDR136: step Reserve has a compensation but comes after, or beside, pivot Capture"),
+  EXPECT_NE(why.find("QDR136: step Reserve has a compensation but comes after, or in parallel with, pivot Capture"),
             std::string::npos)
       << why;
 }

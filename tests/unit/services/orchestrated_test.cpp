@@ -143,7 +143,7 @@ TEST_F(ConductedShop, TakesNoMoreThanItIsMeantToRemember) {
   } catch (const std::runtime_error& error) {
     const std::string what = error.what();
     EXPECT_NE(what.find("4096 is the limit"), std::string::npos) << what;
-    EXPECT_NE(what.find("ids and amounts, not baskets"), std::string::npos) << what;
+    EXPECT_NE(what.find("hold only ids and amounts"), std::string::npos) << what;
   }
 }
 

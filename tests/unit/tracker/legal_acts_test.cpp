@@ -39,7 +39,7 @@ TEST_F(LegalActs, ASagaCanBeCancelledWhileItsPivotHasNotDecided) {
 TEST_F(LegalActs, WhatIsBeingUndoneOrOverIsNotCancelled) {
   const int placed = saga_.say("order", "OrderPlaced", -1);
   const int declined = saga_.say("payment", "PaymentDeclined", placed);
-  EXPECT_THAT(act("cancel").reason, HasSubstr("being undone"));
+  EXPECT_THAT(act("cancel").reason, HasSubstr("already compensating"));
   saga_.say("order", "OrderRejected", declined);
   EXPECT_THAT(act("cancel").reason, HasSubstr("over"));
 }
@@ -49,7 +49,7 @@ TEST_F(LegalActs, WhatThePivotHasRefusedIsBeingUndone) {
   const int authorized = saga_.say("payment", "PaymentAuthorized", placed);
   saga_.say("inventory", "StockRefused", authorized);
   EXPECT_FALSE(act("cancel").allowed);
-  EXPECT_THAT(act("cancel").reason, HasSubstr("being undone"));
+  EXPECT_THAT(act("cancel").reason, HasSubstr("already compensating"));
 }
 
 TEST_F(LegalActs, AParkedMessageIsRetriedOrDiscardedBeforeAnythingIsResolved) {
@@ -96,7 +96,7 @@ TEST_F(LegalActs, WhatIsTriedOnByItselfHasNothingToRetry) {
   saga_.stuck("order", "Reject", "", saga_.say("order", "OrderPlaced", -1));
   const auto retry = act("retry");
   EXPECT_FALSE(retry.allowed);
-  EXPECT_THAT(retry.reason, HasSubstr("by itself"));
+  EXPECT_THAT(retry.reason, HasSubstr("retried automatically"));
 }
 
 TEST_F(LegalActs, PastItsDeadlineASagaMayBeResolvedByHand) {

@@ -136,10 +136,10 @@ std::vector<checker::Finding> order_findings(const contract::Model& before, cons
     findings.push_back({"QDR175",
                         checker::Severity::warning,
                         event == nullptr ? later->location : event->location,
-                        speaks ? constraint.later + " begins to say " + constraint.event + ", which " +
-                                     constraint.earlier + " only hears in its new version"
-                               : constraint.later + " stops hearing " + constraint.event + ", which " +
-                                     constraint.earlier + " still says in its old version",
+                        speaks ? constraint.later + " starts emitting " + constraint.event + ", which " +
+                                     constraint.earlier + " only consumes in its new version"
+                               : constraint.later + " stops consuming " + constraint.event + ", which " +
+                                     constraint.earlier + " still emits in its old version",
                         "deploy " + constraint.earlier + " before " + constraint.later,
                         {},
                         {constraint.event, constraint.earlier, constraint.later},

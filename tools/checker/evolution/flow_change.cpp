@@ -23,7 +23,7 @@ class Changes {
       const auto* now = after.find_participant(old.name);
       if (now == nullptr) {
         error(old.location, {old.name},
-              "participant " + old.name + " is gone: what is on its way to it is never handled",
+              "participant " + old.name + " was removed: its undelivered messages are never handled",
               "let it run until no saga needs it, then remove it");
         continue;
       }
@@ -33,8 +33,8 @@ class Changes {
           steps(step, *same, before);
         else
           add(step.kind == v1::OBSERVER ? Severity::warning : Severity::error, now->location, {step.full_name()},
-              step.full_name() + " is gone" +
-                  (step.kind == v1::OBSERVER ? "" : ": sagas in flight that come to it hang"),
+              step.full_name() + " was removed" +
+                  (step.kind == v1::OBSERVER ? "" : ": sagas in flight that reach it hang"),
               "keep the step until the last saga that may need it has ended");
       }
       if (old.orchestration && now->orchestration) conducted(old, *now);
@@ -46,11 +46,12 @@ class Changes {
       const auto* now = after.find_saga(old.name);
       if (now == nullptr || (now->deadline < old.deadline && now->deadline.count() > 0) ||
           (now->deadline.count() == 0 && old.deadline.count() > 0))
-        warning(now == nullptr ? old.location : now->location, {old.name},
-                "saga " + old.name + " had a deadline of " + duration_text(old.deadline) + " and has " +
-                    (now == nullptr || now->deadline.count() == 0 ? "none" : duration_text(now->deadline)) +
-                    " now: sagas in flight are judged by the new one",
-                "look how long sagas take before it is shortened; without one, nobody is told of those that hang");
+        warning(
+            now == nullptr ? old.location : now->location, {old.name},
+            "saga " + old.name + " had a deadline of " + duration_text(old.deadline) + " and has " +
+                (now == nullptr || now->deadline.count() == 0 ? "none" : duration_text(now->deadline)) +
+                " now: sagas in flight are evaluated by the new one",
+            "check saga durations before shortening the deadline; without a deadline, hanging sagas are not reported");
     }
   }
 
@@ -61,7 +62,7 @@ class Changes {
       if (old.subject_pattern() != now->subject_pattern())
         error(now->location, {name},
               name + " moves from " + old.subject_pattern() + " to " + now->subject_pattern() +
-                  ": consumers of the old version no longer hear it",
+                  ": consumers of the old version no longer receive it",
               "emit both for one retention period, as a new event");
       if (old.key_field != now->key_field)
         error(now->location, {name},
@@ -74,7 +75,7 @@ class Changes {
             }))
           error(now->location, {name},
                 name + " no longer has role " + v1::SagaRole::Role_Name(role.role()) + " in saga " + role.saga() +
-                    ": sagas that began before are told apart wrongly",
+                    ": sagas in flight are classified incorrectly",
                 "keep the role, or let a new event take it over while both exist");
       for (const auto& role : now->roles)
         if (std::ranges::none_of(old.roles, [&](const auto& other) {
@@ -82,11 +83,11 @@ class Changes {
             }))
           warning(now->location, {name},
                   name + " has the role " + v1::SagaRole::Role_Name(role.role()) + " in saga " + role.saga() +
-                      " now: sagas that began before are judged by it, too",
-                  "make sure that it is true of those that are on their way");
+                      " now: sagas that began before are evaluated by it, too",
+                  "check that the role is correct for sagas in flight");
       if (old.failure != now->failure)
         error(now->location, {name},
-              name + (now->failure ? " is a failure now" : " is no failure any more") +
+              name + (now->failure ? " is a failure now" : " is no longer a failure") +
                   ": the compensations that follow it were declared for the other",
               "make a new event");
     }
@@ -110,16 +111,18 @@ class Changes {
     for (const auto& trigger : old.triggers)
       if (!has(now.triggers, trigger))
         add(old.kind == v1::OBSERVER ? Severity::warning : Severity::error, now.location, {name, trigger},
-            name + " no longer hears " + trigger + (old.kind == v1::OBSERVER ? "" : ": sagas that have said it hang"),
-            "keep the trigger until the last saga that may say it has ended");
+            name + " no longer consumes " + trigger +
+                (old.kind == v1::OBSERVER ? "" : ": sagas that have emitted it hang"),
+            "keep the trigger until the last saga that may emit it has ended");
     for (const auto& trigger : now.triggers)
       if (!has(old.triggers, trigger) && before.find_event(trigger) != nullptr)
         warning(now.location, {name, trigger},
-                name + " hears " + trigger + " now: a repetition of an old one starts it",
-                "make sure that it may: it runs for what is published after the deployment");
+                name + " consumes " + trigger + " now: a redelivered old event triggers it",
+                "check that this is safe: it runs for events published after the deployment");
     for (const auto& emitted : old.emits())
       if (!has(now.emits(), emitted))
-        warning(now.location, {name, emitted}, name + " no longer says " + emitted + ": its consumers fall silent",
+        warning(now.location, {name, emitted},
+                name + " no longer emits " + emitted + ": its consumers are no longer triggered",
                 "remove the event's consumers in a later deployment");
     if (old.compensated_by != now.compensated_by)
       error(now.location, {name},
@@ -174,7 +177,7 @@ class Changes {
     if (before != after)
       warning(now.location, {now.name},
               now.name + " commands " + listed(after) + " and no longer " + listed(before) +
-                  ": sagas in flight go on with what they have not begun, in the new order",
+                  ": sagas in flight run their remaining steps in the new order",
               "make sure that each order they may have is right, or let them end first");
   }
   static std::string listed(const Names& names) {
@@ -188,7 +191,7 @@ class Changes {
     const auto name = old.full_name();
     if (now.start == contract::Start::all_of && old.start != contract::Start::all_of && now.triggers.size() > 1)
       error(now.location, {name},
-            name + " waits for all its events now: sagas in flight, which had only one of them to say, hang",
+            name + " waits for all its events now: sagas in flight, which emit only one of them, hang",
             "give the step that joins a name of its own, and keep the old one until the last old saga has ended");
     if (old.start == contract::Start::all_of && now.start != contract::Start::all_of && old.triggers.size() > 1)
       error(
@@ -199,7 +202,7 @@ class Changes {
       for (const auto& other : now.outcomes)
         if (!other.exclusive && !other.events.empty() && has(group.events, other.events.front())) {
           error(now.location, {name, other.events.front()},
-                name + " said one of several before and says " + other.events.front() +
+                name + " emitted one of several events before and emits " + other.events.front() +
                     " in any case now: branches that excluded each other both run",
                 "give the new outcome a step of its own");
           break;
@@ -226,8 +229,8 @@ class Changes {
     else
       error(now.location, {old.full_name()},
             what + (old.kind == v1::PIVOT || now.kind == v1::PIVOT ? ": the pivot moves under sagas in flight"
-                                                                   : ": sagas in flight were promised the other"),
-            "drain the sagas that are on their way to it first, or give the changed step a name of its own");
+                                                                   : ": sagas in flight rely on the old kind"),
+            "drain the sagas that have yet to reach it first, or give the changed step a name of its own");
   }
 
   void times(const contract::Step& old, const contract::Step& now) {

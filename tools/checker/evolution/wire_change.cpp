@@ -48,7 +48,7 @@ class Comparison {
     for (int number = range.start; number < std::min(range.end, range.start + enough); ++number) {
       if (after.IsReservedNumber(number) || after.FindFieldByNumber(number) != nullptr) continue;
       const auto what = after.full_name() + ": number " + std::to_string(number);
-      tell(what, what + " is no longer reserved and may be used again", "keep the reservation for ever");
+      tell(what, what + " is no longer reserved and may be used again", "keep the reservation forever");
       return;
     }
   }
@@ -64,13 +64,13 @@ class Comparison {
                  " now: stored events lose it",
              "give it back its number");
       else if (!message.IsReservedNumber(before.number()) || !message.IsReservedName(before.name()))
-        tell(name, name + " is gone, and its number or name may be used again",
-             "say reserved " + std::to_string(before.number()) + "; and reserved \"" + before.name() + "\";");
+        tell(name, name + " was removed, and its number or name may be used again",
+             "add reserved " + std::to_string(before.number()) + "; and reserved \"" + before.name() + "\";");
       return;
     }
     if (after->name() != before.name())
-      tell(name, name + " is called " + after->name() + " now: JSON and whoever reads it by name lose it",
-           "keep the name, or add a field beside it and reserve the old one later");
+      tell(name, name + " is called " + after->name() + " now: JSON clients and other readers by name lose it",
+           "keep the name, or add a new field and reserve the old one later");
     if (after->is_repeated() == before.is_repeated() && after->type() != before.type() && one_number(before, *after))
       tell(name,
            name + " was " + kind(before) + " and is " + kind(*after) +
@@ -127,7 +127,7 @@ class Comparison {
       const auto name = before.full_name() + "." + value.name();
       tell(name,
            name + " = " + std::to_string(value.number()) +
-               (now == nullptr ? " is gone" : " means " + now->name() + " now"),
+               (now == nullptr ? " was removed" : " means " + now->name() + " now"),
            "keep old values; add new ones");
     }
   }
@@ -149,8 +149,8 @@ std::vector<Finding> wire_changes(const Version& before, const Version& after) {
       findings.push_back({"QDR173",
                           Severity::error,
                           event.location,
-                          name + " is gone, but events of that type are stored for ever",
-                          "keep the message, say option deprecated = true, and stop emitting it",
+                          name + " was removed, but events of that type are stored forever",
+                          "keep the message, set option deprecated = true, and stop emitting it",
                           {},
                           {name},
                           ""});

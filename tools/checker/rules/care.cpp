@@ -42,11 +42,11 @@ void check_care(const Context& context) {
   for (const auto& participant : context.graph.model().participants) {
     if (participant.owner.empty())
       tell(context, participant.location, participant.name + "/owner", participant.name + " has no owner",
-           "say in its participant option which team answers for it: owner: \"...\"");
+           "name the responsible team in its participant option: owner: \"...\"");
     // Linked descriptors carry neither comments nor lines.
     if (participant.description.empty() && participant.location.line > 0)
       tell(context, participant.location, participant.name + "/description", participant.name + " is not described",
-           "write above its service, or at the top of its file, what it is for");
+           "describe its purpose in a comment above its service or at the top of its file");
     names(context, participant);
   }
 }

@@ -15,7 +15,7 @@ void missing_compensation(const Context& context) {
     context.add(
         "QDR121", Severity::error, {node},
         graph.label(node) +
-            (named ? " names " + step.compensated_by + " as its compensation, which is no COMPENSATION step"
+            (named ? " names " + step.compensated_by + " as its compensation, which is not a COMPENSATION step"
                    : " is COMPENSATABLE but nothing undoes it"),
         named ? "give " + step.compensated_by + " kind: COMPENSATION"
               : "add compensated_by with a step of kind COMPENSATION, or make it a QUERY if it leaves nothing to undo");
@@ -99,12 +99,12 @@ void cancelled_without_a_failure(const Context& context) {
         for (std::size_t i = 0; i + 1 < way.size(); ++i)
           beside = beside || (!graph.is_step(way[i]) && saga.reaches(way[i], undo) && !saga.reaches(way[i + 1], undo));
         if (beside) continue;
-        context.add(
-            "QDR122", Severity::error, {node, end},
-            graph.event(end).name + " may end saga " + saga.saga().name + " as cancelled after " + graph.label(node) +
-                " and without " + graph.label(undo) + ", which undoes it",
-            "let what decides so say a failure: true that leads to " + graph.label(undo) + " before the saga ends",
-            graph.stations(way), saga.saga().name);
+        context.add("QDR122", Severity::error, {node, end},
+                    graph.event(end).name + " may end saga " + saga.saga().name + " as cancelled after " +
+                        graph.label(node) + " and without " + graph.label(undo) + ", which undoes it",
+                    "let the deciding step emit an event with failure: true that leads to " + graph.label(undo) +
+                        " before the saga ends",
+                    graph.stations(way), saga.saga().name);
       }
     }
 }
@@ -120,10 +120,10 @@ void may_not_fail(const Context& context) {
       if (graph.is_step(emitted) || !graph.event(emitted).failure) continue;
       context.add(compensation ? "QDR124" : "QDR125", Severity::error, {node, emitted},
                   graph.label(node) +
-                      (compensation ? " is a compensation but can fail: " : " is retriable but can say no: ") +
+                      (compensation ? " is a compensation but can fail: " : " is retriable but can fail: ") +
                       graph.event(emitted).name,
                   compensation ? "a compensation is repeated until it succeeds; remove the failure from its outcome"
-                               : "after the pivot nothing may say no: remove the failure from its outcome, or move the "
+                               : "after the pivot no step may fail: remove the failure from its outcome, or move the "
                                  "step before the pivot");
     }
   }
@@ -155,7 +155,7 @@ void compensation_that_may_overtake(const Context& context) {
           "QDR126", Severity::error, {undo, node},
           graph.label(undo) + " may run before, or without, " + graph.label(node) +
               ", which it undoes, but is not null_safe",
-          "let it record that it came first, so that the step does nothing when it comes late, and say null_safe: true",
+          "let it record that it came first, so that the step does nothing when it comes late, and set null_safe: true",
           graph.stations(without), saga.saga().name);
     }
 }
@@ -178,7 +178,7 @@ void compensation_nobody_triggers(const Context& context) {
   for (const auto node : graph.all_steps())
     if (graph.step(node).kind == v1::COMPENSATION && !triggered.contains(node))
       context.add("QDR128", Severity::warning, {node}, "no failure leads to compensation " + graph.label(node),
-                  "mark the event that says no with failure: true, or remove the compensation");
+                  "mark the failure event with failure: true, or remove the compensation");
 }
 
 }  // namespace

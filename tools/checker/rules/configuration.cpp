@@ -26,9 +26,9 @@ void short_duplicate_window(const Context& context, const BrokerStream& stream) 
   constexpr std::chrono::seconds relay_retries_within{60};
   if (stream.duplicate_window.count() == 0 || stream.duplicate_window >= relay_retries_within) return;
   tell(context, "QDR190", Severity::warning, stream,
-       "stream " + stream.name + " recognises duplicates for " + duration_text(stream.duplicate_window) +
-           ", less than the minute in which a relay repeats what it got no answer for",
-       "set duplicate_window to two minutes; the inbox catches what comes later");
+       "stream " + stream.name + " detects duplicates for " + duration_text(stream.duplicate_window) +
+           ", less than the minute in which a relay republishes unacknowledged events",
+       "set duplicate_window to two minutes; the inbox catches later duplicates");
 }
 
 /// QDR191
@@ -40,9 +40,9 @@ void events_that_vanish_too_soon(const Context& context, const BrokerStream& str
         std::ranges::none_of(saga.events(), [&](Graph::Node node) { return keeps(stream, context.graph.event(node)); }))
       continue;
     tell(context, "QDR191", Severity::error, stream,
-         "stream " + stream.name + " keeps events for " + duration_text(stream.max_age) + ", but saga " +
+         "stream " + stream.name + " retains events for " + duration_text(stream.max_age) + ", but saga " +
              saga.saga().name + " may take " + duration_text(declared->deadline),
-         "keep events longer than the longest saga, its repairs by hand included");
+         "retain events longer than the longest saga, including manual repairs");
   }
 }
 
@@ -56,7 +56,7 @@ void saga_longer_than_events_are_kept(const Context& context) {
                              [&](Graph::Node node) { return context.graph.event(node).subject.empty(); }))
       continue;
     context.add("QDR191", Severity::error, {saga.saga().starts.front()},
-                "stream " + usual.stream + " keeps events for " + duration_text(usual.max_age) + ", but saga " +
+                "stream " + usual.stream + " retains events for " + duration_text(usual.max_age) + ", but saga " +
                     saga.saga().name + " may take " + duration_text(declared->deadline),
                 "shorten the deadline, or cut the saga into sagas that start each other", {}, saga.saga().name);
   }
@@ -77,7 +77,7 @@ void gives_up_silently(const Context& context) {
                                   "consumer " + consumer.name + " of " + participant.name + " drops a message after " +
                                       std::to_string(consumer.max_deliver) + " deliveries, but " +
                                       stubborn->full_name() + " may not give up",
-                                  "deliver for ever (max_deliver: 0), or park what is given up on (parks: true)",
+                                  "redeliver without a limit (max_deliver: 0), or park the message (parks: true)",
                                   {},
                                   {participant.name + "/" + consumer.name},
                                   ""});

@@ -63,12 +63,12 @@ void unbounded_cycle(const Context& context) {
     const bool meant = std::ranges::any_of(steps, [&](Graph::Node node) { return graph.begins_anew(node); });
     if (paced && meant) continue;
     context.add(paced ? "QDR141" : "QDR140", paced ? Severity::warning : Severity::error, steps,
-                (paced ? "a cycle that never ends, paced by the clock, of "
-                       : "a cycle without a bound, a saga can go round it for ever, of ") +
+                (paced ? "a cycle that never ends, paced by a timer, of "
+                       : "a cycle without a bound, which a saga can repeat forever, of ") +
                     std::to_string(steps.size()) + " steps",
-                paced ? "bound it, or say perpetual: true on its timer step if it is meant to go on for ever"
-                      : "declare bound: { loop, max, exit } on a step of it that every way round passes and that "
-                        "nothing in it sets back; the framework counts the rounds",
+                paced ? "bound it, or set perpetual: true on its timer step if it is meant to run forever"
+                      : "declare bound: { loop, max, exit } on a step of it that every round passes and that nothing "
+                        "in it resets; the framework counts the rounds",
                 witness_of(graph, component));
   }
 }
@@ -93,9 +93,9 @@ void conversation(const Context& context) {
         {"QDR142",
          Severity::note,
          graph.model().find_participant(circle.front())->location,
-         std::to_string(circle.size()) + " participants hear each other in a circle: " + names,
-         "no fault by itself; they are released and understood together. The events between them: "
-         "quadrille graph CONTRACTS --view finding:QDR142 --format svg",
+         std::to_string(circle.size()) + " participants depend on each other in a cycle: " + names,
+         "not an error by itself; they are released and understood together. The events between them: quadrille graph "
+         "CONTRACTS --view finding:QDR142 --format svg",
          {},
          circle,
          ""});
@@ -114,7 +114,7 @@ void cycle_of_compensations(const Context& context) {
   for (Graph::Node node = 0; node < graph.size(); ++node)
     if (undoing(node)) undo.push_back(node);
   for (const auto& component : cyclic_components(graph, NodeSet(std::move(undo))))
-    context.add("QDR143", Severity::error, component, "compensations trigger each other in a circle",
+    context.add("QDR143", Severity::error, component, "compensations trigger each other in a cycle",
                 "let each compensation be triggered by what failed, or by the compensation after it, in one direction",
                 witness_of(graph, component));
 }
@@ -162,9 +162,9 @@ void bound_that_bounds_nothing(const Context& context) {
       if (!step.bound->exit.empty() && !with_exit && !group.may_be_nothing && !group.events.empty() &&
           std::ranges::all_of(group.events, back))
         context.add("QDR144", Severity::error, {node, graph.event_node(group.events.front())},
-                    graph.label(node) + " says " + graph.event(graph.event_node(group.events.front())).short_name +
-                        ", which leads round the cycle, also when it leaves by '" + step.bound->exit + "'",
-                    "put the event that goes round and the exit into one oneof");
+                    graph.label(node) + " emits " + graph.event(graph.event_node(group.events.front())).short_name +
+                        ", which continues the cycle, even when it leaves by '" + step.bound->exit + "'",
+                    "put the event that continues the cycle and the exit into one oneof");
       for (std::size_t i = 0; i < group.fields.size(); ++i)
         if (group.fields[i] == step.bound->exit && back(group.events[i]))
           context.add(

@@ -24,10 +24,9 @@ void events(const Context& context) {
            event.is_public || is_key ? Severity::error : Severity::warning,
            event.location,
            event.short_name + "." + field +
-               (is_key ? " is the key and names a person: names of streams have it, and whoever sees sagas sees it"
+               (is_key ? " is the key and identifies a person: it is visible in stream names and saga lists"
                        : " carries direct personal data in a log that is never rewritten"),
-           is_key ? "take a key that says nothing, such as a UUID"
-                  : "record a reference to where the data can be erased",
+           is_key ? "use an opaque key, such as a UUID" : "record a reference to where the data can be erased",
            {},
            {event.name + "." + field},
            ""});
@@ -71,7 +70,7 @@ void stream_with_two_writers(const Context& context) {
       context.add("QDR179", heard ? Severity::error : Severity::warning, {other->second, first->second},
                   first->first + " and " + other->first + " both write streams " + aggregate +
                       "-KEY and number their versions from 1: " +
-                      (heard ? hearer->name + ", who hears both, drops" : "who comes to hear both will drop") +
+                      (heard ? hearer->name + ", which consumes both, drops" : "a future consumer of both will drop") +
                       " the second of each number",
                   "give the events of " + other->first +
                       " an aggregate of their own, in the stream option of their file; by default it is the context");
@@ -97,8 +96,8 @@ void key_that_changes(const Context& context) {
         if (other == step.triggers.end()) continue;
         const auto& heard = graph.model().events.at(*other);
         context.add("QDR171", Severity::error, {node, said},
-                    graph.label(node) + " hears " + heard.short_name + " by " + heard.key_field + " and says " +
-                        graph.event(said).short_name + " by " + key + ": the saga's key changes on the way",
+                    graph.label(node) + " consumes " + heard.short_name + " by " + heard.key_field + " and emits " +
+                        graph.event(said).short_name + " by " + key + ": the saga's key changes at this step",
                     "use one key through the saga, or name the trigger's field for the other aggregate with the step "
                     "option `key`",
                     {}, saga.saga().name);
@@ -152,9 +151,9 @@ void need_that_is_not_met(const Context& context) {
             {"QDR150",
              Severity::error,
              graph.location(node),
-             graph.label(node) + " needs " + field + ", which " + participant + " has not heard on every way there",
+             graph.label(node) + " needs " + field + ", which " + participant + " has not received on every path to it",
              "let its trigger carry " + field + ", or let an earlier step of " + participant +
-                 " on this way hear or say it",
+                 " on this path consume or emit it",
              graph.stations(way),
              {graph.full_name(node), field},
              saga.saga().name});

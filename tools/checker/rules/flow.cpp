@@ -41,7 +41,7 @@ void pivot_without_an_end(const Context& context) {
       });
       if (!completes)
         context.add("QDR110", Severity::error, {pivot},
-                    "where pivot " + graph.label(pivot) + " goes ahead, no END_DONE of saga " + saga.saga().name +
+                    "where pivot " + graph.label(pivot) + " succeeds, no END_DONE of saga " + saga.saga().name +
                         " can be reached",
                     "let what follows its success lead to an event with role END_DONE", {}, saga.saga().name);
     }
@@ -79,7 +79,7 @@ void unreachable_from_any_start(const Context& context) {
     if (!alive.contains(node) && graph.before(node).empty() && graph.next(node).empty() &&
         !graph.event(node).deprecated)
       context.add("QDR111", Severity::error, {node}, graph.event(node).name + " is neither emitted nor consumed",
-                  "use it; say option deprecated = true where some are stored; or remove it");
+                  "use it; set option deprecated = true where some are stored; or remove it");
 }
 
 /// QDR112: no proper completion. (An END that is the START of another saga chains the two.)
@@ -94,10 +94,10 @@ void activity_after_the_end(const Context& context) {
           const bool others = !narrowed.empty() && std::ranges::find(narrowed, saga.saga().name) == narrowed.end();
           if (others || graph.step(step).kind == v1::OBSERVER) continue;
           context.add("QDR112", Severity::error, {step, end},
-                      graph.label(step) + " goes on after " + graph.event(end).short_name + ", which ends saga " +
+                      graph.label(step) + " continues after " + graph.event(end).short_name + ", which ends saga " +
                           saga.saga().name,
-                      "let the END be said last; a step that only listens is an OBSERVER; what begins anew is a saga "
-                      "of its own, of which the event is the START",
+                      "emit the END event last, make a read-only step an OBSERVER, or make the event the START of a "
+                      "separate saga",
                       {}, saga.saga().name);
         }
       }
@@ -111,9 +111,10 @@ void no_that_completes(const Context& context) {
     if (!event.failure) continue;
     for (const auto& role : event.roles)
       if (role.role() == v1::SagaRole::END_DONE)
-        context.add("QDR118", Severity::error, {node},
-                    event.name + " says no and completes saga " + role.saga() + ": what was refused counts as done",
-                    "give it role END_UNDONE, or take failure: true away if it says yes", {}, role.saga());
+        context.add(
+            "QDR118", Severity::error, {node},
+            event.name + " is a failure and completes saga " + role.saga() + ": a rejected request counts as completed",
+            "give it role END_UNDONE, or remove failure: true if it is a success", {}, role.saga());
   }
 }
 

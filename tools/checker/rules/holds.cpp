@@ -73,8 +73,8 @@ bool hold_that_stays(const Context& context, const SagaFlow& saga, Graph::Node n
                               never ? Severity::error : Severity::warning,
                               graph.location(node),
                               "the hold " + hold + " that " + graph.label(node) + " takes is released by " +
-                                  (never ? "no step of saga " : "no step on one way through saga ") + saga.saga().name,
-                              "let the step that settles or undoes it say releases: \"" + hold + "\"",
+                                  (never ? "no step of saga " : "no step on one path through saga ") + saga.saga().name,
+                              "let the step that settles or undoes it declare releases: \"" + hold + "\"",
                               graph.stations(way),
                               {graph.full_name(node), hold},
                               saga.saga().name});
@@ -117,7 +117,7 @@ void opposite_orders(const Context& context, const Order& order) {
     };
     context.add("QDR152", Severity::error, {one.inner, one.outer, other.inner, other.outer},
                 how(one) + " takes " + pair.second + " while it holds " + pair.first + "; " + how(other) +
-                    " takes them the other way round: each may wait for the other",
+                    " takes them in the opposite order: each may wait for the other",
                 "let every saga take the two in the same order, or release the first before the second is taken",
                 graph.stations({one.outer, one.inner, other.outer, other.inner}));
   }

@@ -49,7 +49,7 @@ void join_of_all(const Context& context, const SagaFlow& saga, Graph::Node node)
       if (one_key != other_key && !one_key.empty() && !other_key.empty())
         context.add("QDR115", Severity::error, {node, triggers[i], triggers[k]},
                     graph.label(node) + " joins " + one.short_name + " by " + one_key + " with " + other.short_name +
-                        " by " + other_key + ": nothing says that they belong together",
+                        " by " + other_key + ": no common key correlates them",
                     "join events of one key, or name a field that all have with the step option `key`", {},
                     saga.saga().name);
     }
@@ -59,7 +59,7 @@ void join_of_all(const Context& context, const SagaFlow& saga, Graph::Node node)
   const bool has_deadline = saga.saga().declared != nullptr && saga.saga().declared->deadline.count() > 0;
   if (!timed && !has_deadline)
     context.add("QDR115", Severity::error, {node},
-                graph.label(node) + " waits for all its events without a limit: half a join waits for ever",
+                graph.label(node) + " waits for all its events without a limit: a partial join waits forever",
                 "arm a timer in an earlier step of the same participant, or give the saga a deadline", {},
                 saga.saga().name);
 }
@@ -71,11 +71,10 @@ void fires_twice(const Context& context, const SagaFlow& saga, Graph::Node node)
   if (step.kind == v1::OBSERVER || step.null_safe || may_leave_it(graph, step) || settled_by_a_pivot(saga, node))
     return;
   const auto tell = [&](Graph::Node one, Graph::Node other, const std::string& how) {
-    context.add(
-        "QDR114", Severity::warning, {node, one, other}, graph.label(node) + " may run twice: " + how,
-        "let only one of them trigger it, or name the rivals in settles; or let it have a choice: Nothing when its "
-        "state shows that it has run, an event that only notes what has come while it waits for more",
-        {}, saga.saga().name);
+    context.add("QDR114", Severity::warning, {node, one, other}, graph.label(node) + " may run twice: " + how,
+                "let only one of them trigger it, or name the rivals in settles; or let it have a choice: Nothing when "
+                "its state shows that it has run, an event that only records the arrival while it waits for more",
+                {}, saga.saga().name);
   };
   const auto triggers = triggers_in(saga, step);
   for (std::size_t i = 0; i < triggers.size(); ++i)
@@ -91,7 +90,7 @@ void fires_twice(const Context& context, const SagaFlow& saga, Graph::Node node)
         if (graph.step(emitters[i]).participant == graph.step(emitters[k]).participant &&  // else QDR103's
             saga.beside(emitters[i], emitters[k]) && !saga.settle_each_other(emitters[i], emitters[k]))
           tell(emitters[i], emitters[k],
-               graph.event(trigger).short_name + " is said by " + graph.label(emitters[i]) + " and by " +
+               graph.event(trigger).short_name + " is emitted by " + graph.label(emitters[i]) + " and by " +
                    graph.label(emitters[k]) + " on parallel branches");
   }
 }

@@ -44,13 +44,13 @@ void answered_otherwise(const Context& context, const contract::Participant& con
     return add(context, "QDR139", step.location,
                step.name + " is " + v1::StepKind_Name(step.kind) + " here and " + v1::StepKind_Name(taker->kind) +
                    " at " + taker->full_name(),
-               "let both say the same: what is done about a no depends on it", conductor.name, step.name);
+               "declare the same kind in both: it determines how a failure is handled", conductor.name, step.name);
   const auto said = taker->emits();
   for (const auto& replies : {step.ok, step.no})
     for (const auto& reply : replies)
       if (std::ranges::find(said, reply) == said.end())
         add(context, "QDR139", step.location,
-            step.name + " waits for " + reply + ", which " + taker->full_name() + " never says",
+            step.name + " waits for " + reply + ", which " + taker->full_name() + " never emits",
             "let the rpc return what the step of " + step.participant + " returns", conductor.name, step.name);
 }
 

@@ -42,7 +42,7 @@ void failure_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
         graph.is_awaited(node) || (!can_fail(graph, node) && std::ranges::find(cancelling, node) == cancelling.end()))
       continue;
     context.add("QDR133", Severity::error, {node, pivot},
-                graph.label(node) + " can say no while pivot " + graph.label(pivot) + " goes ahead: both may win",
+                graph.label(node) + " can fail while pivot " + graph.label(pivot) + " succeeds: both may win",
                 "let the step come before the pivot, in one chain", {}, saga.saga().name);
   }
 }
@@ -72,8 +72,8 @@ void command_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
     witness.insert(witness.begin(), {graph.label(node) + " (command)", graph.location(node)});
     context.add("QDR133", Severity::error, {node, pivot},
                 "command " + graph.label(node) + " leads to " + graph.label(way.back()) + " while pivot " +
-                    graph.label(pivot) + " may go ahead: both may win",
-                "let the command say a request, and add a step to " + graph.step(pivot).service +
+                    graph.label(pivot) + " may succeed: both may win",
+                "let the command emit a request, and add a step to " + graph.step(pivot).service +
                     " that takes it and is named in the pivot's settles",
                 std::move(witness), saga.saga().name);
   }
@@ -133,16 +133,16 @@ void two_ways_to_end(const Context& context, const SagaFlow& saga) {
       continue;
     const bool alone = graph.step(completes).participant == graph.step(cancels).participant;
     const auto message = alone ? graph.label(completes) + " may end saga " + saga.saga().name + " with " +
-                                     graph.label(done.back()) + " beside " + graph.label(cancels) +
+                                     graph.label(done.back()) + " in parallel with " + graph.label(cancels) +
                                      ", which ends it with " + graph.label(undone.back())
                                : graph.step(completes).participant + " may end saga " + saga.saga().name + " with " +
                                      graph.label(done.back()) + " while " + graph.step(cancels).participant +
-                                     " ends it with " + graph.label(undone.back()) + ": nobody decides which";
+                                     " ends it with " + graph.label(undone.back()) + ": no step decides between them";
     if (!told.insert(message).second) continue;
     context.add(alone ? "QDR164" : "QDR160", Severity::error, {back, done.back(), undone.back()}, message,
                 alone ? "let the two exclude each other: one step with a oneof, or name one in the other's settles"
-                      : "let one participant say go or no-go: give its step kind: PIVOT, let the other ask it, and "
-                        "name the asked step in the pivot's settles",
+                      : "let one participant decide: give its step kind: PIVOT, let the other ask it, and name the "
+                        "asked step in the pivot's settles",
                 graph.stations(undone), saga.saga().name);
   }
 }
@@ -188,12 +188,12 @@ void order_decides_the_state(const Context& context, const SagaFlow& saga) {
           saga.reaches(steps[k], steps[i]) || saga.settle_each_other(steps[i], steps[k]) ||
           (one.write == v1::DELTA && other.write == v1::DELTA))
         continue;
-      context.add("QDR165", Severity::warning, {steps[i], steps[k]},
-                  graph.label(steps[i]) + " and " + graph.label(steps[k]) +
-                      " change one aggregate in either order, and are not declared to commute",
-                  "say write: DELTA on both if they add and take away, or name one in the other's settles if the first "
-                  "one wins",
-                  {}, saga.saga().name);
+      context.add(
+          "QDR165", Severity::warning, {steps[i], steps[k]},
+          graph.label(steps[i]) + " and " + graph.label(steps[k]) +
+              " change one aggregate in either order, and are not declared to commute",
+          "set write: DELTA on both if they add and subtract, or name one in the other's settles if the first one wins",
+          {}, saga.saga().name);
     }
   }
 }

@@ -11,7 +11,7 @@ void check_size(const Context& context) {
       context.add("QDR117", Severity::note, {start},
                   "saga " + metrics.saga + " may take " + std::to_string(metrics.longest_way) +
                       " steps one after another, more than the " + std::to_string(runtime_hop_limit) +
-                      " after which the runtime parks a message as running away",
+                      " after which the runtime parks a message as a runaway",
                   "lower the bounds of its loops, or raise the limit of the participants (--max-hops)", {},
                   metrics.saga);
     constexpr std::size_t few = 4;  // choreography up to three simple steps: the rule of the field

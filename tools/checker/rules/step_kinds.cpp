@@ -34,7 +34,7 @@ void query_that_changes(const Context& context) {
         for (const auto& emitted : step.emits())
           if (const auto& event = graph.model().events.at(emitted);
               !event.failure && sounds_like_a_change(event.short_name))
-            why = "says " + event.short_name + " before the pivot";
+            why = "emits " + event.short_name + " before the pivot";
       if (why.empty()) continue;
       context.add(
           "QDR129", Severity::warning, {node},
@@ -55,7 +55,7 @@ void outside_call_without_a_key(const Context& context) {
     context.add(
         "QDR134", Severity::warning, {node},
         graph.label(node) + " belongs to an external participant and is repeated, but names no idempotency_key",
-        "name the field that the other side recognises a repetition by, such as idempotency_key: \"{order_id}\"");
+        "name the field that the other system uses to detect duplicates, such as idempotency_key: \"{order_id}\"");
   }
 }
 

@@ -50,14 +50,15 @@ void placeholder_that_breaks_the_subject(const Context& context) {
       if (name == "Event") continue;
       const auto* field = event.find_field(name);
       if (field == nullptr)
-        context.add("QDR108", Severity::error, {node},
-                    "subject " + subject + " of " + event.short_name + " names {" + name + "}, which is no field of it",
-                    "name a field of the event, or {Event}");
+        context.add(
+            "QDR108", Severity::error, {node},
+            "subject " + subject + " of " + event.short_name + " names {" + name + "}, which is not one of its fields",
+            "name a field of the event, or {Event}");
       else if (field->text && !field->token)
         context.add("QDR108", Severity::error, {node},
                     "subject " + subject + " of " + event.short_name + " is filled from " + name +
                         ", which may hold a dot, a blank, '*' or '>'",
-                    "say [(quadrille.v1.field).token = true] if its values never do, or take it out of the subject");
+                    "set [(quadrille.v1.field).token = true] if its values never do, or take it out of the subject");
     }
   }
 }
@@ -88,12 +89,12 @@ void kept_by_no_stream_or_by_two(const Context& context) {
         if (imported && stream.retention == v1::BrokerStream::WORK_QUEUE)
           context.add(
               "QDR106", Severity::error, {node},
-              event.name + " is kept by the work queue " + stream.name + ", from which the runtime does not consume",
+              event.name + " is stored by the work queue " + stream.name + ", from which the runtime does not consume",
               "give the stream LIMITS or INTEREST retention");
       }
     if (count == 1) continue;
     context.add("QDR106", Severity::error, {node},
-                event.name + " on " + event.subject_pattern() + " is kept by " +
+                event.name + " on " + event.subject_pattern() + " is stored by " +
                     (count == 0 ? "no declared stream" : "two streams, " + keepers),
                 count == 0 ? "declare the stream with option (quadrille.v1.broker_stream), or correct the subject"
                            : "let one stream keep it: a broker refuses overlapping streams");
@@ -139,9 +140,9 @@ void filter_that_hears_more(const Context& context, const SubjectIndex& index) {
         return graph.step(step).participant == filter.participant->name;
       });
       const auto hears = "filter " + filter.pattern + " of consumer " + filter.consumer->name + " of " +
-                         filter.participant->name + " also hears " + event.name;
+                         filter.participant->name + " also matches " + event.name;
       if (own)
-        tell(context, "QDR109", Severity::error, filter, hears + ", which it emits itself: a cycle nobody declared",
+        tell(context, "QDR109", Severity::error, filter, hears + ", which it emits itself: an undeclared cycle",
              "narrow the filter to the events its steps name", event.name);
       else
         tell(context, "QDR105", Severity::warning, filter, hears + ", which none of its steps takes",

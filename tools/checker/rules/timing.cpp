@@ -10,7 +10,7 @@ namespace {
 void no_deadline(const Context& context, const SagaFlow& saga) {
   if (saga.saga().declared != nullptr && saga.saga().declared->deadline.count() > 0) return;
   context.add("QDR116", Severity::warning, {saga.saga().starts.front()},
-              "saga " + saga.saga().name + " has no deadline: one that hangs is never called STUCK",
+              "saga " + saga.saga().name + " has no deadline: one that hangs is never reported as STUCK",
               "add option (quadrille.v1.saga) = { name: \"" + saga.saga().name +
                   "\", deadline: { seconds: ... } } to the steps file where it begins",
               {}, saga.saga().name);
@@ -49,7 +49,7 @@ void limits_that_contradict(const Context& context, const SagaFlow& saga) {
       told({timer.node},
            graph.label(timer.node) + " fires after " + duration_text(timer.after) + ", later than saga " +
                saga.saga().name + "'s deadline of " + duration_text(declared->deadline),
-           "shorten the time-out, or lengthen the deadline");
+           "shorten the timeout, or lengthen the deadline");
     for (const auto& inner : timers) {
       // A limit on a hold has to outlast the decision; any other has to end before the limit around it.
       if (inner.node == timer.node || inner.armed_by == timer.armed_by || saga.outside(inner.armed_by) ||
@@ -81,7 +81,7 @@ void limits_that_contradict(const Context& context, const SagaFlow& saga) {
         told({timer.node, *slow},
              graph.label(timer.node) + " gives up after " + duration_text(timer.after) + " while consumer " +
                  consumer.name + " of " + participant.name + " may still redeliver for " + duration_text(patience),
-             "let the time-out be longer than ack_wait times max_deliver");
+             "let the timeout be longer than ack_wait times max_deliver");
       }
   }
 }
@@ -103,7 +103,7 @@ void late_success(const Context& context, const SagaFlow& saga) {
       context.add("QDR163", Severity::warning, {timer.node, step},
                   graph.label(step) + " may succeed after " + graph.label(timer.node) +
                       " has ended the saga, and nothing undoes it then",
-                  "let the time-out lead to " + graph.label(undo) + " before the saga ends", graph.stations(way),
+                  "let the timeout lead to " + graph.label(undo) + " before the saga ends", graph.stations(way),
                   saga.saga().name);
     }
   }

@@ -36,7 +36,7 @@ void undo_that_sets_a_value(const Context& context) {
       context.add("QDR181", Severity::warning, {node},
                   graph.label(node) + " sets a value of " + event.aggregate +
                       ", which other sagas change at the same time: their changes are lost",
-                  "give back what the step took (write: DELTA) instead of setting what was there before");
+                  "reverse the step's change (write: DELTA) instead of restoring the previous value");
       break;
     }
   }

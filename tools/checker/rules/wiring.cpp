@@ -13,10 +13,10 @@ void consumed_but_never_emitted(const Context& context) {
   for (const auto node : graph.all_events()) {
     if (!graph.before(node).empty() || graph.next(node).empty() || graph.event(node).said_by_framework()) continue;
     const auto consumer = graph.next(node).front();
-    context.add(
-        "QDR101", Severity::error, {consumer, node},
-        graph.label(consumer) + " waits for " + graph.event(node).name + ", which no step emits",
-        "add it to the outcome of the step of " + graph.event(node).context + " that says so, or remove the trigger");
+    context.add("QDR101", Severity::error, {consumer, node},
+                graph.label(consumer) + " waits for " + graph.event(node).name + ", which no step emits",
+                "add it to the outcome of the step of " + graph.event(node).context +
+                    " that should emit it, or remove the trigger");
   }
 }
 
@@ -40,9 +40,9 @@ void emitted_but_never_consumed(const Context& context) {
     if (!event.command_to.empty()) continue;                   // QDR139
     if (graph.conducts(graph.before(node).front())) continue;  // where the saga stands: for its own stream
     context.add("QDR102", event.is_public ? Severity::note : Severity::error, {node},
-                event.name + " is emitted but nobody consumes it and it ends no saga",
+                event.name + " is emitted but has no consumer and ends no saga",
                 event.is_public ? "it is PUBLIC, so that is allowed"
-                                : "give it a consumer or an END role, say audience: PUBLIC, or stop emitting it");
+                                : "give it a consumer or an END role, set audience: PUBLIC, or stop emitting it");
   }
 }
 
@@ -55,7 +55,7 @@ void emitted_by_two_participants(const Context& context) {
     if (emitters.size() < 2) continue;
     context.add("QDR103", Severity::error, {node},
                 graph.event(node).name + " is emitted by " + *emitters.begin() + " and by " +
-                    *std::next(emitters.begin()) + ": a fact has one owner",
+                    *std::next(emitters.begin()) + ": an event has one owner",
                 "give each participant an event of its own");
   }
 }
@@ -81,7 +81,7 @@ void heard_by_its_own_emitter_only(const Context& context) {
       continue;
     context.add(
         "QDR109", Severity::warning, {node, graph.next(node).front()},
-        graph.event(node).name + " is heard by nobody but its own emitter, " + owner,
+        graph.event(node).name + " is consumed only by its own emitter, " + owner,
         "do what " + graph.label(graph.next(node).front()) + " does in the step that emits it, in one transaction");
   }
 }

@@ -54,8 +54,8 @@ checker::Contracts newest(const std::vector<v1::Registration>& registrations, co
 checker::Contracts ContractArguments::load() const {
   const auto first = paths.front().string();
   if (is_server(first) && paths.size() > 1)
-    throw std::runtime_error("what runs at " + without_password(first) +
-                             " is read by itself: give no other contracts beside it");
+    throw std::runtime_error("the contract registry at " + without_password(first) +
+                             " cannot be combined with other contracts");
   auto contracts =
       is_server(first) ? newest(read_running(*this, first), first) : checker::Contracts(paths, import_roots);
   if (contracts.reading().faults.empty() && contracts.reading().model.participants.empty())
@@ -86,7 +86,7 @@ checker::Contracts contracts_for(const std::vector<std::filesystem::path>& given
     return {deploy::newest_contracts(read_running(arguments, source.nats.url)), without_password(source.nats.url)};
   if (given.empty())
     throw std::runtime_error(
-        "--contracts is missing: only the contracts say what events hold; give the folder of the .proto files, or "
+        "--contracts is missing: the contracts are needed to decode events; give the folder of the .proto files, or "
         "nats://HOST where they run");
   return arguments.load();
 }

@@ -23,7 +23,7 @@ int run(const CoverageOptions& options) {
   auto branches = coverage::branches_of(contracts.reading().model);
   if (const auto unknown = coverage::count_taken(options.records, branches); unknown > 0)
     std::cerr << unknown << (unknown == 1 ? " line" : " lines")
-              << " of the record speak of what these contracts do not have; does it come from older ones?\n";
+              << " of the record did not match these contracts; was it written with older ones?\n";
   auto inputs = options.contracts.paths;
   inputs.insert(inputs.end(), options.records.begin(), options.records.end());
   if (options.format == "html")
@@ -35,7 +35,7 @@ int run(const CoverageOptions& options) {
   const auto percent = coverage::share_of(branches).percent();
   if (percent >= options.threshold) return 0;
   std::cerr << "FAILED  " << percent << " % of the branches are taken, --threshold asks for " << options.threshold
-            << "; `quadrille new tests` begins tests for the others\n";
+            << "; `quadrille new tests` generates test skeletons for the others\n";
   return 1;
 }
 

@@ -51,7 +51,7 @@ int run(const DeployOptions& options) {
     if (!options.participant.empty() && participant.name != options.participant) continue;
     auto consumers = contract::topology_of(participant, all.layout).consumers;
     done << participant.name << ": stream " << all.stream << ", " << consumers.size()
-         << " consumers are as its contract wants them\n";
+         << " consumers match its contract\n";
     std::ranges::move(consumers, std::back_inserter(all.consumers));
   }
   if (done.view().empty() && !options.participant.empty())

@@ -166,7 +166,7 @@ std::string heard_meanwhile(const Finding& finding, const contract::Model& deplo
     if (deployed.find_event(name) == nullptr)
       return "nothing to do where the emitter follows: consumers are deployed first";
     if (is_said(name, deployed))
-      return "nothing to do where the consumer follows: who says an event stops before who hears it";
+      return "nothing to do where the consumer follows: the emitter of an event stops before its consumers";
   }
   return {};
 }

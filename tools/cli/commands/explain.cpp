@@ -15,7 +15,7 @@ namespace fs = std::filesystem;
 
 void list() {
   for (const auto& rule : checker::rule_book()) std::cout << rule.code << "  " << rule.title << "\n";
-  std::cout << "\nquadrille explain QDR161   why it hurts, a contract with the fault, and the repaired one\n";
+  std::cout << "\nquadrille explain QDR161   show the impact, a faulty contract and the corrected one\n";
 }
 
 /// Where the examples are that the tests run: a folder a rule, with faulty/ and repaired/.
@@ -33,9 +33,8 @@ void print_example(const fs::path& folder, const char* heading) {
 /// Every rule as a page; tools/checker/RULES.md is this.
 void print_page() {
   std::cout
-      << "# Rules\n\nWhat `quadrille check`, `diff`, `can-deploy` and `conform` find. `quadrille explain CODE` "
-         "shows a contract with the\nfault and its repaired neighbour. This page is written by `quadrille explain "
-         "--page`.\n";
+      << "# Rules\n\nWhat `quadrille check`, `diff`, `can-deploy` and `conform` find. `quadrille explain CODE` shows a "
+         "contract with the\nfault and the corrected version. This page is written by `quadrille explain --page`.\n";
   for (const auto& rule : checker::rule_book())
     std::cout << "\n## " << rule.code << ": " << rule.title << "\n\n"
               << rule.why << "\n\nRepair: " << rule.repair << "\n";
@@ -47,7 +46,7 @@ int explain(const std::string& code) {
     std::cerr << "quadrille: there is no rule " << code << "; `quadrille explain` lists them\n";
     return 2;
   }
-  std::cout << rule->code << ": " << rule->title << "\n\nWhy it hurts\n  " << rule->why << "\n\nRepair\n  "
+  std::cout << rule->code << ": " << rule->title << "\n\nWhy it matters\n  " << rule->why << "\n\nRepair\n  "
             << rule->repair << "\n";
   const auto examples = data::folder("rules") / code;
   print_example(examples / "faulty", "With the fault");

@@ -22,7 +22,7 @@ struct NewTestsOptions {
 void run(const NewTestsOptions& options) {
   const auto project = scaffold::Project::find(options.folder);
   const checker::Contracts contracts({project.root() / "contracts"}, {});
-  if (report_faults(contracts)) throw std::runtime_error("the contracts have faults; see above");
+  if (report_faults(contracts)) throw std::runtime_error("the contracts have errors; see above");
   const auto& model = contracts.reading().model;
   auto branches = coverage::branches_of(model);
   static_cast<void>(coverage::count_taken(options.records, branches));

@@ -20,7 +20,7 @@ void Person::add_to(CLI::App& command) {
 }
 
 void Person::check() const {
-  if (why.empty()) throw CLI::RequiredError("--why (an act is recorded with its reason)");
+  if (why.empty()) throw CLI::RequiredError("--why (an operator action is recorded with its reason)");
 }
 
 }  // namespace quadrille::tool

@@ -52,7 +52,7 @@ int follow_read_model(const NatsArguments& nats, const std::string& participant)
     const auto rest = left(*broker, consumers);
     if (!rest) {
       if (Steady::now() - heard > patience)
-        throw std::runtime_error("NATS does not say how far the consumers of " + participant + " are");
+        throw std::runtime_error("NATS does not report how far the consumers of " + participant + " are");
       continue;
     }
     heard = Steady::now();
@@ -62,7 +62,7 @@ int follow_read_model(const NatsArguments& nats, const std::string& participant)
     progress->at(done);
   }
   progress.reset();
-  std::cout << participant << " has heard all there is, the last " << first << " messages in "
+  std::cout << participant << " has caught up, the last " << first << " messages in "
             << terminal::age_text(std::chrono::duration_cast<std::chrono::microseconds>(Steady::now() - start)) << "\n";
   const auto all = admin::survey(*broker, {member});
   const auto health = std::ranges::find(all, participant, &admin::Health::participant);

@@ -51,7 +51,7 @@ int rebuild(const RebuildOptions& options) {
   const auto before = client.get("/api/overview")["tracker"];
   const auto generation = before["generation"].get<int>();
   if (options.watch && before["rebuild"].is_null()) {
-    std::cout << "no rebuild goes on; generation " << generation << " is served\n";
+    std::cout << "no rebuild is in progress; generation " << generation << " is served\n";
     return 1;
   }
   if (!options.watch)

@@ -47,7 +47,7 @@ void refuse_foreign(const std::string& prefix) {
                                "'" + prefix + "' is not words of letters, digits, - and _ with dots between");
   if (std::ranges::find(taken, first) != taken.end())
     throw CLI::ValidationError("--prefix", "'" + prefix + "': what begins with " + first +
-                                               " is a running system's; take another word, such as scratch");
+                                               " is reserved for live traffic; use another prefix, such as scratch");
 }
 
 /// The stream below a prefix: SCRATCH_friday for friday.
@@ -61,7 +61,7 @@ bool confirmed(const RepublishOptions& options) {
   const auto server = without_password(options.target.url);
   std::cerr << "This publishes recorded events into the live subjects evt.> of " << server
             << ".\nParticipants there will take them for new ones and act on them. Type " << server
-            << " to go on: " << std::flush;
+            << " to continue: " << std::flush;
   std::string typed;
   std::getline(std::cin, typed);
   return typed == server;
@@ -126,7 +126,7 @@ int republish_events(const RepublishOptions& options, const republish::Pace& pac
   std::cout << published << " events published to " << (options.live ? "evt.>" : options.prefix + ".evt.>")
             << " (stream " << stream << ") of " << without_password(options.target.url) << "\n";
   if (there_already > 0)
-    std::cout << there_already << " of them were there already, by their ids; --ids renew publishes them anew\n";
+    std::cout << there_already << " of them were duplicates by id; --ids renew publishes them again\n";
   return 0;
 }
 

@@ -17,9 +17,10 @@ struct RetireOptions {
 /// What is no name would be asked of the broker as another subject, whose answer helps nobody.
 void check_name(const std::string& participant) {
   if (participant.empty() || participant.find_first_of(" \t\r\n.*>-") != std::string::npos)
-    throw CLI::ValidationError("participant", "'" + participant +
-                                                  "' is no participant's name: give the one in its contract, of "
-                                                  "letters, digits and underscores");
+    throw CLI::ValidationError(
+        "participant",
+        "'" + participant +
+            "' is not a valid participant name: give the one in its contract, of letters, digits and underscores");
 }
 
 int run(const RetireOptions& options) {
@@ -29,7 +30,7 @@ int run(const RetireOptions& options) {
     std::cout << options.participant << " is retired: " << retired.consumers << " consumers deleted\n";
     return 0;
   }
-  std::cerr << "quadrille: the broker knew nothing of " << options.participant << "; is the name right?\n";
+  std::cerr << "quadrille: the broker has no record of " << options.participant << "; is the name right?\n";
   return 1;
 }
 

@@ -39,7 +39,7 @@ void add_status(CLI::App& app, int& exit_code) {
       "slot, lag and stuck messages. A registered participant that does not respond is SILENT. A running\n"
       "tracker is listed too.\n\n"
       "  quadrille status --watch\n"
-      "  quadrille status --format json --max-lag 100 || page somebody\n\n"
+      "  quadrille status --format json --max-lag 100 || send-alert\n\n"
       "Exit code: 0 healthy, 1 unhealthy (SILENT, not ready, stuck or over a limit), 2 the request failed.");
   options->nats.add_to(*command);
   command->add_option("--format", options->format, "table or json; default: table on a terminal, json otherwise")

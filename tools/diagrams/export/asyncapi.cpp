@@ -69,7 +69,7 @@ class Document {
                          {"messages", {{"event", {{"$ref", "#/components/messages/" + event.name}}}}}};
     auto parameters = ordered_json::object();
     if (event.subject.empty()) {
-      parameters["lane"] = {{"description", "FNV-1a of the key modulo the number of lanes"}};
+      parameters["lane"] = {{"description", "FNV-1a of the key modulo the number of partitions"}};
       channel["x-quadrille-stream"] = "EVT";
     } else {
       for (const auto& field : event.fields)

@@ -45,7 +45,7 @@ std::string outcome(const Graph& graph, const contract::Step& step) {
     std::vector<std::string> names;
     for (const auto& name : group.events) {
       const auto& event = graph.model().events.at(name);
-      names.push_back(event.short_name + (event.failure ? " (no)" : ""));
+      names.push_back(event.short_name + (event.failure ? " (failure)" : ""));
     }
     if (group.may_be_nothing) names.emplace_back("nothing");
     groups.push_back(joined(names, " or "));
@@ -64,7 +64,7 @@ std::string holds(const contract::Step& step) {
 std::string compensation_matrix(const checker::SagaFlow& saga) {
   const auto& graph = saga.graph();
   const auto undoable = saga.steps_of(v1::COMPENSATABLE);
-  std::string text = "| when somebody says | by |";
+  std::string text = "| failure event | by |";
   std::string line = "|---|---|";
   for (const auto step : undoable) {
     text += " undo " + cell(graph.label(step)) + " |";
@@ -104,7 +104,7 @@ std::string canvas(const Graph& graph, const checker::SagaView& view) {
     text += "Deadline: " + duration_text(view.declared->deadline) + "\n\n";
   text += "Starts with: " + names(graph, view.starts) + "  \nCOMPLETED by: " + names(graph, view.done) +
           "  \nCANCELLED by: " + names(graph, view.undone) + "\n\n## Steps\n\n" +
-          "| participant | step | kind | triggered by | says | undone by | holds |\n|---|---|---|---|---|---|---|\n";
+          "| participant | step | kind | triggered by | emits | undone by | holds |\n|---|---|---|---|---|---|---|\n";
   for (const auto node : quadrille::graph::in_flow_order(graph, view)) {
     const auto& step = graph.step(node);
     text += "| " + cell(step.participant) + " | " + cell(step.name) + " | " + cell(v1::StepKind_Name(step.kind)) +

@@ -61,7 +61,7 @@ void add_outcome_nodes(Drawing& drawing) {
   if (reached("COMPLETED")) drawing.nodes.push_back({"COMPLETED", "COMPLETED", "", Kind::done});
   if (reached("CANCELLED")) drawing.nodes.push_back({"CANCELLED", "CANCELLED", "", Kind::undone});
   if (reached("anybody")) drawing.nodes.push_back({"anybody", "anybody", "public event", Kind::outside});
-  if (reached("nobody")) drawing.nodes.push_back({"nobody", "nobody", "hears it", Kind::outside});
+  if (reached("nobody")) drawing.nodes.push_back({"nobody", "no consumer", "unused event", Kind::outside});
 }
 
 /// Of some participants, and the events between them.
@@ -109,7 +109,7 @@ namespace {
 
 /// Of a step that no event starts.
 std::string when(const checker::Graph& graph, checker::Graph::Node step) {
-  return graph.by_person(step) ? "by a person" : "after " + duration_text(graph.step(step).timeout->after);
+  return graph.by_person(step) ? "by an operator" : "after " + duration_text(graph.step(step).timeout->after);
 }
 
 }  // namespace

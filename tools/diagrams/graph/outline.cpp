@@ -40,7 +40,7 @@ class Outline {
     auto name = graph_.label(step);
     name.resize(std::max(step_width, name.size()), ' ');
     text_ += indent + name + " -> " + graph_.event(event).short_name +
-             (graph_.step(step).kind == v1::PIVOT ? "   (pivot: no way back after this)" : "") + ending(event) + "\n";
+             (graph_.step(step).kind == v1::PIVOT ? "   (pivot: point of no return)" : "") + ending(event) + "\n";
   }
 
   void tell(Graph::Node step, Graph::Node event) {
@@ -71,7 +71,7 @@ class Outline {
         [&](Graph::Node node) {
           return !saga_.nodes.contains(node) || (!graph_.is_step(node) && graph_.event(node).failure);
         });
-    if (path.empty()) text_ += "  (no way leads to a good end)\n";
+    if (path.empty()) text_ += "  (no path leads to completion)\n";
     chain("  ", path);
   }
 
@@ -87,7 +87,7 @@ class Outline {
       sayers += (sayers.empty() ? "" : " or ") + graph_.label(step);
       tell(step, event);
     }
-    text_ += "\n  if " + sayers + " says " + graph_.event(event).short_name;
+    text_ += "\n  if " + sayers + " emits " + graph_.event(event).short_name;
     if (saga_.is_end(event)) {
       text_ += ending(event) + "\n";
       return;
@@ -101,7 +101,7 @@ class Outline {
   /// What is said by those that hear an event.
   void answers(const std::string& indent, Graph::Node event) {
     const auto steps = hearers(event);
-    if (steps.empty()) text_ += indent + "(nobody hears it)\n";
+    if (steps.empty()) text_ += indent + "(no consumer)\n";
     for (const auto step : steps) {
       for (const auto answer : graph_.next(step))
         if (!graph_.is_step(answer)) line(indent, step, answer);
@@ -111,13 +111,13 @@ class Outline {
 
   void silent(const std::string& indent, Graph::Node step) {
     told_steps_.insert(step);
-    text_ += indent + graph_.label(step) + "   (says nothing)\n";
+    text_ += indent + graph_.label(step) + "   (emits nothing)\n";
   }
 
   void timer(Graph::Node step) {
     for (const auto event : graph_.next(step)) {
       if (graph_.is_step(event)) continue;
-      text_ += graph_.by_person(step) ? "\n  where it is stuck, by a person:\n"
+      text_ += graph_.by_person(step) ? "\n  when stuck, by an operator:\n"
                                       : "\n  " + duration_text(graph_.step(step).timeout->after) + " after " +
                                             graph_.step(step).timeout->armed_by + ", if it still waits:\n";
       line("    ", step, event);
@@ -129,7 +129,7 @@ class Outline {
   [[nodiscard]] std::string start_of(Graph::Node node) const {
     const auto& step = graph_.step(node);
     if (step.start == contract::Start::timer) return "after " + duration_text(step.timeout->after);
-    if (step.start == contract::Start::command) return "asked from outside";
+    if (step.start == contract::Start::command) return "external command";
     std::string events;
     for (const auto& trigger : step.triggers)
       events += (events.empty()                          ? ""
@@ -156,12 +156,12 @@ class Outline {
     std::string lines;
     for (const auto step : in_flow_order(graph_, saga_)) {
       const auto start = "    " + start_of(step) + ": " + graph_.label(step);
-      if (graph_.step(step).emits().empty() && !told_steps_.contains(step)) lines += start + "   (says nothing)\n";
+      if (graph_.step(step).emits().empty() && !told_steps_.contains(step)) lines += start + "   (emits nothing)\n";
       for (const auto event : graph_.next(step))
         if (!graph_.is_step(event) && !told_.contains({step, event}))
           lines += start + " -> " + graph_.event(event).short_name + ending(event) + goes_on(step, event) + "\n";
     }
-    if (!lines.empty()) text_ += "\n  besides:\n" + lines;
+    if (!lines.empty()) text_ += "\n  other steps:\n" + lines;
   }
 
   const Graph& graph_;

@@ -139,7 +139,7 @@ class Audit {
                                    "SELECT type, count(*), min(key) FROM quadrille.events WHERE causation_id <> '' AND "
                                    "type NOT LIKE 'quadrille.%' "
                                    "GROUP BY causation_id, type HAVING count(*) > 1"))
-        complain(service.participant + " has said " + row[0].c_str() + " " + row[1].c_str() +
+        complain(service.participant + " has emitted " + row[0].c_str() + " " + row[1].c_str() +
                  " times for one reason, such as in order " + row[2].c_str());
   }
 
@@ -216,7 +216,7 @@ class Audit {
       const auto place = place_by_id.find(cause);
       if (cause.empty()) continue;
       if (place == place_by_id.end()) {
-        complain("version " + std::to_string(version) + " of " + stream + " was caused by an event nobody recorded");
+        complain("version " + std::to_string(version) + " of " + stream + " was caused by an unrecorded event");
         continue;
       }
       auto& before = newest[{stream, place->second.first}];

@@ -60,7 +60,7 @@ int demo(const std::filesystem::path& folder, const std::filesystem::path& binar
   std::cout << "\nMoney and stock\n";
   for (const auto& violation : violations) std::cout << "  VIOLATED: " << violation << "\n";
   if (violations.empty())
-    std::cout << "  conserved: every cent and piece is where the confirmed orders say; nobody was charged twice;\n"
+    std::cout << "  conserved: money and stock match the confirmed orders; no customer was charged twice;\n"
                  "  nothing is held, waiting or unpublished; no key saw its events out of order\n";
   for (const auto* reason : {"checkout timed out", "out of stock", "not enough money"}) {
     const auto saga = quadrille::shop::find_saga(system, reason);

@@ -80,8 +80,9 @@ nlohmann::ordered_json health_json(const Health& health, TimePoint now) {
 }  // namespace
 
 std::string as_table(const std::vector<Health>& all, const std::vector<std::string>& problems, TimePoint now) {
-  std::vector<std::vector<std::string>> rows{{"PARTICIPANT", "INSTANCE", "READY", "VERSION", "CONTRACT", "UP", "LANES",
-                                              "RELAY", "OUTBOX", "OLDEST", "SLOT", "LAG", "UNACKED", "STUCK"}};
+  std::vector<std::vector<std::string>> rows{{"PARTICIPANT", "INSTANCE", "READY", "VERSION", "CONTRACT", "UP",
+                                              "PARTITIONS", "RELAY", "OUTBOX", "OLDEST", "SLOT", "LAG", "UNACKED",
+                                              "STUCK"}};
   for (const auto& health : all) {
     const auto rest = of_participant(health, now);
     const auto add = [&](std::vector<std::string> row) {

@@ -40,9 +40,9 @@ void add_event(const Answer& answer, const control::v1::EventPlace& event, TimeP
         (recorded.published() ? ", published" : ", still in its OUTBOX"));
   }
   if (event.has_waiting())
-    add("taken over, and " + sentence(event.waiting(), now));
+    add("received, and " + sentence(event.waiting(), now));
   else if (event.claimed())
-    add("taken over and handled, or it has passed");
+    add("received and handled, or skipped");
 }
 
 nlohmann::ordered_json waiting_json(const StuckMessage& message) {
@@ -133,10 +133,10 @@ std::string as_text(const Trace& trace, TimePoint now) {
                         ", saga " + trace.in_stream->saga_id});
   for (const auto& at : trace.consumers)
     rows.push_back(
-        {"", at.consumer, at.state == "delivered" ? "delivered, not acknowledged or out of turn" : at.state});
+        {"", at.consumer, at.state == "delivered" ? "delivered, not acknowledged or out of order" : at.state});
   for (const auto& answer : trace.said) {
     if (answer.has_failure())
-      rows.push_back({"", answer.participant(), "could not be asked: " + answer.failure().text()});
+      rows.push_back({"", answer.participant(), "could not be queried: " + answer.failure().text()});
     for (const auto& event : answer.located().event()) add_event(answer, event, now, rows);
     for (const auto& message : answer.located().waiting())
       rows.push_back({"", answer.participant(),
@@ -144,7 +144,7 @@ std::string as_text(const Trace& trace, TimePoint now) {
     for (const auto& deadline : answer.located().deadline())
       rows.push_back({"", answer.participant(),
                       "timer step " + deadline.step() + " is armed, due " + to_rfc3339(to_time(deadline.due_at())) +
-                          "; it runs though the saga is over, and its step sees what is left to do"});
+                          "; it fires although the saga has ended, and its step decides whether to act"});
   }
   return trace.id + "\n" + (rows.empty() ? "" : terminal::table(rows));
 }

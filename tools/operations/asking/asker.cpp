@@ -39,10 +39,11 @@ Silent::Silent(const std::string& participant, bool act, std::chrono::millisecon
     : Error(Disposition::retry,
             waited < longest
                 ? "no instance of " + participant +
-                      " runs on this broker: is the name right, and the broker? `quadrille status` lists who answers"
-                : "no instance of " + participant + " has answered within " + duration_text(longest) +
+                      " runs on this broker: check the name and --nats-url; `quadrille status` lists the running "
+                      "participants"
+                : "no instance of " + participant + " has responded within " + duration_text(longest) +
                       (act ? ": some or all of it may have been done; `quadrille parked list` shows what is left"
-                           : ": does one run, and with a framework that answers?")) {}
+                           : ": check that one is running and that its framework version supports this request")) {}
 
 Answer Asker::ask(const std::string& participant, const Ask& ask, std::chrono::milliseconds longest) const {
   const auto subject = runtime::is_act(ask) ? act_subject(participant) : control_subject(participant);
@@ -54,7 +55,8 @@ Answer Asker::ask(const std::string& participant, const Ask& ask, std::chrono::m
                  longest);
   Answer answer;
   if (!answer.ParseFromString(answers.front()))
-    throw Error(Disposition::park, "what answers at " + subject + " is no participant: its bytes are not an Answer",
+    throw Error(Disposition::park,
+                "the responder on " + subject + " is not a participant: its reply is not an Answer message",
                 ReasonClass::contract);
   return answer;
 }

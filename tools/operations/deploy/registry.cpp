@@ -66,10 +66,9 @@ FileDescriptorSet newest_contracts(const std::vector<v1::Registration>& registra
       const bool own = owner_of(file) == registration.participant();
       const auto owner = owned.find(file.name());
       if (own && owner != owned.end())
-        throw Error(Disposition::stop, owner->second + " and " + registration.participant() + " both say that " +
-                                           file.name() +
-                                           " is theirs; if one of them runs no more, `quadrille retire` "
-                                           "takes it out");
+        throw Error(Disposition::stop,
+                    owner->second + " and " + registration.participant() + " both declare that " + file.name() +
+                        " is theirs; if one of them no longer runs, remove it with `quadrille retire`");
       if (own || owner == owned.end()) files[file.name()] = &file;
       if (own) owned.emplace(file.name(), registration.participant());
     }

@@ -47,7 +47,7 @@ class Judge {
         if (!asked_for.contains(stream + "/" + name) && json::parse(config).contains("durable_name") &&
             of_our_streams(stream))
           add("QDR194", Severity::warning, {}, stream + "/" + name,
-              "consumer " + name + " of stream " + stream + " is there, but no contract asks for it",
+              "consumer " + name + " of stream " + stream + " exists, but no contract declares it",
               "remove it if its participant is gone, or give its contract to the check");
   }
 
@@ -58,7 +58,7 @@ class Judge {
     if (!used) return;
     const auto found = streams_.find(wanted.stream);
     if (found == streams_.end()) {
-      add("QDR193", Severity::error, {}, wanted.stream, "stream " + wanted.stream + " is not there",
+      add("QDR193", Severity::error, {}, wanted.stream, "stream " + wanted.stream + " is missing",
           "create it: quadrille deploy CONTRACTS");
       return;
     }
@@ -66,8 +66,8 @@ class Judge {
     if (config.value("retention", "") != "limits")
       add("QDR193", Severity::error, {}, wanted.stream,
           "stream " + wanted.stream + " has retention " + config.value("retention", "") +
-              ": who comes later, or replays, finds nothing",
-          "make it anew with retention limits");
+              ": new consumers and replays find no events",
+          "recreate it with retention limits");
     if (config.value("discard", "") != "new")
       add("QDR193", Severity::warning, {}, wanted.stream,
           "stream " + wanted.stream + " discards old messages when it is full, instead of refusing new ones",
@@ -112,13 +112,13 @@ class Judge {
     const auto window = time_in(config, "duplicate_window");
     if (window < relay_retries_within)
       add("QDR190", Severity::warning, {}, name,
-          "stream " + name + " recognises duplicates for " + duration_text(window) + " only",
+          "stream " + name + " detects duplicates for " + duration_text(window) + " only",
           "set duplicate_window to two minutes or more");
     const auto age = time_in(config, "max_age");
     for (const auto& saga : sagas)
       if (age.count() > 0 && saga.declared != nullptr && saga.declared->deadline > age)
         add("QDR191", Severity::error, saga.declared->location, name + "/" + saga.name,
-            "stream " + name + " keeps events for " + duration_text(age) + ", but saga " + saga.name + " may take " +
+            "stream " + name + " retains events for " + duration_text(age) + ", but saga " + saga.name + " may take " +
                 duration_text(saga.declared->deadline),
             "raise max_age of the stream");
   }
@@ -133,7 +133,7 @@ class Judge {
         }
     if (keepers.size() == 1) return;
     add("QDR106", Severity::error, event.location, event.name,
-        event.name + " on " + event.subject_pattern() + " is kept by " +
+        event.name + " on " + event.subject_pattern() + " is stored by " +
             (keepers.empty() ? "no stream of the server" : keepers[0] + " and by " + keepers[1]),
         "let exactly one stream keep it");
   }
@@ -144,8 +144,8 @@ class Judge {
     const auto found = consumers->second.find(wanted.name);
     if (found == consumers->second.end()) {
       add("QDR193", Severity::error, participant.location, stream + "/" + wanted.name,
-          "consumer " + wanted.name + " of stream " + stream + " is not there: " + participant.name +
-              " hears nothing through it",
+          "consumer " + wanted.name + " of stream " + stream + " is missing: " + participant.name +
+              " receives nothing through it",
           "create it: quadrille deploy CONTRACTS");
       return;
     }
@@ -161,7 +161,7 @@ class Judge {
     if (!differs.empty())
       add("QDR193", Severity::error, participant.location, stream + "/" + wanted.name,
           "consumer " + wanted.name + " of stream " + stream + " " + differs,
-          "delete it and create it with quadrille deploy; the inbox drops what comes twice");
+          "delete it and create it with quadrille deploy; the inbox drops duplicates");
     if (config.value("max_deliver", std::int64_t{-1}) > 0)
       add("QDR192", Severity::error, participant.location, stream + "/" + wanted.name,
           "consumer " + wanted.name + " gives up after " +

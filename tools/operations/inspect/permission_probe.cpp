@@ -56,12 +56,12 @@ std::vector<Finding> probe_permissions(const jetstream::ServerApi& api, const co
     if (!declared && allowed)
       add(Severity::warning, subject,
           participant.name + " may publish evt.*." + context + ".>, which its contract does not declare",
-          "take it away: quadrille export --format nats-permissions");
+          "revoke it: quadrille export --format nats-permissions");
   }
   const std::string deletes = "$JS.API.STREAM.DELETE.none-quadrille-probe";
   if (may_publish(api, deletes))
     add(Severity::warning, deletes, participant.name + " may delete streams",
-        "take it away: quadrille export --format nats-permissions");
+        "revoke it: quadrille export --format nats-permissions");
   return findings;
 }
 

@@ -33,7 +33,7 @@ std::vector<std::string> act(const TrackerClient& tracker, const std::string& sa
   }
   if (done.empty())
     throw std::runtime_error("cannot " + wanted.name + " saga " + saga_id + ": " +
-                             (refused.empty() ? "nothing of it asks for that" : refused));
+                             (refused.empty() ? "the action does not apply" : refused));
   return done;
 }
 

@@ -44,17 +44,17 @@ void refuse_plain_text(const std::string& url, const std::string& token, const s
   if (url.starts_with("https://")) return;
   if (!tls_ca.empty())
     throw std::runtime_error("--tracker: '" + url +
-                             "' is asked without TLS, and --tracker-tls-ca is for TLS; write https://");
+                             "' is accessed without TLS, and --tracker-tls-ca is for TLS; write https://");
   const auto scheme = url.find("://");
   if (!token.empty() && !http::is_loopback(scheme == std::string::npos ? url : url.substr(scheme + 3)))
     throw std::runtime_error("--tracker: '" + url +
-                             "' is asked without TLS, so that others could read the token of --token-file; write "
+                             "' is accessed without TLS, so that others could read the token of --token-file; write "
                              "https://, or leave the token out");
 }
 
 Json read(const httplib::Result& answer, const std::string& url, const std::string& path) {
   if (!answer)
-    throw std::runtime_error("the tracker at " + url + " does not answer (" + httplib::to_string(answer.error()) +
+    throw std::runtime_error("the tracker at " + url + " does not respond (" + httplib::to_string(answer.error()) +
                              "); start quadrille-tracker, or name another by --tracker");
   auto body = Json::parse(answer->body, nullptr, false);
   if (answer->status / 100 == 2 && !body.is_discarded()) return body;

@@ -13,11 +13,11 @@ std::uint64_t hash_at(std::string_view page, std::size_t entry) { return get_64(
 
 Archive::Archive(const std::filesystem::path& file) : name_(file.string()), file_(file) {
   table_ = read_frame_table(file_.bytes(), name_);
-  if (table_.frames.empty()) fail(0, "is no archive: it has no frame");
+  if (table_.frames.empty()) fail(0, "is not an archive: it has no frame");
   const auto last = table_.frames.size() - 1;
   const auto directory = bytes_of(last);
   if (directory.size() < skippable_header || get_32(directory.data()) != directory_magic)
-    fail(last, "is no archive of events: its last frame is no directory");
+    fail(last, "is not an archive of events: its last frame is not a directory");
   try {
     if (!directory_.ParseFromString(unpack(directory.substr(skippable_header)))) throw std::runtime_error("is damaged");
   } catch (const std::runtime_error& error) {
@@ -25,7 +25,7 @@ Archive::Archive(const std::filesystem::path& file) : name_(file.string()), file
   }
   if (table_.frames.size() != static_cast<std::size_t>(directory_.frame_size() + directory_.page_size()) + 1 ||
       directory_.frame_size() == 0)
-    fail(last, "is damaged: directory and seek table tell of different frames");
+    fail(last, "is damaged: directory and seek table list different frames");
   try {
     const auto unpacked = unpack(bytes_of(0));
     std::string_view rest = unpacked;
@@ -87,7 +87,7 @@ std::vector<std::uint32_t> Archive::frames_of(std::uint64_t hash) const {
 void Archive::each(std::uint32_t frame, const std::function<void(const casefile::v1::RecordedEvent&)>& take) const {
   if (frame >= frames())
     fail(table_.frames.size() - 1, "is damaged: its index leads to frame " + std::to_string(frame) + " of " +
-                                       std::to_string(frames()) + ", that there is not,");
+                                       std::to_string(frames()) + ", which does not exist,");
   std::string unpacked;
   try {
     unpacked = unpack(bytes_of(frame));

@@ -77,12 +77,12 @@ std::string unpack(std::string_view frame) {
   const auto length = ZSTD_getFrameContentSize(frame.data(), frame.size());
   if (length == ZSTD_CONTENTSIZE_ERROR || length == ZSTD_CONTENTSIZE_UNKNOWN || length > largest ||
       length / most_for_a_byte > frame.size())
-    throw std::runtime_error("is no frame of an archive");
+    throw std::runtime_error("is not a frame of an archive");
   thread_local const std::unique_ptr<ZSTD_DCtx, FreeContext> context(ZSTD_createDCtx());
   std::string bytes(length, '\0');
   const auto got = ZSTD_decompressDCtx(context.get(), bytes.data(), bytes.size(), frame.data(), frame.size());
   if (ZSTD_isError(got) != 0) throw std::runtime_error(std::string("is damaged: ") + ZSTD_getErrorName(got));
-  if (got != length) throw std::runtime_error("is damaged: it unpacks to less than it says");
+  if (got != length) throw std::runtime_error("is damaged: it unpacks to less than its declared size");
   return bytes;
 }
 

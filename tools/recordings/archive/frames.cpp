@@ -36,7 +36,8 @@ FrameTable read_frame_table(std::string_view file, const std::string& name) {
     throw BadArchive(name + ": " + what + " at byte " + std::to_string(at), at);
   };
   const auto size = file.size();
-  if (size < sizeof(std::uint32_t) || get_32(file.data()) != zstd_magic) fail("is no archive: no Zstandard frame", 0);
+  if (size < sizeof(std::uint32_t) || get_32(file.data()) != zstd_magic)
+    fail("is not an archive: no Zstandard frame", 0);
   constexpr std::size_t footer = 9;
   constexpr std::size_t row = 8;
   if (size < skippable_header + footer || get_32(file.data() + size - sizeof(std::uint32_t)) != seekable_magic)
@@ -55,7 +56,7 @@ FrameTable read_frame_table(std::string_view file, const std::string& name) {
     offset += frame;
   }
   if (offset != begin)
-    fail("is damaged: the seek table tells of " + std::to_string(offset) + " bytes before itself, there are " +
+    fail("is damaged: the seek table lists " + std::to_string(offset) + " bytes before itself, there are " +
              std::to_string(begin) + ",",
          begin);
   return table;

@@ -13,7 +13,7 @@ namespace quadrille::archive {
 namespace {
 
 [[noreturn]] void no_space() {
-  throw std::runtime_error("the index does not fit into the temporary folder; set TMPDIR to where there is space");
+  throw std::runtime_error("the index does not fit into the temporary folder; set TMPDIR to a folder with free space");
 }
 
 /// A file that nobody finds, and that is gone when it is closed. std::tmpfile() makes it in /tmp whatever TMPDIR says.

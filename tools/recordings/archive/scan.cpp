@@ -30,8 +30,8 @@ class Scanner {
       }
       const auto next = next_frame(at + 1);
       fault(at, next == bytes.size()
-                    ? "no whole frame begins any more; " + std::to_string(next - at) + " bytes are lost"
-                    : std::to_string(next - at) + " bytes are damaged; whole again at byte " + std::to_string(next));
+                    ? "no further intact frame; " + std::to_string(next - at) + " bytes are lost"
+                    : std::to_string(next - at) + " bytes are damaged; intact again at byte " + std::to_string(next));
       at = next;
     }
     if (scan_.faults.empty()) hold_against_index();

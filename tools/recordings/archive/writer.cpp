@@ -11,7 +11,7 @@ namespace {
 
 const std::filesystem::path& unused(const std::filesystem::path& file) {
   if (std::filesystem::exists(file))
-    throw std::runtime_error(file.string() + " is there already; remove it, or give the archive another name");
+    throw std::runtime_error(file.string() + " already exists; remove it, or give the archive another name");
   return file;
 }
 

@@ -78,7 +78,7 @@ class Play {
       if (settled) return course;
     }
     throw std::runtime_error("saga " + recorded_.header().saga_id() + ": after " + std::to_string(most_rounds) +
-                             " rounds its participants still answer each other otherwise; does it run in a circle?");
+                             " rounds the results of its participants still change; does it have a cycle?");
   }
 
  private:

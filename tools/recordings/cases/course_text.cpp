@@ -59,7 +59,7 @@ class Teller {
         lines.push_back("new         " + name(event) + ", " + time_of(event, saga));
       else
         for (const auto& field : fields(*known->second, event))
-          lines.push_back("otherwise   " + name(event) + ": " + field);
+          lines.push_back("changed     " + name(event) + ": " + field);
     }
     return lines;
   }
@@ -139,7 +139,7 @@ std::string as_text(const Case& recorded, const Course& unchanged, const Course&
   };
   auto text = "the saga as a whole\n  recorded    " + teller.end(recorded) + "\n";
   if (const auto different = lines(unchanged); !different.empty())
-    text += "  unchanged   " + teller.end(unchanged.saga) + ", by the programs of today\n" + different;
+    text += "  unchanged   " + teller.end(unchanged.saga) + ", by the current programs\n" + different;
   text += "  varied      " + teller.end(course.saga) + "\n" + lines(course);
   return text;
 }

@@ -63,7 +63,7 @@ void Conformance::take(const Event& event) {
   if (added.repeated) {
     if (bytes_.at(event.id) != bytes)
       tally("QDR212", Severity::warning, event.type + " was recorded twice under one id with different bytes",
-            "an id belongs to one fact: find who makes ids", {}, event.saga_id);
+            "each event needs a unique id: check how the emitter generates ids", {}, event.saga_id);
     return;
   }
   bytes_[event.id] = bytes;
@@ -77,7 +77,7 @@ void Conformance::judge_event(const Event& event, const traffic::Instances::Adde
   if (!fingerprints_.empty() && !fingerprints_.contains(event.contract))
     tally("QDR210", Severity::warning,
           event.source + " runs a contract that these are not (fingerprint " + event.contract.substr(0, 12) + ")",
-          "hold its traffic against the contracts it was built with", {}, event.saga_id);
+          "check its traffic against the contracts it was built with", {}, event.saga_id);
   if (happening.event == nobody) {
     tally("QDR201", Severity::error, event.source + " said " + event.type + ", which no contract declares",
           "declare it, or stop emitting it", {}, event.saga_id);
@@ -91,7 +91,7 @@ void Conformance::judge_event(const Event& event, const traffic::Instances::Adde
           "publish through the framework", {happening.event}, event.saga_id);
   const auto& emitters = graph_.before(happening.event);
   if (std::ranges::none_of(emitters, [&](Graph::Node step) { return graph_.step(step).participant == event.source; })) {
-    tally("QDR201", Severity::error, event.source + " said " + type.name + ", which its contract does not declare",
+    tally("QDR201", Severity::error, event.source + " emitted " + type.name + ", which its contract does not declare",
           "declare it in an outcome of " + event.source + ", or stop emitting it", {happening.event}, event.saga_id);
     ++missing_;
     return;
@@ -110,7 +110,7 @@ void Conformance::judge_event(const Event& event, const traffic::Instances::Adde
                       " -> " + type.short_name;
     ++undeclared_[edge];
     tally("QDR202", Severity::error, edge + " happened, but no step declares it",
-          "declare the step, or find out who reacts", {cause, happening.event}, event.saga_id);
+          "declare the step, or find the service that reacts", {cause, happening.event}, event.saga_id);
     return;
   }
   ++consumed_;
@@ -139,7 +139,7 @@ void Conformance::judge_order(const Event& event, const traffic::Instances::Adde
     tally("QDR211", Severity::error,
           event.source + " handled events of one stream (" +
               origin->second.stream.substr(0, origin->second.stream.find('-')) + ") out of their order",
-          "an older fact must never be applied over a newer one: look at its gate and lanes",
+          "an older event must never be applied over a newer one: check the consumer's version check and partitions",
           {added.instance->happened[added.place].event}, event.saga_id);
   if (later) heard = {std::max(heard.cause_version, origin->second.version), event.version};
 }
@@ -159,8 +159,9 @@ void Conformance::judge_instance(const Instance& instance, TimePoint now, Report
     ++(done > 0 ? report.completed : report.cancelled);
   if (instance.ends.size() > 1 && instance.ends.front() == instance.ends.back())
     tally("QDR205", Severity::error,
-          "saga " + view.name + " said " + graph_.event(instance.ends.front()).short_name + ", its end, more than once",
-          "let one step say it, and once", instance.ends, instance.saga_id, view.name);
+          "saga " + view.name + " emitted " + graph_.event(instance.ends.front()).short_name +
+              ", its end, more than once",
+          "emit it once, from one step", instance.ends, instance.saga_id, view.name);
   if (std::set<Graph::Node>(instance.ends.begin(), instance.ends.end()).size() > 1)
     tally("QDR205", Severity::error,
           "saga " + view.name + " ended in two ways: " + graph_.event(instance.ends.front()).short_name + " and " +
@@ -172,7 +173,7 @@ void Conformance::judge_instance(const Instance& instance, TimePoint now, Report
     tally("QDR204", Severity::error,
           "saga " + view.name + " is past its deadline of " + duration_text(view.declared->deadline) +
               " without an END" + (waits.empty() ? "" : ", waiting for " + graph_.label(waits.front().step)),
-          "look what holds the step, and push it on", waits.empty() ? view.starts : std::vector{waits.front().step},
+          "find out what blocks the step, and fix it", waits.empty() ? view.starts : std::vector{waits.front().step},
           instance.saga_id, view.name);
   }
   judge_pivot_and_undo(instance, view.name);
@@ -227,9 +228,9 @@ void Conformance::judge_pivot_and_undo(const Instance& instance, const std::stri
     if (happening.recorded_at > ended && step.kind != v1::OBSERVER &&
         std::ranges::find(instance.ends, happening.event) == instance.ends.end())
       tally("QDR205", Severity::error,
-            graph_.label(happening.step) + " said " + graph_.event(happening.event).short_name +
+            graph_.label(happening.step) + " emitted " + graph_.event(happening.event).short_name +
                 " after the saga had ended",
-            "let the END be said last: see QDR112", {happening.step, happening.event}, instance.saga_id, saga);
+            "emit the END event last: see QDR112", {happening.step, happening.event}, instance.saga_id, saga);
   }
   for (const auto& happening : instance.happened) {
     if (happening.step < 0 || graph_.event(happening.event).failure) continue;
@@ -245,11 +246,11 @@ void Conformance::judge_pivot_and_undo(const Instance& instance, const std::stri
         tally("QDR207", Severity::error,
               graph_.label(happening.step) + " had been done in a cancelled saga and was not undone by " +
                   graph_.label(undo),
-              "see what was left: this one needs a person", {happening.step, undo}, instance.saga_id, saga);
+              "an operator must check and undo the remaining effect", {happening.step, undo}, instance.saga_id, saga);
     } else if (undone->recorded_at < happening.recorded_at && !led_to(*undone, happening)) {
       tally("QDR209", Severity::warning,
             graph_.label(undo) + " came before " + graph_.label(happening.step) + ", which it undoes",
-            graph_.step(undo).null_safe ? "it is null_safe, so that is allowed" : "say null_safe: see QDR126",
+            graph_.step(undo).null_safe ? "it is null_safe, so that is allowed" : "set null_safe: see QDR126",
             {undo, happening.step}, instance.saga_id, saga);
     }
   }
@@ -296,7 +297,7 @@ void Conformance::judge_loops(const Instance& instance, const std::string& saga)
     if (hops[i] > limit) {
       tally("QDR208", Severity::error,
             "saga " + saga + " took more steps one after another than the " + std::to_string(limit) + " it declares",
-            "somebody repeats what should happen once", {happening.event}, instance.saga_id, saga);
+            "find the step that runs more often than declared", {happening.event}, instance.saga_id, saga);
       return;
     }
   }

@@ -33,15 +33,14 @@ std::string fitness_text(double fitness) {
 }  // namespace
 
 std::string as_text(const Report& report, const Graph& graph) {
-  std::string text = std::to_string(report.events) + " events of " + std::to_string(report.instances) +
-                     " sagas: " + std::to_string(report.completed) + " completed, " + std::to_string(report.cancelled) +
-                     " cancelled, " + std::to_string(report.running) + " running\nfitness " +
-                     fitness_text(report.fitness) + "\n" +
-                     (report.unrecorded_causes == 0
-                          ? ""
-                          : std::to_string(report.unrecorded_causes) +
-                                " events have their cause outside of what was read and are not judged by it\n") +
-                     "\n";
+  std::string text =
+      std::to_string(report.events) + " events of " + std::to_string(report.instances) +
+      " sagas: " + std::to_string(report.completed) + " completed, " + std::to_string(report.cancelled) +
+      " cancelled, " + std::to_string(report.running) + " running\nfitness " + fitness_text(report.fitness) + "\n" +
+      (report.unrecorded_causes == 0 ? ""
+                                     : std::to_string(report.unrecorded_causes) +
+                                           " events have a cause outside the input, so their cause is not checked\n") +
+      "\n";
   std::size_t width = 0;
   for (const auto& [edge, use] : report.edges) width = std::max(width, edge_text(edge, graph).size());
   for (const auto& [edge, use] : report.edges)
@@ -56,9 +55,10 @@ std::string as_text(const Report& report, const Graph& graph) {
     text += padded(edge, width) + "  " + std::to_string(count) + " UNDECLARED\n";
   constexpr std::size_t most = 10;
   for (std::size_t i = 0; i < std::min(most, report.variants.size()); ++i)
-    text += (i == 0 ? "\nways sagas went\n" : "") + std::string("  ") +
+    text += (i == 0 ? "\npaths taken by sagas\n" : "") + std::string("  ") +
             padded(std::to_string(report.variants[i].count), 8) + " " + report.variants[i].path + "\n";
-  if (report.variants.size() > most) text += "  and " + std::to_string(report.variants.size() - most) + " rarer ways\n";
+  if (report.variants.size() > most)
+    text += "  and " + std::to_string(report.variants.size() - most) + " rarer paths\n";
   return text + "\n";
 }
 

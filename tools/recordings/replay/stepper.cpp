@@ -21,7 +21,7 @@ constexpr const char* help =
     "clear            no more breakpoints\n"
     "state, s         of the stream, before and after\n"
     "event, e         as JSON, with its envelope\n"
-    "why, w           which step said it, and what led to that\n"
+    "why, w           which step emitted it, and its causes\n"
     "list, l          all events\n"
     "quit, q\n";
 
@@ -68,7 +68,7 @@ bool Stepper::run(std::istream& input, std::ostream& output, bool prompt) {
     if (!std::getline(input, line) || line == "quit" || line == "q") break;
     if (obey(line, said)) continue;
     understood_ = false;
-    said << "'" << line << "' is no command:\n" << help;
+    said << "'" << line << "' is not a command:\n" << help;
   }
   return understood_;
 }
@@ -162,14 +162,14 @@ void Stepper::stand(std::ostream& output) const {
 void Stepper::tell_why(std::ostream& output) const {
   const auto& event = entries_[at_].event;
   const auto step = step_of(event);
-  output << "  " << event.source << " said " << label(event)
+  output << "  " << event.source << " emitted " << label(event)
          << (step.empty() ? std::string(", no step of its contract known here does") : " in its step " + step) << "\n";
   const auto* cause = cause_of(event);
   if (cause == nullptr)
     output << (event.causation_id.empty() ? "  a command from outside\n"
                                           : "  because of " + event.causation_id + ", which is not recorded here\n");
   for (std::size_t depth = 0; cause != nullptr && depth < entries_.size(); ++depth, cause = cause_of(*cause))
-    output << "  because of " << label(*cause) << ", said by " << cause->source << "\n";
+    output << "  because of " << label(*cause) << ", emitted by " << cause->source << "\n";
 }
 
 void Stepper::list(std::ostream& output) const {

@@ -53,7 +53,7 @@ void Republisher::publish(std::vector<Message> messages) {
     std::vector<Message> again;
     for (std::size_t i = 0; i < messages.size(); ++i) {
       if (answers[i] == Published::refused)
-        throw Error(Disposition::stop, "the server forbids to publish at " + messages[i].subject + "; " +
+        throw Error(Disposition::stop, "the server denies publishing to " + messages[i].subject + "; " +
                                            std::to_string(published_) +
                                            " events are published. Use an identity that may (--target-credentials)");
       if (answers[i] == Published::stored)
@@ -64,9 +64,9 @@ void Republisher::publish(std::vector<Message> messages) {
     messages = std::move(again);
   }
   if (!messages.empty())
-    throw Error(Disposition::stop, "the server does not take " + messages.front().subject + "; " +
+    throw Error(Disposition::stop, "the server rejects " + messages.front().subject + "; " +
                                        std::to_string(published_) +
-                                       " events are published. Is there a stream for it, and has it room?");
+                                       " events are published. Check that a stream stores the subject and is not full");
 }
 
 }  // namespace quadrille::republish

@@ -25,7 +25,7 @@ jetstream::StreamFollower follow(const Source& source) {
 std::uint64_t read_jetstream(const Source& source, const std::function<void(const Event&)>& take) {
   auto follower = follow(source);
   const auto state = follower.look();
-  if (!state) throw Error(Disposition::retry, "stream EVT: the server does not answer");
+  if (!state) throw Error(Disposition::retry, "stream EVT: the server does not respond");
   if (state->last < std::max(source.first_sequence, state->first)) return 0;
   follower.start_at(source.first_sequence);
   constexpr std::size_t at_once = 1'000;
@@ -33,8 +33,8 @@ std::uint64_t read_jetstream(const Source& source, const std::function<void(cons
   for (std::uint64_t at = 0; at < state->last;) {
     const auto last = follower.read(at_once, patience, [&](std::uint64_t, const Event& event) { take(event); });
     if (!last)  // half of it is not all of it
-      throw Error(Disposition::retry, "stream EVT: the server is silent after message " + std::to_string(at) + " of " +
-                                          std::to_string(state->last));
+      throw Error(Disposition::retry, "stream EVT: the server stopped sending after message " + std::to_string(at) +
+                                          " of " + std::to_string(state->last));
     at = *last;
     if (follower.drained()) break;
   }

@@ -62,7 +62,7 @@ bool taken_by(const Branch& branch, std::string_view trigger, std::string_view s
 
 std::string text_of(const Branch& branch) {
   return branch.participant + "." + branch.step +
-         (branch.said.empty() ? " on " + short_name(branch.trigger) : " says " + short_name(branch.said));
+         (branch.said.empty() ? " on " + short_name(branch.trigger) : " emits " + short_name(branch.said));
 }
 
 }  // namespace quadrille::coverage

@@ -29,9 +29,8 @@ Line parse(const std::string& text, const std::string& place) {
   const auto& number = fields.back();
   const auto parsed = std::from_chars(number.data(), number.data() + number.size(), times);
   if (fields.size() != 5 || parsed.ec != std::errc() || parsed.ptr != number.data() + number.size())
-    throw std::runtime_error(place +
-                             ": no line of a coverage record; run the tests with QUADRILLE_COVERAGE naming a "
-                             "new file");
+    throw std::runtime_error(
+        place + ": not a line of a coverage record; run the tests with QUADRILLE_COVERAGE naming a new file");
   return {fields[0], fields[1], fields[2], fields[3], times};
 }
 

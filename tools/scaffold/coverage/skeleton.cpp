@@ -11,7 +11,7 @@ namespace {
 
 std::string cpp_type(const std::string& message) { return "::" + contract::cpp_scope(message); }
 
-/// `payment.Authorize says PaymentDeclined` -> AuthorizeSaysPaymentDeclined
+/// `payment.Authorize emits PaymentDeclined` -> AuthorizeEmitsPaymentDeclined
 std::string test_name(const Branch& branch) {
   auto words = text_of(branch).substr(branch.participant.size() + 1);
   std::ranges::replace(words, ' ', '_');
@@ -37,7 +37,7 @@ std::string when(const contract::Model& model, const contract::Step& step, const
 }
 
 std::string then(const Branch& branch) {
-  if (branch.said.empty()) return ";\n  // scenario.then(...): what it says to that\n";
+  if (branch.said.empty()) return ";\n  // scenario.then(...): the expected events\n";
   return ".then(" + (branch.said == nothing ? "" : cpp_type(branch.said) + "()") + ");\n";
 }
 
@@ -55,8 +55,8 @@ std::vector<Skeleton> skeletons(const contract::Model& model, std::span<const Br
     const auto opening = "TEST(" + service + ", " + test_name(branch) + ") {";
     all.push_back({branch.participant, opening,
                    opening + "\n  GTEST_SKIP() << \"no test takes this " + std::string(name_of(branch.kind)) +
-                       " branch yet: say what was before and what the trigger holds\";\n  Scenario<" + service +
-                       "> scenario;\n  // scenario.resource(...).given(...): what there was before\n" +
+                       " branch yet: fill in the earlier events and the trigger\";\n  Scenario<" + service +
+                       "> scenario;\n  // scenario.resource(...).given(...): the earlier events\n" +
                        when(model, *step, branch) + then(branch) + "}\n\n"});
   }
   return all;

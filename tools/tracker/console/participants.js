@@ -14,7 +14,7 @@ function troubles(state) {
 }
 
 function instanceTable(participant, instances, contract) {
-  return table('Instances of ' + participant, ['Instance', 'State', 'Contract', 'Version', 'Up for', 'Lanes', 'Relay'], instances.map((one) => [
+  return table('Instances of ' + participant, ['Instance', 'State', 'Contract', 'Version', 'Up for', 'Partitions', 'Relay'], instances.map((one) => [
     code(one.instance), [readiness(one), troubles(one.state)],
     one.fingerprint === contract ? 'newest' : mark('compensating', 'other: ' + one.fingerprint.slice(0, 12)), one.framework,
     age(one.started_at), String(one.lanes.length), one.relay + (one.active_relay ? ', active' : '')]));
@@ -25,7 +25,7 @@ function database(one) {
   const oldest = one.deadline_oldest ? [Date.parse(one.deadline_oldest) < now() ? ', overdue for ' : ', the first ', age(one.deadline_oldest)] : '';
   return [element('dt', {}, 'Outbox'), element('dd', {}, one.outbox_pending === 0 ? 'empty' : [count(one.outbox_pending), ' waiting, oldest ', age(one.outbox_oldest)]),
       one.slot_lag_bytes !== null && [element('dt', {}, 'Slot lag'), element('dd', {}, count(one.slot_lag_bytes) + ' bytes')],
-      element('dt', {}, 'Waiting room'), element('dd', {}, one.waiting.length === 0 ? 'empty' :
+      element('dt', {}, 'Pending messages'), element('dd', {}, one.waiting.length === 0 ? 'empty' :
           one.waiting.map(({state, stuck, messages}, index) => [index > 0 && ', ', count(messages) + ' ' + state + (stuck ? ' (stuck)' : '')])),
       element('dt', {}, 'Deadlines'), element('dd', {}, count(one.deadlines_open) + ' open', oldest)];
 }
@@ -40,8 +40,8 @@ function lag(consumers) {
 function card({participant, owner, external, steps, contract, silent, instances, database: data, consumers}) {
   return element('article', {class: silent ? 'card silent' : 'card', 'data-key': participant, 'aria-label': participant},
       element('h2', {}, participant, ' ', silent && mark('stuck', '✖ SILENT')),
-      silent && element('p', {}, 'It runs by its contract, and no instance of it answers.'),
-      element('dl', {}, element('dt', {}, 'Owner'), element('dd', {}, owner || 'not said'),
+      silent && element('p', {}, 'Its contract is registered, but no instance responds.'),
+      element('dl', {}, element('dt', {}, 'Owner'), element('dd', {}, owner || 'not declared'),
               element('dt', {}, 'Steps'), element('dd', {}, String(steps)),
               element('dt', {}, 'Contract'), element('dd', {}, external ? 'external: not run by Quadrille' : element('code', {title: contract}, contract.slice(0, 12))),
               instances.length > 0 && [lag(consumers), database(data)]),

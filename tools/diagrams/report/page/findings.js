@@ -10,7 +10,7 @@ function badge(severity) {
 function witness(stations) {
   const most = 40;
   const shown = stations.slice(0, most);
-  return element('ol', {class: 'witness', 'aria-label': 'The way that shows it'},
+  return element('ol', {class: 'witness', 'aria-label': 'Example path'},
                  shown.map((station) => {
                    const href = hrefOfLabel(station.label);
                    const kind = stepByName.has(station.label.split(' (')[0]) ? 'of-step' : 'of-event';
@@ -53,7 +53,7 @@ function findingsView(severity = '', code = '') {
     say(plural(found.length, 'finding'));
     if (found.length === 0)
       return element('p', {class: 'card good'}, model.findings.length === 0 ? '✔ The checker found nothing wrong.'
-                                                                            : 'No finding is like that.');
+                                                                            : 'No finding matches.');
     return [element('p', {}, found.length + ' of ' + plural(model.findings.length, 'finding')),
             growing(found, findingCard, element('div', {}))].reduce((all, one) => (all.append(one), all), element('div', {}));
   });
@@ -73,7 +73,7 @@ function ruleView(code) {
     return [element('h1', {}, 'Rules'),
             element('ul', {class: 'rows'}, model.rules.map((one) => element('li', {}, link(hrefOfRule(one.code), one.code), ' ', one.title)))];
   const found = model.findings.filter((one) => one.code === code);
-  return [element('h1', {}, code + ': ' + rule.title), element('h2', {}, 'Why it hurts'), element('p', {}, rule.why),
+  return [element('h1', {}, code + ': ' + rule.title), element('h2', {}, 'Why it matters'), element('p', {}, rule.why),
           element('h2', {}, 'What to do'), element('p', {}, rule.repair),
           element('p', {}, link('#/rule', 'All rules'), ' · ', element('code', {}, 'quadrille explain ' + code), ' shows an example.'),
           element('h2', {}, plural(found.length, 'finding')), growing(found, findingCard, element('div', {}))];

@@ -11,7 +11,7 @@ RUN cmake -S /source -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release \
 
 FROM debian:@debian@-slim
 COPY compose/packages/ /packages/
-# The tool brings the libraries that participants are linked with, but for the allocator.
+# The CLI package installs the libraries that participants link, except the allocator.
 RUN apt-get update -q \
  && apt-get install -q -y --no-install-recommends /packages/quadrille_*.deb curl libjemalloc2 postgresql-client \
  && rm -rf /var/lib/apt/lists/* /packages \

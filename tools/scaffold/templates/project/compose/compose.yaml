@@ -1,10 +1,10 @@
 # @project@ in containers, on one machine: NATS, PostgreSQL, each participant with a database of its own.
 #
-#   cp .../build/package/*.deb compose/packages/          # of Quadrille, as its tools/package makes them
+#   cp .../build/package/*.deb compose/packages/          # Quadrille's packages, built by its tools/package
 #   POSTGRES_PASSWORD=... docker compose -f compose/compose.yaml up --build --wait
 #
-# Everybody is PostgreSQL's superuser here, and NATS asks nobody who he is: for more than trying it out, see compose/ of
-# Quadrille, which has a cluster, rights and secrets. `quadrille new participant` adds to this file.
+# Every service is a PostgreSQL superuser here, and NATS has no authentication. For production, see compose/ of
+# Quadrille, which has a cluster, permissions and secrets. `quadrille new participant` adds to this file.
 name: @project@
 
 x-environment: &environment
@@ -25,7 +25,7 @@ x-program: &program
     interval: 5s
     retries: 12
 
-# Makes a participant's database and brings it to the newest schema; ends before the participant starts.
+# Creates and migrates a participant's database; exits before the participant starts.
 x-database: &database
   image: @project@
   depends_on:
