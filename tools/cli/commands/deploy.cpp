@@ -53,7 +53,7 @@ int run(const DeployOptions& options) {
     if (!options.participant.empty() && participant.name != options.participant) continue;
     auto consumers = contract::topology_of(participant, all.layout).consumers;
     done << participant.name << ": stream " << all.stream << ", " << consumers.size()
-         << " consumers are as its contract wants them\n";
+         << " consumers match its contract\n";
     std::ranges::move(consumers, std::back_inserter(all.consumers));
     std::ranges::move(contract::external_consumers(contracts.reading().model, participant),
                       std::back_inserter(external));
