@@ -46,7 +46,11 @@ void StreamRepair::run(const Observation& seen, const std::stop_token& stopping)
   } else if (audit_again_after_ && std::chrono::steady_clock::now() > rewound_at_ + std::chrono::seconds(15)) {
     std::set<std::string> ids;
     const auto after = audit_again_after_.value_or(0);
-    if (audit(seen, after, ids, stopping)) return rewind(seen, after);
+    if (audit(seen, after, ids, stopping)) {
+      if (++repeated_rewinds_ <= 3) return rewind(seen, after);
+      raise_alarm("the consumers of stream " + stream.name + " keep skipping messages");
+    }
+    repeated_rewinds_ = 0;
     retry_parked_gaps(store, context_.participant);
     audit_again_after_.reset();
   }

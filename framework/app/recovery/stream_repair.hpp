@@ -51,6 +51,7 @@ class StreamRepair {
   /// A late acknowledgement can make a recreated consumer skip a message, so a second audit follows each rewind.
   std::optional<std::uint64_t> audit_again_after_;
   std::chrono::steady_clock::time_point rewound_at_;
+  int repeated_rewinds_ = 0;
 };
 
 }  // namespace quadrille::recovery
