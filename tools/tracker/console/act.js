@@ -44,7 +44,7 @@ export async function act({title, what, body, more = /** @type {object[]} */ ([]
   dialog.append(element('form', {method: 'dialog', onsubmit: send},
       element('h2', {id: 'act-title'}, title), element('p', {}, what), more.map(({node}) => node),
       field('Operator', who), field('Why (kept in the audit trail)', why), problem,
-      element('p', {class: 'buttons'}, confirm, button('Cancel', () => dialog.close()))));
+      element('p', {class: 'buttons'}, confirm, button(title.startsWith('Cancel') ? 'Back' : 'Cancel', () => dialog.close()))));
   document.body.append(dialog);
   return new Promise((done) => {
     dialog.onclose = () => { dialog.remove(); done(answer); };

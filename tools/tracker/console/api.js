@@ -23,7 +23,9 @@ async function explain(response) {
 /** A response, or Refused. `TypeError` where the tracker does not answer at all. */
 export async function request(path, options = {}) {
   const send = () => fetch(path, {...options, headers: headers(options.headers), cache: 'no-store', redirect: 'error'});
+  const sentWith = token();
   let response = await send();
+  if (response.status === 401 && token() !== sentWith) response = await send();
   if (response.status === 401 && await askForToken(token() ? 'This is not the tracker’s token.' : 'This tracker requires a token.')) response = await send();
   if (!response.ok) throw await explain(response);
   return response;
