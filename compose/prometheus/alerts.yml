@@ -80,7 +80,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} does not respond"
           description: >-
             Start it again and read the end of its log: exit code 2 means that its set-up is wrong and names the setting. Its leases
             have gone to another instance where there is one.
@@ -100,7 +100,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.participant }} cannot renew its leases"
           description: >-
-            PostgreSQL does not answer it in time; it handles nothing until it does. /ready gives the reason. After a restore run
+            PostgreSQL does not respond in time; it handles nothing until it does. /ready gives the reason. After a restore run
             `quadrille migrate --participant {{ $labels.participant }}` before the service.
   - name: transport
     rules:
@@ -131,7 +131,7 @@ groups:
         annotations:
           summary: "no instance of {{ $labels.participant }} publishes"
           description: >-
-            The lease of the relay is held by nobody that is scraped. Restart an instance; if that does not help, /ready says whether
+            The lease of the relay is not held by any scraped instance. Restart an instance; if that does not help, /ready says whether
             leases can be renewed, and `quadrille migrate --participant {{ $labels.participant }}` whether the schema is complete.
       - alert: SlotLag
         expr: max by (participant) (relay_slot_lag_bytes) > 256 * 1024 * 1024

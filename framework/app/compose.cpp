@@ -109,9 +109,9 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
     for (unsigned round = 1; !host.await_stop(std::chrono::milliseconds(100)); ++round) {
       if (round % 30 == 0 && broker->layout_changed())
         throw Error(Disposition::retry, "the number of partitions or streams has changed");
-      if (closed) throw Error(Disposition::retry, "NATS had closed the connection, and takes another now");
+      if (closed) throw Error(Disposition::retry, "NATS had closed the connection and accepts a new one now");
     }
-    log.info("stopping: finishing what is in hand");
+    log.info("stopping: finishing work in progress");
   }
   log.info("stopped");
 }

@@ -46,10 +46,11 @@ bool may_pass(const json& answer) {
 }
 
 [[noreturn]] void refuse_right(const std::string& subject) {
-  throw Error(Disposition::stop, "NATS does not let this user publish to $JS.API." + subject +
-                                     ": run `quadrille deploy` first as a user that may make streams and consumers, "
-                                     "or give this one the right (`quadrille export --format nats-permissions`), with "
-                                     "the deployed --partitions and --streams");
+  throw Error(
+      Disposition::stop,
+      "NATS does not let this user publish to $JS.API." + subject +
+          ": run `quadrille deploy` first as a user that may create streams and consumers, or grant this user the "
+          "permission (`quadrille export --format nats-permissions`), with the deployed --partitions and --streams");
 }
 
 /// A consumer that is just being deleted has an answer with neither an error nor anything of itself.
@@ -73,7 +74,7 @@ json call(const Connection& connection, const std::string& subject, const json& 
       const auto text = connection.request("$JS.API." + subject, body.is_null() ? "" : body.dump(), answer_within);
       answer = json::parse(text, nullptr, false);
       if (!says_something(answer))
-        why = "its answer says nothing";
+        why = "empty response";
       else if (!may_pass(answer))
         return answer;
     } catch (const NobodyServes& error) {
@@ -108,12 +109,12 @@ json call(const Connection& connection, const std::string& subject, const json& 
 
 std::string remedy(const std::string& what) {
   if (what.starts_with("consumer"))
-    return "Mend it with `nats consumer edit`, or delete it and let it be created again at the next start (a deleted "
-           "consumer loses its position; the inbox drops what comes twice).";
+    return "Fix it with `nats consumer edit`, or delete it and let it be created again at the next start (a deleted "
+           "consumer loses its position; the inbox drops duplicates).";
   if (what.starts_with("stream KV_"))
-    return "Mend it with `nats stream edit`, or delete it: it is made anew and filled by those who run.";
-  return "Mend the settings (replicas is one), or it with `nats stream edit`. Do not delete it: what was not delivered "
-         "yet would be lost with it.";
+    return "Fix it with `nats stream edit`, or delete it: the running instances recreate and refill it.";
+  return "Fix the settings (such as replicas), or the stream with `nats stream edit`. Do not delete it: undelivered "
+         "messages would be lost.";
 }
 
 /// Every field we ask for has to be echoed: 2.9 drops fields it does not know without a word.
@@ -127,7 +128,7 @@ void compare(const std::string& what, const json& wanted, const json& found) {
   }
   if (!differences.empty())
     throw Error(Disposition::stop,
-                what + " is not as the contract and the settings want it:" + differences + "\n" + remedy(what));
+                what + " does not match the contract and the settings:" + differences + "\n" + remedy(what));
 }
 
 struct Stream {
@@ -159,8 +160,8 @@ Stream ensure_stream(const Connection& connection, const Topology& topology, jso
   if (const auto code = error_code(answer); code == no_suitable_peers || code == not_clustered)
     throw Error(Disposition::stop,
                 what + " cannot have " + wanted["num_replicas"].dump() +
-                    " replicas (setting replicas): start that many servers of one cluster, or set it to the number "
-                    "there is, such as 1; the server says: " +
+                    " replicas (setting replicas): start that many servers of one cluster, or set it to the actual "
+                    "number, such as 1; server error: " +
                     answer["error"].value("description", ""),
                 code == no_suitable_peers ? ReasonClass::technical : ReasonClass::configuration);
   if (error_code(answer) != 0) refuse(what, answer);

@@ -24,7 +24,8 @@ namespace {
 constexpr const char* needed_migration = "framework/0020_step_records.sql";
 
 constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM quadrille.migrations WHERE name = $1"};
-constexpr Statement tell_time{"tell the time", "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
+constexpr Statement tell_time{"read the database time",
+                              "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
                               Statement::Effect::reads};
 constexpr Statement maintain_inbox{"maintain the inbox", "SELECT quadrille.maintain_inbox($1::integer)"};
 constexpr Statement forget_keys{"forget expired idempotency keys",
@@ -41,7 +42,7 @@ constexpr Statement forget_attempts{"forget attempts that were never resumed",
                                     "DELETE FROM quadrille.attempts WHERE expires_at < now() - interval '8 days'"};
 
 constexpr Statement rest_behind{
-    "rest what waits behind others",
+    "defer blocked messages",
     "UPDATE quadrille.waiting w SET due_at = clock_timestamp() + interval '5 minutes' * (1 + random()) FROM "
     "(SELECT b.consumer, b.message_id FROM quadrille.waiting b WHERE b.state IN (2, 3) AND b.due_at <= now() AND "
     "EXISTS (SELECT FROM quadrille.waiting o WHERE o.consumer = b.consumer AND o.category = b.category AND "
@@ -176,7 +177,7 @@ std::unique_ptr<Store> connect(const PostgresSettings& given) {
       if (error.disposition() == Disposition::stop) throw;
       if (std::chrono::steady_clock::now() >= end)
         throw Error(Disposition::stop,
-                    "cannot reach PostgreSQL at " + without_password(settings.url) + " (setting database_url) within " +
+                    "cannot reach PostgreSQL at " + without_password(settings.url) + " (setting database-url) within " +
                         duration_text(settings.connect_timeout) + ": start it or correct the setting; " + error.what(),
                     ReasonClass::technical);
     }

@@ -66,7 +66,7 @@ TEST(Tool, ReadsTheEnvironmentForWhatIsCalledOnly) {
     arguments.insert(arguments.end(), {"--tracker", "http://127.0.0.1:1"});
     const auto answer = run(arguments, {{"QUADRILLE_TRACKER", "http://127.0.0.1:2"}});
     EXPECT_EQ(answer.exit_code, 2);
-    EXPECT_NE(answer.output.find("the tracker at http://127.0.0.1:1 does not answer"), std::string::npos)
+    EXPECT_NE(answer.output.find("the tracker at http://127.0.0.1:1 does not respond"), std::string::npos)
         << command << ": " << answer.output;
   }
   const auto parked = run({quadrille, "parked", "list", "--participant", "payment", "--nats-url", "nats://127.0.0.1:1"},
@@ -106,7 +106,8 @@ TEST(Tool, RepublishesNothingIntoInboxes) {
     const auto answer = tool({"republish", "--file", "contracts/examples/bookshop/traffic.ndjson", "--target",
                               "nats://127.0.0.1:1", "--prefix", prefix});
     EXPECT_EQ(answer.exit_code, 2);
-    EXPECT_NE(answer.output.find("what begins with _INBOX is a running system's"), std::string::npos) << answer.output;
+    EXPECT_NE(answer.output.find("what begins with _INBOX is reserved for live traffic"), std::string::npos)
+        << answer.output;
   }
 }
 
@@ -114,7 +115,7 @@ TEST(Tool, RetiresOnlyWhatCanBeAName) {
   for (const auto* name : {"", "pay ment", "payment.x", ">"}) {
     const auto answer = tool({"retire", name, "--nats-url", "nats://127.0.0.1:1"});
     EXPECT_EQ(answer.exit_code, 2);
-    EXPECT_NE(answer.output.find("is no participant's name"), std::string::npos) << answer.output;
+    EXPECT_NE(answer.output.find("is not a valid participant name"), std::string::npos) << answer.output;
   }
 }
 
@@ -195,7 +196,7 @@ TEST(Tool, KnowsNothingAsLongAsContractsCannotBeRead) {
   std::ofstream(contracts / "shop.proto") << text;
   const auto refused = tool({"check", contracts.string(), "--write-baseline", known.string()});
   EXPECT_EQ(refused.exit_code, 1);
-  EXPECT_NE(refused.output.find("error QDR100: step Begin does not say what kind it is"), std::string::npos);
+  EXPECT_NE(refused.output.find("error QDR100: step Begin does not declare its kind"), std::string::npos);
   EXPECT_NE(refused.output.find("--write-baseline: wrote nothing"), std::string::npos) << refused.output;
   EXPECT_FALSE(fs::exists(known));
 }
@@ -214,8 +215,8 @@ TEST(Tool, TellsAFaultOfAFileOnceThatManyImport) {
 TEST(Tool, ExplainsARuleByAFaultAndItsRepair) {
   const auto answer = tool({"explain", "QDR161"});
   EXPECT_EQ(answer.exit_code, 0);
-  for (const auto* part : {"Why it hurts", "the customer is refunded and gets the goods", "With the fault (shop.proto)",
-                           "Repaired (shop.proto)", "settles: \"Abandon\""})
+  for (const auto* part : {"Why it matters", "the customer is refunded and gets the goods",
+                           "With the fault (shop.proto)", "Repaired (shop.proto)", "settles: \"Abandon\""})
     EXPECT_NE(answer.output.find(part), std::string::npos) << part << " in\n" << answer.output;
   EXPECT_NE(tool({"explain"}).output.find("QDR140  a cycle without a bound"), std::string::npos);
   EXPECT_EQ(tool({"explain", "QDR999"}).exit_code, 2);
@@ -302,7 +303,7 @@ TEST(Tool, DrawsTheParticipantsAFindingIsAbout) {
 
 TEST(Tool, DrawsAnEventForAnybodyOnlyWhereItIsPublic) {
   const auto unheard = tool({"graph", "tools/checker/examples/QDR102/faulty", "--format", "mermaid"}).output;
-  EXPECT_NE(unheard.find("\"nobody (hears it)\""), std::string::npos) << unheard;
+  EXPECT_NE(unheard.find("\"no consumer (unused event)\""), std::string::npos) << unheard;
   EXPECT_EQ(unheard.find("anybody"), std::string::npos) << unheard;
 }
 

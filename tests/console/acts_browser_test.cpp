@@ -197,19 +197,19 @@ TEST_F(ConsoleActs, RefusesWhatMakesNoSense) {
     return std::to_string(answer->status) + " " + answer->body;
   };
   EXPECT_THAT(status({{"act", "cancel"}, {"saga_id", id}}),
-              testing::AllOf(HasSubstr("409"), HasSubstr("the saga is over")));
+              testing::AllOf(HasSubstr("409"), HasSubstr("the saga has ended")));
   EXPECT_THAT(status({{"act", "resolve"}, {"saga_id", id}, {"outcome", "CANCELLED"}}),
               HasSubstr("it is COMPLETED, not STUCK"));
   EXPECT_THAT(status({{"act", "retry"}, {"participant", "payment"}, {"message_id", "nobody"}}), HasSubstr("404"));
   EXPECT_THAT(status({{"act", "cancel"}, {"saga_id", "nobody"}}), HasSubstr("404"));
   EXPECT_THAT(status({{"act", "dance"}}), HasSubstr("'dance' is not"));
-  EXPECT_THAT(status({{"act", "cancel"}, {"saga_id", id}, {"why", "x"}}), HasSubstr("at least 5 letters"));
-  EXPECT_THAT(status({{"act", "cancel"}, {"saga_id", id}, {"why", "........."}}), HasSubstr("at least 5 letters"));
+  EXPECT_THAT(status({{"act", "cancel"}, {"saga_id", id}, {"why", "x"}}), HasSubstr("at least 5 characters"));
+  EXPECT_THAT(status({{"act", "cancel"}, {"saga_id", id}, {"why", "........."}}), HasSubstr("at least 5 characters"));
   EXPECT_THAT(status({{"act", "cancel"}, {"saga_id", id}, {"who", ""}}), HasSubstr("who is missing"));
   EXPECT_THAT(status({{"act", "retry_all"}, {"participant", "payment"}, {"class", "cosmic"}}),
               HasSubstr("'cosmic' is not"));
   EXPECT_THAT(status({{"act", "retry_all"}, {"participant", "payment"}, {"class", "technical"}, {"dryrun", true}}),
-              testing::AllOf(HasSubstr("400"), HasSubstr("dryrun is not known of the act retry_all")));
+              testing::AllOf(HasSubstr("400"), HasSubstr("dryrun is unknown for the action retry_all")));
   EXPECT_THAT(status({{"act", "retry_all"}, {"participant", "payment"}, {"class", "technical"}, {"dry_run", "yes"}}),
               HasSubstr("dry_run has to be true or false"));
   for (const auto& part : std::vector<nlohmann::json>{"0", -1, 1.5, 1e300})
@@ -246,7 +246,7 @@ TEST_F(ConsoleActs, AsksThePivotsOwnerToCancel) {
   const auto id = saga_of("o-0");
   open("#/participants");
   browser_.await("document.getElementById('main').innerText.includes('SILENT')");
-  EXPECT_THAT(main_text(), HasSubstr("no instance of it answers"));
+  EXPECT_THAT(main_text(), HasSubstr("but no instance responds"));
   EXPECT_THAT(main_text(), HasSubstr("✔ ready"));
   go("#/saga/" + id);
   click("main", "Ask to cancel");

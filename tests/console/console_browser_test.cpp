@@ -195,7 +195,7 @@ TEST_F(Console, GoesOnByItselfAndStaysWhereItIs) {
   expect_clean();
 
   system_.stop_tracker();
-  browser_.await("document.getElementById('alarm').innerText.includes('The tracker does not answer')");
+  browser_.await("document.getElementById('alarm').innerText.includes('The tracker does not respond')");
   EXPECT_EQ(browser_.evaluate("document.querySelectorAll('.body .row').length > 0"), true)
       << "what was known is still there";
 }

@@ -118,7 +118,7 @@ TEST_F(AppendOrder, ACopyHoldsWhatAReaderOfAllEventsSees) {
     FAIL() << "there was something to copy";
   } catch (const Error& error) {
     EXPECT_EQ(error.disposition(), Disposition::stop);
-    EXPECT_NE(std::string(error.what()).find("database_url"), std::string::npos) << error.what();
+    EXPECT_NE(std::string(error.what()).find("database-url"), std::string::npos) << error.what();
   }
 }
 

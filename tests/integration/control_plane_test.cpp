@@ -149,7 +149,7 @@ TEST_F(ControlPlane, FindsWhatIsStuckAndMendsItWithoutAnyDatabase) {
   EXPECT_EQ(tool("operator", retry).exit_code, 2) << "never without a reason";
   const auto forbidden = tool("shipping", because(retry, "ticket 7"));
   EXPECT_EQ(forbidden.exit_code, 2);
-  EXPECT_THAT(forbidden.output, HasSubstr("forbids this user to ask at quadrille.act.payment"));
+  EXPECT_THAT(forbidden.output, HasSubstr("user may not send requests to quadrille.act.payment"));
   control::v1::Ask nameless;
   nameless.mutable_retry()->set_message_id(message);
   const auto broker = jetstream::connect({.url = system_.nats_url("operator"), .client_name = "operator"});
@@ -162,7 +162,7 @@ TEST_F(ControlPlane, FindsWhatIsStuckAndMendsItWithoutAnyDatabase) {
   const auto dry =
       tool("operator", {"parked", "retry", "--participant", "payment", "--all", "--class", "technical", "--dry-run"});
   EXPECT_EQ(dry.exit_code, 0) << dry.output;
-  EXPECT_THAT(dry.output, HasSubstr("would be tried again: " + message));
+  EXPECT_THAT(dry.output, HasSubstr("would be retried: " + message));
   const auto retried = tool("operator", because(retry, "ticket 7"));
   EXPECT_EQ(retried.exit_code, 0) << retried.output;
   ASSERT_TRUE(embedded::await([&] { return acts_taken().size() == 1; }, std::chrono::seconds(30)));
@@ -194,13 +194,13 @@ TEST_F(ControlPlane, SaysWhatItHasDoneWhereItFailsInTheMiddle) {
                                      "--class", "technical", "--why",         "ticket 7"};
   const auto half = tool("operator", all);
   EXPECT_EQ(half.exit_code, 2) << half.output;
-  EXPECT_THAT(half.output, HasSubstr("tried again: "));
-  EXPECT_THAT(half.output, HasSubstr("that is not all; the next one failed: "));
+  EXPECT_THAT(half.output, HasSubstr("retried: "));
+  EXPECT_THAT(half.output, HasSubstr("only some messages were processed; the next one failed: "));
   EXPECT_THAT(half.output, HasSubstr("there is no room left"));
   ASSERT_TRUE(embedded::await([&] { return listed().size() == 3; }, std::chrono::seconds(60)));
   const auto none = tool("operator", all);
   EXPECT_EQ(none.exit_code, 2) << none.output;
-  EXPECT_THAT(none.output, ::testing::Not(HasSubstr("tried again: ")));
+  EXPECT_THAT(none.output, ::testing::Not(HasSubstr("retried: ")));
 }
 
 TEST_F(ControlPlane, MissesWhoIsDownForLongUntilItIsRetired) {
@@ -219,10 +219,10 @@ TEST_F(ControlPlane, MissesWhoIsDownForLongUntilItIsRetired) {
   EXPECT_THAT(runs.output, HasSubstr("payment still reads"));
   const auto forbidden = tool("operator", {"retire", "shipping"});
   EXPECT_EQ(forbidden.exit_code, 2);
-  EXPECT_THAT(forbidden.output, HasSubstr("the broker forbids this user to ask at"));
+  EXPECT_THAT(forbidden.output, HasSubstr("this NATS user may not send requests to"));
   const auto unheard = tool("operator", {"retire", "shipping", "--as", "payment"});
   EXPECT_EQ(unheard.exit_code, 2);
-  EXPECT_THAT(unheard.output, HasSubstr("the broker forbids this user to hear answers at _INBOX_payment."));
+  EXPECT_THAT(unheard.output, HasSubstr("this NATS user may not subscribe to replies on _INBOX_payment."));
   const auto retired = tool("deployer", {"retire", "shipping"});
   EXPECT_EQ(retired.exit_code, 0) << retired.output;
   EXPECT_THAT(problems(), ::testing::Not(HasSubstr("shipping")));

@@ -253,10 +253,10 @@ void Replay::republishes_into_a_scratch_prefix_and_never_into_live_subjects_unas
 
   const auto again = run({"republish", "--nats-url", recorded_->nats(), "--target", recorded_->nats(), "--prefix",
                           "friday", "--pace", "max"});
-  EXPECT_TRUE(has(again.text, std::to_string(events()) + " of them were there already")) << again.text;
+  EXPECT_TRUE(has(again.text, std::to_string(events()) + " of them were duplicates by id")) << again.text;
   const auto renewed = run({"republish", "--nats-url", recorded_->nats(), "--target", recorded_->nats(), "--prefix",
                             "friday", "--pace", "max", "--ids", "renew"});
-  EXPECT_FALSE(has(renewed.text, "there already")) << renewed.text;
+  EXPECT_FALSE(has(renewed.text, "duplicates by id")) << renewed.text;
 
   for (const auto* wrong : {"evt", "evt.copy", "a b", "$JS", "_INBOX", "_INBOX_payment", ""})
     EXPECT_EQ(

@@ -73,11 +73,11 @@ TEST(Report, HasAViewForEveryLink) {
   expect("#/saga/checkout", "saga", "Saga checkout", "Sagas", "after 15 min");
   expect("#/event", "event", "Events", "Events", "shop.order.v1.OrderPlaced");
   expect("#/event/shop.payment.v1.PaymentDeclined/3", "event", "Around PaymentDeclined", "Events", "order.Reject");
-  expect("#/matrix", "matrix", "Emitters and consumers", "Matrix", "▼ hears");
+  expect("#/matrix", "matrix", "Emitters and consumers", "Matrix", "▼ consumes");
   expect("#/participant", "participant", "Contracts", "Contracts", "logistics-team");
   expect("#/participant/payment", "participant", "Contract of payment", "Contracts",
          "PaymentAuthorized or PaymentDeclined");
-  expect("#/rule/QDR161", "rule", "QDR161: a time-out beside the pivot", "Rules", "Why it hurts");
+  expect("#/rule/QDR161", "rule", "QDR161: a timeout concurrent with the pivot", "Rules", "Why it matters");
   EXPECT_EQ(seen["#/services"]["nodes"], 4);
   EXPECT_EQ(seen["#/saga/checkout"]["nodes"], 16);
   EXPECT_GT(seen["#/event/shop.payment.v1.PaymentDeclined/3"]["nodes"], 4);

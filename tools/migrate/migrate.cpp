@@ -95,7 +95,7 @@ pqxx::connection connect(const std::string& database_url) {
     return pqxx::connection(text);
   } catch (const std::exception& error) {
     throw Error(Disposition::stop,
-                "cannot connect to " + without_password(database_url) + " (setting database_url): " + error.what());
+                "cannot connect to " + without_password(database_url) + " (setting database-url): " + error.what());
   }
 }
 

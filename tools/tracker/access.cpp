@@ -49,10 +49,10 @@ void Access::check_start() const {
 std::optional<http::Response> Access::refused(const http::Request& request) const {
   // A name that somebody has pointed at this machine would make a foreign page one of ours.
   if (loopback_ && !http::is_loopback(request.header("host")))
-    return http::problem(421, "Host not allowed", "ask for http://" + address_);
+    return http::problem(421, "Host not allowed", "use http://" + address_);
   if (is_public(request.path)) return std::nullopt;
   if (comes_from_elsewhere(request))
-    return http::problem(403, "Cross-site request refused", "this can be asked by the console's own page only");
+    return http::problem(403, "Cross-site request refused", "only the console's own page may send this request");
   const bool reads = (loopback_ && !has_named_operators()) || identify(request).role != Role::none;
   return reads ? std::nullopt : refused_without_token(request, "Every request");
 }

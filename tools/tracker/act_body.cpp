@@ -45,14 +45,14 @@ nlohmann::ordered_json parse_act_json(const std::string& body) {
   try {
     return parse_strict_json(body);
   } catch (const JsonError& error) {
-    throw Error(Disposition::park, std::string("the body is no JSON object: ") + error.what());
+    throw Error(Disposition::park, std::string("the body is not a JSON object: ") + error.what());
   }
 }
 
 }  // namespace
 
 ActBody::ActBody(const std::string& body, const std::string& authenticated_name) : body_(parse_act_json(body)) {
-  if (!body_.is_object()) throw Error(Disposition::park, "the body is no JSON object");
+  if (!body_.is_object()) throw Error(Disposition::park, "the body is not a JSON object");
   // The audit trail rejects a name with too few letters, which a user id may be.
   const bool is_id =
       std::ranges::count_if(authenticated_name, [](unsigned char c) { return std::isalpha(c) != 0; }) < 2;
@@ -68,7 +68,7 @@ void ActBody::check_fields() const {
   known.insert(known.end(), kind.fields.begin(), kind.fields.end());
   for (const auto& [name, value] : body_.items())
     if (std::ranges::find(known, name) == known.end())
-      throw Error(Disposition::park, "field " + to_text(name) + " is not known of the act " + std::string(kind.act) +
+      throw Error(Disposition::park, "field " + to_text(name) + " is unknown for the action " + std::string(kind.act) +
                                          "; it takes " + either(known));
 }
 

@@ -37,10 +37,10 @@ enum class About { messages, saga };
 Response told(const std::string& participant, const std::optional<Answer>& answer, About about) {
   if (!answer)
     return http::problem(504, participant + " did not respond",
-                         "whether it has acted is not known: look before trying again");
+                         "the action may have been applied: check before retrying");
   if (answer->has_failure() && answer->failure().kind() == control::v1::Failure::UNAVAILABLE)
     return http::problem(503, participant + " could not confirm the action",
-                         answer->failure().text() + "; it may be done, or a part of it: look before trying again");
+                         answer->failure().text() + "; it may be done, or a part of it: check before retrying");
   if (answer->has_failure())
     return http::problem(status_of(answer->failure().kind()), participant + " did not apply the action",
                          answer->failure().text());
@@ -165,7 +165,7 @@ Response Acts::rebuild(const ActBody& body, const Ask& ask) {
   if (from < 1 || from > read + 1)
     throw Error(Disposition::park, "from: " + std::to_string(from) + " is not from 1 to " + std::to_string(read + 1) +
                                        ": so far the stream has been read");
-  log_.info("rebuild from message " + std::to_string(from) + " on asked for by " + ask.who() + ": " + ask.why());
+  log_.info("rebuild from message " + std::to_string(from) + " requested by " + ask.who() + ": " + ask.why());
   engine_.rebuild(from);
   return {.status = 202, .body = R"({"rebuild": "begun"})"};
 }

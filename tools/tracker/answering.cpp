@@ -18,7 +18,7 @@ using Why = control::v1::Failure;
 
 constexpr std::chrono::seconds between_tries{1};
 
-const char* state_text(bool answers) { return answers ? "ok" : "does not answer"; }
+const char* state_text(bool answers) { return answers ? "ok" : "does not respond"; }
 
 control::v1::SagaPart part_of(const Standing& standing) {
   control::v1::SagaPart part;
@@ -63,7 +63,7 @@ std::string Answering::reply(const std::string& question) {
   answer.set_instance("tracker");
   runtime::or_failure(answer, [&] {
     Ask ask;
-    if (!ask.ParseFromString(question)) throw runtime::Refusal(Why::REFUSED, "the bytes are not an Ask");
+    if (!ask.ParseFromString(question)) throw runtime::Refusal(Why::REFUSED, "the request is not a valid Ask message");
     if (ask.has_status())
       *answer.mutable_status() = status();
     else if (ask.has_history())

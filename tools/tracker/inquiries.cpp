@@ -140,7 +140,7 @@ std::optional<Json> Inquiries::parked_message(const std::string& participant, co
   control::v1::Ask question;
   question.mutable_show_stuck()->set_message_id(message_id);
   const auto answer = control_.ask(participant, question);
-  if (!answer) throw Error(Disposition::retry, participant + " does not answer");
+  if (!answer) throw Error(Disposition::retry, participant + " does not respond");
   if (!answer->has_shown()) return std::nullopt;
   const auto& message = answer->shown();
   auto json = message_json(participant, message);

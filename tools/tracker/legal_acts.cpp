@@ -33,11 +33,11 @@ void add_cancel(const Standing& standing, const Choreography* choreography, std:
   if (saga < 0)
     refused.reason = "the tracker has no contract for this saga";
   else if (is_over(standing.state))
-    refused.reason = "the saga is over";
+    refused.reason = "the saga has ended";
   else if (standing.pivot == Pivot::passed)
     refused.reason = "its pivot has decided: from here it only goes forward";
   else if (standing.pivot == Pivot::refused || standing.undoing)
-    refused.reason = "it is being undone already";
+    refused.reason = "it is already compensating";
   else
     refused.reason = "no timer that asks the pivot's owner to give up is armed in it";
   if (saga >= 0 && !is_over(standing.state) && standing.pivot == Pivot::open && !standing.undoing) {
@@ -46,7 +46,8 @@ void add_cancel(const Standing& standing, const Choreography* choreography, std:
       const auto node = step_called(*choreography, view, timer.step);
       if (node < 0 || !asks_to_give_up(*choreography, view, node)) continue;
       acts.push_back({"cancel", choreography->graph.step(node).participant, "", choreography->graph.step(node).name,
-                      true, "runs " + timer.step + " now: it asks the pivot's owner to give up, who may still refuse"});
+                      true,
+                      "runs " + timer.step + " now: it asks the pivot's owner to cancel, which may still be refused"});
       return;
     }
   }
@@ -70,8 +71,8 @@ void add_resolve(const Standing& standing, std::vector<LegalAct>& acts) {
 LegalAct retry_without_message(const StuckReason& reason) {
   if (!reason.timer.empty())
     return {"retry", reason.participant, "", reason.timer, true, "runs timer step " + reason.step + " again now"};
-  std::string why = reason.step + " is tried on by itself, at most an hour apart; no message waits";
-  if (reason.participant.empty()) why = "no message of it waits to be tried again";
+  std::string why = reason.step + " is retried automatically, at least once an hour; no message is pending";
+  if (reason.participant.empty()) why = "it has no message to retry";
   if (reason.discarded) why = reason.step + " will not run: its message was discarded";
   return {"retry", "", "", "", false, why};
 }
@@ -91,7 +92,7 @@ std::vector<LegalAct> legal_acts(const Standing& standing, const Choreography* c
       acts.push_back({"discard", reason.participant, reason.message_id, "", true,
                       reason.step + " never runs for this message; blocked messages proceed"});
   }
-  if (standing.stuck.empty()) acts.push_back({"retry", "", "", "", false, "nothing of it is parked"});
+  if (standing.stuck.empty()) acts.push_back({"retry", "", "", "", false, "it has no parked message"});
   add_cancel(standing, choreography, acts);
   add_resolve(standing, acts);
   return acts;

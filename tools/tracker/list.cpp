@@ -32,7 +32,7 @@ struct Cursor {
         return cursor;
       }
     }
-    throw Error(Disposition::park, "'" + text + "' is not where a page ended; take `next` of the page before");
+    throw Error(Disposition::park, "'" + text + "' is not a valid cursor; use `next` from the previous page");
   }
 };
 

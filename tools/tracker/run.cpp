@@ -42,7 +42,7 @@ bool serve(Settings settings, const telemetry::Log& log, const StopSignals& sign
   log.info("ready, http on port " + std::to_string(port));
   bool asked = false;
   while (!asked && !closed) asked = signals.came(std::chrono::milliseconds(100));
-  log.info(asked ? "stopping" : "starting again: NATS had closed a connection, and takes another now");
+  log.info(asked ? "stopping" : "starting again: NATS had closed a connection and accepts a new one now");
   server.stop();
   return asked;
 }

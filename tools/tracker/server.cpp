@@ -174,8 +174,9 @@ void Server::route_health() {
   http_.get("/ready", answered({}, [this](const Request&) {
               const auto progress = engine_.progress();
               if (progress.broker && progress.database) return Response{.body = R"({"ready": "yes"})"};
-              return http::problem(503, "Not ready",
-                                   std::string(progress.database ? "the broker" : "the database") + " does not answer");
+              return http::problem(
+                  503, "Not ready",
+                  std::string(progress.database ? "the broker" : "the database") + " does not respond");
             }));
   http_.get("/metrics", answered({}, [this](const Request&) {
               return Response{.body = metrics_text(view_.overview(), instances_if_asked(), engine_, clock_.now()),

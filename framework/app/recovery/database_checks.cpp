@@ -42,7 +42,7 @@ void claim_database(Store& store, const std::string& participant) {
   const auto owner = query(store, select_owner).at(0);
   if (owner[0] != participant)
     throw Error(Disposition::stop, "database " + owner[1] + " belongs to participant " + owner[0] + ", not to " +
-                                       participant + ": correct the setting database_url");
+                                       participant + ": correct the setting database-url");
 }
 
 void refuse_restored_database(Store& store, const runtime::Part& part, const jetstream::StreamAdmin& admin,

@@ -24,7 +24,7 @@ std::string cause_text(const v1::Run& run) {
     case v1::Run::COMMAND:
       return "a command";
     case v1::Run::TIMER:
-      return run.cause_type().empty() ? "the clock" : "the clock, armed by " + short_name(run.cause_type());
+      return run.cause_type().empty() ? "a timer" : "a timer, armed by " + short_name(run.cause_type());
     default:
       return short_name(run.cause_type());
   }

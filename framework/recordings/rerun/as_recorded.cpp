@@ -102,7 +102,7 @@ class AsRecorded {
     line.set_verdict(casefile::v1::NOT_RUN);
     line.set_key(item.recorded.front().stream.key);
     *line.mutable_at() = to_timestamp(item.at);
-    line.set_note("the case does not hold what led to it; taken as it is");
+    line.set_note("the case does not contain its trigger; used as recorded");
     for (const auto& event : item.recorded) *line.add_recorded() = to_said(part_, event);
   }
 
@@ -125,7 +125,7 @@ class AsRecorded {
       end_line(undecided.line, {}, did);
       *undecided.line->mutable_at() = to_timestamp(now_);
       lines_.splice(lines_.end(), lines_, undecided.line);
-      undecided.line->set_note("nothing was recorded, so not when it ran either: the same if that was after " +
+      undecided.line->set_note("no outcome or run time was recorded: identical if it ran after " +
                                short_name(newest.type) + " " + newest.stream.text() + "@" +
                                std::to_string(newest.version));
       return true;

@@ -88,8 +88,8 @@ class Planner {
     for (const auto& id : unexplained_)
       if (left_out_.contains(id))
         return "the payload of " + events_.at(id).type +
-               " was left out of the case, because no descriptor said what of "
-               "it is personal data; export it with the contracts of " +
+               " was left out of the case, because no descriptor identifies its personal data; export it with the "
+               "contracts of " +
                part_.name() + ", or --with-personal-data";
     std::map<StreamName, std::set<std::uint64_t>> versions;
     for (const auto& id : unexplained_) versions[events_.at(id).stream].insert(events_.at(id).version);
@@ -152,9 +152,8 @@ class Planner {
       if (!edit->second) run.missing = "the edited payload, which is only in the participant's step records";
     }
     if (left_out_.contains(event.id)) {
-      run.missing = "the payload of " + event.type +
-                    ", which was left out because no descriptor said what of it is "
-                    "personal data";
+      run.missing =
+          "the payload of " + event.type + ", which was left out because no descriptor identifies its personal data";
       return run;
     }
     try {

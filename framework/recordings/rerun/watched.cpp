@@ -110,7 +110,7 @@ class WatchedStep final : public Step {
   [[noreturn]] void refuse(const std::string& what) const {
     watch_.asked.push_back(what);
     watch_.unanswerable = true;
-    throw Error(Disposition::park, "the record does not hold " + what, ReasonClass::contract);
+    throw Error(Disposition::park, "the recording does not contain " + what, ReasonClass::contract);
   }
 
   Step& inner_;

@@ -6,8 +6,8 @@
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/commands/command_request.hpp"
-#include "runtime/commands/saga_result.hpp"
 #include "runtime/commands/idempotency_policy.hpp"
+#include "runtime/commands/saga_result.hpp"
 #include "runtime/steps/personal_text.hpp"
 
 #include <google/protobuf/util/json_util.h>
@@ -51,7 +51,7 @@ EdgeService::EdgeService(const Part& part, const Edge& edge, Store& store, Comma
 template <class Work>
 Response EdgeService::in_turn(Places& places, std::chrono::seconds patience, const Work& work) {
   const auto place = places.take(patience);
-  if (!place) return unavailable("There is too much to do; nothing was done, send the same request again.");
+  if (!place) return unavailable("The service is overloaded. Nothing was changed; send the same request again.");
   MessagePtr asked;  // as soon as it is read; errors may repeat what it holds
   try {
     return work(asked);

@@ -21,7 +21,7 @@ constexpr std::array<std::string_view, 3> own_acts{"retry", "discard", "cancel"}
 void check_text(const std::string& what, const std::string& text) {
   if (text.find_first_not_of(" \t\r\n") == std::string::npos || text.size() > longest_text || !is_text(text))
     throw Error(Disposition::park,
-                "an act needs " + what + ": text of at most " + std::to_string(longest_text) + " bytes");
+                "an operator action needs " + what + ": text of at most " + std::to_string(longest_text) + " bytes");
 }
 
 }  // namespace
@@ -114,9 +114,9 @@ void Acts::finish(Transaction& transaction, const Deadline& timer, const std::st
 
 void Acts::note(const std::string& saga_id, const std::string& act) {
   check_text("a saga", saga_id);
-  check_text("what is declared", act);
+  check_text("the declared action", act);
   if (std::ranges::find(own_acts, act) != own_acts.end() || act.starts_with(edited_retry_action))
-    throw Error(Disposition::park, "'" + act + "' is an act of its own and cannot be declared only");
+    throw Error(Disposition::park, "'" + act + "' is a separate operator action and cannot just be declared");
   const auto transaction = store_.begin();
   StuckStep saga;
   saga.cause.saga_id = saga_id;

@@ -57,7 +57,7 @@ void Desk::answer(const Ask& ask, Answer& answer) const {
       case Ask::kNote:
         return act(ask, *answer.mutable_done());
       default:
-        throw Refusal(Why::REFUSED, "nothing is asked that framework " QUADRILLE_VERSION " knows");
+        throw Refusal(Why::REFUSED, "unknown request type (this instance runs framework " QUADRILLE_VERSION ")");
     }
   });
 }

@@ -49,7 +49,7 @@ void Beginning::note(const Layout& layout) {
     for (const auto& [name, time] : made)
       if (!same_begin(first.at(name), time))
         log_.warn("consumer " + name + " begins at " + time + ", and this participant began at " + first.at(name) +
-                  ": what was published in between is not heard, and streams that begin with a gap there are parked");
+                  ": events published in between are not consumed, and streams that begin with a gap there are parked");
   }
   noted_ = true;
 }

@@ -162,7 +162,7 @@ void Dispatcher::pass_over_strays(std::vector<Delivery>& deliveries) {
   if (strays.empty()) return;
   for (const auto& stray : strays)
     log_.warn("consumer " + stray.consumer + " was given a message of " + stray.message.subject +
-              ", which it does not ask for: passed over. The server may take the stream for one that was deleted");
+              ", which is outside its filter: skipped. The server may be confusing the stream with a deleted one");
   receiver_->ack(std::span(strays.begin(), strays.end()));
   deliveries.erase(strays.begin(), strays.end());
 }

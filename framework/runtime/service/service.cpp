@@ -50,7 +50,7 @@ void Service::open_servers() {
   metrics_.emplace();
   vitals_->serve(*metrics_);
   const auto address = settings_.metrics_listen.empty() ? "127.0.0.1:0" : settings_.metrics_listen;
-  metrics_port_ = metrics_->start(address, "metrics_listen");
+  metrics_port_ = metrics_->start(address, "metrics-listen");
 }
 
 Service::~Service() {

@@ -50,7 +50,7 @@ void EventHandler::run(const PlannedStep& step, const google::protobuf::Message&
       step, *trigger,
       {key, event.saga_id, event.id, event.hops, event.traceparent, event.recorded_at, attempt, event.subject});
   unit.note_end(part_.event_type(message.GetTypeName()), event.saga_id);
-  log_.debug(result.recorded.empty() ? "step had nothing new to say" : "step decided",
+  log_.debug(result.recorded.empty() ? "step returned no new event" : "step decided",
              {.saga = event.saga_id,
               .step = step.declared->name,
               .event = event.id,

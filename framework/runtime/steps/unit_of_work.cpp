@@ -162,15 +162,15 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   running_step_ = step.declared->name;
   if (step.begins_anew && step.declared->timeout) cause.hops = 0;
   if (!is_key(cause.key))
-    throw Error(Disposition::park,
-                "step " + running_step_ +
-                    " has no key it could decide for: it is empty, no UTF-8, or has control "
-                    "characters or blanks at its ends",
-                ReasonClass::contract);
+    throw Error(
+        Disposition::park,
+        "step " + running_step_ +
+            " has no valid key: it is empty, is not UTF-8, or has control characters or leading or trailing spaces",
+        ReasonClass::contract);
   if (cause.hops >= limits_.max_hops)
     throw Error(Disposition::park,
                 "saga " + cause.saga_id + " has made " + std::to_string(cause.hops) +
-                    " hops, more than any declared path: the choreography runs in a circle",
+                    " hops, more than any declared path: the choreography is in a cycle",
                 ReasonClass::contract);
   auto& aggregate = *loaded(cause.key).aggregate;
   based_on_.emplace(cause.key, event_count(loaded(cause.key)));
@@ -254,8 +254,8 @@ std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Messag
   if (part_.key_of(message).empty()) part_.set_key(message, cause.key);
   if (part_.key_of(message) != cause.key)
     throw Error(Disposition::park,
-                "step " + step.declared->name + " for key '" + cause.key + "' says " + type.short_name + " of key '" +
-                    part_.key_of(message) +
+                "step " + step.declared->name + " for key '" + cause.key + "' returned " + type.short_name +
+                    " of key '" + part_.key_of(message) +
                     "'; a step decides for its own aggregate only; name another one with the step option `key`",
                 ReasonClass::contract);
   if (const StreamName stream{type.aggregate, cause.key}; stream.text().size() > longest_header)
@@ -284,8 +284,8 @@ std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Messag
   if (const std::unique_ptr<google::protobuf::Message> read(message.New()); !read->ParseFromString(event.payload))
     throw Error(Disposition::park,
                 "event " + type.name +
-                    " cannot be read by who hears it: a string in it is not UTF-8 (declare bytes, or "
-                    "cut text between characters)",
+                    " cannot be parsed by its consumers: a string in it is not UTF-8 (declare bytes, or cut text "
+                    "between characters)",
                 ReasonClass::contract);
   const auto external_bytes =
       type.publish_to.empty() ? 0 : wire_bytes(contract::encode_external(type, event.id + "-out", message));

@@ -121,7 +121,7 @@ TEST_F(ControlTest, ASlowDatabaseIsSaidInTime) {
   {
     const auto transaction = store_.begin();  // the store in memory has one at a time
     const auto result = probe.look(std::chrono::milliseconds(20));
-    EXPECT_EQ(result.state, "the database has not answered within 20 ms");
+    EXPECT_EQ(result.state, "the database has not responded within 20 ms");
     EXPECT_FALSE(result.database);
   }
   EXPECT_TRUE(probe.look(std::chrono::seconds(10)).database);
@@ -219,7 +219,7 @@ TEST_F(ControlTest, NoActIsDoneWithoutWhoAndWhy) {
     ask.set_why(" ");
     const auto answer = asked(ask);
     EXPECT_EQ(answer.failure().kind(), Failure::REFUSED);
-    EXPECT_NE(answer.failure().text().find("why needs at least 5 letters"), std::string::npos)
+    EXPECT_NE(answer.failure().text().find("why needs at least 5 characters"), std::string::npos)
         << answer.ShortDebugString();
   }
   EXPECT_EQ(ids_stuck(), Names{order.id});

@@ -74,8 +74,8 @@ int create(const CreateOptions& options) {
   });
   if (left_out > 0)
     std::cerr << left_out
-              << (left_out == 1 ? " message of the stream is no event, and is"
-                                : " messages of the stream are no events, and are")
+              << (left_out == 1 ? " message of the stream is not an event, and is"
+                                : " messages of the stream are not events, and are")
               << " not in the archive\n";
   const auto written = writer.finish();
   if (options.format == "json") {
@@ -153,12 +153,12 @@ int verify(const VerifyOptions& options) {
   } else {
     std::cout << options.file.string() << ": "
               << (found.faults.empty() ? "whole" : std::to_string(found.faults.size()) + " faults") << ", "
-              << found.events << " events in " << found.frames << " whole frames\n";
+              << found.events << " events in " << found.frames << " intact frames\n";
     for (const auto& fault : found.faults) std::cout << "  byte " << fault.offset << ": " << fault.what << "\n";
     if (written)
       std::cout << options.salvage.string() << ": " << as_text(*written) << "\n";
     else if (!found.faults.empty())
-      std::cout << "what is whole can be saved: quadrille archive verify " << options.file.string()
+      std::cout << "the intact frames can be saved: quadrille archive verify " << options.file.string()
                 << " --salvage NEW\n";
   }
   return found.faults.empty() ? 0 : 1;

@@ -106,8 +106,8 @@ std::string course_of(const Case& one, const std::vector<cases::Program>& progra
   std::string names;
   for (const auto& other : others) names += (names.empty() ? "" : ", ") + other;
   if (!names.empty())
-    text +=
-        "  not run     " + names + ": what they recorded stands as long as its cause does; give their programs too\n";
+    text += "  not run     " + names +
+            ": their recorded events are kept while their triggers are unchanged; pass their programs too\n";
   return text;
 }
 
@@ -159,7 +159,7 @@ void add_run(CLI::App& cases, int& exit_code) {
   command->callback([options, &exit_code] {
     const bool in_postgres = options->store == "postgres";
     if (in_postgres && options->fuzz.tries > 0)
-      throw CLI::ValidationError("--fuzz", "runs in memory only: thousands of times, not in thousands of databases");
+      throw CLI::ValidationError("--fuzz", "runs in memory only, because each run would need its own database");
     const auto all = read_cases(options->files);
     std::optional<cases::ScratchServer> server;
     if (in_postgres) server.emplace(options->migrations);

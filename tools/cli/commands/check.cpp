@@ -102,7 +102,7 @@ std::string metrics_text(const contract::Model& model) {
   for (const auto& saga : measure(model))
     text += "saga " + terminal::printable(saga.saga) + ": " + std::to_string(saga.steps) + " steps, " +
             std::to_string(saga.events) + " events, " + std::to_string(saga.participants) +
-            " participants, longest way " + std::to_string(saga.longest_way) + " steps (hop limit " +
+            " participants, longest path " + std::to_string(saga.longest_way) + " steps (hop limit " +
             std::to_string(checker::runtime_hop_limit) + "), widest fan-out " + std::to_string(saga.widest_fan_out) +
             "\n";
   return text;
@@ -145,9 +145,9 @@ int run(const CheckOptions& options) {
   inputs.push_back(options.policy);
   if (!options.write_baseline.empty()) {
     if (!reading.faults.empty()) {
-      std::cerr << checker::as_text(findings, false)
-                << "quadrille: --write-baseline: wrote nothing, for no rule can look at contracts that cannot be read; "
-                   "correct these first\n";
+      std::cerr
+          << checker::as_text(findings, false)
+          << "quadrille: --write-baseline: wrote nothing, because the contracts cannot be read; correct these first\n";
       return 1;
     }
     // Not the baseline: that is what is brought up to date.

@@ -87,7 +87,7 @@ v1::ReasonClass reason_class(const std::string& name) {
 /// Whose messages are meant: those of one participant, or of all that are registered.
 std::vector<std::string> asked_of(const ParkedOptions& options) {
   if (!options.participant.empty()) return {options.participant};
-  if (!options.database_url.empty()) throw CLI::RequiredError("--participant, beside --database-url,");
+  if (!options.database_url.empty()) throw CLI::RequiredError("--participant, with --database-url,");
   std::vector<std::string> names;
   for (const auto& member : admin::members(options.nats.settings())) names.push_back(member.participant);
   return names;
@@ -116,7 +116,7 @@ terminal::Look look(const ParkedOptions& options, const Ask& asked) {
     of_one.participant = participant;
     all_answered = add_stuck(of_one, asked, messages, more) && all_answered;
   }
-  if (more) std::cerr << "and more: say which by --class, --reason or --saga\n";
+  if (more) std::cerr << "more messages match: filter with --class, --reason or --saga\n";
   const auto now = SystemClock().now();
   const int exit_code = all_answered ? 0 : 2;
   if (!terminal::as_table(options.format))
@@ -169,10 +169,11 @@ int act(const ParkedOptions& options, Ask asked, const std::string& done) {
   for (const auto& id : answer.done().message_id()) std::cout << done << ": " << id << "\n";
   if (answer.done().message_id_size() > 1) std::cerr << answer.done().message_id_size() << " messages\n";
   if (!answer.done().ended_by().empty()) {
-    std::cerr << "quadrille: that is not all; the next one failed: " << answer.done().ended_by() << "\n";
+    std::cerr << "quadrille: only some messages were processed; the next one failed: " << answer.done().ended_by()
+              << "\n";
     return 2;
   }
-  if (answer.done().more()) std::cerr << "and more: do it again for those\n";
+  if (answer.done().more()) std::cerr << "more messages match: repeat the command\n";
   if (answer.done().message_id_size() > 0) return 0;
   std::cerr << "quadrille: nothing like that is stuck at " << options.participant << "\n";
   return 1;
@@ -194,14 +195,14 @@ int retry(const ParkedOptions& options) {
   if (!options.message.empty()) {
     asked.mutable_retry()->set_message_id(options.message);
     if (!options.payload.empty()) asked.mutable_retry()->set_payload_json(read_payload_file(options.payload));
-    return act(options, asked, "tried again");
+    return act(options, asked, "retried");
   }
   if (!options.all || (options.reason.empty() && options.reason_class.empty()))
     throw CLI::RequiredError("--message, or --all with --class or --reason");
   asked.mutable_retry_all()->set_reason(options.reason);
   asked.mutable_retry_all()->set_reason_class(reason_class(options.reason_class));
   asked.mutable_retry_all()->set_dry_run(options.dry_run);
-  return act(options, asked, options.dry_run ? "would be tried again" : "tried again");
+  return act(options, asked, options.dry_run ? "would be retried" : "retried");
 }
 
 int discard(const ParkedOptions& options) {

@@ -29,8 +29,8 @@ int run(const WhereOptions& options) {
     std::cout << admin::as_text(trace, SystemClock().now());
   if (trace.found()) return 0;
   std::cerr << "quadrille: no responding participant knows " << options.id
-            << ", and of a saga nothing waits and no timer is armed; is the id complete? `quadrille replay --saga` "
-               "tells what happened\n";
+            << ", and no saga with that id has a pending message or an armed timer; is the id complete? `quadrille "
+               "replay --saga` shows a saga's history\n";
   return 1;
 }
 

@@ -98,7 +98,7 @@ std::vector<std::string> problems(const std::vector<Health>& all, const Limits& 
   if (all.empty()) found.emplace_back("no participant is registered or responding");
   for (const auto& health : all) {
     const auto add = [&](const std::string& text) { found.push_back(health.participant + " " + text); };
-    if (health.instances.empty()) add("is SILENT: no instance answers");
+    if (health.instances.empty()) add("is SILENT: no instance responds");
     for (const auto& instance : health.instances) {
       if (instance.has_failure()) add("(" + instance.instance() + ") answers: " + instance.failure().text());
       if (instance.has_status() && !(instance.status().ready() && instance.status().live()))

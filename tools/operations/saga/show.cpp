@@ -49,7 +49,7 @@ void add_part(std::string& text, const Json& part, TimePoint now) {
   if (part["ended_at"].is_string())
     text += ", ended " + text_of(part, "ended_at");
   else if (part["deadline_at"].is_string())
-    text += ", to be over by " + text_of(part, "deadline_at");
+    text += ", deadline " + text_of(part, "deadline_at");
   text += "\n";
   for (const auto& stuck : part["stuck"]) {
     const auto tries = stuck.value("attempts", 0U);
@@ -73,7 +73,7 @@ void add_part(std::string& text, const Json& part, TimePoint now) {
     for (const auto& line : part["ledger"])
       rows.push_back({"  " + text_of(line, "step"), text_of(line, "event"), text_of(line, "compensation"),
                       line.value("owed", false)        ? "OWED"
-                      : text_of(line, "proof").empty() ? "no, it stands"
+                      : text_of(line, "proof").empty() ? "no, still in effect"
                                                        : "by " + text_of(line, "proof")});
     text += "\n" + terminal::table(rows);
   }

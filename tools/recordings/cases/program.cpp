@@ -40,7 +40,7 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
   std::ofstream output(file, std::ios::binary);
   for (const auto& one : cases) casefile::write(one, output);
   output.close();
-  if (!output) throw std::runtime_error("cannot write " + file.string() + "; set TMPDIR to where there is space");
+  if (!output) throw std::runtime_error("cannot write " + file.string() + "; set TMPDIR to a folder with free space");
 
   embedded::Command command{
       {program.path, "case", "run", file.string(), "--format", "json"}, program.environment, answer, {}, {}};

@@ -22,7 +22,7 @@ std::string personal_data_text(const Case& one) {
     case casefile::v1::REDACTED:
       return "redacted";
     case casefile::v1::KEPT:
-      return "kept: treat the file as you treat the system it is from";
+      return "included: protect this file like its source system";
     default:
       return "unknown";
   }
@@ -69,7 +69,7 @@ std::string as_text(const Case& one) {
   for (const auto& entry : entries)
     text += "\n" + short_name(entry.event.type) + " " + entry.event.stream.text() + "@" +
             std::to_string(entry.event.version) +
-            (entry.event.saga_id == header.saga_id() ? "" : ", of another saga: brought along for its stream's state") +
+            (entry.event.saga_id == header.saga_id() ? "" : ", of another saga: included for its stream's state") +
             "\n  " + replay::decode(entry.event, *pool).dump() + "\n";
   return terminal::printable_lines(text + step_records_text(one, *pool));
 }

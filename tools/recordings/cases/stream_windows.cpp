@@ -35,7 +35,7 @@ std::vector<Event> read_stream_windows(const traffic::Source& source, const std:
   const auto settings = client_settings(source);
   jetstream::StreamFollower follower(settings, "EVT", "evt.>");
   const auto state = follower.look();
-  if (!state) throw Error(Disposition::retry, "stream EVT: the server does not answer");
+  if (!state) throw Error(Disposition::retry, "stream EVT: the server does not respond");
   std::vector<Event> events;
   auto unread = std::max<std::uint64_t>(state->first, 1);
   TimePoint read_until;

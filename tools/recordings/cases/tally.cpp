@@ -25,7 +25,7 @@ std::string names(const google::protobuf::RepeatedPtrField<casefile::v1::Said>& 
 std::string change_of(const Run& run) {
   const auto before = run.recorded_error().empty() ? names(run.recorded()) : "an error";
   const auto now = !run.error().empty() ? "an error" : names(run.said());
-  const auto trigger = run.start() == Run::TIMER ? std::string("the clock") : short_name(run.cause_type());
+  const auto trigger = run.start() == Run::TIMER ? std::string("a timer") : short_name(run.cause_type());
   return run.step() + " on " + trigger + ": " + before + " -> " + now +
          (before == now ? " with other content or effects" : "") + " (" + casefile::name_of(run.verdict()) + ")";
 }

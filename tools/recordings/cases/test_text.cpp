@@ -60,7 +60,7 @@ class TestWriter {
       throw std::runtime_error("saga " + saga_id + " started no step of this participant that could be tested");
     std::string includes;
     for (const auto& header : headers_) includes += "#include \"" + header + "\"\n";
-    return "// What was recorded of saga " + contract::cpp_literal(saga_id) +
+    return "// The recorded steps of saga " + contract::cpp_literal(saga_id) +
            ", written by `quadrille case to-test`.\n#include \"" + names_.header +
            "\"\n#include \"quadrille/testing.hpp\"\n" + includes +
            "\n#include <google/protobuf/text_format.h>\n#include <gtest/gtest.h>\n\n#include <stdexcept>\n\nnamespace "
@@ -79,9 +79,9 @@ class TestWriter {
                                "; export it with the contracts that declare it");
     if (contract::field_of_type(*type, v1::SagaMove::descriptor()->full_name()) != nullptr)
       throw std::runtime_error(
-          "what a conductor says holds ids and times of its run, so no test can expect it: keep the case file as the "
-          "test, "
-          "for its program's `case run FILE` compares the rest; or write one of a participant that it commands");
+          "an orchestrator's events contain ids and times that differ in each run, so no test can expect them: keep "
+          "the case file as the test and run it with the program's `case run FILE`, or generate a test for a "
+          "participant that it commands");
     google::protobuf::DynamicMessageFactory factory;
     const std::unique_ptr<google::protobuf::Message> content(factory.GetPrototype(type)->New());
     const auto status = google::protobuf::util::JsonStringToMessage(said.json(), content.get());

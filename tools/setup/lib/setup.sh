@@ -68,7 +68,7 @@ install_quietly() {
   for server in $new_servers; do
     [ -n "$(missing_packages "$server")" ] || as_root systemctl disable "${server%-common}" >/dev/null 2>&1 || true
   done
-  [ "$status" -eq 0 ] || { tail -n 15 "$setup_log" >&2; say "apt-get failed (above). Mend it and run this again."; return 2; }
+  [ "$status" -eq 0 ] || { tail -n 15 "$setup_log" >&2; say "apt-get failed (above). Fix it and run this again."; return 2; }
 }
 
 # alone COMMAND ...: after any other script that installs or builds in this tree; they would break each other's build.

@@ -20,7 +20,7 @@ async function explain(response) {
   return new Refused(response.status, problem.title || 'HTTP ' + response.status, problem.detail || '');
 }
 
-/** A response, or Refused. `TypeError` where the tracker does not answer at all. */
+/** A response, or Refused. `TypeError` where the tracker does not respond at all. */
 export async function request(path, options = {}) {
   const send = () => fetch(path, {...options, headers: headers(options.headers), cache: 'no-store', redirect: 'error'});
   const sentWith = token();
@@ -61,7 +61,7 @@ export function getDrawing(path) {
       if (asked.status === 200 && asked.responseXML) done(document.importNode(asked.responseXML.documentElement, true));
       else failed(new Refused(asked.status, 'No drawing', 'HTTP ' + asked.status));
     };
-    asked.onerror = () => failed(new TypeError('the tracker does not answer'));
+    asked.onerror = () => failed(new TypeError('the tracker does not respond'));
     asked.send();
   });
 }

@@ -12,7 +12,7 @@ function card({code: rule, severity, message, hint, saga, about, place, fingerpr
       element('p', {}, message),
       hint && element('p', {class: 'soft'}, hint),
       about && about.length > 0 && element('p', {}, 'About ', about.map((one, index) => [index > 0 && ', ', code(one)])),
-      witness && witness.length > 0 && element('p', {}, 'The way there: ', witness.map((one) => one.label || one).join(' → ')),
+      witness && witness.length > 0 && element('p', {}, 'Path: ', witness.map((one) => one.label || one).join(' → ')),
       place && place.file && element('p', {class: 'soft'}, code(place.file + (place.line > 0 ? ':' + place.line : ''))));
 }
 

@@ -10,7 +10,7 @@ const lagWorthSaying = 5000;
 
 let overview = null;
 let heardAt = 0;
-let silent = null;  // why, while the tracker does not answer
+let silent = null;  // why, while the tracker does not respond
 let missed = [];  // participants of whom no instance answers
 let missedAt = 0;
 const missEvery = 5000;  // the tracker waits a second for who is silent
@@ -26,12 +26,12 @@ function complaints() {
   const found = [];
   const bad = (...children) => found.push(element('p', {class: 'bad'}, '✖ ', ...children));
   const warn = (...children) => found.push(element('p', {class: 'warn'}, '▲ ', ...children));
-  if (silent) bad('The tracker does not answer (', silent, '). ',
+  if (silent) bad('The tracker does not respond (', silent, '). ',
                   overview ? 'What is shown is ' + span(Date.now() - heardAt) + ' old.' : 'Nothing can be shown.');
   if (!overview) return found;
   const {tracker} = overview;
-  if (!silent && !tracker.broker) bad('The broker does not answer the tracker: what is shown stands still.');
-  if (!silent && !tracker.database) bad('The tracker’s database does not answer.');
+  if (!silent && !tracker.broker) bad('The broker does not respond to the tracker: the data shown is not being updated.');
+  if (!silent && !tracker.database) bad('The tracker’s database does not respond.');
   const stuck = stuckIn(overview);
   if (stuck > 0) bad(link(sagasHref({state: 'STUCK'}), plural(stuck, 'saga is', 'sagas are') + ' STUCK'), ' and cannot continue without an operator.');
   if (missed.length > 0 && tracker.broker) bad(link('#/participants', missed.join(', ') + (missed.length === 1 ? ' is' : ' are') + ' SILENT'), ': no instance responds, so its steps are not running.');

@@ -31,7 +31,7 @@ function stuckTable({causes, more}) {
   ]);
   return [table('STUCK sagas by cause', ['Cause', 'STUCK', 'Oldest'], rows, 'None is STUCK.'),
           more && element('p', {class: 'soft'}, 'Of the oldest only; there are more.'),
-          rows.length > 0 && element('p', {}, link('#/parked', 'What is parked, and can be tried again'))];
+          rows.length > 0 && element('p', {}, link('#/parked', 'Parked messages that can be retried'))];
 }
 
 const rebuild = () => act({title: 'Rebuild', body: {act: 'rebuild'},

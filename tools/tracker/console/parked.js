@@ -24,7 +24,7 @@ function editor(payload) {
   return {
     node: field('Payload to try it with', text),
     take(body) {
-      try { body.payload = JSON.parse(text.value); } catch (error) { throw new Error('The payload is no JSON: ' + error.message); }
+      try { body.payload = JSON.parse(text.value); } catch (error) { throw new Error('The payload is not JSON: ' + error.message); }
     },
   };
 }
@@ -36,7 +36,7 @@ async function retryEdited(message) {
     say('This payload cannot be shown as JSON, so it cannot be edited here.');
     return null;
   }
-  return act({title: 'Retry with this payload', what: 'The step runs with what stands here. The audit trail keeps the original.',
+  return act({title: 'Retry with this payload', what: 'The step runs with this payload. The audit trail keeps the original.',
               body: {act: 'retry', ...idOf(message)}, more: [editor(payload)]});
 }
 
@@ -49,7 +49,7 @@ async function retryAll({participant, class: kind, cause, like}) {
                          body: {...all, dry_run: true}});
   if (!dry) return null;
   if (dry.count === 0) { say('None any more.'); return null; }
-  return act({title: 'Retry ' + plural(dry.count, 'message', 'messages'), why: dry.why, what: 'Each is tried again now, in the order of its stream.',
+  return act({title: 'Retry ' + plural(dry.count, 'message', 'messages'), why: dry.why, what: 'Each is retried now, in the order of its stream.',
               body: {...all, dry_run: false}});
 }
 
@@ -95,7 +95,7 @@ export function parkedView(_, parameters) {
   const entry = (message) => element('article', {'data-key': keyOf(message), 'aria-label': shortName(message.event_type) + ' ' + message.key + ' at ' + message.participant},
       element('p', {}, element('b', {}, shortName(message.event_type) || 'unreadable message'), ' ',
               message.saga_id ? sagaLink(message.saga_id, message.key) : message.key || 'of no saga', ' ',
-              element('span', {class: 'soft'}, isTriedNow(message) ? 'is being tried again' :
+              element('span', {class: 'soft'}, isTriedNow(message) ? 'is being retried' :
                   [message.state, ', ', plural(message.attempts, 'try', 'tries'), ', for ', age(message.first_failed_at) || 'unknown'])),
       element('p', {class: 'buttons', hidden: isTriedNow(message)},
           button('Retry', attempt(() => act({title: 'Retry', what: 'Retries now, with a new count of attempts; blocked messages then follow in order.', body: {act: 'retry', ...idOf(message)}}))),
@@ -118,7 +118,7 @@ export function parkedView(_, parameters) {
       element('h1', {}, 'Parked messages'),
       element('nav', {class: 'choices', 'aria-label': 'Cause'}, ['', ...classes].map((one) =>
           element('a', {href: '#/parked' + query({class: one}), 'aria-current': one === cause ? 'page' : null}, one || 'every cause'))),
-      silent.length > 0 && element('p', {class: 'bad'}, '✖ Not answering, so that what they have parked is unknown: ', silent.join(', '), '. ', link('#/participants', 'Participants')),
+      silent.length > 0 && element('p', {class: 'bad'}, '✖ Not responding, so their parked messages are unknown: ', silent.join(', '), '. ', link('#/participants', 'Participants')),
       trouble && element('p', {class: 'bad', role: 'alert'}, trouble),
       more && element('p', {class: 'warn'}, '▲ More are parked than are shown here.'),
       messages.length === 0 ? element('p', {}, 'Nothing is parked' + (silent.length > 0 ? ' at the others.' : '.')) : grouped(messages).map(group),

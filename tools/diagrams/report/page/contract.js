@@ -9,11 +9,11 @@ function definition(term, ...content) {
 
 function triggerOf(step) {
   if (step.start === 'command') return 'a command, ' + step.input;
-  if (step.by_person) return 'a person, where the saga is stuck';
+  if (step.by_person) return 'an operator, when the saga is stuck';
   if (step.start === 'timer') {
     const armer = step.timeout && stepByName.get(step.participant + '.' + step.timeout.armed_by);
-    return step.timeout ? ['the clock, ', step.timeout.after, ' after ', armer ? link(hrefOfStep(armer), armer.name) : step.timeout.armed_by]
-                        : 'the clock';
+    return step.timeout ? ['a timer, ', step.timeout.after, ' after ', armer ? link(hrefOfStep(armer), armer.name) : step.timeout.armed_by]
+                        : 'a timer';
   }
   return [step.start === 'event' ? '' : step.start + ' ', eventLinks(step.triggers)];
 }

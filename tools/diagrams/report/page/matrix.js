@@ -8,7 +8,7 @@ function matrixTable(events, participants) {
     const index = event.index;
     const says = participant.says.has(index);
     const hears = participant.hears.has(index);
-    const text = says && hears ? '▲▼ both' : says ? '▲ says' : hears ? '▼ hears' : '';
+    const text = says && hears ? '▲▼ both' : says ? '▲ emits' : hears ? '▼ consumes' : '';
     return element('td', {class: says ? 'says' : hears ? 'hears' : null}, text);
   };
   return element('div', {class: 'wide', role: 'region', 'aria-label': 'Emitters and consumers', tabindex: '0'},
@@ -32,7 +32,7 @@ function matrixView() {
     const concerned = chosen.filter((one) => rows.some((event) => touches(one, event)));
     const columns = concerned.slice(wanted.column, wanted.column + columnsAtOnce);
     say(plural(events.length, 'event') + ', ' + plural(concerned.length, 'participant'));
-    if (events.length === 0) return element('p', {}, 'Nothing is like that.');
+    if (events.length === 0) return element('p', {}, 'Nothing matches.');
     return element('div', {},
         element('div', {class: 'filters'},
             pager('events', wanted.row, rowsAtOnce, events.length, (to) => { wanted.row = to; wanted.column = 0; again(); }),
