@@ -1,6 +1,7 @@
 #include "quadrille/run.hpp"
 
 #include "app/compose.hpp"
+#include "app/recovery/restore_effects.hpp"
 #include "core/stop_signals.hpp"
 #include "postgres/scratch_copies.hpp"
 #include "quadrille/exit_code.hpp"
@@ -11,7 +12,6 @@
 #include <csignal>
 #include <thread>
 #include <unistd.h>
-#include "app/recovery/restore_effects.hpp"
 
 /// jemalloc reads it, where it is linked; the environment's MALLOC_CONF goes before. A participant's few threads need
 /// few arenas, and what a burst has taken goes back within a second: a quarter less memory at the peak.

@@ -397,5 +397,4 @@ class Store {
   /// Waits until another process rings, at most this long. True when it did. One thread at a time.
   virtual bool await_ring(std::chrono::milliseconds longest) = 0;
 };
-
 }  // namespace quadrille

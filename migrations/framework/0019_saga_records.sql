@@ -20,6 +20,7 @@ CREATE TABLE quadrille.correlations (
 GRANT SELECT, INSERT ON quadrille.correlations TO quadrille_service;
 
 -- For cancelling timers, and for reporting the holds of a saga that has ended.
+ALTER TABLE quadrille.deadlines ALTER key TYPE text COLLATE "C";
 CREATE INDEX deadlines_key ON quadrille.deadlines (key);
 CREATE INDEX holds_holder ON quadrille.holds (holder);
 GRANT UPDATE ON quadrille.holds TO quadrille_service;

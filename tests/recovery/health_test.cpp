@@ -15,7 +15,7 @@ class Health : public RecoveryFixture {
     if (check == "broker") return;  // the command needs it
     EXPECT_TRUE(in_time([&] {
       const auto status = tool({"status", "--format", "json", "--nats-url", system_->nats().url()});
-      return status.output.find(cause) != std::string::npos && (ready == 200 || status.exit_code == 1);
+      return status.output.find(cause) != std::string::npos && status.exit_code == 1;
     }));
   }
   void expect_passing(const std::string& check) {

@@ -104,8 +104,9 @@ std::vector<std::string> problems(const std::vector<Health>& all, const Limits& 
       if (instance.has_status() && !(instance.status().ready() && instance.status().live()))
         add("(" + instance.instance() + ") is not " + (instance.status().live() ? "ready" : "live") + ": " +
             why_not(instance.status()));
-      else if (const auto& state = instance.status().state(); state.contains("steps") && state.at("steps") != "ok")
-        add("(" + instance.instance() + "): " + state.at("steps"));
+      else if (health.participant != "tracker")
+        for (const auto& [check, cause] : instance.status().state())
+          if (cause != "ok") add("(" + instance.instance() + "): " + cause);
     }
     if (health.stuck > 0)
       add("has " + std::to_string(health.stuck) + " stuck: quadrille parked list --participant " + health.participant);
