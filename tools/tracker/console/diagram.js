@@ -35,6 +35,6 @@ export function diagram(svg, label, reload) {
     };
     return element('label', {class: 'tick'}, element('input', {type: 'checkbox', name, checked: options[name] !== '', onchange}), text);
   });
-  return [element('p', {class: 'standing'}, controls),
+  return [element('p', {class: 'toolbar'}, controls),
           element('div', {class: 'picture flow', role: 'region', 'aria-label': label, tabindex: '0'}, svg.cloneNode(true))];
 }

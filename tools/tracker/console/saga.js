@@ -127,7 +127,7 @@ export function sagaView([id]) {
     },
     draw: ({parts, timeline: events, paths, matches, trace_id: trace}) => parts.length === 0
       ? [element('h1', {}, 'Saga ' + id), matchList(matches)]
-      : [element('h1', {}, 'Saga ', code(id)), element('p', {class: 'standing'}, trace && element('span', {}, 'Trace ', code(trace)),
+      : [element('h1', {}, 'Saga ', code(id)), element('p', {class: 'toolbar'}, trace && element('span', {}, 'Trace ', code(trace)),
            button(personal ? 'Download case file with personal data' : 'Download case file', async () => {
              downloadError = await downloadCase(id, personal).catch((error) => error.message);
              view.redraw();
