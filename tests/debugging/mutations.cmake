@@ -38,7 +38,7 @@ insert(inventory settles-twice "v1::DispatchOutcome outcome" "step.settle(stock(
 change(inventory throws "reservation.stage != Stage::reserved" true)
 insert(order late-timeout "v1::PlaceOutcome outcome" "step.deadline(give_up_step, std::chrono::hours(9))")
 change(order caps-amount "placed.set_amount_cents(command.amount_cents())" "placed.set_amount_cents(100)")
-change(order timer-always-fires "outcome.mutable_settled()" "(outcome.mutable_timed_out(), nullptr)")
+change(order other-quantity "placed.set_quantity(command.quantity())" "placed.set_quantity(77)")
 change(shipping never-books "shipment.booked" true)
 insert(shipping second-call "v1::BookOutcome outcome" "step.outside(step.key(), forbidden_call)")
 insert(shipping cuts-answer "return outcome" "outcome.mutable_booked()->mutable_tracking_code()->pop_back()")

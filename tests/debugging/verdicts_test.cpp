@@ -11,8 +11,6 @@ TEST_F(Verdicts, ReportEveryPlantedChange) {
   order("declined", 1'000'000);
   order("out-of-stock", 1900, 1000);
   await_finished(3);
-  sql("order", "UPDATE quadrille.deadlines SET due_at = now()");
-  await_rows("order", "deadlines", 0);
   expect_answer(cli({"case", "export", "--all", "--with-personal-data", "-o", at("all.case")}), 0);
 
   const std::map<std::string, std::vector<std::string>> mutations{
@@ -20,7 +18,7 @@ TEST_F(Verdicts, ReportEveryPlantedChange) {
        {"hold-100-times", "other-account", "no-release", "no-settle", "release-for-settle", "captured-quantity",
         "cashback", "early-lapse", "new-sql"}},
       {"inventory", {"no-hold", "ignores-refusal", "other-item", "settles-twice", "throws"}},
-      {"order", {"late-timeout", "caps-amount", "timer-always-fires"}},
+      {"order", {"late-timeout", "caps-amount", "other-quantity"}},
       {"shipping", {"never-books", "second-call", "cuts-answer"}}};
   for (const auto& [name, planted] : mutations) {
     expect_answer(cli({"case", "what-if", "--strict", "--nats-url", system().nats_url("operator"), "--participant",

@@ -22,6 +22,7 @@ class PatternSystem : public ::testing::Test {
   void prepare(const std::vector<std::string>& names, bool tracker = false,
                quadrille::dev::System::Options options = {}) {
     options.folder = folder_.path() / "system";
+    std::filesystem::create_directories(options.folder);
     for (const auto& name : names) {
       std::filesystem::create_symlink(quadrille::binaries() / "patterns", folder_.path() / name);
       options.services.push_back({name, folder_.path() / name, {{"QUADRILLE_LEASE_TIME", "3s"}}});

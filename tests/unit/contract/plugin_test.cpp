@@ -75,10 +75,10 @@ TEST(Plugin, RefusesAFileWhoseNameWouldBeCode) {
   EXPECT_NE(answer.said.find("C++ cannot include a file of that name"), std::string::npos) << answer.said;
 }
 
-TEST(Plugin, RefusesAJoinTheRuntimeDoesNotRun) {
+TEST(Plugin, GeneratesAStepThatJoinsAll) {
   const auto answer = generate("kind: QUERY", "ALL");
-  EXPECT_NE(answer.exit_code, 0);
-  EXPECT_NE(answer.said.find("joins with ALL, which the runtime does not run yet"), std::string::npos) << answer.said;
+  EXPECT_EQ(answer.exit_code, 0) << answer.said;
+  EXPECT_NE(answer.header.find("delete_the_httpthing("), std::string::npos) << answer.header;
 }
 
 TEST(Plugin, TakesABoundThatTheStepCountsItself) {

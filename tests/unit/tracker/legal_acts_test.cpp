@@ -41,7 +41,7 @@ TEST_F(LegalActs, WhatIsBeingUndoneOrOverIsNotCancelled) {
   const int declined = saga_.say("payment", "PaymentDeclined", placed);
   EXPECT_THAT(act("cancel").reason, HasSubstr("already compensating"));
   saga_.say("order", "OrderRejected", declined);
-  EXPECT_THAT(act("cancel").reason, HasSubstr("over"));
+  EXPECT_THAT(act("cancel").reason, HasSubstr("has ended"));
 }
 
 TEST_F(LegalActs, WhatThePivotHasRefusedIsBeingUndone) {
