@@ -97,7 +97,8 @@ Response EdgeService::command(const Edge::CommandRoute& route, const Request& re
 
 void EdgeService::complete(Response& response, const Edge::CommandRoute& route, const Request& request) {
   constexpr std::string_view reserved = "/?#[]&+;=\"<>\\^`{|}";
-  const auto body = parse_strict_json(response.body);
+  const auto body = nlohmann::json::parse(response.body, nullptr, false);
+  if (!body.is_object()) return;  // a stored response is replayed whatever it holds
   const auto key = body.value("key", "");
   const auto saga_id = body.value("saga_id", "");
   const bool has_view =

@@ -65,7 +65,7 @@ function(quadrille_messages target)
   if(NOT arg_IMPORT_DIR)
     set(arg_IMPORT_DIR ${CMAKE_CURRENT_SOURCE_DIR})
   endif()
-  if(NOT TARGET protobuf::libprotobuf)  # a parent project does not see the targets that a subproject imports
+  if(NOT TARGET protobuf::protoc)  # a parent project does not see the targets that a subproject imports
     find_package(Protobuf REQUIRED)
   endif()
   if(NOT TARGET protobuf::protoc)
