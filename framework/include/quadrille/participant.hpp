@@ -89,7 +89,7 @@ class AggregateOf final : public Aggregate {
   template <class Event>
   bool apply_if(const google::protobuf::Message& event) {
     static_assert(Applies<State, Event>,
-                  "the state needs `void apply(const Event&)` forevery event its participant records");
+                  "the state needs `void apply(const Event&)` for every event its participant records");
     if (event.GetDescriptor() != Event::descriptor()) return false;
     state_.apply(static_cast<const Event&>(event));
     return true;
