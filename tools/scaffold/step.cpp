@@ -247,7 +247,7 @@ void edit_test(Edits& edits, const Plan& plan) {
                                      ".then();  // a duplicate emits nothing\n";
   edits.insert_before(Project::service_file(step.participant, "_test.cpp"), "}  // namespace",
                       "TEST(" + plan.type() + "Service, " + step.name +
-                          (silent ? "EmitsNothing" : "Says" + plan.outcomes.front() + "Once") + ") {\n" + trigger +
+                          (silent ? "EmitsNothing" : "Emits" + plan.outcomes.front() + "Once") + ") {\n" + trigger +
                           "  Scenario<" + plan.type() + "Service> scenario;\n  scenario." + when + expected + "}\n\n");
 }
 

@@ -30,7 +30,7 @@ void run(const NewTestsOptions& options) {
   std::map<std::string, std::size_t> begun;
   for (const auto& skeleton : coverage::skeletons(model, branches)) {
     const auto file = scaffold::Project::service_file(skeleton.participant, "_test.cpp");
-    if (edits.text(file).find(skeleton.opening) != std::string::npos) continue;
+    if (skeleton.is_in(edits.text(file))) continue;
     edits.insert_before(file, "}  // namespace", skeleton.text);
     ++begun[file.string()];
   }
