@@ -42,6 +42,20 @@ TEST_F(Verdicts, ReportEveryPlantedChange) {
     expect_answer(cli({"case", "run", at("redacted.case"), "--participant", name + "=" + program(name)}), 0);
 }
 
+TEST_F(Verdicts, ReportAChangedTimerStep) {
+  start();
+  order("stuck", overflowing_amount);
+  sql("order", "UPDATE quadrille.deadlines SET due_at = now()");
+  await_rows("order", "events WHERE type ~ 'TimedOut'", 1);
+  await_rows("order", "outbox", 0);
+  expect_answer(cli({"case", "export", "--saga", "stuck", "--with-personal-data", "-o", at("timer.case")}), 0);
+  const std::vector<std::string> command{"case", "run", at("timer.case"), "--participant",
+                                         "order=" + program("mutant")};
+  expect_answer(cli(command, {{"MUTANT", "order"}}), 0);
+  expect_answer(cli(command, {{"MUTANT", "order"}, {"MUTATION", "never-times-out"}}), 1,
+                {"different", "OrderTimedOut"});
+}
+
 TEST_F(Verdicts, AnswerSqlAndOutsideCallsFromBoundedPrivateRecords) {
   start();
   order("risk");

@@ -1,3 +1,4 @@
+#include "checker/evolution/evolution.hpp"
 #include "checker/load.hpp"
 #include "contract/identity.hpp"
 #include "contract/timers.hpp"
@@ -43,6 +44,25 @@ TEST(Inference, AnEndCancelsOnlyTheTimeoutsOfItsOwnSaga) {
   EXPECT_TRUE(contract::ends_wait(model, write_off, take_back, model.events.at("loan.Returned")));
   write_off.sagas = {"another"};
   EXPECT_FALSE(contract::ends_wait(model, write_off, take_back, model.events.at("loan.Returned")));
+}
+
+TEST(Diff, ReportsChangesThatStrandRunningSagas) {
+  const auto expect = [](const std::string& design, const std::string& name, const auto& change, const char* text) {
+    const auto before = model_of(design);
+    EXPECT_TRUE(evolution::flow_changes(before, before).empty());
+    auto after = before;
+    for (auto& participant : after.participants)
+      for (auto& step : participant.steps)
+        if (step.name == name) change(step);
+    EXPECT_THAT(evolution::flow_changes(before, after),
+                ::testing::Contains(::testing::Field(&checker::Finding::message, ::testing::HasSubstr(text))));
+  };
+  expect(
+      "credit", "Take", [](auto& step) { step.key.clear(); }, "another aggregate key");
+  expect(
+      "trip", "Quote", [](auto& step) { step.triggers.pop_back(); }, "joins other events");
+  expect(
+      "seats", "Confirm", [](auto& step) { step.continues = {"seats.Expired"}; }, "no longer finds the sagas");
 }
 
 TEST(SharedEvent, StartsTwoSagasThatEndSeparately) {
