@@ -39,8 +39,8 @@ class JetStreamBroker final : public Broker {
     return std::make_unique<PullReceiver>(consume_, acknowledge_, topology_.stream, topology_.layout, restore, warn_);
   }
   [[nodiscard]] std::unique_ptr<Receiver> external_receiver(ConsumerSpec consumer) override {
-    const auto ensure = [this, consumer](const std::string&) { return ensure_external_consumer(consume_, consumer); };
-    return std::make_unique<PullReceiver>(consume_, acknowledge_, ensure(consumer.name), Layout{}, ensure, warn_);
+    return std::make_unique<PullReceiver>(consume_, acknowledge_, ensure_external_consumer(consume_, consumer),
+                                          Layout{}, nullptr, warn_);
   }
 
   [[nodiscard]] std::unique_ptr<Serving> serve(const std::string& subject, const std::string& group,

@@ -104,9 +104,12 @@ void PullReceiver::restore_what_is_gone() {
   std::vector<std::string> gone;
   {
     const std::scoped_lock lock(mutex_);
+    if (!restore_ && !queue_.empty()) return;
     for (auto& [consumer, pull] : pulls_)
       if (std::exchange(pull.gone, false)) gone.push_back(consumer);
   }
+  if (!restore_ && !gone.empty())
+    throw Error(Disposition::retry, "consumer " + gone.front() + " of stream " + stream_ + " does not respond");
   try {
     for (const auto& consumer : gone) restore_(consumer);
   } catch (const Error& error) {  // so will the others be: their next requests tell

@@ -26,7 +26,7 @@ class PullReceiver final : public Receiver {
  public:
   /// Asks and receives by `connection`, which sends at once, acknowledges many by `acknowledging`; both outlive it.
   /// `restore` is called for a durable that may have been deleted, and throws Error where it cannot be told or made
-  /// again.
+  /// again. Without `restore`, receive() throws Error for such a durable.
   PullReceiver(Connection& connection, Connection& acknowledging, std::string stream, Layout layout,
                std::function<void(const std::string&)> restore, std::function<void(const std::string&)> warn);
   ~PullReceiver() override;

@@ -33,21 +33,22 @@ enum class Counter {
   broker_reconnects,     //
 };
 enum class Gauge {
-  outbox_pending,     //
-  outbox_oldest_age,  //
-  waiting_messages,   ///< state
-  stuck_messages,     ///< reason
-  holds_expired,      //
-  lanes_held,         //
-  relay_leader,       //
-  slot_lag,           //
-  slot_lost,          //
-  consumer_pending,   ///< context
-  broker_connected,   //
-  leases_current,     //
-  steps_running,      ///< step
-  steps_hanging,      ///< step
-  jobs_queued,        //
+  outbox_pending,        //
+  outbox_oldest_age,     //
+  waiting_messages,      ///< state
+  stuck_messages,        ///< reason
+  holds_expired,         //
+  lanes_held,            //
+  relay_leader,          //
+  slot_lag,              //
+  slot_lost,             //
+  consumer_pending,      ///< context
+  broker_connected,      //
+  leases_current,        //
+  health_check_failing,  ///< check
+  steps_running,         ///< step
+  steps_hanging,         ///< step
+  jobs_queued,           //
 };
 enum class Histogram {
   saga_duration,         ///< saga

@@ -42,6 +42,27 @@ TEST_F(Interfaces, WebhookAnswersAndPreferWait) {
   EXPECT_THAT(state->body, HasSubstr("COMPLETED"));
 }
 
+TEST_F(Interfaces, HealthNamesAMissingExternalStreamAndImportsFollowItsSuccessor) {
+  start({"billing"});
+  const auto reports = [&](const std::string& text) {
+    return eventually([&] {
+      const auto answer = httplib::Client("http://" + system_->http("billing")).Get("/ready");
+      return answer && json::parse(answer->body).value("imports", "").starts_with(text);
+    });
+  };
+  ASSERT_TRUE(reports("cannot import store.events"));
+  store_publishes("basket.bought", 1);
+  ASSERT_TRUE(records("billing", "Billed", 1));
+  ASSERT_TRUE(reports("ok"));
+
+  ASSERT_TRUE(store_->request({"$JS.API.STREAM.DELETE.STORE", {}, ""}, 60s));
+  ASSERT_TRUE(reports("cannot import store.events"));
+  ASSERT_TRUE(store_->request({"$JS.API.STREAM.CREATE.SHOP", {}, R"({"name": "SHOP", "subjects": ["store.>"]})"}, 60s));
+  store_publishes("basket.bought", 2);
+  EXPECT_TRUE(records("billing", "Billed", 2));
+  EXPECT_TRUE(reports("ok"));
+}
+
 TEST_F(Interfaces, LibrarySubmitsInsideTheCallersTransaction) {
   prepare({"orders", "customers"});
   start({"customers"});

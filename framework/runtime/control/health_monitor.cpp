@@ -14,7 +14,7 @@ struct HealthCheck {
   bool decides_readiness;  ///< false if the instance can still take new sagas to their end
 };
 
-constexpr std::array<HealthCheck, 11> health_checks{{{"database", true},
+constexpr std::array<HealthCheck, 12> health_checks{{{"database", true},
                                                      {"broker", true},
                                                      {"topology", true},
                                                      {"leases", true},
@@ -24,6 +24,7 @@ constexpr std::array<HealthCheck, 11> health_checks{{{"database", true},
                                                      {"steps", false},
                                                      {"timers", false},
                                                      {"slot", false},
+                                                     {"imports", false},
                                                      {"stream", false}}};
 
 }  // namespace

@@ -25,16 +25,6 @@ Response answer(Vitals::State state, const std::string& status) {
   return response;
 }
 
-std::string health_series(const Vitals::State& state, const std::string& participant) {
-  std::string text =
-      "# HELP health_check_failing 1 while a health check fails; /ready gives the cause.\n# TYPE health_check_failing "
-      "gauge\n";
-  for (const auto& [check, reason] : state.reasons)
-    text += "health_check_failing{participant=\"" + participant + "\",check=\"" + check + "\"} " +
-            (reason == "ok" ? "0\n" : "1\n");
-  return text;
-}
-
 std::string database_state(Store& store) {
   try {
     static_cast<void>(store.begin()->outbox().oldest(1));
@@ -65,10 +55,9 @@ Response Vitals::metrics() const {
   instruments_.metrics.set(telemetry::Gauge::relay_leader, leases_.held(Relay::lease_name) ? 1 : 0);
   instruments_.metrics.set(telemetry::Gauge::broker_connected, broker_.connected() ? 1 : 0);
   instruments_.metrics.set(telemetry::Gauge::leases_current, leases_.current() ? 1 : 0);
-  return {200,
-          instruments_.metrics.text() + health_series(health_.readiness(), participant_),
-          "text/plain; version=0.0.4; charset=utf-8",
-          {}};
+  for (const auto& [check, reason] : health_.readiness().reasons)
+    instruments_.metrics.set(telemetry::Gauge::health_check_failing, reason == "ok" ? 0 : 1, {check});
+  return {200, instruments_.metrics.text(), "text/plain; version=0.0.4; charset=utf-8", {}};
 }
 
 }  // namespace quadrille::runtime

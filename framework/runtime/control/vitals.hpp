@@ -16,12 +16,11 @@ namespace quadrille::runtime {
 class Vitals {
  public:
   Vitals(Store& store, const Broker& broker, const LeaseKeeper& leases, telemetry::Instruments& instruments,
-         const Engine* engine = nullptr, std::string participant = "")
+         const Engine* engine = nullptr)
       : store_(store),
         broker_(broker),
         leases_(leases),
         instruments_(instruments),
-        participant_(std::move(participant)),
         health_(store, broker, leases, instruments.heartbeats, engine) {}
 
   /// The server does not outlive this object.
@@ -42,7 +41,6 @@ class Vitals {
   const Broker& broker_;
   const LeaseKeeper& leases_;
   telemetry::Instruments& instruments_;
-  const std::string participant_;
   HealthMonitor health_;
 };
 

@@ -53,6 +53,12 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
   });
 }
 
+std::string Dispatcher::import_failure() const {
+  for (const auto& importer : importers_)
+    if (auto failure = importer.failure(); !failure.empty()) return failure;
+  return {};
+}
+
 void Dispatcher::repeat(const std::stop_token& stopping, const std::function<void()>& round) {
   for (std::uint32_t failures = 0; !stopping.stop_requested();) {
     const auto pause = guarded(failures, round);

@@ -27,6 +27,8 @@ class Dispatcher final : public JobSource {
   /// Submits nothing more.
   void stop() { threads_.clear(); }
   void finished(std::span<const JobPtr> jobs) override;
+  /// Why messages of an external service are not imported; empty if they are. Thread-safe.
+  [[nodiscard]] std::string import_failure() const;
 
  private:
   /// Runs one round of a loop, and returns the pause as step() does.

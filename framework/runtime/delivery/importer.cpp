@@ -37,11 +37,35 @@ Importer::Importer(Engine& engine, Broker& broker, const RetryPolicy& retry, Con
   transaction->commit();
 }
 
-void Importer::poll(bool active, std::chrono::milliseconds timeout) {
-  const auto& context = engine_.context();
+std::string Importer::failure() const {
+  const std::scoped_lock lock(mutex_);
+  return failure_;
+}
+
+void Importer::poll(bool active, std::chrono::milliseconds timeout) try {
+  receive(active, timeout);
+  import_batch();
+  const std::scoped_lock lock(mutex_);
+  failure_.clear();
+} catch (const Error& error) {
+  const std::scoped_lock lock(mutex_);
+  failure_ = "cannot import " + consumer_.filter + ": " + error.what();
+  throw;
+}
+
+void Importer::receive(bool active, std::chrono::milliseconds timeout) {
   if (!receiver_) receiver_ = broker_.external_receiver(consumer_);
   receiver_->listen(active ? std::vector{consumer_.name} : std::vector<std::string>{});
-  if (batch_.empty()) batch_ = receiver_->receive(engine_.settings().batch, timeout);
+  try {
+    if (batch_.empty()) batch_ = receiver_->receive(engine_.settings().batch, timeout);
+  } catch (const Error&) {
+    receiver_.reset();  // the subjects may have moved to another stream
+    throw;
+  }
+}
+
+void Importer::import_batch() {
+  const auto& context = engine_.context();
   if (batch_.empty()) return;
   Tally tally;
   const auto transaction = context.store.begin();

@@ -15,13 +15,21 @@ class Importer {
   /// Imports one batch. Only one instance is `active`, which keeps the order. Throws Error if a server fails.
   void poll(bool active, std::chrono::milliseconds timeout);
 
+  /// Why the last poll failed; empty if it succeeded. Thread-safe.
+  [[nodiscard]] std::string failure() const;
+
  private:
+  void receive(bool active, std::chrono::milliseconds timeout);
+  void import_batch();
+
   Engine& engine_;
   Broker& broker_;
   const RetryPolicy& retry_;
   ConsumerSpec consumer_;
   std::unique_ptr<Receiver> receiver_;
   std::vector<Delivery> batch_;  ///< stays here while the database fails
+  mutable std::mutex mutex_;
+  std::string failure_;
 };
 
 /// Tries a pending external message again.

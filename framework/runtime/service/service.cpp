@@ -32,7 +32,7 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
       EdgeService::Settings{.caller_header = settings.http_caller,
                             .limits = {.max_message_bytes = broker.max_message_bytes(), .max_hops = settings.max_hops},
                             .most_at_once = std::max(1, settings.database_connections / 2)});
-  vitals_.emplace(store, broker, loops_->leases(), instruments, &loops_->engine(), part.name());
+  vitals_.emplace(store, broker, loops_->leases(), instruments, &loops_->engine());
   control_.emplace(part, store, source, broker, loops_->leases(), *vitals_, clock, log,
                    Control::Instance{settings.instance, settings.relay, topology.layout});
   open_servers();

@@ -38,6 +38,7 @@ class Service {
   [[nodiscard]] int metrics_port() const { return metrics_port_; }
 
   [[nodiscard]] HealthMonitor& health() { return vitals_->health(); }
+  [[nodiscard]] std::string import_failure() { return loops_->dispatcher().import_failure(); }
   [[nodiscard]] bool runs_relay() { return loops_->leases().held(Relay::lease_name).has_value(); }
 
  private:
