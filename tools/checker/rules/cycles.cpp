@@ -94,7 +94,7 @@ void conversation(const Context& context) {
          Severity::note,
          graph.model().find_participant(circle.front())->location,
          std::to_string(circle.size()) + " participants depend on each other in a cycle: " + names,
-         "not an error by itself; they are released and understood together. The events between them: quadrille graph "
+         "acceptable if they are released and understood together. To see the events between them: quadrille graph "
          "CONTRACTS --view finding:QDR142 --format svg",
          {},
          circle,
