@@ -173,8 +173,8 @@ int run(int argc, char** argv) {
   bool quick = false;
   bool as_json = false;
   std::string write;
-  app.add_flag("--quick", quick, "Two small sizes");
-  app.add_flag("--json", as_json, "Figures as JSON");
+  app.add_flag("--quick", quick, "Measure only two small sizes");
+  app.add_flag("--json", as_json, "Print the results as JSON");
   app.add_option("--write", write, "Write the .proto files of 3,000 services to this folder instead of measuring");
   CLI11_PARSE(app, argc, argv);
   if (!write.empty()) {

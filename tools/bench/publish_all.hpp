@@ -23,7 +23,7 @@ inline void publish_all(Broker& broker, std::vector<Message> messages) {
     return messages.empty();
   };
   if (!embedded::await(all_stored, std::chrono::minutes(1)))
-    throw std::runtime_error("the broker did not take " + std::to_string(messages.size()) + " messages in a minute");
+    throw std::runtime_error("the broker did not accept " + std::to_string(messages.size()) + " messages in a minute");
 }
 
 }  // namespace quadrille::bench

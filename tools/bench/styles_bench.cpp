@@ -68,7 +68,7 @@ class Shop {
       const Json body{
           {"order_id", id}, {"customer_id", "ada"}, {"item", item}, {"quantity", 1}, {"amount_cents", "100"}};
       const auto answer = client.Post(style_.path, {{"Idempotency-Key", id}}, body.dump(), "application/json");
-      if (!answer || answer->status != 201) throw std::runtime_error("an order was not taken");
+      if (!answer || answer->status != 201) throw std::runtime_error("an order was not accepted");
     }
   }
   void await_ends(std::int64_t sagas) const {
@@ -199,8 +199,8 @@ Figures measure(const Style& style, int load) {
 bool within_bounds(const char* what, const Cost& cost, int most_transactions, int most_messages) {
   std::printf("%-34s %5.1f transactions of participants (at most %d), %.1f commands and replies (at most %d)\n", what,
               cost.participants_transactions(), most_transactions, cost.commands_and_replies(), most_messages);
-  std::printf("%-34s %5.1f transactions of the conductor, %.1f messages that say where the saga stands\n", "",
-              cost.conductor_transactions, cost.standing);
+  std::printf("%-34s %5.1f transactions of the orchestrator, %.1f saga state events\n", "", cost.conductor_transactions,
+              cost.standing);
   return cost.participants_transactions() <= most_transactions && cost.commands_and_replies() <= most_messages;
 }
 
@@ -225,18 +225,18 @@ int main(int argc, char** argv) {
     };
     const auto& danced = figures[0];
     const auto& conducted = figures[1];
-    row("messages, all goes well", danced.well.messages, conducted.well.messages);
-    row("transactions, all goes well", danced.well.transactions, conducted.well.transactions);
+    row("messages, happy path", danced.well.messages, conducted.well.messages);
+    row("transactions, happy path", danced.well.transactions, conducted.well.transactions);
     row("messages, out of stock", danced.failure.messages, conducted.failure.messages);
     row("transactions, out of stock", danced.failure.transactions, conducted.failure.transactions);
-    row("steps a second", danced.steps_per_second, conducted.steps_per_second);
+    row("steps per second", danced.steps_per_second, conducted.steps_per_second);
     row("latency, the sum of the steps, ms", danced.milliseconds, conducted.milliseconds);
-    std::printf("orchestrated / choreographed: %.2f of the steps a second; target 0.60\n",
+    std::printf("orchestrated / choreographed: %.2f of the steps per second; target 0.60\n",
                 conducted.steps_per_second / danced.steps_per_second);
     constexpr int n = business_steps;
     constexpr int m = steps_to_failure;
     const bool well = within_bounds("orchestrated, 5 steps", conducted.well, n, 2 * n);
-    const bool failure = within_bounds("orchestrated, the 2nd says no", conducted.failure, m + (m - 1), 4 * m);
+    const bool failure = within_bounds("orchestrated, step 2 fails", conducted.failure, m + (m - 1), 4 * m);
     if (!well || !failure) return 1;
   } catch (const std::exception& error) {
     std::fprintf(stderr, "%s\n", error.what());

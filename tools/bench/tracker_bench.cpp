@@ -180,7 +180,7 @@ Memory catch_up(Site& site, std::uint64_t last, double events) {
   while (read < last) {
     const auto moved = [&] { return std::exchange(read, site.overview()["tracker"]["sequence"]) != read; };
     if (!embedded::await(moved, std::chrono::minutes(1)))
-      throw std::runtime_error("the tracker stands still at " + std::to_string(read) + " of " + std::to_string(last));
+      throw std::runtime_error("the tracker is stalled at " + std::to_string(read) + " of " + std::to_string(last));
     const auto now = site.tracker_memory();
     memory.at_most = std::max(memory.at_most, now);
     if (memory.at_a_tenth == 0 && static_cast<double>(last - read) < 0.9 * events) memory.at_a_tenth = now;
@@ -298,23 +298,23 @@ Json measure_list(const Site& site) {
   list("all, newest first", {{"newest", "1"}});
   list("STUCK", {{"state", "STUCK"}});
   list("STUCK, technical", {{"class", "technical"}});
-  list("STUCK, error has 'network'", {{"error", "network"}});
-  list("STUCK, error nobody has", {{"error", "volcano"}});
+  list("STUCK, error contains 'network'", {{"error", "network"}});
+  list("STUCK, error without matches", {{"error", "volcano"}});
   list("waiting for shipping.Book", {{"step", "shipping.Book"}});
-  list("waiting for a step that nobody waits for", {{"step", "payment.Capture"}});
+  list("waiting for a step without matches", {{"step", "payment.Capture"}});
   list("key o-777777", {{"key", "o-777777"}});
   list("key o-7", {{"key", "o-7"}});
-  list("key that nobody has", {{"key", "volcano"}});
+  list("key without matches", {{"key", "volcano"}});
   list("saga id 00012345", {{"id", "00012345"}});
   list("RUNNING, older than 1 h", {{"state", "RUNNING"}, {"older_than", "1h"}});
   list("saga type, COMPLETED", {{"saga", "checkout"}, {"state", "COMPLETED"}});
-  list("saga type that nobody has", {{"saga", "volcano"}});
+  list("saga type without matches", {{"saga", "volcano"}});
   auto after = site.get("/api/sagas", {{"newest", "1"}, {"limit", "1000"}})["next"].get<std::string>();
   for (int page = 0; page < 50; ++page)
     after = site.get("/api/sagas", {{"newest", "1"}, {"limit", "1000"}, {"after", after}})["next"];
-  list("behind 51,000 others", {{"newest", "1"}, {"after", after}});
-  questions.push_back(time_of(site, "how many STUCK", "/api/count", {{"state", "STUCK"}}));
-  questions.push_back(time_of(site, "how many in all", "/api/count", {}));
+  list("page after 51,000 rows", {{"newest", "1"}, {"after", after}});
+  questions.push_back(time_of(site, "count of STUCK sagas", "/api/count", {{"state", "STUCK"}}));
+  questions.push_back(time_of(site, "count of all sagas", "/api/count", {}));
   questions.push_back(time_of(site, "overview", "/api/overview", {}));
   return questions;
 }
@@ -323,18 +323,18 @@ void print(const Json& figures) {
   const auto& backlog = figures["backlog"];
   std::printf("backlog of %zu sagas     events/s\n", backlog["sagas"].get<std::size_t>());
   std::printf("  published               %10.0f\n", backlog["published_a_second"].get<double>());
-  std::printf("  read, nothing done      %10.0f  the limit\n", backlog["read_a_second"].get<double>());
-  std::printf("  read and told           %10.0f  %.2f of it\n", backlog["folded_a_second"].get<double>(),
+  std::printf("  read only               %10.0f  the limit\n", backlog["read_a_second"].get<double>());
+  std::printf("  read and projected      %10.0f  %.2f of it\n", backlog["folded_a_second"].get<double>(),
               backlog["ratio"].get<double>());
-  std::printf("its memory %.1f MB when a tenth was told, at most %.1f MB\n\n",
+  std::printf("tracker memory: %.1f MB after 10 %% of the backlog, peak %.1f MB\n\n",
               backlog["megabytes_at_a_tenth"].get<double>(), backlog["megabytes_at_most"].get<double>());
-  std::printf("%14s %14s %12s %12s %12s\n", "sagas/s asked", "sagas/s came", "lag p50 ms", "lag p99 ms", "lag max ms");
+  std::printf("%14s %14s %12s %12s %12s\n", "target sagas/s", "actual sagas/s", "lag p50 ms", "lag p99 ms",
+              "lag max ms");
   for (const auto& one : figures["lag"])
     std::printf("%14zu %14.0f %12.0f %12.0f %12.0f\n", one["sagas_a_second"].get<std::size_t>(),
                 one["published_a_second"].get<double>(), one["lag_ms_p50"].get<double>(),
                 one["lag_ms_p99"].get<double>(), one["lag_ms_max"].get<double>());
-  std::printf("\n%-44s %8s %8s   of %zu sagas\n", "asked for", "ms p50", "ms max",
-              figures["listed"].get<std::size_t>());
+  std::printf("\n%-44s %8s %8s   of %zu sagas\n", "query", "ms p50", "ms max", figures["listed"].get<std::size_t>());
   for (const auto& one : figures["list"])
     std::printf("%-44s %8.1f %8.1f\n", one["question"].get<std::string>().c_str(), one["ms_p50"].get<double>(),
                 one["ms_max"].get<double>());
@@ -344,13 +344,13 @@ int run(int argc, char** argv) {
   CLI::App app("Benchmark the tracker on its own servers: a backlog, a steady load and a list of a million sagas.");
   bool quick = false;
   bool as_json = false;
-  app.add_flag("--quick", quick, "Fewer sagas, under a minute");
+  app.add_flag("--quick", quick, "Use fewer sagas; takes under a minute");
   std::optional<std::size_t> backlog;
   app.add_option("--backlog", backlog,
                  "Number of sagas, of eight events each, queued before the tracker starts; 1250000 take half an hour "
                  "and 20 GB of disk")
       ->check(CLI::PositiveNumber);
-  app.add_flag("--json", as_json, "Figures as JSON");
+  app.add_flag("--json", as_json, "Print the results as JSON");
   CLI11_PARSE(app, argc, argv);
   Options options;
   if (quick) options = {5'000, 100'000, std::chrono::seconds(3), {100, 500}};
@@ -364,7 +364,7 @@ int run(int argc, char** argv) {
     figures["backlog"] = measure_backlog(site, *broker, options.backlog);
     figures["lag"] = Json::array();
     for (const auto rate : options.rates) {
-      std::cerr << rate << " sagas a second ...\n";
+      std::cerr << rate << " sagas per second ...\n";
       figures["lag"].push_back(measure_lag(site, *broker, rate, options.steady));
     }
     std::cerr << "listing " << options.listed << " sagas ...\n";

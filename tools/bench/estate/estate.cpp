@@ -18,7 +18,7 @@ void Estate::write(const std::filesystem::path& folder) const {
 
 Estate generate(std::uint64_t seed, const Size& size) {
   constexpr std::size_t most_parts = 8;
-  if (size.participants < most_parts) throw std::invalid_argument("an estate has at least 8 participants");
+  if (size.participants < most_parts) throw std::invalid_argument("generated contracts need at least 8 participants");
   std::mt19937_64 random(seed);
   std::vector<ParticipantText> participants(size.participants);
   for (std::size_t i = 0; i < participants.size(); ++i) participants[i].name = "p" + std::to_string(i + 1);

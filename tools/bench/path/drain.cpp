@@ -12,7 +12,7 @@ void measure_drain(Stand& stand, SagaLoad& load, Figures& figures, const Extent&
   const auto wait_until_empty = [&] {
     const telemetry::Stopwatch patience;
     while (load.pending() > 0) {
-      if (patience.seconds() > 120) throw std::runtime_error("the outbox does not get empty");
+      if (patience.seconds() > 120) throw std::runtime_error("the outbox did not drain in time");
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
     }
   };
@@ -23,7 +23,7 @@ void measure_drain(Stand& stand, SagaLoad& load, Figures& figures, const Extent&
   wait_until_empty();
   figures.add({"drain_" + name, "outbox drained by " + name, static_cast<double>(extent.messages) / watch.seconds(),
                "msg/s", "raw.publish", ">= 0.70"});
-  figures.add({"drain_same_" + name, "  beside publishing the same bytes", figures.value("drain_" + name), "msg/s",
+  figures.add({"drain_same_" + name, "  vs. publishing the same bytes", figures.value("drain_" + name), "msg/s",
                "raw.publish_events"});
   load.stop_relay();
   stand.empty_stream();

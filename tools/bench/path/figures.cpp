@@ -54,7 +54,7 @@ std::string Figures::verdict(const Figure& figure) const {
 
 std::string Figures::table() const {
   auto text = formatted("%-52s %10s %-8s %10s %7s  %-26s %s\n", "measured", "value", "unit", "limit", "ratio",
-                        "limit is", "target");
+                        "limit from", "target");
   for (const auto& figure : figures_) {
     const auto of = ratio(figure);
     text += formatted("%-52s %10s %-8s %10s %7s  %-26s %s\n", figure.title.c_str(), number(figure.value).c_str(),

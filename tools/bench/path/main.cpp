@@ -43,7 +43,7 @@ void measure_with(bool log_tailing, const Choice& choice, const Extent& extent, 
 
 void compare_with_naive(Figures& figures) {
   for (const auto* relay : {"polling", "tailing"})
-    figures.add({std::string("sagas_naive_") + relay, std::string("three-step sagas, ") + relay + ", beside by hand",
+    figures.add({std::string("sagas_naive_") + relay, std::string("three-step sagas, ") + relay + ", vs. naive code",
                  figures.value(std::string("sagas_") + relay), "steps/s", "naive", ">= 8"});
 }
 
@@ -58,7 +58,7 @@ int run(int argc, char** argv) {
   Choice choice;
   app.add_flag("--quick", choice.quick,
                "Run for about a minute and skip the outage; ratios are a few percent less precise");
-  app.add_flag("--json", choice.json, "Figures as JSON on standard output, instead of the table");
+  app.add_flag("--json", choice.json, "Print the results as JSON instead of a table");
   app.add_option("--only", choice.only,
                  "Measure only the raw limits and these parts: naive, store, drain, sagas, latency, outage, instances")
       ->delimiter(',')

@@ -116,7 +116,7 @@ void make_stream(const Jet& broker) {
   config.Name = "NAIVE";
   config.Subjects = subjects;
   config.SubjectsLen = 1;
-  must(js_AddStream(nullptr, broker.get(), &config, nullptr, nullptr), "make a stream");
+  must(js_AddStream(nullptr, broker.get(), &config, nullptr, nullptr), "create a stream");
 }
 
 }  // namespace
@@ -141,8 +141,8 @@ void measure_naive(Stand& stand, Figures& figures, const Extent& extent) {
     must(js_PublishAsync(broker.get(), "naive.0", key.data(), static_cast<int>(key.size()), nullptr), "publish");
   }
   ends.await(sagas);
-  figures.add({"naive", "three-step sagas, written by hand", 3.0 * static_cast<double>(sagas) / watch.seconds(),
-               "steps/s", "raw.steps"});
+  figures.add({"naive", "three-step sagas, naive code without the framework",
+               3.0 * static_cast<double>(sagas) / watch.seconds(), "steps/s", "raw.steps"});
   services.clear();
   js_DeleteStream(broker.get(), "NAIVE", nullptr, nullptr);
 }

@@ -18,15 +18,15 @@ void drain_after(Stand& stand, SagaLoad& load, Figures& figures, std::size_t eve
   double at_a_tenth = 0;
   for (std::size_t pending = events; pending > 0; pending = load.pending()) {
     if (at_a_tenth == 0 && pending <= events * 9 / 10) at_a_tenth = stand.memory("opener").peak_megabytes;
-    if (watch.seconds() > 600) throw std::runtime_error("the outbox does not get empty");
+    if (watch.seconds() > 600) throw std::runtime_error("the outbox did not drain in time");
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
   }
   const auto name = relay_name(stand);
   figures.add({"backlog_" + name, std::to_string(events) + " events left by an outage, drained by " + name,
                static_cast<double>(events) / watch.seconds(), "msg/s", "drain_" + name});
-  figures.add({"backlog_memory_tenth_" + name, "  most memory until a tenth is out", at_a_tenth, "MB"});
-  figures.add({"backlog_memory_" + name, "  most memory until all of it is", stand.memory("opener").peak_megabytes,
-               "MB", "backlog_memory_tenth_" + name, "<= 1.2"});
+  figures.add({"backlog_memory_tenth_" + name, "  peak memory, first 10 % published", at_a_tenth, "MB"});
+  figures.add({"backlog_memory_" + name, "  peak memory, all published", stand.memory("opener").peak_megabytes, "MB",
+               "backlog_memory_tenth_" + name, "<= 1.2"});
 }
 
 /// The participants were away: sagas have begun meanwhile.
@@ -37,7 +37,7 @@ void catch_up(Stand& stand, SagaLoad& load, Figures& figures, std::size_t sagas)
   stand.start_participants();
   ends.await(sagas);
   const auto name = relay_name(stand);
-  figures.add({"catch_up_" + name, "sagas begun during an outage of all, " + name,
+  figures.add({"catch_up_" + name, "catch-up after a full outage, " + name,
                3.0 * static_cast<double>(sagas) / watch.seconds(), "steps/s", "sagas_" + name, ">= 0.80"});
 }
 

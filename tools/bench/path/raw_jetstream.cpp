@@ -27,7 +27,7 @@ class RawStream {
     config.Name = "RAW";
     config.Subjects = subjects;
     config.SubjectsLen = 1;
-    must(js_AddStream(nullptr, context_, &config, nullptr, nullptr), "make a stream");
+    must(js_AddStream(nullptr, context_, &config, nullptr, nullptr), "create a stream");
   }
   ~RawStream() {
     js_DeleteStream(context_, "RAW", nullptr, nullptr);
@@ -45,12 +45,12 @@ class RawStream {
     for (std::size_t i = 0; i < messages; ++i) {
       natsMsg* message = nullptr;
       must(natsMsg_Create(&message, "raw.message", nullptr, like.payload.data(), static_cast<int>(like.payload.size())),
-           "make a message");
+           "create a message");
       for (const auto& [name, value] : like.headers) natsMsgHeader_Set(message, name.c_str(), value.c_str());
       natsMsgHeader_Set(message, "Nats-Msg-Id", new_uuid().c_str());
       must(js_PublishMsgAsync(context_, &message, &options), "publish");
     }
-    must(js_PublishAsyncComplete(context_, &options), "wait for answers");
+    must(js_PublishAsyncComplete(context_, &options), "wait for acknowledgements");
     return static_cast<double>(messages) / watch.seconds();
   }
 

@@ -31,7 +31,7 @@ jetstream::JetStreamSettings broker_settings(Stand& stand) {
 }  // namespace
 
 void Failing::stop_because(const std::string& reason) {
-  std::cerr << "a measured part had to stop: " << reason << std::endl;
+  std::cerr << "a measured component stopped: " << reason << std::endl;
   std::abort();
 }
 

@@ -20,7 +20,7 @@ double run_sagas(Stand& stand, SagaLoad& load, std::size_t sagas) {
 
 void show_processors(const std::map<std::string, double>& before, const std::map<std::string, double>& after,
                      double steps) {
-  std::string text = "  processor time a step, us:";
+  std::string text = "  CPU time per step, us:";
   for (const auto& [who, seconds] : after) {
     char part[64];
     std::snprintf(part, sizeof part, " %s %.1f", who.c_str(),
@@ -48,9 +48,9 @@ void measure_sagas(Stand& stand, SagaLoad& load, Figures& figures, const Extent&
   const auto rate = run_sagas(stand, load, extent.sagas);
   const auto steps = 3.0 * static_cast<double>(extent.sagas);
   show_processors(before, stand.processor_seconds(), steps);
-  std::cerr << "  transactions for 1000 steps: " << 1000 * (commits(stand) - commits_before) / steps << std::endl;
+  std::cerr << "  transactions per 1000 steps: " << 1000 * (commits(stand) - commits_before) / steps << std::endl;
   figures.add({"sagas_" + name, "three-step sagas, " + name, rate, "steps/s", "raw.steps", ">= 0.30"});
-  figures.add({"sagas_bare_" + name, "  beside bare tables", rate, "steps/s", "raw.steps_bare"});
+  figures.add({"sagas_bare_" + name, "  vs. bare tables", rate, "steps/s", "raw.steps_bare"});
   double most = 0;
   for (const auto* participant : participants) most = std::max(most, stand.memory(participant).peak_megabytes);
   figures.add({"memory_rest_" + name, "  memory of a participant at rest", resting, "MB"});

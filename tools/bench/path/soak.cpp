@@ -43,7 +43,7 @@ class Soak {
  public:
   Soak(Stand& stand, SagaLoad& load)
       : stand_(stand), load_(load), ends_(stand.system().nats_url("opener"), "evt.*.third.>") {
-    std::printf("%8s %10s %10s %10s %10s %8s %12s %10s\n", "seconds", "sagas/s", "begun", "behind", "MB", "files",
+    std::printf("%8s %10s %10s %10s %10s %8s %12s %10s\n", "seconds", "sagas/s", "started", "behind", "MB", "files",
                 "outbox dead", "outbox kB");
   }
 
@@ -96,7 +96,8 @@ class Soak {
           stand_.query(participant, "SELECT count(*) || ' of ' || count(DISTINCT key) FROM quadrille.events");
       const auto once = std::to_string(begun_);
       if (events != once + " of " + once)
-        complaints_.push_back(std::string(participant) + " has recorded " + events + " sagas, " + once + " had begun");
+        complaints_.push_back(std::string(participant) + " has recorded " + events + " sagas, " + once +
+                              " had started");
     }
   }
 
@@ -117,7 +118,7 @@ class Soak {
   }
 
   void expect_overload(std::size_t left) {
-    if (left == 0) complaints_.push_back("twice the peak was no overload, so nothing is shown of that");
+    if (left == 0) complaints_.push_back("twice the peak rate caused no backlog, so overload was not tested");
   }
 
   [[nodiscard]] const std::vector<std::string>& complaints() const { return complaints_; }
@@ -154,32 +155,32 @@ bool soak(Stand& stand, SagaLoad& load, seconds length) {
   stand.start_participants();
   Soak soak(stand, load);
   const auto peak = soak.measure_peak(sample);
-  std::printf("at most %.0f sagas a second; now 80 %% of that\n", peak);
+  std::printf("peak rate: %.0f sagas/s; running at 80 %% of it\n", peak);
   const auto steady = soak.run(0.8 * peak, length);
   soak.catch_up();
 
   const auto half = steady.size() / 2;
-  soak.expect_flat("memory, MB,", most(steady, 0, half, &Reading::megabytes),
+  soak.expect_flat("memory (MB)", most(steady, 0, half, &Reading::megabytes),
                    most(steady, half, steady.size(), &Reading::megabytes), 4);
   soak.expect_flat("open files", most(steady, 0, half, &Reading::descriptors),
                    most(steady, half, steady.size(), &Reading::descriptors), 4);
   soak.expect_flat("dead rows of an outbox", most(steady, 0, half, &Reading::outbox_dead),
                    most(steady, half, steady.size(), &Reading::outbox_dead), 10'000);
-  soak.expect_flat("an outbox, kB,", most(steady, 0, half, &Reading::outbox_kilobytes),
+  soak.expect_flat("outbox size (kB)", most(steady, 0, half, &Reading::outbox_kilobytes),
                    most(steady, half, steady.size(), &Reading::outbox_kilobytes), 4'096);
 
-  std::printf("now twice as many as it can do\n");
+  std::printf("running at twice the peak rate\n");
   const auto overload = soak.run(2 * peak, std::clamp(length / 5, seconds(10), seconds(120)));
   const auto left = soak.behind();
   std::printf("%zu sagas behind; caught up in %.1f s\n", left, soak.catch_up());
   soak.expect_overload(left);
   const auto middle = overload.size() / 2;
-  soak.expect_flat("memory under overload, MB,", most(overload, 0, middle, &Reading::megabytes),
+  soak.expect_flat("memory under overload (MB)", most(overload, 0, middle, &Reading::megabytes),
                    most(overload, middle, overload.size(), &Reading::megabytes), 8);
   soak.check();
   stand.stop_participants();
-  for (const auto& complaint : soak.complaints()) std::printf("NOT HELD: %s\n", complaint.c_str());
-  if (soak.complaints().empty()) std::printf("all held\n");
+  for (const auto& complaint : soak.complaints()) std::printf("VIOLATED: %s\n", complaint.c_str());
+  if (soak.complaints().empty()) std::printf("all invariants held\n");
   return soak.complaints().empty();
 }
 

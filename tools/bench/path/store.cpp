@@ -102,7 +102,7 @@ void measure_growth(Stand& stand, Figures& figures, const Extent& extent) {
     stand.query("first", "VACUUM ANALYZE quadrille.events");
     stored = wanted;
     const auto name = "growth_" + std::to_string(wanted);
-    figures.add({name, "inbox claim and step beside " + std::to_string(wanted) + " events",
+    figures.add({name, "inbox claim and step, store of " + std::to_string(wanted) + " events",
                  step_rate(stand, load, 100, extent.seconds / 2), "steps/s", first.empty() ? "inbox_step_100" : first,
                  first.empty() ? "" : ">= 0.80"});
     if (first.empty()) first = name;

@@ -34,7 +34,7 @@ void Watch::await(std::size_t messages) const {
     }
     if (std::chrono::steady_clock::now() - changed > patience)
       throw std::runtime_error("only " + std::to_string(last) + " of " + std::to_string(messages) +
-                               " messages came, and none for a minute");
+                               " messages arrived, and none in the last minute");
   }
 }
 

@@ -180,9 +180,9 @@ void from_archive(std::uint64_t sagas, std::vector<Figure>& figures) {
   source.archive = file.string();
   const auto spent = time_to_fold(source, sagas);
   const auto bytes = static_cast<double>(std::filesystem::file_size(file));
-  figures.push_back(
-      {"archive read and folded, bytes an event", "bytes", bytes / static_cast<double>(sagas * events_a_saga), 0, 200});
-  figures.push_back({"archive read and folded, time an event", "us",
+  figures.push_back({"archive read and folded, bytes per event", "bytes",
+                     bytes / static_cast<double>(sagas * events_a_saga), 0, 200});
+  figures.push_back({"archive read and folded, time per event", "us",
                      spent * milli * milli / static_cast<double>(sagas * events_a_saga), 0, 10});
 
   // Rebuilding cases for what-if: what it takes at its tenth is what it takes at its end.
@@ -195,7 +195,7 @@ void from_archive(std::uint64_t sagas, std::vector<Figure>& figures) {
     if (count == sagas) late = own_memory();
   });
   if (count != sagas) throw std::runtime_error("collected " + std::to_string(count) + " sagas");
-  figures.push_back({"memory from a tenth of the sagas to all", "MB", std::max(0.0, late - early), 0, 32});
+  figures.push_back({"memory growth from 10 % to 100 % of the sagas", "MB", std::max(0.0, late - early), 0, 32});
 }
 
 void print(const std::vector<Figure>& figures) {
@@ -229,10 +229,11 @@ int run(int argc, char** argv) {
       "Exit code: 0 all targets met, 1 a target missed.");
   bool quick = false;
   bool as_json = false;
-  app.add_flag("--quick", quick, "A twentieth of the events");
+  app.add_flag("--quick", quick, "Use 5 % of the events");
   std::string only;
-  app.add_flag("--json", as_json, "Figures as JSON");
-  app.add_option("--only", only, "stream, store or archive")->check(CLI::IsMember({"stream", "store", "archive"}));
+  app.add_flag("--json", as_json, "Print the results as JSON");
+  app.add_option("--only", only, "Measure only this source: stream, store or archive")
+      ->check(CLI::IsMember({"stream", "store", "archive"}));
   CLI11_PARSE(app, argc, argv);
   const std::uint64_t sagas = quick ? 10'000 : 100'000;
   const std::uint64_t archived = quick ? 50'000 : 1'700'000;  // ten million events
