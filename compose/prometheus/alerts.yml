@@ -1,7 +1,7 @@
-# What a person has to hear of. Each description says what to do first. The objectives of steps and the deadlines of sagas
+# Alerts for operators. Each description gives the first thing to do. The objectives of steps and the deadlines of sagas
 # are in objectives.yml, which is derived from the contracts.
 #
-# Several instances of a participant see the same database: what they sample of it is the same number, hence max and not sum.
+# Several instances of a participant sample the same database and report the same value, so rules use max and not sum.
 groups:
   - name: sagas
     rules:
@@ -12,17 +12,19 @@ groups:
         annotations:
           summary: "{{ $value }} sagas {{ $labels.saga }} are stuck ({{ $labels.cause }})"
           description: >-
-            Customers wait and nothing goes on by itself. See which step and why with `quadrille parked list --participant P`, mend
-            the cause, then `quadrille parked retry`; what can never be handled goes with `quadrille parked discard --because`.
+            These sagas cannot continue without an operator. Find the step and the cause with
+            `quadrille parked list --participant P`, fix the cause, then run `quadrille parked retry`. Remove a message that can
+            never be handled with `quadrille parked discard --why`.
       - alert: SagaRunsLong
         expr: max by (saga) (saga_oldest_running_age_seconds) > 3600
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "the oldest running saga {{ $labels.saga }} began {{ $value | humanizeDuration }} ago"
+          summary: "the oldest running saga {{ $labels.saga }} started {{ $value | humanizeDuration }} ago"
           description: >-
-            Find out where it waits: `quadrille replay --saga ID` shows its events, `quadrille parked list --participant P` what is
-            held up. Look at saga_waiting by step for others that wait at the same place.
+            Find the pending step: `quadrille replay --saga ID` shows the saga's events, and
+            `quadrille parked list --participant P` shows stuck messages. Check saga_waiting by step for other sagas that wait for
+            the same step.
       - alert: StepStuck
         expr: max by (participant, reason) (stuck_messages) > 0
         for: 1m
@@ -30,9 +32,9 @@ groups:
         annotations:
           summary: "{{ $value }} messages of {{ $labels.participant }} are stuck ({{ $labels.reason }})"
           description: >-
-            `quadrille parked list --participant {{ $labels.participant }}` names step and reason. Technical and overload: mend the
-            cause, then `quadrille parked retry`. Contract: deploy what understands the message first. Business: decide, then retry
-            or `quadrille parked discard --because`.
+            `quadrille parked list --participant {{ $labels.participant }}` shows the step and the reason. Technical or overload
+            error: fix the cause, then run `quadrille parked retry`. Contract error: first deploy a version that can handle the
+            message. Business error: decide whether to retry or to run `quadrille parked discard --why`.
       - alert: ParkedGrows
         expr: sum by (participant, reason) (increase(messages_parked_total[15m])) > 5
         for: 1m
@@ -40,17 +42,19 @@ groups:
         annotations:
           summary: "{{ $labels.participant }} has parked {{ $value | humanize }} messages in 15 minutes ({{ $labels.reason }})"
           description: >-
-            One cause most likely has hit them all: `quadrille parked list --participant {{ $labels.participant }}`. If a deployment
-            came before, `quadrille can-deploy` and `quadrille diff` say what changed; roll back, then `quadrille parked retry`.
+            The messages probably share one cause; see `quadrille parked list --participant {{ $labels.participant }}`. After a
+            recent deployment, `quadrille can-deploy` and `quadrille diff` show the changes; roll back, then run
+            `quadrille parked retry`.
       - alert: HoldsExpired
         expr: max by (participant) (holds_expired) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.participant }} holds {{ $value }} amounts past their time"
+          summary: "{{ $labels.participant }} has {{ $value }} expired holds"
           description: >-
-            Money or stock is set aside for sagas that should have ended. The log of {{ $labels.participant }} names the sagas once an
-            hour; `quadrille replay --saga ID` shows where each stopped, `quadrille parked list` whether its timer step is stuck.
+            Money or stock is held for sagas that should have ended. The log of {{ $labels.participant }} lists these sagas once
+            an hour. `quadrille replay --saga ID` shows where each stopped, and `quadrille parked list` shows whether its timer
+            step is stuck.
   - name: health
     interval: 5s
     rules:
@@ -73,8 +77,8 @@ groups:
         annotations:
           summary: "participant {{ $labels.participant }} is silent although sagas wait for it"
           description: >-
-            Is an instance of it running? /live and /ready of each instance name what it lacks. `quadrille check CONTRACTS --server
-            URL` says whether its consumers are there, `quadrille deploy CONTRACTS` makes them.
+            Check that an instance is running; its /live and /ready list the failing checks.
+            `quadrille check CONTRACTS --server URL` reports missing consumers, and `quadrille deploy CONTRACTS` creates them.
       - alert: InstanceDown
         expr: up{job=~"quadrille|tracker"} == 0
         for: 1m
@@ -82,8 +86,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not respond"
           description: >-
-            Start it again and read the end of its log: exit code 2 means that its set-up is wrong and names the setting. Its leases
-            have gone to another instance where there is one.
+            Restart the instance and read the end of its log. Exit code 2 means a configuration error, and the log names the
+            setting. If another instance is running, it has taken over the leases.
       - alert: BrokerAway
         expr: min by (participant, instance) (broker_connected) == 0
         for: 1m
@@ -91,8 +95,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.participant }} has no connection to NATS"
           description: >-
-            Nothing is lost: what is accepted waits in the outbox. See whether a majority of the NATS servers runs and has a leader;
-            `quadrille check CONTRACTS --server URL` asks it as the service would.
+            No events are lost: they wait in the outbox. Check that a majority of the NATS servers is running and has a leader.
+            `quadrille check CONTRACTS --server URL` queries NATS as the service would.
       - alert: DatabaseAway
         expr: min by (participant, instance) (leases_current) == 0
         for: 1m
@@ -100,8 +104,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.participant }} cannot renew its leases"
           description: >-
-            PostgreSQL does not respond in time; it handles nothing until it does. /ready gives the reason. After a restore run
-            `quadrille migrate --participant {{ $labels.participant }}` before the service.
+            PostgreSQL does not respond in time, and the instance handles no messages until it does. /ready gives the cause. After
+            a restore, run `quadrille migrate --participant {{ $labels.participant }}` before starting the service.
   - name: transport
     rules:
       - alert: OutboxOld
@@ -111,8 +115,9 @@ groups:
         annotations:
           summary: "an event of {{ $labels.participant }} has waited {{ $value | humanizeDuration }} to be published"
           description: >-
-            Other participants do not hear what has happened. Is NATS there and has stream EVT room (discard new refuses when it is
-            full)? `quadrille check CONTRACTS --server URL --as {{ $labels.participant }}` says whether it may publish.
+            Other participants are not receiving these events. Check that NATS is reachable and that stream EVT is not full (with
+            discard new, a full stream rejects messages). `quadrille check CONTRACTS --server URL --as {{ $labels.participant }}`
+            tests the publish permissions.
       - alert: RelayNotPublishing
         expr: >-
           max by (participant) (outbox_pending) > 0
@@ -120,10 +125,11 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "the relay of {{ $labels.participant }} publishes nothing of {{ $value }} events"
+          summary: "the relay of {{ $labels.participant }} is not publishing; {{ $value }} events are pending"
           description: >-
-            See relay_leader: without one, no instance could take the lease; restart one. With one, its log says what the broker
-            answers. `quadrille check CONTRACTS --server URL --as {{ $labels.participant }}` tests its permissions.
+            Check relay_leader. If there is no leader, no instance could acquire the lease; restart one. Otherwise the leader's
+            log shows the broker's response. `quadrille check CONTRACTS --server URL --as {{ $labels.participant }}` tests its
+            permissions.
       - alert: RelayWithoutLeader
         expr: sum by (participant) (relay_leader) == 0
         for: 1m
@@ -131,8 +137,8 @@ groups:
         annotations:
           summary: "no instance of {{ $labels.participant }} publishes"
           description: >-
-            The lease of the relay is not held by any scraped instance. Restart an instance; if that does not help, /ready says whether
-            leases can be renewed, and `quadrille migrate --participant {{ $labels.participant }}` whether the schema is complete.
+            No scraped instance holds the relay's lease. Restart an instance. If that does not help, /ready shows whether leases
+            can be renewed, and `quadrille migrate --participant {{ $labels.participant }}` shows whether the schema is complete.
       - alert: SlotLag
         expr: max by (participant) (relay_slot_lag_bytes) > 256 * 1024 * 1024
         for: 5m
@@ -140,8 +146,9 @@ groups:
         annotations:
           summary: "PostgreSQL keeps {{ $value | humanize1024 }}B of log for the replication slot of {{ $labels.participant }}"
           description: >-
-            Nobody reads the slot, or not fast enough; the log fills the disk up to max_slot_wal_keep_size. If the relay polls now:
-            `quadrille migrate --drop-log-tailing`. If it is to tail: start an instance, whose log says why it polls.
+            The slot has no reader, or a slow one, so WAL fills the disk up to max_slot_wal_keep_size. If the relay was switched
+            to polling, run `quadrille migrate --drop-log-tailing`. If it should tail the log, start an instance; it logs the
+            cause if it falls back to polling.
       - alert: SlotLost
         expr: max by (participant) (relay_slot_lost) == 1
         for: 1m
@@ -156,10 +163,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.participant }} has {{ $value }} messages of {{ $labels.context }} before it"
+          summary: "{{ $labels.participant }} has a backlog of {{ $value }} messages from {{ $labels.context }}"
           description: >-
-            It is slower than what comes in. transaction_duration_seconds and step_duration_seconds say where the time goes; start
-            another instance, which takes over lanes. `quadrille parked list --participant {{ $labels.participant }}` shows failures.
+            Messages arrive faster than the participant handles them. transaction_duration_seconds and step_duration_seconds show
+            where the time goes. Start another instance to share the partitions.
+            `quadrille parked list --participant {{ $labels.participant }}` shows failures.
       - alert: StepHangs
         expr: sum by (participant, step) (steps_hanging) > 0
         for: 1m
@@ -176,8 +184,8 @@ groups:
         annotations:
           summary: "the tracker is {{ $value | humanizeDuration }} behind"
           description: >-
-            States and ages of sagas are older than they look; the sagas themselves go on. Look at the tracker's log and database;
-            `quadrille replay --saga ID` reads the truth from the stream meanwhile.
+            The reported states and ages of sagas are out of date; the sagas themselves are not affected. Check the tracker's log
+            and database. `quadrille replay --saga ID` reads the current history directly from the stream.
       - alert: TrackerAbsent
         expr: absent(saga_tracker_lag_seconds)
         for: 5m
@@ -185,5 +193,5 @@ groups:
         annotations:
           summary: "no tracker is scraped"
           description: >-
-            Nobody tells of stuck or old sagas as a whole. Start the tracker; until then `quadrille parked list` of each participant
-            and `quadrille replay --saga ID` are what there is.
+            Stuck and long-running sagas are not being reported. Start the tracker. Until then, use `quadrille parked list` for
+            each participant and `quadrille replay --saga ID`.

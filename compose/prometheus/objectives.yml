@@ -8,7 +8,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "shipping.Book takes longer than the 5 s its contract promises, from trigger to outcome, for one message in a hundred"
+          summary: "shipping.Book takes longer than the 5 s its contract promises, from trigger to outcome, at the 99th percentile"
   - name: quadrille-sagas
     rules:
       - alert: SagaPastItsDeadline

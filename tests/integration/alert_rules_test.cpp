@@ -61,7 +61,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: shipping.Book takes longer than the 5 s its contract promises, from trigger to outcome, for one message in a hundred
+              summary: shipping.Book takes longer than the 5 s its contract promises, from trigger to outcome, at the 99th percentile
       - eval_time: 5m
         alertname: SagaPastItsDeadline
         exp_alerts: []

@@ -54,7 +54,7 @@ std::string alert_rules(const contract::Model& model) {
                    label(participant.name) + ", step=" + label(step.name) + "}[5m]))) > " + seconds(step.objective),
                "5m", "warning",
                step.full_name() + " takes longer than the " + duration_text(step.objective) +
-                   " its contract promises, from trigger to outcome, for one message in a hundred");
+                   " its contract promises, from trigger to outcome, at the 99th percentile");
     }
   std::string sagas;
   for (const auto& saga : model.sagas) {
