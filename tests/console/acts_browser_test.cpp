@@ -217,7 +217,7 @@ TEST_F(ConsoleActs, RefusesWhatMakesNoSense) {
                 testing::AllOf(HasSubstr("400"), HasSubstr("part has to be a whole number")))
         << part;
   EXPECT_THAT(status({{"act", "cancel"}, {"saga_id", id}, {"part", 4294967296U}}), HasSubstr("no such part"));
-  EXPECT_THAT(status({{"act", "rebuild"}, {"from", 1'000'000}}), HasSubstr("so far the stream has been read"));
+  EXPECT_THAT(status({{"act", "rebuild"}, {"from", 1'000'000}}), HasSubstr("has not read the stream any further"));
   for (const auto* nobody : {"*", ">", "payment.x", "payment\r\nPUB x", "nobody"})
     EXPECT_THAT(status({{"act", "retry"}, {"participant", nobody}, {"message_id", "m"}}),
                 testing::AllOf(HasSubstr("404"), HasSubstr("known: ")))

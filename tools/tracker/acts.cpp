@@ -164,7 +164,7 @@ Response Acts::rebuild(const ActBody& body, const Ask& ask) {
   const auto read = engine_.progress().sequence;
   if (from < 1 || from > read + 1)
     throw Error(Disposition::park, "from: " + std::to_string(from) + " is not from 1 to " + std::to_string(read + 1) +
-                                       ": so far the stream has been read");
+                                       ": the tracker has not read the stream any further");
   log_.info("rebuild from message " + std::to_string(from) + " requested by " + ask.who() + ": " + ask.why());
   engine_.rebuild(from);
   return {.status = 202, .body = R"({"rebuild": "begun"})"};

@@ -17,11 +17,11 @@ using postgres::Session;
 using postgres::Statement;
 
 constexpr Statement read_all{"read contracts", "SELECT registration, retired FROM tracker.contract"};
-constexpr Statement put{"put a contract",
+constexpr Statement put{"store a contract",
                         "INSERT INTO tracker.contract (participant, fingerprint, registration) VALUES ($1, $2, "
                         "$3::bytea) ON CONFLICT (participant, fingerprint) DO UPDATE SET registration = "
                         "excluded.registration, retired = false"};
-constexpr Statement put_retired{"put a retired participant",
+constexpr Statement put_retired{"store a retired participant",
                                 "UPDATE tracker.contract SET retired = true WHERE participant = $1"};
 
 }  // namespace
@@ -82,7 +82,8 @@ bool ContractWatch::look() {
       learned = choreographies_.learn(*registration);
     } catch (const std::exception& error) {
       log_.warn("skipping contract " + registration->fingerprint().substr(0, 12) + " of " +
-                registration->participant() + ", which cannot be joined with what the others run: " + error.what());
+                registration->participant() +
+                ", which cannot be combined with the other deployed contracts: " + error.what());
     }
     if (!learned) continue;
     keep(*registration);
@@ -94,7 +95,8 @@ bool ContractWatch::look() {
 bool ContractWatch::retire(const std::string& participant) {
   if (!choreographies_.retire(participant)) {
     if (choreographies_.newest_fingerprints().contains(participant))
-      log_.warn(participant + " was retired and still counts as running: the others cannot be joined without it");
+      log_.warn(participant +
+                " was retired and still counts as running: the other contracts cannot be combined without it");
     return false;
   }
   log_.info(participant + " is retired");

@@ -61,7 +61,7 @@ std::unique_ptr<Fold> Engine::begin_wanted_rebuild(std::uint64_t from, Choreogra
         first == 1 ? add_generation(pool_) : copy_generation(pool_, live.tables()->generation(), first);
     return begin_rebuild(generation, choreographies, live);
   } catch (const std::exception& error) {
-    log_.warn(std::string("the rebuild has not begun: ") + error.what());
+    log_.warn(std::string("the rebuild has not started: ") + error.what());
     advance([&](Progress& progress) { progress.rebuild_error = error.what(); });
     return nullptr;
   }
@@ -98,7 +98,7 @@ void Engine::run(const std::stop_token& stopping) {
     try {
       work(stopping);
     } catch (const std::exception& error) {
-      if (complaint != error.what()) log_.warn(std::string("the tracker waits: ") + error.what());
+      if (complaint != error.what()) log_.warn(std::string("projection paused, retrying: ") + error.what());
       complaint = error.what();
       advance([](Progress& progress) { progress.broker = progress.database = false; });
       std::unique_lock lock(mutex_);

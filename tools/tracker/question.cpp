@@ -11,8 +11,9 @@ void check_question(const http::Request& request, const std::vector<std::string_
   if (!is_text(request.rest)) throw Error(Disposition::park, "the path is not UTF-8, or has a NUL in it");
   for (const auto& [name, value] : request.query) {
     if (std::ranges::find(parameters, name) == parameters.end())
-      throw Error(Disposition::park, "parameter " + to_text(name) + " is not known here" +
-                                         (parameters.empty() ? ": there is none" : "; known: " + either(parameters)));
+      throw Error(Disposition::park,
+                  "parameter " + to_text(name) + " is unknown" +
+                      (parameters.empty() ? ": this route takes no parameters" : "; known: " + either(parameters)));
     if (!is_text(value)) throw Error(Disposition::park, "parameter " + name + " is not UTF-8, or has a NUL in it");
   }
 }

@@ -12,15 +12,15 @@ using postgres::Statement;
 constexpr int fold_format = 1;
 
 // One statement each: a prepared statement holds one.
-constexpr Statement make_schema{"make the tracker's schema", "CREATE SCHEMA IF NOT EXISTS tracker"};
-constexpr Statement make_generations{"make the tracker's generations",
+constexpr Statement make_schema{"create the tracker's schema", "CREATE SCHEMA IF NOT EXISTS tracker"};
+constexpr Statement make_generations{"create the tracker's generations",
                                      "CREATE TABLE IF NOT EXISTS tracker.generation (number integer PRIMARY KEY, "
                                      "served boolean NOT NULL DEFAULT false)"};
 constexpr Statement add_fold_format{
     "add the fold_format column",
     "ALTER TABLE tracker.generation ADD COLUMN IF NOT EXISTS fold_format integer NOT NULL DEFAULT 0"};
 constexpr Statement make_contracts{
-    "make the tracker's contracts",
+    "create the tracker's contracts",
     "CREATE TABLE IF NOT EXISTS tracker.contract (participant text NOT NULL, fingerprint text NOT NULL, registration "
     "bytea NOT NULL, PRIMARY KEY (participant, fingerprint))"};
 constexpr Statement add_retired{
@@ -36,7 +36,7 @@ constexpr Statement find_unfinished{"find an unfinished generation",
                                     "SELECT max(number) FROM tracker.generation WHERE number > $1::integer AND "
                                     "fold_format = $2::integer"};
 constexpr Statement set_served{"serve a generation", "UPDATE tracker.generation SET served = (number = $1::integer)"};
-constexpr Statement forget{"forget a generation", "DELETE FROM tracker.generation WHERE number = $1::integer"};
+constexpr Statement forget{"delete a generation", "DELETE FROM tracker.generation WHERE number = $1::integer"};
 
 // Times are microseconds since 1970. `summary` is the line of the list as JSON. Ids and keys are compared byte by byte,
 // so that an index finds how they begin whatever the database's language is.

@@ -22,29 +22,30 @@ constexpr Statement move_position{
     "move the position",
     "WITH moved AS (UPDATE position SET sequence = $1::bigint, stream_created = $2 WHERE sequence = $3::bigint AND "
     "stream_created = $4 RETURNING 1) SELECT count(*) FROM moved"};
-constexpr Statement find_trails{"find trails", "SELECT saga_id, events FROM trail WHERE saga_id = ANY ($1::text[])"};
+constexpr Statement find_trails{"find saga histories",
+                                "SELECT saga_id, events FROM trail WHERE saga_id = ANY ($1::text[])"};
 constexpr Statement find_parts{
     "find parts",
     "SELECT s.saga_id, s.part, s.saga, s.state, s.stuck_class, coalesce((SELECT "
     "string_agg(w.step, ' ') FROM waiting w WHERE w.saga_id = s.saga_id AND w.part = "
     "s.part), '') FROM saga s WHERE s.saga_id = ANY ($1::text[]) ORDER BY s.saga_id, s.part"};
-constexpr Statement put_trails{"put trails",
+constexpr Statement put_trails{"store saga histories",
                                "INSERT INTO trail (saga_id, events) SELECT * FROM unnest($1::text[], $2::bytea[]) ON "
                                "CONFLICT (saga_id) DO UPDATE SET events = excluded.events"};
 // Parts of a saga only ever become more, so each is replaced by its number.
 constexpr Statement put_parts{
-    "put parts",
+    "store parts",
     "INSERT INTO saga (saga_id, part, saga, key, state, started, ended, deadline, stuck_class, error, resolved, "
     "summary) SELECT * FROM unnest($1::text[], $2::integer[], $3::text[], $4::text[], $5::smallint[], $6::bigint[], "
     "$7::bigint[], $8::bigint[], $9::smallint[], $10::text[], $11::boolean[], $12::text[]) ON CONFLICT (saga_id, part) "
     "DO UPDATE SET saga = excluded.saga, key = excluded.key, state = excluded.state, started = excluded.started, ended "
     "= excluded.ended, deadline = excluded.deadline, stuck_class = excluded.stuck_class, error = excluded.error, "
     "resolved = excluded.resolved, summary = excluded.summary"};
-constexpr Statement remove_surplus{"remove parts that are none",
+constexpr Statement remove_surplus{"remove obsolete parts",
                                    "DELETE FROM saga s USING unnest($1::text[], $2::integer[]) AS n (saga_id, parts) "
                                    "WHERE s.saga_id = n.saga_id AND s.part >= n.parts"};
-constexpr Statement remove_waiting{"remove waiting", "DELETE FROM waiting WHERE saga_id = ANY ($1::text[])"};
-constexpr Statement put_waiting{"put waiting",
+constexpr Statement remove_waiting{"remove pending steps", "DELETE FROM waiting WHERE saga_id = ANY ($1::text[])"};
+constexpr Statement put_waiting{"store pending steps",
                                 "INSERT INTO waiting (saga_id, part, step, since) SELECT * FROM unnest($1::text[], "
                                 "$2::integer[], $3::text[], $4::bigint[])"};
 constexpr Statement count_passed{"count passed",
@@ -59,7 +60,7 @@ constexpr Statement find_open{"find open sagas",
                               "SELECT DISTINCT saga_id FROM saga WHERE state IN (1, 2, 5) AND saga_id > $1 ORDER BY "
                               "saga_id LIMIT $2::bigint"};
 constexpr Statement forget_old{
-    "forget old sagas",
+    "delete old sagas",
     "WITH old AS (SELECT s.saga_id FROM saga s WHERE s.state IN (3, 4) AND s.ended < $1::bigint AND NOT EXISTS (SELECT "
     "FROM saga o WHERE o.saga_id = s.saga_id AND (o.state NOT IN (3, 4) OR o.ended >= $1::bigint)) LIMIT $2::bigint), "
     "gone AS (DELETE FROM saga s USING old WHERE s.saga_id = old.saga_id RETURNING s.saga_id), waited AS (DELETE FROM "

@@ -61,7 +61,7 @@ export function filterForm(filter, changed) {
       timeField('Started from', 'from', filter().from, pick('from')),
       timeField('Started before', 'to', filter().to, pick('to')),
       choice('Cause', [['', 'any'], ...classes.map((one) => [one, one])], filter().class, pick('class')),
-      text('Error has', filter, 'error', changed),
+      text('Error contains', filter, 'error', changed),
       choice('Order', [['', 'oldest first'], ['1', 'newest first']], filter().newest, pick('newest')),
       button('Clear', () => changed(null)));
 }

@@ -24,7 +24,7 @@ function linkSteps(svg, saga, waiting) {
 }
 
 function asList(saga, waiting) {
-  if (waiting.size === 0) return element('p', {class: 'soft'}, 'No saga of this kind waits for a step.');
+  if (waiting.size === 0) return element('p', {class: 'soft'}, 'No saga of this type waits for a step.');
   return element('ul', {class: 'rows'}, [...waiting.values()].map(({step, count, oldest_since}) =>
       element('li', {'data-key': step}, link(sagasHref({saga, step}), step), ': ', plural(count, 'saga waits', 'sagas wait'),
               oldest_since && [', the longest ', age(oldest_since)])));
@@ -49,7 +49,7 @@ export function flowView([asked]) {
       return {sagas: sagas.includes(saga) ? sagas : [...sagas, saga], saga, waiting, svg: linkSteps(svg, saga, waiting)};
     },
     draw({sagas, saga, svg, waiting}) {
-      if (!saga) return [element('h1', {}, 'Flow'), element('p', {}, 'No saga has begun yet.')];
+      if (!saga) return [element('h1', {}, 'Flow'), element('p', {}, 'No saga has started yet.')];
       return [
         element('h1', {}, 'Flow of ' + saga),
         sagas.length > 1 && kinds(sagas, saga),

@@ -27,7 +27,7 @@ function complaints() {
   const bad = (...children) => found.push(element('p', {class: 'bad'}, '✖ ', ...children));
   const warn = (...children) => found.push(element('p', {class: 'warn'}, '▲ ', ...children));
   if (silent) bad('The tracker does not respond (', silent, '). ',
-                  overview ? 'What is shown is ' + span(Date.now() - heardAt) + ' old.' : 'Nothing can be shown.');
+                  overview ? 'The data shown is ' + span(Date.now() - heardAt) + ' old.' : 'Nothing can be shown.');
   if (!overview) return found;
   const {tracker} = overview;
   if (!silent && !tracker.broker) bad('The broker does not respond to the tracker: the data shown is not being updated.');
@@ -36,8 +36,8 @@ function complaints() {
   if (stuck > 0) bad(link(sagasHref({state: 'STUCK'}), plural(stuck, 'saga is', 'sagas are') + ' STUCK'), ' and cannot continue without an operator.');
   if (missed.length > 0 && tracker.broker) bad(link('#/participants', missed.join(', ') + (missed.length === 1 ? ' is' : ' are') + ' SILENT'), ': no instance responds, so its steps are not running.');
   if (tracker.lag_ms > lagWorthSaying) warn('The tracker is ' + span(tracker.lag_ms) + ' behind.');
-  if (tracker.rebuild) warn('The tracker is being rebuilt: ' + rebuildShare(tracker.rebuild) + ' %, begun ', age(tracker.rebuild.started_at), ' ago.');
-  if (tracker.rebuild_error) warn('The rebuild that was asked for has not begun: ' + tracker.rebuild_error);
+  if (tracker.rebuild) warn('The tracker is being rebuilt: ' + rebuildShare(tracker.rebuild) + ' %, started ', age(tracker.rebuild.started_at), ' ago.');
+  if (tracker.rebuild_error) warn('The requested rebuild has not started: ' + tracker.rebuild_error);
   return found;
 }
 

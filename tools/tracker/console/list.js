@@ -13,7 +13,7 @@ function why(row) {
   if (row.stuck.length > 0) return [row.stuck[0].class, ': ', row.stuck[0].step, ' ', element('span', {class: 'soft'}, row.stuck[0].error)];
   if (row.waiting.length > 0)
     return row.waiting.map(({step, since}, index) => [index > 0 && ', ', step, ' for ', age(since)]);
-  if (row.owed.length > 0) return ['owes ', row.owed.join(', ')];
+  if (row.owed.length > 0) return ['waits for ', row.owed.join(', ')];
   if (row.resolved) return 'resolved by an operator';
   const took = row.ended_at && element('span', {class: 'soft'}, 'took ' + duration(row.started_at, row.ended_at));
   return row.failure ? [row.failure.event, ', ', took] : took || '';
@@ -30,7 +30,7 @@ export function listView(_, parameters) {
   let shown = true;
   const found = element('p', {class: 'found', role: 'status'});
   const problem = element('p', {class: 'bad', role: 'alert', hidden: true});
-  const rows = new Rows({label: 'Sagas', columns: ['State', 'Key', 'Saga', 'Waits for, or why', 'Age'],
+  const rows = new Rows({label: 'Sagas', columns: ['State', 'Key', 'Saga', 'Pending step or cause', 'Age'],
                          cellsOf, keyOf, hrefOf: (row) => sagaHref(row.saga_id), nearEnd: () => more()});
   let total = null;
 

@@ -14,7 +14,7 @@ function sagaTable(sagas) {
     ...states.map((state) => orDash(counts[state], sagasHref({saga: known(saga), state, newest: isOver(state) ? '1' : ''}))),
     oldest_open_at ? age(oldest_open_at) : element('span', {class: 'soft'}, '–'),
   ]);
-  return table('Sagas by type and state', ['Saga', ...states.map(stateMark), 'Oldest open'], rows, 'No saga has begun yet.');
+  return table('Sagas by type and state', ['Saga', ...states.map(stateMark), 'Oldest open'], rows, 'No saga has started yet.');
 }
 
 function waitingTable(waiting) {
@@ -29,8 +29,8 @@ function stuckTable({causes, more}) {
     [mark('stuck', cause), ' ', step, element('br'), text],
     link(sagasHref({state: 'STUCK', class: cause, error: like}), plural(sagas, 'saga', 'sagas')), age(oldest_at),
   ]);
-  return [table('STUCK sagas by cause', ['Cause', 'STUCK', 'Oldest'], rows, 'None is STUCK.'),
-          more && element('p', {class: 'soft'}, 'Of the oldest only; there are more.'),
+  return [table('STUCK sagas by cause', ['Cause', 'STUCK', 'Oldest'], rows, 'No saga is STUCK.'),
+          more && element('p', {class: 'soft'}, 'Only the oldest sagas are counted; there are more.'),
           rows.length > 0 && element('p', {}, link('#/parked', 'Parked messages that can be retried'))];
 }
 

@@ -22,7 +22,7 @@ function editor(payload) {
   const text = element('textarea', {name: 'payload', spellcheck: 'false', rows: 12});
   text.value = JSON.stringify(payload, null, 2);
   return {
-    node: field('Payload to try it with', text),
+    node: field('Payload for the retry', text),
     take(body) {
       try { body.payload = JSON.parse(text.value); } catch (error) { throw new Error('The payload is not JSON: ' + error.message); }
     },
@@ -45,10 +45,10 @@ const idOf = ({participant, message_id}) => ({participant, message_id});
 /** A dry run counts first; the person sees the number before anything happens. */
 async function retryAll({participant, class: kind, cause, like}) {
   const all = {act: 'retry_all', participant, class: kind, ...(like ? {reason: like} : {})};
-  const dry = await act({title: 'Count them', what: 'Counts what is parked at ' + participant + ' for this cause; nothing happens yet: ' + cause,
+  const dry = await act({title: 'Count them', what: 'Counts the messages parked at ' + participant + ' for this cause; nothing happens yet: ' + cause,
                          body: {...all, dry_run: true}});
   if (!dry) return null;
-  if (dry.count === 0) { say('None any more.'); return null; }
+  if (dry.count === 0) { say('No matching messages are left.'); return null; }
   return act({title: 'Retry ' + plural(dry.count, 'message', 'messages'), why: dry.why, what: 'Each is retried now, in the order of its stream.',
               body: {...all, dry_run: false}});
 }
@@ -89,12 +89,12 @@ export function parkedView(_, parameters) {
   };
   const payloadOf = (message) => {
     const payload = payloads.get(keyOf(message));
-    if (payload === undefined) return element('p', {class: 'soft'}, 'Asking …');
+    if (payload === undefined) return element('p', {class: 'soft'}, 'Loading …');
     return payload.payload === null ? element('p', {}, 'Its bytes cannot be read as JSON.') : json(payload.payload);
   };
   const entry = (message) => element('article', {'data-key': keyOf(message), 'aria-label': shortName(message.event_type) + ' ' + message.key + ' at ' + message.participant},
       element('p', {}, element('b', {}, shortName(message.event_type) || 'unreadable message'), ' ',
-              message.saga_id ? sagaLink(message.saga_id, message.key) : message.key || 'of no saga', ' ',
+              message.saga_id ? sagaLink(message.saga_id, message.key) : message.key || 'no saga', ' ',
               element('span', {class: 'soft'}, isTriedNow(message) ? 'is being retried' :
                   [message.state, ', ', plural(message.attempts, 'try', 'tries'), ', for ', age(message.first_failed_at) || 'unknown'])),
       element('p', {class: 'buttons', hidden: isTriedNow(message)},
@@ -121,7 +121,7 @@ export function parkedView(_, parameters) {
       silent.length > 0 && element('p', {class: 'bad'}, '✖ Not responding, so their parked messages are unknown: ', silent.join(', '), '. ', link('#/participants', 'Participants')),
       trouble && element('p', {class: 'bad', role: 'alert'}, trouble),
       more && element('p', {class: 'warn'}, '▲ More are parked than are shown here.'),
-      messages.length === 0 ? element('p', {}, 'Nothing is parked' + (silent.length > 0 ? ' at the others.' : '.')) : grouped(messages).map(group),
+      messages.length === 0 ? element('p', {}, 'Nothing is parked' + (silent.length > 0 ? ' at the other participants.' : '.')) : grouped(messages).map(group),
     ],
   });
   return view;

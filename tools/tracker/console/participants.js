@@ -21,7 +21,7 @@ function instanceTable(participant, instances, contract) {
 }
 
 function database(one) {
-  if (!one) return [element('dt', {}, 'Database'), element('dd', {}, mark('compensating', '▲ not asked'))];
+  if (!one) return [element('dt', {}, 'Database'), element('dd', {}, mark('compensating', '▲ not queried'))];
   const oldest = one.deadline_oldest ? [Date.parse(one.deadline_oldest) < now() ? ', overdue for ' : ', the first ', age(one.deadline_oldest)] : '';
   return [element('dt', {}, 'Outbox'), element('dd', {}, one.outbox_pending === 0 ? 'empty' : [count(one.outbox_pending), ' waiting, oldest ', age(one.outbox_oldest)]),
       one.slot_lag_bytes !== null && [element('dt', {}, 'Slot lag'), element('dd', {}, count(one.slot_lag_bytes) + ' bytes')],
@@ -33,7 +33,7 @@ function database(one) {
 function lag(consumers) {
   const pending = consumers.reduce((sum, one) => sum + one.pending, 0);
   const held = consumers.reduce((sum, one) => sum + one.unacknowledged, 0);
-  return [element('dt', {}, 'Lag'), element('dd', {}, consumers.length === 0 ? 'not asked' : pending + held === 0 ? 'none' :
+  return [element('dt', {}, 'Lag'), element('dd', {}, consumers.length === 0 ? 'not queried' : pending + held === 0 ? 'none' :
       plural(pending, 'event', 'events') + ' not delivered, ' + count(held) + ' not acknowledged')];
 }
 

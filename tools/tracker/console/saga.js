@@ -11,7 +11,7 @@ import {code, json, mark, plural, sagaLink, sagasHref, shortName, stateMark} fro
 
 const stepOf = (name, part) => (part.waiting.some(({step}) => step === name) ? mark('running', name) : name);
 
-const pivots = {open: 'not decided', passed: 'decided: it only goes forward', refused: 'refused: what was done is undone'};
+const pivots = {open: 'not decided', passed: 'decided: it only goes forward', refused: 'refused: completed steps are compensated'};
 
 function stuckCard(part) {
   if (part.stuck.length === 0) return null;
@@ -20,7 +20,7 @@ function stuckCard(part) {
           element('dt', {}, 'Cause'), element('dd', {}, mark('stuck', '✖ ' + reason.class)),
           element('dt', {}, 'Step'), element('dd', {}, reason.step),
           element('dt', {}, 'Error'), element('dd', {}, reason.error),
-          element('dt', {}, 'Tries'), element('dd', {}, String(reason.attempts), reason.parked ? ', parked until an operator acts' : ''),
+          element('dt', {}, 'Attempts'), element('dd', {}, String(reason.attempts), reason.parked ? ', parked until an operator acts' : ''),
           element('dt', {}, 'Since'), element('dd', {}, age(reason.since)),
           element('dt', {}, 'Same cause'), element('dd', {}, reason.same_cause > 1
               ? link(sagasHref({state: 'STUCK', class: reason.class, error: reason.like}), plural(reason.same_cause, 'saga', 'sagas')) : 'no other saga'),
@@ -30,7 +30,7 @@ function stuckCard(part) {
 function standsCard(part) {
   const none = element('span', {class: 'soft'}, 'none');
   return element('section', {class: 'card'}, element('h2', {}, 'Status'), element('dl', {},
-      element('dt', {}, 'Begun'), element('dd', {}, age(part.started_at), ' ago'),
+      element('dt', {}, 'Started'), element('dd', {}, age(part.started_at), ' ago'),
       part.ended_at && [element('dt', {}, 'Ended'), element('dd', {}, age(part.ended_at), ' ago, after ', duration(part.started_at, part.ended_at), part.resolved && ', resolved by an operator')],
       part.deadline_at && !part.ended_at && [element('dt', {}, 'Deadline'), element('dd', {}, age(part.deadline_at))],
       element('dt', {}, 'Pivot'), element('dd', {}, pivots[part.pivot]),
@@ -61,7 +61,7 @@ function mayBeDone(part, id) {
 
 function actsTaken(part) {
   if (part.acts.length === 0) return null;
-  return [element('h2', {}, 'Audit trail'), table('Audit trail', ['Action', 'Who', 'Why', 'At', 'When'],
+  return [element('h2', {}, 'Audit trail'), table('Audit trail', ['Action', 'Operator', 'Reason', 'At', 'When'],
       part.acts.map((act) => [act.act, act.who, act.why, act.participant, [age(act.at), ' ago']]))];
 }
 
@@ -83,7 +83,7 @@ function timeline(events, chosen, choose) {
     element('div', {role: 'status', 'data-key': 'payload'}, picked
         ? [element('h3', {}, 'Payload of ' + picked.type), json(picked.payload)]
         : element('p', {class: 'soft'}, 'Choose an event to see its payload.')),
-    element('details', {'data-key': 'table'}, element('summary', {}, 'The same as a table, with payloads'),
+    element('details', {'data-key': 'table'}, element('summary', {}, 'Show as a table, with payloads'),
         table('Events', ['Event', 'Participant', 'Recorded', 'Stream', 'Caused by', 'Payload'], events.map((event) => [
           shortName(event.type), event.participant, clock(event.recorded_at), code(event.stream + ' #' + event.version),
           (events.find((one) => one.event_id === event.cause) || {type: ''}).type.replace(/.*\./, ''), json(event.payload)]))),
@@ -136,7 +136,7 @@ export function sagaView([id]) {
          paths.map((svg) => [element('h2', {}, 'Path'), diagram(svg, 'Path of this saga', view.reload)]),
          timeline(events, chosen, (event) => { chosen = event === chosen ? null : event; view.redraw(); }),
          element('p', {}, button(personal ? 'Mask personal data' : 'Show personal data', async () => {
-           if (!personal && !await authorize('Personal data need the tracker’s token.')) return;
+           if (!personal && !await authorize('Personal data needs the tracker’s token.')) return;
            personal = !personal;
            view.reload();
          }))],

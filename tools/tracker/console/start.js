@@ -98,6 +98,6 @@ await look();
 await open(false);
 onToken(refresh);
 startLive(refresh, (streams) => {
-  byId('connection').textContent = streams ? '● live' : '○ asking every 3 s';
+  byId('connection').textContent = streams ? '● live' : '○ polling every 3 s';
   byId('connection').className = streams ? 'good' : 'soft';
 });

@@ -24,7 +24,7 @@ export function reloading({title, load, draw, every = 0}) {
     title,
     async mount(holder) {
       root = holder;
-      root.replaceChildren(element('h1', {}, title), element('p', {class: 'soft'}, 'Asking the tracker …'));
+      root.replaceChildren(element('h1', {}, title), element('p', {class: 'soft'}, 'Loading …'));
       await again();
     },
     /** Something may have moved. */

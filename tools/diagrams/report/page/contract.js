@@ -98,5 +98,5 @@ function participantView(name, stepName) {
           element('div', {class: 'cards'}, own.map(eventCard)),
           element('h2', {}, plural(heard.length, 'event') + ' consumed'),
           element('div', {class: 'cards'}, heard.map(eventCard)),
-          element('p', {}, link(path('services', name), 'Who it talks to'), ' · ', link('#/participant', 'All contracts'))];
+          element('p', {}, link(path('services', name), 'Connected services'), ' · ', link('#/participant', 'All contracts'))];
 }

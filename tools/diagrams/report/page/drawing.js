@@ -89,7 +89,7 @@ function connections(drawing, hrefOf) {
 function pictureOrList(drawing, label, hrefOf, lit) {
   if (drawing.drawable)
     return [picture(drawing, label, hrefOf, lit),
-            element('details', {}, element('summary', {}, 'The same as a list'), connections(drawing, hrefOf))];
+            element('details', {}, element('summary', {}, 'Show as a list'), connections(drawing, hrefOf))];
   return [element('p', {class: 'hint'}, drawing.nodes.length + ' nodes are more than a picture can show (' + mostDrawn +
                   '). Filter the list, or look at one saga or the neighbourhood of one event.'),
           connections(drawing, hrefOf)];

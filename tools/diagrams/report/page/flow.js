@@ -28,7 +28,7 @@ function servicesView(name) {
   if (participantByName.has(name)) return oneServiceView(participantByName.get(name));
   const many = 40;
   return [element('h1', {}, 'Services'),
-          element('p', {class: 'lead'}, 'Who sends events to whom. A box leads to the contract of its participant.'),
+          element('p', {class: 'lead'}, 'Event flow between services. Each box links to the contract of its participant.'),
           model.participants.length > many &&
               choice('One service and its neighbours', [['', 'choose'], ...model.participants.map((one) => [one.name, one.name])], '',
                      (chosen) => { if (chosen) location.hash = path('services', chosen); }),

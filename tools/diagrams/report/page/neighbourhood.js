@@ -48,7 +48,7 @@ function neighbourhoodView(name, depthText) {
                   element('ul', {}, element('li', {class: 'plain'}, 'Steps either way:'), depths.map((one) => element('li', {},
                       element('a', {href: path('event', event.name, String(one)), 'aria-current': one === depth ? 'true' : null}, String(one)))))),
           levels.size <= mostDrawn
-              ? [columnsPicture(event, levels, eventsAndSteps), element('details', {}, element('summary', {}, 'The same as a list'), columnsList(levels, eventsAndSteps))]
+              ? [columnsPicture(event, levels, eventsAndSteps), element('details', {}, element('summary', {}, 'Show as a list'), columnsList(levels, eventsAndSteps))]
               : [element('p', {class: 'hint'}, levels.size + ' nodes are more than a picture can show (' + mostDrawn + '); fewer steps may help.'),
                  columnsList(levels, eventsAndSteps)],
           eventCard(event),

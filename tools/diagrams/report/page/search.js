@@ -41,7 +41,7 @@ function startSearch() {
         onpointerdown: (event) => { event.preventDefault(); go(hit); }},
         element('span', {class: 'type'}, hit.type), element('strong', {}, hit.name), hit.more && element('small', {}, hit.more))));
     if (input.value.trim() && found.length === 0)
-      list.append(element('li', {role: 'option', 'aria-disabled': 'true'}, 'Nothing has such a name.'));
+      list.append(element('li', {role: 'option', 'aria-disabled': 'true'}, 'No name matches.'));
     list.hidden = !input.value.trim();
     input.setAttribute('aria-expanded', String(!list.hidden));
     chosen = -1;
