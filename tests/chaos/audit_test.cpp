@@ -22,7 +22,7 @@ struct Damage {
 const std::vector<Damage> damages{
     {"shipping",
      "UPDATE quadrille.events SET version = version + 5 WHERE position = (SELECT max(position) FROM quadrille.events)",
-     "shipping has 1 events that are not where their version says"},
+     "shipping has 1 events whose position does not match their version"},
     {"payment", "INSERT INTO quadrille.outbox (position) VALUES (1)", "payment has 1 rows left in outbox"},
     {"payment", "UPDATE quadrille.quantities SET total = total + 1 WHERE resource = 'account/ada'", "should be"},
     {"shipping", "UPDATE quadrille.applied SET version = version - 1", "shipping has applied version"},
@@ -31,7 +31,7 @@ const std::vector<Damage> damages{
      "contract, traceparent, payload) SELECT gen_random_uuid(), type, source, subject, category, key, version + 100, "
      "saga_id, causation_id, hops, contract, traceparent, payload FROM quadrille.events "
      "WHERE type LIKE '%.PaymentAuthorized' LIMIT 1",
-     "payment has emitted shop.payment.v1.PaymentAuthorized 2 times for one reason"},
+     "payment has emitted shop.payment.v1.PaymentAuthorized 2 times for one cause"},
     {"payment",
      "INSERT INTO quadrille.events (id, type, source, subject, category, key, version, saga_id, causation_id, hops, "
      "contract, traceparent, payload) SELECT gen_random_uuid(), 'shop.payment.v1.PaymentVoided', source, subject, "

@@ -176,11 +176,11 @@ class Chaos : public ::testing::Test {
       if (loses_data) std::cout << "not settled; running quadrille recover:\n" << run_recover(scene_).output;
       return false;
     };
-    EXPECT_TRUE(embedded::await(quiet, extent_.patience)) << "something never ends";
+    EXPECT_TRUE(embedded::await(quiet, extent_.patience)) << "work is still pending after the timeout";
     for (const auto& violation : shop::audit(scene_.system(), opening_, orders)) ADD_FAILURE() << violation;
     EXPECT_EQ(shop::unpublished(scene_.system()), 0U) << "recorded, and not in the broker's stream";
     for (const auto& [name, end] : scene_.system().ended())
-      ADD_FAILURE() << name << " has given up with exit code " << end.code << ":\n" << embedded::tail(end.log);
+      ADD_FAILURE() << name << " stopped with exit code " << end.code << ":\n" << embedded::tail(end.log);
     ++audits_;
   }
 
@@ -194,8 +194,8 @@ class Chaos : public ::testing::Test {
     line("sagas", ends.completed + ends.cancelled());
     line("completed", ends.completed);
     line("cancelled", ends.cancelled());
-    line("audits of all that is recorded", audits_);
-    line("looks at money and stock meanwhile", looks);
+    line("full audits", audits_);
+    line("live checks of money and stock", looks);
     line("faults", faults);
     for (const auto& [name, count] : inflicted_) line(name, count);
     std::cout << std::flush;

@@ -107,7 +107,7 @@ void await_all_current(Scene& scene) {
 void kill_leader(Scene& scene, std::mt19937_64&) {
   const auto victim = leader(scene);
   scene.system().cluster().server(victim).kill();
-  await("nobody takes over", [&] { return leader(scene) != victim; });
+  await("no other server becomes leader", [&] { return leader(scene) != victim; });
   scene.system().cluster().server(victim).start();
   await_all_current(scene);
 }

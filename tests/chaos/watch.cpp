@@ -33,7 +33,7 @@ void Watch::look(const std::string& participant, std::optional<pqxx::connection>
     ++looks_;
     const std::scoped_lock lock(mutex_);
     for (const auto& row : wrong)
-      violations_.push_back(std::string(row[0].c_str()) + " had " + row[1].c_str() + " held, by its holds " +
+      violations_.push_back(std::string(row[0].c_str()) + " had " + row[1].c_str() + " held, but its holds add up to " +
                             (row[2].is_null() ? "nothing" : row[2].c_str()));
   } catch (const pqxx::failure&) {  // its server is down: the next look tells
     connection.reset();

@@ -23,7 +23,8 @@ std::string Books::difference(quadrille::Quantities& quantities) const {
     const auto found = quantities.find(resource).value_or(quadrille::Quantities::Quantity{});
     if (found.total != wanted.total || found.held != wanted.held || found.held < 0 || found.held > found.total)
       return resource + ": " + std::to_string(found.held) + " of " + std::to_string(found.total) +
-             " held, but what was said makes it " + std::to_string(wanted.held) + " of " + std::to_string(wanted.total);
+             " held, but the recorded events imply " + std::to_string(wanted.held) + " of " +
+             std::to_string(wanted.total);
   }
   return {};
 }

@@ -67,7 +67,7 @@ std::string name_of(Act act) {
   constexpr std::array all{"place an order",
                            "step",
                            "let time pass",
-                           "let everybody wait",
+                           "pause all instances",
                            "crash between steps",
                            "start",
                            "freeze",
@@ -76,7 +76,7 @@ std::string name_of(Act act) {
                            "freeze in a step",
                            "delay a delivery",
                            "deliver twice",
-                           "lose answers",
+                           "lose publish confirmations",
                            "lose acknowledgements",
                            "fail a commit",
                            "fail a step"};
@@ -95,7 +95,7 @@ std::string Decision::text() const {
     case Act::advance:
       return "advance " + ms;
     case Act::wait:
-      return "nobody does anything for " + ms;
+      return "pause all instances for " + ms;
     case Act::crash:
       return "crash " + instance(who);
     case Act::start:
@@ -105,15 +105,15 @@ std::string Decision::text() const {
     case Act::wake:
       return "wake " + instance(who);
     case Act::crash_at:
-      return "crash whoever is the " + nth + places.at(what);
+      return "crash the instance that is the " + nth + places.at(what);
     case Act::sleep_at:
-      return "freeze for " + ms + " whoever is the " + nth + places.at(what);
+      return "freeze for " + ms + " the instance that is the " + nth + places.at(what);
     case Act::lose:
       return "lose the " + nth + "delivery for " + ms;
     case Act::twice:
       return "deliver the " + nth + "delivery twice";
     case Act::lose_answers:
-      return "lose the answers to " + std::to_string(number) + " publications";
+      return "lose the confirmations of " + std::to_string(number) + " publications";
     case Act::lose_acks:
       return "lose " + std::to_string(number) + " acknowledgements";
     case Act::fail_commit:

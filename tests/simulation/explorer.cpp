@@ -116,7 +116,7 @@ class Explorer {
   bool go_on(Stage& stage, Past& past, Path& path) {
     constexpr std::size_t patience = 10'000;
     while (stage.history().findings.empty()) {
-      if (path.schedule.size() > patience) stage.history().find("does not come to rest");
+      if (path.schedule.size() > patience) stage.history().find("does not become idle");
       const auto disturbed = !stage.all_came_to_pass();
       const auto steps = possible(stage);
       const auto next = steps.empty() ? wait_until(stage, stage.next_moment()) : steps.front();
@@ -235,7 +235,7 @@ class Explorer {
 std::string Exploration::text() const {
   std::ostringstream text;
   text << schedules << " schedules of " << steps / std::max<std::size_t>(schedules, 1) << " steps, " << known
-       << " that others go on from\n";
+       << " pruned at a known state\n";
   for (const auto& [step, disturbances] : disturbed) {
     text << step << ":\n";
     for (const auto& [what, times] : disturbances) text << "  " << times << " times " << what << "\n";

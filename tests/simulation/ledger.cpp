@@ -16,7 +16,7 @@ void Ledger::check(quadrille::Transaction& transaction, const std::string& owner
   work.books = books;
   for (const auto& event : work.said) work.books.enter(event);
   if (const auto difference = work.books.difference(transaction.quantities()); !difference.empty())
-    history_.find(participant_ + " has lost count of " + difference);
+    history_.find(participant_ + " has a wrong balance for " + difference);
   if (work.outbox_removed) check_lease(transaction.leases(), owner, quadrille::runtime::Relay::lease_name);
   std::set<std::string> lanes;
   for (const auto& id : work.claimed) {
@@ -50,14 +50,14 @@ void Ledger::add_earlier_runs(const std::string& owner) {
 void Ledger::check_lease(quadrille::Leases& leases, const std::string& owner, const std::string& lease) {
   const quadrille::Lease had{lease, epochs[owner][lease]};
   if (!leases.verify(std::span(&had, 1), owner))
-    history_.find(owner + " commits under lease " + lease + " that is not its own any more");
+    history_.find(owner + " commits under lease " + lease + " that it no longer holds");
 }
 
 void Ledger::committed() {
   for (const auto& event : work.said) history_.events[event.id] = event;
   books = work.books;
   for (const auto& id : work.claimed)
-    if (!ever_claimed_.insert(id).second) history_.find(participant_ + " took message " + id + " for new twice");
+    if (!ever_claimed_.insert(id).second) history_.find(participant_ + " claimed message " + id + " as new twice");
   std::vector<std::string> now = work.claimed;
   std::erase_if(now, [this](const std::string& id) { return work.put_to_wait.contains(id); });
   now.insert(now.end(), work.done_waiting.begin(), work.done_waiting.end());
@@ -77,7 +77,7 @@ void Ledger::handle(const std::vector<std::string>& message_ids) {
     if (const auto event = history_.events.find(id); event != history_.events.end())
       streams[event->second.stream].push_back(&event->second);
     else
-      history_.find(participant_ + " heard message " + id + " that nobody has committed");
+      history_.find(participant_ + " consumed message " + id + " that was never committed");
   for (auto& [stream, events] : streams) {
     std::ranges::sort(events, {}, &Event::version);
     for (const auto* event : events) {

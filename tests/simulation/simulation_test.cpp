@@ -29,7 +29,7 @@ std::optional<std::uint64_t> number_from(const char* variable) {
 
 std::string told(std::uint64_t seed, const Schedule& schedule, const Outcome& outcome) {
   std::ostringstream text;
-  text << "QUADRILLE_SEED=" << seed << " has it again; " << schedule.size() << " decisions are enough:\n";
+  text << "QUADRILLE_SEED=" << seed << " reproduces it; " << schedule.size() << " decisions are enough:\n";
   for (const auto& decision : schedule) text << "  " << decision.text() << "\n";
   for (const auto& finding : outcome.findings) text << "  => " << finding << "\n";
   return text.str();

@@ -155,7 +155,7 @@ void Stage::perform(const Decision& decision) {
       ++faults_[act];
       return actor(failing_steps[what].participant)
           .role.witness.fail(failing_steps[what].step, static_cast<std::uint32_t>(number),
-                             "fails as the schedule wants it");
+                             "failure injected by the schedule");
   }
 }
 
@@ -185,7 +185,7 @@ void Stage::come_to_rest() {
     clock().set(*next);
     settle();
   }
-  history_.find("does not come to rest");
+  history_.find("does not become idle");
 }
 
 Outcome Stage::outcome() {

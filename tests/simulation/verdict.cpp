@@ -25,7 +25,7 @@ std::vector<Event> recorded_by(const Judged& judged, History& history) {
 
 void judge_publication(const Judged& judged, const std::vector<Event>& events, const std::set<std::string>& published,
                        History& history) {
-  if (judged.store.unpublished() != 0) history.find(judged.part.name() + " has something left in its outbox");
+  if (judged.store.unpublished() != 0) history.find(judged.part.name() + " has events left in its outbox");
   for (const auto& event : events)
     if (!published.contains(event.id)) history.find(event.type + " of " + event.stream.text() + " was never published");
 }
@@ -38,7 +38,7 @@ void judge_hearing(const Judged& judged, const std::vector<Event>& all, History&
     if (std::ranges::find(hears, event.stream.category == "supervision" ? event.stream.category : event.source) !=
             hears.end() &&
         !judged.ledger.handled(event) && !transaction->inbox().find_waiting(judged.part.name(), event.id))
-      history.find(judged.part.name() + " never heard " + event.type + " of " + event.stream.text());
+      history.find(judged.part.name() + " never consumed " + event.type + " of " + event.stream.text());
 }
 
 bool emitted_by(const contract::Step& step, const std::string& type) {
@@ -64,7 +64,7 @@ void judge_pivot(const std::vector<Judged>& all, const std::string& saga, const 
   if (!past) return;
   for (const auto& event : events)
     if (of_kind(all, event, v1::COMPENSATION))
-      history.find("saga " + saga + " is past its pivot, and " + event.source + " said " + event.type);
+      history.find("saga " + saga + " is past its pivot, and " + event.source + " emitted " + event.type);
 }
 
 }  // namespace
@@ -97,7 +97,7 @@ std::map<SagaState, std::size_t> judge_end(const std::vector<Judged>& all, const
   }
   if (states[SagaState::stuck] == 0)
     for (const auto& judged : all)
-      if (judged.ledger.books.anything_held()) history.find(judged.part.name() + " holds what nobody wants any more");
+      if (judged.ledger.books.anything_held()) history.find(judged.part.name() + " has holds that were never released");
   return states;
 }
 

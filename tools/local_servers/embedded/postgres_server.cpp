@@ -224,7 +224,7 @@ std::unique_ptr<PostgresServer> PostgresServer::follow(const std::filesystem::pa
   ask("SELECT pg_reload_conf()");
   if (!await([&] { return ask("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'") == "1"; },
              patience))
-    throw std::runtime_error("the other PostgreSQL does not follow:\n" + tail(other->log()));
+    throw std::runtime_error("the PostgreSQL standby does not replicate:\n" + tail(other->log()));
   return other;
 }
 

@@ -140,7 +140,7 @@ class Audit {
                                    "type NOT LIKE 'quadrille.%' "
                                    "GROUP BY causation_id, type HAVING count(*) > 1"))
         complain(service.participant + " has emitted " + row[0].c_str() + " " + row[1].c_str() +
-                 " times for one reason, such as in order " + row[2].c_str());
+                 " times for one cause, such as in order " + row[2].c_str());
   }
 
   void same_keys_once(const std::string& what, const std::map<std::string, int>& counts) {
@@ -196,7 +196,7 @@ class Audit {
                                "WHERE version <> place");
       if (gaps != 0)
         complain(service.participant + " has " + std::to_string(gaps) +
-                 " events that are not where their version says");
+                 " events whose position does not match their version");
     }
   }
 

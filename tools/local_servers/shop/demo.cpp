@@ -61,7 +61,7 @@ int demo(const std::filesystem::path& folder, const std::filesystem::path& binar
   for (const auto& violation : violations) std::cout << "  VIOLATED: " << violation << "\n";
   if (violations.empty())
     std::cout << "  conserved: money and stock match the confirmed orders; no customer was charged twice;\n"
-                 "  nothing is held, waiting or unpublished; no key saw its events out of order\n";
+                 "  nothing is held, waiting or unpublished; no events were handled out of order\n";
   for (const auto* reason : {"checkout timed out", "out of stock", "not enough money"}) {
     const auto saga = quadrille::shop::find_saga(system, reason);
     if (saga.empty()) continue;
@@ -95,7 +95,7 @@ int main(int argc, char** argv) {
     if (!keep.empty()) {
       if (std::filesystem::exists(keep) && !std::filesystem::is_empty(keep))
         throw std::runtime_error("--keep " + keep.string() +
-                                 " is not empty, and the demo begins with a new shop: remove it, or name another");
+                                 " is not empty, and the demo needs a new shop: remove it, or name another folder");
       std::filesystem::create_directories(keep);
       return demo(std::filesystem::absolute(keep), binaries, count, seed);
     }

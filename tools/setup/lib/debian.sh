@@ -16,9 +16,9 @@ make_root() {
   [ ! -e "$2/etc/debian_version" ] || return 0
   [ "$(id -u)" -eq 0 ] || { say "Creating a Debian root needs root privileges; run this command with sudo."; return 2; }
   command -v debootstrap >/dev/null || install_quietly debootstrap || return 2
-  say "Making a root of Debian $1 ..."
+  say "Creating a Debian $1 root ..."
   debootstrap --variant=minbase "$name" "$2" ${QUADRILLE_DEBIAN_MIRROR:+"$QUADRILLE_DEBIAN_MIRROR"} >"$setup_log" 2>&1 ||
-    { tail -n 15 "$setup_log" >&2; say "debootstrap failed (above). QUADRILLE_DEBIAN_MIRROR names another mirror."; return 2; }
+    { tail -n 15 "$setup_log" >&2; say "debootstrap failed (above). Set QUADRILLE_DEBIAN_MIRROR to use another mirror."; return 2; }
   # Nobody keeps it through a power cut, so packages need not wait for the disk.
   echo force-unsafe-io >"$2/etc/dpkg/dpkg.cfg.d/unsafe-io"
 }

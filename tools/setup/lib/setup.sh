@@ -86,7 +86,7 @@ install_those_missing() {
   local missing
   mapfile -t missing < <(missing_packages "$@")
   [ "${#missing[@]}" -gt 0 ] || return 0
-  [ -r /etc/debian_version ] || { say "This is made for Debian 12 and 13; install by hand: ${missing[*]}"; return 2; }
+  [ -r /etc/debian_version ] || { say "Automatic setup supports Debian 12 and 13; install by hand: ${missing[*]}"; return 2; }
   say "Installing ${#missing[@]} Debian packages: ${missing[*]}"
   install_quietly "${missing[@]}"
 }
