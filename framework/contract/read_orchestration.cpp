@@ -46,7 +46,7 @@ class SagaReader {
     for (int i = 0; i < service_.method_count(); ++i) method(*service_.method(i));
     if (says_ != nullptr) own_events();
     if (saga_.start.empty())
-      fault_at_service("saga " + service_.name() + " has no rpc that begins it",
+      fault_at_service("saga " + service_.name() + " has no start rpc",
                        "add `rpc Start(StartOrder) returns (OrderSays);`, with a message that has a key field");
     if (service_.FindMethodByName(time_out_step) == nullptr)
       fault_at_service("saga " + service_.name() + " has no rpc TimeOut",
@@ -97,7 +97,7 @@ class SagaReader {
     }
     if (says_ != nullptr && says_ != method.output_type())
       fault(place, "rpc " + method.name() + " returns " + method.output_type()->name() + ", others " + says_->name(),
-            "return the same message from each, with a field forevery event and command that the saga emits");
+            "return the same message from each, with a field for every event and command that the saga emits");
     says_ = method.output_type();
     saga_.says = says_->full_name();
   }
@@ -123,7 +123,7 @@ class SagaReader {
             "add `option (quadrille.v1.step) = { kind: ... };` with COMPENSATABLE, PIVOT, RETRIABLE, QUERY or "
             "COMPENSATION");
     if (step.ok.empty())
-      fault(step.location, "has no success reply " + step.name + " has no answer that is not a failure",
+      fault(step.location, "has no success reply " + step.name + " has only failure replies",
             "let " + method.output_type()->name() + " be an event, or have one that is not failure: true");
     if (!has_field(command, [](const auto& field) {
           return field.options().GetExtension(v1::field).command_key() && can_be_key(field);

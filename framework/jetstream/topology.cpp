@@ -86,12 +86,12 @@ json call(const Connection& connection, const std::string& subject, const json& 
       if (connection.is_refused("$JS.API." + subject)) refuse_right(subject);
       why = error.what();
     }
-    if (waits == Patience::none) throw Error(Disposition::retry, "$JS.API." + subject + " is not answered: " + why);
+    if (waits == Patience::none) throw Error(Disposition::retry, "$JS.API." + subject + " got no response: " + why);
     if (std::chrono::steady_clock::now() - begin >= longest) {
       if (may_pass(answer) && error_code(answer) != temporarily_unavailable) return answer;
       throw Error(Disposition::stop,
-                  "$JS.API." + subject + " is not answered (" + why +
-                      "): is JetStream enabled on the server (option -js), and has its cluster a leader?",
+                  "$JS.API." + subject + " got no response (" + why +
+                      "): is JetStream enabled on the server (option -js), and does its cluster have a leader?",
                   ReasonClass::technical);
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(100));

@@ -74,7 +74,7 @@ class MemoryEventLog final : public EventLog {
     auto& all = tables_.events.change();
     for (const auto& event : events) {
       if (event.stream.key == tables_.refused_key)
-        throw Error(Disposition::retry, "an event of '" + event.stream.key + "' is refused (fault of the test)");
+        throw Error(Disposition::retry, "an event of '" + event.stream.key + "' is refused (injected by the test)");
       auto& positions = tables_.streams.change()[event.stream];
       if (event.version != positions.size() + 1) throw VersionConflict(event.stream.text());
       auto recorded = std::make_shared<Event>(event);
@@ -285,20 +285,20 @@ class MemoryTransaction final : public Transaction {
   SagaRecords& sagas() override { return sagas_; }
   AuditTrail& audit() override { return audit_; }
   std::vector<SqlRow> sql(std::string_view, std::span<const std::string>) override {
-    throw Error(Disposition::stop, "the store in memory has no SQL; test steps that use step.sql() on PostgreSQL");
+    throw Error(Disposition::stop, "the in-memory store has no SQL; test steps that use step.sql() on PostgreSQL");
   }
   std::vector<Outbox::Entry> commit() override {
     if (store_.on_moment_) store_.on_moment_(MemoryStore::Moment::before_commit);
     const auto fault = std::exchange(store_.fault_, MemoryStore::Fault::none);
     if (fault == MemoryStore::Fault::before_commit)
-      throw Error(Disposition::retry, "commit failed (fault of the test)");
+      throw Error(Disposition::retry, "commit failed (injected by the test)");
     events_.carry_out();
     *store_.tables_ = std::move(tables_);
     ++store_.commits_;
     alone_.unlock();
     if (store_.on_moment_) store_.on_moment_(MemoryStore::Moment::after_commit);
     if (fault == MemoryStore::Fault::after_commit)
-      throw Error(Disposition::retry, "commit in doubt (fault of the test)");
+      throw Error(Disposition::retry, "commit in doubt (injected by the test)");
     return events_.take_recorded();
   }
 

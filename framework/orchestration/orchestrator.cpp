@@ -52,7 +52,7 @@ void SagaInstance::apply(const Message& event) {
   if (move == nullptr || remembered == nullptr)
     throw Error(
         Disposition::park,
-        "the stream of a saga holds " + event.GetTypeName() +
+        "the stream of a saga contains " + event.GetTypeName() +
             ", which has neither the saga's state nor its context: was this program built with an older contract?",
         ReasonClass::contract);
   progress_ = move->progress();
@@ -86,12 +86,11 @@ struct Orchestrator::Conduct {
     for (const auto& begun : progress.step())
       if (plan.find(begun.name()) == nullptr && begun.status() != v1::SagaProgress::Step::UNDONE &&
           begun.status() != v1::SagaProgress::Step::REFUSED)
-        throw Error(
-            Disposition::park,
-            "saga " + progress.saga_id() + " has begun step " + begun.name() +
-                ", which the contract of this program does not have: keep the step until the last saga that has "
-                "begun it has ended (`quadrille diff` names such steps)",
-            ReasonClass::contract);
+        throw Error(Disposition::park,
+                    "saga " + progress.saga_id() + " has started step " + begun.name() +
+                        ", which the contract of this program does not have: keep the step until the last saga that "
+                        "has started it has ended (`quadrille diff` names such steps)",
+                    ReasonClass::contract);
   }
   void check_size(const Message& context, const v1::SagaMove& move) const {
     const auto bytes = context.ByteSizeLong();

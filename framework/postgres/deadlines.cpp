@@ -15,7 +15,7 @@ constexpr Statement arm_deadlines{
     "AS g (id, step, key, saga_id, causation_id, hops, traceparent, due)"};
 
 constexpr Statement put_deadline_off{
-    "put a deadline off",
+    "postpone a deadline",
     "UPDATE quadrille.deadlines SET due_at = to_timestamp($2::bigint / 1000000.0), "
     "attempts = $3::integer WHERE id = $1::uuid AND attempts < $3::integer RETURNING id"};
 

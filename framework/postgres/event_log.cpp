@@ -40,7 +40,7 @@ constexpr Statement load_from_snapshots{
     Statement::Effect::reads};
 
 constexpr Statement keep_snapshot{
-    "keep a snapshot",
+    "save a snapshot",
     "INSERT INTO quadrille.snapshots AS n (category, key, version, shape, state) VALUES ($1, $2, $3::bigint, $4, "
     "$5::bytea) ON CONFLICT (category, key) DO UPDATE SET version = excluded.version, shape = excluded.shape, state = "
     "excluded.state WHERE n.version < excluded.version OR n.shape <> excluded.shape"};
@@ -55,7 +55,7 @@ constexpr Statement append_events{"append events",
                                   ", a.conflict FROM quadrille.append_events(" COLUMNS_OF_EVENTS
                                   ") AS a LEFT JOIN LATERAL unnest(a.positions) AS p (position) ON true"};
 
-constexpr Statement append_or_fail{"append events at last",
+constexpr Statement append_or_fail{"append events at commit",
                                    "SELECT p.position, " TIME_OF_TRANSACTION
                                    " FROM unnest(quadrille.append_or_fail(" COLUMNS_OF_EVENTS ")) AS p (position)"};
 
@@ -104,7 +104,7 @@ constexpr Statement remove_entries{
 
 // One statement, one snapshot: an event that can be seen had its entry seen with it.
 constexpr Statement find_gone{
-    "look what has left the outbox",
+    "find published events",
     "SELECT e.position FROM unnest($1::bigint[]) AS p (position) CROSS JOIN LATERAL "
     "(SELECT e.position FROM quadrille.events e WHERE e.position = p.position OFFSET 0) AS e "
     "WHERE NOT EXISTS (SELECT FROM quadrille.outbox o WHERE o.position = e.position OFFSET 0)",

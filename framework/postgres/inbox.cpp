@@ -38,7 +38,7 @@ constexpr Statement find_claimed{
     "SELECT m.message_id FROM unnest($2::text[]) AS m (message_id) WHERE EXISTS (SELECT FROM quadrille.inbox i WHERE "
     "i.consumer = $1 AND i.message_id = m.message_id OFFSET 0)"};
 
-constexpr Statement note_made{"note when consumers were created",
+constexpr Statement note_made{"record when consumers were created",
                               "INSERT INTO quadrille.beginnings (durable, made) SELECT g.durable, g.made FROM "
                               "unnest($1::text[], $2::text[]) AS g "
                               "(durable, made) ORDER BY 1 ON CONFLICT DO NOTHING"};
@@ -47,7 +47,7 @@ constexpr Statement read_made{"read when consumers were created",
                               "SELECT durable, made FROM quadrille.beginnings WHERE durable = ANY ($1::text[])"};
 
 constexpr Statement note_running{
-    "note a running version",
+    "record a running version",
     "INSERT INTO quadrille.versions (consumer, fingerprint, types) VALUES ($1, $2, $3::text[]) ON CONFLICT (consumer, "
     "fingerprint) DO UPDATE SET types = excluded.types, noted_at = now()"};
 

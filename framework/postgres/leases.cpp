@@ -25,16 +25,16 @@ constexpr Statement take_over_leases{
     "RETURNING l.name, l.epoch"};
 
 constexpr Statement make_leases{
-    "make leases",
+    "create leases",
     "INSERT INTO quadrille.leases AS l (name, owner, epoch, expires_at) "
     "SELECT g.n, $2, 1, clock_timestamp() + $3::bigint * interval '1 millisecond' FROM unnest($1::text[]) AS g (n) "
     "WHERE NOT EXISTS (SELECT FROM quadrille.leases o WHERE o.name = g.n) ORDER BY 1 LIMIT $4::bigint "
     "ON CONFLICT DO NOTHING RETURNING l.name, l.epoch"};
 
-constexpr Statement wait_no_longer{"wait for a second at most", "SELECT set_config('lock_timeout', '1000', true)"};
+constexpr Statement wait_no_longer{"set a one-second lock timeout", "SELECT set_config('lock_timeout', '1000', true)"};
 
 constexpr Statement give_back_leases{
-    "give back leases",
+    "return leases",
     "UPDATE quadrille.leases SET expires_at = clock_timestamp() WHERE name IN (SELECT name FROM quadrille.leases "
     "WHERE name = ANY ($1::text[]) AND owner = $2 ORDER BY name FOR UPDATE)"};
 

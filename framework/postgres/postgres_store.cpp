@@ -28,17 +28,17 @@ constexpr Statement tell_time{"read the database time",
                               "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
                               Statement::Effect::reads};
 constexpr Statement maintain_inbox{"maintain the inbox", "SELECT quadrille.maintain_inbox($1::integer)"};
-constexpr Statement forget_keys{"forget expired idempotency keys",
+constexpr Statement forget_keys{"delete expired idempotency keys",
                                 "WITH old AS MATERIALIZED (SELECT scope, key FROM quadrille.idempotency_keys WHERE "
                                 "expires_at <= now() LIMIT 5000 FOR UPDATE SKIP LOCKED), "
                                 "gone AS (DELETE FROM quadrille.idempotency_keys k USING old WHERE k.scope = old.scope "
                                 "AND k.key = old.key RETURNING k.key) SELECT count(*) FROM gone"};
 
-constexpr Statement forget_instances{"forget instances that are gone",
+constexpr Statement forget_instances{"delete stopped instances",
                                      "DELETE FROM quadrille.leases WHERE starts_with(name, 'instance/') AND expires_at "
                                      "< clock_timestamp() - interval '1 hour'"};
 
-constexpr Statement forget_attempts{"forget attempts that were never resumed",
+constexpr Statement forget_attempts{"delete attempts that were never resumed",
                                     "DELETE FROM quadrille.attempts WHERE expires_at < now() - interval '8 days'"};
 
 constexpr Statement rest_behind{
@@ -49,7 +49,7 @@ constexpr Statement rest_behind{
     "o.key = b.key AND o.version < b.version OFFSET 0) LIMIT 20000 FOR UPDATE SKIP LOCKED) AS behind "
     "WHERE w.consumer = behind.consumer AND w.message_id = behind.message_id"};
 
-constexpr Statement forget_left{"forget what was left to a newer version",
+constexpr Statement forget_left{"delete messages kept for a newer version",
                                 "DELETE FROM quadrille.waiting WHERE left_type <> '' AND since < now() - "
                                 "make_interval(days => $1::integer)"};
 

@@ -18,7 +18,7 @@ Number parse(std::string_view text) {
   Number number{};
   const auto* end = text.data() + text.size();
   if (const auto result = std::from_chars(text.data(), end, number); result.ec != std::errc{} || result.ptr != end)
-    throw Error(Disposition::stop, "PostgreSQL sent '" + std::string(text) + "' where a number was asked for");
+    throw Error(Disposition::stop, "PostgreSQL sent '" + std::string(text) + "' where a number was expected");
   return number;
 }
 

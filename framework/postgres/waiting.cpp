@@ -57,7 +57,7 @@ constexpr Statement take{"take due pending messages",
                          "ORDER BY w.due_at, w.category, w.key LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED"};
 
 constexpr Statement take_left{
-    "take what was left to this version",
+    "take messages kept for this version",
     "SELECT " WAITING_COLUMNS
     "FROM quadrille.waiting w WHERE w.consumer = $1 AND w.left_type <> '' AND w.left_type = ANY ($4::text[]) AND "
     "w.state <> 4 AND (w.attempts = 0 OR w.due_at <= to_timestamp($2::bigint / 1000000.0)) AND "

@@ -20,7 +20,7 @@ namespace {
 
 using Fate = memory::MemoryBroker::Fate;
 
-const runtime::Hand a_person{"the test", "as the test wants it"};
+const runtime::Hand a_person{"the test", "requested by the test"};
 
 std::string listed(const std::vector<std::string>& names) {
   std::string text;

@@ -145,7 +145,8 @@ ScenarioBase::~ScenarioBase() = default;
 
 void ScenarioBase::add_resource(std::string_view resource, std::int64_t total) {
   const auto transaction = impl_->store.begin();
-  if (!transaction->quantities().add(resource, total)) throw std::runtime_error("a resource's total is not negative");
+  if (!transaction->quantities().add(resource, total))
+    throw std::runtime_error("a resource's total must not be negative");
   transaction->commit();
 }
 

@@ -24,7 +24,7 @@ class Output : public ::testing::Test {
   [[nodiscard]] std::string at(const std::string& name) const { return (folder_.path() / name).string(); }
   /// What would replace the file says so and leaves it as it is.
   void expect_kept(const std::string& name, const std::vector<std::string>& arguments,
-                   const std::string& reason = "is there to be read") const {
+                   const std::string& reason = "is an input") const {
     const auto before = content(at(name));
     ASSERT_NE(before, "");
     const auto answer = tool(arguments);

@@ -39,9 +39,9 @@ TEST(Tool, SaysGoodFaultyAndImpossibleByItsExitCode) {
 }
 
 TEST(Tool, NamesTheCommandThatThereIsNot) {
-  EXPECT_EQ(tool({"grpah", "contracts/shop"}).output, "quadrille: no command 'grpah'; there is graph\n");
-  EXPECT_EQ(tool({"saga", "rety"}).output, "quadrille: no command 'rety'; there is retry\n");
-  EXPECT_NE(tool({"zebra"}).output.find("there is new check"), std::string::npos);
+  EXPECT_EQ(tool({"grpah", "contracts/shop"}).output, "quadrille: no command 'grpah'; try: graph\n");
+  EXPECT_EQ(tool({"saga", "rety"}).output, "quadrille: no command 'rety'; try: retry\n");
+  EXPECT_NE(tool({"zebra"}).output.find("try: new check"), std::string::npos);
 }
 
 TEST(Tool, SaysWhereARecordHoldsNoPayload) {
@@ -106,8 +106,7 @@ TEST(Tool, RepublishesNothingIntoInboxes) {
     const auto answer = tool({"republish", "--file", "contracts/examples/bookshop/traffic.ndjson", "--target",
                               "nats://127.0.0.1:1", "--prefix", prefix});
     EXPECT_EQ(answer.exit_code, 2);
-    EXPECT_NE(answer.output.find("what begins with _INBOX is reserved for live traffic"), std::string::npos)
-        << answer.output;
+    EXPECT_NE(answer.output.find("the prefix _INBOX is reserved for live traffic"), std::string::npos) << answer.output;
   }
 }
 

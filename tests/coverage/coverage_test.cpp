@@ -113,7 +113,7 @@ TEST_F(Coverage, BeginsATestForEachWayNobodyTook) {
   ASSERT_EQ(begun.size(), 1);
   EXPECT_EQ(begun[0].participant, "payment");
   EXPECT_EQ(begun[0].text, R"(TEST(PaymentService, AuthorizeEmitsPaymentDeclined) {
-  GTEST_SKIP() << "no test takes this failure branch yet: fill in the earlier events and the trigger";
+  GTEST_SKIP() << "no test covers this failure branch yet: fill in the earlier events and the trigger";
   Scenario<PaymentService> scenario;
   // scenario.resource(...).given(...): the earlier events
   ::shop::order::v1::OrderPlaced trigger;

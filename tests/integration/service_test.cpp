@@ -168,7 +168,7 @@ TEST_F(ShopProgram, TailsTheLogWhereTheToolHasPreparedIt) {
   const std::map<std::string, std::string> owner{{"QUADRILLE_DATABASE_URL", system_.owner_url("payment")}};
   const auto prepared = run("quadrille", {"migrate", "--log-tailing", "--service-role", "payment"}, owner);
   EXPECT_EQ(prepared.exit_code, 0) << prepared.output;
-  expect_in(prepared.output, {"role payment may replicate", "made publication", "made replication slot"});
+  expect_in(prepared.output, {"role payment may replicate", "created publication", "created replication slot"});
   const auto log = folder_.path() / "tailing.log";
   embedded::ChildProcess process(
       {.arguments = {(binaries() / "shop-payment").string()}, .environment = settings, .output = log});

@@ -107,7 +107,7 @@ TEST_F(Incident, NamesEverySagaThatWaitsForAServiceThatIsAwayAndRaisesTheAlarm) 
     EXPECT_TRUE(saga["waiting"][0]["since"].is_string());
   }
   EXPECT_EQ(ids.size(), waiting);
-  EXPECT_THAT(said({"where", *ids.begin()}), testing::ContainsRegex("shipping +owes Book, for"));
+  EXPECT_THAT(said({"where", *ids.begin()}), testing::ContainsRegex("shipping +pending step Book, for"));
   const auto status = Json::parse(said({"status"}))["participants"];
   const auto at = std::ranges::find_if(status, [](const Json& one) { return one["participant"] == "tracker"; });
   ASSERT_NE(at, status.end()) << status.dump(2);

@@ -111,7 +111,7 @@ TEST_F(Walkthrough, FindsThePlantedBugFromARecordedSagaOnly) {
 
   const auto fuzzed = follow(page[3]);
   EXPECT_EQ(fuzzed.exit_code, 0) << fuzzed.text;
-  EXPECT_TRUE(has(fuzzed.text, "disturbed 1000 times from seed 1: always the same end")) << fuzzed.text;
+  EXPECT_TRUE(has(fuzzed.text, "fuzzed 1000 times from seed 1: always the same outcome")) << fuzzed.text;
 
   ASSERT_EQ(follow(page[4]).exit_code, 0);
   const auto recorded = build_and_run("recorded_test.cpp");

@@ -13,7 +13,7 @@ std::string unknown_command(const CLI::App& app) {
   for (auto letters = word.size() + 1; alike.empty() && letters-- > 0;)
     for (const auto* command : app.get_subcommands([](const CLI::App*) { return true; }))
       if (command->get_name().starts_with(word.substr(0, letters))) alike += " " + command->get_name();
-  return "no command '" + word + "'; there is" + alike;
+  return "no command '" + word + "'; try:" + alike;
 }
 
 }  // namespace quadrille::tool

@@ -46,7 +46,7 @@ void drop_slot(pqxx::connection& connection, const std::string& slot) {
 }
 
 void check_server(pqxx::connection& connection) {
-  const auto level = transact(connection, "look at wal_level", [](pqxx::work& work) {
+  const auto level = transact(connection, "read wal_level", [](pqxx::work& work) {
     return std::string(work.exec("SELECT current_setting('wal_level')")[0][0].c_str());
   });
   if (level != "logical")
@@ -90,7 +90,7 @@ std::vector<std::string> prepare_log_tailing(const std::string& database_url, co
   check_server(connection);
   if (!role.empty()) done.push_back(allow_replication(connection, role));
   const bool new_publication = make_publication(connection);
-  if (new_publication) done.push_back(std::string("made publication ") + postgres::publication_name);
+  if (new_publication) done.push_back(std::string("created publication ") + postgres::publication_name);
   const auto slot = slot_name(connection);
   const auto status = slot_status(connection, slot);
   // A slot reads the catalogue as it was: one from before the publication, or one that has lost its log, can never be
@@ -98,10 +98,10 @@ std::vector<std::string> prepare_log_tailing(const std::string& database_url, co
   const bool useless = status && (new_publication || *status == "lost");
   if (useless) drop_slot(connection, slot);
   if (!status || useless) {
-    transact(connection, "create the replication slot (it takes the REPLICATION privilege)", [&](pqxx::work& work) {
+    transact(connection, "create the replication slot (this needs the REPLICATION privilege)", [&](pqxx::work& work) {
       return work.exec("SELECT pg_create_logical_replication_slot(" + work.quote(slot) + ", 'pgoutput')");
     });
-    done.push_back("made replication slot " + slot);
+    done.push_back("created replication slot " + slot);
   }
   return done;
 }

@@ -55,7 +55,7 @@ class AggregateOf final : public Aggregate {
   void apply(const google::protobuf::Message& event) override {
     if (!(apply_if<Events>(event) || ...))
       throw Error(Disposition::park,
-                  "an aggregate's stream holds " + event.GetTypeName() +
+                  "an aggregate's stream contains " + event.GetTypeName() +
                       ", which no step of this program's contract emits: was it built with an older one? Keep an event "
                       "that is no longer emitted in the contract, with `option deprecated = true`",
                   ReasonClass::contract);

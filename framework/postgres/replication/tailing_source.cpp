@@ -177,7 +177,7 @@ std::optional<std::uint64_t> slot_lag_bytes(Store& store, const std::function<vo
 std::string forgotten_slot(Store& store) {
   const auto lag = slot_lag_bytes(store, [](bool) {});
   if (!lag) return {};
-  return "this relay polls, but a replication slot for log tailing is there and keeps " + std::to_string(*lag >> 20U) +
+  return "this relay polls, but a replication slot for log tailing exists and retains " + std::to_string(*lag >> 20U) +
          " MiB of the server's log; if it is not needed any more: quadrille migrate --drop-log-tailing";
 }
 

@@ -78,7 +78,7 @@ v1::Record Reader::record() {
   const auto bytes = take(size, part);
   if (checksum(bytes) != expected) fail(begin, "is damaged: the checksum of " + part + " does not match,");
   v1::Record record;
-  if (!record.ParseFromString(bytes)) fail(begin, "holds no record this program knows,");
+  if (!record.ParseFromString(bytes)) fail(begin, "contains an unknown record type,");
   return record;
 }
 
@@ -87,11 +87,12 @@ std::optional<v1::Case> Reader::next() {
   if (input_.peek() == std::istream::traits_type::eof()) {
     if (offset_ == 0) fail(0, "is empty (at least one case is required),");
     if (more_)
-      fail(offset_, "lacks cases: behind the " + std::to_string(cases_) + " in it more were written, the next");
+      fail(offset_, "lacks cases: it ends after " + std::to_string(cases_) +
+                        ", but more were written; the next one is expected");
     return std::nullopt;
   }
   const auto begin = offset_;
-  const auto first = take(magic.size() + 1, "the first word");
+  const auto first = take(magic.size() + 1, "the file signature");
   if (!first.starts_with(magic)) fail(begin, "is not a case file, which begins with " + std::string(magic) + ",");
   if (first.back() != version)
     fail(begin, std::string("is a case file of format ") + first.back() + ", this program reads format " + version +

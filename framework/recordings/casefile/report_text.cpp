@@ -46,7 +46,7 @@ std::string run_text(const v1::Run& run) {
   else
     text += "\n    recorded: " + outcome_text(run.recorded_error(), run.recorded()) + "\n    now:      " + now + "\n";
   for (const auto& line : run.difference()) text += "      " + line + "\n";
-  for (const auto& asked : run.asked()) text += "    asked for what is not recorded: " + asked + "\n";
+  for (const auto& asked : run.asked()) text += "    requested unrecorded data: " + asked + "\n";
   if (!run.note().empty()) text += "    " + run.note() + "\n";
   return text;
 }
@@ -72,12 +72,12 @@ std::string unchecked_text(const v1::Report& report) {
 
 std::string fuzz_text(const v1::Fuzz& fuzz) {
   std::string text =
-      "  disturbed " + std::to_string(fuzz.tried()) + " times from seed " + std::to_string(fuzz.seed()) + ": " +
-      (fuzz.diverged() == 0 ? "always the same end" : std::to_string(fuzz.diverged()) + " diverge") + "\n";
+      "  fuzzed " + std::to_string(fuzz.tried()) + " times from seed " + std::to_string(fuzz.seed()) + ": " +
+      (fuzz.diverged() == 0 ? "always the same outcome" : std::to_string(fuzz.diverged()) + " diverge") + "\n";
   if (fuzz.diverged() == 0) return text;
-  text += "  the smallest of them:\n";
+  text += "  smallest set of faults:\n";
   for (const auto& one : fuzz.disturbance()) text += "    " + one + "\n";
-  text += "  and then, unlike undisturbed:\n";
+  text += "  differences from the run without faults:\n";
   for (const auto& line : fuzz.divergence()) text += "    " + line + "\n";
   return text;
 }
@@ -125,7 +125,7 @@ std::string as_text(const v1::Report& report) {
     text += "\n" + fuzz_text(report.fuzz());
   }
   if (report.fuzz().tried() > 0 && report.fuzz().diverged() == 0) return text;
-  text += (report.has_fuzz() ? "  what the steps did then: " : "") + counts_text(report) + "\n";
+  text += (report.has_fuzz() ? "  steps with these faults: " : "") + counts_text(report) + "\n";
   for (const auto& run : report.run()) text += run_text(run);
   text += unchecked_text(report);
   for (const auto& standing : report.standing())
@@ -148,7 +148,7 @@ std::string to_json(const v1::Report& report) {
 v1::Report from_json(const std::string& line) {
   v1::Report report;
   const auto status = google::protobuf::util::JsonStringToMessage(line, &report);
-  if (!status.ok()) throw std::runtime_error("no report of a case: " + std::string(status.message()));
+  if (!status.ok()) throw std::runtime_error("invalid case report: " + std::string(status.message()));
   return report;
 }
 

@@ -125,7 +125,7 @@ std::vector<std::string> divergence(const Report& undisturbed, const Report& dis
   for (const auto& step : keys_of(before.waits, now.waits))
     if (at(before.waits, step) != at(now.waits, step))
       lines.push_back(now.waits.contains(step) ? step + " waits at the end: " + now.waits.at(step)
-                                               : step + " does not wait at the end, as it does undisturbed");
+                                               : step + " does not wait at the end, but does without faults");
   return lines;
 }
 

@@ -33,7 +33,7 @@ class Fuzzer {
   Report go() {
     Report report;
     if (deliveries_.empty()) {
-      report.set_could_not(part_.name() + " consumes no event in this saga, so there is nothing to disturb");
+      report.set_could_not(part_.name() + " consumes no event in this saga, so there is nothing to fuzz");
       return report;
     }
     undisturbed_ = run({});

@@ -26,15 +26,15 @@ std::string fitted(Answer& answer, std::size_t most_bytes) {
   }
   if (answer.ByteSizeLong() > most_bytes)
     set_failure(answer, Why::INTERNAL,
-                "the answer has " + std::to_string(answer.ByteSizeLong()) + " bytes, and the broker takes " +
-                    std::to_string(most_bytes) + ": raise max_payload of nats-server, or look into the database");
+                "the response has " + std::to_string(answer.ByteSizeLong()) + " bytes, and the broker's limit is " +
+                    std::to_string(most_bytes) + ": raise max_payload of nats-server, or query the database");
   return answer.SerializeAsString();
 }
 
 /// What an act is about, for the log: never a payload.
 std::string about(const Ask& ask) {
   if (ask.has_retry()) return "message " + ask.retry().message_id();
-  if (ask.has_retry_all()) return "what has '" + ask.retry_all().reason() + "' in its reason";
+  if (ask.has_retry_all()) return "messages with '" + ask.retry_all().reason() + "' in their reason";
   if (ask.has_discard()) return "message " + ask.discard().message_id();
   if (ask.has_fire_timer()) return "saga " + ask.fire_timer().saga_id() + ", step " + ask.fire_timer().step();
   return "saga " + ask.note().saga_id() + ", " + ask.note().act();

@@ -59,9 +59,10 @@ void watch_patience(const Part& part, Transaction& transaction, const Event& eve
   auto stuck = about(event, move.stuck(), now);
   stuck.parked = move.progress().state() == v1::SagaProgress::STUCK;
   stuck.attempts = attempts_of(move.progress(), move.stuck());
-  stuck.reason = "the patience of step " + move.stuck() + " is spent: " + std::to_string(stuck.attempts) +
-                 " commands, and no answer or only a no; " +
-                 (stuck.parked ? "retry continues the saga with patience anew" : "its compensation is repeated on");
+  stuck.reason =
+      "step " + move.stuck() + " has exceeded its retry period (patience): " + std::to_string(stuck.attempts) +
+      " commands got no reply or a failure reply; " +
+      (stuck.parked ? "a retry continues the saga and restarts that period" : "its compensation keeps retrying");
   stuck.by_timer = !stuck.parked;
   if (stuck.parked) {
     const auto message = parked(stuck, now);

@@ -43,7 +43,7 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
   if (amount <= 0)
     throw Error(Disposition::park,
                 "step " + step_.declared->name + " holds " + std::to_string(amount) + " of " + std::string(resource) +
-                    "; an amount is more than 0",
+                    "; the amount must be more than 0",
                 ReasonClass::contract);
   if (!is_text(resource))  // the store would refuse it too, or take it for another
     throw Error(Disposition::park, "step " + step_.declared->name + " holds " + to_text(resource) +

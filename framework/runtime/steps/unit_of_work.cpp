@@ -291,7 +291,7 @@ std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Messag
       type.publish_to.empty() ? 0 : wire_bytes(contract::encode_external(type, event.id + "-out", message));
   if (const auto bytes = std::max(wire_bytes(to_message(event)), external_bytes); bytes > limits_.max_message_bytes)
     throw Error(Disposition::park,
-                "event " + type.name + " takes " + std::to_string(bytes) + " bytes, the broker takes " +
+                "event " + type.name + " takes " + std::to_string(bytes) + " bytes, the broker's limit is " +
                     std::to_string(limits_.max_message_bytes) +
                     " (max_payload); record a reference instead of the content",
                 ReasonClass::contract);

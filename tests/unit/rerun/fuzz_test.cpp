@@ -52,7 +52,7 @@ TEST(Fuzz, WhatTheFrameworkToleratesNeverDiverges) {
   EXPECT_EQ(report.fuzz().tried(), 200U);
   EXPECT_EQ(report.fuzz().diverged(), 0U) << casefile::as_text(report);
   EXPECT_FALSE(casefile::has_findings(report));
-  EXPECT_NE(casefile::as_text(report).find("disturbed 200 times from seed 1: always the same end"), std::string::npos);
+  EXPECT_NE(casefile::as_text(report).find("fuzzed 200 times from seed 1: always the same outcome"), std::string::npos);
   shop::order::OrderService order;
   EXPECT_EQ(Rerunner(order).fuzz(captured_order(), tries(200)).fuzz().diverged(), 0U);
 }
@@ -189,7 +189,7 @@ TEST(Vary, SetsAFieldAndNamesThoseThereAre) {
     return "none";
   };
   EXPECT_NE(fault("OrderPlaced.amount=77").find("its fields: order_id, customer_id, item"), std::string::npos);
-  EXPECT_NE(fault("OrderPlaced.amount_cents=much").find("'much' is no uint64"), std::string::npos);
+  EXPECT_NE(fault("OrderPlaced.amount_cents=much").find("'much' is not a valid uint64"), std::string::npos);
   EXPECT_NE(fault("OrderPlaced=77").find("is not EVENT.FIELD=VALUE"), std::string::npos);
 }
 

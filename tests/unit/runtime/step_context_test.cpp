@@ -47,7 +47,7 @@ TEST_F(Holding, IsDoneOnceForAResource) {
 
 TEST_F(Holding, TakesAnAmountAndAnEnd) {
   auto step = started_by("shop.order.v1.OrderPlaced");
-  EXPECT_THAT(refusal(step, 0), ::testing::HasSubstr("an amount is more than 0"));
+  EXPECT_THAT(refusal(step, 0), ::testing::HasSubstr("the amount must be more than 0"));
   auto endless = started_by("shop.inventory.v1.StockRefused");
   EXPECT_THAT(refusal(endless, 1), ::testing::HasSubstr("arms no timer step"));
 }

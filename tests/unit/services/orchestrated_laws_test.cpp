@@ -80,7 +80,7 @@ TEST(LawsOfASaga, LetTheShopStart) {
 
 TEST(LawsOfASaga, TellWhatTheFirstDraftLacks) {
   const auto why = refusal([](const auto&, Step&) {}, true);
-  for (const auto* lacking : {"has no rpc that begins it", "has no rpc TimeOut", "has no rpc Continue"})
+  for (const auto* lacking : {"has no start rpc", "has no rpc TimeOut", "has no rpc Continue"})
     EXPECT_NE(why.find(lacking), std::string::npos) << why;
 }
 

@@ -171,7 +171,7 @@ TEST(ConductedShopOfANewerContract, ParksWhatItCannotFinish) {
     FAIL() << "it went on";
   } catch (const Error& error) {
     EXPECT_EQ(error.disposition(), Disposition::park);
-    EXPECT_NE(std::string(error.what()).find("has begun step Wrap, which the contract of this program does not have"),
+    EXPECT_NE(std::string(error.what()).find("has started step Wrap, which the contract of this program does not have"),
               std::string::npos)
         << error.what();
   }

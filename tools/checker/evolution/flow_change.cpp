@@ -210,7 +210,7 @@ class Changes {
     }
     if (old.null_safe && !now.null_safe)
       warning(now.location, {name}, name + " is no longer null_safe: it may still come before what it undoes",
-              "keep null_safe until the last saga in which it may has ended");
+              "keep null_safe until the last saga that may need it has ended");
     for (const auto& settled : old.settles)
       if (!has(now.settles, settled))
         warning(now.location, {name, settled},

@@ -306,7 +306,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
       const auto& tally = compared->tally;
       if (tally.sagas() == 0)
         throw std::runtime_error("case what-if: no saga " +
-                                 std::string(options->began.is_open() ? "is there" : "began in that time") +
+                                 std::string(options->began.is_open() ? "was found" : "started in that time") +
                                  ", so nothing was compared");
       std::cout << (options->format == "json" ? tally.as_json() : terminal::printable_lines(tally.as_text()));
       exit_code = std::max(exit_code, tally.is_partial() ? 2 : tally.has_findings() ? 1 : 0);

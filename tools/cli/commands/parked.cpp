@@ -123,7 +123,7 @@ terminal::Look look(const ParkedOptions& options, const Ask& asked) {
     return {terminal::printable_json(admin::as_json(messages, now).dump(2)) + "\n", exit_code};
   if (!messages.empty() || !all_answered) return {admin::as_table(messages, now), exit_code};
   const bool any = options.reason.empty() && options.reason_class.empty() && options.saga.empty();
-  return {"nothing " + std::string(any ? "" : "like that ") + "is stuck" +
+  return {"nothing " + std::string(any ? "" : "that matches ") + "is stuck" +
           (options.participant.empty() ? "" : " at " + options.participant) + "\n"};
 }
 
@@ -175,7 +175,7 @@ int act(const ParkedOptions& options, Ask asked, const std::string& done) {
   }
   if (answer.done().more()) std::cerr << "more messages match: repeat the command\n";
   if (answer.done().message_id_size() > 0) return 0;
-  std::cerr << "quadrille: nothing like that is stuck at " << options.participant << "\n";
+  std::cerr << "quadrille: nothing that matches is stuck at " << options.participant << "\n";
   return 1;
 }
 

@@ -66,7 +66,7 @@ int rebuild(const RebuildOptions& options) {
     if (!told) continue;
     if ((*told)["generation"].get<int>() != generation) break;
     if (const auto error = told->value("rebuild_error", ""); !error.empty())
-      throw std::runtime_error("the tracker could not begin: " + error);
+      throw std::runtime_error("the tracker could not start the rebuild: " + error);
     const auto& now = (*told)["rebuild"];
     if (now.is_null()) continue;  // not begun yet
     const auto done = now["sequence"].get<std::uint64_t>();

@@ -139,7 +139,7 @@ int replay_saga(ReplayOptions options) {
     if (!options.contracts.empty()) contracts = contracts_for(options.contracts, {});
     events = read_case(options, contracts);
     if (!contracts && options.step)
-      throw std::runtime_error("--step: " + options.case_file + " brings no contracts along; export it again");
+      throw std::runtime_error("--step: " + options.case_file + " contains no contracts; export it again");
   }
   keep_as_of(options.as_of, events);
   const auto where = options.case_file.empty() ? options.source.text() : options.case_file;
@@ -155,7 +155,7 @@ int replay_saga(ReplayOptions options) {
 /// From its beginning on, as its events come, until one of them ends it.
 int follow_saga(const ReplayOptions& options) {
   const auto contracts = find_contracts(options);
-  if (!contracts) std::cerr << "quadrille: so it is not known which event ends the saga; stop with Ctrl-C\n";
+  if (!contracts) std::cerr << "quadrille: the saga's end event is therefore unknown; stop with Ctrl-C\n";
   replay::Story story;
   auto saga = newest_saga(options.saga, cases::SagaFinder(options.source).find_indexed(options.saga));
   if (options.format != "json") std::cout << replay::line_heading() << std::endl;

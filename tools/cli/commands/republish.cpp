@@ -46,7 +46,7 @@ void refuse_foreign(const std::string& prefix) {
     throw CLI::ValidationError("--prefix",
                                "'" + prefix + "' is not words of letters, digits, - and _ with dots between");
   if (std::ranges::find(taken, first) != taken.end())
-    throw CLI::ValidationError("--prefix", "'" + prefix + "': what begins with " + first +
+    throw CLI::ValidationError("--prefix", "'" + prefix + "': the prefix " + first +
                                                " is reserved for live traffic; use another prefix, such as scratch");
 }
 
@@ -60,7 +60,7 @@ std::string stream_of(const std::string& prefix) {
 bool confirmed(const RepublishOptions& options) {
   const auto server = without_password(options.target.url);
   std::cerr << "This publishes recorded events into the live subjects evt.> of " << server
-            << ".\nParticipants there will take them for new ones and act on them. Type " << server
+            << ".\nParticipants there will handle them as new events. Type " << server
             << " to continue: " << std::flush;
   std::string typed;
   std::getline(std::cin, typed);

@@ -104,11 +104,11 @@ void add_saga(const control::v1::SagaPart& part, TimePoint now, Rows& rows) {
     const auto dot = owed.step().find('.');
     rows.push_back(
         {"", owed.step().substr(0, dot),
-         "owes " + owed.step().substr(dot + 1) +
+         "pending step " + owed.step().substr(dot + 1) +
              (owed.has_since() ? ", for " + terminal::age_text(std::chrono::seconds(seconds_since(owed.since(), now)))
-                               : ", after others")});
+                               : ", after earlier steps")});
   }
-  if (part.remaining_size() > 0) rows.push_back({"", name, "may still come to " + joined(part.remaining())});
+  if (part.remaining_size() > 0) rows.push_back({"", name, "may still run " + joined(part.remaining())});
 }
 
 nlohmann::ordered_json saga_json(const control::v1::SagaPart& part) {

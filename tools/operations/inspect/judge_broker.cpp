@@ -156,7 +156,7 @@ class Judge {
     else if (config.value("ack_policy", "") != "explicit")
       differs = "acknowledges " + config.value("ack_policy", "");
     else if (time_in(config, "ack_wait") != wanted.ack_wait)
-      differs = "delivers again after " + duration_text(time_in(config, "ack_wait")) + " instead of " +
+      differs = "redelivers after " + duration_text(time_in(config, "ack_wait")) + " instead of " +
                 duration_text(wanted.ack_wait);
     if (!differs.empty())
       add("QDR193", Severity::error, participant.location, stream + "/" + wanted.name,

@@ -65,11 +65,11 @@ void add_part(std::string& text, const Json& part, TimePoint now) {
   if (part["failure"].is_object())
     text +=
         "  failed with " + text_of(part["failure"], "event") + " of " + text_of(part["failure"], "participant") + "\n";
-  if (!part["remaining"].empty()) text += "  may still come: " + joined(part["remaining"]) + "\n";
+  if (!part["remaining"].empty()) text += "  may still run: " + joined(part["remaining"]) + "\n";
   for (const auto& timer : part["timers"])
     text += "  timer " + text_of(timer, "step") + " at " + text_of(timer, "due_at") + "\n";
   if (!part["ledger"].empty()) {
-    std::vector<std::vector<std::string>> rows{{"  DONE", "SAID", "COMPENSATION", "UNDONE"}};
+    std::vector<std::vector<std::string>> rows{{"  DONE", "EMITTED", "COMPENSATION", "UNDONE"}};
     for (const auto& line : part["ledger"])
       rows.push_back({"  " + text_of(line, "step"), text_of(line, "event"), text_of(line, "compensation"),
                       line.value("owed", false)        ? "OWED"
@@ -78,7 +78,7 @@ void add_part(std::string& text, const Json& part, TimePoint now) {
     text += "\n" + terminal::table(rows);
   }
   if (!part["acts"].empty()) {
-    std::vector<std::vector<std::string>> rows{{"  ACT", "BY", "AT", "WHY"}};
+    std::vector<std::vector<std::string>> rows{{"  ACTION", "BY", "AT", "WHY"}};
     for (const auto& act : part["acts"])
       rows.push_back({"  " + text_of(act, "act"), text_of(act, "who"), text_of(act, "at"), text_of(act, "why")});
     text += "\n" + terminal::table(rows);
@@ -111,7 +111,7 @@ std::string saga_text(const Json& saga, TimePoint now) {
     const auto type = text_of(event, "type");
     names[text_of(event, "event_id")] = short_name(type);
   }
-  std::vector<std::vector<std::string>> rows{{"TIME", "PARTICIPANT", "EVENT", "STREAM", "BECAUSE OF"}};
+  std::vector<std::vector<std::string>> rows{{"TIME", "PARTICIPANT", "EVENT", "STREAM", "CAUSED BY"}};
   for (const auto& event : saga["timeline"]) {
     const auto cause = text_of(event, "cause");
     const auto known = names.find(cause);

@@ -110,10 +110,10 @@ void take_record(std::string_view& bytes, casefile::v1::Entry& entry) {
   google::protobuf::io::CodedInputStream input(reinterpret_cast<const std::uint8_t*>(bytes.data()),
                                                static_cast<int>(bytes.size()));
   std::uint32_t length = 0;
-  if (!input.ReadVarint32(&length)) throw std::runtime_error("holds no length where a record begins");
+  if (!input.ReadVarint32(&length)) throw std::runtime_error("has no length at the start of a record");
   const auto begin = static_cast<std::size_t>(input.CurrentPosition());
   if (length > bytes.size() - begin || !entry.ParseFromArray(bytes.data() + begin, static_cast<int>(length)))
-    throw std::runtime_error("holds a record this program does not know");
+    throw std::runtime_error("contains an unknown record type");
   bytes.remove_prefix(begin + length);
 }
 

@@ -41,7 +41,7 @@ FrameTable read_frame_table(std::string_view file, const std::string& name) {
   constexpr std::size_t footer = 9;
   constexpr std::size_t row = 8;
   if (size < skippable_header + footer || get_32(file.data() + size - sizeof(std::uint32_t)) != seekable_magic)
-    fail("is cut, or was never finished: it has no seek table", size);
+    fail("is truncated, or was never finished: it has no seek table", size);
   const std::uint64_t count = get_32(file.data() + size - footer);
   const auto length = count * row + footer;
   if (size < skippable_header + length) fail("is damaged: its seek table is larger than the file", size - footer);

@@ -68,7 +68,7 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
       if (!report.reads_step_records())
         step.add_unchecked("holds, timers, SQL and outside calls; rebuild the program with this release");
   if (reports.size() != cases.size())
-    throw std::runtime_error(program.path + " answered for " + std::to_string(reports.size()) + " of " +
+    throw std::runtime_error(program.path + " reported on " + std::to_string(reports.size()) + " of " +
                              std::to_string(cases.size()) + " cases" +
                              (exit_code ? ", exit code " + std::to_string(*exit_code) : ", and did not end"));
   for (const auto& report : reports)

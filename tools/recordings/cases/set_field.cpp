@@ -66,7 +66,7 @@ std::string with_field(const casefile::v1::Case& one, const casefile::v1::Record
   }
   const std::unique_ptr<Message> set(factory.GetPrototype(type)->New());
   if (const auto status = google::protobuf::util::JsonStringToMessage(json.dump(), set.get()); !status.ok())
-    throw std::runtime_error("--set " + field + ": '" + value + "' is no " + last.type_name() + ": " +
+    throw std::runtime_error("--set " + field + ": '" + value + "' is not a valid " + last.type_name() + ": " +
                              std::string(status.message()));
   message->MergeFrom(*set);
   return message->SerializeAsString();

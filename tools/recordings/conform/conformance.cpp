@@ -76,10 +76,10 @@ void Conformance::judge_event(const Event& event, const traffic::Instances::Adde
   const auto& happening = added.instance->happened[added.place];
   if (!fingerprints_.empty() && !fingerprints_.contains(event.contract))
     tally("QDR210", Severity::warning,
-          event.source + " runs a contract that these are not (fingerprint " + event.contract.substr(0, 12) + ")",
+          event.source + " runs a different contract version (fingerprint " + event.contract.substr(0, 12) + ")",
           "check its traffic against the contracts it was built with", {}, event.saga_id);
   if (happening.event == nobody) {
-    tally("QDR201", Severity::error, event.source + " said " + event.type + ", which no contract declares",
+    tally("QDR201", Severity::error, event.source + " emitted " + event.type + ", which no contract declares",
           "declare it, or stop emitting it", {}, event.saga_id);
     ++missing_;
     return;

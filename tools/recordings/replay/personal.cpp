@@ -43,7 +43,7 @@ void hide_personal(Json& payload, const std::string& type, const google::protobu
   if (payload.is_null()) return;
   const auto* known = pool.FindMessageTypeByName(type);
   if (known == nullptr || payload.contains("undecoded"))
-    payload = Json{{"undecoded", payload.value("undecoded", "no contract known declares " + type)}};
+    payload = Json{{"undecoded", payload.value("undecoded", "no known contract declares " + type)}};
   else
     hide(payload, *known, today == nullptr ? nullptr : today->FindMessageTypeByName(type));
 }

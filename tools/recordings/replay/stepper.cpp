@@ -13,16 +13,16 @@ namespace quadrille::replay {
 namespace {
 
 constexpr const char* help =
-    "next, n          to the next event (also an empty line)\n"
-    "back, b          to the one before\n"
-    "continue, c      to the next breakpoint, or the last event\n"
+    "next, n          go to the next event (also an empty line)\n"
+    "back, b          go to the previous event\n"
+    "continue, c      run to the next breakpoint, or the last event\n"
     "break X          stop at an event type (PaymentVoided), a step (Void) or a field\n"
     "                 (reason=too late, contact.town=Ulm)\n"
-    "clear            no more breakpoints\n"
-    "state, s         of the stream, before and after\n"
-    "event, e         as JSON, with its envelope\n"
-    "why, w           which step emitted it, and its causes\n"
-    "list, l          all events\n"
+    "clear            remove all breakpoints\n"
+    "state, s         show the stream's state before and after\n"
+    "event, e         show the event as JSON, with its envelope\n"
+    "why, w           show the step that emitted it, and its causes\n"
+    "list, l          list all events\n"
     "quit, q\n";
 
 std::string label(const Event& event) {
@@ -133,7 +133,7 @@ void Stepper::add_breakpoint(const std::string& breakpoint, std::ostream& output
   output << "no "
          << (is_field ? "event of this saga has a field '" + field
                       : "event or step of this saga is called '" + breakpoint)
-         << "'; `list` shows what there is\n";
+         << "'; `list` shows all events\n";
 }
 
 bool Stepper::is_called(const Event& event, const std::string& name) const {
@@ -163,7 +163,8 @@ void Stepper::tell_why(std::ostream& output) const {
   const auto& event = entries_[at_].event;
   const auto step = step_of(event);
   output << "  " << event.source << " emitted " << label(event)
-         << (step.empty() ? std::string(", no step of its contract known here does") : " in its step " + step) << "\n";
+         << (step.empty() ? std::string(", which no step of its known contract declares") : " in its step " + step)
+         << "\n";
   const auto* cause = cause_of(event);
   if (cause == nullptr)
     output << (event.causation_id.empty() ? "  a command from outside\n"

@@ -105,7 +105,7 @@ std::string as_junit(std::span<const Branch> branches, std::size_t threshold) {
   for (const auto& branch : branches) {
     text += "    <testcase classname=\"" + xml_text(branch.participant) + "\" name=\"" + xml_text(text_of(branch)) +
             " (" + std::string(name_of(branch.kind)) + ")\"";
-    text += branch.times > 0 ? "/>\n" : "><skipped message=\"no test takes it\"/></testcase>\n";
+    text += branch.times > 0 ? "/>\n" : "><skipped message=\"no test covers it\"/></testcase>\n";
   }
   text += "    <testcase classname=\"threshold\" name=\"at least " + std::to_string(threshold) + " %\"";
   text += failed ? "><failure message=\"" + in_words(share) + "\"/></testcase>\n" : "/>\n";

@@ -59,12 +59,12 @@ std::vector<Skeleton> skeletons(const contract::Model& model, std::span<const Br
     if (branch.times > 0) continue;
     const auto* participant = model.find_participant(branch.participant);
     const auto* step = participant == nullptr ? nullptr : participant->find_step(branch.step);
-    if (step == nullptr) throw std::logic_error(text_of(branch) + " is no branch of these contracts");
+    if (step == nullptr) throw std::logic_error(text_of(branch) + " is not a branch of these contracts");
     const auto service =
         scaffold::camel_case(branch.participant) + "Service";  // as `quadrille new participant` calls it
     const auto opening = "TEST(" + service + ", " + test_name(branch) + ") {";
     all.push_back({branch.participant, opening,
-                   opening + "\n  GTEST_SKIP() << \"no test takes this " + std::string(name_of(branch.kind)) +
+                   opening + "\n  GTEST_SKIP() << \"no test covers this " + std::string(name_of(branch.kind)) +
                        " branch yet: fill in the earlier events and the trigger\";\n  Scenario<" + service +
                        "> scenario;\n  // scenario.resource(...).given(...): the earlier events\n" +
                        when(model, *step, branch) + then(branch) + "}\n\n"});

@@ -38,7 +38,7 @@ void refuse_to_replace(const fs::path& file, const std::vector<fs::path>& inputs
     return fs::equivalent(input, file, none);
   };
   if (file.extension() == ".proto" || std::ranges::any_of(inputs, is_same))
-    throw std::runtime_error(file.string() + " is there to be read, and would be lost: name another file to write");
+    throw std::runtime_error(file.string() + " is an input, and would be lost: name another file to write");
   if (::access(file.c_str(), W_OK) != 0) throw unwritable(file, errno);
 }
 
