@@ -115,7 +115,7 @@ TEST_F(Coverage, BeginsATestForEachWayNobodyTook) {
   EXPECT_FALSE(begun.at(0).is_in("TEST(PaymentService, AuthorizeSaysPaymentAuthorized) {"));
   EXPECT_EQ(begun[0].participant, "payment");
   EXPECT_EQ(begun[0].text, R"(TEST(PaymentService, AuthorizeEmitsPaymentDeclined) {
-  GTEST_SKIP() << "no test takes this failure branch yet: fill in the earlier events and the trigger";
+  GTEST_SKIP() << "no test covers this failure branch yet: fill in the earlier events and the trigger";
   Scenario<PaymentService> scenario;
   // scenario.resource(...).given(...): the earlier events
   ::shop::order::v1::OrderPlaced trigger;
