@@ -1,6 +1,8 @@
 find_package(GTest REQUIRED)
 include(GoogleTest)
 
+add_compile_options($<$<CONFIG:Dev>:-Og>)  # compiles a fifth faster than -O1
+
 add_subdirectory(support)
 add_subdirectory(unit)
 add_subdirectory(ports)

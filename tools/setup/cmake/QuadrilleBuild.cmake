@@ -31,6 +31,9 @@ endif()
 # ccache what this one has compiled.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
+# Fewer garbage collections in the compiler save about 8 % of the time and use more memory.
+add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=800000>)
+
 foreach(linker mold lld)
   find_program(QUADRILLE_LINKER_${linker} NAMES ${linker} ld.${linker})
   if(QUADRILLE_LINKER_${linker})
