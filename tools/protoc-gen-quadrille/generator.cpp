@@ -73,6 +73,24 @@ std::string beyond_the_runtime(const contract::Model& model) {
   return {};
 }
 
+/// The body of contract(). It must refer to a symbol of the file, or the linker drops the file's descriptors.
+std::string service_lookup(const ServiceDescriptor& service) {
+  const auto& file = *service.file();
+  if (file.message_type_count() > 0)
+    return "return *" + cpp_type(*file.message_type(0)) + "::descriptor()->file()->FindServiceByName(\"" +
+           service.name() + "\");";
+  std::ostringstream table;  // named as protoc names it
+  for (const unsigned char c : file.name()) {
+    if (std::isalnum(c) != 0)
+      table << c;
+    else
+      table << '_' << std::hex << static_cast<int>(c);
+  }
+  return "[[maybe_unused]] const void* volatile linked = &::descriptor_table_" + table.str() +
+         ";\n    return *::google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(\"" +
+         service.full_name() + "\");";
+}
+
 void write_step(Printer& out, const MethodDescriptor& method) {
   out.Print(
       "\n  virtual $outcome$ $name$(const $trigger$& trigger, const State& state, ::quadrille::Step& step) = 0;\n",
@@ -115,12 +133,11 @@ void write_class(Printer& out, const ServiceDescriptor& service, const contract:
   for (int i = 0; i < service.method_count(); ++i) write_step(out, *service.method(i));
   out.Print(
       "\n  const ::google::protobuf::ServiceDescriptor& contract() const final {\n"
-      "    return *$anchor$::descriptor()->file()->FindServiceByName(\"$name$\");\n"
+      "    $lookup$\n"
       "  }\n"
       "  std::string_view fingerprint() const final { return \"$fingerprint$\"; }\n"
       "  std::unique_ptr<::quadrille::Aggregate> new_aggregate() const final { return std::make_unique<Folded>(); }\n",
-      "anchor", cpp_type(*service.file()->message_type(0)), "name", service.name(), "fingerprint",
-      contract::fingerprint(service));
+      "lookup", service_lookup(service), "fingerprint", contract::fingerprint(service));
   write_dispatch(out, service);
   out.Print("};\n\n");
 }
@@ -222,11 +239,6 @@ bool StepsGenerator::Generate(const FileDescriptor* file, const std::string&,
     *error = fault_text(faults);
     return false;
   }
-  if (file->message_type_count() == 0) {
-    *error = file->name() + ": a steps file needs at least one message of its own, such as the outcome of a step";
-    return false;
-  }
-
   if (!contract::can_be_included(file->name())) {
     *error = contract::cpp_literal(file->name()) + ": C++ cannot include a file of that name; rename it";
     return false;
