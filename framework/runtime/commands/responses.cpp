@@ -34,6 +34,9 @@ http::Response key_in_use(bool same_request, const telemetry::Metrics& metrics) 
 }
 
 http::Response no_saga_waits(const std::string& step, const std::string& value) {
+  if (value.empty())
+    return http::problem(400, "The command's key field is empty",
+                         "Step " + step + " needs it to find the waiting saga.");
   auto response = http::problem(404, "No saga waits for this command",
                                 "No saga has reached step " + step + " for '" + value +
                                     "'. Nothing was changed. If the request is early, send it again.");

@@ -162,11 +162,11 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   running_step_ = step.declared->name;
   if (step.begins_anew && step.declared->timeout) cause.hops = 0;
   if (!is_key(cause.key))
-    throw Error(
-        Disposition::park,
-        "step " + running_step_ +
-            " has no valid key: it is empty, is not UTF-8, or has control characters or leading or trailing spaces",
-        ReasonClass::contract);
+    throw Error(Disposition::park,
+                "step " + running_step_ + " has no valid key" +
+                    (step.declared->key.empty() ? "" : " in field " + step.declared->key) +
+                    ": it is empty, is not UTF-8, or has control characters or leading or trailing spaces",
+                ReasonClass::contract);
   if (cause.hops >= limits_.max_hops)
     throw Error(Disposition::park,
                 "saga " + cause.saga_id + " has made " + std::to_string(cause.hops) +

@@ -11,6 +11,7 @@ struct Wait {
   enum class State {
     unknown,  ///< no awaited event is recorded
     open,
+    paused,    ///< a rival step has begun another round, which can open the wait again
     answered,  ///< the step has run
     over,      ///< a rival step has run, or the saga has ended
   };
