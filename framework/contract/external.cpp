@@ -136,7 +136,8 @@ std::optional<std::string> decode_external(const EventType& type, const Message&
   const auto body = format.protobuf() ? nlohmann::json() : parse_external_json(message.payload);
   const auto required = [&](const std::string& what, const std::string& place) {
     auto value = value_at(place, body, message.headers);
-    if (value.empty()) cannot_convert(type, "it has no " + what + " at " + place);
+    if (value.empty())
+      cannot_convert(type, "'" + place + "' is missing; the contract's format." + what + " requires it");
     return value;
   };
   if (!format.type().empty() && required("type", format.type()) != type.type_name) return std::nullopt;
@@ -148,6 +149,23 @@ std::optional<std::string> decode_external(const EventType& type, const Message&
   return format.id().empty() ? value_at("header:Nats-Msg-Id", body, message.headers) : required("id", format.id());
 } catch (const JsonError& error) {
   cannot_convert(type, error.what());
+}
+
+bool decode_external_keys(EventType type, Message message, google::protobuf::Message& event) try {
+  if (!type.format.protobuf()) {
+    auto body = parse_external_json(message.payload);
+    auto& data = member_at(body, type.format.data());
+    for (int i = 0; i < event.GetDescriptor()->field_count() && data.is_object(); ++i) {
+      const auto& field = *event.GetDescriptor()->field(i);
+      for (const auto& name : {field.name(), field.json_name()})
+        if (type.find_field(field.name())->type != "string" || value_at(name, data, {}).empty()) data.erase(name);
+    }
+    message.payload = body.dump();
+  }
+  type.format.clear_id();
+  return decode_external(type, message, event).has_value();
+} catch (const std::exception&) {
+  return false;
 }
 
 Message encode_external(const EventType& type, const std::string& id, const google::protobuf::Message& event) try {

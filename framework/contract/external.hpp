@@ -22,6 +22,9 @@ void check_format(const EventType& type, std::vector<Fault>& faults);
 [[nodiscard]] std::optional<std::string> decode_external(const EventType& type, const Message& message,
                                                          google::protobuf::Message& event);
 
+/// Reads only the valid string fields of a message that decode_external rejects. False if that fails too.
+[[nodiscard]] bool decode_external_keys(EventType type, Message message, google::protobuf::Message& event);
+
 /// The event as a message on its `publish_to`, or else on its `subject`.
 [[nodiscard]] Message encode_external(const EventType& type, const std::string& id,
                                       const google::protobuf::Message& event);

@@ -1,14 +1,18 @@
 #include "runtime/control/control_messages.hpp"
 
+#include "contract/external_json.hpp"
 #include "core/envelope.hpp"
 #include "core/redact.hpp"
+#include "core/strict_json.hpp"
 #include "core/timestamp.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
 #include "quadrille/v1/options.pb.h"
+#include "runtime/common/import_headers.hpp"
 #include "runtime/control/acts.hpp"
 
 #include <google/protobuf/util/json_util.h>
+#include <nlohmann/json.hpp>
 
 #include <memory>
 
@@ -90,6 +94,11 @@ control::v1::StuckMessage summary_of(const WaitingMessage& message) {
   if (!is_left && (message.state == Waiting::retry || message.state == Waiting::gap))
     *shown.mutable_next_try() = to_timestamp(message.due_at);
   shown.set_step(to_text(message.step));
+  if (is_import(message.message)) {
+    shown.set_saga_id(import_label(message.message, import_saga_header));
+    shown.set_key(import_label(message.message, import_key_header));
+    return shown;
+  }
   shown.set_stream(header(message, "ce-stream"));
   shown.set_version(message.version);
   shown.set_saga_id(header(message, "ce-sagaid"));
@@ -103,6 +112,14 @@ control::v1::StuckMessage in_full(const WaitingMessage& message) {
   shown.set_subject(to_text(message.message.subject));
   for (const auto& [name, value] : message.message.headers) (*shown.mutable_headers())[to_text(name)] = to_text(value);
   shown.set_payload(message.message.payload);
+  if (is_import(message.message)) {
+    try {
+      const auto body = contract::parse_external_json(message.message.payload);
+      if (body.is_object() && !body.contains("undecoded")) shown.set_payload_json(body.dump());
+    } catch (const JsonError&) {
+      return shown;
+    }
+  }
   const auto content = new_message(shown.event_type());
   if (!content || !content->ParseFromString(message.message.payload)) return shown;
   google::protobuf::util::JsonPrintOptions options;
@@ -117,6 +134,7 @@ std::string payload_from_json(const WaitingMessage& message, const std::string& 
   // What was shown without personal data must not come back as if those words were the data.
   if (json.find("\"(personal)\"") != std::string::npos)
     throw will_not_do("it contains the placeholder (personal); request the message with its personal data");
+  if (is_import(message.message)) return json;  // the next import validates it
   const auto type = header(message, "ce-type");
   const auto content = new_message(type);
   if (!content) throw will_not_do("this program was not built with event type '" + type + "'");

@@ -78,6 +78,27 @@ void import_event(const Part& part, Transaction& transaction, const Message& mes
   }
 }
 
+void label_import(const Part& part, Transaction& transaction, Message& message) {
+  for (const auto& [name, type] : part.model().events) {
+    if (type.subject.empty() || part.started_by(name).empty()) continue;
+    const auto content = part.parse(name, "");
+    if (!contract::decode_external_keys(type, message, *content)) continue;
+    if (const auto key = part.key_of(*content); is_key(key) && key.size() < longest_header)
+      message.headers[import_key_header] = key;
+    try {
+      if (const auto cause = awaited_by(part, transaction, *content))
+        message.headers.emplace(import_saga_header, cause->saga_id);
+    } catch (const Error& error) {
+      if (!is_fault_of_message(error)) throw;
+    }
+    return;
+  }
+}
+
+bool is_fault_of_message(const Error& error) {
+  return error.reason_class() == ReasonClass::contract || error.reason_class() == ReasonClass::business;
+}
+
 std::optional<Message> exported(const Part& part, const Event& event) {
   const auto* type = part.model().find_event(event.type);
   if (type == nullptr || type->publish_to.empty() || event.source != part.name()) return std::nullopt;

@@ -3,6 +3,7 @@
 #include "core/time_text.hpp"
 #include "core/uuid.hpp"
 #include "runtime/delivery/external_event.hpp"
+#include "runtime/steps/supervision.hpp"
 
 namespace quadrille::runtime {
 namespace {
@@ -12,12 +13,16 @@ bool try_import(Engine& engine, const RetryPolicy& retry, Transaction& transacti
                 Tally& tally) {
   const auto& context = engine.context();
   const auto now = context.clock.now();
+  const Speaker speaker{context.part.name(), context.part.fingerprint()};
   try {
     import_event(context.part, transaction, message.message, engine.settings().limits, now);
+    if (message.stuck) say_resumed(transaction, speaker, message, v1::StepResumed::HANDLED, "", now);
     return true;
   } catch (const Error& error) {
-    if (error.reason_class() != ReasonClass::contract && error.reason_class() != ReasonClass::business) throw;
+    if (!is_fault_of_message(error)) throw;
     const bool parked = retry.note_failure(message, current_failure(""), false, now);
+    label_import(context.part, transaction, message.message);
+    if (parked) say_stuck(transaction, speaker, message, now);
     context.log.warn((parked ? "parked: " : "retrying later: ") + shown_error(message.reason),
                      {.event = message.message_id});
     ++(parked ? tally.parked : tally.retries)[message.reason_class];
@@ -75,6 +80,7 @@ void Importer::import_batch() {
                                                    " " + to_rfc3339(delivery.published_at)),
                            .sequence = delivery.sequence,
                            .message = delivery.message};
+    std::erase_if(message.message.headers, [](const auto& header) { return header.first.starts_with(import_header); });
     message.message.headers[import_header] = message.message_id;
     try_import(engine_, retry_, *transaction, std::move(message), tally);
   }

@@ -24,7 +24,7 @@ bool WaitingRoom::poll() {
   std::vector<JobPtr> jobs;
   for (auto& message : due) {
     const auto newest = applied[message.stream];
-    if (message.message.headers.contains(import_header) && !message.message.subject.starts_with("evt."))
+    if (is_import(message.message))
       retry_import(engine_, retry_, message.message_id);
     else if (!PendingJob::is_ordered(message) || message.version <= newest + 1)
       jobs.push_back(std::make_shared<PendingJob>(*this, engine_, retry_, std::move(message), false));

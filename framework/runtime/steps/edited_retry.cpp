@@ -3,6 +3,7 @@
 #include "core/envelope.hpp"
 #include "core/history_store.hpp"
 #include "quadrille/control/v1/history.pb.h"
+#include "runtime/common/import_headers.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -29,6 +30,7 @@ std::string edited_fields(const std::string& type_name, const std::string& origi
 std::string record_edited_retry(Transaction& transaction, const std::string& participant, const WaitingMessage& message,
                                 const std::string& original) {
   const auto& edited = message.message;
+  if (is_import(edited)) return std::string(edited_retry_action);  // its event will have the edited content
   if (auto* history = transaction.history()) {
     control::v1::StepRecord record;
     record.set_participant(participant);

@@ -8,6 +8,7 @@
 #include "core/utf8.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
+#include "runtime/common/import_headers.hpp"
 
 #include <span>
 #include <utility>
@@ -64,8 +65,10 @@ std::string shown_error(const std::string& reason) {
 
 std::optional<StuckStep> stuck_step(const WaitingMessage& message) {
   try {
-    auto cause = to_event(message.message);
-    if (cause.stream.category == context) return std::nullopt;
+    const bool imported = is_import(message.message);
+    auto cause =
+        imported ? Event{.saga_id = import_label(message.message, import_saga_header)} : to_event(message.message);
+    if (cause.stream.category == context || (imported && cause.saga_id.empty())) return std::nullopt;
     return StuckStep{.message_id = message.message_id,
                      .step = message.step,
                      .cause = std::move(cause),

@@ -77,6 +77,8 @@ nlohmann::ordered_json in_full(const Stuck& stuck, TimePoint now, const google::
   shown["payload"] =
       message.has_payload_json() ? nlohmann::ordered_json::parse(message.payload_json()) : replay::decode(event, pool);
   if (!personal) replay::hide_personal(shown["payload"], event.type, pool);
+  if (!personal && event.type.empty())
+    shown["payload"] = {{"undecoded", "it has no known event type; --personal shows the body"}};
   return shown;
 }
 

@@ -44,7 +44,8 @@ void HistoryClient::connect_to_participants(const jetstream::JetStreamSettings& 
     // A filter is evt.PARTITION.CONTEXT.>, and reveals emitters that do not run on the framework.
     for (const auto& consumer : consumers) {
       const auto subject = consumer.filter.substr(0, consumer.filter.rfind('.'));
-      emitters_.insert(subject.substr(subject.rfind('.') + 1));
+      // CONTEXT_PARTICIPANT holds the participant's own copies of external events.
+      if (!subject.ends_with("_" + participant)) emitters_.insert(subject.substr(subject.rfind('.') + 1));
     }
   }
   emitters_.erase("supervision");
