@@ -18,7 +18,7 @@ quadrille_library(tracker
   SOURCES access.cpp act_body.cpp acts.cpp answering.cpp causes.cpp console_routes.cpp control_client.cpp ${console_cpp}
           census.cpp choreographies.cpp contract_watch.cpp engine.cpp filter_query.cpp flow_drawing.cpp fold.cpp inquiries.cpp judge.cpp legal_acts.cpp list.cpp
           metrics.cpp payloads.cpp projection.cpp question.cpp row.cpp run.cpp schema.cpp server.cpp settings.cpp standing.cpp supervision.cpp tables.cpp token.cpp trail.cpp
-          operators.cpp view.cpp
+          external_contracts.cpp operators.cpp view.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::traffic quadrille::checker quadrille::deploy quadrille::postgres quadrille::telemetry quadrille::http quadrille::graph nlohmann_json::nlohmann_json
   PRIVATE quadrille::asking quadrille::cases quadrille::replay quadrille::runtime CLI11::CLI11 PkgConfig::prometheus OpenSSL::Crypto quadrille_tracker_messages)

@@ -92,6 +92,17 @@ std::shared_ptr<const Choreography> Choreographies::join(const Fingerprints& cho
   checker::Contracts contracts(deploy::newest_contracts(registrations), "the registry of contracts");
   if (const auto& faults = contracts.reading().faults; !faults.empty())
     throw Error(Disposition::park, faults.front().location.file + ": " + faults.front().what);
+  for (const auto& external : external_) {
+    if (chosen.contains(external.participant())) continue;
+    registrations.insert(registrations.begin(), external);
+    try {
+      checker::Contracts completed(deploy::newest_contracts(registrations), "the registry of contracts");
+      if (!completed.reading().faults.empty()) throw Error(Disposition::park, completed.reading().faults.front().what);
+      contracts = std::move(completed);
+    } catch (const std::exception&) {  // these versions predate the external service
+      registrations.erase(registrations.begin());
+    }
+  }
   auto choreography = std::make_shared<Choreography>(std::move(contracts));
   choreography->fingerprints = chosen;
   return choreography;

@@ -33,6 +33,10 @@ struct Choreography {
 /// they were when they last did; those that have not spoken yet count as what runs now. Used by one thread.
 class Choreographies {
  public:
+  Choreographies() = default;
+  /// `external` completes the registered contracts wherever it fits them.
+  explicit Choreographies(std::vector<quadrille::v1::Registration> external) : external_(std::move(external)) {}
+
   /// True when it is new, has become the newest of its participant (the one that was renewed last), or says something
   /// else than before: deadlines of sagas are no part of the fingerprint. Throws, and is as before, where what would
   /// run now cannot be joined: one participant's word is not to keep all others from being told.
@@ -56,6 +60,7 @@ class Choreographies {
   void run(Fingerprints chosen);
 
   std::map<std::string, std::map<std::string, v1::Registration>> known_;  ///< by participant and fingerprint
+  std::vector<quadrille::v1::Registration> external_;
   Fingerprints newest_;
   std::map<Fingerprints, std::shared_ptr<const Choreography>> joined_;  ///< null: they cannot be
 };

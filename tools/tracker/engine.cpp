@@ -110,7 +110,7 @@ void Engine::run(const std::stop_token& stopping) {
 
 void Engine::work(const std::stop_token& stopping) {
   const auto unfinished = open();
-  Choreographies choreographies;
+  Choreographies choreographies(settings_.external);
   ContractWatch contracts(settings_.nats, pool_, choreographies, log_);
   if (contracts.look()) advance([](Progress& progress) { ++progress.contracts; });
   auto live = std::make_unique<Fold>(settings_, served(), choreographies, &census_);

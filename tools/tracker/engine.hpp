@@ -3,6 +3,7 @@
 #include "core/clock.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "postgres/postgres_store.hpp"
+#include "quadrille/v1/registration.pb.h"
 #include "telemetry/log.hpp"
 #include "tracker/census.hpp"
 #include "tracker/tables.hpp"
@@ -26,7 +27,8 @@ struct EngineSettings {
   jetstream::JetStreamSettings nats;
   postgres::PostgresSettings database;
   std::chrono::milliseconds keep_finished{
-      std::chrono::hours(24 * 30)};  ///< how long sagas that are over stay in the list
+      std::chrono::hours(24 * 30)};                     ///< how long sagas that are over stay in the list
+  std::vector<quadrille::v1::Registration> external{};  ///< contracts of external services
 };
 
 /// How far the tracker is.

@@ -28,30 +28,44 @@ bool asks_to_give_up(const Choreography& choreography, const checker::SagaView& 
 }
 
 void add_cancel(const Standing& standing, const Choreography* choreography, std::vector<LegalAct>& acts) {
-  LegalAct refused{"cancel", "", "", "", false, ""};
+  LegalAct fallback{"cancel", "", "", "", false, ""};
   const int saga = choreography == nullptr ? -1 : choreography->declared.saga_of(standing.saga);
   if (saga < 0)
-    refused.reason = "the tracker has no contract for this saga";
+    fallback.reason = "the tracker has no contract for this saga";
   else if (is_over(standing.state))
-    refused.reason = "the saga has ended";
+    fallback.reason = "the saga has ended";
   else if (standing.pivot == Pivot::passed)
-    refused.reason = "its pivot has decided: from here it only goes forward";
+    fallback.reason = "its pivot has decided: from here it only goes forward";
   else if (standing.pivot == Pivot::refused || standing.undoing)
-    refused.reason = "it is already compensating";
+    fallback.reason = "it is already compensating";
   else
-    refused.reason = "no timer that asks the pivot's owner to give up is armed in it";
+    fallback.reason = "it has no armed timeout that could cancel it";
   if (saga >= 0 && !is_over(standing.state) && standing.pivot == Pivot::open && !standing.undoing) {
     const auto& view = choreography->sagas[static_cast<std::size_t>(saga)];
     for (const auto& timer : standing.timers) {
       const auto node = step_called(*choreography, view, timer.step);
       if (node < 0 || !asks_to_give_up(*choreography, view, node)) continue;
+      const auto& graph = choreography->graph;
+      const auto in_loop = graph.path(
+          graph.next(node), [&](Graph::Node other) { return other == node; },
+          [&](Graph::Node other) { return !view.nodes.contains(other); });
+      if (!in_loop.empty() && !graph.conducts(node)) {
+        fallback = {
+            "cancel",
+            graph.step(node).participant,
+            "",
+            graph.step(node).name,
+            true,
+            "runs " + timer.step + " now, which may only begin its loop's next round; repeat this until the loop exits"};
+        continue;
+      }
       acts.push_back({"cancel", choreography->graph.step(node).participant, "", choreography->graph.step(node).name,
                       true,
                       "runs " + timer.step + " now: it asks the pivot's owner to cancel, which may still be refused"});
       return;
     }
   }
-  acts.push_back(std::move(refused));
+  acts.push_back(std::move(fallback));
 }
 
 void add_resolve(const Standing& standing, std::vector<LegalAct>& acts) {

@@ -4,6 +4,7 @@
 #include "quadrille/exit_code.hpp"
 #include "runtime/config/common_options.hpp"
 #include "runtime/config/configuration.hpp"
+#include "tracker/external_contracts.hpp"
 
 namespace quadrille::tracker {
 namespace {
@@ -102,6 +103,18 @@ void add_behaviour(CLI::App& app, Settings& settings) {
       ->envname("QUADRILLE_KEEP_FINISHED")
       ->type_name("TIME")
       ->default_str("720h");
+  app.add_option_function<std::string>(
+         "--external-contracts",
+         [&settings](const std::string& path) {
+           try {
+             settings.engine.external = external_contracts(path);
+           } catch (const std::runtime_error& error) {
+             throw CLI::ValidationError("--external-contracts", error.what());
+           }
+         },
+         "Contracts folder or descriptor set that describes the external services, which register no contract")
+      ->envname("QUADRILLE_EXTERNAL_CONTRACTS")
+      ->type_name("PATH");
   runtime::add_log_options(app, settings.log_level, settings.log_format);
 }
 

@@ -86,7 +86,12 @@ void add_to_plan(const LegalAct& legal, Json& row) {
 }  // namespace
 
 View::View(const Engine& engine, const EngineSettings& settings, const Clock& clock)
-    : engine_(engine), clock_(clock), pool_(settings.database), payloads_(settings.nats), nats_(settings.nats) {}
+    : engine_(engine),
+      clock_(clock),
+      pool_(settings.database),
+      payloads_(settings.nats),
+      nats_(settings.nats),
+      choreographies_(settings.external) {}
 
 Json View::sagas(const Filter& filter) const {
   const auto tables = engine_.served();

@@ -1,3 +1,4 @@
+#include "checker/load.hpp"
 #include "cli/commands/commands.hpp"
 #include "local_servers/dev/exports.hpp"
 #include "local_servers/dev/saved_settings.hpp"
@@ -46,6 +47,7 @@ DevOptions with_project(DevOptions options) {
       options.services.push_back(name + "=" + (project.root() / "build" / "bin" / name).string());
   if (options.services.empty())
     throw std::runtime_error("the project has no participant; add one with `quadrille new participant NAME`");
+  options.project = std::filesystem::absolute(project.root());
   if (options.folder.empty()) options.folder = project.root() / ".dev";
   if (options.migrations.empty()) options.migrations = project.root() / "migrations";
   return options;
@@ -119,6 +121,10 @@ void run(const DevOptions& options, bool start_services) {
   if (shop) services = options.orchestrated ? dev::orchestrated_services(binaries) : dev::shop_services(binaries);
   const bool tracker = start_services && !options.no_tracker;
   if (tracker) services.push_back(dev::tracker_service(binaries, folder));
+  // Contracts in the middle of an edit must not keep the built programs from running.
+  if (const auto contracts = options.project / "contracts";
+      tracker && !options.project.empty() && checker::Contracts(std::vector{contracts}, {}).reading().faults.empty())
+    services.back().environment["QUADRILLE_EXTERNAL_CONTRACTS"] = contracts;
   if (start_services) require_programs(services);
   dev::System system({.folder = folder,
                       .services = services,

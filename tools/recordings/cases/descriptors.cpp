@@ -66,6 +66,13 @@ FileDescriptorSet descriptors_of(const checker::Contracts& contracts) {
   return set;
 }
 
+FileDescriptorSet descriptors_of(const FileDescriptor& file) {
+  FileDescriptorSet set;
+  std::set<std::string> added;
+  add_with_imports(file, added, set);
+  return set;
+}
+
 std::unique_ptr<DescriptorPool> pool_of(const casefile::v1::Case& one) {
   auto pool = std::make_unique<DescriptorPool>();
   for (const auto& file : one.header().descriptors().file())

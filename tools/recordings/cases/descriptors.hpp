@@ -20,6 +20,9 @@ void describe(casefile::v1::Case& one, const checker::Contracts& contracts);
 /// Of all participants of the contracts and what the framework itself says, imports first.
 [[nodiscard]] google::protobuf::FileDescriptorSet descriptors_of(const checker::Contracts& contracts);
 
+/// One file, after its imports.
+[[nodiscard]] google::protobuf::FileDescriptorSet descriptors_of(const google::protobuf::FileDescriptor& file);
+
 /// The descriptors of the case, and what every program knows. Throws std::runtime_error where they contradict each
 /// other.
 [[nodiscard]] std::unique_ptr<google::protobuf::DescriptorPool> pool_of(const casefile::v1::Case& one);
