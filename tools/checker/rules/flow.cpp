@@ -20,7 +20,9 @@ void no_end_reachable(const Context& context) {
       if (graph.event(node).is_public || only_observed) continue;
       context.add("QDR110", Severity::error, {node},
                   graph.event(node).name + " leads to no end of saga " + saga.saga().name,
-                  "let what follows it reach an event with role END_DONE or END_UNDONE", {}, saga.saga().name);
+                  graph.is_per_item(node) ? "gather the results of the items in a join that leads to the saga's end"
+                                          : "let what follows it reach an event with role END_DONE or END_UNDONE",
+                  {}, saga.saga().name);
     }
     if (ends.empty())
       context.add("QDR110", Severity::error, {saga.saga().starts.front()},

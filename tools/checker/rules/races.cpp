@@ -29,6 +29,11 @@ std::vector<Graph::Node> cancel_by_themselves(const SagaFlow& saga) {
   return steps;
 }
 
+std::string settles_hint(const Graph& graph, Graph::Node pivot, Graph::Node rival) {
+  return "add settles: \"" + graph.step(rival).name + "\" to " + graph.step(pivot).name +
+         " if only the first of the two takes effect";
+}
+
 /// QDR133
 void failure_beside_the_pivot(const Context& context, const SagaFlow& saga, Graph::Node pivot) {
   const auto& graph = context.graph;
@@ -43,7 +48,10 @@ void failure_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
       continue;
     context.add("QDR133", Severity::error, {node, pivot},
                 graph.label(node) + " can fail while pivot " + graph.label(pivot) + " succeeds: both may win",
-                "let the step come before the pivot, in one chain", {}, saga.saga().name);
+                step.service == graph.step(pivot).service
+                    ? settles_hint(graph, pivot, node) + ", or let the step come before the pivot, in one chain"
+                    : "let the step come before the pivot, in one chain",
+                {}, saga.saga().name);
   }
 }
 
@@ -161,10 +169,18 @@ void timeout_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
     if (way.empty()) continue;
     auto witness = graph.stations(way);
     witness.insert(witness.begin(), {graph.label(timer) + " (timer)", graph.location(timer)});
+    const auto at_pivot = [&](Graph::Node node) {
+      return graph.is_step(node) && node != way.back() && node != pivot &&
+             graph.step(node).service == graph.step(pivot).service;
+    };
+    const auto rival = std::ranges::find_if(way, at_pivot);
+    std::string hint;
+    if (at_pivot(timer) || rival != way.end())
+      hint = settles_hint(graph, pivot, at_pivot(timer) ? timer : *rival) + "; otherwise ";
     context.add("QDR161", Severity::error, {timer, pivot},
                 "timeout " + graph.label(timer) + " leads to " + graph.label(way.back()) + " without asking " +
                     graph.step(pivot).participant + ", which decides " + graph.label(pivot) + ": both may win",
-                "let the timeout emit a request, and add a step to " + graph.step(pivot).service +
+                hint + "let the timeout emit a request, and add a step to " + graph.step(pivot).service +
                     " that takes it and is named in the pivot's settles",
                 std::move(witness), saga.saga().name);
   }

@@ -31,6 +31,23 @@ void command_outside_its_saga(const Context& context, Graph::Node command) {
               graph.stations(way));
 }
 
+/// QDR119: a command whose key field may hold a correlation value, but is taken as the aggregate's key.
+void command_with_another_key(const Context& context, Graph::Node command) {
+  const auto& graph = context.graph;
+  const auto& step = graph.step(command);
+  if (step.continues.empty() || !contract::correlation_field(graph.model(), step).empty()) return;
+  const auto& awaited = graph.model().events.at(step.continues.front());
+  if (step.input_key == awaited.key_field) return;
+  const auto message = "command " + graph.label(command) + " finds its saga only if " + step.input_key + " holds the " +
+                       awaited.key_field + " of " + awaited.short_name;
+  if (awaited.find_field(step.input_key) != nullptr)
+    context.add("QDR119", Severity::warning, {command}, message,
+                "add continues: \"" + awaited.short_name + "\" to match the event's " + step.input_key + " instead");
+  else if (!step.wait_is_inferred)
+    context.add("QDR119", Severity::note, {command}, message,
+                "give the command's key field the name of the event's field that it must match");
+}
+
 /// QDR119: an external service's messages carry no saga id.
 void reply_outside_its_saga(const Context& context, const SagaFlow& saga, Graph::Node node) {
   const auto& graph = context.graph;
@@ -86,6 +103,9 @@ void check_waits(const Context& context) {
   for (const auto node : graph.all_steps())
     if (contract::is_outside_sagas(graph.model(), graph.step(node)) && runs_here(graph, node))
       command_outside_its_saga(context, node);
+  for (const auto node : graph.all_steps())
+    if (graph.step(node).start == contract::Start::command && runs_here(graph, node))
+      command_with_another_key(context, node);
   for (const auto& saga : context.sagas)
     for (const auto node : saga.steps()) {
       if (!runs_here(graph, node) || graph.conducts(node)) continue;

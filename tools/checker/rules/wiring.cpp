@@ -62,7 +62,13 @@ void heard_by_its_own_emitter_only(const Context& context) {
     if (graph.is_per_item(node) || !graph.event(node).publish_to.empty() ||
         std::ranges::any_of(graph.next(node), [&](Graph::Node next) {
           const auto& step = graph.step(next);
-          return graph.is_awaited(next) || step.start == contract::Start::all_of || !step.key.empty() ||
+          const bool heads_a_loop = step.start == contract::Start::any_of &&
+                                    !graph
+                                         .path(
+                                             graph.next(next), [&](Graph::Node other) { return other == next; },
+                                             [](Graph::Node) { return false; })
+                                         .empty();
+          return heads_a_loop || graph.is_awaited(next) || step.start == contract::Start::all_of || !step.key.empty() ||
                  !step.fan_out().empty();
         }))
       continue;

@@ -217,9 +217,12 @@ void Conformance::judge_pivot_and_undo(const Instance& instance, const std::stri
     });
   };
   bool failed = false;
+  std::map<Graph::Node, std::set<int>> runs;  // the causes of each step's runs that had an effect
   for (const auto& happening : instance.happened) {
     if (happening.step < 0) continue;
     const auto& step = graph_.step(happening.step);
+    if (step.kind == v1::COMPENSATION || !graph_.event(happening.event).failure)
+      runs[happening.step].insert(happening.cause);
     failed = failed || graph_.event(happening.event).failure;
     if (step.kind == v1::COMPENSATION && passed != TimePoint::max() && !before_a_new_try(happening))
       tally("QDR206", Severity::error,
@@ -238,7 +241,8 @@ void Conformance::judge_pivot_and_undo(const Instance& instance, const std::stri
     if (undo < 0) continue;
     const auto undone =
         std::ranges::find_if(instance.happened, [&](const Happening& other) { return other.step == undo; });
-    if (undone == instance.happened.end()) {
+    if (undone == instance.happened.end() ||
+        (graph_.is_per_item(undo) && runs[undo].size() < runs[happening.step].size())) {
       const bool cancelled = std::ranges::any_of(instance.ends, [&](Graph::Node end) {
         return checker::has_role(graph_.event(end), v1::SagaRole::END_UNDONE);
       });
@@ -313,7 +317,12 @@ void Conformance::never_seen(Report& report) {
       for (const auto event : graph_.next(step)) {
         if (graph_.is_step(event)) continue;
         auto& use = report.edges[{cause, step, event}];
-        if (use.count > 0) continue;
+        // A join's events name only the last arrival as their cause.
+        const bool joined =
+            graph_.step(step).start == contract::Start::all_of && std::ranges::any_of(causes, [&](Graph::Node other) {
+              return report.edges[{other, step, event}].count > 0;
+            });
+        if (use.count > 0 || joined) continue;
         tally("QDR203", Severity::warning,
               (cause < 0 ? "" : graph_.event(cause).short_name + " -> ") + graph_.label(step) + " -> " +
                   graph_.event(event).short_name + " is declared but was never seen in " +
