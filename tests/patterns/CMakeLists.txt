@@ -11,11 +11,13 @@ quadrille_contract(patterns_contract PROTOS
   retail/store_events.proto
   retail/billing.proto
   dunning/invoices.proto
+  fees/fees_events.proto
+  fees/fee-steps.proto
   trip/quotes.proto
   loan/loans.proto)
 quadrille_program(patterns SOURCES patterns_main.cpp DEPS patterns_contract quadrille::framework OpenSSL::Crypto)
 quadrille_test(patterns_test SOURCES recipes_test.cpp inputs_test.cpp model_test.cpp random_design.cpp random_designs_test.cpp
-  DEPS patterns_contract quadrille::testing quadrille::runtime quadrille::checker quadrille::evolution quadrille::traffic nlohmann_json::nlohmann_json LABELS unit TIMEOUT 300)
+  DEPS patterns_contract quadrille::testing quadrille::runtime quadrille::checker quadrille::evolution quadrille::conform quadrille::traffic nlohmann_json::nlohmann_json LABELS unit TIMEOUT 300)
 quadrille_test(patterns_servers_test SOURCES designs_test.cpp interfaces_test.cpp tools_test.cpp
   DEPS patterns_contract quadrille::framework quadrille::dev quadrille::jetstream PkgConfig::pqxx PkgConfig::httplib OpenSSL::Crypto
        nlohmann_json::nlohmann_json

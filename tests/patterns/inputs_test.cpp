@@ -83,6 +83,15 @@ TEST(ExternalMessages, RoundTripInEachFormatAndDamageIsAnError) {
   }
 }
 
+TEST(ExternalMessages, TheKeyOfARejectedMessageIsStillRead) {
+  retail::Bought read;
+  const std::string body = R"({"type": "basket.bought", "data": {"orderId": 4, "cents": 7.5}})";
+  EXPECT_TRUE(contract::decode_external_keys(bought_type(), {"store.events", {}, body}, read));
+  EXPECT_EQ(read.order_id(), "4");
+  for (const auto* other : {"[1]", "{", R"({"type": "other", "data": {}})"})
+    EXPECT_FALSE(contract::decode_external_keys(bought_type(), {"store.events", {}, other}, read));
+}
+
 TEST(ExternalMessages, SubjectTokensCarryFieldsAndStayTokens) {
   auto type = bought_type();
   type.format = {};

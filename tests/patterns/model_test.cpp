@@ -1,8 +1,11 @@
+#include "checker/check.hpp"
 #include "checker/evolution/evolution.hpp"
 #include "checker/load.hpp"
+#include "checker/report.hpp"
 #include "contract/identity.hpp"
 #include "contract/timers.hpp"
 #include "patterns/make.hpp"
+#include "recordings/conform/conformance.hpp"
 #include "recordings/traffic/instances.hpp"
 #include "support/places.hpp"
 
@@ -44,6 +47,40 @@ TEST(Inference, AnEndCancelsOnlyTheTimeoutsOfItsOwnSaga) {
   EXPECT_TRUE(contract::ends_wait(model, write_off, take_back, model.events.at("loan.Returned")));
   write_off.sagas = {"another"};
   EXPECT_FALSE(contract::ends_wait(model, write_off, take_back, model.events.at("loan.Returned")));
+}
+
+TEST(Hints, NameTheMissingOptionOfAContinuingCommand) {
+  const auto report = [](const auto& change) {
+    contract::Reading seats{model_of("seats"), {}};
+    change(seats.model.participants.at(0).steps.at(1));
+    return checker::as_text(checker::check(seats), false);
+  };
+  using ::testing::HasSubstr;
+  EXPECT_THAT(report([](auto& step) { step.settles.clear(); }), HasSubstr("add settles: \"Expire\" to Confirm"));
+  EXPECT_THAT(report([](auto& step) { step.wait_is_inferred = true; }), HasSubstr("add continues: \"PageOpened\""));
+  EXPECT_THAT(report([](auto& step) { step.input_key = "reference"; }), HasSubstr("only if reference holds the id"));
+}
+
+TEST(FanOut, ConformCountsTheCompensationsOfItems) {
+  auto model = model_of("basket");
+  model.participants.at(1).steps.at(3).triggers = {"basket.Reserved"};
+  const checker::Graph graph(model);
+  const auto views = checker::sagas(graph);
+  for (const int released : {1, 2}) {
+    conform::Conformance conformance(graph, views, {});
+    int count = 0;
+    const auto emit = [&](const std::string& source, const std::string& type, const std::string& cause) {
+      auto id = std::to_string(++count);
+      conformance.take({.id = id, .type = "basket." + type, .source = source, .saga_id = "s", .causation_id = cause});
+      return id;
+    };
+    emit("baskets", "Placed", "");
+    emit("stock", "Missed", emit("baskets", "Requested", ""));
+    for (int item = 0; item < 2; ++item)
+      if (const auto id = emit("stock", "Reserved", emit("baskets", "Requested", "")); item < released)
+        emit("stock", "Released", id);
+    EXPECT_EQ(std::ranges::count(conformance.finish({}).findings, "QDR207", &checker::Finding::code), 2 - released);
+  }
 }
 
 TEST(Diff, ReportsChangesThatStrandRunningSagas) {

@@ -28,6 +28,8 @@ class PatternSystem : public ::testing::Test {
       options.services.push_back({name, folder_.path() / name, {{"QUADRILLE_LEASE_TIME", "3s"}}});
     }
     if (tracker) options.services.push_back(quadrille::dev::tracker_service(quadrille::binaries(), options.folder));
+    if (tracker && names.back() == "billing")
+      options.services.back().environment["QUADRILLE_EXTERNAL_CONTRACTS"] = quadrille::root() / "tests/patterns/retail";
     system_ = std::make_unique<quadrille::dev::System>(options);
   }
   void start(const std::vector<std::string>& names, int instances = 1) {

@@ -1,6 +1,7 @@
 #include "patterns/basket/steps.hpp"
 #include "patterns/credit/steps.hpp"
 #include "patterns/dunning/steps.hpp"
+#include "patterns/fees/steps.hpp"
 #include "patterns/loan/steps.hpp"
 #include "patterns/retail/steps.hpp"
 #include "patterns/seats/signature.hpp"
@@ -35,6 +36,7 @@ int main(int argc, char** argv) {
   if (name == "hall") return run<seats::Hall>(argc, argv, route<seats::BookSeats>("Hold"));
   if (name == "checkout") return run<seats::Checkout>(argc, argv, provider_route("test secret"));
   if (name == "baskets") return run<basket::Baskets>(argc, argv, route<basket::PlaceBasket>("Place"));
+  if (name == "fees") return run<fees::Fees>(argc, argv, route<fees::ChargeFee>("Charge"));
   if (name == "stock") return run<basket::Stock>(argc, argv);
   if (name == "invoices") return run<dunning::Invoices>(argc, argv, route<dunning::IssueInvoice>("Issue"));
   if (name == "quotes") return run<trip::Quotes>(argc, argv, route<trip::AskQuote>("Ask"));

@@ -4,6 +4,7 @@
 #include "patterns/basket/steps.hpp"
 #include "patterns/credit/steps.hpp"
 #include "patterns/dunning/steps.hpp"
+#include "patterns/fees/steps.hpp"
 #include "patterns/loan/steps.hpp"
 #include "patterns/make.hpp"
 #include "patterns/retail/steps.hpp"
@@ -36,7 +37,7 @@ std::string refusal_of(Choreography& system, const google::protobuf::Message& co
 
 TEST(Patterns, PassTheChecker) {
   const auto folder = root() / "tests/patterns";
-  for (const auto* design : {"basket", "credit", "dunning", "loan", "retail", "seats", "trip"})
+  for (const auto* design : {"basket", "credit", "dunning", "fees", "loan", "retail", "seats", "trip"})
     for (const auto& finding : checker::check(checker::Contracts({folder / design}, {folder}).reading()))
       EXPECT_EQ(finding.severity, checker::Severity::note) << checker::as_text({finding}, false);
 }
@@ -67,7 +68,7 @@ TEST_F(ContinuingCommand, IsRefusedEarlyAndRunsOnceInItsSaga) {
   system_.add<seats::Checkout>();
   EXPECT_THAT(refusal_of(system_, confirm_), HasSubstr("No saga waits"));
   const auto saga = system_.when(book_);
-  EXPECT_THAT(refusal_of(system_, seats::ConfirmPayment()), HasSubstr("No saga waits"));
+  EXPECT_THAT(refusal_of(system_, seats::ConfirmPayment()), HasSubstr("key field is empty"));
   EXPECT_EQ(system_.when(confirm_), saga);
   EXPECT_THAT(refusal_of(system_, confirm_), HasSubstr("409"));
   system_.advance(3h).expect_said(saga, {"hall.Held", "checkout.PageOpened", "checkout.Paid", "hall.Sold"});
@@ -91,6 +92,24 @@ TEST_F(ContinuingCommand, NeedsAUniqueCorrelationValue) {
   const auto first = system_.add<OneReference>().when(book_);
   system_.expect_state(system_.when(make<seats::BookSeats>("id: '2' count: 1")), SagaState::stuck);
   EXPECT_EQ(system_.when(confirm_), first);
+}
+
+TEST(CommandInALoop, IsEarlyBetweenRoundsAndLateAfterTheExit) {
+  Choreography system;
+  const auto saga = system.add<fees::Fees>().delay<fees::Reminded>(10min).when(make<fees::ChargeFee>("id: '1'"));
+  const auto pay = make<fees::PayFee>("id: '1'");
+  EXPECT_THAT(refusal_of(system.advance(61min), pay), HasSubstr("No saga waits"));
+  EXPECT_EQ(system.advance(20min).when(pay), saga);
+  system.when(make<fees::ChargeFee>("id: '1'"));
+  EXPECT_THAT(refusal_of(system.advance(5h), pay), HasSubstr("ended with Lapsed"));
+  system.delay<fees::Charged>(10min).when(make<fees::ChargeFee>("id: '1'"));
+  EXPECT_THAT(refusal_of(system, pay), HasSubstr("No saga waits")) << "the key has a new saga";
+}
+
+TEST(CommandInALoop, IsLateIfTheSagaEndedBeforeItsWait) {
+  Choreography system;
+  system.add<fees::Fees>().when(make<fees::ChargeFee>("id: 'exempt'"));
+  EXPECT_THAT(refusal_of(system, make<fees::PayFee>("id: 'exempt'")), HasSubstr("ended with Waived"));
 }
 
 TEST(FanOut, GathersAnyNumberOfItemsWithAKeyEach) {
@@ -212,8 +231,8 @@ TEST(ExternalService, AnEarlyReplyWaitsAndBadMessagesAreParked) {
   const auto saga =
       system.when_published("store.events", R"({"id": 3, "type": "basket.bought", "data": {"order_id": "a"}})");
   system.advance(1min).retry("billing").expect_state(saga, SagaState::completed);
-  EXPECT_THAT(system.stuck("billing"),
-              ::testing::UnorderedElementsAre(HasSubstr("JSON"), HasSubstr("no id at id"), HasSubstr("no usable key")));
+  EXPECT_THAT(system.stuck("billing"), ::testing::UnorderedElementsAre(HasSubstr("JSON"), HasSubstr("'id' is missing"),
+                                                                       HasSubstr("no usable key")));
 }
 
 }  // namespace

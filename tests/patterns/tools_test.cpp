@@ -32,13 +32,22 @@ class PatternTools : public PatternSystem {
     });
     EXPECT_EQ(listed, expected);
   }
+  void expect_in_tracker(const std::string& path, const std::string& text) {
+    std::string body;
+    EXPECT_TRUE(eventually([&] {
+      if (const auto answer = httplib::Client("http://" + system_->http("tracker")).Get(path)) body = answer->body;
+      return body.find(text) != std::string::npos;
+    })) << body;
+  }
   void expect_replayed(const std::string& key, const std::string& participant) {
     const auto answer = online({"debug", key, "--program", folder_.path() / participant});
+    EXPECT_THAT(answer.output, ::testing::Not(HasSubstr("no history from store")));
     EXPECT_EQ(answer.exit_code, 0) << answer.output;
   }
-  void expect_conforming(const std::string& design) {
+  std::string expect_conforming(const std::string& design) {
     const auto answer = online({"conform", "tests/patterns/" + design, "-I", "tests/patterns"});
     EXPECT_EQ(answer.exit_code, 0) << answer.output;
+    return answer.output;
   }
   /// Stops the participant and replaces one database with a copy of another.
   void copy_database(const std::string& participant, const std::string& from, const std::string& to) {
@@ -91,7 +100,7 @@ TEST_F(PatternTools, FollowFanOuts) {
   expect_tracked({"a CANCELLED", "b COMPLETED"});
   expect_replayed("a", "baskets");
   expect_replayed("a", "stock");
-  expect_conforming("basket");
+  EXPECT_THAT(expect_conforming("basket"), ::testing::Not(HasSubstr("QDR203")));
 }
 
 TEST_F(PatternTools, FollowCommandsLoopsJoinsAndExternalEvents) {
@@ -115,6 +124,40 @@ TEST_F(PatternTools, FollowCommandsLoopsJoinsAndExternalEvents) {
   expect_replayed("trip", "quotes");
   expect_replayed("bill", "invoices");
   expect_replayed("7", "billing");
+}
+
+TEST_F(PatternTools, AnUnreadableReplyMakesItsSagaStuckUntilItIsEdited) {
+  start_tracked({"billing"});
+  store_publishes("basket.bought", 7);
+  ASSERT_TRUE(records("billing", "Billed", 1));
+  expect_in_tracker("/api/sagas", "store.Pack");
+  json reply{{"type", "parcel.packed"}, {"data", {{"order_id", 7}}}};
+  ASSERT_TRUE(store_->request({"store.events", {}, reply.dump()}, std::chrono::minutes(1)));
+  expect_tracked({"7 STUCK"});
+
+  const auto id = pqxx::nontransaction(connections_.at("billing"))
+                      .exec("SELECT message_id FROM quadrille.waiting")
+                      .at(0)[0]
+                      .as<std::string>();
+  const auto parked = [&](const std::string& verb, std::vector<std::string> arguments) {
+    arguments.insert(arguments.begin(), {"parked", verb, "--participant", "billing", "--message", id});
+    return online(arguments).output;
+  };
+  EXPECT_THAT(parked("show", {}),
+              ::testing::AllOf(HasSubstr(R"("key": "7")"), ::testing::Not(HasSubstr("parcel.packed"))));
+  EXPECT_THAT(parked("show", {"--personal"}), HasSubstr("parcel.packed"));
+  reply["id"] = 1;
+  std::ofstream(folder_.path() / "edit.json") << reply;
+  EXPECT_THAT(parked("retry", {"--payload", folder_.path() / "edit.json", "--who", "test", "--why", "add the id"}),
+              HasSubstr(id));
+  expect_tracked({"7 COMPLETED"});
+  expect_replayed("7", "billing");
+}
+
+TEST_F(PatternTools, CancelWarnsThatALoopMayContinue) {
+  start_tracked({"fees"});
+  const std::string saga = json::parse(post("fees", "/Charge", {{"id", "a"}}).body).at("saga_id");
+  expect_in_tracker("/api/sagas/" + saga, "repeat this until the loop exits");
 }
 
 TEST_F(PatternTools, RecoverRestoresWaitsButNotCancelledTimeouts) {

@@ -18,7 +18,7 @@ void check_type(const std::string& field, std::string type, const std::string& c
   for (const std::string declares : {"message ", "enum "})
     if (contract.find("\n" + declares + type + " {") != std::string::npos) return;
   throw std::runtime_error("field '" + field + "': there is no type " + type +
-                           "; take string, bool, int32, uint64, double or another of protobuf's, or a message or enum "
+                           "; use string, bool, int32, uint64, double or another scalar type, or a message or enum "
                            "that the participant's events file declares");
 }
 

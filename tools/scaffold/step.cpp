@@ -65,7 +65,7 @@ Plan plan_of(Edits& edits, const Project& project, const NewStep& step) {
   const int starts = (step.on.empty() ? 0 : 1) + (step.command.empty() ? 0 : 1) + (step.armed_by.empty() ? 0 : 1);
   if (starts != 1)
     throw std::runtime_error(
-        "a step is started by events (--on), by a command (--command), or by a time (--after with "
+        "a step is started by events (--on), by a command (--command), or by a timer (--after with "
         "--armed-by): exactly one of the three");
   const auto& steps = edits.text(project.steps_file(step.participant));
   const auto is_declared = [&](const std::string& name) {

@@ -30,9 +30,9 @@ bool is_taken_in_project(const std::string& name) {
 }
 
 void refuse(const std::string& name, const std::string& what) {
-  throw std::runtime_error(what + " '" + name +
-                           "' cannot be built: C++, CMake, the framework or the project itself has the name for "
-                           "something else; choose another name");
+  throw std::runtime_error(
+      what + " '" + name +
+      "' cannot be built: C++, CMake, the framework or the project itself already uses this name; choose another name");
 }
 
 }  // namespace

@@ -1,0 +1,24 @@
+#pragma once
+
+#include "fees/fee-steps.quadrille.hpp"
+#include "patterns/make.hpp"
+#include "patterns/stateless.hpp"
+
+namespace fees {
+
+using patterns::make;
+using patterns::Stateless;
+using quadrille::Step;
+
+struct Fees : FeeSteps<Stateless> {
+  Charged charge(const ChargeFee&, const Stateless&, Step&) override { return {}; }
+  InvoiceOutcome invoice(const Due&, const Stateless&, Step& step) override {
+    return make<InvoiceOutcome>(step.key() == "exempt" ? "waived {}" : "invoiced {}");
+  }
+  RemindOutcome remind(const quadrille::v1::Timer&, const Stateless&, Step& step) override {
+    return make<RemindOutcome>(step.round().last ? "lapsed {}" : "reminded {}");
+  }
+  Paid pay(const PayFee&, const Stateless&, Step&) override { return {}; }
+};
+
+}  // namespace fees
