@@ -137,7 +137,8 @@ std::optional<std::string> decode_external(const EventType& type, const Message&
   const auto required = [&](const std::string& what, const std::string& place) {
     auto value = value_at(place, body, message.headers);
     if (value.empty())
-      cannot_convert(type, "'" + place + "' is missing; the contract's format." + what + " requires it");
+      cannot_convert(type, "'" + place + "' is missing, or is not a string or an integer; the contract's format." +
+                               what + " requires it");
     return value;
   };
   if (!format.type().empty() && required("type", format.type()) != type.type_name) return std::nullopt;

@@ -46,14 +46,13 @@ TEST_F(Verdicts, ReportAChangedTimerStep) {
   start();
   order("stuck", overflowing_amount);
   sql("order", "UPDATE quadrille.deadlines SET due_at = now()");
-  await_rows("order", "events WHERE type ~ 'TimedOut'", 1);
-  await_rows("order", "outbox", 0);
+  await_finished(1);
   expect_answer(cli({"case", "export", "--saga", "stuck", "--with-personal-data", "-o", at("timer.case")}), 0);
   const std::vector<std::string> command{"case", "run", at("timer.case"), "--participant",
                                          "order=" + program("mutant")};
   expect_answer(cli(command, {{"MUTANT", "order"}}), 0);
   expect_answer(cli(command, {{"MUTANT", "order"}, {"MUTATION", "never-times-out"}}), 1,
-                {"different", "OrderTimedOut"});
+                {"different", "- CheckoutTimedOut"});
 }
 
 TEST_F(Verdicts, AnswerSqlAndOutsideCallsFromBoundedPrivateRecords) {

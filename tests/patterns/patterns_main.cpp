@@ -36,7 +36,7 @@ int main(int argc, char** argv) {
   if (name == "hall") return run<seats::Hall>(argc, argv, route<seats::BookSeats>("Hold"));
   if (name == "checkout") return run<seats::Checkout>(argc, argv, provider_route("test secret"));
   if (name == "baskets") return run<basket::Baskets>(argc, argv, route<basket::PlaceBasket>("Place"));
-  if (name == "fees") return run<fees::Fees>(argc, argv, route<fees::ChargeFee>("Charge"));
+  if (name == "fees") return run<fees::Fees>(argc, argv, route<fees::AssessFee>("Assess"));
   if (name == "stock") return run<basket::Stock>(argc, argv);
   if (name == "invoices") return run<dunning::Invoices>(argc, argv, route<dunning::IssueInvoice>("Issue"));
   if (name == "quotes") return run<trip::Quotes>(argc, argv, route<trip::AskQuote>("Ask"));

@@ -96,19 +96,19 @@ TEST_F(ContinuingCommand, NeedsAUniqueCorrelationValue) {
 
 TEST(CommandInALoop, IsEarlyBetweenRoundsAndLateAfterTheExit) {
   Choreography system;
-  const auto saga = system.add<fees::Fees>().delay<fees::Reminded>(10min).when(make<fees::ChargeFee>("id: '1'"));
+  const auto saga = system.add<fees::Fees>().delay<fees::Reminded>(10min).when(make<fees::AssessFee>("id: '1'"));
   const auto pay = make<fees::PayFee>("id: '1'");
   EXPECT_THAT(refusal_of(system.advance(61min), pay), HasSubstr("No saga waits"));
   EXPECT_EQ(system.advance(20min).when(pay), saga);
-  system.when(make<fees::ChargeFee>("id: '1'"));
+  system.when(make<fees::AssessFee>("id: '1'"));
   EXPECT_THAT(refusal_of(system.advance(5h), pay), HasSubstr("ended with Lapsed"));
-  system.delay<fees::Charged>(10min).when(make<fees::ChargeFee>("id: '1'"));
+  system.delay<fees::Assessed>(10min).when(make<fees::AssessFee>("id: '1'"));
   EXPECT_THAT(refusal_of(system, pay), HasSubstr("No saga waits")) << "the key has a new saga";
 }
 
 TEST(CommandInALoop, IsLateIfTheSagaEndedBeforeItsWait) {
   Choreography system;
-  system.add<fees::Fees>().when(make<fees::ChargeFee>("id: 'exempt'"));
+  system.add<fees::Fees>().when(make<fees::AssessFee>("id: 'exempt'"));
   EXPECT_THAT(refusal_of(system, make<fees::PayFee>("id: 'exempt'")), HasSubstr("ended with Waived"));
 }
 

@@ -156,7 +156,7 @@ TEST_F(PatternTools, AnUnreadableReplyMakesItsSagaStuckUntilItIsEdited) {
 
 TEST_F(PatternTools, CancelWarnsThatALoopMayContinue) {
   start_tracked({"fees"});
-  const std::string saga = json::parse(post("fees", "/Charge", {{"id", "a"}}).body).at("saga_id");
+  const std::string saga = json::parse(post("fees", "/Assess", {{"id", "a"}}).body).at("saga_id");
   expect_in_tracker("/api/sagas/" + saga, "repeat this until the loop exits");
 }
 

@@ -11,7 +11,7 @@ using patterns::Stateless;
 using quadrille::Step;
 
 struct Fees : FeeSteps<Stateless> {
-  Charged charge(const ChargeFee&, const Stateless&, Step&) override { return {}; }
+  Assessed assess(const AssessFee&, const Stateless&, Step&) override { return {}; }
   InvoiceOutcome invoice(const Due&, const Stateless&, Step& step) override {
     return make<InvoiceOutcome>(step.key() == "exempt" ? "waived {}" : "invoiced {}");
   }
