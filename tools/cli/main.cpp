@@ -59,7 +59,7 @@ int main(int argc, char** argv) {
       "  quadrille replay --saga ID                   show a saga's history\n"
       "  quadrille where ID                           locate an event or a saga's pending work\n"
       "  quadrille case export --saga ID              save a saga for reruns and tests\n"
-      "  quadrille conform contracts/shop --nats-url  check recorded events against the contracts\n"
+      "  quadrille conform contracts --nats-url URL   check recorded events against the contracts\n"
       "  quadrille archive create november.qarc       archive recorded events\n"
       "  quadrille republish --archive november.qarc  publish them again, apart from live traffic\n"
       "  quadrille can-deploy NEW --deployed OLD      check compatibility and deployment order\n"
