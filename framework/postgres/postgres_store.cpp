@@ -11,6 +11,7 @@
 #include "postgres/pool.hpp"
 #include "postgres/postgres_history.hpp"
 #include "postgres/session.hpp"
+#include "postgres/translate.hpp"
 #include "quadrille/error.hpp"
 
 #include <cstdint>
@@ -55,12 +56,15 @@ constexpr Statement forget_left{"delete messages kept for a newer version",
 
 /// A wrong statement is the fault of its step, not of the whole set-up: the message waits, the others go on.
 template <class Work>
-auto as_fault_of_step(const Work& work) {
+auto as_fault_of_step(const Work& work, std::string_view statement = {}) {
   try {
     return work();
   } catch (const Error& error) {
     if (error.disposition() != Disposition::stop) throw;
-    throw Error(Disposition::retry, error.what(), error.reason_class());
+    // Deferred statements of the framework are sent along, and may be the ones that failed.
+    const std::string text = error.what();
+    const bool own = text.find(Command{}.doing()) != std::string::npos;
+    throw Error(Disposition::retry, own ? with_grant_advice(text, statement) : text, error.reason_class());
   }
 }
 
@@ -81,7 +85,7 @@ class PostgresTransaction final : public Transaction {
   AuditTrail& audit() override { return audit_; }
   HistoryStore* history() override { return &history_; }
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
-    return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); });
+    return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); }, statement);
   }
   void check() override {
     as_fault_of_step([this] {

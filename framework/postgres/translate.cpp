@@ -1,15 +1,30 @@
 #include "postgres/translate.hpp"
 
+#include <regex>
 #include <string_view>
 
 namespace quadrille::postgres {
 namespace {
 
+constexpr std::string_view privilege_advice =
+    "; the role lacks a privilege: run `quadrille migrate --service-role ...` on this database";
+
+/// The part of a GRANT between its keyword and the object's name.
+std::string privileges_on(const std::string& kind, std::string_view statement) {
+  if (kind == "schema") return "USAGE ON SCHEMA ";
+  if (kind == "sequence") return "USAGE ON SEQUENCE ";
+  if (kind == "function" || kind == "procedure") return "EXECUTE ON ROUTINE ";
+  std::string privileges = "SELECT";
+  for (const std::string verb : {"INSERT", "UPDATE", "DELETE", "TRUNCATE"})
+    if (std::regex_search(statement.begin(), statement.end(), std::regex("\\b" + verb + "\\b", std::regex::icase)))
+      privileges += ", " + verb;
+  return privileges + " ON TABLE ";
+}
+
 std::string advice(const std::string& sqlstate) {
   if (sqlstate == "42P01" || sqlstate == "3F000" || sqlstate == "42883")
     return "; the schema is missing or old: run `quadrille migrate` on this database";
-  if (sqlstate == "42501")
-    return "; the role lacks a privilege: run `quadrille migrate --service-role ...` on this database";
+  if (sqlstate == "42501") return std::string(privilege_advice);
   if (sqlstate == "25006") return "; the server is a standby or read-only, reconnecting";
   if (sqlstate.starts_with("28")) return "; correct user and password in the setting database-url";
   if (sqlstate == "3D000") return "; correct the database's name in the setting database-url, or create it";
@@ -43,6 +58,18 @@ Error failure_of(const char* doing, const std::string& sqlstate, const std::stri
   return {disposition_of(sqlstate),
           std::string("PostgreSQL, ") + doing + ": " + text.substr(0, text.find('\n')) + advice(sqlstate),
           reason_class_of(sqlstate)};
+}
+
+std::string with_grant_advice(std::string error, std::string_view statement) {
+  if (!error.ends_with(privilege_advice)) return error;
+  static const std::regex denied(R"(permission denied for (table|view|schema|sequence|function|procedure) (\w+);)");
+  std::smatch match;
+  const bool named = std::regex_search(error, match, denied);  // the server may use another language
+  const auto object = match.str(2);
+  if (object == "quadrille" || statement.find("quadrille." + object) != std::string_view::npos) return error;
+  const auto grant = named ? privileges_on(match.str(1), statement) + object : "... ON ...";
+  error.resize(error.size() - privilege_advice.size());
+  return error + "; as the owner, grant what the step needs, such as `GRANT " + grant + " TO quadrille_service`";
 }
 
 }  // namespace quadrille::postgres

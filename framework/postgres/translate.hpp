@@ -3,6 +3,7 @@
 #include "quadrille/error.hpp"
 
 #include <string>
+#include <string_view>
 
 namespace quadrille::postgres {
 
@@ -15,5 +16,9 @@ namespace quadrille::postgres {
 /// `doing` begins the sentence: "append events". Empty state: the connection is lost. Of the server's text only the
 /// first line is kept: the rest is the statement and the place in it.
 [[nodiscard]] Error failure_of(const char* doing, const std::string& sqlstate, const std::string& text);
+
+/// `quadrille migrate` restores only the framework's privileges. If `statement` was denied access to the participant's
+/// own object, this replaces that advice in `error` with a GRANT.
+[[nodiscard]] std::string with_grant_advice(std::string error, std::string_view statement);
 
 }  // namespace quadrille::postgres

@@ -48,7 +48,7 @@ void check_history(const std::map<std::string, std::string>& applied,
     if (content == contents.end())
       throw Error(Disposition::stop, "migration " + name +
                                          " was applied to this database but its file is gone: use the migrations of "
-                                         "the newest version that ran here");
+                                         "the newest version that ran here (--migrations)");
     if (sha256(content->second) != checksum)
       throw Error(Disposition::stop,
                   "migration " + name +

@@ -5,6 +5,7 @@
 
 #include <fstream>
 #include <regex>
+#include <set>
 #include <utility>
 
 namespace quadrille::migrate {
@@ -33,9 +34,22 @@ std::vector<std::string> privilege_statements(const std::filesystem::path& file)
   return statements;
 }
 
+std::set<std::string> granted_privileges(pqxx::work& work) {
+  std::set<std::string> granted;
+  for (const auto& row :
+       work.exec("SELECT privilege_type || ' on ' || name FROM ("
+                 "SELECT oid::regclass::text, relacl FROM pg_class UNION ALL "
+                 "SELECT oid::regproc::text, proacl FROM pg_proc UNION ALL "
+                 "SELECT attrelid::regclass::text || '.' || attname, attacl FROM pg_attribute UNION ALL "
+                 "SELECT 'schema ' || nspname, nspacl FROM pg_namespace) AS o (name, acl), aclexplode(acl) "
+                 "WHERE acl IS NOT NULL AND grantee = 'quadrille_service'::regrole"))
+    granted.insert(row[0].c_str());
+  return granted;
+}
+
 }  // namespace
 
-void restore_privileges(const std::string& database_url, const std::vector<Migration>& migrations) {
+std::vector<std::string> restore_privileges(const std::string& database_url, const std::vector<Migration>& migrations) {
   auto connection = connect(database_url);
   pqxx::work work(connection);
   work.exec(transaction_setup);
@@ -44,6 +58,7 @@ void restore_privileges(const std::string& database_url, const std::vector<Migra
   work.exec("COMMENT ON TABLE quadrille.migrations IS 'Applied migrations'");
   if (work.exec("SELECT to_regrole('quadrille_service')")[0][0].is_null())
     work.exec("CREATE ROLE quadrille_service NOLOGIN");
+  const auto before = granted_privileges(work);
   work.exec("GRANT SELECT ON quadrille.migrations TO quadrille_service");
   for (const auto& migration : migrations) {
     if (!migration.name.starts_with("framework/")) continue;
@@ -52,7 +67,11 @@ void restore_privileges(const std::string& database_url, const std::vector<Migra
       work.exec("DO $$ BEGIN " + statement +
                 "EXCEPTION WHEN undefined_table OR undefined_function OR ambiguous_function THEN NULL; END $$");
   }
+  std::vector<std::string> restored;
+  for (const auto& privilege : granted_privileges(work))
+    if (!before.contains(privilege)) restored.push_back(privilege);
   work.commit();
+  return restored;
 }
 
 }  // namespace quadrille::migrate

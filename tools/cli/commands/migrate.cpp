@@ -44,7 +44,9 @@ void run(const MigrateOptions& options) {
   if (names.empty()) std::cout << "up to date\n";
   if (options.dry_run) return;
   if (!options.participant.empty()) migrate::check_owner(options.database_url, options.participant, true);
-  if (!options.service_role.empty()) migrate::restore_privileges(options.database_url, migrations);
+  if (!options.service_role.empty())
+    for (const auto& privilege : migrate::restore_privileges(options.database_url, migrations))
+      std::cout << "restored " << privilege << "\n";
   if (!options.password_file.empty()) {
     migrate::grant_service_role(options.database_url, options.service_role, read_password(options.password_file));
     std::cout << "role " << options.service_role << " may log in and is a member of quadrille_service\n";
