@@ -53,7 +53,7 @@ struct StreamFollower::Parts {
     options.Stream = stream.c_str();
     options.Ordered = true;
     options.Config.DeliverPolicy = js_DeliverByStartSequence;
-    options.Config.OptStartSeq = next;
+    options.Config.OptStartSeq = last_time && next > 1 ? next - 1 : next;
     natsSubscription* raw = nullptr;
     check(js_SubscribeSync(&raw, line->context.get(), filter.c_str(), nullptr, &options, nullptr),
           "read stream " + stream);
@@ -93,6 +93,8 @@ struct StreamFollower::Parts {
   std::unique_ptr<Line> line;
   std::uint64_t next = 1;
   std::uint64_t generation = 0;
+  std::optional<TimePoint> last_time;  ///< of the message before `next`, after resume_after()
+  bool diverged = false;
   bool drained = false;
   std::uint64_t left_out = 0;
 };
@@ -123,9 +125,19 @@ std::optional<std::uint64_t> StreamFollower::count_matching() const {
 
 void StreamFollower::start_at(std::uint64_t sequence) {
   parts_->next = std::max<std::uint64_t>(sequence, 1);
-  parts_->drained = false;
+  parts_->last_time.reset();
+  parts_->drained = parts_->diverged = false;
   parts_->subscribe();
 }
+
+void StreamFollower::resume_after(std::uint64_t sequence, TimePoint published_at) {
+  parts_->next = sequence + 1;
+  parts_->last_time = published_at;
+  parts_->drained = parts_->diverged = false;
+  parts_->subscribe();
+}
+
+bool StreamFollower::diverged() const { return parts_->diverged; }
 
 /// Hands over up to `most` messages with their places.
 template <class Hand>
@@ -140,7 +152,7 @@ void StreamFollower::each(std::size_t most, std::chrono::milliseconds longest, c
       return;
     }
   }
-  while (taken < most) {
+  while (taken < most && !parts.diverged) {
     natsMsg* raw = nullptr;
     const auto status =
         natsSubscription_NextMsg(&raw, parts.line->subscription.get(), taken == 0 ? longest.count() : 1);
@@ -151,7 +163,16 @@ void StreamFollower::each(std::size_t most, std::chrono::milliseconds longest, c
     }
     const Msg message(raw);
     const auto place = parse_ack_subject(natsMsg_GetReply(raw));
-    if (!place || place->sequence < parts.next) continue;
+    if (!place) continue;
+    if (parts.last_time) {
+      if (parts.generation != parts.line->connection.generation()) break;  // the next call checks first
+      if (place->sequence + 1 == parts.next) {
+        parts.diverged = *parts.last_time != TimePoint{} && *parts.last_time != time_of(*place);
+        parts.drained = place->pending == 0;
+      }
+      if (place->sequence + 1 >= parts.next) parts.last_time = time_of(*place);
+    }
+    if (place->sequence < parts.next) continue;
     parts.next = place->sequence + 1;
     parts.drained = place->pending == 0;
     hand(raw, *place);

@@ -1,4 +1,5 @@
 quadrille_test(recovery_test SOURCES broker_loss_test.cpp database_test.cpp health_test.cpp idempotency_test.cpp restore_test.cpp
+          tracker_test.cpp
   DEPS quadrille::jetstream quadrille::migrate quadrille::postgres quadrille::shop_load quadrille::test_support
        nlohmann_json::nlohmann_json PkgConfig::httplib PkgConfig::pq PkgConfig::pqxx
   LABELS integration TIMEOUT 240)

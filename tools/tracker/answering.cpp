@@ -84,7 +84,9 @@ control::v1::StatusReport Answering::status() const {
   *report.mutable_at() = to_timestamp(clock_.now());
   report.set_live(true);
   report.set_ready(progress.broker && progress.database);
-  if (progress.database)  // without it nobody looks whether the broker is there
+  if (!progress.failure.empty())
+    (*report.mutable_state())["projection"] = progress.failure;
+  else if (progress.database)  // without it nobody looks whether the broker is there
     (*report.mutable_state())["broker"] = state_text(progress.broker);
   (*report.mutable_state())["database"] = state_text(progress.database);
   auto& stream = *report.add_consumer();

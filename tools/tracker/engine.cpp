@@ -1,17 +1,30 @@
 #include "tracker/engine.hpp"
 
 #include "core/envelope.hpp"
+#include "core/redact.hpp"
+#include "core/utf8.hpp"
+#include "postgres/session.hpp"
 #include "tracker/contract_watch.hpp"
 #include "tracker/fold.hpp"
 #include "tracker/schema.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace quadrille::tracker {
 namespace {
 
 constexpr std::chrono::milliseconds idle_wait{100};
 constexpr std::chrono::seconds look_every{1};
+
+bool database_responds(postgres::Pool& pool) {
+  try {
+    postgres::Session(pool).run_once("SELECT 1", {});
+    return true;
+  } catch (const std::exception&) {
+    return false;
+  }
+}
 
 }  // namespace
 
@@ -100,7 +113,12 @@ void Engine::run(const std::stop_token& stopping) {
     } catch (const std::exception& error) {
       if (complaint != error.what()) log_.warn(std::string("projection paused, retrying: ") + error.what());
       complaint = error.what();
-      advance([](Progress& progress) { progress.broker = progress.database = false; });
+      advance([&](Progress& progress) {
+        progress.broker = false;
+        progress.failure = to_text(without_password(complaint));
+      });
+      const bool responds = database_responds(pool_);
+      advance([&](Progress& progress) { progress.database = responds; });
       std::unique_lock lock(mutex_);
       std::condition_variable_any bell;
       bell.wait_for(lock, stopping, std::chrono::seconds(1), [] { return false; });
@@ -118,10 +136,15 @@ void Engine::work(const std::stop_token& stopping) {
   if (unfinished) shadow = begin_rebuild(*unfinished, choreographies, *live);
   std::vector<std::shared_ptr<Tables>> retired;  // until their last reader has let go
   auto next_look = std::chrono::steady_clock::now();
-  advance([](Progress& progress) { progress.broker = progress.database = true; });
+  bool first_round = true;
   while (!stopping.stop_requested()) {
     const bool moved = live->step(shadow ? std::chrono::milliseconds(1) : idle_wait, clock_.now());
+    if (live->take_rewound()) log_.warn("the stream was shortened or replaced; reading it again from its start");
     advance([&](Progress& progress) {
+      if (std::exchange(first_round, false)) {
+        progress.broker = progress.database = true;
+        progress.failure.clear();
+      }
       progress.sequence = live->position().sequence;
       progress.lag = live->lag(clock_.now());
       if (moved) ++progress.moves;

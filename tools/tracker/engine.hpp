@@ -38,6 +38,7 @@ struct Progress {
   std::chrono::milliseconds lag{0};  ///< age of the oldest event that is known and not folded; 0 when there is none
   bool broker = false;               ///< it answers
   bool database = false;
+  std::string failure;  ///< the error that has paused the projection; empty while it runs
   int generation = 0;
   struct Rebuild {
     std::uint64_t sequence = 0;

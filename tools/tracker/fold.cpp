@@ -33,15 +33,26 @@ void Fold::start() {
   const auto& position = projection_.position();
   // A stream that was restored from a backup may be shorter than what was read of it.
   const bool same = position.stream_created == stream->created && position.sequence <= stream->last;
+  if (!same && position.sequence > 0) rewind();
   read_up_to_ = same ? position.sequence : 0;
-  follower_.start_at(read_up_to_ + 1);
+  follower_.resume_after(read_up_to_, position.published_at);
   heard_at_ = std::chrono::steady_clock::now();
   started_ = true;
+}
+
+/// The rows stay: the projection ignores events that it knows, and the stream may no longer have all of them.
+void Fold::rewind() {
+  rewound_ = projection_.take({}, {0, stream_created_}, TimePoint{});
+  started_ = false;
 }
 
 bool Fold::step(std::chrono::milliseconds longest, TimePoint now) {
   if (!started_) start();
   const auto deliveries = follower_.receive(batch, longest);
+  if (follower_.diverged()) {
+    rewind();
+    return false;
+  }
   if (deliveries.empty()) return false;
   heard_at_ = std::chrono::steady_clock::now();
   std::vector<Recorded> events;
@@ -63,7 +74,7 @@ bool Fold::step(std::chrono::milliseconds longest, TimePoint now) {
     }
   }
   read_up_to_ = deliveries.back().sequence;
-  if (!projection_.take(events, {read_up_to_, stream_created_}, now)) {
+  if (!projection_.take(events, {read_up_to_, stream_created_, deliveries.back().published_at}, now)) {
     started_ = false;
     return false;
   }
@@ -87,7 +98,7 @@ std::optional<std::uint64_t> Fold::look() {
   if (!stream) return std::nullopt;
   stream_first_ = stream->first;
   const bool lost = read_up_to_ < stream->last && std::chrono::steady_clock::now() - heard_at_ > silence;
-  if (stream->created != stream_created_ || lost) started_ = false;
+  if (stream->created != stream_created_ || stream->last < read_up_to_ || lost) started_ = false;
   return stream->last;
 }
 

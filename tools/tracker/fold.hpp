@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace quadrille::tracker {
 
@@ -25,6 +26,8 @@ class Fold {
   [[nodiscard]] std::optional<std::uint64_t> look();
   /// What was not believed since the last call, for people: participants park it. Empty where there was nothing.
   [[nodiscard]] std::string passed_over();
+  /// True once after a shortened or replaced stream was detected.
+  [[nodiscard]] bool take_rewound() { return std::exchange(rewound_, false); }
   void contracts_changed() { projection_.contracts_changed(); }
   void judge_whatever_comes() { projection_.judge_whatever_comes(); }
   void count_in(Census& census) { projection_.count_in(census); }
@@ -39,6 +42,7 @@ class Fold {
 
  private:
   void start();
+  void rewind();
 
   const std::chrono::milliseconds keep_finished_;
   const std::shared_ptr<Tables> tables_;
@@ -47,6 +51,7 @@ class Fold {
   jetstream::StreamFollower follower_;
   std::string stream_created_;
   bool started_ = false;
+  bool rewound_ = false;
   std::uint64_t read_up_to_ = 0;  ///< handed out by the follower
   std::uint64_t stream_first_ = 0;
   std::uint64_t passed_over_ = 0;

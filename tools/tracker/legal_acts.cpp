@@ -106,7 +106,12 @@ std::vector<LegalAct> legal_acts(const Standing& standing, const Choreography* c
       acts.push_back({"discard", reason.participant, reason.message_id, "", true,
                       reason.step + " never runs for this message; blocked messages proceed"});
   }
-  if (standing.stuck.empty()) acts.push_back({"retry", "", "", "", false, "it has no parked message"});
+  if (standing.stuck.empty()) {
+    std::string reason = "it has no parked message";
+    if (!standing.waiting.empty())
+      reason += ". A failing step is retried automatically; `quadrille where " + standing.saga_id + "` shows its error";
+    acts.push_back({"retry", "", "", "", false, reason});
+  }
   add_cancel(standing, choreography, acts);
   add_resolve(standing, acts);
   return acts;

@@ -58,7 +58,8 @@ constexpr const char* tables[] = {
     "CREATE TABLE %.trail (saga_id text COLLATE \"C\" PRIMARY KEY, events bytea NOT NULL)",
     "CREATE TABLE %.passed (participant text NOT NULL, event text NOT NULL, count bigint NOT NULL, latest bigint NOT "
     "NULL DEFAULT 0, PRIMARY KEY (participant, event))",
-    "CREATE TABLE %.position (sequence bigint NOT NULL, stream_created text NOT NULL)",
+    "CREATE TABLE %.position (sequence bigint NOT NULL, stream_created text NOT NULL, published bigint NOT NULL "
+    "DEFAULT 0)",
     "INSERT INTO %.position VALUES (0, '')",
 };
 
@@ -73,13 +74,14 @@ int make_generation(Session& session) {
   return number;
 }
 
-/// Tables of a program that did not know yet when the last event of a kind was.
-void add_latest(Session& session) {
+/// Upgrades the tables of an older tracker.
+void add_columns(Session& session) {
   const auto known = session.run(find_all);
   for (std::size_t i = 0; i < known.size(); ++i)
-    session.run_once("ALTER TABLE " + schema_of(static_cast<int>(known.number(i, 0))) +
-                         ".passed ADD COLUMN IF NOT EXISTS latest bigint NOT NULL DEFAULT 0",
-                     {});
+    for (const auto* change :
+         {".position ADD COLUMN IF NOT EXISTS published", ".passed ADD COLUMN IF NOT EXISTS latest"})
+      session.run_once(
+          "ALTER TABLE " + schema_of(static_cast<int>(known.number(i, 0))) + change + " bigint NOT NULL DEFAULT 0", {});
 }
 
 void drop(Session& session, int generation) {
@@ -103,7 +105,7 @@ int prepare(postgres::Pool& pool) {
   }
   Session session(pool);
   session.run(lock);
-  add_latest(session);
+  add_columns(session);
   const auto served = session.run(find_served);
   if (!served.empty()) {
     session.commit();

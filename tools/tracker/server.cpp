@@ -174,6 +174,8 @@ void Server::route_health() {
   http_.get("/ready", answered({}, [this](const Request&) {
               const auto progress = engine_.progress();
               if (progress.broker && progress.database) return Response{.body = R"({"ready": "yes"})"};
+              if (progress.database && !progress.failure.empty())
+                return http::problem(503, "Not ready", progress.failure);
               return http::problem(
                   503, "Not ready",
                   std::string(progress.database ? "the broker" : "the database") + " does not respond");

@@ -16,12 +16,12 @@ using postgres::ArrayText;
 using postgres::Session;
 using postgres::Statement;
 
-constexpr Statement find_position{"find the position", "SELECT sequence, stream_created FROM position"};
+constexpr Statement find_position{"find the position", "SELECT sequence, stream_created, published FROM position"};
 // Read-committed: a second writer waits here for the first, and then finds another position.
-constexpr Statement move_position{
-    "move the position",
-    "WITH moved AS (UPDATE position SET sequence = $1::bigint, stream_created = $2 WHERE sequence = $3::bigint AND "
-    "stream_created = $4 RETURNING 1) SELECT count(*) FROM moved"};
+constexpr Statement move_position{"move the position",
+                                  "WITH moved AS (UPDATE position SET sequence = $1::bigint, stream_created = $2, "
+                                  "published = $5::bigint WHERE sequence = $3::bigint AND "
+                                  "stream_created = $4 RETURNING 1) SELECT count(*) FROM moved"};
 constexpr Statement find_trails{"find saga histories",
                                 "SELECT saga_id, events FROM trail WHERE saga_id = ANY ($1::text[])"};
 constexpr Statement find_parts{
@@ -185,7 +185,7 @@ Tables::Tables(const postgres::PostgresSettings& settings, int generation)
 Position Tables::position() {
   Session session(pool_);
   const auto rows = session.run(find_position);
-  return {rows.count(0, 0), rows.text(0, 1)};
+  return {rows.count(0, 0), rows.text(0, 1), rows.time(0, 2)};
 }
 
 std::map<std::string, Known> Tables::load(const std::vector<std::string>& saga_ids) {
@@ -210,7 +210,8 @@ std::map<std::string, Known> Tables::load(const std::vector<std::string>& saga_i
 bool Tables::write(const Change& change) {
   Session session(pool_);
   const auto moved = session.run(move_position, {std::to_string(change.to.sequence), change.to.stream_created,
-                                                 std::to_string(change.from.sequence), change.from.stream_created});
+                                                 std::to_string(change.from.sequence), change.from.stream_created,
+                                                 postgres::micros(change.to.published_at)});
   if (moved.number(0, 0) == 0) return false;
   if (!change.trails.empty()) write_trails(session, change);
   if (!change.standings.empty()) write_parts(session, change);

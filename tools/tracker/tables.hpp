@@ -19,6 +19,7 @@ namespace quadrille::tracker {
 struct Position {
   std::uint64_t sequence = 0;
   std::string stream_created;
+  TimePoint published_at{};  ///< of the message at `sequence`; the epoch if unknown
   bool operator==(const Position&) const = default;
 };
 

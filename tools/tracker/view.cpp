@@ -216,13 +216,10 @@ Json View::overview() {
                                {"count", number},
                                {"oldest_since", oldest.empty() ? Json(nullptr) : Json(to_rfc3339(oldest.time(0, 0)))}});
   }
-  json["tracker"] = {{"sequence", progress.sequence},
-                     {"stream_last", progress.stream_last},
-                     {"lag_ms", progress.lag.count()},
-                     {"broker", progress.broker},
-                     {"database", progress.database},
-                     {"generation", progress.generation},
-                     {"rebuild", nullptr},
+  json["tracker"] = {{"sequence", progress.sequence},          {"stream_last", progress.stream_last},
+                     {"lag_ms", progress.lag.count()},         {"broker", progress.broker},
+                     {"database", progress.database},          {"failure", progress.failure},
+                     {"generation", progress.generation},      {"rebuild", nullptr},
                      {"rebuild_error", progress.rebuild_error}};
   if (progress.rebuild)
     json["tracker"]["rebuild"] = {{"sequence", progress.rebuild->sequence},

@@ -98,7 +98,9 @@ std::vector<std::string> problems(const std::vector<Health>& all, const Limits& 
   if (all.empty()) found.emplace_back("no participant is registered or responding");
   for (const auto& health : all) {
     const auto add = [&](const std::string& text) { found.push_back(health.participant + " " + text); };
-    if (health.instances.empty()) add("is SILENT: no instance responds");
+    if (health.instances.empty())
+      add("is SILENT: no instance responds. Read the end of its log; usual causes are a stopped process, no connection "
+          "to NATS, a restored database or a revoked grant");
     for (const auto& instance : health.instances) {
       if (instance.has_failure()) add("(" + instance.instance() + ") answers: " + instance.failure().text());
       if (instance.has_status() && !(instance.status().ready() && instance.status().live()))

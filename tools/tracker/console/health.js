@@ -12,6 +12,8 @@ let overview = null;
 let heardAt = 0;
 let silent = null;  // why, while the tracker does not respond
 let missed = [];  // participants of whom no instance answers
+/** @type {string[]} */
+let failingSteps = [];
 let missedAt = 0;
 const missEvery = 5000;  // the tracker waits a second for who is silent
 
@@ -30,11 +32,13 @@ function complaints() {
                   overview ? 'The data shown is ' + span(Date.now() - heardAt) + ' old.' : 'Nothing can be shown.');
   if (!overview) return found;
   const {tracker} = overview;
-  if (!silent && !tracker.broker) bad('The broker does not respond to the tracker: the data shown is not being updated.');
+  if (!silent && tracker.failure) bad('The data shown is not being updated: ' + tracker.failure);
+  else if (!silent && !tracker.broker) bad('The broker does not respond to the tracker: the data shown is not being updated.');
   if (!silent && !tracker.database) bad('The tracker’s database does not respond.');
   const stuck = stuckIn(overview);
   if (stuck > 0) bad(link(sagasHref({state: 'STUCK'}), plural(stuck, 'saga is', 'sagas are') + ' STUCK'), ' and cannot continue without an operator.');
   if (missed.length > 0 && tracker.broker) bad(link('#/participants', missed.join(', ') + (missed.length === 1 ? ' is' : ' are') + ' SILENT'), ': no instance responds, so its steps are not running.');
+  if (tracker.broker) for (const cause of failingSteps) warn(cause);
   if (tracker.lag_ms > lagWorthSaying) warn('The tracker is ' + span(tracker.lag_ms) + ' behind.');
   if (tracker.rebuild) warn('The tracker is being rebuilt: ' + rebuildShare(tracker.rebuild) + ' %, started ', age(tracker.rebuild.started_at), ' ago.');
   if (tracker.rebuild_error) warn('The requested rebuild has not started: ' + tracker.rebuild_error);
@@ -56,7 +60,12 @@ async function lookForSilent() {
   if (Date.now() - missedAt < missEvery) return;
   missedAt = Date.now();
   try {
-    missed = (await get('api/instances')).filter((one) => one.silent).map((one) => one.participant);
+    const participants = await get('api/instances');
+    missed = participants.filter((one) => one.silent).map((one) => one.participant);
+    failingSteps = participants.flatMap(({participant, instances}) => {
+      const cause = instances.map(({state}) => state.retries).find((text) => text && text !== 'ok');
+      return cause ? [participant + ': ' + cause] : [];
+    });
     show();
   } catch { /* told by the tracker's own line */ }
 }

@@ -40,7 +40,7 @@ function lag(consumers) {
 function card({participant, owner, external, steps, contract, silent, instances, database: data, consumers}) {
   return element('article', {class: silent ? 'card silent' : 'card', 'data-key': participant, 'aria-label': participant},
       element('h2', {}, participant, ' ', silent && mark('stuck', '✖ SILENT')),
-      silent && element('p', {}, 'Its contract is registered, but no instance responds.'),
+      silent && element('p', {}, 'Its contract is registered, but no instance responds. If it has exited, the end of its log has the cause.'),
       element('dl', {}, element('dt', {}, 'Owner'), element('dd', {}, owner || 'not declared'),
               element('dt', {}, 'Steps'), element('dd', {}, String(steps)),
               element('dt', {}, 'Contract'), element('dd', {}, external ? 'external: not run by Quadrille' : element('code', {title: contract}, contract.slice(0, 12))),

@@ -37,6 +37,8 @@ function standsCard(part) {
       part.failure && [element('dt', {}, 'Failure'), element('dd', {}, part.failure.event + ' of ' + part.failure.participant)],
       element('dt', {}, 'Waits for'), element('dd', {}, part.waiting.length === 0 ? none.cloneNode(true) :
           part.waiting.map(({step, since}, index) => [index > 0 && ', ', step, ' for ', age(since)])),
+      part.waiting.length > 0 && part.stuck.length === 0 && [element('dt', {}, 'Step errors'),
+          element('dd', {}, 'See ', code('quadrille where ' + part.saga_id))],
       element('dt', {}, 'Timers'), element('dd', {}, part.timers.length === 0 ? none.cloneNode(true) :
           part.timers.map(({step, due_at}, index) => [index > 0 && ', ', step, ' ', age(due_at)])),
       element('dt', {}, 'Still possible'), element('dd', {}, part.remaining.length === 0 ? none.cloneNode(true) :
@@ -45,7 +47,7 @@ function standsCard(part) {
 
 function ledger(part) {
   const undone = (line) => line.proof ? [mark('completed', '✔ undone'), ' ', age(line.undone_at), ' ago by ', code(line.proof)] :
-      line.owed ? mark('stuck', '✖ owed') : element('span', {class: 'soft'}, 'stands');
+      line.owed ? mark('stuck', '✖ owed') : element('span', {class: 'soft'}, 'in effect');
   return [element('h2', {}, 'Compensation ledger'),
           table('Compensation ledger', ['Step', 'Event', 'Done', 'Compensation', 'State'],
                 part.ledger.map((line) => [line.step, line.event, [age(line.done_at), ' ago'], line.compensation, undone(line)]),
