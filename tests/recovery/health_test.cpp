@@ -35,6 +35,38 @@ TEST_F(Health, FailingTransactions) {
   expect_passing("transactions");
 }
 
+TEST_F(Health, FailingStepsAreNamedAndTheRecommendedGrantRepairsThem) {
+  prepare_with({.services = {dev::tracker_service(binaries(), folder_.path())}});
+  launch();
+  launch("tracker");
+  sql("CREATE TABLE public.sales (ticket text)");
+  send("Open", "a Expire:sql");
+  fire_timers();
+  order(1, "Charge:sql");
+  const std::string grant = "GRANT SELECT, INSERT ON TABLE sales TO quadrille_service";
+  ASSERT_NO_FATAL_FAILURE(expect_failing("retries", "step Charge keeps failing", 200));
+  EXPECT_TRUE(reports("till", grant));
+  EXPECT_TRUE(reports("till", "timer step Expire keeps failing"));
+  const auto saga = sql("SELECT saga_id FROM quadrille.events", "desk");
+  EXPECT_TRUE(in_time(
+      [&] { return get("tracker", "/api/sagas/" + saga).body.find("quadrille where " + saga) != std::string::npos; }));
+  sql(grant);
+  sql("UPDATE quadrille.waiting SET due_at = now()");
+  fire_timers();
+  expect_passing("retries");
+  EXPECT_TRUE(charged(1));
+}
+
+TEST_F(Health, MigrateNamesThePrivilegesThatItRestores) {
+  prepare();
+  const auto migrate = [&] {
+    return tool({"migrate", "--database-url", system_->owner_url("till"), "--service-role", "till"}).output;
+  };
+  sql("REVOKE DELETE ON quadrille.outbox FROM quadrille_service");
+  EXPECT_THAT(migrate(), HasSubstr("restored DELETE on quadrille.outbox"));
+  EXPECT_THAT(migrate(), ::testing::Not(HasSubstr("restored")));
+}
+
 TEST_F(Health, WrongTopologyReachesTheConsoleAndIsRepaired) {
   prepare_with({.services = {dev::tracker_service(binaries(), folder_.path())}});
   launch();

@@ -52,6 +52,7 @@ void Guard::run(runtime::Service& service, runtime::Stopper& stopper, const std:
       if (const auto reason = commits_.run(store_); !reason.empty()) return stopper.stop_because(reason);
       database_responds = true;
       service.health().report("imports", service.import_failure());
+      service.health().report("retries", retries_.run(store_));
       if (tails_log_) service.health().report("slot", slot_.run(store_));
       if (admin_.connected()) check_streams(service, stopping);
       service.health().report("stream", query_text(store_, "SELECT stream_alarm FROM quadrille.identity"));

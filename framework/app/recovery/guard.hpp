@@ -1,6 +1,7 @@
 #pragma once
 
 #include "app/recovery/database_checks.hpp"
+#include "app/recovery/retry_check.hpp"
 #include "app/recovery/stream_repair.hpp"
 #include "runtime/service/service.hpp"
 
@@ -31,6 +32,7 @@ class Guard {
   const StreamRepair::Context context_;
   LostCommitCheck commits_;
   SlotCheck slot_;
+  RetryCheck retries_;
   std::map<std::string, StreamRepair> repairs_;  ///< by stream, while this instance runs the relay
   int faulty_rounds_ = 0;
 };

@@ -14,7 +14,7 @@ struct HealthCheck {
   bool decides_readiness;  ///< false if the instance can still take new sagas to their end
 };
 
-constexpr std::array<HealthCheck, 12> health_checks{{{"database", true},
+constexpr std::array<HealthCheck, 13> health_checks{{{"database", true},
                                                      {"broker", true},
                                                      {"topology", true},
                                                      {"leases", true},
@@ -22,6 +22,7 @@ constexpr std::array<HealthCheck, 12> health_checks{{{"database", true},
                                                      {"outbox", true},
                                                      {"relay", true},
                                                      {"steps", false},
+                                                     {"retries", false},
                                                      {"timers", false},
                                                      {"slot", false},
                                                      {"imports", false},

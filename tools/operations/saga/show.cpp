@@ -62,6 +62,8 @@ void add_part(std::string& text, const Json& part, TimePoint now) {
   }
   for (const auto& waiting : part["waiting"])
     text += "  waits for " + text_of(waiting, "step") + " since " + age_of(waiting, "since", now) + "\n";
+  if (!part["waiting"].empty() && part["stuck"].empty())
+    text += "    if a step is failing, this shows its error: quadrille where " + text_of(part, "saga_id") + "\n";
   if (part["failure"].is_object())
     text +=
         "  failed with " + text_of(part["failure"], "event") + " of " + text_of(part["failure"], "participant") + "\n";
