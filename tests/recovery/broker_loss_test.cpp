@@ -38,7 +38,8 @@ class BrokerLoss : public RecoveryFixture {
   void expect_command_repairs(const std::string& finding) {
     EXPECT_THAT(recover(1), HasSubstr(finding));
     EXPECT_THAT(recover(1), HasSubstr(finding)) << "without --apply nothing changes";
-    recover(0, {"--apply"});
+    const auto output = recover(0, {"--apply"});
+    EXPECT_EQ(output.find(finding), output.rfind(finding)) << output;
     EXPECT_THAT(recover(0, {"--apply"}), ::testing::Not(HasSubstr("Verifying")));
     EXPECT_EQ(nats("STREAM.INFO.EVT")["state"]["messages"], count("events") + count("events", "desk"));
     launch();
@@ -135,6 +136,23 @@ TEST_F(BrokerLoss, CommandRepairsAPurgedStreamAlsoAfterAnInterruption) {
       [&] { return !first.running() || nats("STREAM.INFO.EVT")["config"]["duplicate_window"] < 1'000'000'000; }));
   first.kill();
   expect_command_repairs("desk: 31 events are missing");
+}
+
+TEST_F(BrokerLoss, CommandReportsWhatItRepairedAndWhatItDidNotCompare) {
+  start();
+  sell(2);
+  halt();
+  nats("STREAM.PURGE.EVT");
+  std::string output;
+  EXPECT_TRUE(in_time([&] {
+    const auto answer = tool({"recover", contracts, "--apply", "--nats-url", system_->nats().url(), "--database-url",
+                              system_->owner_url("desk")});
+    output += answer.output;
+    return answer.exit_code == 0;
+  }));
+  EXPECT_THAT(output, HasSubstr("desk: republished 2 events"));
+  EXPECT_THAT(output, HasSubstr("Not compared: till."));
+  EXPECT_THAT(output, ::testing::Not(HasSubstr("Nothing is missing.")));
 }
 
 TEST_F(BrokerLoss, CommandRepairsALostTail) {

@@ -47,7 +47,7 @@ class RestoredDatabase : public RecoveryFixture {
 TEST_F(RestoredDatabase, RefusesToStartUntilRecoveredAndChargesNoOneTwice) {
   const auto before = work_and_restore();
   const auto calls_before = calls().size();
-  EXPECT_THAT(refusal(), HasSubstr("quadrille recover"));
+  EXPECT_THAT(refusal(), ::testing::ContainsRegex("quadrille recover.*--program"));
   EXPECT_THAT(recover(1), HasSubstr("7 of its missing events"));
   EXPECT_THAT(recover(1, {"--apply"}), HasSubstr("these 7 items"));
   ::setenv("TICKETS_FOLDER", folder_.path().c_str(), 1);
@@ -77,6 +77,38 @@ TEST_F(RestoredDatabase, ArchiveSuppliesTheEventsWhenTheStreamIsLostToo) {
   send("Withdraw", "7 Charge:call");
   EXPECT_TRUE(in_time([&] { return history("7 Charge:call") == "Charged Refunded"; }));
   EXPECT_EQ(calls().size(), calls_before);
+}
+
+TEST_F(RestoredDatabase, EditedRetriesAreListedAndNeverRerun) {
+  start();
+  const auto edit = [&](const std::string& ticket) {
+    const auto row = "waiting WHERE state = 4 AND key = '" + ticket + "'";
+    ASSERT_TRUE(in_time([&] { return count(row) == 1; }));
+    const auto file = folder_.path() / "payload.json";
+    std::ofstream(file) << nlohmann::json{{"ticket", ticket}};
+    const auto answer = tool({"parked", "retry", "--participant", "till", "--nats-url", system_->nats().url(),
+                              "--message", sql("SELECT message_id FROM quadrille." + row), "--payload", file, "--who",
+                              "ada", "--why", "wrong amount"});
+    ASSERT_EQ(answer.exit_code, 0) << answer.output;
+  };
+  order(2, "Charge:park Charge:write");
+  edit("1 Charge:park Charge:write");  // parked again, so the backup has the edit
+  ASSERT_TRUE(in_time([&] { return count("waiting WHERE state = 4") == 2; }));
+  halt("till");
+  copy("till", "backup");
+  release();
+  sql("UPDATE quadrille.waiting SET state = 1, due_at = now() WHERE key < '2'");
+  launch("till");
+  edit("2 Charge:park Charge:write");
+  ASSERT_TRUE(charged(2));
+  ASSERT_TRUE(in_time([&] { return count("outbox") == 0; }));
+  halt("till");
+  copy("backup", "till");
+  ::setenv("TICKETS_FOLDER", folder_.path().c_str(), 1);
+  EXPECT_THAT(recover(1, {"--apply", "--program", "till=" + (binaries() / "tickets").string()}),
+              HasSubstr("Only the review remains"));
+  EXPECT_EQ(count("unproven WHERE reason LIKE 'ada edited the payload%'"), 2);
+  EXPECT_EQ(count("quantities"), 0);
 }
 
 TEST_F(RestoredDatabase, EventsWithoutAnyCopyAreListed) {

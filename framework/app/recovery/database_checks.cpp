@@ -10,7 +10,8 @@ namespace {
 std::string restored_because(const std::string& evidence) {
   return "the database seems to be restored from an older backup: " + evidence +
          ". Continuing would repeat steps and reuse versions. Run `quadrille recover CONTRACTS --database-url URL "
-         "--apply` first";
+         "--apply --program PARTICIPANT=PATH` first. Omit --program if a step calls another system without its "
+         "idempotency key (see recovery.md)";
 }
 
 constexpr const char* commits_vanished = "committed events have disappeared";

@@ -31,7 +31,9 @@ class Rerun final : runtime::StepDatabase {
       const auto decision = decide();
       if (calls_outside_) before_outside_call();  // the step has caught the error
       if (!same_events(decision.events)) return "the step returns other events now; check its holds and SQL";
-      if (after_unproven && uses_database_) return "its holds and SQL depend on an earlier unproven step of the saga";
+      if (after_unproven && uses_database_)
+        return "its holds and SQL were not restored, because they may depend on this saga's item above; correct that "
+               "one first, then this one";
       if (decision.timers.has_requested_changes)
         return "the step moves or cancels timers; check its timers, holds and SQL";
       restore_timers(decision);
@@ -52,7 +54,9 @@ class Rerun final : runtime::StepDatabase {
   }
   void before_outside_call() override {
     calls_outside_ = true;
-    throw Error(Disposition::park, "the step calls another system and was not rerun; check its holds and SQL");
+    throw Error(Disposition::park,
+                "the step calls another system, so it was not rerun; redo its holds and SQL, or just accept this item "
+                "if its code has none");
   }
 
   /// False if another run has proven the step.

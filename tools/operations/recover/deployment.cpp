@@ -107,4 +107,8 @@ void Deployment::read_copies(const std::function<void(const Event&)>& take) cons
 
 void Deployment::print(const std::string& line) const { out << terminal::printable(line) << std::endl; }
 
+void Deployment::print_once(const std::string& line) const {
+  if (printed_.insert(line).second) print(line);
+}
+
 }  // namespace quadrille::recover

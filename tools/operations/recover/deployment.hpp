@@ -4,6 +4,8 @@
 #include "jetstream/stream_admin.hpp"
 #include "operations/recover/recover.hpp"
 
+#include <set>
+
 namespace quadrille::recover {
 
 using recovery::query;
@@ -29,6 +31,8 @@ struct Deployment {
   /// Passes the valid events of all streams and archives. An event may come more than once.
   void read_copies(const std::function<void(const Event&)>& take) const;
   void print(const std::string& line) const;
+  /// For findings and repairs, which recur while a repair is verified.
+  void print_once(const std::string& line) const;
 
   const contract::Model& model;
   const Options& options;
@@ -37,6 +41,9 @@ struct Deployment {
   const std::unique_ptr<Broker> broker;
   std::map<std::string, Database> databases;  ///< by participant
   Topology topology;                          ///< of all participants
+
+ private:
+  mutable std::set<std::string> printed_;
 };
 
 }  // namespace quadrille::recover

@@ -29,7 +29,7 @@ bool review(const Deployment& deployment, const Database& database) {
     deployment.print(name + ": review " + item[1] + (item[0].empty() ? "" : " of saga " + item[0]) + ": " + item[2]);
   if (!deployment.options.accept) {
     deployment.print(name + ": correct these " + std::to_string(items.size()) +
-                     " items, then repeat with --apply --accept");
+                     " items (see \"Review items\" in recovery.md), then repeat with --apply --accept");
     return false;
   }
   query(*database.store,
@@ -44,22 +44,27 @@ bool review(const Deployment& deployment, const Database& database) {
   return true;
 }
 
-bool check_databases(const Deployment& deployment) {
+struct DatabaseFindings {
+  bool lost_commits = false;
+  bool open_review = false;
+};
+
+DatabaseFindings check_databases(const Deployment& deployment) {
   const auto& options = deployment.options;
   auto unrecorded = find_unrecorded(deployment);
-  bool complete = true;
+  DatabaseFindings findings;
   for (const auto& [name, database] : deployment.databases) {
     auto& events = unrecorded[name];
     if (!events.empty() || has_lost_commits(deployment, database)) {
       deployment.print(name + ": the database has lost commits; " + std::to_string(events.size()) +
                        " of its missing events are in the streams or archives");
       if (options.apply) restore(deployment, database, std::move(events));
-      complete &= options.apply;
+      findings.lost_commits = !options.apply;
     }
     if (options.apply && options.programs.contains(name)) rerun_steps(database, options.programs.at(name));
-    complete &= review(deployment, database);
+    if (!review(deployment, database)) findings.open_review = true;
   }
-  return complete;
+  return findings;
 }
 
 /// `EVT` skips the reused sequence numbers of a stream that was shortened. A new `EVT` copies everything.
@@ -93,9 +98,25 @@ bool check_streams(const Deployment& deployment, bool databases_complete) {
       if (++fruitless == 2 && comparison.uncopied() > 0) rebuild_copy(deployment, databases_complete);
       std::this_thread::sleep_for(std::chrono::seconds(fruitless - 1));
     }
-    deployment.print("Verifying the repair");
+    deployment.print_once("Verifying the repair");
   }
   return false;
+}
+
+std::string conclusion(const Deployment& deployment, bool intact, bool open_review) {
+  std::string omitted;
+  for (const auto& participant : deployment.model.participants)
+    if (!participant.external && !deployment.databases.contains(participant.name))
+      omitted += (omitted.empty() ? "" : ", ") + participant.name;
+  const auto scope = omitted.empty() ? "" : " Not compared: " + omitted + ". Add a --database-url for each.";
+  if (!intact)
+    return (deployment.options.apply
+                ? "The recovery is incomplete: differences remain. Repeat without --apply to list them."
+                : "Repeat with --apply to repair this.") +
+           scope;
+  if (open_review)
+    return "Only the review remains: correct the items above, then repeat with --apply --accept." + scope;
+  return omitted.empty() ? "Nothing is missing." : "The given databases match the streams." + scope;
 }
 
 }  // namespace
@@ -103,18 +124,13 @@ bool check_streams(const Deployment& deployment, bool databases_complete) {
 bool run(const contract::Model& model, const Options& options, std::ostream& out) {
   try {
     const Deployment deployment(model, options, out);
-    for (const auto& participant : model.participants)
-      if (!deployment.databases.contains(participant.name))
-        deployment.print(participant.name + ": not compared, because no --database-url belongs to it");
     // The databases come first: rewinding the consumers of a restored one would repeat its steps.
     deployment.print("Checking the databases");
-    const bool databases_complete = check_databases(deployment);
+    const auto [lost_commits, open_review] = check_databases(deployment);
     deployment.print("Checking the streams and consumers");
-    const bool complete = check_streams(deployment, databases_complete) && databases_complete;
-    deployment.print(complete        ? "Nothing is missing."
-                     : options.apply ? "The recovery is incomplete; see above."
-                                     : "Repeat with --apply to repair this.");
-    return complete;
+    const bool intact = check_streams(deployment, !lost_commits && !open_review) && !lost_commits;
+    deployment.print(conclusion(deployment, intact, open_review));
+    return intact && !open_review;
   } catch (const jetstream::Forbidden& error) {
     throw Error(Disposition::stop, std::string(error.what()) + ": log in as the owner of the streams (deployer)");
   }

@@ -8,6 +8,8 @@
 #include "core/uuid.hpp"
 #include "operations/recover/saga_rows.hpp"
 #include "postgres/array_text.hpp"
+#include "quadrille/v1/supervision_events.pb.h"
+#include "runtime/steps/edited_retry.hpp"
 #include "support/terminal/progress.hpp"
 
 #include <nlohmann/json.hpp>
@@ -103,9 +105,13 @@ class Restoration {
                   "restoring the events of " + participant_.name + " needs the database's owner in --database-url");
     query(*transaction_, "UPDATE quadrille.identity SET lost_commits = false");
     query(*transaction_, "DELETE FROM quadrille.unproven WHERE step = 'events'");  // an archive may have them now
-    append();
+    const auto restored = append();
     mark_handled();
+    find_edits();
     for (const auto& outcome : outcomes_) note_step(outcome);
+    for (const auto& [id, act] : unlisted_edits_)
+      list(act.saga_id(), act.step(),
+           edits_.at(id) + "; repeat the edit if the message is parked again, or else check the step's holds and SQL");
     for (const auto& [stream, version] : applied)
       if (version > version_of(stream)) list("", "events", lost_version(stream, version));
     transaction_->audit().record({.who = "quadrille recover",
@@ -113,6 +119,7 @@ class Restoration {
                                   .consumer = participant_.name,
                                   .why = std::to_string(events_.size()) + " events were missing"});
     transaction_->commit();
+    deployment_.print(participant_.name + ": restored " + std::to_string(restored) + " events");
   }
 
  private:
@@ -163,7 +170,30 @@ class Restoration {
                         {stream.category, stream.key});
   }
 
-  void append() {
+  /// The stream has only the original payload of an edited retry, so a rerun would prove nothing.
+  void find_edits() {
+    const std::string prefix(runtime::edited_retry_action);
+    const auto add = [&](const std::string& id, const std::string& who, const std::string& action,
+                         const std::string& why) {
+      edits_[id] = who + " edited the payload of message " + id + " (" + action + ", \"" + why + "\")";
+    };
+    for (const auto& row :
+         query(*transaction_, "SELECT message_id, who, act, why FROM quadrille.audit WHERE starts_with(act, $1)",
+               {prefix}))
+      add(row[0], row[1], row[2], row[3]);
+    for (const auto& event : events_) {
+      v1::ActTaken act;
+      if (event.type != "quadrille.v1.ActTaken" || !act.ParseFromString(event.payload) ||
+          !act.act().starts_with(prefix))
+        continue;
+      add(act.message_id(), act.who(), act.act(), act.why());
+      unlisted_edits_[act.message_id()] = act;
+    }
+  }
+
+  /// Returns the number of restored events.
+  std::size_t append() {
+    std::size_t restored = 0;
     terminal::Progress progress("events restored", events_.size());
     std::uint64_t done = 0;
     std::set<StreamName> diverged;
@@ -184,6 +214,7 @@ class Restoration {
       event.subject =
           "evt." + std::to_string(lane_of(event.stream.key)) + event.subject.substr(event.subject.find('.', 4));
       transaction_->events().append({event});
+      ++restored;
       const auto time = to_rfc3339(event.recorded_at);
       query(
           *transaction_,
@@ -196,6 +227,7 @@ class Restoration {
       if (added) outcomes_.emplace_back();
       outcomes_[place->second].push_back(&event);
     }
+    return restored;
   }
 
   void mark_handled() {
@@ -262,7 +294,14 @@ class Restoration {
             {event->saga_id, event->causation_id, name, event->stream.key});
       restore_saga_rows(deployment_.model, participant_, step, events, *transaction_);
     }
-    list(first.saga_id, names.empty() ? "unknown step" : names,
+    if (names.empty()) names = "unknown step";
+    if (const auto edit = edits_.find(first.causation_id); edit != edits_.end() && (trigger != nullptr || !own_cause)) {
+      unlisted_edits_.erase(edit->first);
+      // An item without a trigger is never rerun.
+      return list(first.saga_id, names,
+                  edit->second + ", so the step is not rerun; redo its holds and SQL with the edited values", outcome);
+    }
+    list(first.saga_id, names,
          command ? "the command for " + first.stream.text() +
                        " and its Idempotency-Key are lost; check its holds, SQL and timers"
                  : "the holds and SQL for " + first.stream.text() + " are not restored; rerun it with --program",
@@ -287,7 +326,9 @@ class Restoration {
   std::vector<Event> events_;
   std::vector<Outcome> outcomes_;
   std::set<std::string> triggers_;
-  std::map<std::string, Event> handled_;  ///< since the backup, by id
+  std::map<std::string, std::string> edits_;            ///< descriptions, by message id
+  std::map<std::string, v1::ActTaken> unlisted_edits_;  ///< since the backup, by message id
+  std::map<std::string, Event> handled_;                ///< since the backup, by id
   std::map<StreamName, std::uint64_t> handled_up_to_;
   std::map<StreamName, std::uint64_t> applied_before_;
   std::unique_ptr<Transaction> transaction_;

@@ -24,10 +24,12 @@ std::size_t StreamComparison::run() {
     const auto parked = recovery::count_parked_gaps(*database.store);
     if (parked == 0) continue;
     differences_ += parked;
-    deployment_.print(name + ": " + std::to_string(parked) + " messages are parked for a missing version");
-    if (deployment_.options.apply) recovery::retry_parked_gaps(*database.store, "quadrille recover");
+    deployment_.print_once(name + ": " + std::to_string(parked) + " messages are parked for a missing version");
+    if (!deployment_.options.apply) continue;
+    recovery::retry_parked_gaps(*database.store, "quadrille recover");
+    deployment_.print_once(name + ": retried the parked messages");
   }
-  if (uncopied_ > 0) deployment_.print("stream EVT has not copied " + std::to_string(uncopied_) + " events");
+  if (uncopied_ > 0) deployment_.print_once("stream EVT has not copied " + std::to_string(uncopied_) + " events");
   return differences_ + uncopied_;
 }
 
@@ -60,9 +62,11 @@ void StreamComparison::read_stream(const std::string& name) {
   for (const auto& audit : audits)
     for (const auto& [consumer, messages, first] : audit.skipped()) {
       differences_ += messages;
-      deployment_.print("consumer " + consumer.spec.name + " has skipped " + std::to_string(messages) +
-                        " messages, from sequence " + std::to_string(first));
-      if (deployment_.options.apply) deployment_.admin.rewind(*stream, consumer, first);
+      deployment_.print_once("consumer " + consumer.spec.name + " is ahead of its database by " +
+                             std::to_string(messages) + " messages, from sequence " + std::to_string(first));
+      if (!deployment_.options.apply) continue;
+      deployment_.admin.rewind(*stream, consumer, first);
+      deployment_.print_once("consumer " + consumer.spec.name + " was rewound and will deliver them again");
     }
 }
 
@@ -119,8 +123,9 @@ void StreamComparison::compare_store(const Database& database) {
         });
   }
   differences_ += missing;
-  if (missing > 0)
-    deployment_.print(name + ": " + std::to_string(missing) + " events are missing from the stream, first " + first);
+  if (missing == 0) return;
+  deployment_.print_once(name + ": " + std::to_string(missing) + " events are missing from the stream, first " + first);
+  if (deployment_.options.apply) deployment_.print_once(name + ": republished " + std::to_string(missing) + " events");
 }
 
 void StreamComparison::confirm() const {

@@ -15,7 +15,7 @@ std::size_t check_consumers(const Deployment& deployment, const jetstream::Strea
                                                             : "";
     if (fault.empty()) continue;
     ++faults;
-    deployment.print("consumer " + consumer.spec.name + " " + fault);
+    deployment.print_once("consumer " + consumer.spec.name + " " + fault);
     // The comparison with the inbox rewinds it further if it has skipped messages.
     if (consumer.exists && deployment.options.apply)
       admin.rewind(stream, consumer,
@@ -34,12 +34,14 @@ std::size_t check_topology(const Deployment& deployment) {
     const auto stream = deployment.admin.stream(deployment.topology, name);
     if (!stream || !stream->drift.text.empty()) {
       ++faults;
-      deployment.print("stream " + name + (stream ? " has " + stream->drift.text : " is missing"));
+      deployment.print_once("stream " + name + (stream ? " has " + stream->drift.text : " is missing"));
       if (deployment.options.apply) deployment.admin.reconfigure(deployment.topology, name);
     }
     if (stream) faults += check_consumers(deployment, *stream);
   }
   if (deployment.options.apply) deployment.admin.create_missing(deployment.topology);
+  if (deployment.options.apply && faults > 0)
+    deployment.print_once("recreated or corrected these streams and consumers");
   return faults;
 }
 
