@@ -1,6 +1,8 @@
 #include "formats/input_files.hpp"
 #include "support/validators.hpp"
 
+#include <sstream>
+
 namespace quadrille {
 namespace {
 
@@ -21,8 +23,18 @@ TEST_F(AsyncApi, ExportOfTheShopHasTheSameServiceGraph) {
   for (const std::string name : {"order", "payment", "inventory", "shipping"})
     expect_answer(tool({"export", "contracts/shop", "--format", "asyncapi", "--of", name, "-o", at(name + ".json")}),
                   0);
-  EXPECT_EQ(tool({"graph", at(""), "--format", "dot"}).output,
-            tool({"graph", "contracts/shop", "--view", "services", "--format", "dot"}).output);
+  std::istringstream lines(tool({"graph", at(""), "--format", "dot"}).output);
+  std::string between_services;
+  for (std::string line; std::getline(lines, line);)
+    if (line.find("unknown receiver") == std::string::npos) between_services += line + "\n";
+  EXPECT_EQ(between_services, tool({"graph", "contracts/shop", "--view", "services", "--format", "dot"}).output);
+}
+
+TEST_F(AsyncApi, SingleDocumentShowsItsMessagesAndHasNoSagaView) {
+  const auto orders = std::string(samples) + "/orders.yaml";
+  expect_answer(tool({"graph", orders, "--format", "svg"}), 0,
+                {"orders to (unknown receiver): OrderPlaced", "(unknown sender) to orders: PaymentRefused"});
+  expect_answer(tool({"graph", orders, "--view", "saga"}), 2, {"declare no sagas"});
 }
 
 TEST_F(AsyncApi, FindsWiringErrorsAndCycles) {

@@ -80,16 +80,24 @@ void mark_path(graph::Drawing& drawing, const Choreography& choreography, const 
   for (const auto& recorded : trail.events()) passed[traffic_key(trail, recorded.event)].add({1, {}});
   const auto emitted = counts_by_step(choreography, passed);
   std::set<std::string> visited;
+  std::set<std::string> reached;
   for (const auto& entry : emitted) visited.insert(entry.first.first);
   for (auto& edge : drawing.edges) {
     const bool taken = edge.line == graph::Line::timer
                            ? visited.contains(edge.to)
                            : !edge.labels.empty() && emitted.contains({edge.from, edge.labels.front()});
     edge.state = taken ? "visited" : "unvisited";
-    if (taken) visited.insert(edge.to);
+    if (taken) reached.insert(edge.to);
   }
   const auto standings = judge(trail, &choreography, now);
   for (auto& node : drawing.nodes) {
+    // A trigger does not show that its step ran: the message may be blocked, or a join incomplete.
+    if (reached.contains(node.id) && !visited.contains(node.id)) {
+      if (node.kind == graph::Kind::done || node.kind == graph::Kind::undone || node.kind == graph::Kind::outside)
+        visited.insert(node.id);
+      else
+        node.subtitle = "no event recorded";
+    }
     node.state = visited.contains(node.id) ? "visited" : "unvisited";
     for (const auto& standing : standings) mark_incident(node, standing);
   }

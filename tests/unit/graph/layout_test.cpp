@@ -1,5 +1,6 @@
 #include "diagrams/graph/layout.hpp"
 
+#include "diagrams/graph/labels.hpp"
 #include "diagrams/graph/paths.hpp"
 
 #include <gtest/gtest.h>
@@ -110,6 +111,36 @@ TEST(Layout, SwimlanesHoldTheStepsOfOneParticipant) {
     EXPECT_EQ(overlap(layout.lanes[0].box, layout.nodes[i].box), i != 1);
     EXPECT_EQ(overlap(layout.lanes[1].box, layout.nodes[i].box), i == 1);
   }
+}
+
+TEST(Layout, LabelsOfEdgesThatCrossBetweenSwimlanesDoNotOverlap) {
+  Drawing drawing{"saga",
+                  {},
+                  {{"a.Reserve", "b.Launch", {"Reserved"}},
+                   {"a.Reserve", "a.Lapse", {"after 40 s"}, Line::timer},
+                   {"b.Launch", "a.Commit", {"Launched"}},
+                   {"a.Lapse", "b.Abandon", {"Lapsed"}}},
+                  true};
+  for (const auto* id : {"a.Reserve", "b.Launch", "a.Lapse", "a.Commit", "b.Abandon"})
+    drawing.nodes.push_back({id, id, "", Kind::retriable});
+  expect_well_drawn(drawing);
+}
+
+TEST(Layout, LabelBesideAnotherEdgeMovesToItsOwn) {
+  Layout layout{300, 100, {}, {}, {}};
+  for (const double x : {100.0, 200.0})
+    layout.edges.push_back({{{x, 0}, {x, 30}, {x, 60}, {x, 90}}, {200, 40, 50, 15}, {"Event"}, {x, 100}});
+  adjust_labels(layout);
+  EXPECT_NEAR(layout.edges[0].label.x, 100, 1);
+  EXPECT_NEAR(layout.edges[1].label.x, 200, 1);
+}
+
+TEST(Layout, HappyPathIncludesTheBranchesOfAJoin) {
+  auto drawing = small_saga();
+  drawing.edges.push_back({"a.Start", "a.End", {"Started"}});
+  EXPECT_EQ(happy_path(drawing), (std::set<std::size_t>{2, 6}));
+  drawing.nodes[2].joins = true;
+  EXPECT_EQ(happy_path(drawing), (std::set<std::size_t>{0, 1, 2, 6}));
 }
 
 TEST(Layout, HidingAPathRemovesOnlyTheStepsThatNeedIt) {

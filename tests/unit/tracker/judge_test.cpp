@@ -1,5 +1,6 @@
 // Where a saga stands, told from its events.
 #include "shop_sagas.hpp"
+#include "tracker/flow_drawing.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -24,6 +25,17 @@ class Judge : public ::testing::Test {
   ShopSagas saga_;
   int refused_ = -1;
 };
+
+TEST_F(Judge, PathHighlightsOnlyStepsThatRecordedAnEvent) {
+  saga_.say("order", "CheckoutTimedOut", saga_.say("order", "OrderPlaced", -1));
+  const auto& flow = saga_.choreography->graph;
+  auto drawing = graph::draw_saga(flow, checker::sagas(flow).front());
+  mark_path(drawing, *saga_.choreography, ShopSagas::trail_of(saga_.events), saga_.events.back().recorded_at);
+  std::vector<std::string> visited;
+  for (const auto& node : drawing.nodes)
+    if (node.state == "visited") visited.push_back(node.id);
+  EXPECT_THAT(visited, ElementsAre("order.Place", "order.GiveUp"));
+}
 
 TEST_F(Judge, NamesTheStepThatEverySagaWaitsFor) {
   const std::vector<std::pair<const char*, const char*>> way{

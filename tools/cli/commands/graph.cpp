@@ -31,6 +31,7 @@ struct GraphOptions {
 struct GraphInput {
   std::function<std::vector<checker::Finding>(const checker::Graph&)> check;
   std::map<std::string, std::string> comments;
+  bool draws_unmatched = false;
 };
 
 const checker::SagaView& choose_saga(const std::vector<checker::SagaView>& sagas, const std::string& view) {
@@ -92,7 +93,11 @@ graph::Drawing draw_one_finding(const checker::Graph& graph, std::vector<checker
 
 graph::Drawing draw(const GraphOptions& options, const checker::Graph& graph,
                     const std::vector<checker::SagaView>& sagas, const GraphInput& source) {
-  if (options.view == "services") return graph::draw_services(graph);
+  if (options.view == "services") {
+    auto drawing = graph::draw_services(graph);
+    if (source.draws_unmatched) graph::add_unmatched_messages(graph, drawing);
+    return drawing;
+  }
   if (options.view.starts_with("event:")) return draw_around(graph, options.view.substr(6));
   if (options.view.starts_with("finding:")) return draw_one_finding(graph, source.check(graph), options.view.substr(8));
   return graph::draw_saga(graph, choose_saga(sagas, options.view));
@@ -135,7 +140,8 @@ std::string connections_text(const graph::Drawing& drawing) {
 std::string picture(const GraphOptions& options, const checker::Graph& graph, const GraphInput& source) {
   const auto sagas = checker::sagas(graph);
   if (options.format == "html") return everything(graph, sagas, source);
-  if (options.format == "text" && options.view == "services") return connections_text(graph::draw_services(graph));
+  if (options.format == "text" && options.view == "services")
+    return connections_text(draw(options, graph, sagas, source));
   if (options.format == "text" || options.format == "sequence" || options.format == "plantuml") {
     if (!options.view.starts_with("saga"))
       throw std::runtime_error("--format " + options.format +
@@ -172,7 +178,7 @@ void write_picture(const GraphOptions& options, const contract::Model& model, co
                options.contracts.paths);
 }
 
-int run(GraphOptions options) {
+int run(GraphOptions options, bool view_given) {
   const auto& shown = options.presentation;
   if (shown.swimlanes && options.format != "svg") throw std::runtime_error("--swimlanes needs --format svg");
   if ((shown.hide_failures || shown.hide_timeouts) &&
@@ -183,8 +189,11 @@ int run(GraphOptions options) {
     throw std::runtime_error("-o: " + extension +
                              " is not supported; write .svg, or write .dot and convert it with Graphviz");
   if (const auto design = asyncapi::read_design(options.contracts.paths)) {
-    if (options.view == "saga") options.view = "services";
-    write_picture(options, design->model, {asyncapi::check_design, design->comments});
+    if (!view_given) options.view = "services";
+    if (options.view.starts_with("saga"))
+      throw std::runtime_error("--view " + options.view +
+                               ": AsyncAPI documents declare no sagas; use --view services or --view event:NAME");
+    write_picture(options, design->model, {asyncapi::check_design, design->comments, true});
     return 0;
   }
   const auto contracts = options.contracts.load();
@@ -242,7 +251,7 @@ void add_graph(CLI::App& app, int& exit_code) {
                   {".md", "sequence"},
                   {".puml", "plantuml"}},
                  options->format);
-    exit_code = run(*options);
+    exit_code = run(*options, command->count("--view") > 0);
   });
 }
 

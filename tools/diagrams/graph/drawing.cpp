@@ -32,7 +32,29 @@ std::string kind_text(const contract::Step& step) {
   if (step.start == contract::Start::command && !step.continues.empty()) text += ", command";
   if (step.start == contract::Start::all_of && step.input != step.output)
     text += step.gathers.empty() ? ", join" : ", gather";
+  if (step.bound && step.bound->max > 0)
+    text += ", max " + std::to_string(step.bound->max) + (step.bound->max == 1 ? " round" : " rounds");
   return step.fan_out().empty() ? text : text + ", fan-out";
+}
+
+/// The mark is left out if all services are external, as they are in AsyncAPI documents.
+bool is_marked_external(const contract::Model& model, const std::string& name) {
+  const auto* participant = model.find_participant(name);
+  return participant != nullptr && participant->external &&
+         !std::ranges::all_of(model.participants, &contract::Participant::external);
+}
+
+Node step_node(const checker::Graph& graph, checker::Graph::Node index) {
+  const auto& step = graph.step(index);
+  Node node{graph.label(index), graph.label(index), kind_text(step), kind_of(step)};
+  if (is_marked_external(graph.model(), step.participant)) node.subtitle += ", external";
+  node.joins = step.start == contract::Start::all_of;
+  return node;
+}
+
+std::string service_subtitle(const contract::Model& model, const contract::Participant& participant) {
+  if (!is_marked_external(model, participant.name)) return participant.owner;
+  return participant.owner.empty() ? "external" : participant.owner + ", external";
 }
 
 /// Steps that hear an event, within a saga.
@@ -77,7 +99,8 @@ Drawing draw_services_among(const checker::Graph& graph, const std::vector<std::
   const auto drawn = [&](const std::string& name) { return std::ranges::find(names, name) != names.end(); };
   for (const auto& participant : graph.model().participants)
     if (drawn(participant.name))
-      drawing.nodes.push_back({participant.name, participant.name, participant.owner, Kind::participant});
+      drawing.nodes.push_back(
+          {participant.name, participant.name, service_subtitle(graph.model(), participant), Kind::participant});
   std::map<std::pair<std::string, std::string>, std::set<std::string>> lines;
   for (const auto event : graph.all_events())
     for (const auto from : graph.before(event))
@@ -112,6 +135,25 @@ Drawing draw_services(const checker::Graph& graph) {
   return draw_services_among(graph, all, "services");
 }
 
+void add_unmatched_messages(const checker::Graph& graph, Drawing& drawing) {
+  const std::string sender = "(unknown sender)";
+  const std::string receiver = "(unknown receiver)";
+  std::map<std::pair<std::string, std::string>, std::set<std::string>> lines;
+  for (const auto event : graph.all_events()) {
+    const auto& name = graph.event(event).short_name;
+    if (graph.before(event).empty())
+      for (const auto step : graph.next(event)) lines[{sender, graph.step(step).participant}].insert(name);
+    if (graph.next(event).empty())
+      for (const auto step : graph.before(event)) lines[{graph.step(step).participant, receiver}].insert(name);
+  }
+  for (const auto& [ends, events] : lines) {
+    const auto& id = ends.first == sender ? sender : receiver;
+    if (std::ranges::count(drawing.nodes, id, &Node::id) == 0)
+      drawing.nodes.push_back({id, id.substr(1, id.size() - 2), "", Kind::outside});
+    drawing.edges.push_back({ends.first, ends.second, {events.begin(), events.end()}, Line::forward});
+  }
+}
+
 namespace {
 
 /// Of a step that no event starts.
@@ -124,8 +166,7 @@ std::string when(const checker::Graph& graph, checker::Graph::Node step) {
 Drawing draw_saga(const checker::Graph& graph, const checker::SagaView& saga) {
   Drawing drawing{saga.name, {}, {}};
   for (const auto node : in_flow_order(graph, saga)) {
-    const auto& step = graph.step(node);
-    drawing.nodes.push_back({graph.label(node), graph.label(node), kind_text(step), kind_of(step)});
+    drawing.nodes.push_back(step_node(graph, node));
     for (const auto follower : graph.next(node)) {
       if (graph.is_step(follower)) {
         if (saga.nodes.contains(follower))
@@ -145,8 +186,7 @@ namespace {
 Drawing draw_steps(const checker::Graph& graph, const std::set<checker::Graph::Node>& steps, std::string title) {
   Drawing drawing{std::move(title), {}, {}};
   for (const auto node : steps) {
-    const auto& step = graph.step(node);
-    drawing.nodes.push_back({graph.label(node), graph.label(node), kind_text(step), kind_of(step)});
+    drawing.nodes.push_back(step_node(graph, node));
     for (const auto follower : graph.next(node)) {
       if (graph.is_step(follower)) {
         if (steps.contains(follower))

@@ -16,6 +16,7 @@ struct Node {
   std::string subtitle;
   Kind kind = Kind::participant;
   std::string state = {};  ///< style class: visited, unvisited, waiting or stuck
+  bool joins = false;      ///< the step needs all of its incoming events
 };
 
 enum class Line {
@@ -44,6 +45,9 @@ struct Drawing {
 
 /// Participants and the events between them.
 [[nodiscard]] Drawing draw_services(const checker::Graph& graph);
+
+/// Extends draw_services() with the messages that have no sender or no receiver.
+void add_unmatched_messages(const checker::Graph& graph, Drawing& drawing);
 
 /// The saga's steps as they come, breadth first from its beginning.
 [[nodiscard]] std::vector<checker::Graph::Node> in_flow_order(const checker::Graph& graph,

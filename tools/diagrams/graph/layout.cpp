@@ -1,6 +1,7 @@
 #include "diagrams/graph/layout.hpp"
 
 #include "diagrams/graph/graphviz.hpp"
+#include "diagrams/graph/labels.hpp"
 #include "diagrams/graph/layout_input.hpp"
 
 #include <nlohmann/json.hpp>
@@ -78,6 +79,7 @@ Layout lay_out(const Drawing& drawing) {
   const auto& lanes = layout.lanes;
   if (lanes.empty() ? layout.nodes.front().box.x > layout.width * 0.6 : lanes.front().box.x > lanes.back().box.x)
     mirror(layout);
+  adjust_labels(layout);
   return layout;
 }
 

@@ -18,7 +18,7 @@ bool is_layered(const Drawing& drawing) { return drawing.edges.size() <= 250; }
 
 /// A step's id is PARTICIPANT.STEP. An end joins the lane of a step that leads to it.
 std::string lane_name(const Drawing& drawing, const Node& node) {
-  if (node.kind == Kind::participant) return {};
+  if (drawing.nodes.front().kind == Kind::participant) return {};
   auto id = node.id;
   const auto incoming = std::ranges::find(drawing.edges, id, &Edge::to);
   if (id.find('.') == std::string::npos && incoming != drawing.edges.end()) id = incoming->from;
@@ -66,14 +66,15 @@ void write_lanes(std::ostream& dot, const Layout& sizes) {
 }
 
 void write_edges(std::ostream& dot, const Drawing& drawing, const Layout& sizes) {
+  const auto straight = main_path(drawing);
   std::map<std::string, std::string> names;
   for (std::size_t i = 0; i < drawing.nodes.size(); ++i) names[drawing.nodes[i].id] = "n" + std::to_string(i);
   for (std::size_t i = 0; i < drawing.edges.size(); ++i) {
     const auto& edge = sizes.edges[i];
     const auto& from = names.at(drawing.edges[i].from);
     const auto& to = names.at(drawing.edges[i].to);
-    if (edge.happy && sizes.lanes.empty()) dot << from << "[group=happy];" << to << "[group=happy];";
-    dot << from << "->" << to << "[id=e" << i << (edge.happy ? ",weight=20" : "");
+    if (straight.contains(i) && sizes.lanes.empty()) dot << from << "[group=happy];" << to << "[group=happy];";
+    dot << from << "->" << to << "[id=e" << i << (straight.contains(i) ? ",weight=20" : "");
     if (!edge.lines.empty() && is_layered(drawing))
       dot << R"(,label=<<table fixedsize="true" border="0" width=")" << edge.label.width << R"(" height=")"
           << edge.label.height << R"("><tr><td></td></tr></table>>)";

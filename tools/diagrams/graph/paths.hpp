@@ -7,6 +7,9 @@
 namespace quadrille::graph {
 
 /// The indexes of the edges on a shortest path from the first node to COMPLETED, without failures and timeouts.
+[[nodiscard]] std::set<std::size_t> main_path(const Drawing& drawing);
+
+/// The main path, and the branches that its joins wait for.
 [[nodiscard]] std::set<std::size_t> happy_path(const Drawing& drawing);
 
 struct Presentation {

@@ -1,0 +1,97 @@
+#include "diagrams/graph/labels.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace quadrille::graph {
+namespace {
+
+using Polyline = std::vector<Point>;
+
+/// Points on the edge, about five pixels apart.
+Polyline sample_curve(const PlacedEdge& edge) {
+  Polyline points;
+  const auto& curve = edge.curve;
+  for (std::size_t i = 0; i + 3 < curve.size(); i += 3) {
+    const int count = 2 + static_cast<int>(std::hypot(curve[i + 3].x - curve[i].x, curve[i + 3].y - curve[i].y) / 5);
+    for (int k = 0; k < count; ++k) {
+      const double t = static_cast<double>(k) / count;
+      const double u = 1 - t;
+      const auto bezier = [&](double Point::*axis) {
+        return u * u * u * curve[i].*axis + 3 * u * u * t * curve[i + 1].*axis + 3 * u * t * t * curve[i + 2].*axis +
+               t * t * t * curve[i + 3].*axis;
+      };
+      points.push_back({bezier(&Point::x), bezier(&Point::y)});
+    }
+  }
+  points.push_back(curve.back());
+  points.push_back(edge.tip);
+  return points;
+}
+
+/// The gap between a label's text and a line; negative if the line crosses the text.
+double gap_to(const Box& label, const Polyline& line) {
+  constexpr double padding = 4;
+  double gap = HUGE_VAL;
+  for (const auto& at : line)
+    gap = std::min(gap, std::max(std::abs(at.x - label.middle_x()) - label.width / 2 + padding,
+                                 std::abs(at.y - label.middle_y()) - label.height / 2));
+  return gap;
+}
+
+bool boxes_overlap(const Box& a, const Box& b) {
+  return a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
+}
+
+/// Zero for a label that is beside its own edge and clear of everything else.
+double label_penalty(const Layout& layout, const std::vector<Polyline>& lines, std::size_t edge, const Box& label) {
+  constexpr double unreadable = 1e6;
+  constexpr double beside = 6;
+  constexpr double clearance = 14;
+  if (label.x < -1 || label.y < -1 || label.x + label.width > layout.width + 1 ||
+      label.y + label.height > layout.height + 1 ||
+      std::ranges::any_of(layout.nodes, [&](const auto& node) { return boxes_overlap(label, node.box); }))
+    return unreadable;
+  const double own = gap_to(label, lines[edge]);
+  double penalty = own < 0 ? -own : std::max(0.0, own - beside);
+  penalty += 2 * std::max(0.0, beside - gap_to(label, {layout.edges[edge].curve.back(), layout.edges[edge].tip}));
+  for (std::size_t other = 0; other < lines.size(); ++other) {
+    if (other == edge) continue;
+    if (boxes_overlap(label, layout.edges[other].label)) return unreadable;
+    penalty += std::max(0.0, clearance - gap_to(label, lines[other]));
+  }
+  return penalty;
+}
+
+void adjust_label(Layout& layout, const std::vector<Polyline>& lines, std::size_t edge) {
+  constexpr double penalty_per_pixel_moved = 0.03;
+  constexpr std::size_t positions = 24;
+  const auto original = layout.edges[edge].label;
+  double best = label_penalty(layout, lines, edge, original);
+  const auto& line = lines[edge];
+  for (std::size_t i = 1; i + 2 < line.size(); i += 1 + line.size() / positions)
+    for (const double left : {0.0, original.width / 2, original.width})
+      for (const double up : {0.0, original.height / 2, original.height}) {
+        const Box label{line[i].x - left, line[i].y - up, original.width, original.height};
+        double penalty = 1 + penalty_per_pixel_moved * std::hypot(label.x - original.x, label.y - original.y);
+        if (penalty < best) penalty += label_penalty(layout, lines, edge, label);
+        if (penalty >= best) continue;
+        best = penalty;
+        layout.edges[edge].label = label;
+      }
+}
+
+}  // namespace
+
+void adjust_labels(Layout& layout) {
+  constexpr std::size_t max_edges = 80;  // the search takes quadratic time
+  if (layout.edges.size() > max_edges) return;
+  std::vector<Polyline> lines(layout.edges.size());
+  std::ranges::transform(layout.edges, lines.begin(), sample_curve);
+  // The second pass uses the space that the first has freed.
+  for (int pass = 0; pass < 2; ++pass)
+    for (std::size_t edge = 0; edge < lines.size(); ++edge)
+      if (!layout.edges[edge].lines.empty()) adjust_label(layout, lines, edge);
+}
+
+}  // namespace quadrille::graph

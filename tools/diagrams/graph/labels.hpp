@@ -1,0 +1,11 @@
+#pragma once
+
+#include "diagrams/graph/layout.hpp"
+
+namespace quadrille::graph {
+
+/// Moves labels along their edges if they overlap something or could be read as belonging to another edge. Graphviz
+/// leaves such labels between clusters and on edges that run upwards. Does nothing for very large drawings.
+void adjust_labels(Layout& layout);
+
+}  // namespace quadrille::graph
