@@ -3,6 +3,7 @@
 #include "core/uuid.hpp"
 #include "memory/memory_store.hpp"
 #include "quadrille/testing.hpp"
+#include "quadrille/testing/replayed.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/unit_of_work.hpp"
 #include "runtime/steps/waits.hpp"
@@ -47,7 +48,11 @@ bool same(const runtime::MessagePtr& one, const runtime::MessagePtr& other) {
 
 struct ScenarioBase::Impl {
   Impl(Participant& participant, Store* external)
-      : witness(participant), part(witness), in_memory(clock), store(external != nullptr ? *external : in_memory) {}
+      : replayed(dynamic_cast<ReplayedBase*>(&participant)),
+        witness(participant),
+        part(witness),
+        in_memory(clock),
+        store(external != nullptr ? *external : in_memory) {}
 
   void run(const runtime::PlannedStep& step, const google::protobuf::Message& trigger, const std::string& key,
            const std::string& saga, bool joined = false) {
@@ -69,6 +74,8 @@ struct ScenarioBase::Impl {
   }
 
   [[nodiscard]] std::string trace_context(const runtime::PlannedStep& step) const {
+    if (replayed != nullptr)
+      if (const auto& trace = replayed->current_answers(step.declared->name).trace(); !trace.empty()) return trace;
     Scope scope;
     scope.set_rounds(step.declared->bound ? step.declared->bound->loop : "", round - 1);
     return scope.into("");
@@ -129,7 +136,8 @@ struct ScenarioBase::Impl {
   }
 
   StoppedClock clock;
-  Witness witness;  // for what is covered
+  ReplayedBase* replayed;  // null for an ordinary service
+  Witness witness;         // for what is covered
   runtime::Part part;
   std::uint32_t round = 1;
   memory::MemoryStore in_memory;

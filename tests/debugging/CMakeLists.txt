@@ -1,7 +1,9 @@
 include(mutations.cmake)
-quadrille_program(shop-mutant SOURCES mutant_main.cpp ${mutated_sources} DEPS quadrille::framework shop_contracts)
-target_include_directories(shop-mutant PRIVATE ${PROJECT_SOURCE_DIR}/services ${PROJECT_SOURCE_DIR}/tests)
-target_compile_options(shop-mutant PRIVATE -O0 -g2)
+add_library(mutant_steps OBJECT mutant.cpp ${mutated_sources})
+target_link_libraries(mutant_steps PUBLIC quadrille::api shop_contracts)
+target_include_directories(mutant_steps PUBLIC ${PROJECT_SOURCE_DIR}/services ${PROJECT_SOURCE_DIR}/tests)
+target_compile_options(mutant_steps PUBLIC -O0 -g2)
+quadrille_program(shop-mutant SOURCES mutant_main.cpp DEPS mutant_steps quadrille::framework shop_contracts)
 
 quadrille_test(debugging_test
   SOURCES asyncapi_test.cpp debug_test.cpp tracing_test.cpp verdicts_test.cpp
@@ -9,3 +11,10 @@ quadrille_test(debugging_test
        nlohmann_json::nlohmann_json
   LABELS integration TIMEOUT 300)
 add_dependencies(debugging_test quadrille shop-mutant shop-order shop-payment shop-inventory shop-shipping)
+
+if(NOT QUADRILLE_SANITIZE)  # generated tests are linked without the sanitizers' libraries
+  target_sources(debugging_test PRIVATE to_test_test.cpp)
+  add_dependencies(debugging_test quadrille_testing)
+  target_compile_definitions(debugging_test PRIVATE QUADRILLE_CXX="${CMAKE_CXX_COMPILER}" QUADRILLE_BUILD_DIR="${PROJECT_BINARY_DIR}"
+    "QUADRILLE_MUTANT_OBJECTS=\"$<JOIN:$<TARGET_OBJECTS:mutant_steps>, >\"")
+endif()

@@ -24,11 +24,12 @@ TEST_F(Debug, LeadsFromAnOrderIdToTheFailingStepAndReplaysItsEditedRetry) {
   const auto payment = "payment=" + program("payment");
   expect_answer(cli({"case", "to-test", at("stuck.case"), "--participant", payment}), 0,
                 {"scenario.when(", ".then_among();"});
-  expect_answer(
-      run({"sh", "-c", R"(printf 'print placed\nprint payment.stage\ncontinue\nbacktrace\n' | "$@")", "sh",
-           binaries() / "quadrille", "debug", "o-1", "--case", at("stuck.case"), "--program", program("mutant"),
-           "--gdb"}),
-      0, {"PaymentService::authorize (", "amount_cents_ = 18446744073709551615", "Stage::none", "exception thrown"});
+  expect_answer(run({"sh", "-c", R"(printf 'info args\nprint payment.stage\ncontinue\nbacktrace\n' | "$@")", "sh",
+                     binaries() / "quadrille", "debug", "o-1", "--case", at("stuck.case"), "--program",
+                     program("mutant"), "--gdb"}),
+                0,
+                {"PaymentService::authorize (", "amount_cents_ = 18446744073709551615", R"(customer_id_ = "ada")",
+                 "Stage::none", "exception thrown"});
 
   const auto edit =
       write("edit.json",
@@ -43,7 +44,11 @@ TEST_F(Debug, LeadsFromAnOrderIdToTheFailingStepAndReplaysItsEditedRetry) {
   expect_answer(cli({"case", "run", "--strict", at("edited.case"), "--participant", payment}), 0,
                 {"an operator edited"});
   sql("payment", "DELETE FROM quadrille.step_records");
-  expect_answer(cli({"debug", "o-1", "--program", program("payment")}), 1, {"not recorded: the edited payload"});
+  expect_answer(cli({"debug", "o-1", "--program", program("payment")}), 1,
+                {"could not be checked", "the edited payload"});
+  const auto lost = cli({"case", "what-if", "--nats-url", system().nats_url("operator"), "--participant", payment});
+  expect_answer(lost, 2, {"0 the same, 0 different, 1 could not be checked", "lacks the edited payload"});
+  EXPECT_THAT(lost.output, Not(HasSubstr("-> nothing")));
 }
 
 TEST_F(Debug, FindsASagaWithoutTheStreamOrWithoutAParticipant) {

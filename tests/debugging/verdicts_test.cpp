@@ -53,7 +53,7 @@ TEST_F(Verdicts, ReportAChangedTimerStep) {
                                          "order=" + program("mutant")};
   expect_answer(cli(command, {{"MUTANT", "order"}}), 0);
   expect_answer(cli(command, {{"MUTANT", "order"}, {"MUTATION", "never-times-out"}}), 1,
-                {"different", "OrderTimedOut"});
+                {"different", "- CheckoutTimedOut"});
 }
 
 TEST_F(Verdicts, AnswerSqlAndOutsideCallsFromBoundedPrivateRecords) {
@@ -81,6 +81,27 @@ TEST_F(Verdicts, AnswerSqlAndOutsideCallsFromBoundedPrivateRecords) {
   await_rows("payment", "waiting", 1);
   expect_answer(cli({"debug", "risk-timeout", "--program", program("mutant")}), 1,
                 {"1 same\n", "-> error: unknown: the risk service was not answered, and may have happened\n"});
+}
+
+TEST_F(Verdicts, NameUnexercisedStepsMessagesInFlightAndCrashes) {
+  start();
+  order("first");
+  const auto second = order("second");
+  await_finished(2);
+  expect_answer(cli({"case", "export", "--all", "--with-personal-data", "-o", at("done.case")}), 0);
+  system().process("payment").stop();
+  order("in-flight");
+  await_rows("order", "outbox", 0);
+  expect_answer(cli({"case", "export", "--saga", "in-flight", "-o", at("open.case")}), 0);
+  const auto payment = "payment=" + program("mutant");
+  expect_answer(cli({"case", "run", "--strict", at("open.case"), "--participant", payment}), 2,
+                {"no step of payment was compared"});
+  const std::vector<std::string> what_if{"case",          "what-if",       "--strict", at("done.case"),
+                                         at("open.case"), "--participant", payment};
+  const auto unchanged = cli(what_if);
+  expect_answer(unchanged, 0, {"2 the same, 0 different\n", "1 in flight", "no recording ran Lapse"});
+  EXPECT_THAT(unchanged.output, Not(HasSubstr("ran Authorize")));
+  expect_answer(cli(what_if, {{"MUTATION", "crash"}}), 2, {"crashed in saga " + second, "--gdb"});
 }
 
 TEST_F(Verdicts, NameWhatAnExpiredRecordLeavesUnchecked) {

@@ -185,7 +185,7 @@ void Replay::what_if_over_a_stream_and_over_a_time_window() {
   const auto all = run({"case", "what-if", "--nats-url", recorded_->nats(), "--participant",
                         "payment=" + (bin_ / "shop-payment").string(), "--show", "0"});
   EXPECT_EQ(all.exit_code, 1) << all.text;
-  EXPECT_TRUE(has(all.text, "50 sagas: 49 the same, 1 not")) << all.text;
+  EXPECT_TRUE(has(all.text, "50 sagas: 49 the same, 1 different")) << all.text;
   const auto& events = recorded_->shop().events;
   const auto began = std::ranges::find(events, saga(10), &Event::saga_id)->recorded_at;
   const auto ended = std::ranges::find(events, saga(20), &Event::saga_id)->recorded_at;

@@ -1,5 +1,6 @@
 #include "docs/page_blocks.hpp"
 #include "local_servers/embedded/child_process.hpp"
+#include "support/compile_command.hpp"
 #include "support/places.hpp"
 
 #include <gtest/gtest.h>
@@ -62,21 +63,7 @@ class Walkthrough : public ::testing::Test {
 
   /// Compiles a test as a project that installs the test kit would, and runs it.
   Answer build_and_run(const std::string& file) {
-    std::string flags;
-    for (const auto* include : {"framework/include", "services", "tests"}) flags += std::string(" -I$ROOT/") + include;
-    const fs::path build = QUADRILLE_BUILD_DIR;
-    flags += " -I" + (build / "contracts/generated").string();
-    std::string libraries;
-    for (const auto& entry : fs::recursive_directory_iterator(build)) {
-      const auto name = entry.path().filename().string();
-      if (name.starts_with("lib") && name.ends_with(".a") && name.find("framework.a") == std::string::npos &&
-          name.find("fuzz") == std::string::npos)  // one has everything, the other a main() of its own
-        libraries += " " + entry.path().string();
-    }
-    const auto compiled = shell(std::string(QUADRILLE_CXX) + " -std=c++20 -O0" + flags + " " + file + " -o " + file +
-                                ".out -Wl,--start-group" + libraries +
-                                " -Wl,--end-group $(pkg-config --libs protobuf uuid openssl spdlog fmt "
-                                "prometheus-cpp-core) -lgtest -lgtest_main -lpthread");
+    const auto compiled = shell(compile_command(file, file + ".out"));
     if (compiled.exit_code != 0) return {compiled.exit_code, compiled.text};
     return shell("./" + file + ".out");
   }
@@ -125,7 +112,7 @@ TEST_F(Walkthrough, FindsThePlantedBugFromARecordedSagaOnly) {
 
   const auto what_if = follow(page[5]);
   EXPECT_EQ(what_if.exit_code, 1);
-  EXPECT_TRUE(has(what_if.text, "10000 sagas: 9900 the same, 100 not, 0 could not be run")) << what_if.text;
+  EXPECT_TRUE(has(what_if.text, "10000 sagas: 9900 the same, 100 different")) << what_if.text;
   EXPECT_TRUE(has(what_if.text, "100 x  Void on StockRefused: PaymentVoided -> nothing (different)")) << what_if.text;
 }
 

@@ -40,7 +40,8 @@ std::string run_text(const v1::Run& run) {
   std::string text = "  " + verdict + "  " + to_rfc3339(to_time(run.at())).substr(11, 15) + "  ";
   if (run.verdict() == v1::NOT_RUN) return text + said_text(run.recorded()) + ": " + run.note() + "\n";
   text += run.step() + " on " + cause_text(run);
-  const auto now = outcome_text(run.error(), run.said());
+  const bool stopped = run.verdict() == v1::NOT_RECORDED && run.said().empty();
+  const auto now = stopped ? "could not be checked" : outcome_text(run.error(), run.said());
   if (run.verdict() == v1::SAME || run.verdict() == v1::VARIED)
     text += " -> " + now + "\n";
   else
@@ -53,7 +54,8 @@ std::string run_text(const v1::Run& run) {
 
 std::string counts_text(const v1::Report& report) {
   std::map<v1::Verdict, int> counts;
-  for (const auto& run : report.run()) ++counts[run.verdict()];
+  for (const auto& run : report.run())
+    if (!run.other_saga()) ++counts[run.verdict()];
   std::string text;
   for (const auto& [verdict, count] : counts)
     text += (text.empty() ? "" : ", ") + std::to_string(count) + " " + name_of(verdict);
@@ -126,7 +128,11 @@ std::string as_text(const v1::Report& report) {
   }
   if (report.fuzz().tried() > 0 && report.fuzz().diverged() == 0) return text;
   text += (report.has_fuzz() ? "  steps with these faults: " : "") + counts_text(report) + "\n";
-  for (const auto& run : report.run()) text += run_text(run);
+  if (const auto earlier = std::ranges::count_if(report.run(), &v1::Run::other_saga); earlier > 0)
+    text += "  state         includes " + std::to_string(earlier) + (earlier == 1 ? " event" : " events") +
+            " of other sagas\n";
+  for (const auto& run : report.run())
+    if (!run.other_saga()) text += run_text(run);
   text += unchecked_text(report);
   for (const auto& standing : report.standing())
     text += "  at the end    " + standing.stream() + "@" + std::to_string(standing.version()) + "  " +

@@ -100,6 +100,7 @@ class AsRecorded {
   void tell_not_run(const Item& item) {
     auto& line = lines_.emplace_back();
     line.set_verdict(casefile::v1::NOT_RUN);
+    line.set_other_saga(item.recorded.front().saga_id != plan_.saga_id);
     line.set_key(item.recorded.front().stream.key);
     *line.mutable_at() = to_timestamp(item.at);
     line.set_note("the case does not contain its trigger; used as recorded");
@@ -109,6 +110,11 @@ class AsRecorded {
   void take_silent(PlannedRun run, Line line) {
     auto did = bench_.run(run, {}, now_, Bench::Keep::silent);
     *line->mutable_at() = to_timestamp(now_);
+    if (run.pending) {
+      end_line(line, {}, did);
+      line->clear_unchecked();
+      return line->set_verdict(casefile::v1::IN_FLIGHT);
+    }
     if (run.record != nullptr) {
       *line->mutable_at() = to_timestamp(TimePoint(std::chrono::microseconds(run.record->time_us())));
       return end_line(line, {}, did);
@@ -159,6 +165,7 @@ class AsRecorded {
     *line.mutable_at() = to_timestamp(run.at);
     line.set_recorded_error(run.recorded_error);
     line.set_note(run.note);
+    if (run.record != nullptr) line.set_step_record(run.record_index);
     if (run.start == Run::EVENT) *line.mutable_trigger() = to_said(part_, run.heard);
     if (run.start == Run::COMMAND && run.trigger) *line.mutable_trigger() = to_said(*run.trigger);
     for (const auto& event : recorded) *line.add_recorded() = to_said(part_, event);
@@ -168,6 +175,7 @@ class AsRecorded {
   void end_line(Line at, const std::vector<Event>& recorded, const Did& did) {
     auto& line = *at;
     line.set_error(did.error);
+    if (did.watch.used_outcome && did.watch.recorded) *line.mutable_outcome() = to_said(*did.watch.recorded);
     for (const auto& event : did.said) *line.add_said() = to_said(part_, event);
     for (const auto& asked : did.watch.asked) line.add_asked(asked);
     line.mutable_wanted()->Assign(did.watch.wanted.begin(), did.watch.wanted.end());

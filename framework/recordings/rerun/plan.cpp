@@ -63,6 +63,7 @@ class Planner {
 
   Plan make() {
     Plan plan;
+    plan.saga_id = case_.header().saga_id();
     plan.ended = case_.header().ended();
     for (const auto& id : order_) plan.end = std::max(plan.end, events_.at(id).recorded_at);
     plan.could_not = gaps();

@@ -24,6 +24,8 @@ struct PlannedRun {
   std::string missing;  ///< what the record lacks to run it
   std::string note;
   const control::v1::StepRecord* record = nullptr;  ///< null if the case has none for this run
+  int record_index = 0;                             ///< of `record` in the case
+  bool pending = false;                             ///< the participant has not attempted it yet
 };
 
 /// One transaction of the participant: a run with what it recorded, or events whose run the record does not explain.
@@ -35,6 +37,7 @@ struct Item {
 
 /// What one participant did in a recorded saga, in an order in which it can have done it.
 struct Plan {
+  std::string saga_id;
   std::vector<Item> items;
   TimePoint end{};  ///< of the record
   bool ended = false;

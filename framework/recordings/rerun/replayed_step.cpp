@@ -1,5 +1,6 @@
 #include "recordings/rerun/replayed_step.hpp"
 
+#include "core/sql_statement.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/outside.hpp"
 

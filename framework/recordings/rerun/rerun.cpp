@@ -43,6 +43,8 @@ void Rerunner::sign(casefile::v1::Report& report, const casefile::v1::Case& one)
   report.set_saga_id(one.header().saga_id());
   report.set_participant(part_.name());
   report.set_reads_step_records(true);
+  report.set_contract_package(watched_.contract().file()->package());
+  for (const auto& step : part_.declared().steps) report.add_declared_step(step.name);
   report.set_fingerprint(part_.fingerprint());
   if (report.variation().empty()) report.set_variation(one.header().variation().name());
 }

@@ -50,12 +50,28 @@ void add_eventless_run(const runtime::Part& part, const StepRecord& record, Plan
   }
 }
 
-void attach_record(const StepRecord& record, PlannedRun& run) {
+void attach_record(const StepRecord& record, int index, PlannedRun& run) {
+  run.record_index = index;
   run.record = &record;
   run.recorded_error = record.error();
   if (!record.has_command() || !run.trigger) return;
   run.note.clear();
   if (!run.trigger->ParseFromString(record.command())) run.missing = "a command that this program can parse";
+}
+
+/// Every attempt leaves a record, so a message without one is in flight or blocked, unless records were lost.
+void mark_pending(Plan& plan) {
+  const auto lost_its_record = [](const Item& item) {
+    return item.run && item.run->record == nullptr && (!item.recorded.empty() || !item.run->recorded_error.empty());
+  };
+  if (plan.ended || std::ranges::any_of(plan.items, lost_its_record)) return;
+  std::map<StreamName, std::uint64_t> attempted;
+  for (const auto& item : plan.items)
+    if (item.run && item.run->record != nullptr && item.run->start == casefile::v1::Run::EVENT)
+      attempted[item.run->heard.stream] = std::max(attempted[item.run->heard.stream], item.run->heard.version);
+  for (auto& item : plan.items)
+    if (item.run && item.run->record == nullptr)
+      item.run->pending = item.run->heard.version >= attempted[item.run->heard.stream];
 }
 
 }  // namespace
@@ -75,12 +91,14 @@ std::map<std::string, std::optional<std::string>> edited_payloads(const casefile
 }
 
 void attach_step_records(const runtime::Part& part, const casefile::v1::Case& one, Plan& plan) {
-  for (const auto& record : one.header().step_record()) {
+  for (int index = 0; index < one.header().step_record_size(); ++index) {
+    const auto& record = one.header().step_record(index);
     if (record.participant() != part.name() || record.step().empty()) continue;
     if (record.event_id().empty() && !is_planned(record, plan)) add_eventless_run(part, record, plan);
     for (auto& item : plan.items)
-      if (item.run && is_record_of(record, item)) attach_record(record, *item.run);  // the last attempt wins
+      if (item.run && is_record_of(record, item)) attach_record(record, index, *item.run);  // the last attempt wins
   }
+  if (!one.header().step_record().empty()) mark_pending(plan);
 }
 
 }  // namespace quadrille::rerun

@@ -1,23 +1,14 @@
 #include "recordings/rerun/watched.hpp"
 
+#include "core/sql_statement.hpp"
 #include "memory/memory_store.hpp"
 #include "recordings/rerun/replayed_step.hpp"
 
-#include <algorithm>
-#include <cctype>
 #include <csignal>
 #include <optional>
 #include <span>
 
 namespace quadrille::rerun {
-
-bool asks_for_rows(std::string_view statement) {
-  std::string words(statement);
-  std::ranges::transform(words, words.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  words.erase(0, words.find_first_not_of(" \t\n"));
-  return words.starts_with("SELECT") || words.starts_with("WITH") || words.starts_with("VALUES") ||
-         words.starts_with("TABLE") || words.find("RETURNING") != std::string::npos;
-}
 
 namespace {
 
@@ -36,7 +27,10 @@ class WatchedStep final : public Step {
     refuse("the answer to an outside call with the key " + inner_.idempotency_key());
   }
 
-  [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override { return watch_.recorded.get(); }
+  [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override {
+    watch_.used_outcome = true;
+    return watch_.recorded.get();
+  }
 
   [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override {
     auto& entry = at(resource);

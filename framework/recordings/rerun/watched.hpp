@@ -24,15 +24,13 @@ struct Watch {
   std::shared_ptr<const google::protobuf::Message> recorded{};  ///< that outcome
   bool said_no = false;            ///< and that was a failure: what it wanted to hold was not free
   std::vector<std::string> asked;  ///< for which the record has no answer
+  bool used_outcome = false;       ///< the step asked for `recorded`
   bool unanswerable = false;       ///< one of them ended the step
   std::vector<casefile::v1::Wanted> wanted;
   std::map<std::string, std::chrono::milliseconds> chosen;  ///< deadlines, by timer step
   std::optional<EffectComparison> effects;                  ///< set if the run has a step record
   std::string run;                                          ///< STEP:CAUSE-ID
 };
-
-/// Whether an SQL statement returns rows.
-[[nodiscard]] bool asks_for_rows(std::string_view statement);
 
 /// Holds and sums of counted resources, by name.
 using Ledger = std::map<std::string, casefile::v1::Resource>;

@@ -1,7 +1,10 @@
 #include "recordings/rerun/rerun.hpp"
 
+#include "core/scope.hpp"
 #include "inventory/inventory_service.hpp"
 #include "order/order_service.hpp"
+#include "quadrille/testing.hpp"
+#include "quadrille/testing/replayed.hpp"
 #include "recordings/casefile/case_events.hpp"
 #include "recordings/casefile/report_text.hpp"
 #include "recordings/cases/vary.hpp"
@@ -57,6 +60,39 @@ TEST(Rerun, TheProgramThatWasRecordedSaysTheSameInEverySaga) {
   });
   ASSERT_FALSE(shipped.empty());
   expect_the_same<shop::shipping::ShippingService>(shipped);
+}
+
+TEST(Rerun, EventsOfOtherSagasAreNotListedAsSteps) {
+  shop::payment::PaymentService payment;
+  auto one = cases_of(shop::record_shop(payment, 4)).back();
+  for (auto& event : *one.mutable_event())
+    if (event.type().ends_with("OrderPlaced") || event.type().ends_with("PaymentAuthorized"))
+      event.set_saga_id("other");
+  const auto text = casefile::as_text(Rerunner(payment).run(one));
+  EXPECT_NE(text.find("1 event of other sagas"), std::string::npos) << text;
+  EXPECT_EQ(text.find("not run"), std::string::npos) << text;
+}
+
+TEST(Replayed, StepRunsInTheRoundOfItsRecordedTrace) {
+  struct NeedsThirdRound : testing::ReplayedBase {
+    shop::shipping::ShippingService service;
+    Participant& inner = service;
+    const google::protobuf::ServiceDescriptor& contract() const override { return inner.contract(); }
+    std::string_view fingerprint() const override { return inner.fingerprint(); }
+    std::unique_ptr<Aggregate> new_aggregate() const override { return inner.new_aggregate(); }
+    runtime::MessagePtr handle(int index, const google::protobuf::Message& trigger, const Aggregate& state,
+                               Step& step) override {
+      EXPECT_EQ(step.round().number, 3U);
+      return inner.handle(index, trigger, state, step);
+    }
+  };
+  Scope scope;
+  scope.set_rounds("loop", 2);
+  testing::Scenario<NeedsThirdRound> scenario;
+  scenario.service().answers("Book").in_trace(scope.into(""));
+  shop::payment::v1::PaymentCaptured captured;
+  captured.set_order_id("o-1");
+  scenario.when(captured);
 }
 
 TEST(Rerun, ShowsOnlyTheDecisionThatIsOtherToday) {

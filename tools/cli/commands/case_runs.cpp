@@ -175,6 +175,15 @@ void add_run(CLI::App& cases, int& exit_code) {
         exit_code = std::max(exit_code, exit_code_of(report));
         if (options->strict && !casefile::is_fully_checked(report)) exit_code = 2;
       }
+      const auto only_in_flight = [](const casefile::v1::Report& report) {
+        return std::ranges::all_of(report.run(), [](const auto& step) {
+          return step.other_saga() || step.verdict() == casefile::v1::IN_FLIGHT;
+        });
+      };
+      if (options->strict && options->fuzz.tries == 0 && std::ranges::all_of(reports, only_in_flight)) {
+        std::cerr << "quadrille: --strict: no step of " << program.participant << " was compared\n";
+        exit_code = 2;
+      }
       for (std::size_t i = 0; i < reports.size(); ++i)
         if (const auto why = cases::why_incomplete(all.at(i), reports[i]); !why.empty()) {
           std::cerr << terminal::printable("quadrille: saga " + reports[i].saga_id() + ": " + why) << "\n";
@@ -268,7 +277,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
       "  quadrille case what-if --archive november.qarc --from 2026-11-27T00:00:00Z --to 2026-11-28T00:00:00Z "
       "--participant\n"
       "    payment=build/dev/bin/shop-payment\n\n"
-      "Exit code: 0 no changes, 1 changes found, 2 a saga could not be run.");
+      "Exit code: 0 no changes, 1 changes found, 2 a saga could not be run or checked.");
   command->add_option("files", options->files, "Case files, or folders of *.case")->check(CLI::ExistingPath);
   add_source(*command, options->source);
   add_window(*command, options->began, "Only sagas started");
@@ -327,7 +336,8 @@ void add_to_test(CLI::App& cases, int& exit_code) {
       "to-test",
       "Generate a given/when/then GoogleTest from a participant's part in a recorded saga.\n\n"
       "The test passes with the recorded program. To reproduce a bug, correct the expectation in `then`;\n"
-      "the test then fails until the program is fixed.\n\n"
+      "the test then fails until the program is fixed. SQL and outside calls are answered from the\n"
+      "recording. A step that failed in the recording also fails in the test.\n\n"
       "  quadrille case to-test double.case --participant payment=build/dev/bin/shop-payment -o double_test.cpp");
   command->add_option("file", options->file, "Case file with a single case")->required()->check(CLI::ExistingFile);
   options->program.add_to(*command);
@@ -344,7 +354,8 @@ void add_to_test(CLI::App& cases, int& exit_code) {
     if (all.size() != 1)
       throw std::runtime_error(options->file + " holds " + std::to_string(all.size()) +
                                " cases; export the one that is to be a test");
-    auto names = cases::usual_names(all.front(), program.participant);
+    const auto report = cases::run(program, all).front();
+    auto names = cases::usual_names(all.front(), program.participant, report.contract_package());
     const auto take = [](std::string& name, const std::string& given) {
       if (!given.empty()) name = given;
     };
@@ -352,8 +363,11 @@ void add_to_test(CLI::App& cases, int& exit_code) {
     take(names.header, options->names.header);
     take(names.suite, options->names.suite);
     take(names.test, options->names.test);
-    write_output(options->output, cases::as_test(all.front(), cases::run(program, all).front(), names),
-                 {options->file});
+    write_output(options->output, cases::as_test(all.front(), report, names), {options->file});
+    for (const auto& step : report.run())
+      for (const auto& missing : step.asked())
+        std::cerr << terminal::printable("warning: the test may fail in " + step.step() + " until you add " + missing)
+                  << "\n";
     exit_code = 0;
   });
 }

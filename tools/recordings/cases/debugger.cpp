@@ -2,6 +2,7 @@
 
 #include "contract/cpp_names.hpp"
 #include "recordings/casefile/case_file.hpp"
+#include "recordings/cases/gdb_printers.hpp"
 #include "support/terminal/table.hpp"
 
 #include <fstream>
@@ -19,9 +20,10 @@ void exec_gdb(const std::string& program, const casefile::v1::Case& one, const c
   output.close();
   if (!output) throw std::runtime_error("cannot pass the case to gdb; is /proc mounted?");
 
-  // gdb shows the string fields of a message only as pointers.
+  // Also covers maps, oneofs, and a gdb without Python.
   if (step != nullptr) std::cerr << terminal::printable("trigger: " + step->trigger().json()) << "\n";
-  std::vector<std::string> arguments{"gdb", "-q", "-ex", "run"};
+  std::vector<std::string> arguments{"gdb", "-q", "-ex", "python exec(" + contract::cpp_literal(gdb_printers) + ")",
+                                     "-ex", "run"};
   // The program traps just before the step, so the next function of that name is the right one.
   if (step != nullptr)
     arguments.insert(arguments.end(), {"-ex", "tbreak " + contract::step_function(step->step()), "-ex", "catch throw",

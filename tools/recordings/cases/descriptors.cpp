@@ -35,7 +35,8 @@ void describe(casefile::v1::Case& one, const checker::Contracts& contracts) {
   const auto& model = contracts.reading().model;
   std::set<std::string> added;
   std::map<std::string, std::set<std::string>> fingerprints;
-  const auto names = participants(one);
+  auto names = participants(one);
+  for (const auto& record : header.step_record()) names.insert(record.participant());
   for (const auto& participant : model.participants)
     if (const auto* service = contracts.pool().FindServiceByName(participant.service);
         service != nullptr && names.contains(participant.name))

@@ -6,6 +6,7 @@
 #include "support/terminal/table.hpp"
 
 #include <chrono>
+#include <cstring>
 #include <fstream>
 #include <iostream>
 #include <stdexcept>
@@ -67,6 +68,12 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
     for (auto& step : *report.mutable_run())
       if (!report.reads_step_records())
         step.add_unchecked("holds, timers, SQL and outside calls; rebuild the program with this release");
+  if (constexpr int signal_base = 128; reports.size() < cases.size() && exit_code && *exit_code > signal_base) {
+    const auto& saga = cases[reports.size()].header().saga_id();
+    throw std::runtime_error(program.path + " crashed in saga " + saga + " (" + strsignal(*exit_code - signal_base) +
+                             "); find the line with `quadrille debug " + saga + " --program " + program.path +
+                             " --gdb`, adding --case FILE or the same event source");
+  }
   if (reports.size() != cases.size())
     throw std::runtime_error(program.path + " reported on " + std::to_string(reports.size()) + " of " +
                              std::to_string(cases.size()) + " cases" +

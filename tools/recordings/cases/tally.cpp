@@ -31,8 +31,13 @@ std::string change_of(const Run& run) {
 }
 
 bool is_finding(const Run& run) {
-  return run.verdict() == casefile::v1::DIFFERENT || run.verdict() == casefile::v1::NEW_ERROR ||
-         run.verdict() == casefile::v1::NOT_RECORDED;
+  return run.verdict() == casefile::v1::DIFFERENT || run.verdict() == casefile::v1::NEW_ERROR;
+}
+
+/// Omits the idempotency key, which is different in every saga.
+std::string missing_data(const Run& run) {
+  const auto data = run.asked().empty() ? "data" : *run.asked().rbegin();
+  return run.step() + ": the recording lacks " + data.substr(0, data.find(" with the key "));
 }
 
 }  // namespace
@@ -61,22 +66,41 @@ void Tally::add(const Report& report) {
     ++could_not_;
     return count(reasons_[report.could_not()]);
   }
+  for (const auto& step : report.declared_step()) exercised_.try_emplace(step, false);
   std::set<std::string> changes;
+  std::set<std::string> missing;
   for (const auto& run : report.run()) {
+    if (run.other_saga()) continue;
     ++runs_[run.verdict()];
+    if (run.verdict() != casefile::v1::IN_FLIGHT) exercised_[run.step()] = true;
+    if (run.verdict() == casefile::v1::NOT_RECORDED) missing.insert(missing_data(run));
     for (const auto& reason : run.unchecked()) ++unchecked_[reason];
     if (is_finding(run)) changes.insert(change_of(run));
   }
   for (const auto& change : changes) count(changes_[change]);
-  const auto same = [](const Run& run) { return run.verdict() == casefile::v1::SAME; };
-  if (!casefile::has_findings(report) && std::ranges::none_of(report.run(), same)) ++not_compared_;
-  if (casefile::has_findings(report) && differ_++ < most_) differing_.push_back(report);
+  for (const auto& data : missing) count(missing_[data]);
+  if (!changes.empty() || report.fuzz().diverged() > 0) {
+    if (differ_++ < most_) differing_.push_back(report);
+  } else if (!missing.empty()) {
+    ++inconclusive_;
+  } else if (std::ranges::count(report.run(), casefile::v1::SAME, &Run::verdict) == 0) {
+    ++not_compared_;
+  }
+}
+
+std::vector<std::string> Tally::unexercised() const {
+  std::vector<std::string> steps;
+  for (const auto& [step, exercised] : exercised_)
+    if (!exercised) steps.push_back(step);
+  return steps;
 }
 
 std::string Tally::as_text() const {
-  std::string text = participant_ + ", " + std::to_string(sagas_) +
-                     " sagas: " + std::to_string(sagas_ - differ_ - could_not_ - not_compared_) + " the same, " +
-                     std::to_string(differ_) + " not, " + std::to_string(could_not_) + " could not be run\n";
+  std::string text = participant_ + ", " + std::to_string(sagas_) + (sagas_ == 1 ? " saga: " : " sagas: ") +
+                     std::to_string(same()) + " the same, " + std::to_string(differ_) + " different";
+  if (inconclusive_ > 0) text += ", " + std::to_string(inconclusive_) + " could not be checked";
+  if (could_not_ > 0) text += ", " + std::to_string(could_not_) + " could not be run";
+  text += "\n";
   if (not_compared_ > 0)
     text += std::to_string(not_compared_) + " not compared: " + participant_ + " finished no step in them\n";
   text += runs_.empty() ? "steps: none" : "steps:";
@@ -84,10 +108,15 @@ std::string Tally::as_text() const {
     text += std::string(runs == runs_.begin()->second && verdict == runs_.begin()->first ? " " : ", ") +
             std::to_string(runs) + " " + casefile::name_of(verdict);
   text += "\n";
+  for (const auto& step : unexercised())
+    text += "not exercised: no recording ran " + step + ", so changes to it are not detected\n";
   for (const auto& [reason, steps] : unchecked_)
     text += "not checked in " + std::to_string(steps) + " steps: " + reason + "\n";
   if (!changes_.empty()) text += "\nwhat changes:\n";
   for (const auto& [what, change] : changes_)
+    text += "  " + std::to_string(change.sagas) + " x  " + what + ", first in saga " + change.first + "\n";
+  if (!missing_.empty()) text += "\ncould not be checked (step records are missing, redacted or incomplete):\n";
+  for (const auto& [what, change] : missing_)
     text += "  " + std::to_string(change.sagas) + " x  " + what + ", first in saga " + change.first + "\n";
   if (!reasons_.empty()) text += "\ncould not be run:\n";
   for (const auto& [why, change] : reasons_)
@@ -100,10 +129,15 @@ std::string Tally::as_text() const {
 
 std::string Tally::as_json() const {
   nlohmann::ordered_json json{
-      {"participant", participant_}, {"sagas", sagas_},         {"same", sagas_ - differ_ - could_not_ - not_compared_},
+      {"participant", participant_}, {"sagas", sagas_},         {"same", same()},
       {"differ", differ_},           {"could_not", could_not_}, {"not_compared", not_compared_}};
   json["steps"] = nlohmann::ordered_json::object();
   for (const auto& [verdict, runs] : runs_) json["steps"][casefile::name_of(verdict)] = runs;
+  json["could_not_check"] = inconclusive_;
+  json["missing_data"] = nlohmann::ordered_json::array();
+  for (const auto& [what, change] : missing_)
+    json["missing_data"].push_back({{"what", what}, {"sagas", change.sagas}, {"first", change.first}});
+  json["not_exercised"] = unexercised();
   json["unchecked"] = unchecked_;
   json["changes"] = nlohmann::ordered_json::array();
   for (const auto& [what, change] : changes_)

@@ -23,9 +23,11 @@ class Tally {
 
   [[nodiscard]] bool has_findings() const { return differ_ > 0; }
   [[nodiscard]] std::size_t sagas() const { return sagas_; }
-  [[nodiscard]] bool is_fully_checked() const { return unchecked_.empty(); }
-  /// Some could not be run, or none was compared.
-  [[nodiscard]] bool is_partial() const { return could_not_ > 0 || not_compared_ == sagas_; }
+  [[nodiscard]] bool is_fully_checked() const { return unchecked_.empty() && missing_.empty(); }
+  /// Some could not be run, none was compared, or missing data leaves open whether any differs.
+  [[nodiscard]] bool is_partial() const {
+    return could_not_ > 0 || not_compared_ == sagas_ || (inconclusive_ > 0 && differ_ == 0);
+  }
   /// Counts, which outcomes change how often, and the first sagas that differ in full.
   [[nodiscard]] std::string as_text() const;
   [[nodiscard]] std::string as_json() const;
@@ -35,12 +37,18 @@ class Tally {
     std::size_t sagas = 0;
     std::string first;  ///< saga
   };
+  [[nodiscard]] std::size_t same() const { return sagas_ - differ_ - could_not_ - not_compared_ - inconclusive_; }
+  [[nodiscard]] std::vector<std::string> unexercised() const;
+
   const std::string participant_;
   const std::size_t most_;
   std::size_t sagas_ = 0;
   std::size_t differ_ = 0;
   std::size_t could_not_ = 0;
-  std::size_t not_compared_ = 0;  ///< sagas without a finished step of this participant
+  std::size_t not_compared_ = 0;           ///< sagas without a finished step of this participant
+  std::size_t inconclusive_ = 0;           ///< sagas without a difference, in which a step needs unrecorded data
+  std::map<std::string, bool> exercised_;  ///< by step of the program
+  std::map<std::string, Change> missing_;  ///< by step and the data that it needs
   std::map<casefile::v1::Verdict, std::size_t> runs_;
   std::map<std::string, Change> changes_;
   std::map<std::string, Change> reasons_;         ///< why not

@@ -2,14 +2,18 @@
 
 #include "contract/cpp_names.hpp"
 #include "contract/orchestration.hpp"
+#include "core/scope.hpp"
+#include "core/timestamp.hpp"
 #include "quadrille/v1/options.pb.h"
 #include "quadrille/v1/orchestration.pb.h"
 #include "recordings/cases/descriptors.hpp"
+#include "recordings/cases/test_answers.hpp"
 
 #include <google/protobuf/dynamic_message.h>
 #include <google/protobuf/text_format.h>
 #include <google/protobuf/util/json_util.h>
 
+#include <algorithm>
 #include <cctype>
 #include <memory>
 #include <set>
@@ -23,7 +27,7 @@ using casefile::v1::Said;
 
 class TestWriter {
  public:
-  TestWriter(const casefile::v1::Case& one, const TestNames& names) : pool_(pool_of(one)), names_(names) {}
+  TestWriter(const casefile::v1::Case& one, const TestNames& names) : case_(one), pool_(pool_of(one)), names_(names) {}
 
   void add(const Run& run) {
     switch (run.verdict()) {
@@ -41,6 +45,7 @@ class TestWriter {
     const bool unfinished = !run.recorded_error().empty() || run.verdict() == casefile::v1::IN_FLIGHT;
     if (unfinished)
       body_ += "  // No outcome was recorded. This fails while the step throws; add the events that you expect.\n";
+    add_answers(run);
     for (const auto& wanted : run.wanted())
       if (wanted.granted())
         body_ += "  scenario.resource(" + contract::cpp_literal(wanted.resource()) + ", " +
@@ -62,16 +67,37 @@ class TestWriter {
     for (const auto& header : headers_) includes += "#include \"" + header + "\"\n";
     return "// The recorded steps of saga " + contract::cpp_literal(saga_id) +
            ", written by `quadrille case to-test`.\n#include \"" + names_.header +
-           "\"\n#include \"quadrille/testing.hpp\"\n" + includes +
+           "\"\n#include \"quadrille/testing.hpp\"\n#include \"quadrille/testing/replayed.hpp\"\n" + includes +
            "\n#include <google/protobuf/text_format.h>\n#include <gtest/gtest.h>\n\n#include <stdexcept>\n\nnamespace "
            "{\n\ntemplate <class Message>\nMessage recorded(const char* text) {\n  Message message;\n  if "
            "(!google::protobuf::TextFormat::ParseFromString(text, &message)) throw std::runtime_error(text);\n  return "
            "message;\n}\n\nTEST(" +
-           names_.suite + ", " + names_.test + ") {\n  quadrille::testing::Scenario<" + names_.service +
-           "> scenario;\n" + body_ + "}\n\n}  // namespace\n";
+           names_.suite + ", " + names_.test + ") {\n  quadrille::testing::Scenario<quadrille::testing::Replayed<" +
+           names_.service + ">> scenario;\n" + body_ + "}\n\n}  // namespace\n";
   }
 
  private:
+  void add_answers(const Run& run) {
+    control::v1::StepRecord record;
+    record.set_time_us(to_time(run.at()).time_since_epoch() / std::chrono::microseconds(1));
+    if (run.has_step_record()) record = case_.header().step_record().at(run.step_record());
+    if (run.verdict() == casefile::v1::NOT_RECORDED &&
+        std::ranges::any_of(record.effect(), &control::v1::Effect::redacted_result))
+      throw std::runtime_error("step " + run.step() +
+                               " needs SQL rows or outside answers that were redacted from the case; export it again "
+                               "with --with-personal-data");
+    for (const auto& missing : run.asked())
+      body_ += "  // The recording lacks " + contract::cpp_literal(missing) + "\n";
+    body_ += "  scenario.service().answers(" + contract::cpp_literal(run.step()) + ").in_saga(" +
+             contract::cpp_literal(case_.header().saga_id()) + ", " + std::to_string(record.time_us()) + ")" +
+             answer_calls(record);
+    for (const auto& event : case_.event())
+      if (event.id() == run.cause_id() && !Scope::of(event.traceparent()).empty())
+        body_ += "\n      .in_trace(" + contract::cpp_literal(event.traceparent()) + ")";
+    if (run.has_outcome()) body_ += "\n      .outcome(" + message(run.outcome()) + ")";
+    body_ += ";\n";
+  }
+
   std::string message(const Said& said) {
     const auto* type = pool_->FindMessageTypeByName(said.type());
     if (type == nullptr)
@@ -100,6 +126,7 @@ class TestWriter {
     return "recorded<" + contract::cpp_scope(said.type()) + ">(R\"text(" + text + ")text\")";
   }
 
+  const casefile::v1::Case& case_;
   std::unique_ptr<google::protobuf::DescriptorPool> pool_;
   const TestNames& names_;
   std::set<std::string> headers_;
@@ -114,13 +141,13 @@ std::string upper_first(std::string text) {
 
 }  // namespace
 
-TestNames usual_names(const casefile::v1::Case& one, const std::string& participant) {
+TestNames usual_names(const casefile::v1::Case& one, const std::string& participant, std::string package) {
   TestNames names;
-  for (const auto& file : one.header().descriptors().file()) {
-    if (file.options().GetExtension(v1::participant).name() != participant) continue;
-    const auto package = file.package().substr(0, file.package().rfind('.'));
-    names.service = contract::cpp_scope(package) + "::" + upper_first(participant) + "Service";
-  }
+  for (const auto& file : one.header().descriptors().file())
+    if (package.empty() && file.options().GetExtension(v1::participant).name() == participant) package = file.package();
+  if (!package.empty())
+    names.service =
+        contract::cpp_scope(package.substr(0, package.rfind('.'))) + "::" + upper_first(participant) + "Service";
   names.header = participant + "/" + participant + "_service.hpp";
   names.suite = upper_first(participant) + "Case";
   names.test = "Saga";
@@ -131,7 +158,8 @@ TestNames usual_names(const casefile::v1::Case& one, const std::string& particip
 
 std::string as_test(const casefile::v1::Case& one, const casefile::v1::Report& report, const TestNames& names) {
   if (names.service.empty())
-    throw std::runtime_error("--service: the case does not name the class with the steps of " + report.participant());
+    throw std::runtime_error("the case has no contract of " + report.participant() +
+                             "; name the class with its steps in --service");
   if (!report.could_not().empty()) throw std::runtime_error(report.could_not());
   TestWriter writer(one, names);
   for (const auto& run : report.run()) writer.add(run);

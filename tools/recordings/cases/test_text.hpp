@@ -16,8 +16,9 @@ struct TestNames {
 };
 
 /// As services/ name them: shop::payment::PaymentService in payment/payment_service.hpp for a contract of package
-/// shop.payment.v1.
-[[nodiscard]] TestNames usual_names(const casefile::v1::Case& one, const std::string& participant);
+/// shop.payment.v1. Without `package`, the contract is looked up in the case.
+[[nodiscard]] TestNames usual_names(const casefile::v1::Case& one, const std::string& participant,
+                                    std::string package = {});
 
 /// A given/when/then GoogleTest of what the participant recorded in the saga. `report`: of a run of the case, which
 /// knows in which order things were and what was held. Throws std::runtime_error where there is nothing to test.

@@ -1,0 +1,96 @@
+#include "quadrille/testing/replayed.hpp"
+
+#include "core/sql_statement.hpp"
+#include "runtime/steps/effect_step.hpp"
+
+namespace quadrille::testing {
+
+class StepAnswers::AnsweredStep final : public runtime::EffectStep {
+ public:
+  AnsweredStep(Step& inner, StepAnswers& answers) : EffectStep(inner), answers_(answers) {}
+
+  [[nodiscard]] const std::string& saga_id() const override {
+    return answers_.saga_id_.empty() ? EffectStep::saga_id() : answers_.saga_id_;
+  }
+  [[nodiscard]] std::chrono::system_clock::time_point now() const override {
+    return answers_.now_.value_or(EffectStep::now());
+  }
+  [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override { return answers_.outcome_.get(); }
+
+  [[nodiscard]] std::string idempotency_key() const override {
+    throw std::runtime_error(
+        "the step asked for idempotency_key() to call another system; use step.outside(request, call), which a test "
+        "can answer");
+  }
+
+  std::optional<std::string> call_outside(std::string_view request,
+                                          const std::function<std::string(std::string)>& /*call*/,
+                                          bool can_derive) override {
+    if (const auto call = take(std::nullopt)) return call->answer;
+    if (can_derive && answers_.outcome_) return std::nullopt;
+    throw std::runtime_error("the test has no answer for the outside call '" + std::string(request) +
+                             "'; add .outside(ANSWER) to the step's answers");
+  }
+
+  std::vector<Row> sql(std::string_view statement, std::span<const std::string> /*parameters*/) override {
+    if (const auto call = take(std::string(statement))) return call->rows;
+    if (!asks_for_rows(statement)) return {};
+    throw std::runtime_error("the test has no rows for `" + std::string(statement) +
+                             "`; add .sql(STATEMENT, ROWS) to the step's answers");
+  }
+
+ private:
+  void perform(Effect& /*effect*/, const std::function<void()>& execute) const override { execute(); }
+
+  std::optional<Call> take(const std::optional<std::string>& statement) {
+    const auto found = std::ranges::find(answers_.calls_, statement, &Call::statement);
+    if (found == answers_.calls_.end()) return std::nullopt;
+    auto call = std::move(*found);
+    answers_.calls_.erase(found);
+    if (call.error) std::rethrow_exception(call.error);
+    return call;
+  }
+
+  StepAnswers& answers_;
+};
+
+StepAnswers& StepAnswers::in_saga(std::string saga_id, std::int64_t time_us) {
+  saga_id_ = std::move(saga_id);
+  now_.emplace(std::chrono::microseconds(time_us));
+  return *this;
+}
+
+StepAnswers& StepAnswers::in_trace(std::string context) {
+  trace_ = std::move(context);
+  return *this;
+}
+
+StepAnswers& StepAnswers::sql(std::string statement, std::vector<Step::Row> rows) {
+  calls_.push_back({std::move(statement), std::move(rows), {}, {}});
+  return *this;
+}
+
+StepAnswers& StepAnswers::sql_throws(std::string statement, const std::exception_ptr& error) {
+  calls_.push_back({std::move(statement), {}, {}, error});
+  return *this;
+}
+
+StepAnswers& StepAnswers::outside(std::string answer) {
+  calls_.push_back({std::nullopt, {}, std::move(answer), {}});
+  return *this;
+}
+
+StepAnswers& StepAnswers::outside_throws(const std::exception_ptr& error) {
+  calls_.push_back({std::nullopt, {}, {}, error});
+  return *this;
+}
+
+StepAnswers& StepAnswers::outcome(const google::protobuf::Message& recorded) {
+  outcome_.reset(recorded.New());
+  outcome_->CopyFrom(recorded);
+  return *this;
+}
+
+std::unique_ptr<Step> StepAnswers::decorate(Step& inner) { return std::make_unique<AnsweredStep>(inner, *this); }
+
+}  // namespace quadrille::testing

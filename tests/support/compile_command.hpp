@@ -1,0 +1,29 @@
+#pragma once
+
+#include "support/places.hpp"
+
+#include <filesystem>
+#include <string>
+
+namespace quadrille {
+
+/// The shell command that builds a GoogleTest against the libraries in QUADRILLE_BUILD_DIR.
+inline std::string compile_command(const std::string& inputs, const std::string& program) {
+  std::string flags;
+  for (const auto* include : {"framework/include", "services", "tests"}) flags += " -I" + (root() / include).string();
+  const std::filesystem::path build = QUADRILLE_BUILD_DIR;
+  flags += " -I" + (build / "contracts/generated").string();
+  std::string libraries;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(build)) {
+    const auto name = entry.path().filename().string();
+    if (name.starts_with("lib") && name.ends_with(".a") && name.find("framework.a") == std::string::npos &&
+        name.find("fuzz") == std::string::npos)  // one has everything, the other a main() of its own
+      libraries += " " + entry.path().string();
+  }
+  return std::string(QUADRILLE_CXX) + " -std=c++20 -O0" + flags + " " + inputs + " -o " + program +
+         " -Wl,--start-group" + libraries +
+         " -Wl,--end-group $(pkg-config --libs protobuf uuid openssl spdlog fmt prometheus-cpp-core) -lgtest "
+         "-lgtest_main -lpthread";
+}
+
+}  // namespace quadrille

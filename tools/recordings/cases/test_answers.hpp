@@ -1,0 +1,10 @@
+#pragma once
+
+#include "quadrille/control/v1/history.pb.h"
+
+namespace quadrille::cases {
+
+/// C++ source: the chained testing::StepAnswers calls that repeat the record's SQL results and outside answers.
+[[nodiscard]] std::string answer_calls(const control::v1::StepRecord& record);
+
+}  // namespace quadrille::cases
