@@ -35,6 +35,7 @@ Event perform(const std::string& name, Step& step) {
     if (word == name + ":write") static_cast<void>(step.add(step.key(), 1));
     if (word == name + ":sql") step.sql("INSERT INTO public.sales VALUES ($1)", std::vector{step.key()});
     if (word == name + ":park" && !released()) throw quadrille::Error(quadrille::Disposition::park, "rejected");
+    if (word == name + ":nothing") return step.already_recorded();
     if (word == name + ":pause") std::this_thread::sleep_for(std::chrono::milliseconds(50));
     if (word == name + ":throw") throw LibraryError();
     if (word == name + ":crash" && !released()) std::_Exit(139);

@@ -79,6 +79,21 @@ TEST_F(RestoredDatabase, ArchiveSuppliesTheEventsWhenTheStreamIsLostToo) {
   EXPECT_EQ(calls().size(), calls_before);
 }
 
+TEST_F(RestoredDatabase, ARetriedStepWithoutAnEventIsListed) {
+  start();
+  order(1, "Charge:park Charge:write Charge:nothing");
+  ASSERT_TRUE(in_time([&] { return count("waiting WHERE state = 4") == 1; }));
+  halt("till");
+  copy("till", "backup");
+  release();
+  sql("UPDATE quadrille.waiting SET state = 1, due_at = now()");
+  launch("till");
+  ASSERT_TRUE(in_time([&] { return count("waiting") == 0 && count("outbox") == 0; }));
+  halt("till");
+  copy("backup", "till");
+  EXPECT_THAT(recover(1, {"--apply"}), HasSubstr("recorded nothing; check its holds and SQL"));
+}
+
 TEST_F(RestoredDatabase, EditedRetriesAreListedAndNeverRerun) {
   start();
   const auto edit = [&](const std::string& ticket) {

@@ -28,6 +28,13 @@ bool is_operational(const Event& event) { return event.stream.category == "super
 /// A step has committed for the event's cause, or an operator has discarded that message.
 bool settles_cause(const Event& event) { return !is_operational(event) || event.type == "quadrille.v1.StepResumed"; }
 
+/// False if the event only says that a stuck message was handled, which a step can do without an event of its own.
+bool shows_outcome(const Event& event) {
+  v1::StepResumed resumed;
+  return !is_operational(event) ||
+         (resumed.ParseFromString(event.payload) && resumed.how() == v1::StepResumed::DISCARDED);
+}
+
 /// A backup can contain leases that are still valid. Only a running instance renews them.
 void require_stopped(const Database& database) {
   constexpr const char* newest = "SELECT max(expires_at) FROM quadrille.leases WHERE expires_at > clock_timestamp()";
@@ -107,6 +114,7 @@ class Restoration {
     query(*transaction_, "DELETE FROM quadrille.unproven WHERE step = 'events'");  // an archive may have them now
     const auto restored = append();
     mark_handled();
+    note_steps_without_events();
     find_edits();
     for (const auto& outcome : outcomes_) note_step(outcome);
     for (const auto& [id, act] : unlisted_edits_)
@@ -237,10 +245,6 @@ class Restoration {
       static_cast<void>(inbox.claim(participant_.name, std::span(&key, 1)));
       inbox.remove_waiting(participant_.name, std::span(&id, 1));
       query(*transaction_, "DELETE FROM quadrille.attempts WHERE job = $1", {id});
-      if (!triggers_.contains(id) && restore_arrival(participant_, event, *transaction_)) continue;
-      for (const auto& step : participant_.steps)
-        if (!triggers_.contains(id) && includes(step.triggers, event.type))
-          list(event.saga_id, step.name, "it handled event " + id + " and recorded nothing; check its holds and SQL");
     }
     // A pending message may be the only copy of a trigger.
     for (const auto& event : events_) {
@@ -252,6 +256,21 @@ class Restoration {
       inbox.remove_waiting(participant_.name, std::span(&pending->message_id, 1));
     }
     inbox.set_applied(participant_.name, handled_up_to_);
+  }
+
+  void note_steps_without_events() {
+    std::set<std::string> with_outcome;
+    for (const auto& event : events_)
+      if (event.source == participant_.name && settles_cause(event) && shows_outcome(event))
+        with_outcome.insert(event.causation_id);
+    for (const auto& [id, event] : handled_) {
+      const bool only_armed_a_timer = event.source == participant_.name && !triggers_.contains(id);
+      if ((with_outcome.contains(id) && !only_armed_a_timer) || restore_arrival(participant_, event, *transaction_))
+        continue;
+      for (const auto& step : participant_.steps)
+        if (includes(step.triggers, event.type))
+          list(event.saga_id, step.name, "it handled event " + id + " and recorded nothing; check its holds and SQL");
+    }
   }
 
   /// The steps that can have returned the event.
