@@ -69,6 +69,9 @@ TEST_F(FaultPoints, AreEachReachedAndSurvived) {
   system_.await_all_ready();
   for (const char* point : runtime::fault_point_names) {
     const auto victim = victim_of(point);
+    // A finished order cancels its timeout, so a timer only fires while the order cannot finish.
+    const bool needs_timeout = std::string_view(point).starts_with("timer");
+    if (needs_timeout) system_.process("payment").kill();
     system_.process(victim).kill();
     start_to_die(victim, point);
     auto placed = std::async(std::launch::async, [&] { load.place(sagas_a_point); });
@@ -79,6 +82,7 @@ TEST_F(FaultPoints, AreEachReachedAndSurvived) {
     }
     EXPECT_EQ(system_.process(victim).wait(std::chrono::seconds(30)), killed) << point << " was not reached";
     system_.start(victim);
+    if (needs_timeout) system_.start("payment");
     placed.get();
   }
   expect_sound(load, std::chrono::seconds(60));
