@@ -5,6 +5,7 @@
 #include "recordings/traffic/ndjson.hpp"
 #include "support/happened.hpp"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>
@@ -70,7 +71,7 @@ TEST(ClockAhead, ArmsNoDeadlineLate) {
   auto services = dev::shop_services(binaries());
   std::erase_if(services, [](const auto& spec) { return spec.participant != "order"; });
   services.front().environment = skewed_by(clock);
-  dev::System system({.folder = folder.path(), .services = std::move(services)});
+  dev::System system(support::on_shared_server({.folder = folder.path(), .services = std::move(services)}));
   system.start("order");
   system.await_ready("order");
   httplib::Client client(system.http("order"));

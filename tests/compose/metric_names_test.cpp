@@ -5,6 +5,7 @@
 #include "local_servers/shop/audit.hpp"
 #include "local_servers/shop/load.hpp"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 #include "support/validators.hpp"
 
 #include <gtest/gtest.h>
@@ -68,7 +69,8 @@ class MetricNames : public ::testing::Test {
   }
 
   embedded::TemporaryFolder folder_;
-  dev::System system_{dev::System::Options{.folder = folder_.path(), .services = dev::shop_services(binaries())}};
+  dev::System system_{
+      support::on_shared_server({.folder = folder_.path(), .services = dev::shop_services(binaries())})};
   shop::Opening opening_ = shop::usual_opening();
 };
 

@@ -2,6 +2,7 @@
 
 #include "local_servers/embedded/probe.hpp"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <httplib.h>
 #include <pqxx/pqxx>
@@ -31,7 +32,7 @@ std::string quoted(const std::string& text) { return "'" + std::regex_replace(te
 }  // namespace
 
 ConsoleSystem::ConsoleSystem()
-    : system_(dev::System::Options{.folder = folder_.path(), .services = impatient_services()}),
+    : system_(support::on_shared_server({.folder = folder_.path(), .services = impatient_services()})),
       opening_{.cents_by_customer = {{"ada", 100'000'000}}, .pieces_by_item = {{"clock", 1'000'000}}},
       tracker_database_(system_.postgres().conninfo("tracker")) {
   shop::open_shop(system_, opening_);

@@ -4,6 +4,7 @@
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "local_servers/shop/load.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <httplib.h>
 #include <nlohmann/json.hpp>
@@ -25,7 +26,8 @@ class LiveShop : public InputFiles {
       service.environment.insert(environment.begin(), environment.end());
       if (service.participant == "payment") service.program = program("mutant");
     }
-    system_ = std::make_unique<dev::System>(dev::System::Options{.folder = servers_.path(), .services = services});
+    system_ =
+        std::make_unique<dev::System>(support::on_shared_server({.folder = servers_.path(), .services = services}));
     shop::open_shop(*system_, {.cents_by_customer = {{"ada", 100'000}}, .pieces_by_item = {{"clock", 100}}});
     system_->start_all();
     system_->await_all_ready();

@@ -4,6 +4,7 @@
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/program.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>
@@ -26,10 +27,10 @@ class TicketSystem : public ::testing::Test {
     auto desk = common;
     desk["TICKETS_DESK"] = "1";
     till.insert(common.begin(), common.end());
-    system_ = std::make_unique<dev::System>(dev::System::Options{
-        .folder = folder_.path() / "system",
-        .services = {{"desk", binaries() / "tickets", desk}, {"till", binaries() / "tickets", till}},
-        .nats_servers = nats_servers});
+    system_ = std::make_unique<dev::System>(support::on_shared_server(
+        {.folder = folder_.path() / "system",
+         .services = {{"desk", binaries() / "tickets", desk}, {"till", binaries() / "tickets", till}},
+         .nats_servers = nats_servers}));
   }
   void start(Environment till = {}) {
     prepare(std::move(till));

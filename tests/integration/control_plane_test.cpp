@@ -10,6 +10,7 @@
 #include "operations/deploy/permissions.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <gmock/gmock.h>
 #include <nlohmann/json.hpp>
@@ -92,7 +93,7 @@ class ControlPlane : public ::testing::Test {
   }
 
   embedded::TemporaryFolder folder_;
-  dev::System system_{options(folder_.path())};
+  dev::System system_{support::on_shared_server(options(folder_.path()))};
   shop::Opening opening_ = shop::usual_opening();
 };
 

@@ -5,6 +5,7 @@
 #include "local_servers/shop/audit.hpp"
 #include "local_servers/shop/load.hpp"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>
@@ -90,7 +91,7 @@ class Operations : public ::testing::Test {
   }
 
   embedded::TemporaryFolder folder_;
-  dev::System system_{dev::System::Options{.folder = folder_.path(), .services = services()}};
+  dev::System system_{support::on_shared_server({.folder = folder_.path(), .services = services()})};
   shop::Opening opening_ = shop::usual_opening();
 };
 
@@ -279,7 +280,7 @@ TEST(NatsClosedAllConnections, AndEverybodyIsBackOnceItTakesOthers) {
   const embedded::TemporaryFolder folder;
   auto services = dev::shop_services(binaries());
   services.push_back(dev::tracker_service(binaries(), folder.path()));
-  dev::System system({.folder = folder.path(), .services = services});
+  dev::System system(support::on_shared_server({.folder = folder.path(), .services = services}));
   const auto opening = shop::usual_opening();
   shop::open_shop(system, opening);
   system.start_all();

@@ -5,6 +5,7 @@
 #include "local_servers/shop/audit.hpp"
 #include "local_servers/shop/load.hpp"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>
@@ -88,7 +89,8 @@ class ShopProgram : public ::testing::Test {
   }
 
   embedded::TemporaryFolder folder_;
-  dev::System system_{dev::System::Options{.folder = folder_.path(), .services = dev::shop_services(binaries())}};
+  dev::System system_{
+      support::on_shared_server({.folder = folder_.path(), .services = dev::shop_services(binaries())})};
   shop::Opening opening_ = shop::usual_opening();
 };
 
@@ -328,10 +330,10 @@ TEST_F(ShopProgram, IsReplayedByTheTool) {
 class MutedPayment : public ::testing::Test {
  protected:
   embedded::TemporaryFolder folder_;
-  dev::System system_{
-      dev::System::Options{.folder = folder_.path(), .services = dev::shop_services(binaries()), .nats_config = R"(
+  dev::System system_{support::on_shared_server(
+      {.folder = folder_.path(), .services = dev::shop_services(binaries()), .nats_config = R"(
     authorization { users: [ { user: "all", password: "a" }, { user: "muted", password: "m", permissions: { publish: { deny: ["evt.*.payment.>"] } } } ] }
-    no_auth_user: "all")"}};
+    no_auth_user: "all")"})};
 };
 
 TEST_F(MutedPayment, StopsInsteadOfTryingForEverWhatTheBrokerForbids) {

@@ -5,6 +5,7 @@
 #include "local_servers/embedded/probe.hpp"
 #include "local_servers/shop/load.hpp"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>
@@ -71,7 +72,7 @@ class Trace : public ::testing::Test {
   }
 
   embedded::TemporaryFolder folder_;
-  dev::System system_{dev::System::Options{.folder = folder_.path(), .services = services()}};
+  dev::System system_{support::on_shared_server({.folder = folder_.path(), .services = services()})};
 };
 
 TEST_F(Trace, GoesThroughEveryMessageOfASagaUnderAParentIdOfItsOwnAndIsInEveryLog) {

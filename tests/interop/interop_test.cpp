@@ -6,6 +6,7 @@
 #include "local_servers/shop/audit.hpp"
 #include "local_servers/shop/load.hpp"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 #include "support/validators.hpp"
 
 #include <gtest/gtest.h>
@@ -65,7 +66,7 @@ class ShippingInJavaScript : public ::testing::Test {
   std::int64_t completed() { return static_cast<std::int64_t>(shop::ends(system_).completed); }
 
   embedded::TemporaryFolder folder_;
-  dev::System system_{dev::System::Options{.folder = folder_.path(), .services = services()}};
+  dev::System system_{support::on_shared_server({.folder = folder_.path(), .services = services()})};
   shop::Opening opening_ = shop::usual_opening();
   shop::Load load_{system_, opening_, 7};
 };

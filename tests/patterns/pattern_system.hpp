@@ -6,6 +6,7 @@
 #include "local_servers/embedded/probe.hpp"
 #include "patterns/seats/signature.hpp"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>
@@ -30,7 +31,7 @@ class PatternSystem : public ::testing::Test {
     if (tracker) options.services.push_back(quadrille::dev::tracker_service(quadrille::binaries(), options.folder));
     if (tracker && names.back() == "billing")
       options.services.back().environment["QUADRILLE_EXTERNAL_CONTRACTS"] = quadrille::root() / "tests/patterns/retail";
-    system_ = std::make_unique<quadrille::dev::System>(options);
+    system_ = std::make_unique<quadrille::dev::System>(quadrille::support::on_shared_server(options));
   }
   void start(const std::vector<std::string>& names, int instances = 1) {
     if (!system_) prepare(names);

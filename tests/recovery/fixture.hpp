@@ -3,6 +3,7 @@
 #include "engine/ticket_system.hpp"
 #include "jetstream/server_api.hpp"
 #include "support/data_loss.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <gmock/gmock.h>
 #include <nlohmann/json.hpp>
@@ -22,7 +23,7 @@ class RecoveryFixture : public TicketSystem {
     options.folder = folder_.path() / "system";
     options.services.push_back({"desk", binaries() / "tickets", desk});
     options.services.push_back({"till", binaries() / "tickets", till});
-    system_ = std::make_unique<dev::System>(std::move(options));
+    system_ = std::make_unique<dev::System>(support::on_shared_server(std::move(options)));
   }
   void launch(const std::string& participant) {
     system_->start(participant);

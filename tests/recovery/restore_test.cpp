@@ -162,7 +162,7 @@ TEST_F(RestoredDatabase, RunningInstanceStopsWhenAFailoverLosesCommits) {
 
 TEST_F(RestoredDatabase, ShopGetsItsHoldsAndBalancesBack) {
   system_ = std::make_unique<dev::System>(
-      dev::System::Options{.folder = folder_.path(), .services = dev::shop_services(binaries())});
+      support::on_shared_server({.folder = folder_.path(), .services = dev::shop_services(binaries())}));
   const shop::Opening opening{{{"ada", 1'000'000}, {"grace", 1'000'000}, {"ike", 1}},
                               {{"clock", 1'000}, {"telescope", 2}}};
   shop::open_shop(*system_, opening);

@@ -3,6 +3,7 @@
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>
@@ -40,7 +41,7 @@ class ConductedFixture : public ::testing::Test {
 
   ConductedFixture() : ConductedFixture(Variant{}) {}
   explicit ConductedFixture(const Variant& variant)
-      : system_({.folder = folder_.path(), .services = services(variant)}) {
+      : system_(quadrille::support::on_shared_server({.folder = folder_.path(), .services = services(variant)})) {
     put("till", "account/ada", 100 * enough);
     put("shelf", "item/clock", enough);
   }

@@ -10,6 +10,7 @@
 #include "shop_fixture.hpp"
 #include "support/places.hpp"
 #include "support/raw_client.hpp"
+#include "support/shared_postgres.hpp"
 #include "tracker/control_client.hpp"
 
 #include <gmock/gmock.h>
@@ -66,7 +67,7 @@ class LeastPrivilege : public ::testing::Test {
   }
 
   embedded::TemporaryFolder folder_;
-  dev::System system_{options(folder_.path())};
+  dev::System system_{support::on_shared_server(options(folder_.path()))};
 };
 
 TEST_F(LeastPrivilege, IsEnoughForTheShopOnceItIsDeployed) {

@@ -4,6 +4,7 @@
 #include "local_servers/shop/audit.hpp"
 #include "local_servers/shop/load.hpp"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 #include "test_seed.hpp"
 
 #include <gtest/gtest.h>
@@ -26,10 +27,10 @@ class ShopFixture : public ::testing::Test {
 
   ShopFixture() : ShopFixture(Variant{}) {}
   explicit ShopFixture(Variant variant)
-      : system_(dev::System::Options{.folder = folder_.path(),
-                                     .services = services(),
-                                     .log_tailing = variant.log_tailing,
-                                     .nats_servers = variant.nats_servers}) {}
+      : system_(support::on_shared_server({.folder = folder_.path(),
+                                           .services = services(),
+                                           .log_tailing = variant.log_tailing,
+                                           .nats_servers = variant.nats_servers})) {}
 
   static std::vector<dev::ServiceSpec> services() {
     auto specs = dev::shop_services(binaries());

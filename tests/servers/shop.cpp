@@ -4,6 +4,7 @@
 #include "servers/helpers.hpp"
 #include "support/places.hpp"
 #include "support/raw_client.hpp"
+#include "support/shared_postgres.hpp"
 
 namespace quadrille::servers {
 namespace {
@@ -23,7 +24,7 @@ dev::System::Options with_services(dev::System::Options options, const std::file
 }  // namespace
 
 Shop::Shop(const Environment& environment, dev::System::Options options)
-    : system_(with_services(std::move(options), folder_.path(), environment)) {
+    : system_(support::on_shared_server(with_services(std::move(options), folder_.path(), environment))) {
   shop::open_shop(system_, opening_);
 }
 

@@ -6,7 +6,7 @@
 
 namespace quadrille::support {
 
-/// The PostgreSQL server of this test program: started at first use, stopped at its end.
+/// The PostgreSQL server of this test program: leased at first use, until the program ends.
 [[nodiscard]] embedded::PostgresServer& postgres();
 
 /// A migrated database of a test's own.

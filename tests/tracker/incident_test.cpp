@@ -11,6 +11,7 @@
 #include "operations/saga/tracker_client.hpp"
 #include "support/places.hpp"
 #include "support/prometheus.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -78,7 +79,7 @@ class Incident : public ::testing::Test {
 
   const embedded::TemporaryFolder folder_;
   const shop::Opening opening_ = shop::usual_opening();
-  dev::System system_{options(folder_.path())};
+  dev::System system_{support::on_shared_server(options(folder_.path()))};
 };
 
 TEST_F(Incident, NamesEverySagaThatWaitsForAServiceThatIsAwayAndRaisesTheAlarm) {

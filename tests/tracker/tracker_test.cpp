@@ -13,6 +13,7 @@
 #include "operations/saga/tracker_client.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "support/places.hpp"
+#include "support/shared_postgres.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -98,7 +99,7 @@ class TrackerTest : public ::testing::Test {
 
   const embedded::TemporaryFolder folder_;
   const shop::Opening opening_ = shop::usual_opening();
-  dev::System system_{{.folder = folder_.path(), .services = services(folder_.path())}};
+  dev::System system_{support::on_shared_server({.folder = folder_.path(), .services = services(folder_.path())})};
 };
 
 TEST_F(TrackerTest, KilledAndRebuiltUnderLoadItEndsInTheSameTable) {

@@ -51,10 +51,12 @@ System::System(Options options) : options_(std::move(options)) {
                                                                              .environment = options_.nats_environment,
                                                                              .client_ports = nats_ports});
   options_.progress("starting PostgreSQL");
-  postgres_ = std::make_unique<embedded::PostgresServer>(
-      embedded::PostgresServer::Options{.folder = options_.folder / "postgres",
-                                        .port = options_.port("postgresql"),
-                                        .settings = options_.postgres_settings});
+  postgres_ = std::move(options_.postgres);
+  if (!postgres_)
+    postgres_ = std::make_unique<embedded::PostgresServer>(
+        embedded::PostgresServer::Options{.folder = options_.folder / "postgres",
+                                          .port = options_.port("postgresql"),
+                                          .settings = options_.postgres_settings});
   for (const auto& service : options_.services) {
     options_.progress("preparing the database of " + service.participant);
     prepare_database(service);
@@ -67,7 +69,8 @@ void System::prepare_database(const ServiceSpec& service) {
     pqxx::connection connection(postgres_->conninfo("postgres"));
     pqxx::nontransaction work(connection);
     if (work.exec("SELECT FROM pg_database WHERE datname = " + work.quote(name)).empty())
-      work.exec("CREATE DATABASE " + work.quote_name(name));
+      work.exec("CREATE DATABASE " + work.quote_name(name) + " TEMPLATE " +
+                work.quote_name(service.owns_schema ? "template1" : options_.database_template));
   }
   passwords_[name] = options_.password(name);
   if (service.owns_schema) return own_database(postgres_->conninfo("postgres"), name, passwords_[name]);

@@ -45,6 +45,9 @@ class System {
     /// Chooses the port of a server or instance, and the database password of a participant, by name.
     std::function<int(const std::string&)> port = [](const std::string&) { return embedded::free_port(); };
     std::function<std::string(const std::string&)> password = [](const std::string&) { return new_uuid(); };
+    /// A running server to use instead of starting one, and a database on it that new ones are copied from.
+    std::shared_ptr<embedded::PostgresServer> postgres;
+    std::string database_template = "template1";
   };
 
   /// Starts NATS and PostgreSQL and prepares the databases; starts no service yet.
@@ -91,7 +94,7 @@ class System {
 
   Options options_;
   std::unique_ptr<embedded::NatsCluster> nats_;
-  std::unique_ptr<embedded::PostgresServer> postgres_;
+  std::shared_ptr<embedded::PostgresServer> postgres_;
   std::map<std::string, std::string> passwords_;
   std::map<std::string, int> http_ports_;
   std::map<std::string, embedded::ChildProcess> processes_;

@@ -6,6 +6,7 @@
 
 #include <libpq-fe.h>
 
+#include <array>
 #include <csignal>
 #include <cstdlib>
 #include <dirent.h>
@@ -136,6 +137,24 @@ PostgresServer::PostgresServer(Options options)
   start();
 }
 
+PostgresServer::PostgresServer(Options options, pid_t attached_pid)
+    : options_(std::move(options)),
+      port_(options_.port),
+      binaries_(find_binaries()),
+      user_(server_user()),
+      password_(first_line(options_.folder / "password")),
+      attached_pid_(attached_pid) {}
+
+std::unique_ptr<PostgresServer> PostgresServer::attach(Options options) {
+  // The first four lines of this file are the process id, the data folder, the start time and the port.
+  std::ifstream file(options.folder / "data" / "postmaster.pid");
+  std::array<std::string, 4> lines;
+  for (auto& line : lines) std::getline(file, line);
+  if (!file) throw std::runtime_error("no PostgreSQL server runs in " + options.folder.string());
+  options.port = std::stoi(lines[3]);
+  return std::unique_ptr<PostgresServer>(new PostgresServer(std::move(options), std::stoi(lines[0])));
+}
+
 ChildProcess PostgresServer::run(std::vector<std::string> arguments,
                                  std::map<std::string, std::string> environment) const {
   arguments[0] = (binaries_ / arguments[0]).string();
@@ -258,8 +277,24 @@ std::string PostgresServer::conninfo(const std::string& database, const std::str
 
 std::filesystem::path PostgresServer::log() const { return options_.folder / "postgres.log"; }
 
-void PostgresServer::stop() { process_->stop(std::chrono::seconds(30), SIGINT); }
+std::optional<int> PostgresServer::ended() {
+  return process_ ? process_->wait(std::chrono::milliseconds(0)) : std::nullopt;
+}
 
-void PostgresServer::kill() { process_->kill(); }
+void PostgresServer::stop() {
+  if (!process_) return end_attached(SIGINT);
+  process_->stop(std::chrono::seconds(30), SIGINT);
+}
+
+void PostgresServer::kill() {
+  if (!process_) return end_attached(SIGKILL);
+  process_->kill();
+}
+
+void PostgresServer::end_attached(int signal) const {
+  ::kill(attached_pid_, signal);
+  if (!await([&] { return ::kill(attached_pid_, 0) != 0; }, patience))
+    throw std::runtime_error("PostgreSQL did not stop:\n" + tail(log()));
+}
 
 }  // namespace quadrille::embedded

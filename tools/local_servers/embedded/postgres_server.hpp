@@ -28,15 +28,19 @@ class PostgresServer {
   /// until it answers. Throws std::runtime_error with the end of its log when it does not.
   explicit PostgresServer(Options options);
 
+  /// A server in `options.folder` that another process has started and owns. It outlives the returned object, unless it
+  /// is stopped or killed here; start() then makes it ours.
+  [[nodiscard]] static std::unique_ptr<PostgresServer> attach(Options options);
+
   /// As superuser.
   [[nodiscard]] std::string conninfo(const std::string& database) const;
   /// As another role of which the password is known.
   [[nodiscard]] std::string conninfo(const std::string& database, const std::string& role,
                                      const std::string& password) const;
   [[nodiscard]] int port() const { return port_; }
-  [[nodiscard]] pid_t pid() const { return process_->pid(); }
+  [[nodiscard]] pid_t pid() const { return process_ ? process_->pid() : attached_pid_; }
   /// Its exit code, where it has ended without being stopped or killed by us.
-  [[nodiscard]] std::optional<int> ended() { return process_->wait(std::chrono::milliseconds(0)); }
+  [[nodiscard]] std::optional<int> ended();
   void stop();
   [[nodiscard]] std::filesystem::path log() const;
   /// SIGKILL to the postmaster.
@@ -50,6 +54,8 @@ class PostgresServer {
   void promote() const;
 
  private:
+  PostgresServer(Options options, pid_t attached_pid);
+  void end_attached(int signal) const;
   [[nodiscard]] ChildProcess run(std::vector<std::string> arguments,
                                  std::map<std::string, std::string> environment = {}) const;
   std::string ask(const std::string& statement) const;
@@ -63,6 +69,7 @@ class PostgresServer {
   std::optional<std::string> user_;
   std::string password_;
   std::optional<ChildProcess> process_;
+  pid_t attached_pid_ = 0;
 };
 
 }  // namespace quadrille::embedded
