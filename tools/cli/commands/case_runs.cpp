@@ -10,6 +10,7 @@
 #include "recordings/cases/collect.hpp"
 #include "recordings/cases/course.hpp"
 #include "recordings/cases/course_text.hpp"
+#include "recordings/cases/descriptors.hpp"
 #include "recordings/cases/program.hpp"
 #include "recordings/cases/scratch_server.hpp"
 #include "recordings/cases/tally.hpp"
@@ -373,13 +374,6 @@ void add_to_test(CLI::App& cases, int& exit_code) {
 }
 
 }  // namespace
-
-void for_each_case(const std::string& file, const std::function<void(const Case&)>& take) {
-  std::ifstream input(file, std::ios::binary);
-  if (!input) throw std::runtime_error("cannot read " + file);
-  casefile::Reader reader(input, file);
-  while (const auto one = reader.next()) take(*one);
-}
 
 void add_case_runs(CLI::App& cases, int& exit_code) {
   add_run(cases, exit_code);

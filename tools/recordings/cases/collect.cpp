@@ -103,10 +103,4 @@ void collect_all(traffic::Source source, const archive::Window& began,
   flush();
 }
 
-std::set<std::string> participants(const Case& one) {
-  std::set<std::string> names;
-  for (const auto& event : one.event()) names.insert(event.source());
-  return names;
-}
-
 }  // namespace quadrille::cases

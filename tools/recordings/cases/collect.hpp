@@ -21,7 +21,4 @@ namespace quadrille::cases {
 void collect_all(traffic::Source source, const archive::Window& began,
                  const std::function<void(const casefile::v1::Case&, std::uint64_t sagas)>& take);
 
-/// Participants that recorded events of the case.
-[[nodiscard]] std::set<std::string> participants(const casefile::v1::Case& one);
-
 }  // namespace quadrille::cases

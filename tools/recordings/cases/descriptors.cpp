@@ -1,7 +1,6 @@
 #include "recordings/cases/descriptors.hpp"
 
 #include "quadrille/v1/supervision_events.pb.h"
-#include "recordings/cases/collect.hpp"
 
 #include <algorithm>
 #include <map>
@@ -16,7 +15,7 @@ using google::protobuf::FileDescriptor;
 using google::protobuf::FileDescriptorSet;
 
 void add_with_imports(const FileDescriptor& file, std::set<std::string>& added, FileDescriptorSet& set) {
-  if (!added.insert(file.name()).second) return;
+  if (!added.insert(std::string(file.name())).second) return;
   for (int i = 0; i < file.dependency_count(); ++i) add_with_imports(*file.dependency(i), added, set);
   file.CopyTo(set.add_file());
 }
@@ -81,6 +80,12 @@ std::unique_ptr<DescriptorPool> pool_of(const casefile::v1::Case& one) {
       throw std::runtime_error("the case of saga " + one.header().saga_id() + " holds a descriptor of " + file.name() +
                                " that does not fit the others; export it again with the contracts of one tree");
   return pool;
+}
+
+std::set<std::string> participants(const casefile::v1::Case& one) {
+  std::set<std::string> names;
+  for (const auto& event : one.event()) names.insert(event.source());
+  return names;
 }
 
 }  // namespace quadrille::cases

@@ -7,6 +7,8 @@
 #include <google/protobuf/descriptor.pb.h>
 
 #include <memory>
+#include <set>
+#include <string>
 
 namespace quadrille::cases {
 
@@ -26,5 +28,8 @@ void describe(casefile::v1::Case& one, const checker::Contracts& contracts);
 /// The descriptors of the case, and what every program knows. Throws std::runtime_error where they contradict each
 /// other.
 [[nodiscard]] std::unique_ptr<google::protobuf::DescriptorPool> pool_of(const casefile::v1::Case& one);
+
+/// Participants that recorded events of the case.
+[[nodiscard]] std::set<std::string> participants(const casefile::v1::Case& one);
 
 }  // namespace quadrille::cases

@@ -1,0 +1,9 @@
+// The command-line tool with only the commands that tools/demo runs, so that the demo does not compile the others.
+#include "cli/command_line.hpp"
+#include "cli/commands/commands.hpp"
+
+int main(int argc, char** argv) {
+  using namespace quadrille::tool;
+  return run_command_line("The commands that tools/demo shows. `cmake --build build/demo` builds the whole tool.",
+                          {{"Demo", {add_dev, add_check, add_graph, add_replay}}}, argc, argv);
+}
