@@ -30,7 +30,8 @@ const runtime::PlannedStep& command_step(runtime::Loops& loops, const std::strin
                                          const google::protobuf::Message& command) {
   const auto& step = loops.engine().context().part.step(name);
   if (step.declared->start != contract::Start::command || step.declared->input != command.GetTypeName())
-    throw Error(Disposition::stop, "step " + name + " does not take " + command.GetTypeName() + " as a command");
+    throw Error(Disposition::stop,
+                "step " + name + " does not take " + std::string(command.GetTypeName()) + " as a command");
   return step;
 }
 

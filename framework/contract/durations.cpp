@@ -20,9 +20,9 @@ std::vector<Fault> durations_out_of_range(const google::protobuf::FileDescriptor
   std::vector<int> path;  // in the source information, of the declaration being checked
   const auto check = [&](const std::string& name, const google::protobuf::Duration& duration) {
     if (duration.seconds() >= -max_duration_seconds && duration.seconds() <= max_duration_seconds) return;
-    Location location{file.name()};
+    Location location{std::string(file.name())};
     if (google::protobuf::SourceLocation source; file.GetSourceLocation(path, &source))
-      location = {file.name(), source.start_line + 1, source.start_column + 1};
+      location = {std::string(file.name()), source.start_line + 1, source.start_column + 1};
     faults.push_back({location, name + " of " + std::to_string(duration.seconds()) + " seconds is out of range",
                       "use at most " + std::to_string(max_duration_seconds) + " seconds (100 years)"});
   };

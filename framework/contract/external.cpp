@@ -159,7 +159,8 @@ bool decode_external_keys(EventType type, Message message, google::protobuf::Mes
     for (int i = 0; i < event.GetDescriptor()->field_count() && data.is_object(); ++i) {
       const auto& field = *event.GetDescriptor()->field(i);
       for (const auto& name : {field.name(), field.json_name()})
-        if (type.find_field(field.name())->type != "string" || value_at(name, data, {}).empty()) data.erase(name);
+        if (type.find_field(std::string(field.name()))->type != "string" || value_at(name, data, {}).empty())
+          data.erase(name);
     }
     message.payload = body.dump();
   }

@@ -1,6 +1,7 @@
 #include "contract/external_json.hpp"
 
 #include "contract/json_message.hpp"
+#include "contract/protobuf_compat.hpp"
 #include "core/lower_case.hpp"
 #include "core/strict_json.hpp"
 #include "core/text_file.hpp"
@@ -35,7 +36,8 @@ void convert_object(json& object, const Descriptor& type, const ScalarConversion
   auto known = json::object();
   for (int i = 0; i < type.field_count(); ++i) {
     const auto& field = *type.field(i);
-    const auto found = object.find(object.contains(field.name()) ? field.name() : field.json_name());
+    const auto found =
+        object.find(std::string(object.contains(std::string(field.name())) ? field.name() : field.json_name()));
     if (found == object.end()) continue;
     const auto& element = field.is_map() ? *field.message_type()->map_value() : field;
     const auto visit = [&](json& value) {
@@ -89,14 +91,15 @@ void read_external_json(const json& body, const std::string& path, google::proto
     const auto name = lower_case(value.get<std::string>());
     value = names->value(0)->name();
     for (int i = 0; i < names->value_count(); ++i)
-      if (lower_case(names->value(i)->name()) == name) value = names->value(i)->name();
+      if (lower_case(std::string(names->value(i)->name())) == name) value = std::string(names->value(i)->name());
   });
   if (const auto error = read_json_message(object.dump(), message)) throw JsonError(*error);
 }
 
 json to_external_json(const google::protobuf::Message& message) {
   google::protobuf::util::JsonPrintOptions options;
-  options.preserve_proto_field_names = options.always_print_primitive_fields = true;
+  options.preserve_proto_field_names = true;
+  print_default_values(options);
   std::string text;
   if (const auto status = google::protobuf::util::MessageToJsonString(message, &text, options); !status.ok())
     throw JsonError(std::string(status.message()));

@@ -31,20 +31,20 @@ std::string option_text(const google::protobuf::Message& option) {
 class Canon {
  public:
   void message(const Descriptor& type) {
-    if (!seen_.insert(type.full_name()).second) return;
+    if (!seen_.insert(std::string(type.full_name())).second) return;
     std::map<int, const FieldDescriptor*> by_number;
     for (int i = 0; i < type.field_count(); ++i) by_number[type.field(i)->number()] = type.field(i);
     const auto& stream = type.file()->options().GetExtension(v1::stream);
     std::string text =
-        "message " + type.full_name() + " event=" + (type.options().HasExtension(v1::event) ? "1" : "0") +
+        "message " + std::string(type.full_name()) + " event=" + (type.options().HasExtension(v1::event) ? "1" : "0") +
         option_text(type.options().GetExtension(v1::event)) +
         " trigger=" + option_text(type.options().GetExtension(v1::trigger)) + " stream=" + option_text(stream) + "\n";
     for (const auto& [number, field] : by_number) {
-      text += "  " + std::to_string(number) + " " + field->name() + " " + field->type_name() + " " +
-              (field->is_repeated() ? "repeated" : "single");
-      if (const auto* choice = field->real_containing_oneof()) text += " oneof=" + choice->name();
-      if (field->message_type() != nullptr) text += " type=" + field->message_type()->full_name();
-      if (field->enum_type() != nullptr) text += " type=" + field->enum_type()->full_name();
+      text += "  " + std::to_string(number) + " " + std::string(field->name()) + " " + std::string(field->type_name()) +
+              " " + (field->is_repeated() ? "repeated" : "single");
+      if (const auto* choice = field->real_containing_oneof()) text += " oneof=" + std::string(choice->name());
+      if (field->message_type() != nullptr) text += " type=" + std::string(field->message_type()->full_name());
+      if (field->enum_type() != nullptr) text += " type=" + std::string(field->enum_type()->full_name());
       text += " option=" + option_text(field->options().GetExtension(v1::field)) + "\n";
     }
     parts_.push_back(std::move(text));
@@ -55,10 +55,11 @@ class Canon {
   }
 
   void enumeration(const EnumDescriptor& type) {
-    if (!seen_.insert(type.full_name()).second) return;
+    if (!seen_.insert(std::string(type.full_name())).second) return;
     std::map<int, std::string> values;
-    for (int i = 0; i < type.value_count(); ++i) values[type.value(i)->number()] += " " + type.value(i)->name();
-    std::string text = "enum " + type.full_name() + "\n";
+    for (int i = 0; i < type.value_count(); ++i)
+      values[type.value(i)->number()] += " " + std::string(type.value(i)->name());
+    std::string text = "enum " + std::string(type.full_name()) + "\n";
     for (const auto& [number, names] : values) text += "  " + std::to_string(number) + names + "\n";
     parts_.push_back(std::move(text));
   }
@@ -81,14 +82,15 @@ class Canon {
 
 std::string canonical_text(const google::protobuf::ServiceDescriptor& service) {
   Canon canon;
-  canon.add("participant " + service.full_name() + " " +
+  canon.add("participant " + std::string(service.full_name()) + " " +
             option_text(service.file()->options().GetExtension(v1::participant)) + "\n");
   if (service.options().HasExtension(v1::orchestration))
     canon.add("orchestration " + option_text(service.options().GetExtension(v1::orchestration)) + "\n");
   for (int i = 0; i < service.method_count(); ++i) {
     const auto& method = *service.method(i);
-    canon.add("step " + method.name() + " " + method.input_type()->full_name() + " -> " +
-              method.output_type()->full_name() + " " + option_text(method.options().GetExtension(v1::step)) + "\n");
+    canon.add("step " + std::string(method.name()) + " " + std::string(method.input_type()->full_name()) + " -> " +
+              std::string(method.output_type()->full_name()) + " " +
+              option_text(method.options().GetExtension(v1::step)) + "\n");
     canon.message(*method.input_type());
     canon.message(*method.output_type());
   }

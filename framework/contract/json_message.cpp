@@ -60,7 +60,7 @@ void check_json_value(const json& value, const FieldDescriptor& field, const std
     case FieldDescriptor::CPPTYPE_STRING:
       return require_json(value.is_string(), path, "a string");
     case FieldDescriptor::CPPTYPE_ENUM:
-      return require_json(value.is_primitive(), path, "a value of " + field.enum_type()->name());
+      return require_json(value.is_primitive(), path, "a value of " + std::string(field.enum_type()->name()));
     case FieldDescriptor::CPPTYPE_MESSAGE:
       break;
   }
@@ -76,8 +76,9 @@ const FieldDescriptor& field_for_key(const Descriptor& type, const std::string& 
   for (int i = 0; i < type.field_count(); ++i)
     if (type.field(i)->name() == key || type.field(i)->json_name() == key) return *type.field(i);
   std::string names;
-  for (int i = 0; i < type.field_count(); ++i) names += (i == 0 ? "" : ", ") + type.field(i)->name();
-  throw JsonError("unknown field \"" + path + "\"; " + type.name() + " has " + (names.empty() ? "no fields" : names));
+  for (int i = 0; i < type.field_count(); ++i) names += (i == 0 ? "" : ", ") + std::string(type.field(i)->name());
+  throw JsonError("unknown field \"" + path + "\"; " + std::string(type.name()) + " has " +
+                  (names.empty() ? "no fields" : names));
 }
 
 void check_json_object(const json& object, const Descriptor& type, const std::string& prefix) {
@@ -86,8 +87,8 @@ void check_json_object(const json& object, const Descriptor& type, const std::st
     const auto path = prefix + key;
     const auto& field = field_for_key(type, key, path);
     if (!seen.insert(field.number()).second)
-      throw JsonError("duplicate key: " + prefix + field.name() + " and " + prefix + field.json_name() +
-                      " are the same field; give it once");
+      throw JsonError("duplicate key: " + prefix + std::string(field.name()) + " and " + prefix +
+                      std::string(field.json_name()) + " are the same field; give it once");
     if (value.is_null()) continue;
     if (field.is_map()) require_json(value.is_object(), path, "an object");
     if (field.is_map() || (field.is_repeated() && value.is_array())) {

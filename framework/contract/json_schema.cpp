@@ -27,7 +27,7 @@ const char* well_known_schema(const std::string& name) {
 }
 
 ordered_json enum_schema(const google::protobuf::EnumDescriptor& type) {
-  if (const auto* known = well_known_schema(type.full_name())) return ordered_json::parse(known);
+  if (const auto* known = well_known_schema(std::string(type.full_name()))) return ordered_json::parse(known);
   auto values = ordered_json::array();
   for (int i = 0; i < type.value_count(); ++i) values.push_back(type.value(i)->name());
   return {{"type", "string"}, {"enum", values}};
@@ -70,7 +70,7 @@ ordered_json field_schema(const FieldDescriptor& field, FieldNames names, ordere
 }  // namespace
 
 ordered_json add_schema(const Descriptor& message, FieldNames names, ordered_json& schemas) {
-  const auto& name = message.full_name();
+  const std::string name(message.full_name());
   if (const auto* known = well_known_schema(name)) return ordered_json::parse(known);
   if (message.file()->name() == "google/protobuf/wrappers.proto" && message.field_count() == 1 &&
       message.field(0)->message_type() == nullptr) {

@@ -144,7 +144,7 @@ class Steps {
   [[nodiscard]] std::string field_for(const std::string& event) const {
     const auto* says = service_.file()->pool()->FindMessageTypeByName(saga_.says);
     const auto* field = says == nullptr ? nullptr : field_of_type(*says, event);
-    return field == nullptr ? std::string{} : field->name();
+    return field == nullptr ? std::string{} : std::string(field->name());
   }
   [[nodiscard]] std::vector<OutcomeGroup> all_of(const std::vector<std::string>& events) const {
     std::vector<OutcomeGroup> groups;
@@ -166,7 +166,7 @@ class Steps {
     auto& step = add(saga_.start, saga_.start);
     step.start = Start::command;
     const auto& input = *service_.FindMethodByName(saga_.start)->input_type();
-    for (int i = 0; i < input.field_count(); ++i) step.input_fields.push_back(input.field(i)->name());
+    for (int i = 0; i < input.field_count(); ++i) step.input_fields.push_back(std::string(input.field(i)->name()));
     step.outcomes = all_of({saga_.started});
     for (auto& group : all_of(ways_.first())) step.outcomes.push_back(std::move(group));
   }

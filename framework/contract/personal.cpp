@@ -7,7 +7,7 @@ using google::protobuf::FieldDescriptor;
 v1::Field use_of(const FieldDescriptor& field) {
   // Options of a pool that was built at run time may hold ours as unknown fields; only a parse resolves them.
   google::protobuf::FieldOptions options;
-  options.ParseFromString(field.options().SerializeAsString());
+  static_cast<void>(options.ParseFromString(field.options().SerializeAsString()));
   return options.GetExtension(v1::field);
 }
 

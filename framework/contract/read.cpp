@@ -38,12 +38,12 @@ std::string comment_above(const ServiceDescriptor& service) {
 Location locate_option(const FileDescriptor& file, int extension, int nth) {
   google::protobuf::SourceLocation source;
   const std::vector<int> path{google::protobuf::FileDescriptorProto::kOptionsFieldNumber, extension, nth};
-  if (!file.GetSourceLocation(path, &source)) return {file.name(), 0, 0};
-  return {file.name(), source.start_line + 1, source.start_column + 1};
+  if (!file.GetSourceLocation(path, &source)) return {std::string(file.name()), 0, 0};
+  return {std::string(file.name()), source.start_line + 1, source.start_column + 1};
 }
 
 std::string type_text(const FieldDescriptor& field) {
-  std::string name = field.type_name();
+  std::string name = std::string(field.type_name());
   if (field.message_type() != nullptr) name = field.message_type()->full_name();
   if (field.enum_type() != nullptr) name = field.enum_type()->full_name();
   return (field.is_repeated() ? "repeated " : "") + name;
@@ -53,7 +53,7 @@ std::string type_text(const FieldDescriptor& field) {
 class Reader {
  public:
   void event(const Descriptor& message) {
-    if (reading_.model.events.contains(message.full_name())) return;
+    if (reading_.model.events.contains(std::string(message.full_name()))) return;
     const auto& option = message.options().GetExtension(v1::event);
     const auto& stream = message.file()->options().GetExtension(v1::stream);
     EventType type;
@@ -78,8 +78,8 @@ class Reader {
     type.deprecated = message.options().deprecated();
     type.lite = message.file()->options().optimize_for() == google::protobuf::FileOptions::LITE_RUNTIME;
     if (type.context.empty())
-      fault(type.location, "event " + message.name() + " is declared in a file without a stream option",
-            "add `option (quadrille.v1.stream) = { context: \"...\" };` to " + message.file()->name());
+      fault(type.location, "event " + std::string(message.name()) + " is declared in a file without a stream option",
+            "add `option (quadrille.v1.stream) = { context: \"...\" };` to " + std::string(message.file()->name()));
     if (type.aggregate.find('-') != std::string::npos)
       fault(type.location,
             "aggregate '" + type.aggregate + "' has a dash, which separates it from the key in stream names",
@@ -87,20 +87,20 @@ class Reader {
     for (const auto& token : {type.context, type.aggregate})
       if (type.subject.empty() && token.find_first_of(" \t\r\n.*>") != std::string::npos) {
         fault(type.location,
-              "'" + token + "' of event " + message.name() + " has a character that subjects cannot hold",
-              "name the context and the aggregate of " + message.file()->name() +
+              "'" + token + "' of event " + std::string(message.name()) + " has a character that subjects cannot hold",
+              "name the context and the aggregate of " + std::string(message.file()->name()) +
                   " in lower-case letters, digits and underscores");
         break;
       }
     for (int i = 0; i < message.field_count(); ++i) {
       const auto& use = message.field(i)->options().GetExtension(v1::field);
-      type.fields.push_back({message.field(i)->name(), type_text(*message.field(i)),
+      type.fields.push_back({std::string(message.field(i)->name()), type_text(*message.field(i)),
                              message.field(i)->cpp_type() == FieldDescriptor::CPPTYPE_STRING, use.token(),
                              message.field(i)->number()});
-      if (use.pii() == v1::Field::DIRECT) type.personal_fields.push_back(message.field(i)->name());
+      if (use.pii() == v1::Field::DIRECT) type.personal_fields.push_back(std::string(message.field(i)->name()));
       if (!use.key()) continue;
       if (!can_be_key(*message.field(i)) || !type.key_field.empty())
-        fault(type.location, "event " + message.name() + " needs exactly one key field, of type string",
+        fault(type.location, "event " + std::string(message.name()) + " needs exactly one key field, of type string",
               "mark one string field with [(quadrille.v1.field).key = true]");
       type.key_field = message.field(i)->name();
     }
@@ -175,8 +175,8 @@ class Reader {
       for (int m = 0; m < file.service(i)->method_count(); ++m)
         if (file.service(i)->method(m)->options().HasExtension(v1::step)) {
           fault(locate(*file.service(i), file),
-                "service " + file.service(i)->name() + " has steps but its file names no participant",
-                "add `option (quadrille.v1.participant) = { name: \"...\" };` to " + file.name());
+                "service " + std::string(file.service(i)->name()) + " has steps but its file names no participant",
+                "add `option (quadrille.v1.participant) = { name: \"...\" };` to " + std::string(file.name()));
           break;
         }
   }

@@ -46,18 +46,18 @@ class SagaReader {
     for (int i = 0; i < service_.method_count(); ++i) method(*service_.method(i));
     if (says_ != nullptr) own_events();
     if (saga_.start.empty())
-      fault_at_service("saga " + service_.name() + " has no start rpc",
+      fault_at_service("saga " + std::string(service_.name()) + " has no start rpc",
                        "add `rpc Start(StartOrder) returns (OrderSays);`, with a message that has a key field");
     if (service_.FindMethodByName(time_out_step) == nullptr)
-      fault_at_service("saga " + service_.name() + " has no rpc TimeOut",
+      fault_at_service("saga " + std::string(service_.name()) + " has no rpc TimeOut",
                        "add `rpc TimeOut(quadrille.v1.Timer) returns (OrderSays);`: it handles step timeouts");
     if (const auto* person = service_.FindMethodByName(continue_step);
         person == nullptr || person->input_type()->full_name() != saga_.moved)
       fault_at_service(
-          "saga " + service_.name() + " has no rpc Continue that takes its event without a role",
+          "saga " + std::string(service_.name()) + " has no rpc Continue that takes its event without a role",
           "add `rpc Continue(OrderMoved) returns (OrderSays);`: an operator runs it when the saga is STUCK");
     if (saga_.steps.empty())
-      fault_at_service("saga " + service_.name() + " has no step",
+      fault_at_service("saga " + std::string(service_.name()) + " has no step",
                        "add an rpc that takes a command: an event with command_to in its option");
     references();
     return std::move(saga_);
@@ -68,8 +68,8 @@ class SagaReader {
     reader_.fault(place, std::move(what), std::move(repair));
   }
   void fault_at_service(std::string what, std::string repair) {
-    Location place =
-        service_.method_count() > 0 ? reader_.locate(*service_.method(0)) : Location{service_.file()->name()};
+    Location place = service_.method_count() > 0 ? reader_.locate(*service_.method(0))
+                                                 : Location{std::string(service_.file()->name())};
     fault(place, std::move(what), std::move(repair));
   }
 
@@ -79,24 +79,30 @@ class SagaReader {
     const auto place = reader_.locate(method);
     if (input.full_name() == v1::Timer::descriptor()->full_name()) {
       if (method.name() != time_out_step)
-        fault(place, "rpc " + method.name() + " of a saga takes a Timer but is not TimeOut",
+        fault(place, "rpc " + std::string(method.name()) + " of a saga takes a Timer but is not TimeOut",
               "remove it: the time limits of the steps are in their options");
     } else if (is_event(input) && method.name() == continue_step) {
       reader_.event(input);
     } else if (is_event(input)) {
-      return fault(place, "rpc " + method.name() + " of a saga takes " + input.name() + ", which is not a command",
-                   "set command_to: \"<participant>\" in the event option of " + input.name());
+      return fault(place,
+                   "rpc " + std::string(method.name()) + " of a saga takes " + std::string(input.name()) +
+                       ", which is not a command",
+                   "set command_to: \"<participant>\" in the event option of " + std::string(input.name()));
     } else {
       if (!saga_.start.empty())
-        fault(place, "saga " + service_.name() + " has two start rpcs, " + saga_.start + " and " + method.name(),
+        fault(place,
+              "saga " + std::string(service_.name()) + " has two start rpcs, " + saga_.start + " and " +
+                  std::string(method.name()),
               "keep only one start rpc");
       if (const auto lack = lack_of_key(input); !lack.empty())
-        fault(place, method.name() + " takes the command " + input.name() + ", which " + lack,
+        fault(place, std::string(method.name()) + " takes the command " + std::string(input.name()) + ", which " + lack,
               "mark the one string field that names the saga's aggregate with [(quadrille.v1.field).key = true]");
       saga_.start = method.name();
     }
     if (says_ != nullptr && says_ != method.output_type())
-      fault(place, "rpc " + method.name() + " returns " + method.output_type()->name() + ", others " + says_->name(),
+      fault(place,
+            "rpc " + std::string(method.name()) + " returns " + std::string(method.output_type()->name()) +
+                ", others " + std::string(says_->name()),
             "return the same message from each, with a field for every event and command that the saga emits");
     says_ = method.output_type();
     saga_.says = says_->full_name();
@@ -124,11 +130,11 @@ class SagaReader {
             "COMPENSATION");
     if (step.ok.empty())
       fault(step.location, "has no success reply " + step.name + " has only failure replies",
-            "let " + method.output_type()->name() + " be an event, or have one that is not failure: true");
+            "let " + std::string(method.output_type()->name()) + " be an event, or have one that is not failure: true");
     if (!has_field(command, [](const auto& field) {
           return field.options().GetExtension(v1::field).command_key() && can_be_key(field);
         }))
-      fault(step.location, "command " + command.name() + " has no field for its key",
+      fault(step.location, "command " + std::string(command.name()) + " has no field for its key",
             "add `string command_key = 15 [(quadrille.v1.field).command_key = true];`: the same for each repetition");
     saga_.steps.push_back(std::move(step));
   }
@@ -137,13 +143,13 @@ class SagaReader {
     std::vector<std::string> no_fields;
     const auto reply = [&](const Descriptor& event, const std::string& field) {
       reader_.event(event);
-      (is_failure(event) ? step.no : step.ok).push_back(event.full_name());
+      (is_failure(event) ? step.no : step.ok).push_back(std::string(event.full_name()));
       (is_failure(event) ? no_fields : step.reply_fields).push_back(field);
     };
     if (is_event(message)) reply(message, "");
     for (int i = 0; !is_event(message) && i < message.field_count(); ++i)
       if (const auto* type = message.field(i)->message_type(); type != nullptr && is_event(*type))
-        reply(*type, message.field(i)->name());
+        reply(*type, std::string(message.field(i)->name()));
     step.reply_fields.insert(step.reply_fields.end(), no_fields.begin(), no_fields.end());
   }
 
@@ -153,8 +159,10 @@ class SagaReader {
     for (int i = 0; i < says_->field_count(); ++i) {
       const auto* type = says_->field(i)->message_type();
       if (type == nullptr || !is_event(*type)) {
-        fault(place, "field " + says_->field(i)->name() + " of " + says_->name() + " is not an event",
-              "a saga emits only its own events and commands");
+        fault(
+            place,
+            "field " + std::string(says_->field(i)->name()) + " of " + std::string(says_->name()) + " is not an event",
+            "a saga emits only its own events and commands");
         continue;
       }
       reader_.event(*type);
@@ -166,37 +174,39 @@ class SagaReader {
         if (role.role() == v1::SagaRole::END_UNDONE) own = &saga_.cancelled;
       }
       if (!own->empty())
-        fault(place, says_->name() + " has two events with the same role, " + *own + " and " + type->full_name(),
+        fault(place,
+              std::string(says_->name()) + " has two events with the same role, " + *own + " and " +
+                  std::string(type->full_name()),
               "let one event have role START, one END_DONE, one END_UNDONE, and one none");
       *own = type->full_name();
       context_of(*type, place);
     }
     for (const auto& own : {saga_.started, saga_.moved, saga_.completed, saga_.cancelled})
       if (own.empty()) {
-        fault(place, says_->name() + " lacks one of the saga's four lifecycle events",
+        fault(place, std::string(says_->name()) + " lacks one of the saga's four lifecycle events",
               "let one event have role START, one END_DONE, one END_UNDONE, and one none");
         break;
       }
     for (const auto& step : saga_.steps)
       if (field_of_type(*says_, step.command) == nullptr)
-        fault(step.location, says_->name() + " has no field for command " + step.command, "add one");
+        fault(step.location, std::string(says_->name()) + " has no field for command " + step.command, "add one");
   }
 
   void context_of(const Descriptor& event, const Location& place) {
-    const auto move = v1::SagaMove::descriptor()->full_name();
+    const std::string move(v1::SagaMove::descriptor()->full_name());
     if (field_of_type(event, move) == nullptr)
-      fault(place, "event " + event.name() + " has no field of type quadrille.v1.SagaMove",
+      fault(place, "event " + std::string(event.name()) + " has no field of type quadrille.v1.SagaMove",
             "add `quadrille.v1.SagaMove move = 2;`: the saga's state is folded from it");
     for (int i = 0; i < event.field_count(); ++i) {
       const auto* type = event.field(i)->message_type();
       if (type == nullptr || type->full_name() == move) continue;
       if (!saga_.context.empty() && saga_.context != type->full_name())
-        fault(place, "event " + event.name() + " has a context of another type than others",
+        fault(place, "event " + std::string(event.name()) + " has a context of another type than others",
               "give all four events a field of the saga's context type");
       saga_.context = type->full_name();
       return;
     }
-    fault(place, "event " + event.name() + " has no field for the saga's context",
+    fault(place, "event " + std::string(event.name()) + " has no field for the saga's context",
           "add a field of one message type, the same in all four: ids and amounts that later commands need");
   }
 
@@ -205,7 +215,7 @@ class SagaReader {
       if (!step.compensated_by.empty() && saga_.find_step(step.compensated_by) == nullptr)
         fault(step.location,
               "has no success reply " + step.name + ": compensated_by names '" + step.compensated_by +
-                  "', which is not a step of " + service_.name(),
+                  "', which is not a step of " + std::string(service_.name()),
               "name an rpc of the same service");
     for (std::size_t i = 2; i < saga_.steps.size(); ++i)
       for (std::size_t j = 0; j + 1 < i; ++j)

@@ -77,12 +77,13 @@ struct StepReader {
     } else {
       step.start = Start::command;
       for (int i = 0; i < message.field_count(); ++i) {
-        step.input_fields.push_back(message.field(i)->name());
+        step.input_fields.push_back(std::string(message.field(i)->name()));
         if (message.field(i)->options().GetExtension(v1::field).key()) step.input_key = message.field(i)->name();
       }
       if (const auto lack = lack_of_key(message); !lack.empty())
         fault(
-            step.location, "step " + step.name + " takes the command " + message.name() + ", which " + lack,
+            step.location,
+            "step " + step.name + " takes the command " + std::string(message.name()) + ", which " + lack,
             "mark the one string field that names the aggregate with [(quadrille.v1.field).key = true], or make it an "
             "event");
     }
@@ -96,37 +97,38 @@ struct StepReader {
     step.start = join == v1::Trigger::ALL ? Start::all_of : Start::any_of;
     if (join == v1::Trigger::JOIN_UNSPECIFIED)
       fault(locate(message, *message.file()),
-            "trigger " + message.name() + " does not declare how its events are joined",
+            "trigger " + std::string(message.name()) + " does not declare how its events are joined",
             "add join: ALL or join: ANY to its trigger option");
     for (int i = 0; i < message.field_count(); ++i) {
       const auto* type = message.field(i)->message_type();
       const bool gathers = message.field(i)->is_repeated();
-      if (type != nullptr && gathers) step.gathers.push_back(type->full_name());
+      if (type != nullptr && gathers) step.gathers.push_back(std::string(type->full_name()));
       if (type != nullptr && step.start == Start::all_of &&
           (message.field(i)->real_containing_oneof() != nullptr ||
-           std::ranges::count(step.triggers, type->full_name()) > 0))
+           std::ranges::count(step.triggers, std::string(type->full_name())) > 0))
         fault(locate(*message.field(i), *message.file()),
-              "join ALL of " + message.name() + " cannot fill " + message.field(i)->name(),
+              "join ALL of " + std::string(message.name()) + " cannot fill " + std::string(message.field(i)->name()),
               "use each event type once, outside of any oneof");
       if (type == nullptr || (gathers && step.start != Start::all_of) || !is_event(*type))
         fault(locate(*message.field(i), *message.file()),
-              "field " + message.field(i)->name() + " of trigger " + message.name() + " is not an event",
+              "field " + std::string(message.field(i)->name()) + " of trigger " + std::string(message.name()) +
+                  " is not an event",
               "give it the type of one event; a repeated field needs join: ALL");
       else
-        add_trigger(step, *type, message.field(i)->name());
+        add_trigger(step, *type, std::string(message.field(i)->name()));
     }
   }
 
   void add_trigger(Step& step, const Descriptor& message, const std::string& field) {
     event(message);
-    step.triggers.push_back(message.full_name());
+    step.triggers.push_back(std::string(message.full_name()));
     step.trigger_fields.push_back(field);
   }
 
   void output(const Descriptor& message, Step& step) {
     if (is_event(message)) {
       event(message);
-      step.outcomes.push_back({false, false, {""}, {message.full_name()}});
+      step.outcomes.push_back({false, false, {""}, {std::string(message.full_name())}});
       return;
     }
     for (int i = 0; i < message.field_count(); ++i) {
@@ -140,7 +142,7 @@ struct StepReader {
       step.outcomes.push_back(std::move(group));
     }
     if (step.outcomes.empty())
-      fault(step.location, "outcome " + message.name() + " of step " + step.name + " has no fields",
+      fault(step.location, "outcome " + std::string(message.name()) + " of step " + step.name + " has no fields",
             "add a field for each event it may emit, or quadrille.v1.Nothing");
   }
 
@@ -150,7 +152,7 @@ struct StepReader {
       group.may_be_nothing = true;
     } else if (type == nullptr || !is_event(*type)) {
       fault(locate(field, *field.file()),
-            "field " + field.name() + " of the outcome of step " + step.name + " is not an event",
+            "field " + std::string(field.name()) + " of the outcome of step " + step.name + " is not an event",
             "give it the type of one event, or quadrille.v1.Nothing");
     } else {
       if (field.is_repeated() && !step.fan_out().empty())
@@ -158,8 +160,8 @@ struct StepReader {
               "fan out over one event type per step");
       group.repeated = field.is_repeated();
       event(*type);
-      group.fields.push_back(field.name());
-      group.events.push_back(type->full_name());
+      group.fields.push_back(std::string(field.name()));
+      group.events.push_back(std::string(type->full_name()));
     }
   }
 };

@@ -11,8 +11,8 @@ namespace quadrille::contract {
 template <class Described>
 Location locate(const Described& described, const google::protobuf::FileDescriptor& file) {
   google::protobuf::SourceLocation source;
-  if (!described.GetSourceLocation(&source)) return {file.name(), 0, 0};
-  return {file.name(), source.start_line + 1, source.start_column + 1};
+  if (!described.GetSourceLocation(&source)) return {std::string(file.name()), 0, 0};
+  return {std::string(file.name()), source.start_line + 1, source.start_column + 1};
 }
 
 /// Called for each event that a step consumes or emits.

@@ -16,10 +16,11 @@ Location location_at(const FileDescriptorProto& file, const std::vector<int>& pa
   return {file.name()};
 }
 
-/// FileDescriptorProto.edition is newer than the Protobuf library, so it is an unknown field.
+/// Reads FileDescriptorProto.edition as an unknown field, because Protobuf 3.21 does not know it.
 std::string edition_name(const FileDescriptorProto& file) {
   constexpr int edition_field = 14;
-  const auto& unknown = file.unknown_fields();
+  google::protobuf::UnknownFieldSet unknown;
+  static_cast<void>(unknown.ParseFromString(file.SerializeAsString()));
   for (int i = 0; i < unknown.field_count(); ++i) {
     const auto& field = unknown.field(i);
     if (field.number() != edition_field || field.type() != google::protobuf::UnknownField::TYPE_VARINT) continue;
@@ -46,8 +47,9 @@ std::optional<Fault> option_clash(const FileDescriptorProto& file, const Scope& 
       if (theirs.number() != ours.number() || !theirs.extendee().ends_with(ours.containing_type()->full_name()))
         continue;
       return Fault{location_at(file, child_path(path, Scope::kExtensionFieldNumber, i)),
-                   "option number " + std::to_string(ours.number()) + " is used both by " + theirs.name() + " in " +
-                       file.name() + " and by " + ours.full_name() + " in " + options.name(),
+                   "option number " + std::to_string(ours.number()) + " is used both by " + theirs.name() +
+                       " in " + std::string(file.name()) + " and by " + std::string(ours.full_name()) + " in " +
+                       std::string(options.name()),
                    "give " + theirs.name() + " a number outside 50710 to 50759"};
     }
   const auto search = [&](const auto& messages, int field) -> std::optional<Fault> {

@@ -143,7 +143,7 @@ int HttpServer::start(const std::string& address, const std::string& setting) {
   auto& acceptor = impl_->acceptor;
   try {
     const tcp::endpoint where =
-        *tcp::resolver(impl_->site.io).resolve(host, std::to_string(port), tcp::resolver::passive);
+        *tcp::resolver(impl_->site.io).resolve(host, std::to_string(port), tcp::resolver::passive).begin();
     acceptor.open(where.protocol());
     acceptor.set_option(tcp::acceptor::reuse_address(true));
     acceptor.bind(where);

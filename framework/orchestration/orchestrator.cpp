@@ -32,7 +32,8 @@ bool says_no(const Message& reply) {
 
 /// What an event of a saga says of it; nullptr where the message is none.
 const v1::SagaMove* move_of(const Message& event) {
-  const auto* field = contract::field_of_type(*event.GetDescriptor(), v1::SagaMove::descriptor()->full_name());
+  const auto* field =
+      contract::field_of_type(*event.GetDescriptor(), std::string(v1::SagaMove::descriptor()->full_name()));
   if (field == nullptr) return nullptr;
   return &static_cast<const v1::SagaMove&>(event.GetReflection()->GetMessage(event, field));
 }
@@ -48,11 +49,11 @@ void set_command_key(Message& command, const std::string& key) {
 
 void SagaInstance::apply(const Message& event) {
   const auto* move = move_of(event);
-  const auto* remembered = contract::field_of_type(*event.GetDescriptor(), context_->GetTypeName());
+  const auto* remembered = contract::field_of_type(*event.GetDescriptor(), std::string(context_->GetTypeName()));
   if (move == nullptr || remembered == nullptr)
     throw Error(
         Disposition::park,
-        "the stream of a saga contains " + event.GetTypeName() +
+        "the stream of a saga contains " + std::string(event.GetTypeName()) +
             ", which has neither the saga's state nor its context: was this program built with an older contract?",
         ReasonClass::contract);
   progress_ = move->progress();
@@ -98,7 +99,7 @@ struct Orchestrator::Conduct {
     throw Error(Disposition::park,
                 "saga " + move.progress().saga_id() + " would have a context of " + std::to_string(bytes) + " bytes" +
                     (move.step().empty() ? " at its start" : " after step " + move.step()) + ", and " +
-                    std::to_string(saga.context_limit) + " is the limit: let " + context.GetTypeName() +
+                    std::to_string(saga.context_limit) + " is the limit: let " + std::string(context.GetTypeName()) +
                     " hold only ids and amounts; leave larger data with the participant that owns it and look it up by "
                     "id (orchestration.context_limit in the contract sets the limit)",
                 ReasonClass::contract);
@@ -121,7 +122,7 @@ std::unique_ptr<Message> Orchestrator::handle(int step_index, const Message& tri
   const auto& saga = static_cast<const SagaInstance&>(aggregate);
   const auto& own = conduct();
   auto says = new_says();
-  const auto& rpc = contract().method(step_index)->name();
+  const std::string rpc(contract().method(step_index)->name());
   const auto heard = own.heard(rpc, trigger);
   auto progress = saga.progress();
   const bool begins = heard.cause == v1::SagaMove::STARTED;

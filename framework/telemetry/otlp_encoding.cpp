@@ -38,13 +38,16 @@ constexpr int string_value = 1;
 void add_nested(WireMessage& parent, int field, const std::function<void(WireMessage&)>& fill) {
   WireMessage nested;
   fill(nested);
-  nested.SerializeToString(parent.AddLengthDelimited(field));
+  std::string bytes;
+  static_cast<void>(nested.SerializeToString(&bytes));  // fails only above 2 GB
+  parent.AddLengthDelimited(field, bytes);
 }
 
 void add_hex_id(WireMessage& message, int field, const std::string& hex) {
-  auto& bytes = *message.AddLengthDelimited(field);
+  std::string bytes;
   for (std::size_t i = 0; i + 1 < hex.size(); i += 2)
     bytes += static_cast<char>(std::stoi(hex.substr(i, 2), nullptr, 16));
+  message.AddLengthDelimited(field, bytes);
 }
 
 void add_attributes(WireMessage& message, int field, const Attributes& attributes) {
@@ -91,13 +94,13 @@ std::string encode_otlp(const Attributes& resource, const std::vector<Span>& spa
                [&](WireMessage& message) { add_attributes(message, otlp::resource_attributes, resource); });
     add_nested(all, otlp::scope_spans, [&](WireMessage& scoped) {
       add_nested(scoped, otlp::scope,
-                 [](WireMessage& scope) { scope.AddLengthDelimited(otlp::scope_name, "quadrille"); });
+                 [](WireMessage& scope) { scope.AddLengthDelimited(otlp::scope_name, std::string("quadrille")); });
       for (const auto& span : spans)
         add_nested(scoped, otlp::spans, [&](WireMessage& message) { encode_span(span, message); });
     });
   });
   std::string bytes;
-  request.SerializeToString(&bytes);
+  static_cast<void>(request.SerializeToString(&bytes));
   return bytes;
 }
 

@@ -9,6 +9,7 @@
 #include "runtime/steps/waits.hpp"
 #include "testing/witness.hpp"
 
+#include <google/protobuf/text_format.h>
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
@@ -29,7 +30,13 @@ class StoppedClock final : public Clock {
 };
 
 std::string shown(const google::protobuf::Message& message) {
-  return message.GetDescriptor()->name() + " { " + message.ShortDebugString() + " }";
+  // Not ShortDebugString, which current Protobuf prefixes with a changing marker.
+  google::protobuf::TextFormat::Printer printer;
+  printer.SetSingleLineMode(true);
+  printer.SetExpandAny(true);
+  std::string text;
+  static_cast<void>(printer.PrintToString(message, &text));
+  return std::string(message.GetDescriptor()->name()) + " { " + text + (text.empty() ? " }" : "}");
 }
 
 template <class Pointers>
@@ -159,7 +166,7 @@ void ScenarioBase::add_resource(std::string_view resource, std::int64_t total) {
 }
 
 void ScenarioBase::record(const google::protobuf::Message& event) {
-  const auto type = event.GetTypeName();
+  const std::string type(event.GetTypeName());
   const auto key = impl_->part.key_of(event);
   if (key.empty()) throw std::runtime_error("given: " + shown(event) + " has an empty key");
   Event recorded;
@@ -187,7 +194,7 @@ void ScenarioBase::trigger(const google::protobuf::Message& trigger) {
   const auto key = part.key_of(trigger);
   if (key.empty()) throw std::runtime_error("when: " + shown(trigger) + " has an empty key");
   impl_->begin(key);
-  const auto type = trigger.GetTypeName();
+  const std::string type(trigger.GetTypeName());
   bool started = false;
   for (const auto& today : part.read(type, trigger.SerializeAsString()))
     for (const auto* step : part.started_by(today->GetTypeName())) {

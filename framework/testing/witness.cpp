@@ -53,20 +53,20 @@ bool is_event(const Message& message) { return message.GetDescriptor()->options(
 
 /// Of a message that joins events, the one that is there.
 std::string trigger_name(const Message& trigger) {
-  if (!trigger.GetDescriptor()->options().HasExtension(v1::trigger)) return trigger.GetTypeName();
+  if (!trigger.GetDescriptor()->options().HasExtension(v1::trigger)) return std::string(trigger.GetTypeName());
   std::vector<const google::protobuf::FieldDescriptor*> set;
   trigger.GetReflection()->ListFields(trigger, &set);
-  return set.empty() ? trigger.GetTypeName() : set.front()->message_type()->full_name();
+  return set.empty() ? std::string(trigger.GetTypeName()) : std::string(set.front()->message_type()->full_name());
 }
 
 std::vector<std::string> events_in(const Message& outcome) {
-  if (is_event(outcome)) return {outcome.GetTypeName()};
+  if (is_event(outcome)) return {std::string(outcome.GetTypeName())};
   std::vector<std::string> events;
   std::vector<const google::protobuf::FieldDescriptor*> set;
   outcome.GetReflection()->ListFields(outcome, &set);
   for (const auto* field : set)
     if (field->message_type() != nullptr && field->message_type() != v1::Nothing::descriptor())
-      events.push_back(field->message_type()->full_name());
+      events.push_back(std::string(field->message_type()->full_name()));
   return events;
 }
 
@@ -77,7 +77,7 @@ Witness::Witness(Participant& inner)
 
 std::unique_ptr<Message> Witness::handle(int step_index, const Message& trigger, const Aggregate& aggregate,
                                          Step& step) {
-  const auto& step_name = inner_.contract().method(step_index)->name();
+  const std::string step_name(inner_.contract().method(step_index)->name());
   if (const auto failing = failing_.find(step_name); failing != failing_.end() && failing->second.times > 0) {
     --failing->second.times;
     throw Error(Disposition::retry, failing->second.what);

@@ -190,7 +190,7 @@ std::uint64_t World::changes() const {
 }
 
 std::string World::command(const google::protobuf::Message& command) {
-  const auto type = command.GetTypeName();
+  const std::string type(command.GetTypeName());
   for (const auto& actor : actors_)
     for (const auto& step : actor->role.part.declared().steps) {
       if (step.start != contract::Start::command || step.input != type) continue;

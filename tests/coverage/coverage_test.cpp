@@ -26,8 +26,8 @@ class Coverage : public ::testing::Test {
   /// The shop's tests on virtual time, those that the filter names.
   fs::path record_of(const std::string& filter) const {
     auto file = folder_.path() / "taken.tsv";
-    const auto tests = run({(binaries() / "shop_choreography_test").string(), "--gtest_filter=" + filter},
-                           {{"QUADRILLE_COVERAGE", file.string()}});
+    const auto tests =
+        run({(binaries() / "unit_test").string(), "--gtest_filter=" + filter}, {{"QUADRILLE_COVERAGE", file.string()}});
     EXPECT_EQ(tests.exit_code, 0) << tests.output;
     return file;
   }

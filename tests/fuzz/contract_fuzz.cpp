@@ -2,6 +2,7 @@
 // text of .proto files, imports first; a line `// file NAME` begins each.
 #include "checker/check.hpp"
 #include "checker/load.hpp"
+#include "checker/protobuf_callbacks.hpp"
 #include "diagrams/export/export.hpp"
 #include "diagrams/graph/drawing.hpp"
 #include "diagrams/graph/scenario.hpp"
@@ -28,8 +29,8 @@ using google::protobuf::FileDescriptorSet;
 
 namespace {
 
-class Silent final : public google::protobuf::io::ErrorCollector {
-  void AddError(int, int, const std::string&) override {}
+class Silent final : public quadrille::checker::TextErrors {
+  void on_error(int, int, const std::string&) override {}
 };
 
 std::optional<FileDescriptorProto> parse(std::string_view name, std::string_view text) {
@@ -44,7 +45,7 @@ std::optional<FileDescriptorProto> parse(std::string_view name, std::string_view
 }
 
 void add_with_imports(const FileDescriptor& file, std::set<std::string>& added, FileDescriptorSet& set) {
-  if (!added.insert(file.name()).second) return;
+  if (!added.insert(std::string(file.name())).second) return;
   for (int i = 0; i < file.dependency_count(); ++i) add_with_imports(*file.dependency(i), added, set);
   file.CopyTo(set.add_file());
 }

@@ -1,10 +1,10 @@
 #pragma once
 
-#include <google/protobuf/stubs/logging.h>
+#include "contract/protobuf_compat.hpp"
 
 namespace quadrille::fuzz {
 
 /// protobuf would say of thousands of inputs a second what is wrong with them.
-inline const bool quiet = (google::protobuf::SetLogHandler(nullptr), true);
+inline const contract::SilentProtobufLog quiet;
 
 }  // namespace quadrille::fuzz

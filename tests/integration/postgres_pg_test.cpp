@@ -157,7 +157,7 @@ TEST(Postgres, SaysWhichRightARoleLacks) {
   const auto store = postgres::connect({.url = database.service_url(), .application_name = "test"});
   try {
     const std::vector<std::uint64_t> positions{1};
-    store->begin()->outbox().remove(positions);
+    static_cast<void>(store->begin()->outbox().remove(positions));
     ADD_FAILURE() << "allowed";
   } catch (const Error& error) {
     EXPECT_EQ(error.disposition(), Disposition::stop);

@@ -40,7 +40,7 @@ class Recorded {
   static constexpr int orders = 50;
 
   Recorded() {
-    shop_ = shop::record_shop(payment_, orders);
+    shop_ = ::shop::record_shop(payment_, orders);
     broker_->ensure({});
     publish(*broker_, shop_.events);
     for (Participant* participant : std::initializer_list<Participant*>{&order_, &payment_, &inventory_, &shipping_}) {
@@ -64,7 +64,7 @@ class Recorded {
     for (const auto& message : messages) ASSERT_EQ(broker.publish(std::span(&message, 1)).front(), Published::stored);
   }
 
-  [[nodiscard]] const shop::RecordedShop& shop() const { return shop_; }
+  [[nodiscard]] const ::shop::RecordedShop& shop() const { return shop_; }
   [[nodiscard]] std::string nats() const { return nats_.url(); }
   [[nodiscard]] std::string database() const { return database_.service_url(); }
 
@@ -72,11 +72,11 @@ class Recorded {
   embedded::TemporaryFolder folder_;
   embedded::NatsServer nats_{{.folder = folder_.path()}};
   support::TemporaryDatabase database_;
-  shop::RecordedShop shop_;
-  shop::order::OrderService order_;
-  shop::payment::DoubleVoidService payment_;
-  shop::inventory::InventoryService inventory_;
-  shop::shipping::ShippingService shipping_;
+  ::shop::RecordedShop shop_;
+  ::shop::order::OrderService order_;
+  ::shop::payment::DoubleVoidService payment_;
+  ::shop::inventory::InventoryService inventory_;
+  ::shop::shipping::ShippingService shipping_;
   const telemetry::Log log_{"test", telemetry::Level::error, telemetry::Format::text};
   std::unique_ptr<Broker> broker_ = jetstream::connect({.url = nats_.url(), .client_name = "recorder"});
   std::vector<std::unique_ptr<runtime::Part>> parts_;

@@ -110,7 +110,7 @@ TEST_F(JetStream, LetsManyMakeTheSameConsumersOfAClusterAtOnce) {
         brokers[i]->ensure(own);
       }));
     for (auto& one : made) EXPECT_NO_THROW(one.get()) << "round " << round;
-    brokers.front()->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5));
+    static_cast<void>(brokers.front()->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5)));
   }
 }
 
@@ -250,7 +250,7 @@ TEST_F(JetStream, MakesOneTopologyForTwoWhoStartAtOnce) {
     auto quicker = std::async(std::launch::async, [&] { one->ensure(topology()); });
     other->ensure(topology());
     quicker.get();
-    one->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5));
+    static_cast<void>(one->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5)));
   }
 }
 
@@ -266,11 +266,11 @@ TEST_F(JetStream, MakesItsConsumersThoughSomebodyDeletesTheStreamMeanwhile) {
   const std::vector names{many.consumers.front().name, many.consumers.back().name};
   const auto there = [&] { return other->progress(names).size(); };
   const auto deleted_in_between = [&] {
-    other->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5));
+    static_cast<void>(other->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5)));
     auto making = std::async(std::launch::async, [&] { broker->ensure(many); });
     while (there() == 0) {
     }
-    other->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5));
+    static_cast<void>(other->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5)));
     making.get();
     return there() == names.size();  // else it came too late
   };
@@ -288,7 +288,7 @@ TEST_F(JetStream, NamesTheReplicasThatAStreamHasTooFewOf) {
   const auto different = stop_text([&] { broker->ensure(replicated); });
   EXPECT_NE(different.find("num_replicas: wanted 3, found 1"), std::string::npos) << different;
   // Nor is a lost stream made again by settings that are not those of the others.
-  broker->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5));
+  static_cast<void>(broker->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5)));
   static_cast<void>(stop_text([&] { broker->ensure(replicated); }));
   EXPECT_NE(broker->ask("$JS.API.STREAM.INFO.EVT", "", 1, seconds(5)).at(0).find("stream not found"),
             std::string::npos);

@@ -27,7 +27,7 @@ class SourceChecks : public ::testing::Test {
   }
 
   Answer lint(const std::string& file) {
-    return run({root() / "tools/setup/checks/lint", "--build", folder_.path(), file});
+    return run({root() / "tools/lint", "--build", folder_.path(), file});
   }
 
   static void expect_finding(const Answer& answer, const std::string& text) {

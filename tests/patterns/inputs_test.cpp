@@ -1,4 +1,5 @@
 #include "contract/external.hpp"
+#include "contract/protobuf_compat.hpp"
 #include "core/scope.hpp"
 #include "core/trace_context.hpp"
 #include "patterns/make.hpp"
@@ -73,7 +74,7 @@ TEST(ExternalMessages, RoundTripInEachFormatAndDamageIsAnError) {
     retail::Bought read;
     EXPECT_EQ(contract::decode_external(type, message, read), "7");
     EXPECT_EQ(read.DebugString(), event.DebugString());
-    const google::protobuf::LogSilencer silence;
+    const quadrille::contract::SilentProtobufLog silence;
     for (int i = 0; i < 1000; ++i) try {
         static_cast<void>(contract::decode_external(
             type, {message.subject, message.headers, mutated(message.payload, random)}, read));

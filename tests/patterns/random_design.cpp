@@ -169,7 +169,7 @@ class DesignBuilder {
     std::string what;
     if (choice < 4 && option->name() != "kind" && option->name() != "timeout") {
       v1::Step::GetReflection()->ClearField(&rpc.option, option);
-      what = "lacks " + option->name();
+      what = "lacks " + std::string(option->name());
     } else if (choice == 4 && rpc.triggers.size() > 1) {
       rpc.triggers.erase(rpc.triggers.begin() + static_cast<int>(random_() % rpc.triggers.size()));
       what = "lacks a trigger";

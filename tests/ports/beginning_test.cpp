@@ -29,7 +29,7 @@ class Ports {
   virtual void restart_broker() {}
 };
 
-class InMemory final : public Ports {
+class MemoryPorts final : public Ports {
  public:
   Store& store() override { return store_; }
   Broker& broker() override { return broker_; }
@@ -192,7 +192,7 @@ std::unique_ptr<Ports> make_ports() {
   return std::make_unique<Implementation>();
 }
 INSTANTIATE_TEST_SUITE_P(Each, BeginsWithNewEvents,
-                         ::testing::Values(Kind{"memory", make_ports<InMemory>},
+                         ::testing::Values(Kind{"memory", make_ports<MemoryPorts>},
                                            Kind{"servers", make_ports<OnServers>}),
                          [](const auto& kind) { return std::string(kind.param.name); });
 

@@ -8,7 +8,7 @@
 namespace quadrille {
 namespace {
 
-class InMemory final : public StoreUnderTest {
+class StoreInMemory final : public StoreUnderTest {
  public:
   Store& store() override { return store_; }
 
@@ -33,7 +33,7 @@ std::unique_ptr<StoreUnderTest> make() {
 }
 
 INSTANTIATE_TEST_SUITE_P(Stores, StoreContract,
-                         ::testing::Values(StoreKind{"memory", make<InMemory>},
+                         ::testing::Values(StoreKind{"memory", make<StoreInMemory>},
                                            StoreKind{"postgres", make<OnPostgres>}),
                          [](const auto& kind) { return kind.param.name; });
 

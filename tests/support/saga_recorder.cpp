@@ -44,7 +44,7 @@ std::string SagaRecorder::command(const std::string& participant, const std::str
 
 void SagaRecorder::say(const std::string& participant, const google::protobuf::Message& message) {
   auto& at = seat(participant);
-  const auto& type = at.part.event_type(message.GetTypeName());
+  const auto& type = at.part.event_type(std::string(message.GetTypeName()));
   const auto key = at.part.key_of(message);
   const auto stream = at.part.stream_of(key);
   const auto transaction = at.store.begin();

@@ -11,7 +11,7 @@ namespace {
 
 void add(const google::protobuf::FileDescriptor& file, google::protobuf::FileDescriptorSet& set,
          std::set<std::string>& added) {
-  if (!added.insert(file.name()).second) return;
+  if (!added.insert(std::string(file.name())).second) return;
   for (int i = 0; i < file.dependency_count(); ++i) add(*file.dependency(i), set, added);
   file.CopyTo(set.add_file());
 }

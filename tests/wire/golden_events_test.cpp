@@ -58,7 +58,7 @@ void fill(google::protobuf::Message& message) {
     ASSERT_FALSE(field->is_repeated()) << field->full_name() << ": teach this test repeated fields";
     switch (field->cpp_type()) {
       case FieldDescriptor::CPPTYPE_STRING:
-        reflection->SetString(&message, field, field->name());
+        reflection->SetString(&message, field, std::string(field->name()));
         break;
       case FieldDescriptor::CPPTYPE_UINT32:
         reflection->SetUInt32(&message, field, static_cast<std::uint32_t>(field->number()));
@@ -98,7 +98,7 @@ class GoldenEvents : public ::testing::Test {
     for (const auto* file : event_files())
       for (int i = 0; i < file->message_type_count(); ++i)
         if (file->message_type(i)->options().HasExtension(v1::event))
-          types_[file->message_type(i)->full_name()] = file->message_type(i);
+          types_[std::string(file->message_type(i)->full_name())] = file->message_type(i);
     std::ifstream input(root() / "tests/wire/golden/events.txt");
     for (std::string line; std::getline(input, line);) {
       std::istringstream words(line);
@@ -116,7 +116,7 @@ class GoldenEvents : public ::testing::Test {
 
 TEST_F(GoldenEvents, EveryFileOfEventsIsHere) {
   std::set<std::string> linked;
-  for (const auto* file : event_files()) linked.insert(file->name());
+  for (const auto* file : event_files()) linked.insert(std::string(file->name()));
   const auto contracts = root() / "contracts";
   for (const auto* folder : {"shop", "quadrille"})
     for (const auto& entry : std::filesystem::recursive_directory_iterator(contracts / folder))

@@ -228,8 +228,8 @@ TEST_F(Upcast, ARerunReadsThemAndComparesWithWhatTheySayToday) {
 class Circular final : public OldHand {
  public:
   void upcasters(Upcasters& all) const override {
-    all.renamed<payment::v1::PaymentVoided>(payment::v1::PaymentDeclined::descriptor()->full_name());
-    all.renamed<payment::v1::PaymentDeclined>(payment::v1::PaymentVoided::descriptor()->full_name());
+    all.renamed<payment::v1::PaymentVoided>(std::string(payment::v1::PaymentDeclined::descriptor()->full_name()));
+    all.renamed<payment::v1::PaymentDeclined>(std::string(payment::v1::PaymentVoided::descriptor()->full_name()));
   }
 };
 

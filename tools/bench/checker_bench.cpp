@@ -3,6 +3,7 @@
 #include "bench/estate/estate.hpp"
 #include "checker/check.hpp"
 #include "checker/load.hpp"
+#include "checker/protobuf_callbacks.hpp"
 #include "checker/sarif.hpp"
 #include "local_servers/embedded/child_process.hpp"
 
@@ -33,10 +34,10 @@ class MemoryTree final : public google::protobuf::compiler::SourceTree {
  public:
   explicit MemoryTree(const std::map<std::string, std::string>& files) : files_(files) {
     disk_.MapPath("quadrille/v1", QUADRILLE_CONTRACTS "/quadrille/v1");
-    disk_.MapPath("google/protobuf", "/usr/include/google/protobuf");
+    disk_.MapPath("google/protobuf", QUADRILLE_PROTOBUF_HEADERS "/google/protobuf");
   }
-  google::protobuf::io::ZeroCopyInputStream* Open(const std::string& name) override {
-    const auto file = files_.find(name);
+  google::protobuf::io::ZeroCopyInputStream* Open(quadrille::checker::SourceTreeName name) override {
+    const auto file = files_.find(std::string(name));
     if (file == files_.end()) return disk_.Open(name);
     return new google::protobuf::io::ArrayInputStream(file->second.data(), static_cast<int>(file->second.size()));
   }
@@ -46,15 +47,15 @@ class MemoryTree final : public google::protobuf::compiler::SourceTree {
   google::protobuf::compiler::DiskSourceTree disk_;
 };
 
-class Loud final : public google::protobuf::compiler::MultiFileErrorCollector {
+class Loud final : public quadrille::checker::ImportErrors {
  public:
-  void AddError(const std::string& file, int line, int, const std::string& message) override {
+  void on_error(const std::string& file, int line, int, const std::string& message) override {
     throw std::runtime_error(file + ":" + std::to_string(line) + ": " + message);
   }
 };
 
 void add_file(const google::protobuf::FileDescriptor& file, FileDescriptorSet& set, std::set<std::string>& added) {
-  if (!added.insert(file.name()).second) return;
+  if (!added.insert(std::string(file.name())).second) return;
   for (int i = 0; i < file.dependency_count(); ++i) add_file(*file.dependency(i), set, added);
   auto& proto = *set.add_file();
   file.CopyTo(&proto);
@@ -103,14 +104,14 @@ Figures measure(std::size_t participants, std::size_t sagas) {
   Figures figures;
   figures.raw = time_of([&] {
     FileDescriptorSet set;
-    set.ParseFromString(bytes);
+    static_cast<void>(set.ParseFromString(bytes));
     google::protobuf::DescriptorPool pool;
     for (const auto& file : set.file()) pool.BuildFile(file);
   });
   std::optional<checker::Contracts> contracts;
   figures.load = time_of([&] {
     FileDescriptorSet set;
-    set.ParseFromString(bytes);
+    static_cast<void>(set.ParseFromString(bytes));
     contracts.emplace(set, "estate");
   });
   const auto& model = contracts->reading().model;

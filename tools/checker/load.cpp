@@ -1,6 +1,7 @@
 #include "checker/load.hpp"
 
 #include "checker/proto_files.hpp"
+#include "checker/protobuf_callbacks.hpp"
 #include "checker/source_importer.hpp"
 #include "contract/unsupported.hpp"
 #include "core/text_file.hpp"
@@ -16,9 +17,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-struct FirstBuildError final : google::protobuf::DescriptorPool::ErrorCollector {
-  void AddError(const std::string&, const std::string& element, const google::protobuf::Message*, ErrorLocation,
-                const std::string& message) override {
+struct FirstBuildError final : BuildErrors {
+  void on_error(const std::string& element, const std::string& message) override {
     if (text.empty()) text = to_text(element + ": " + message);
   }
   std::string text;

@@ -1,5 +1,6 @@
 #include "checker/policy.hpp"
 
+#include "checker/protobuf_callbacks.hpp"
 #include "checker/rule_book.hpp"
 #include "core/text_file.hpp"
 #include "quadrille/policy/v1/policy.pb.h"
@@ -18,10 +19,10 @@ using std::chrono::year_month_day;
 
 std::string line_place(const std::string& file, int line) { return file + ":" + std::to_string(line) + ": "; }
 
-class FirstComplaint final : public google::protobuf::io::ErrorCollector {
+class FirstComplaint final : public TextErrors {
  public:
   explicit FirstComplaint(std::string file) : file_(std::move(file)) {}
-  void AddError(int line, int column, const std::string& message) override {
+  void on_error(int line, int column, const std::string& message) override {
     if (!first.empty()) return;
     first = file_ + ":" + std::to_string(line + 1) + ":" + std::to_string(column + 1) + ": " +
             (message.starts_with("Interpreting non ascii")
@@ -97,7 +98,11 @@ Policy::Policy(const std::filesystem::path& file) : content_(std::make_unique<Co
         "\n  repair: follow quadrille/policy/v1/policy.proto, such as rule { code: \"QDR178\" severity: OFF }");
   const auto line_of = [&](const char* field, int index) {
     const auto* descriptor = policy::v1::Policy::descriptor()->FindFieldByName(field);
+    // The replacement of GetLocation exists only in the newest Protobuf.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
     return places.GetLocation(descriptor, index).line + 1;
+#pragma GCC diagnostic pop
   };
   const auto check_excusable = [&](const std::string& code, const char* field, int index) {
     if (code == unreadable)

@@ -1,6 +1,8 @@
 #include "checker/proto_source.hpp"
 
 #include "checker/proto_files.hpp"
+#include "checker/protobuf_callbacks.hpp"
+#include "contract/protobuf_compat.hpp"
 #include "contract/unsupported.hpp"
 #include "core/text_file.hpp"
 #include "core/utf8.hpp"
@@ -15,10 +17,10 @@ namespace {
 using google::protobuf::io::Tokenizer;
 
 /// Ignores errors: the import of the file reports them.
-struct QuietTokenizer final : google::protobuf::io::ErrorCollector {
+struct QuietTokenizer final : TextErrors {
   explicit QuietTokenizer(std::string_view text)
       : input(text.data(), static_cast<int>(text.size())), tokens(&input, this) {}
-  void AddError(int, int, const std::string&) override {}
+  void on_error(int, int, const std::string&) override {}
 
   google::protobuf::io::ArrayInputStream input;
   Tokenizer tokens;
@@ -73,7 +75,7 @@ ProtoSource::ProtoSource(const std::filesystem::path& file) {
 google::protobuf::FileDescriptorProto ProtoSource::declarations() const {
   google::protobuf::FileDescriptorProto file;
   if (fault) return file;
-  const google::protobuf::LogSilencer silence;  // the parser logs a missing syntax statement
+  const contract::SilentProtobufLog silence;  // the parser logs a missing syntax statement
   QuietTokenizer source(text);
   google::protobuf::compiler::Parser().Parse(&source.tokens, &file);
   file.clear_source_code_info();

@@ -2,6 +2,8 @@
 
 #include "checker/proto_files.hpp"
 #include "checker/proto_source.hpp"
+#include "checker/well_known_files.hpp"
+#include "contract/protobuf_compat.hpp"
 #include "contract/unsupported.hpp"
 #include "core/utf8.hpp"
 #include "support/data/data_folder.hpp"
@@ -21,7 +23,7 @@ SourceImporter::SourceImporter(SourceLayout layout)
 }
 
 std::vector<const google::protobuf::FileDescriptor*> SourceImporter::import_inputs() {
-  const google::protobuf::LogSilencer silence;  // errors become faults
+  const contract::SilentProtobufLog silence;  // errors become faults
   std::vector<const google::protobuf::FileDescriptor*> descriptors;
   std::set<std::string> imported;
   for (const auto& [file, name] : layout_.inputs) {
@@ -46,7 +48,7 @@ std::vector<fs::path> SourceImporter::copies_of(const std::string& name) const {
     if (is_file(root / name)) copies.push_back(root / name);
   if (is_brought_along(name)) {
     if (!copies.empty()) return {copies.front()};
-    const auto installed = (name.starts_with("google/") ? fs::path("/usr/include") : data::folder("contracts")) / name;
+    const auto installed = data::folder("contracts") / name;
     if (is_file(installed)) return {installed};
   }
   // A file that the user named takes precedence over one that only lies below an import root.
@@ -55,7 +57,8 @@ std::vector<fs::path> SourceImporter::copies_of(const std::string& name) const {
   return copies;
 }
 
-google::protobuf::io::ZeroCopyInputStream* SourceImporter::Open(const std::string& name) {
+google::protobuf::io::ZeroCopyInputStream* SourceImporter::Open(SourceTreeName requested) {
+  const std::string name(requested);
   const auto copies = copies_of(name);
   if (copies.empty()) {
     missing_.insert(name);
@@ -87,9 +90,14 @@ google::protobuf::io::ZeroCopyInputStream* SourceImporter::Open(const std::strin
   return nullptr;
 }
 
-bool SourceImporter::FindFileByName(const std::string& name, FileProto* file) {
+bool SourceImporter::FindFileByName(DatabaseName requested, FileProto* file) {
+  const std::string name(requested);
   constexpr int max_import_depth = 200;  // the pool recurses for each import
   if (silenced_.contains(name)) return false;
+  if (const auto* known = well_known_file(name); known != nullptr && copies_of(name).empty()) {
+    known->CopyTo(file);
+    return true;
+  }
   if (!parser_.FindFileByName(name, file)) {
     silenced_.insert(name);
     return false;
@@ -107,7 +115,7 @@ bool SourceImporter::FindFileByName(const std::string& name, FileProto* file) {
   return false;
 }
 
-void SourceImporter::AddError(const std::string& name, int line, int column, const std::string& message) {
+void SourceImporter::on_error(const std::string& name, int line, int column, const std::string& message) {
   constexpr std::string_view before = "Import \"";
   constexpr std::string_view after = "\" was not found or had errors.";
   const contract::Location location{path_of(name), line + 1, column + 1};

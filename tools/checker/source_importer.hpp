@@ -1,6 +1,7 @@
 #pragma once
 
 #include "checker/import_roots.hpp"
+#include "checker/protobuf_callbacks.hpp"
 #include "contract/model.hpp"
 
 #include <google/protobuf/compiler/importer.h>
@@ -11,7 +12,7 @@ namespace quadrille::checker {
 
 /// Builds descriptors from .proto files. Reports each cause of failure once and drops the errors that follow from it.
 class SourceImporter final : google::protobuf::compiler::SourceTree,
-                             google::protobuf::compiler::MultiFileErrorCollector,
+                             ImportErrors,
                              google::protobuf::DescriptorDatabase {
  public:
   explicit SourceImporter(SourceLayout layout);
@@ -26,11 +27,11 @@ class SourceImporter final : google::protobuf::compiler::SourceTree,
  private:
   using FileProto = google::protobuf::FileDescriptorProto;
 
-  google::protobuf::io::ZeroCopyInputStream* Open(const std::string& name) override;
-  void AddError(const std::string& name, int line, int column, const std::string& message) override;
-  bool FindFileByName(const std::string& name, FileProto* file) override;
-  bool FindFileContainingSymbol(const std::string&, FileProto*) override { return false; }
-  bool FindFileContainingExtension(const std::string&, int, FileProto*) override { return false; }
+  google::protobuf::io::ZeroCopyInputStream* Open(SourceTreeName requested) override;
+  void on_error(const std::string& name, int line, int column, const std::string& message) override;
+  bool FindFileByName(DatabaseName requested, FileProto* file) override;
+  bool FindFileContainingSymbol(DatabaseName, FileProto*) override { return false; }
+  bool FindFileContainingExtension(DatabaseName, int, FileProto*) override { return false; }
 
   [[nodiscard]] std::vector<std::filesystem::path> copies_of(const std::string& name) const;
   /// Records the fault that makes a file unreadable and silences its further errors.

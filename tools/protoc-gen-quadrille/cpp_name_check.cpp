@@ -13,13 +13,13 @@ class CppNameCheck {
  public:
   void file(const google::protobuf::FileDescriptor& file) {
     if (!visited_.insert(&file).second) return;
-    std::istringstream package(file.package());
+    std::istringstream package{std::string(file.package())};
     for (std::string part; std::getline(package, part, '.');) {
       if (!contract::is_keyword(part)) continue;
       google::protobuf::SourceLocation source;
       const bool known = file.GetSourceLocation({google::protobuf::FileDescriptorProto::kPackageFieldNumber}, &source);
-      faults.push_back({{file.name(), known ? source.start_line + 1 : 0, 1},
-                        "package " + file.package() + " contains the C++ keyword '" + part + "'",
+      faults.push_back({{std::string(file.name()), known ? source.start_line + 1 : 0, 1},
+                        "package " + std::string(file.package()) + " contains the C++ keyword '" + part + "'",
                         "rename that part of the package"});
     }
     for (int i = 0; i < file.message_type_count(); ++i) message(*file.message_type(i));
@@ -29,13 +29,13 @@ class CppNameCheck {
 
   void service(const google::protobuf::ServiceDescriptor& service) {
     const bool orchestrated = service.options().HasExtension(v1::orchestration);
-    const auto& name = service.name();
+    const std::string name(service.name());
     if (contract::is_keyword(name) || name == "Folded" || name == (orchestrated ? "Context" : "State"))
       refuse(service, "cannot be the name of the generated C++ class");
     std::map<std::string, std::string> signatures;
     for (int i = 0; i < service.method_count(); ++i) {
       const auto& method = *service.method(i);
-      const auto function = contract::step_function(method.name());
+      const auto function = contract::step_function(std::string(method.name()));
       const auto [other, added] =
           signatures.emplace(function + " " + (orchestrated ? "" : method.input_type()->full_name()), method.name());
       if (!added) refuse(method, "and " + other->second + " both become the C++ function " + function);
@@ -47,10 +47,11 @@ class CppNameCheck {
  private:
   template <class Declaration>
   void refuse(const Declaration& declaration, const std::string& cause) {
-    contract::Location location{declaration.file()->name()};
+    contract::Location location{std::string(declaration.file()->name())};
     if (google::protobuf::SourceLocation source; declaration.GetSourceLocation(&source))
       location = {location.file, source.start_line + 1, source.start_column + 1};
-    faults.push_back({location, declaration.full_name() + " " + cause, "rename " + declaration.name()});
+    faults.push_back(
+        {location, std::string(declaration.full_name()) + " " + cause, "rename " + std::string(declaration.name())});
   }
 
   /// protoc 3.21 appends an underscore to older keywords, but not to these words.
@@ -63,15 +64,16 @@ class CppNameCheck {
   }
 
   void message(const google::protobuf::Descriptor& type) {
-    identifier(type, type.name());
-    for (int i = 0; i < type.field_count(); ++i) identifier(*type.field(i), lower_case(type.field(i)->name()));
+    identifier(type, std::string(type.name()));
+    for (int i = 0; i < type.field_count(); ++i)
+      identifier(*type.field(i), lower_case(std::string(type.field(i)->name())));
     for (int i = 0; i < type.nested_type_count(); ++i) message(*type.nested_type(i));
     for (int i = 0; i < type.enum_type_count(); ++i) enumeration(*type.enum_type(i));
   }
 
   void enumeration(const google::protobuf::EnumDescriptor& type) {
-    identifier(type, type.name());
-    for (int i = 0; i < type.value_count(); ++i) identifier(*type.value(i), type.value(i)->name());
+    identifier(type, std::string(type.name()));
+    for (int i = 0; i < type.value_count(); ++i) identifier(*type.value(i), std::string(type.value(i)->name()));
   }
 
   std::set<const google::protobuf::FileDescriptor*> visited_;

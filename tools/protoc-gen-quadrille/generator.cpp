@@ -27,12 +27,12 @@ using google::protobuf::io::Printer;
 /// The name that protoc gives the class.
 std::string class_name(const Descriptor& message) {
   const auto* outer = message.containing_type();
-  const auto name = (outer == nullptr ? "" : class_name(*outer) + "_") + message.name();
+  const auto name = (outer == nullptr ? "" : class_name(*outer) + "_") + std::string(message.name());
   return contract::is_keyword(name) ? name + "_" : name;
 }
 
 std::string cpp_type(const Descriptor& message) {
-  const auto& package = message.file()->package();
+  const std::string package(message.file()->package());
   return (package.empty() ? "" : "::" + contract::cpp_scope(package)) + "::" + class_name(message);
 }
 
@@ -78,7 +78,7 @@ std::string service_lookup(const ServiceDescriptor& service) {
   const auto& file = *service.file();
   if (file.message_type_count() > 0)
     return "return *" + cpp_type(*file.message_type(0)) + "::descriptor()->file()->FindServiceByName(\"" +
-           service.name() + "\");";
+           std::string(service.name()) + "\");";
   std::ostringstream table;  // named as protoc names it
   for (const unsigned char c : file.name()) {
     if (std::isalnum(c) != 0)
@@ -88,14 +88,14 @@ std::string service_lookup(const ServiceDescriptor& service) {
   }
   return "[[maybe_unused]] const void* volatile linked = &::descriptor_table_" + table.str() +
          ";\n    return *::google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(\"" +
-         service.full_name() + "\");";
+         std::string(service.full_name()) + "\");";
 }
 
 void write_step(Printer& out, const MethodDescriptor& method) {
   out.Print(
       "\n  virtual $outcome$ $name$(const $trigger$& trigger, const State& state, ::quadrille::Step& step) = 0;\n",
-      "outcome", cpp_type(*method.output_type()), "name", contract::step_function(method.name()), "trigger",
-      cpp_type(*method.input_type()));
+      "outcome", cpp_type(*method.output_type()), "name", contract::step_function(std::string(method.name())),
+      "trigger", cpp_type(*method.input_type()));
 }
 
 void write_dispatch(Printer& out, const ServiceDescriptor& service) {
@@ -110,7 +110,7 @@ void write_dispatch(Printer& out, const ServiceDescriptor& service) {
     out.Print(
         "      case $index$:\n"
         "        return ::quadrille::boxed(this->$name$(static_cast<const $trigger$&>(trigger), state, step));\n",
-        "index", std::to_string(i), "name", contract::step_function(service.method(i)->name()), "trigger",
+        "index", std::to_string(i), "name", contract::step_function(std::string(service.method(i)->name())), "trigger",
         cpp_type(*service.method(i)->input_type()));
   out.Print(
       "      default:\n"
@@ -243,7 +243,7 @@ bool StepsGenerator::Generate(const FileDescriptor* file, const std::string&,
     *error = contract::cpp_literal(file->name()) + ": C++ cannot include a file of that name; rename it";
     return false;
   }
-  const std::string base = file->name().substr(0, file->name().rfind(".proto"));
+  const std::string base = std::string(file->name()).substr(0, file->name().rfind(".proto"));
   const std::unique_ptr<google::protobuf::io::ZeroCopyOutputStream> output(context->Open(base + ".quadrille.hpp"));
   Printer out(output.get(), '$');
   const bool conducts = std::ranges::any_of(
@@ -254,7 +254,7 @@ bool StepsGenerator::Generate(const FileDescriptor* file, const std::string&,
       "\"$header$\"\n\n",
       "header", conducts ? "quadrille/orchestrator.hpp" : "quadrille/participant.hpp", "file", file->name(), "base",
       base);
-  const auto scope = contract::cpp_scope(file->package());
+  const auto scope = contract::cpp_scope(std::string(file->package()));
   if (!scope.empty()) out.Print("namespace $namespace$ {\n\n", "namespace", scope);
   for (int i = 0; i < file->service_count(); ++i)
     for (const auto& participant : reading.model.participants)

@@ -55,7 +55,7 @@ class AggregateOf final : public Aggregate {
   void apply(const google::protobuf::Message& event) override {
     if (!(apply_if<Events>(event) || ...))
       throw Error(Disposition::park,
-                  "an aggregate's stream contains " + event.GetTypeName() +
+                  "an aggregate's stream contains " + std::string(event.GetTypeName()) +
                       ", which no step of this program's contract emits: was it built with an older one? Keep an event "
                       "that is no longer emitted in the contract, with `option deprecated = true`",
                   ReasonClass::contract);
@@ -76,8 +76,8 @@ class AggregateOf final : public Aggregate {
     if constexpr (Storable<State>) {
       Stored<State> stored;
       if (!stored.ParseFromString(bytes))
-        throw Error(Disposition::stop,
-                    "a stored " + stored.GetTypeName() + " cannot be read; remove it from quadrille.snapshots");
+        throw Error(Disposition::stop, "a stored " + std::string(stored.GetTypeName()) +
+                                           " cannot be read; remove it from quadrille.snapshots");
       state_.restore(stored);
     }
   }

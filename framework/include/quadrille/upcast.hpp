@@ -48,7 +48,7 @@ class Upcasters {
   /// `upcast` may throw Error(park) for one that cannot be told apart.
   template <class Old>
   void split(std::function<void(const Old& old, Today& today)> upcast) {
-    upcasts_[Old::descriptor()->full_name()] = [upcast = std::move(upcast)](const std::string& payload) {
+    upcasts_[std::string(Old::descriptor()->full_name())] = [upcast = std::move(upcast)](const std::string& payload) {
       Today today;
       upcast(static_cast<const Old&>(*parsed<Old>(payload)), today);
       return std::move(today.events_);
@@ -71,7 +71,8 @@ class Upcasters {
     auto event = std::make_unique<Event>();
     if (!event->ParseFromString(payload))
       throw Error(Disposition::park,
-                  "the payload is not a " + event->GetTypeName() + " (" + std::to_string(payload.size()) + " bytes)",
+                  "the payload is not a " + std::string(event->GetTypeName()) + " (" + std::to_string(payload.size()) +
+                      " bytes)",
                   ReasonClass::contract);
     return event;
   }

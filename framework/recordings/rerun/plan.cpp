@@ -33,7 +33,8 @@ bool says(const runtime::Part& part, const runtime::PlannedStep& step, const Eve
 /// A transition of an orchestrated saga tells itself what led to it.
 bool moved_by(const runtime::Part& part, const runtime::PlannedStep& step, const Event& transition) {
   const auto event = part.parse(transition.type, transition.payload);
-  const auto* field = contract::field_of_type(*event->GetDescriptor(), v1::SagaMove::descriptor()->full_name());
+  const auto* field =
+      contract::field_of_type(*event->GetDescriptor(), std::string(v1::SagaMove::descriptor()->full_name()));
   if (field == nullptr) return false;
   switch (static_cast<const v1::SagaMove&>(event->GetReflection()->GetMessage(*event, field)).cause()) {
     case v1::SagaMove::STARTED:

@@ -50,7 +50,7 @@ std::string deterministic_bytes(const google::protobuf::Message& message) {
   google::protobuf::io::StringOutputStream text(&bytes);
   google::protobuf::io::CodedOutputStream output(&text);
   output.SetSerializationDeterministic(true);
-  message.SerializeToCodedStream(&output);
+  static_cast<void>(message.SerializeToCodedStream(&output));
   output.Trim();
   return bytes;
 }
@@ -72,7 +72,7 @@ std::variant<CommandRequest, http::Response> parse_webhook(const std::string& pa
                           .trace_context = next_traceparent(""),
                           .webhook = true};
   } catch (const JsonError& error) {
-    return http::problem(400, "The body is not a valid " + command.GetDescriptor()->name(), error.what());
+    return http::problem(400, "The body is not a valid " + std::string(command.GetDescriptor()->name()), error.what());
   }
 }
 
@@ -136,7 +136,8 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
   }
   auto error = contract::read_json_message(request.body, command);
   if (!error) error = route.complaint(command);
-  if (error) return http::problem(400, "The body is not a valid " + command.GetDescriptor()->name(), *error);
+  if (error)
+    return http::problem(400, "The body is not a valid " + std::string(command.GetDescriptor()->name()), *error);
   return CommandRequest{.idempotency_key = scope + key,
                         .legacy_key = sent_key != key && is_short_ascii(sent_key) ? scope + sent_key : "",
                         .hash = sha256(route.path + "\n" + deterministic_bytes(command)),

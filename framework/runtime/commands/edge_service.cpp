@@ -1,5 +1,6 @@
 #include "runtime/commands/edge_service.hpp"
 
+#include "contract/protobuf_compat.hpp"
 #include "core/key.hpp"
 #include "core/percent_encoding.hpp"
 #include "core/strict_json.hpp"
@@ -29,7 +30,7 @@ constexpr const char* sagas_path = "/quadrille/sagas";
 std::string to_json(const google::protobuf::Message& message) {
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
-  options.always_print_primitive_fields = true;
+  contract::print_default_values(options);
   std::string json;
   static_cast<void>(google::protobuf::util::MessageToJsonString(message, &json, options));
   return json + "\n";

@@ -93,7 +93,7 @@ void Control::answer(const Ask& ask, Answer& answer) {
 }
 
 void Control::log_act(const Ask& ask) const {
-  const auto act = Ask::descriptor()->FindFieldByNumber(ask.what_case())->name();
+  const std::string act(Ask::descriptor()->FindFieldByNumber(ask.what_case())->name());
   log_.info(to_text(ask.who()) + " ran an operator action: " + act + " " + to_text(about(ask)) + "; " +
             to_text(ask.why()));
 }

@@ -1,6 +1,7 @@
 #include "runtime/control/control_messages.hpp"
 
 #include "contract/external_json.hpp"
+#include "contract/protobuf_compat.hpp"
 #include "core/envelope.hpp"
 #include "core/redact.hpp"
 #include "core/strict_json.hpp"
@@ -124,7 +125,7 @@ control::v1::StuckMessage in_full(const WaitingMessage& message) {
   if (!content || !content->ParseFromString(message.message.payload)) return shown;
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
-  options.always_print_primitive_fields = true;
+  contract::print_default_values(options);
   std::string json;
   if (google::protobuf::util::MessageToJsonString(*content, &json, options).ok()) shown.set_payload_json(json);
   return shown;

@@ -18,7 +18,7 @@ namespace {
 /// A file after everything it imports.
 void add_file(const google::protobuf::FileDescriptor& file, google::protobuf::FileDescriptorSet& set,
               std::set<std::string>& added) {
-  if (!added.insert(file.name()).second) return;
+  if (!added.insert(std::string(file.name())).second) return;
   for (int i = 0; i < file.dependency_count(); ++i) add_file(*file.dependency(i), set, added);
   file.CopyTo(set.add_file());
 }

@@ -16,7 +16,7 @@ namespace {
 
 /// The wait that a reply belongs to; nothing if no step takes the event as a reply.
 std::optional<Cause> awaited_by(const Part& part, Transaction& transaction, const google::protobuf::Message& event) {
-  const auto& type = part.event_type(event.GetTypeName());
+  const auto& type = part.event_type(std::string(event.GetTypeName()));
   for (const auto* step : part.started_by(type.name)) {
     if (step->declared->continues.empty()) continue;
     const auto& field = step->declared->key_in(type);
@@ -31,7 +31,7 @@ std::optional<Cause> awaited_by(const Part& part, Transaction& transaction, cons
 
 Event imported(const Part& part, Transaction& transaction, const Message& message,
                const google::protobuf::Message& content, const std::string& external_id) {
-  const auto& type = part.event_type(content.GetTypeName());
+  const auto& type = part.event_type(std::string(content.GetTypeName()));
   const auto key = part.key_of(content);
   const auto context = type.import_context(part.name());
   if (!is_key(key) || context.size() + key.size() >= longest_header)

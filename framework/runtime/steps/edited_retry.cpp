@@ -21,7 +21,7 @@ std::string edited_fields(const std::string& type_name, const std::string& origi
   std::string names;
   for (int i = 0; i < type->field_count(); ++i)
     if (!pb::util::MessageDifferencer().CompareWithFields(*before, *after, {type->field(i)}, {type->field(i)}))
-      names += (names.empty() ? ":" : ",") + type->field(i)->name();
+      names += (names.empty() ? ":" : ",") + std::string(type->field(i)->name());
   return names;
 }
 

@@ -14,7 +14,7 @@ EventHandler::Targets EventHandler::targets(const Event& event) const {
   if (!may_start_something(event)) return targets;
   try {
     for (const auto& message : part_.read(event.type, event.payload))
-      for (const auto* step : part_.started_by(message->GetTypeName())) {
+      for (const auto* step : part_.started_by(std::string(message->GetTypeName()))) {
         targets.steps.insert(step->declared->name);
         if (auto key = part_.key_for(*step, *message, event.stream.key); is_key(key))
           targets.keys.insert(std::move(key));
@@ -28,7 +28,8 @@ EventHandler::Targets EventHandler::targets(const Event& event) const {
 void EventHandler::handle(const Event& event, UnitOfWork& unit, std::uint32_t attempt) const {
   if (!may_start_something(event)) return;
   for (auto& message : part_.read(event.type, event.payload))
-    for (const auto* step : part_.started_by(message->GetTypeName())) run(*step, *message, event, attempt, unit);
+    for (const auto* step : part_.started_by(std::string(message->GetTypeName())))
+      run(*step, *message, event, attempt, unit);
 }
 
 std::string EventHandler::shown(std::string error, const Event& event) const {
@@ -49,7 +50,7 @@ void EventHandler::run(const PlannedStep& step, const google::protobuf::Message&
   const auto result = unit.run(
       step, *trigger,
       {key, event.saga_id, event.id, event.hops, event.traceparent, event.recorded_at, attempt, event.subject});
-  unit.note_end(part_.event_type(message.GetTypeName()), event.saga_id);
+  unit.note_end(part_.event_type(std::string(message.GetTypeName())), event.saga_id);
   log_.debug(result.recorded.empty() ? "step returned no new event" : "step decided",
              {.saga = event.saga_id,
               .step = step.declared->name,
@@ -64,8 +65,9 @@ bool EventHandler::compensates(const Event& event) const {
   };
   if (!part_.upcasts(event.type)) return compensated_by(event.type);
   try {
-    return std::ranges::any_of(part_.read(event.type, event.payload),
-                               [&](const auto& message) { return compensated_by(message->GetTypeName()); });
+    return std::ranges::any_of(part_.read(event.type, event.payload), [&](const auto& message) {
+      return compensated_by(std::string(message->GetTypeName()));
+    });
   } catch (...) {
     return false;
   }

@@ -17,7 +17,7 @@ std::string slot_of(const contract::Step& step, const google::protobuf::Message&
   const auto number = item ? item->number : 0;
   if (!step.gathers.empty() && (!item || field.is_repeated() != (number > 0)))
     throw Error(Disposition::park,
-                "step " + step.name + " gathers " + field.message_type()->name() +
+                "step " + step.name + " gathers " + std::string(field.message_type()->name()) +
                     ", but this event does not come from " +
                     (field.is_repeated() ? "an item of a fan-out" : "an event that accompanies a fan-out") +
                     "; run `quadrille check`, and let every service on the way pass the tracestate header on",

@@ -61,10 +61,10 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
     : participant_(participant), fingerprint_(contract::fingerprint(participant.contract())) {
   auto reading = contract::read_participant(participant.contract());
   if (!reading.faults.empty())
-    throw Error(Disposition::stop,
-                "the contract of " + participant.contract().full_name() + " has errors:" + faults_text(reading.faults));
+    throw Error(Disposition::stop, "the contract of " + std::string(participant.contract().full_name()) +
+                                       " has errors:" + faults_text(reading.faults));
   if (participant.fingerprint() != fingerprint_)
-    throw Error(Disposition::stop, "contract drift: the steps of " + participant.contract().full_name() +
+    throw Error(Disposition::stop, "contract drift: the steps of " + std::string(participant.contract().full_name()) +
                                        " were generated from contract " +
                                        std::string(participant.fingerprint()).substr(0, 12) + " but contract " +
                                        fingerprint_.substr(0, 12) +
@@ -190,7 +190,7 @@ void Part::upcast(const std::string& type, const std::string& payload, int depth
   constexpr int most = 32;
   if (depth == most) throw Error(Disposition::stop, "the upcasters of " + name() + " form a cycle at " + type);
   for (auto& event : upcasters_.upcast(type, payload)) {
-    const auto newer = event->GetTypeName();
+    const std::string newer(event->GetTypeName());
     if (newer != type && upcasters_.knows(newer))
       upcast(newer, event->SerializeAsString(), depth + 1, today);
     else
@@ -200,7 +200,7 @@ void Part::upcast(const std::string& type, const std::string& payload, int depth
 
 MessagePtr Part::trigger_for(const PlannedStep& step, MessagePtr event) const {
   if (step.trigger_field.empty()) return event;
-  const auto* field = step.trigger_field.at(event->GetTypeName());
+  const auto* field = step.trigger_field.at(std::string(event->GetTypeName()));
   MessagePtr trigger(event->GetReflection()->GetMessageFactory()->GetPrototype(field->containing_type())->New());
   if (field->is_repeated())
     trigger->GetReflection()->AddAllocatedMessage(trigger.get(), field, event.release());
@@ -216,9 +216,10 @@ std::string Part::key_of(const google::protobuf::Message& message) const {
 
 std::string Part::key_for(const PlannedStep& step, const google::protobuf::Message& event,
                           const std::string& stream_key) const {
-  if (!step.correlation.empty() && !event_type(event.GetTypeName()).subject.empty()) return stream_key;
+  if (!step.correlation.empty() && !event_type(std::string(event.GetTypeName())).subject.empty()) return stream_key;
   const auto& contract = *step.declared;
-  if (contract.key.empty() || contract.key_in(event_type(event.GetTypeName())) != contract.key) return key_of(event);
+  if (contract.key.empty() || contract.key_in(event_type(std::string(event.GetTypeName()))) != contract.key)
+    return key_of(event);
   auto key = string_field(event, contract.key);
   return key.empty() && contract.key_is_inferred ? key_of(event) : key;
 }
@@ -254,7 +255,7 @@ std::vector<google::protobuf::Message*> Part::events_of(const PlannedStep& step,
       if (choice == nullptr || !reflection->HasOneof(outcome, choice))
         throw Error(Disposition::park,
                     "step " + step.declared->name + " returned an outcome without '" +
-                        (choice == nullptr ? field->name() : choice->name()) +
+                        (choice == nullptr ? std::string(field->name()) : std::string(choice->name())) +
                         "'; a step returns one event of each group, or step.already_recorded()",
                     ReasonClass::contract);
       continue;

@@ -46,7 +46,8 @@ WaitingMessage parked(const StuckStep& stuck, TimePoint now) {
 
 void watch_patience(const Part& part, Transaction& transaction, const Event& event, TimePoint now, Tally& tally) {
   const auto said = part.parse(event.type, event.payload);
-  const auto* field = contract::field_of_type(*said->GetDescriptor(), v1::SagaMove::descriptor()->full_name());
+  const auto* field =
+      contract::field_of_type(*said->GetDescriptor(), std::string(v1::SagaMove::descriptor()->full_name()));
   if (field == nullptr) return;  // a command
   const auto& move = static_cast<const v1::SagaMove&>(said->GetReflection()->GetMessage(*said, field));
   const Speaker speaker{part.name(), part.fingerprint()};

@@ -200,7 +200,7 @@ std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step, google::p
   std::vector<google::protobuf::Message*> events;
   if (!context.nothing_new()) events = part_.events_of(step, outcome);
   std::multiset<std::string> types;
-  for (const auto* event : events) types.insert(event->GetTypeName());
+  for (const auto* event : events) types.insert(std::string(event->GetTypeName()));
   const auto items = static_cast<std::uint32_t>(types.count(step.fan_out));
   if (items > max_items)
     throw Error(Disposition::park,
@@ -250,7 +250,7 @@ void UnitOfWork::count(const PlannedStep& step, const contract::EventType& type,
 }
 
 std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Message& message, const Cause& cause) {
-  const auto& type = part_.event_type(message.GetTypeName());
+  const auto& type = part_.event_type(std::string(message.GetTypeName()));
   if (part_.key_of(message).empty()) part_.set_key(message, cause.key);
   if (part_.key_of(message) != cause.key)
     throw Error(Disposition::park,

@@ -63,7 +63,7 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
   std::map<std::string, std::set<std::string>> runs;  // by saga: the causes of the step's events
   for (const auto& event : histories[stream])
     for (const auto& message : part.read(event.type, event.payload)) {
-      const auto type = message->GetTypeName();
+      const std::string type(message->GetTypeName());
       if (std::ranges::count(emitted, type) > 0) runs[event.saga_id].insert(event.causation_id);
       const auto* known = by_key ? part.model().find_event(type) : nullptr;
       const Cause cause{key, event.saga_id, event.id, event.hops, event.traceparent};
@@ -95,9 +95,9 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
 
 void store_correlations(const Part& part, StepDatabase& database, const google::protobuf::Message& event,
                         const std::string& key) {
-  for (const auto& field : part.correlation_fields(event.GetDescriptor()->full_name())) {
+  for (const auto& field : part.correlation_fields(std::string(event.GetDescriptor()->full_name()))) {
     const auto value = string_field(event, field);
-    const auto what = "correlation field " + field + " of " + event.GetDescriptor()->name();
+    const auto what = "correlation field " + field + " of " + std::string(event.GetDescriptor()->name());
     if (!is_correlation_value(value))
       throw Error(Disposition::park, what + " must have 1 to 1000 bytes of text, without spaces at its ends",
                   ReasonClass::contract);

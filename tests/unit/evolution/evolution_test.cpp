@@ -31,9 +31,9 @@ std::vector<Finding> changes(const Contracts& before, const Contracts& after) {
   return findings;
 }
 
-class Rule : public ::testing::TestWithParam<std::string> {};
+class ChangeRule : public ::testing::TestWithParam<std::string> {};
 
-TEST_P(Rule, FindsItsChangeAndAcceptsTheRepairedOne) {
+TEST_P(ChangeRule, FindsItsChangeAndAcceptsTheRepairedOne) {
   const auto folder = root() / "tools" / "checker" / "examples" / GetParam();
   const Contracts before({folder / "before"}, {});
   const auto faulty = changes(before, Contracts({folder / "faulty"}, {}));
@@ -45,7 +45,7 @@ TEST_P(Rule, FindsItsChangeAndAcceptsTheRepairedOne) {
   EXPECT_TRUE(checker::find_rule(GetParam()));
 }
 
-INSTANTIATE_TEST_SUITE_P(Each, Rule, ::testing::Values("QDR173", "QDR174", "QDR175"),
+INSTANTIATE_TEST_SUITE_P(Each, ChangeRule, ::testing::Values("QDR173", "QDR174", "QDR175"),
                          [](const auto& rule) { return rule.param; });
 
 /// A copy of the shop's contracts to edit.

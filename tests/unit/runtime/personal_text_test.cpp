@@ -12,7 +12,7 @@ TEST(PersonalText, WhatAnAnyHoldsCountsAsPersonal) {
   name.set_value("Ada");
   google::protobuf::Option option;  // of those that are everywhere the one with an Any
   option.set_name("patient");
-  option.mutable_value()->PackFrom(name);
+  static_cast<void>(option.mutable_value()->PackFrom(name));
   EXPECT_EQ(without_personal("patient Ada is unknown", option), "patient (personal) is unknown");
   option.mutable_value()->set_type_url("type.googleapis.com/clinic.Unknown");
   EXPECT_EQ(without_personal("no such patient", option), "no such patient");
@@ -22,7 +22,7 @@ TEST(PersonalText, WhatAnAnyHoldsCountsAsPersonal) {
 template <class Value>
 std::string without(const std::string& text, const Value& value) {
   google::protobuf::Option option;
-  option.mutable_value()->PackFrom(value);
+  static_cast<void>(option.mutable_value()->PackFrom(value));
   return without_personal(text, option);
 }
 

@@ -22,7 +22,7 @@ class CommandComparison {
       if (const auto* now = after.FindFieldByName(old.name()))
         fields(old, *now);
       else if (const auto* renamed = after.FindFieldByNumber(old.number()))
-        report(old, "was renamed to " + renamed->name() + ": requests with the old name are refused",
+        report(old, "was renamed to " + std::string(renamed->name()) + ": requests with the old name are refused",
                "keep the field and add a new one");
       else
         report(old, "was removed: requests that contain it are refused",
@@ -42,10 +42,10 @@ class CommandComparison {
     findings_.push_back({"QDR173",
                          severity,
                          step_.location,
-                         "command field " + field.full_name() + " " + change,
+                         "command field " + std::string(field.full_name()) + " " + change,
                          std::move(fix),
                          {},
-                         {step_.full_name(), field.full_name()},
+                         {std::string(step_.full_name()), std::string(field.full_name())},
                          ""});
   }
 
@@ -54,7 +54,8 @@ class CommandComparison {
     if (field.is_map()) return "map";
     const auto* message = field.message_type();
     const bool well_known = message != nullptr && message->file()->package() == "google.protobuf";
-    return (field.is_repeated() ? "repeated " : "") + (well_known ? message->full_name() : field.type_name());
+    return (field.is_repeated() ? "repeated " : "") +
+           (well_known ? std::string(message->full_name()) : std::string(field.type_name()));
   }
 
   static bool accepts_old_numbers(const FieldDescriptor& old, const FieldDescriptor& now) {
@@ -82,7 +83,7 @@ class CommandComparison {
                     "changed from " + json_type(old) + " to " + json_type(now) + ": existing requests can be refused",
                     "keep the field and add one with the new type");
     if (old.json_name() != now.json_name() && old.json_name() != now.name())
-      report(old, "lost its JSON name " + old.json_name() + ": requests with that name are refused",
+      report(old, "lost its JSON name " + std::string(old.json_name()) + ": requests with that name are refused",
              "restore the json_name");
     if (old.options().GetExtension(v1::field).key() && !now.options().GetExtension(v1::field).key())
       report(old, "is no longer the key: the same request addresses another aggregate",
@@ -96,7 +97,8 @@ class CommandComparison {
              "restore number " + std::to_string(old.number()), Severity::warning);
     if (old.message_type() != nullptr) messages(*old.message_type(), *now.message_type());
     for (int i = 0; old.enum_type() != nullptr && i < old.enum_type()->value_count(); ++i)
-      if (const auto& value = old.enum_type()->value(i)->name(); now.enum_type()->FindValueByName(value) == nullptr)
+      if (const std::string value(old.enum_type()->value(i)->name());
+          now.enum_type()->FindValueByName(value) == nullptr)
         report(old, "no longer accepts " + value, "keep the enum value until no client sends it");
   }
 

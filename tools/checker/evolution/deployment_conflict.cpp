@@ -11,8 +11,8 @@ checker::Finding conflict(const contract::Location& location, const std::string&
   return {"QDR174", checker::Severity::error, location, std::move(message), std::move(fix), {}, {about}, ""};
 }
 
-const std::string& steps_file(const Version& version, const contract::Participant& participant) {
-  return version.pool.FindServiceByName(participant.service)->file()->name();
+std::string steps_file(const Version& version, const contract::Participant& participant) {
+  return std::string(version.pool.FindServiceByName(participant.service)->file()->name());
 }
 
 v1::BrokerStream::Retention effective_retention(const contract::BrokerStream& stream) {

@@ -18,19 +18,19 @@ class Comparison {
   Comparison(const contract::EventType& event, std::vector<Finding>& findings) : event_(event), findings_(findings) {}
 
   void messages(const Descriptor& before, const Descriptor& after) {
-    if (!seen_.insert(before.full_name()).second) return;
+    if (!seen_.insert(std::string(before.full_name())).second) return;
     for (int i = 0; i < before.field_count(); ++i) field(*before.field(i), after);
     for (int i = 0; i < before.reserved_range_count(); ++i) reserved(*before.reserved_range(i), after);
     for (int i = 0; i < after.field_count(); ++i) {
       const auto& added = *after.field(i);
       const auto* old = before.FindFieldByNumber(added.number());
       if (added.is_required() != (old != nullptr && old->is_required()))
-        tell(added.full_name(),
-             added.full_name() + " is required in only one version, which cannot parse events without it",
+        tell(std::string(added.full_name()),
+             std::string(added.full_name()) + " is required in only one version, which cannot parse events without it",
              "keep the label of an existing field, and make a new field optional");
       if (before.FindFieldByNumber(added.number()) == nullptr && before.IsReservedNumber(added.number()))
-        tell(added.full_name(),
-             added.full_name() + " uses number " + std::to_string(added.number()) +
+        tell(std::string(added.full_name()),
+             std::string(added.full_name()) + " uses number " + std::to_string(added.number()) +
                  ", which was reserved for a field that stored events still hold",
              "give it a number that was never used");
     }
@@ -47,7 +47,7 @@ class Comparison {
     constexpr int enough = 1'000;
     for (int number = range.start; number < std::min(range.end, range.start + enough); ++number) {
       if (after.IsReservedNumber(number) || after.FindFieldByNumber(number) != nullptr) continue;
-      const auto what = after.full_name() + ": number " + std::to_string(number);
+      const auto what = std::string(after.full_name()) + ": number " + std::to_string(number);
       tell(what, what + " is no longer reserved and may be used again", "keep the reservation forever");
       return;
     }
@@ -55,7 +55,7 @@ class Comparison {
 
   void field(const FieldDescriptor& before, const Descriptor& message) {
     const auto* after = message.FindFieldByNumber(before.number());
-    const auto name = message.full_name() + "." + before.name();
+    const auto name = std::string(message.full_name()) + "." + std::string(before.name());
     if (after == nullptr) {
       const auto* moved = message.FindFieldByName(before.name());
       if (moved != nullptr)
@@ -63,9 +63,10 @@ class Comparison {
              name + " had number " + std::to_string(before.number()) + " and has " + std::to_string(moved->number()) +
                  " now: stored events lose it",
              "give it back its number");
-      else if (!message.IsReservedNumber(before.number()) || !message.IsReservedName(before.name()))
+      else if (!message.IsReservedNumber(before.number()) || !message.IsReservedName(std::string(before.name())))
         tell(name, name + " was removed, and its number or name may be used again",
-             "add reserved " + std::to_string(before.number()) + "; and reserved \"" + before.name() + "\";");
+             "add reserved " + std::to_string(before.number()) + "; and reserved \"" + std::string(before.name()) +
+                 "\";");
       return;
     }
     if (after->name() != before.name())
@@ -115,19 +116,19 @@ class Comparison {
   }
 
   static std::string kind(const FieldDescriptor& field) {
-    return std::string(field.is_repeated() ? "repeated " : "") + field.type_name();
+    return std::string(field.is_repeated() ? "repeated " : "") + std::string(field.type_name());
   }
 
   void enums(const EnumDescriptor& before, const EnumDescriptor& after) {
-    if (!seen_.insert(before.full_name()).second) return;
+    if (!seen_.insert(std::string(before.full_name())).second) return;
     for (int i = 0; i < before.value_count(); ++i) {
       const auto& value = *before.value(i);
       const auto* now = after.FindValueByNumber(value.number());
       if (now != nullptr && now->name() == value.name()) continue;
-      const auto name = before.full_name() + "." + value.name();
+      const auto name = std::string(before.full_name()) + "." + std::string(value.name());
       tell(name,
            name + " = " + std::to_string(value.number()) +
-               (now == nullptr ? " was removed" : " means " + now->name() + " now"),
+               (now == nullptr ? " was removed" : " means " + std::string(now->name()) + " now"),
            "keep old values; add new ones");
     }
   }

@@ -64,7 +64,7 @@ std::map<std::string, std::string> event_comments(const contract::Model& model,
   const auto add = [&](const auto& declaration) {
     google::protobuf::SourceLocation source;
     if (declaration.GetSourceLocation(&source))
-      comments[declaration.full_name()] = source.leading_comments + source.trailing_comments;
+      comments[std::string(declaration.full_name())] = source.leading_comments + source.trailing_comments;
   };
   for (const auto& [name, event] : model.events) {
     const auto* type = pool.FindMessageTypeByName(name);

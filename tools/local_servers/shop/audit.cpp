@@ -67,7 +67,7 @@ std::vector<Rejection> rejections(const dev::System& system) {
              std::string("SELECT saga_id, encode(payload, 'hex') FROM quadrille.events WHERE type = '") +
                  rejected_type + "' ORDER BY position")) {
     ::shop::order::v1::OrderRejected event;
-    event.ParseFromString(from_hex(row[1].c_str()));
+    static_cast<void>(event.ParseFromString(from_hex(row[1].c_str())));
     result.push_back({row[0].c_str(), event.reason()});
   }
   return result;

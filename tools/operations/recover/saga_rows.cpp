@@ -23,7 +23,8 @@ void restore_correlation(const contract::Model& model, const contract::Step& wai
   for (int i = 0; i < payload.field_count(); ++i)
     if (const auto& value = payload.field(i);
         value.number() == field->number && value.type() == google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED)
-      static_cast<void>(transaction.sagas().correlate(field->name, value.length_delimited(), event.stream.key));
+      static_cast<void>(
+          transaction.sagas().correlate(field->name, std::string(value.length_delimited()), event.stream.key));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "operations/saga/tracker_client.hpp"
 
+#include "core/percent_encoding.hpp"
 #include "core/text_file.hpp"
 #include "http/http_server.hpp"
 
@@ -78,7 +79,9 @@ std::string read_token_file(const std::string& file) {
   return token.substr(0, token.find_last_not_of(" \t") + 1);
 }
 
-std::string TrackerClient::segment(const std::string& text) { return httplib::detail::encode_query_param(text); }
+std::string TrackerClient::segment(const std::string& text) {
+  return percent_encode(text, R"("#$&+,/:;<=>?@[\]^`{|})");
+}
 
 TrackerClient::TrackerClient(const std::string& url, std::string token, const std::string& tls_ca)
     : url_(base_url(url)), token_(std::move(token)), tls_ca_(tls_ca) {

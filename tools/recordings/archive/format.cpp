@@ -103,7 +103,7 @@ void put_record(std::string& bytes, const casefile::v1::Entry& entry) {
   auto length = static_cast<std::uint32_t>(entry.ByteSizeLong());
   for (; length >= 0x80U; length >>= 7U) bytes += static_cast<char>(length | 0x80U);
   bytes += static_cast<char>(length);
-  entry.AppendToString(&bytes);
+  static_cast<void>(entry.AppendToString(&bytes));
 }
 
 void take_record(std::string_view& bytes, casefile::v1::Entry& entry) {

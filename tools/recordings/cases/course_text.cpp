@@ -109,8 +109,8 @@ class Teller {
     const auto is = replay::decode(casefile::to_event(now), *pool_);
     std::set<std::string> names;
     // Where a conducted saga stands has times in it, and follows from what was heard.
-    const auto* move =
-        contract::field_of_type(*pool_->FindMessageTypeByName(now.type()), v1::SagaMove::descriptor()->full_name());
+    const auto* move = contract::field_of_type(*pool_->FindMessageTypeByName(now.type()),
+                                               std::string(v1::SagaMove::descriptor()->full_name()));
     for (const auto& [field, value] : was.items()) names.insert(field);
     for (const auto& [field, value] : is.items()) names.insert(field);
     const auto text = [](const auto& json, const std::string& field) {

@@ -18,7 +18,7 @@ using google::protobuf::Message;
 
 std::string names_of(const Descriptor& type) {
   std::string names;
-  for (int i = 0; i < type.field_count(); ++i) names += (i == 0 ? "" : ", ") + type.field(i)->name();
+  for (int i = 0; i < type.field_count(); ++i) names += (i == 0 ? "" : ", ") + std::string(type.field(i)->name());
   return names.empty() ? "none" : names;
 }
 
@@ -28,8 +28,9 @@ const FieldDescriptor& clear(Message& message, const std::string& path) {
   const auto* field = message.GetDescriptor()->FindFieldByName(path.substr(0, dot));
   const bool goes_on = dot != std::string::npos;
   if (field == nullptr || (goes_on && (field->message_type() == nullptr || field->is_repeated())))
-    throw std::runtime_error("--set: " + message.GetTypeName() + " has no " + (goes_on ? "message" : "field") + " '" +
-                             path.substr(0, dot) + "'; its fields: " + names_of(*message.GetDescriptor()));
+    throw std::runtime_error("--set: " + std::string(message.GetTypeName()) + " has no " +
+                             (goes_on ? "message" : "field") + " '" + path.substr(0, dot) +
+                             "'; its fields: " + names_of(*message.GetDescriptor()));
   if (goes_on) return clear(*message.GetReflection()->MutableMessage(&message, field), path.substr(dot + 1));
   message.GetReflection()->ClearField(&message, field);
   return *field;
@@ -66,8 +67,8 @@ std::string with_field(const casefile::v1::Case& one, const casefile::v1::Record
   }
   const std::unique_ptr<Message> set(factory.GetPrototype(type)->New());
   if (const auto status = google::protobuf::util::JsonStringToMessage(json.dump(), set.get()); !status.ok())
-    throw std::runtime_error("--set " + field + ": '" + value + "' is not a valid " + last.type_name() + ": " +
-                             std::string(status.message()));
+    throw std::runtime_error("--set " + field + ": '" + value + "' is not a valid " + std::string(last.type_name()) +
+                             ": " + std::string(status.message()));
   message->MergeFrom(*set);
   return message->SerializeAsString();
 }

@@ -103,7 +103,7 @@ class TestWriter {
     if (type == nullptr)
       throw std::runtime_error("the case does not describe " + said.type() +
                                "; export it with the contracts that declare it");
-    if (contract::field_of_type(*type, v1::SagaMove::descriptor()->full_name()) != nullptr)
+    if (contract::field_of_type(*type, std::string(v1::SagaMove::descriptor()->full_name())) != nullptr)
       throw std::runtime_error(
           "an orchestrator's events contain ids and times that differ in each run, so no test can expect them: keep "
           "the case file as the test and run it with the program's `case run FILE`, or generate a test for a "
@@ -112,7 +112,7 @@ class TestWriter {
     const std::unique_ptr<google::protobuf::Message> content(factory.GetPrototype(type)->New());
     const auto status = google::protobuf::util::JsonStringToMessage(said.json(), content.get());
     if (!status.ok()) throw std::runtime_error("no " + said.type() + ": " + said.json());
-    auto header = type->file()->name();
+    std::string header(type->file()->name());
     if (!contract::can_be_included(header))
       throw std::runtime_error("the case describes " + said.type() +
                                " in a file that C++ cannot include: " + contract::cpp_literal(header));
@@ -121,7 +121,7 @@ class TestWriter {
     printer.SetSingleLineMode(true);
     printer.SetUseUtf8StringEscaping(true);
     std::string text;
-    printer.PrintToString(*content, &text);
+    static_cast<void>(printer.PrintToString(*content, &text));
     if (text.ends_with(' ')) text.pop_back();
     return "recorded<" + contract::cpp_scope(said.type()) + ">(R\"text(" + text + ")text\")";
   }

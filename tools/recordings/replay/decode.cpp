@@ -1,5 +1,7 @@
 #include "recordings/replay/decode.hpp"
 
+#include "contract/protobuf_compat.hpp"
+
 #include <google/protobuf/dynamic_message.h>
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/wrappers.pb.h>
@@ -29,7 +31,7 @@ nlohmann::ordered_json decode(const Event& event, const google::protobuf::Descri
   if (!message->ParseFromString(event.payload)) return undecoded(event, "the bytes are not a " + event.type);
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
-  options.always_print_primitive_fields = true;
+  contract::print_default_values(options);
   std::string json;
   static_cast<void>(google::protobuf::util::MessageToJsonString(*message, &json, options));
   return nlohmann::ordered_json::parse(json);

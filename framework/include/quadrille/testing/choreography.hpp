@@ -83,13 +83,13 @@ class Choreography {
   /// From now on everybody gets each message of that event twice.
   template <class Event>
   Choreography& duplicate() {
-    return duplicate_event(Event::descriptor()->full_name());
+    return duplicate_event(std::string(Event::descriptor()->full_name()));
   }
   /// The next message of that event gets lost on its way to each who hears it, and comes again after so long: behind
   /// what was published meanwhile.
   template <class Event>
   Choreography& delay(std::chrono::milliseconds length) {
-    return delay_event(Event::descriptor()->full_name(), length);
+    return delay_event(std::string(Event::descriptor()->full_name()), length);
   }
   /// From now on deliveries are doubled, or lost and repeated up to a minute later, as the seed has it.
   Choreography& disorder(std::uint64_t seed);

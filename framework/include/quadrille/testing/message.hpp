@@ -13,7 +13,8 @@ template <class Message>
 [[nodiscard]] Message message(const std::string& text) {
   Message parsed;
   if (!google::protobuf::TextFormat::ParseFromString(text, &parsed))
-    throw std::invalid_argument("not a valid " + parsed.GetTypeName() + " in Protobuf text format: " + text);
+    throw std::invalid_argument("not a valid " + std::string(parsed.GetTypeName()) +
+                                " in Protobuf text format: " + text);
   return parsed;
 }
 

@@ -79,7 +79,7 @@ class Replayed final : public ReplayedBase {
                                                                   const google::protobuf::Message& trigger,
                                                                   const Aggregate& aggregate, Step& step) override {
     return inner_->handle(step_index, trigger, aggregate,
-                          *current_answers(contract().method(step_index)->name()).decorate(step));
+                          *current_answers(std::string(contract().method(step_index)->name())).decorate(step));
   }
   /// @endcond
 
