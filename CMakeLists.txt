@@ -15,6 +15,13 @@ string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Dev everyday)
 cmake_dependent_option(QUADRILLE_FAULT_POINTS "Crash at the point named by QUADRILLE_FAULT_POINT; for tests only"
   ${everyday} PROJECT_IS_TOP_LEVEL OFF)
 
+# See QuadrillePrecompile.cmake. Unoptimised libraries are for tools/demo and cannot be installed.
+cmake_dependent_option(QUADRILLE_OPTIMISE "Optimise the libraries of a Dev build" ON everyday ON)
+set(QUADRILLE_PROFILE optimised)
+if(NOT QUADRILLE_OPTIMISE)
+  set(QUADRILLE_PROFILE unoptimised)
+endif()
+
 # A parent project builds only the targets that it links or names.
 set(on_demand)
 if(NOT PROJECT_IS_TOP_LEVEL)
@@ -26,10 +33,13 @@ add_subdirectory(tools ${on_demand})
 if(QUADRILLE_SHOP)
   add_subdirectory(services)
 endif()
-if(PROJECT_IS_TOP_LEVEL)
+if(PROJECT_IS_TOP_LEVEL AND QUADRILLE_OPTIMISE)
   include(QuadrilleInstall)
 endif()
 if(QUADRILLE_TESTS)
   enable_testing()
   add_subdirectory(tests)
+endif()
+if(everyday AND PROJECT_IS_TOP_LEVEL)
+  quadrille_precompile()
 endif()

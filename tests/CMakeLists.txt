@@ -1,9 +1,50 @@
-find_package(GTest REQUIRED)
 include(GoogleTest)
-
-add_compile_options($<$<CONFIG:Dev>:-Og>)  # compiles a fifth faster than -O1
-
+set(QUADRILLE_PROFILE test)
 add_subdirectory(support)
+
+# quadrille_test_program(NAME LABEL label TIMEOUT seconds [RUNS targets...]): a GoogleTest program with one CTest test per case.
+# RUNS names what its tests start or install.
+function(quadrille_test_program name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LABEL;TIMEOUT" "RUNS")
+  math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * ${QUADRILLE_SLOWNESS}")
+  add_executable(${name})
+  target_link_libraries(${name} PRIVATE GTest::gtest_main)
+  if(arg_RUNS)
+    add_dependencies(${name} ${arg_RUNS})
+  endif()
+  gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS ${arg_LABEL}
+    ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS}"  # a list would be torn apart on its way
+    ENVIRONMENT_MODIFICATION "QUADRILLE_CLUSTER_TEMPLATE=set:${PROJECT_BINARY_DIR}/cluster-template")
+endfunction()
+
+# quadrille_tests(NAME IN program SOURCES ... DEPS ...): adds tests to a program. A unity build compiles them as one unit.
+function(quadrille_tests name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "IN" "SOURCES;DEPS")
+  add_library(${name} OBJECT ${arg_SOURCES})
+  target_link_libraries(${name} PRIVATE ${arg_DEPS} quadrille::places quadrille::test_support GTest::gmock)
+  if(QUADRILLE_SANITIZE)
+    target_compile_definitions(${name} PRIVATE QUADRILLE_SANITIZED)
+  endif()
+  quadrille_warnings(${name})
+  target_link_libraries(${arg_IN} PRIVATE ${name})
+endfunction()
+
+set(shop shop-order shop-payment shop-inventory shop-shipping)
+quadrille_test_program(unit_test LABEL unit TIMEOUT 300 RUNS protoc-gen-quadrille)
+quadrille_test_program(runtime_test LABEL unit TIMEOUT 60)
+quadrille_test_program(tools_test LABEL unit TIMEOUT 300 RUNS quadrille unit_test)
+quadrille_test_program(simulation_test LABEL unit TIMEOUT 120)
+quadrille_test_program(ports_test LABEL contract TIMEOUT 180)
+quadrille_test_program(system_test LABEL integration TIMEOUT 400
+  RUNS ${shop} hasty-checkout orchestrated-checkout orchestrated-parcels orchestrated-shelf orchestrated-till patterns
+       protoc-gen-quadrille quadrille quadrille-completion quadrille-demo quadrille-manual quadrille-tracker quadrille_testing_postgres
+       record-shop shop-demo shop-mutant shop-payment-double-void tickets webshop)
+quadrille_test_program(browser_test LABEL browser TIMEOUT 300 RUNS ${shop} quadrille quadrille-tracker)
+quadrille_test_program(chaos_test LABEL chaos TIMEOUT 400 RUNS ${shop} quadrille skewed-clock)
+# Each of these has its own variant of a contract, and one program can hold only one variant.
+quadrille_test_program(conducted_beside_test LABEL unit TIMEOUT 60)
+quadrille_test_program(conducted_pivot_test LABEL unit TIMEOUT 60)
+
 add_subdirectory(unit)
 add_subdirectory(ports)
 add_subdirectory(sagas)

@@ -1,10 +1,12 @@
 # Needed to build and test a participant.
-add_subdirectory(protoc-gen-quadrille)
 add_subdirectory(support/data)
 add_subdirectory(support/temporary)
 add_subdirectory(migrate)
 add_subdirectory(local_servers/embedded)
 add_subdirectory(local_servers/test_kit)
+
+set(QUADRILLE_PROFILE unoptimised)
+add_subdirectory(protoc-gen-quadrille)
 if(NOT QUADRILLE_TOOLS)
   return()
 endif()
@@ -21,9 +23,9 @@ add_subdirectory(recordings/archive)
 add_subdirectory(recordings/traffic)
 add_subdirectory(recordings/conform)
 add_subdirectory(operations/inspect)
-if(QUADRILLE_TESTS)  # nobody who installs needs them, and they take as long to build as the data path
+if(QUADRILLE_TESTS)
   add_subdirectory(bench/estate)
-  add_subdirectory(bench)
+  add_subdirectory(bench EXCLUDE_FROM_ALL)  # the target `benchmarks` builds them
 endif()
 add_subdirectory(diagrams/report)
 add_subdirectory(local_servers/dev)

@@ -1,6 +1,7 @@
 # Data and a project from each released version. Never edit the files in released/.
-quadrille_test(compatibility_test SOURCES released_data_test.cpp DEPS quadrille::embedded LABELS integration TIMEOUT 300)
-add_dependencies(compatibility_test quadrille quadrille-tracker shop-order shop-payment shop-inventory shop-shipping)
+quadrille_tests(compatibility_tests IN system_test
+  SOURCES released_data_test.cpp
+  DEPS quadrille::embedded)
 
 if(NOT QUADRILLE_SANITIZE)  # the project is built without sanitizers and could not link
   add_test(NAME ReleasedProject.BuildsUnchangedAndPassesItsTests

@@ -9,7 +9,7 @@ else()
 endif()
 
 function(quadrille_fuzz name)
-  quadrille_program(${name}_fuzz SOURCES ${name}_fuzz.cpp DEPS fuzz_driver ${ARGN})
+  quadrille_program(${name}_fuzz SOURCES ${name}_fuzz.cpp DEPS fuzz_driver quadrille::contract ${ARGN})
   target_include_directories(${name}_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/tests)
   if(NOT QUADRILLE_SANITIZE MATCHES fuzzer)
     add_test(NAME Fuzz.${name} COMMAND ${name}_fuzz ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} 2)

@@ -1,11 +1,9 @@
-quadrille_test(packaging_test SOURCES checks_test.cpp setup_test.cpp tutorial_test.cpp DEPS quadrille::embedded quadrille::validators nlohmann_json::nlohmann_json LABELS integration TIMEOUT 300)
-target_compile_definitions(packaging_test PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" QUADRILLE_BUILD_DIR="${PROJECT_BINARY_DIR}")
+quadrille_tests(packaging_tests IN system_test
+  SOURCES checks_test.cpp setup_test.cpp tutorial_test.cpp first_use_test.cpp
+  DEPS quadrille::embedded quadrille::validators nlohmann_json::nlohmann_json)
+target_compile_definitions(packaging_tests PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" QUADRILLE_BUILD_DIR="${PROJECT_BINARY_DIR}")
 # What is installed has to be built.
-add_dependencies(packaging_test quadrille quadrille-completion quadrille-manual quadrille-tracker protoc-gen-quadrille quadrille_framework quadrille_testing quadrille_rerun shop-demo)
-add_dependencies(packaging_test quadrille_testing_postgres library-headers)
 
-quadrille_test(first_use_test SOURCES first_use_test.cpp DEPS quadrille::embedded LABELS integration TIMEOUT 300)
-add_dependencies(first_use_test quadrille quadrille-tracker webshop)
 
 # The projects that these tests build share one precompiled header. It has only third-party headers, so it cannot hide a
 # header that is missing from the installation.
@@ -22,7 +20,7 @@ add_custom_command(OUTPUT ${headers}.gch
   DEPENDS ${headers} DEPFILE ${headers}.d VERBATIM)
 add_custom_target(library-headers DEPENDS ${headers}.gch)
 set(project_flags "-DGTEST_HAS_PTHREAD=1 -include ${headers} -fuse-ld=mold")
-target_compile_definitions(packaging_test PRIVATE QUADRILLE_PROJECT_FLAGS="${project_flags}")
+target_compile_definitions(packaging_tests PRIVATE QUADRILLE_PROJECT_FLAGS="${project_flags}")
 
 add_test(NAME QuickStart.RunsChangesRepairsAndExtendsTheExample COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/quickstart ${PROJECT_BINARY_DIR})
 set_tests_properties(QuickStart.RunsChangesRepairsAndExtendsTheExample PROPERTIES LABELS integration TIMEOUT 1800 COST 200

@@ -1,4 +1,3 @@
-quadrille_test(report_test
+quadrille_tests(report_tests IN browser_test
   SOURCES browser.cpp report_browser_test.cpp report_size_test.cpp
-  DEPS quadrille::report quadrille::embedded PkgConfig::httplib nlohmann_json::nlohmann_json LABELS browser TIMEOUT 120)
-add_dependencies(report_test quadrille)
+  DEPS quadrille::embedded quadrille::report QuadrilleDep::httplib nlohmann_json::nlohmann_json)

@@ -3,10 +3,11 @@ quadrille_library(places SOURCES places.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tests)
 target_compile_definitions(quadrille_places PRIVATE QUADRILLE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 quadrille_library(test_support
-  SOURCES temporary_database.cpp
+  SOURCES shared_postgres.cpp temporary_database.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tests
   DEPS quadrille::core quadrille::embedded
-  PRIVATE quadrille::migrate PkgConfig::pqxx)
+  PRIVATE quadrille::migrate QuadrilleDep::pqxx)
+quadrille_program(with-shared-servers SOURCES with_shared_servers.cpp DEPS quadrille::test_support QuadrilleDep::pqxx)
 
 quadrille_library(tcp_link SOURCES tcp_link.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tests DEPS Threads::Threads)
 quadrille_library(small_disk SOURCES small_disk.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tests)
@@ -27,7 +28,7 @@ quadrille_library(test_prometheus
   SOURCES prometheus.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tests
   DEPS quadrille::embedded
-  PRIVATE quadrille::places PkgConfig::httplib nlohmann_json::nlohmann_json)
+  PRIVATE quadrille::places QuadrilleDep::httplib nlohmann_json::nlohmann_json)
 
 # quadrille_checkout_variant(TARGET REGEX REPLACEMENT ...): the checkout of the conducted shop with another contract. Link it
 # before what has the usual one.

@@ -9,7 +9,8 @@ quadrille_program(record-shop SOURCES record_shop_main.cpp DEPS quadrille::doubl
 if(QUADRILLE_SANITIZE)  # the test builds a mended service as a reader of the page does, who has none
   return()
 endif()
-quadrille_test(walkthrough_test SOURCES walkthrough_test.cpp ../docs/page_blocks.cpp DEPS quadrille::embedded LABELS integration TIMEOUT 300)
-add_dependencies(walkthrough_test quadrille shop-payment shop-payment-double-void record-shop quadrille_testing quadrille_double_void)
-target_compile_definitions(walkthrough_test PRIVATE QUADRILLE_CXX="${CMAKE_CXX_COMPILER}"
+quadrille_tests(walkthrough_tests IN system_test
+  SOURCES walkthrough_test.cpp
+  DEPS quadrille::embedded)
+target_compile_definitions(walkthrough_tests PRIVATE QUADRILLE_CXX="${CMAKE_CXX_COMPILER}"
                                                   QUADRILLE_BUILD_DIR="${PROJECT_BINARY_DIR}")

@@ -2,16 +2,18 @@ quadrille_program(bench-checker
   SOURCES checker_bench.cpp
   DEPS quadrille::checker quadrille::embedded quadrille::estate nlohmann_json::nlohmann_json protobuf::libprotoc CLI11::CLI11)
 target_include_directories(bench-checker PRIVATE ${PROJECT_SOURCE_DIR}/tools)
-target_compile_definitions(bench-checker PRIVATE QUADRILLE_CONTRACTS="${QUADRILLE_CONTRACTS_DIR}")
+find_path(protobuf_headers google/protobuf/descriptor.proto)
+target_compile_definitions(bench-checker PRIVATE QUADRILLE_CONTRACTS="${QUADRILLE_CONTRACTS_DIR}"
+  QUADRILLE_PROTOBUF_HEADERS="${protobuf_headers}")
 quadrille_program(bench-tracker
   SOURCES tracker_bench.cpp
-  DEPS quadrille::shop_load quadrille::saga quadrille::jetstream nlohmann_json::nlohmann_json PkgConfig::pqxx CLI11::CLI11)
+  DEPS quadrille::shop_load quadrille::saga quadrille::jetstream nlohmann_json::nlohmann_json QuadrilleDep::pqxx CLI11::CLI11)
 add_dependencies(bench-tracker quadrille quadrille-tracker shop-order shop-payment shop-inventory shop-shipping)
 
 # Choreographed and orchestrated.
 quadrille_program(bench-styles
   SOURCES styles_bench.cpp
-  DEPS quadrille::dev quadrille::embedded nlohmann_json::nlohmann_json PkgConfig::pqxx PkgConfig::httplib CLI11::CLI11)
+  DEPS quadrille::dev quadrille::embedded nlohmann_json::nlohmann_json QuadrilleDep::pqxx QuadrilleDep::httplib CLI11::CLI11)
 target_include_directories(bench-styles PRIVATE ${PROJECT_SOURCE_DIR}/tools)
 add_dependencies(bench-styles shop-order shop-payment shop-inventory shop-shipping orchestrated-checkout orchestrated-till orchestrated-shelf orchestrated-parcels)
 
@@ -19,7 +21,7 @@ add_dependencies(bench-styles shop-order shop-payment shop-inventory shop-shippi
 quadrille_program(bench-replay
   SOURCES replay/raw.cpp replay/replay_bench.cpp replay/synthetic.cpp
   DEPS quadrille::archive quadrille::cases quadrille::embedded quadrille::jetstream quadrille::migrate quadrille::postgres quadrille::traffic
-       quadrille::shop_payment shop_contracts nlohmann_json::nlohmann_json PkgConfig::pq PkgConfig::nats CLI11::CLI11)
+       quadrille::shop_payment shop_contracts nlohmann_json::nlohmann_json QuadrilleDep::pq QuadrilleDep::nats CLI11::CLI11)
 target_include_directories(bench-replay PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/tools)
 target_compile_definitions(bench-replay PRIVATE QUADRILLE_MIGRATIONS="${PROJECT_SOURCE_DIR}/migrations")
 
@@ -29,11 +31,14 @@ quadrille_program(bench-participant SOURCES path/participant_main.cpp DEPS quadr
 quadrille_program(bench-path
   SOURCES path/drain.cpp path/figures.cpp path/latency.cpp path/main.cpp path/naive.cpp path/outage.cpp path/raw_jetstream.cpp path/raw_postgres.cpp path/saga_load.cpp
           path/sagas.cpp path/soak.cpp path/stand.cpp path/store.cpp path/watch.cpp
-  DEPS quadrille::dev quadrille::runtime quadrille::postgres quadrille::jetstream bench_contracts nlohmann_json::nlohmann_json PkgConfig::pqxx PkgConfig::pq PkgConfig::nats
+  DEPS quadrille::dev quadrille::runtime quadrille::postgres quadrille::jetstream bench_contracts nlohmann_json::nlohmann_json QuadrilleDep::pqxx QuadrilleDep::pq QuadrilleDep::nats
        CLI11::CLI11 ${quadrille_allocator})
 target_include_directories(bench-participant PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_include_directories(bench-path PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/tools)
 add_dependencies(bench-path bench-participant)
 
-quadrille_program(bench-lookup SOURCES lookup_bench.cpp DEPS quadrille::shop_load quadrille::jetstream PkgConfig::pqxx)
+quadrille_program(bench-lookup SOURCES lookup_bench.cpp DEPS quadrille::shop_load quadrille::jetstream QuadrilleDep::pqxx)
 add_dependencies(bench-lookup quadrille shop-order shop-payment shop-inventory shop-shipping)
+
+add_custom_target(benchmarks)
+add_dependencies(benchmarks bench-checker bench-lookup bench-path bench-replay bench-styles bench-tracker)

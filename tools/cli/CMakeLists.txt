@@ -1,7 +1,25 @@
+# The commands that tools/demo runs, and what all commands share.
+quadrille_library(cli
+  SOURCES called_environment.cpp command_line.cpp completion.cpp unknown_command.cpp commands/case_files.cpp commands/check.cpp
+          commands/contract_arguments.cpp commands/dev.cpp commands/graph.cpp commands/nats_arguments.cpp commands/replay.cpp
+          commands/saga_reference.cpp commands/source_arguments.cpp
+  INCLUDE ${PROJECT_SOURCE_DIR}/tools
+  DEPS quadrille::archive quadrille::asyncapi quadrille::checker quadrille::deploy quadrille::dev quadrille::evolution quadrille::graph
+       quadrille::inspect quadrille::jetstream quadrille::lookup quadrille::replay quadrille::report quadrille::runtime
+       quadrille::scaffold quadrille::shop_opening quadrille::terminal quadrille::version CLI11::CLI11)
+target_compile_definitions(quadrille_cli PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
+
+quadrille_program(quadrille-demo SOURCES demo_main.cpp DEPS quadrille::cli)
+set_target_properties(quadrille-demo PROPERTIES OUTPUT_NAME quadrille RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/demo)
+
 quadrille_program(quadrille
-  SOURCES main.cpp called_environment.cpp completion.cpp unknown_command.cpp commands/archive.cpp commands/case.cpp commands/case_program.cpp commands/case_runs.cpp commands/check.cpp commands/conform.cpp commands/contract_arguments.cpp commands/coverage.cpp commands/deploy.cpp commands/dev.cpp commands/diff.cpp commands/explain.cpp commands/export.cpp commands/graph.cpp commands/manual.cpp commands/migrate.cpp commands/recover.cpp commands/debug.cpp commands/saga_reference.cpp commands/nats_arguments.cpp commands/new.cpp commands/new_tests.cpp commands/parked.cpp commands/person.cpp commands/read_model.cpp commands/rebuild.cpp commands/replay.cpp commands/republish.cpp commands/retire.cpp commands/saga.cpp commands/source_arguments.cpp commands/status.cpp commands/where.cpp
-  DEPS quadrille::core quadrille::version quadrille::manual quadrille::data quadrille::admin quadrille::recover quadrille::asyncapi quadrille::archive quadrille::terminal quadrille::cases quadrille::asking quadrille::runtime quadrille::checker quadrille::deploy quadrille::dev quadrille::conform quadrille::coverage quadrille::evolution quadrille::export quadrille::graph quadrille::inspect quadrille::shop_opening quadrille::migrate quadrille::replay quadrille::republish quadrille::report quadrille::saga quadrille::scaffold quadrille::jetstream quadrille::postgres CLI11::CLI11)
-target_include_directories(quadrille PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
+  SOURCES main.cpp commands/archive.cpp commands/case.cpp commands/case_program.cpp commands/case_runs.cpp commands/conform.cpp
+          commands/coverage.cpp commands/debug.cpp commands/deploy.cpp commands/diff.cpp commands/explain.cpp commands/export.cpp
+          commands/manual.cpp commands/migrate.cpp commands/new.cpp commands/new_tests.cpp commands/parked.cpp commands/person.cpp
+          commands/read_model.cpp commands/rebuild.cpp commands/recover.cpp commands/republish.cpp commands/retire.cpp
+          commands/saga.cpp commands/status.cpp commands/where.cpp
+  DEPS quadrille::admin quadrille::asking quadrille::cases quadrille::cli quadrille::conform quadrille::coverage quadrille::data
+       quadrille::export quadrille::manual quadrille::migrate quadrille::postgres quadrille::recover quadrille::republish quadrille::saga)
 
 # Packages that are built here can be installed in containers of the same release.
 cmake_host_system_information(RESULT built_on QUERY DISTRIB_INFO)

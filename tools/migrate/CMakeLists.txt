@@ -2,4 +2,4 @@ quadrille_library(migrate
   SOURCES log_tailing.cpp migrate.cpp privileges.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::core
-  PRIVATE quadrille::data quadrille::postgres PkgConfig::pqxx PkgConfig::pq)
+  PRIVATE quadrille::data quadrille::postgres QuadrilleDep::pqxx QuadrilleDep::pq)

@@ -21,7 +21,7 @@ quadrille_library(tracker
           external_contracts.cpp operators.cpp view.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::traffic quadrille::checker quadrille::deploy quadrille::postgres quadrille::telemetry quadrille::http quadrille::graph nlohmann_json::nlohmann_json
-  PRIVATE quadrille::asking quadrille::cases quadrille::replay quadrille::runtime CLI11::CLI11 PkgConfig::prometheus OpenSSL::Crypto quadrille_tracker_messages)
+  PRIVATE quadrille::asking quadrille::cases quadrille::replay quadrille::runtime CLI11::CLI11 QuadrilleDep::prometheus OpenSSL::Crypto quadrille_tracker_messages)
 set_source_files_properties(${console_cpp} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # editing the console recompiles only this
 target_compile_definitions(quadrille_tracker PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
 

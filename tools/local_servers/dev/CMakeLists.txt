@@ -2,4 +2,4 @@ quadrille_library(dev
   SOURCES exports.cpp saved_settings.cpp system.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::embedded
-  PRIVATE quadrille::migrate PkgConfig::pqxx PkgConfig::httplib)
+  PRIVATE quadrille::migrate QuadrilleDep::pqxx QuadrilleDep::httplib)

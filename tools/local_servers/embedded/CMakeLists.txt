@@ -2,4 +2,4 @@ quadrille_library(embedded
   SOURCES child_process.cpp nats_cluster.cpp nats_server.cpp postgres_server.cpp private_file.cpp probe.cpp reserve_port.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::core quadrille::temporary
-  PRIVATE PkgConfig::pq PkgConfig::httplib)
+  PRIVATE QuadrilleDep::pq QuadrilleDep::httplib)

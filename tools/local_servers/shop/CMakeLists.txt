@@ -1,5 +1,5 @@
 # Separate from the rest, so that the command-line tool needs none of the shop's generated code.
-quadrille_library(shop_opening SOURCES opening.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tools DEPS quadrille::dev PRIVATE PkgConfig::pqxx)
+quadrille_library(shop_opening SOURCES opening.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tools DEPS quadrille::dev PRIVATE QuadrilleDep::pqxx)
 if(NOT QUADRILLE_SHOP)
   return()
 endif()
@@ -9,5 +9,5 @@ quadrille_library(shop_load
   SOURCES audit.cpp load.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::shop_opening
-  PRIVATE quadrille::jetstream PkgConfig::pqxx PkgConfig::httplib nlohmann_json::nlohmann_json shop_contracts)
+  PRIVATE quadrille::jetstream QuadrilleDep::pqxx QuadrilleDep::httplib nlohmann_json::nlohmann_json shop_contracts)
 quadrille_program(shop-demo SOURCES demo.cpp DEPS quadrille::version quadrille::shop_load CLI11::CLI11)

@@ -22,10 +22,13 @@ if(NOT PROJECT_IS_TOP_LEVEL AND NOT DEFINED CMAKE_UNITY_BUILD)
   set(CMAKE_UNITY_BUILD ON)  # applies to this folder only
 endif()
 
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
+
 find_program(QUADRILLE_CCACHE ccache)
 if(QUADRILLE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # CCACHE_NOHASHDIR lets build/demo and build/dev share objects.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} ${QUADRILLE_CCACHE})
+  # These settings let build folders, clones and worktrees share objects, also those made with a precompiled header.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1
+    CCACHE_SLOPPINESS=pch_defines,time_macros ${QUADRILLE_CCACHE})
 endif()
 # No object says in which folder it was made: packages come out alike everywhere, and another clone or worktree finds in
 # ccache what this one has compiled.
@@ -60,29 +63,12 @@ if(QUADRILLE_SANITIZE)
   set(QUADRILLE_JEMALLOC OFF)
 endif()
 
-find_package(Threads REQUIRED)
-find_package(Protobuf REQUIRED)
-find_package(PkgConfig REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(spdlog REQUIRED)
-find_package(CLI11 REQUIRED)
-find_package(nlohmann_json REQUIRED)
-pkg_check_modules(pqxx REQUIRED IMPORTED_TARGET libpqxx)
-pkg_check_modules(pq REQUIRED IMPORTED_TARGET libpq)
-pkg_check_modules(nats REQUIRED IMPORTED_TARGET libnats)
-pkg_check_modules(uuid REQUIRED IMPORTED_TARGET uuid)
-pkg_check_modules(httplib REQUIRED IMPORTED_TARGET cpp-httplib)
-find_path(BOOST_HEADERS boost/beast/http.hpp REQUIRED)  # the libraries of Boost behind them are not needed
-pkg_check_modules(prometheus REQUIRED IMPORTED_TARGET prometheus-cpp-core)
+include(QuadrilleDependencies)
+quadrille_find_dependencies(BUILD)
 if(QUADRILLE_JEMALLOC)
-  pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
-  set(quadrille_allocator PkgConfig::jemalloc)
+  set(quadrille_allocator QuadrilleDep::jemalloc)
 endif()
-if(QUADRILLE_TOOLS)
-  pkg_check_modules(yaml_cpp REQUIRED IMPORTED_TARGET yaml-cpp)
-  pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
-  pkg_check_modules(zlib REQUIRED IMPORTED_TARGET zlib)
-endif()
+include(QuadrillePrecompile)
 
 function(quadrille_warnings target)
   target_compile_options(${target} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
@@ -91,8 +77,9 @@ function(quadrille_warnings target)
                          -Wno-missing-field-initializers  # what a designated initializer leaves out has its default
                          $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>  # g++ 12 sees ghosts in moved optionals at -O2 and under sanitizers
                          $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>             # g++ 12 again, for "literal" + string (GCC bug 105329)
-                         # Warnings from another compiler or from a parent project's flags do not stop the build.
-                         $<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${PROJECT_IS_TOP_LEVEL}>>:-Werror>)
+                         $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>  # Clang reports uses inside g++ 12's library
+                         # A warning from a newer compiler or library does not stop a user's build.
+                         $<$<BOOL:${QUADRILLE_TESTS}>:-Werror>)
 endfunction()
 
 # quadrille_library(NAME SOURCES ... DEPS ... PRIVATE ... [INCLUDE dir]): static library quadrille_NAME, alias
@@ -117,22 +104,4 @@ function(quadrille_program name)
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE ${arg_DEPS})
   quadrille_warnings(${name})
-endfunction()
-
-# quadrille_test(NAME SOURCES ... DEPS ... [LABELS ...] [TIMEOUT seconds]): a GoogleTest program, one CTest case each.
-function(quadrille_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "SOURCES;DEPS;LABELS")
-  if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 60)
-  endif()
-  math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * ${QUADRILLE_SLOWNESS}")
-  add_executable(${name} ${arg_SOURCES})
-  target_link_libraries(${name} PRIVATE ${arg_DEPS} quadrille::places GTest::gmock GTest::gtest_main)
-  if(QUADRILLE_SANITIZE)
-    target_compile_definitions(${name} PRIVATE QUADRILLE_SANITIZED)
-  endif()
-  quadrille_warnings(${name})
-  gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS "${arg_LABELS}"
-    ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS}"  # a list would be torn apart on its way
-    ENVIRONMENT_MODIFICATION "QUADRILLE_CLUSTER_TEMPLATE=set:${PROJECT_BINARY_DIR}/cluster-template")
 endfunction()

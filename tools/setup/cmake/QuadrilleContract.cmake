@@ -2,6 +2,7 @@
 # each file that declares a participant, the header `a.quadrille.hpp` with the base class of its steps. Files import each
 # other, and C++ includes what is made of them, by their names below IMPORT_DIR, by default the current source folder.
 include_guard(GLOBAL)
+include(${CMAKE_CURRENT_LIST_DIR}/QuadrilleDependencies.cmake)
 cmake_policy(SET CMP0116 NEW)  # what protoc says of imports is understood, whatever the policies of who includes this
 
 # The release in a Protobuf version: 21 for 3.21.12, and 25 for both 4.25.1 (the library) and 25.1 (protoc).
@@ -66,7 +67,7 @@ function(quadrille_messages target)
     set(arg_IMPORT_DIR ${CMAKE_CURRENT_SOURCE_DIR})
   endif()
   if(NOT TARGET protobuf::protoc)  # a parent project does not see the targets that a subproject imports
-    find_package(Protobuf REQUIRED)
+    quadrille_find_protobuf()
   endif()
   if(NOT TARGET protobuf::protoc)
     message(FATAL_ERROR "protoc was not found. Install protobuf-compiler, or set Protobuf_PROTOC_EXECUTABLE.")

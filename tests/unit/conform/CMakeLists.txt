@@ -1,1 +1,0 @@
-quadrille_test(conform_test SOURCES chain_test.cpp conform_test.cpp orchestrated_test.cpp timers_test.cpp DEPS quadrille::conform quadrille::test_traffic quadrille::testing quadrille::runtime quadrille::memory quadrille::orchestrated_shop LABELS unit)

@@ -1,1 +1,0 @@
-quadrille_test(evolution_test SOURCES evolution_test.cpp DEPS quadrille::evolution quadrille::embedded LABELS unit)

@@ -1,1 +1,0 @@
-quadrille_test(republish_test SOURCES republish_test.cpp DEPS quadrille::republish quadrille::api LABELS unit)

@@ -1,0 +1,69 @@
+# How the Dev build type keeps compile times short: an optimisation level per target, and precompiled library headers.
+# Other build types compile every target with their own flags and without these headers, so they reveal missing includes.
+include_guard(GLOBAL)
+
+set(quadrille_library_headers
+  algorithm array atomic charconv chrono condition_variable deque filesystem fstream functional future iomanip iostream list map
+  memory mutex optional random regex set span sstream string thread unordered_map unordered_set variant vector
+  google/protobuf/descriptor.pb.h google/protobuf/duration.pb.h google/protobuf/dynamic_message.h
+  google/protobuf/generated_message_reflection.h google/protobuf/reflection_ops.h google/protobuf/text_format.h
+  google/protobuf/timestamp.pb.h google/protobuf/util/json_util.h google/protobuf/wire_format.h nlohmann/json.hpp)
+
+# quadrille_profile(NAME FLAGS ... [HEADERS ...] [DEPS ...]): compiler flags and a header precompiled with them.
+function(quadrille_profile name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "FLAGS;HEADERS;DEPS")
+  set(target quadrille_${name}_headers)
+  set(source ${CMAKE_CURRENT_BINARY_DIR}/${target}.cpp)
+  file(CONFIGURE OUTPUT ${source} CONTENT "")
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL ${source})
+  # A precompiled header records the paths of its build folder, so ccache must not hand it to another one.
+  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "" QUADRILLE_FLAGS "${arg_FLAGS}")
+  target_compile_options(${target} PRIVATE ${arg_FLAGS} "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+  target_link_libraries(${target} PRIVATE protobuf::libprotobuf nlohmann_json::nlohmann_json ${arg_DEPS})
+  set(headers ${quadrille_library_headers} ${arg_HEADERS})
+  list(TRANSFORM headers REPLACE ".+" "<\\0>")
+  target_precompile_headers(${target} PRIVATE ${headers})
+  # ccache hashes this file in place of the precompiled header. It hashes the included headers by itself.
+  file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx${CMAKE_PCH_EXTENSION}.sum CONTENT "${headers}")
+endfunction()
+
+# Gives each target in FOLDER and below the profile in its QUADRILLE_PROFILE property, or else that of its folder.
+function(quadrille_apply_profiles folder)
+  get_directory_property(targets DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
+  get_directory_property(inherited DIRECTORY ${folder} DEFINITION QUADRILLE_PROFILE)
+  foreach(target ${targets})
+    get_target_property(type ${target} TYPE)
+    get_target_property(profile ${target} QUADRILLE_PROFILE)
+    if(NOT profile)
+      set(profile ${inherited})
+    endif()
+    if(profile STREQUAL plain OR target MATCHES "^quadrille_.*_headers$" OR type MATCHES "INTERFACE|UTILITY|MODULE")
+      continue()
+    endif()
+    get_target_property(flags quadrille_${profile}_headers QUADRILLE_FLAGS)
+    target_compile_options(${target} BEFORE PRIVATE ${flags})
+    # g++ uses the header only with the same macros, and -Wpedantic changes one.
+    target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:quadrille_${profile}_headers,COMPILE_DEFINITIONS>)
+    target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-pedantic>)
+    target_precompile_headers(${target} REUSE_FROM quadrille_${profile}_headers)
+    # The flags have -fPIC. A program's -fPIE would not match the header.
+    set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
+  endforeach()
+  get_directory_property(folders DIRECTORY ${folder} SUBDIRECTORIES)
+  foreach(below ${folders})
+    quadrille_apply_profiles(${below})
+  endforeach()
+endfunction()
+
+# Call this after all targets are defined.
+function(quadrille_precompile)
+  # What is installed as a library, and what has to keep up with it.
+  quadrille_profile(optimised FLAGS -O1 -fPIC)
+  # Code that runs briefly: command-line tools, examples and their generated messages.
+  quadrille_profile(unoptimised FLAGS -O0 -fPIC)
+  if(QUADRILLE_TESTS)
+    quadrille_profile(test FLAGS -O0 -fPIC HEADERS gmock/gmock.h gtest/gtest.h httplib.h pqxx/pqxx
+      DEPS GTest::gmock QuadrilleDep::httplib QuadrilleDep::pqxx)
+  endif()
+  quadrille_apply_profiles(${PROJECT_SOURCE_DIR})
+endfunction()
