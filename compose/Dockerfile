@@ -2,7 +2,7 @@
 FROM debian:12-slim AS build
 SHELL ["/bin/bash", "-euo", "pipefail", "-c"]
 WORKDIR /source
-COPY tools/setup/lib/setup.sh tools/setup/lib/setup.sh
+COPY tools/setup/lib/ tools/setup/lib/
 RUN . tools/setup/lib/setup.sh \
  && apt-get update -q \
  && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "${build_packages[@]}"

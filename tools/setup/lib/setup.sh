@@ -15,15 +15,16 @@ build_packages=(
 packages=(
   "${build_packages[@]}"
   nats-server postgresql graphviz
-  libgtest-dev libgmock-dev libbenchmark-dev
-  ccache mold dpkg-dev file curl
+  libgtest-dev libgmock-dev
+  ccache clang-19 mold dpkg-dev file curl util-linux
 )
 
 # What the tests need besides: much, for a browser is among it.
 test_packages=("${packages[@]}" chromium gdb openssl prometheus man-db mandoc doxygen plantuml systemd pgbouncer nginx-light clang-tidy-19 shellcheck)
 
 # The real readers of some formats come from npm; wherever node is from, it is good enough.
-command -v npm >/dev/null || test_packages+=(nodejs npm)
+lint_packages=("${packages[@]}" clang-tidy-19 shellcheck)
+command -v npm >/dev/null || { test_packages+=(nodejs npm); lint_packages+=(nodejs npm); }
 
 missing_packages() {
   local package
@@ -55,8 +56,6 @@ install_quietly() {
   local server new_servers status=0
   # Includes servers that arrive as dependencies. A server that is already installed keeps its state.
   new_servers=$(missing_packages nats-server prometheus pgbouncer nginx-common)
-  [ "$(id -u)" -eq 0 ] || command -v sudo >/dev/null ||
-    { say "Packages are missing and there is neither root nor sudo. As root: apt-get install $*"; return 2; }
   hold_off /usr/sbin/policy-rc.d '#!/bin/sh' 'exit 101'
   hold_off /etc/postgresql-common/createcluster.conf 'create_main_cluster = false'
   {
@@ -80,18 +79,39 @@ alone() {
   } 9>build/lock
 }
 
-# install_missing PACKAGE ...
-install_missing() { alone install_those_missing "$@"; }
-install_those_missing() {
-  local missing
-  mapfile -t missing < <(missing_packages "$@")
-  [ "${#missing[@]}" -gt 0 ] || return 0
-  [ -r /etc/debian_version ] || { say "Automatic setup supports Debian 12 and 13; install by hand: ${missing[*]}"; return 2; }
-  say "Installing ${#missing[@]} Debian packages: ${missing[*]}"
-  install_quietly "${missing[@]}"
+. "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/progress.sh"
+
+# conda-forge's compiler cannot use Debian's libraries.
+uses_debian_packages() { [ "$(sed -n 's/^ID=//p' /etc/os-release 2>/dev/null)" = debian ] && [[ ${CXX:-} != *conda* ]]; }
+
+# install_missing PACKAGE ...: where it cannot install, it goes on if the programs are there, and otherwise lists what is missing.
+install_missing() {
+  local missing=()
+  if uses_debian_packages; then
+    mapfile -t missing < <(missing_packages "$@")
+    [ "${#missing[@]}" -gt 0 ] || return 0
+    if as_root true 2>/dev/null; then
+      say "Installing ${#missing[@]} Debian packages: ${missing[*]}"
+      alone install_quietly "${missing[@]}"
+      return
+    fi
+  fi
+  local programs libraries
+  programs=$(missing_programs "$@")
+  libraries=$(missing_libraries "$workspace/probe")
+  [ -n "$programs$libraries" ] || return 0
+  [ -z "$programs" ] || say "Missing programs: ${programs//$'\n'/, }"
+  [ -z "$libraries" ] || say "Missing libraries: $libraries"
+  [ "${#missing[@]}" -eq 0 ] || say "As root, run: apt-get install ${missing[*]}"
+  say "framework/docs/installation.md explains how to get them from a distribution or, without root, from conda-forge."
+  return 2
 }
 
-. "$(dirname "${BASH_SOURCE[0]}")/progress.sh"
+# configure PRESET
+configure() {
+  cmake --preset "$1" >"$setup_log" 2>&1 || { tail -n 30 "$setup_log" >&2; say "cmake failed (above)."; return 2; }
+}
 
 # build PRESET [TARGET ...]: shows progress on a terminal and in a log.
 build() { alone build_now "$@"; }
@@ -100,11 +120,11 @@ build_now() {
   set -o pipefail
   shift
   say "Building ($preset) with $(nproc) cores ..."
-  cmake --preset "$preset" >"$setup_log" 2>&1 || { tail -n 30 "$setup_log" >&2; say "cmake failed (above)."; return 2; }
+  configure "$preset" || return 2
   if [ -t 2 ]; then
-    ninja -C "build/$preset" "$@" >&2 || return 2
+    ninja -C "build/$preset" -j "$(nproc)" "$@" >&2 || return 2
   else
-    ninja -C "build/$preset" "$@" 2>&1 | tee "$setup_log" | show_progress >&2 || { grep -vE '^\[[0-9]+/[0-9]+\] (Building|Linking)' "$setup_log" | tail -n 60 >&2; say "The build failed (above)."; return 2; }
+    ninja -C "build/$preset" -j "$(nproc)" "$@" 2>&1 | tee "$setup_log" | show_progress >&2 || { grep -vE '^\[[0-9]+/[0-9]+\] (Building|Linking)' "$setup_log" | tail -n 60 >&2; say "The build failed (above)."; return 2; }
   fi
 }
 

@@ -73,7 +73,8 @@ function commandFor(file, commands, includes) {
 async function lintUnit(entry, files, build) {
   const folder = path.join(build, 'clang-tidy', digest(files.join()));
   const unit = path.join(folder, 'unit.cpp');
-  const compiler = entry.command.replace(/ -o .*$/, '');
+  // Without the precompiled header, the check also finds missing includes.
+  const compiler = entry.command.replace(/ -o .*$/, '').replace(/ (-Xclang )?-include(-pch)? (-Xclang )?\S*cmake_pch\S*/g, '');
   fs.mkdirSync(folder, {recursive: true});
   fs.writeFileSync(unit, files.map(file => `#include "${file}"\n`).join(''));
   fs.writeFileSync(path.join(folder, 'compile_commands.json'),

@@ -1,20 +1,11 @@
 // Selects the files to lint and passes them to the linters of their language.
+// tools/lint calls it with a build folder and, optionally, files.
 import fs from 'node:fs';
 import path from 'node:path';
 import {fileURLToPath} from 'node:url';
-import {parseArgs} from 'node:util';
 import {lintCpp} from './cpp.mjs';
 import {lintJavaScript} from './javascript.mjs';
 import {passes} from './process.mjs';
-
-const usage = `usage: tools/setup/checks/lint [--build FOLDER] [FILE...]
-
-Lint the given files, or the whole repository, with clang-tidy, shellcheck, ESLint and tsc.
-Files listed in tools/setup/checks/linters/exempt.txt are skipped.
-
-  --build FOLDER   build folder with compile commands and generated headers (default: build/dev)
-
-Exit code: 0 clean, 1 findings, 2 a linter could not run.`;
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
 const sourceFolders = ['.ci', '.github', 'compose', 'contracts', 'framework', 'migrations', 'services', 'tests', 'tools'];
@@ -40,15 +31,8 @@ const isShell = file => file.endsWith('.sh') || /^#!.*\b(ba)?sh\b/.test(fs.readF
 
 /** @returns {Promise<number>} The exit code. */
 async function main() {
-  const {values, positionals} = parseArgs({
-    options: {build: {type: 'string'}, help: {type: 'boolean', short: 'h'}},
-    allowPositionals: true,
-  });
-  if (values.help) {
-    console.log(usage);
-    return 0;
-  }
-  const build = path.resolve(values.build ?? path.join(root, 'build/dev'));
+  const [folder, ...positionals] = process.argv.slice(2);
+  const build = path.resolve(folder);
   const named = positionals.map(file => {
     if (!fs.statSync(file, {throwIfNoEntry: false})?.isFile()) throw new Error(`${file} is not a file`);
     return path.relative(root, fs.realpathSync(file));

@@ -9,7 +9,7 @@ import {execFile} from 'node:child_process';
 export function run([program, ...args], cwd) {
   return new Promise((resolve, reject) => {
     execFile(program, args, {cwd, maxBuffer: Infinity}, (error, stdout, stderr) => {
-      if (error?.code === 'ENOENT') reject(new Error(`${program} is not installed; tools/test installs it`));
+      if (error?.code === 'ENOENT') reject(new Error(`${program} is not installed; tools/lint installs it`));
       else resolve({ok: !error, output: stdout + stderr});
     });
   });

@@ -1,0 +1,33 @@
+# Everything from conda-forge that builds Quadrille and runs its demo, without root:
+#   micromamba create -f tools/setup/environment.yml && micromamba activate quadrille
+# conda-forge has neither nats.c nor nats-server; see framework/docs/installation.md.
+name: quadrille
+channels:
+  - conda-forge
+dependencies:
+  - gxx_linux-64  # gxx_linux-aarch64 on Arm
+  - cmake>=3.25
+  - ninja
+  - pkg-config
+  - ccache
+  - mold
+  - libprotobuf
+  - spdlog
+  - cli11
+  - nlohmann_json
+  - libpqxx
+  - libpq
+  - cpp-httplib
+  - prometheus-cpp
+  - libboost-headers
+  - yaml-cpp
+  - zstd
+  - zlib
+  - openssl
+  - libuuid
+  - jemalloc
+  - gtest
+  - gmock
+  - postgresql
+  - graphviz
+  - curl
