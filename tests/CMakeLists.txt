@@ -1,5 +1,6 @@
 include(GoogleTest)
 set(QUADRILLE_PROFILE test)
+include(support/ProjectToolchain.cmake)
 add_subdirectory(support)
 
 # quadrille_test_program(NAME LABEL label TIMEOUT seconds [RUNS targets...]): a GoogleTest program with one CTest test per case.
@@ -37,7 +38,7 @@ quadrille_test_program(simulation_test LABEL unit TIMEOUT 120)
 quadrille_test_program(ports_test LABEL contract TIMEOUT 180)
 quadrille_test_program(system_test LABEL integration TIMEOUT 400
   RUNS ${shop} hasty-checkout orchestrated-checkout orchestrated-parcels orchestrated-shelf orchestrated-till patterns
-       protoc-gen-quadrille quadrille quadrille-completion quadrille-demo quadrille-manual quadrille-tracker quadrille_testing_postgres
+       project-headers protoc-gen-quadrille quadrille quadrille-completion quadrille-demo quadrille-manual quadrille-tracker quadrille_testing_postgres
        record-shop shop-demo shop-mutant shop-payment-double-void tickets webshop)
 quadrille_test_program(browser_test LABEL browser TIMEOUT 300 RUNS ${shop} quadrille quadrille-tracker)
 quadrille_test_program(chaos_test LABEL chaos TIMEOUT 400 RUNS ${shop} quadrille skewed-clock)

@@ -47,8 +47,8 @@ std::optional<Fault> option_clash(const FileDescriptorProto& file, const Scope& 
       if (theirs.number() != ours.number() || !theirs.extendee().ends_with(ours.containing_type()->full_name()))
         continue;
       return Fault{location_at(file, child_path(path, Scope::kExtensionFieldNumber, i)),
-                   "option number " + std::to_string(ours.number()) + " is used both by " + theirs.name() +
-                       " in " + std::string(file.name()) + " and by " + std::string(ours.full_name()) + " in " +
+                   "option number " + std::to_string(ours.number()) + " is used both by " + theirs.name() + " in " +
+                       std::string(file.name()) + " and by " + std::string(ours.full_name()) + " in " +
                        std::string(options.name()),
                    "give " + theirs.name() + " a number outside 50710 to 50759"};
     }

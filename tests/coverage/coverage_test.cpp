@@ -71,9 +71,9 @@ TEST_F(Coverage, FindsEveryWayOfTheShopInItsTestsOnVirtualTime) {
 }
 
 TEST_F(Coverage, AddsUpWhatSeveralProcessesWrote) {
-  static_cast<void>(record_of("*WithoutMoney*"));
+  static_cast<void>(record_of("ShopChoreography.*WithoutMoney*"));
   auto branches = shop();
-  const std::array records{record_of("*WithoutMoney*")};
+  const std::array records{record_of("ShopChoreography.*WithoutMoney*")};
   EXPECT_EQ(coverage::count_taken(records, branches), 0);
   const auto declined = std::ranges::find_if(
       branches, [](const auto& one) { return text_of(one) == "payment.Authorize emits PaymentDeclined"; });

@@ -12,6 +12,5 @@ quadrille_tests(debugging_tests IN system_test
 
 if(NOT QUADRILLE_SANITIZE)  # generated tests are linked without the sanitizers' libraries
   target_sources(debugging_tests PRIVATE to_test_test.cpp)
-  target_compile_definitions(debugging_tests PRIVATE QUADRILLE_CXX="${CMAKE_CXX_COMPILER}" QUADRILLE_BUILD_DIR="${PROJECT_BINARY_DIR}"
-    "QUADRILLE_MUTANT_OBJECTS=\"$<JOIN:$<TARGET_OBJECTS:mutant_steps>, >\"")
+  target_compile_definitions(debugging_tests PRIVATE "QUADRILLE_MUTANT_OBJECTS=\"$<JOIN:$<TARGET_OBJECTS:mutant_steps>, >\"")
 endif()

@@ -3,6 +3,5 @@ quadrille_tests(formats_tests IN system_test
           ndjson_files_test.cpp outputs_test.cpp settings_files_test.cpp what_if_test.cpp
   DEPS quadrille::embedded quadrille::memory quadrille::runtime quadrille::shop_order quadrille::validators QuadrilleDep::httplib
        nlohmann_json::nlohmann_json)
-target_compile_definitions(formats_tests PRIVATE QUADRILLE_CXX="${CMAKE_CXX_COMPILER}")
 
 add_subdirectory(plugin)

@@ -20,7 +20,8 @@ TEST_F(GeneratedCode, CompilesForProto2WithoutAPackageAndWithKeywordNames) {
                           {"spoons", "class"}}),
                 0);
   const auto source = write("use.cpp", "#include \"tea/kitchen.quadrille.hpp\"\n");
-  expect_answer(run({QUADRILLE_CXX, "-std=c++20", "-fsyntax-only", "-I", at(""), "-I", "framework/include", source}),
+  expect_answer(run({"sh", "-c", R"($CXX $CXXFLAGS -fsyntax-only -I "$0" -I framework/include "$1")", at(""), source},
+                    project_toolchain()),
                 0);
 }
 

@@ -45,9 +45,10 @@ TEST(Privileges, AServiceCannotChangeOrRemoveEventsNorWriteThemPastAppend) {
 
 TEST(Privileges, AServiceDoesNotGetIntoTheDatabaseOfAnother) {
   const support::TemporaryDatabase database;
-  migrate::grant_service_role(database.owner_url(), "neighbour", "secret");
+  const support::TemporaryDatabase other;
+  migrate::grant_service_role(other.owner_url(), "neighbour", "secret");
   try {
-    const pqxx::connection connection(database.service_url());
+    const pqxx::connection connection(database.owner_url() + " user=neighbour password=secret");
     ADD_FAILURE() << "it got in";
   } catch (const pqxx::broken_connection& refused) {
     EXPECT_NE(std::string(refused.what()).find("permission denied for database"), std::string::npos) << refused.what();

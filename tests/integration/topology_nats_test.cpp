@@ -3,6 +3,7 @@
 #include "local_servers/embedded/nats_cluster.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "quadrille/exit_code.hpp"
+#include "support/campaign.hpp"
 #include "support/program.hpp"
 
 #include <nlohmann/json.hpp>
@@ -67,7 +68,7 @@ TEST_F(JetStream, WaitsForAClusterThatIsBeingPutTogether) {
 }
 
 TEST_F(JetStream, LetsManyMakeTheSameStreamAtOnce) {
-  constexpr int rounds = 300;  // about one in thirty met what is mended
+  const int rounds = campaign_size(100, 300);  // about one in thirty met what is mended
   constexpr std::size_t instances = 6;
   const embedded::NatsServer server({.folder = folder_.path()});
   std::vector<std::unique_ptr<Broker>> brokers;

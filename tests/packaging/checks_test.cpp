@@ -26,9 +26,7 @@ class SourceChecks : public ::testing::Test {
     return answer;
   }
 
-  Answer lint(const std::string& file) {
-    return run({root() / "tools/lint", "--build", folder_.path(), file});
-  }
+  Answer lint(const std::string& file) { return run({root() / "tools/lint", "--build", folder_.path(), file}); }
 
   static void expect_finding(const Answer& answer, const std::string& text) {
     EXPECT_EQ(answer.exit_code, 1) << answer.output;

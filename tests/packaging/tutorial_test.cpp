@@ -54,14 +54,19 @@ class Installed : public ::testing::Test {
   };
 
   void SetUp() override {
-    const auto installed = shell("cmake --install " QUADRILLE_BUILD_DIR " --prefix " + prefix_.string());
+    const auto installed = shell("cmake --install " + build_folder().string() + " --prefix " + prefix_.string());
     ASSERT_EQ(installed.exit_code, 0) << installed.output;
   }
   [[nodiscard]] std::map<std::string, std::string> environment() const {
-    return {{"PATH", (prefix_ / "bin").string() + ":" + std::getenv("PATH")},
-            {"CMAKE_PREFIX_PATH", prefix_.string()},
-            {"PKG_CONFIG_PATH", (prefix_ / "lib" / "pkgconfig").string()},
-            {"CXXFLAGS", QUADRILLE_PROJECT_FLAGS}};
+    const auto in_front = [](const fs::path& folder, const char* variable) {
+      const char* const rest = std::getenv(variable);
+      return folder.string() + (rest == nullptr ? "" : std::string(":") + rest);
+    };
+    auto variables = project_toolchain();
+    variables["PATH"] = in_front(prefix_ / "bin", "PATH");
+    variables["CMAKE_PREFIX_PATH"] = in_front(prefix_, "CMAKE_PREFIX_PATH");
+    variables["PKG_CONFIG_PATH"] = in_front(prefix_ / "lib" / "pkgconfig", "PKG_CONFIG_PATH");
+    return variables;
   }
   /// As a person's terminal would, staying in the folder that it went to.
   Answer shell(const std::string& script) {
@@ -142,7 +147,7 @@ TEST_F(Installed, IsEnoughToFollowTheTutorial) {
 
   // Whoever builds without CMake.
   const auto linked = shell(
-      "g++ -Iservices -Ibuild/contracts/generated services/desk/main.cpp build/services/libdesk_steps.a "
+      "$CXX $LDFLAGS -Iservices -Ibuild/contracts/generated services/desk/main.cpp build/services/libdesk_steps.a "
       "build/contracts/libcinema_contracts.a $(pkg-config --cflags --libs quadrille) -o by-hand && ./by-hand --help");
   EXPECT_EQ(linked.exit_code, 0) << linked.output;
   EXPECT_THAT(linked.output, HasSubstr("--nats-url"));

@@ -1,14 +1,15 @@
 #include "patterns/pattern_system.hpp"
+#include "support/campaign.hpp"
 
 #include <thread>
 
 namespace patterns {
 namespace {
 
-/// Each design runs 1,000 sagas on two instances per participant, and every instance is killed once.
+/// Each design runs many sagas on two instances per participant, and every instance is killed once.
 class RealDesigns : public PatternSystem {
  protected:
-  static constexpr int sagas = 1000;
+  const int sagas = quadrille::campaign_size(200, 1000);
 
   /// `work` gets the saga's number and an instance that stays alive.
   void with_kills(const std::function<void(int, int)>& work, int clients = 8) {
@@ -42,7 +43,7 @@ class RealDesigns : public PatternSystem {
 TEST_F(RealDesigns, CreditPerCustomer) {
   start({"orders", "customers"}, 2);
   for (int customer = 0; customer < 10; ++customer)
-    post("customers", "/Enrol", {{"customer_id", "c" + std::to_string(customer)}, {"limit", 805}});
+    post("customers", "/Enrol", {{"customer_id", "c" + std::to_string(customer)}, {"limit", sagas * 8 / 10 + 5}});
   with_kills([&](int number, int instance) {
     EXPECT_EQ(
         post("orders", "/Open",
@@ -52,10 +53,11 @@ TEST_F(RealDesigns, CreditPerCustomer) {
         201);
   });
   expect_all_ended("orders", "Approved|Refused");
-  EXPECT_EQ(events("orders", "Approved"), 800);
+  EXPECT_EQ(events("orders", "Approved"), sagas * 8 / 10);
   EXPECT_EQ(sql("customers",
                 "SELECT count(*) FROM (SELECT FROM quadrille.events WHERE type = 'credit.Taken' GROUP BY key HAVING "
-                "count(*) = 80) c"),
+                "count(*) = " +
+                    std::to_string(sagas * 8 / 100) + ") c"),
             10);
 }
 
@@ -84,7 +86,7 @@ TEST_F(RealDesigns, MultiItemOrder) {
   supply("stock", "('box', 9000), ('pen', 9000)");
   std::atomic<int> shipped = 0;
   with_kills([&](int number, int instance) {
-    std::vector<std::string> skus(number == 101 ? 1000 : number % 4, "pen");
+    std::vector<std::string> skus(number == 101 ? sagas : number % 4, "pen");
     if (number % 10 == 0)
       skus.emplace_back("unknown");
     else
@@ -92,7 +94,7 @@ TEST_F(RealDesigns, MultiItemOrder) {
     EXPECT_EQ(post("baskets", "/Place", {{"id", std::to_string(number)}, {"skus", skus}}, {}, instance).status, 201);
   });
   expect_all_ended("stock", "Shipped|Released");
-  EXPECT_EQ(events("stock", "Released"), 100);
+  EXPECT_EQ(events("stock", "Released"), sagas / 10);
   EXPECT_EQ(total("stock", "pen"), 9000 - shipped);
   EXPECT_EQ(total("stock", "box"), 9000 - shipped);
 }

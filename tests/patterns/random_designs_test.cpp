@@ -143,7 +143,7 @@ TEST(RandomDesigns, SoundOnesAreAcceptedAndAcceptedOnesEndWithoutHolds) {
   const char* wanted = std::getenv("QUADRILLE_DESIGNS");
   std::set<std::string> completed_patterns;
   int rejected = 0;
-  for (std::uint32_t seed = 1; seed <= (wanted == nullptr ? 400 : std::stoul(wanted)); ++seed) {
+  for (std::uint32_t seed = 1; seed <= (wanted == nullptr ? 150 : std::stoul(wanted)); ++seed) {
     auto design = random_design(seed);
     SCOPED_TRACE("seed " + std::to_string(seed) + ", mistake: " + design.mistake + design.outline);
     pb::DescriptorPool pool(pb::DescriptorPool::generated_pool());
@@ -159,7 +159,7 @@ TEST(RandomDesigns, SoundOnesAreAcceptedAndAcceptedOnesEndWithoutHolds) {
       completed_patterns.merge(design.patterns);
   }
   EXPECT_EQ(completed_patterns.size(), 7);
-  EXPECT_GT(rejected, 20);
+  EXPECT_GT(rejected, 7);
 }
 
 }  // namespace

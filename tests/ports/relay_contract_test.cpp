@@ -1,6 +1,8 @@
 // The relays' promises, on PostgreSQL, each whatever the source.
 #include "relay_contract.hpp"
 
+#include "support/campaign.hpp"
+
 #include <atomic>
 #include <thread>
 
@@ -131,10 +133,10 @@ TEST_P(RelayContract, GoesOnWhenPostgresqlWasKilled) {
   expect_sound();
 }
 
-TEST_P(RelayContract, TakesATransactionOfAHundredThousandEvents) {
+TEST_P(RelayContract, TakesATransactionOfManyThousandEvents) {
   const auto relay = working();
   const auto transaction = store_->begin();
-  for (int part = 0; part < 100; ++part) {
+  for (int part = 0; part < campaign_size(10, 100); ++part) {
     std::vector<Event> events;
     for (int i = 0; i < 1'000; ++i) {
       const auto key = std::to_string(part * 1'000 + i);

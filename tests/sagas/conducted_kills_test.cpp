@@ -1,6 +1,7 @@
 // The conductor's process dies at every boundary of every transition that a saga can make, by named fault points, while
 // others are under way: a thousand sagas end, nothing is done twice, nothing is undone past the pivot.
 #include "conducted_fixture.hpp"
+#include "support/campaign.hpp"
 #include "support/places.hpp"
 #include "test_seed.hpp"
 
@@ -92,7 +93,7 @@ std::vector<Boundary> boundaries_of_replies() {
 }
 
 TEST_F(Kills, AtEveryBoundaryOfEveryTransitionLoseAndDoubleNothing) {
-  constexpr int sagas = 1000;
+  const int sagas = quadrille::campaign_size(150, 1000);
   std::mt19937_64 random(quadrille::test_seed(20261217));
   auto boundaries = boundaries_of_replies();
   std::ranges::shuffle(boundaries, random);

@@ -1,7 +1,8 @@
-// kill -9 of any part at any time during 500 sagas, then a restart: every saga ends, nothing is lost, doubled or
+// kill -9 of any part at any time during many sagas, then a restart: every saga ends, nothing is lost, doubled or
 // reordered.
 #include "local_servers/embedded/probe.hpp"
 #include "shop_fixture.hpp"
+#include "support/campaign.hpp"
 
 #include <future>
 #include <random>
@@ -10,8 +11,9 @@
 namespace quadrille {
 namespace {
 
-constexpr std::size_t sagas = 500;
-constexpr int kills = 4;
+const std::size_t sagas = campaign_size(150, 500);
+const int kills = campaign_size(2, 4);
+const std::uint64_t latest_kill_ms = campaign_size(300, 1'200);
 
 class Killing : public ShopFixture {
  protected:
@@ -42,7 +44,7 @@ TEST_P(KillNine, LosesDoublesAndReordersNothing) {
   auto placed = std::async(std::launch::async, [&] { load.place(sagas); });
   for (int i = 0; i < kills; ++i) {
     std::this_thread::sleep_for(
-        std::chrono::milliseconds(200 + random() % 1'200));  // the moment of death is the test's input
+        std::chrono::milliseconds(200 + random() % latest_kill_ms));  // the moment of death is the test's input
     kill_and_restart(GetParam());
   }
   placed.get();
@@ -67,7 +69,7 @@ TEST_F(KillNineTailing, LosesDoublesAndReordersNothing) {
   auto placed = std::async(std::launch::async, [&] { load.place(sagas); });
   for (const auto* victim : {"payment", "postgres", "nats", "order"}) {
     std::this_thread::sleep_for(
-        std::chrono::milliseconds(200 + random() % 1'200));  // the moment of death is the test's input
+        std::chrono::milliseconds(200 + random() % latest_kill_ms));  // the moment of death is the test's input
     kill_and_restart(victim);
   }
   placed.get();

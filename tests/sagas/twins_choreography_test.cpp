@@ -1,6 +1,7 @@
 // Two instances of everything: two relays and two dispatchers a participant contend for the leases; order per key
 // holds.
 #include "shop_fixture.hpp"
+#include "support/campaign.hpp"
 
 #include <csignal>
 #include <future>
@@ -40,10 +41,10 @@ class Twins : public ShopFixture {
   }
 };
 
-TEST_F(Twins, KeepTheOrderOfEveryKeyThroughSixteenStartsAtOnce) {
+TEST_F(Twins, KeepTheOrderOfEveryKeyThroughRepeatedStartsAtOnce) {
   const auto seed = test_seed(16);
   shop::Load load(system_, opening_, seed);
-  for (int round = 0; round < 16; ++round) {
+  for (int round = 0; round < campaign_size(4, 16); ++round) {
     start_twins();
     load.place(20);
     for (const auto& [name, code] : system_.stop_services()) EXPECT_EQ(code, 0) << name;

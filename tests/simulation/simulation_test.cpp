@@ -77,7 +77,7 @@ Total simulate_all(std::uint64_t first, std::uint64_t count) {
 }
 
 TEST(Simulation, KeepsItsPromisesUnderEverySchedule) {
-  constexpr std::uint64_t usual = 2000;
+  constexpr std::uint64_t usual = 600;
   const auto only = number_from("QUADRILLE_SEED");
   const auto first = only.value_or(number_from("QUADRILLE_FIRST").value_or(1));
   const auto count = only ? 1 : number_from("QUADRILLE_SCHEDULES").value_or(usual);

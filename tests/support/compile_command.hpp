@@ -7,11 +7,11 @@
 
 namespace quadrille {
 
-/// The shell command that builds a GoogleTest against the libraries in QUADRILLE_BUILD_DIR.
+/// The shell command that builds a GoogleTest against the libraries of this build.
 inline std::string compile_command(const std::string& inputs, const std::string& program) {
   std::string flags;
   for (const auto* include : {"framework/include", "services", "tests"}) flags += " -I" + (root() / include).string();
-  const std::filesystem::path build = QUADRILLE_BUILD_DIR;
+  const auto build = build_folder();
   flags += " -I" + (build / "contracts/generated").string();
   std::string libraries;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(build)) {
@@ -20,8 +20,9 @@ inline std::string compile_command(const std::string& inputs, const std::string&
         name.find("fuzz") == std::string::npos)  // one has everything, the other a main() of its own
       libraries += " " + entry.path().string();
   }
-  return std::string(QUADRILLE_CXX) + " -std=c++20 -O0" + flags + " " + inputs + " -o " + program +
-         " -Wl,--start-group" + libraries +
+  auto toolchain = project_toolchain();
+  return toolchain["CXX"] + " " + toolchain["CXXFLAGS"] + flags + " " + toolchain["LDFLAGS"] + " " + inputs + " -o " +
+         program + " -Wl,--start-group" + libraries +
          " -Wl,--end-group $(pkg-config --libs protobuf uuid openssl spdlog fmt prometheus-cpp-core) -lgtest "
          "-lgtest_main -lpthread";
 }

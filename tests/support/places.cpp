@@ -16,6 +16,12 @@ namespace {
 [[maybe_unused]] const auto known = binaries();
 }  // namespace
 
+std::filesystem::path build_folder() { return binaries().parent_path(); }
+
+std::map<std::string, std::string> project_toolchain() {
+  return {{"CXX", QUADRILLE_CXX}, {"CXXFLAGS", QUADRILLE_CXXFLAGS}, {"LDFLAGS", QUADRILLE_LDFLAGS}};
+}
+
 std::string content(const std::filesystem::path& file) {
   std::ostringstream text;
   text << std::ifstream(file, std::ios::binary).rdbuf();

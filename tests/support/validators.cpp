@@ -4,11 +4,14 @@
 #include "local_servers/embedded/child_process.hpp"
 #include "support/places.hpp"
 
+#include <cstdio>
 #include <fstream>
+#include <memory>
 #include <optional>
 #include <set>
 #include <sstream>
 #include <stdexcept>
+#include <sys/file.h>
 #include <unistd.h>
 
 namespace quadrille {
@@ -50,13 +53,17 @@ fs::path node_package(const std::string& name) {
   // Named by what is in it: a changed list of packages is installed anew.
   const auto folder = binaries().parent_path() / (name + "-" + sha256(everything).substr(0, 12));
   if (fs::exists(folder)) return folder;
-  // Beside other tests that may do the same: whoever is first is taken.
+  // One test installs while the others wait. The lock is released when the file is closed.
+  const std::unique_ptr<FILE, int (*)(FILE*)> lock(std::fopen((folder.string() + ".lock").c_str(), "we"), std::fclose);
+  if (lock) flock(fileno(lock.get()), LOCK_EX);
+  if (fs::exists(folder)) return folder;
   const fs::path own = folder.string() + "-" + std::to_string(::getpid());
   fs::create_directories(own);
   for (const auto& file : files) fs::copy(source / file, own / file);
-  embedded::ChildProcess npm({.arguments = {"npm", "install", "--no-audit", "--no-fund", "--no-package-lock"},
-                              .output = own / "npm.log",
-                              .directory = own});
+  embedded::ChildProcess npm(
+      {.arguments = {"npm", "install", "--no-audit", "--no-fund", "--no-package-lock", "--prefer-offline"},
+       .output = own / "npm.log",
+       .directory = own});
   if (npm.wait(std::chrono::minutes(5)) != 0) {
     const auto log = content(own / "npm.log");
     fs::remove_all(own);

@@ -9,6 +9,7 @@
 #include "local_servers/shop/load.hpp"
 #include "operations/deploy/permissions.hpp"
 #include "operations/saga/tracker_client.hpp"
+#include "support/campaign.hpp"
 #include "support/places.hpp"
 #include "support/prometheus.hpp"
 #include "support/shared_postgres.hpp"
@@ -28,7 +29,7 @@ namespace {
 namespace fs = std::filesystem;
 using Json = saga::TrackerClient::Json;
 
-constexpr std::size_t orders = 1'000;
+const std::size_t orders = campaign_size(250, 1'000);
 
 class Incident : public ::testing::Test {
  protected:

@@ -12,5 +12,3 @@ endif()
 quadrille_tests(walkthrough_tests IN system_test
   SOURCES walkthrough_test.cpp
   DEPS quadrille::embedded)
-target_compile_definitions(walkthrough_tests PRIVATE QUADRILLE_CXX="${CMAKE_CXX_COMPILER}"
-                                                  QUADRILLE_BUILD_DIR="${PROJECT_BINARY_DIR}")

@@ -28,10 +28,26 @@ std::vector<dev::ServiceSpec> participants(const dev::System& system) {
   return services;
 }
 
+/// One connection per database, because a new connection costs more than the queries here.
+class Connections {
+ public:
+  pqxx::result query(const std::string& database_url, const std::string& text) {
+    auto& connection = open_[database_url];
+    if (connection) try {
+        return pqxx::nontransaction(*connection).exec(text);
+      } catch (const pqxx::failure&) {
+        connection.reset();  // the server may have been restarted; a real error occurs again below
+      }
+    connection = std::make_unique<pqxx::connection>(database_url);
+    return pqxx::nontransaction(*connection).exec(text);
+  }
+
+ private:
+  std::map<std::string, std::unique_ptr<pqxx::connection>> open_;
+};
+
 pqxx::result query(const std::string& database_url, const std::string& text) {
-  pqxx::connection connection(database_url);
-  pqxx::nontransaction work(connection);
-  return work.exec(text);
+  return Connections().query(database_url, text);
 }
 
 std::int64_t number(const std::string& database_url, const std::string& text) {
@@ -74,17 +90,17 @@ std::vector<Rejection> rejections(const dev::System& system) {
 }
 
 /// Where a participant has not applied the newest version of a stream it hears: one sentence each.
-std::vector<std::string> unheard(const dev::System& system) {
+std::vector<std::string> unheard(const dev::System& system, Connections& connections) {
   std::map<std::string, std::int64_t> versions;
   for (const auto& service : participants(system))
     for (const auto& row :
-         query(system.owner_url(service.participant),
-               "SELECT category || '-' || key, max(version) FROM quadrille.events GROUP BY category, key"))
+         connections.query(system.owner_url(service.participant),
+                           "SELECT category || '-' || key, max(version) FROM quadrille.events GROUP BY category, key"))
       versions[row[0].c_str()] = row[1].as<std::int64_t>();
   std::vector<std::string> sentences;
   for (const auto& service : participants(system))
-    for (const auto& row :
-         query(system.owner_url(service.participant), "SELECT category || '-' || key, version FROM quadrille.applied"))
+    for (const auto& row : connections.query(system.owner_url(service.participant),
+                                             "SELECT category || '-' || key, version FROM quadrille.applied"))
       if (versions[row[0].c_str()] != row[1].as<std::int64_t>())
         sentences.push_back(service.participant + " has applied version " + row[1].c_str() + " of " + row[0].c_str() +
                             ", which is at " + std::to_string(versions[row[0].c_str()]));
@@ -228,7 +244,8 @@ class Audit {
   }
 
   void everything_heard() {
-    for (auto& what : unheard(system_)) complain(std::move(what));
+    Connections connections;
+    for (auto& what : unheard(system_, connections)) complain(std::move(what));
   }
 
   const dev::System& system_;
@@ -260,16 +277,20 @@ Ends ends(const dev::System& system) {
 }
 
 bool await_quiet(const dev::System& system, std::size_t sagas, std::chrono::seconds longest) {
+  Connections connections;
+  const auto count = [&](const std::string& url, const std::string& text) {
+    return connections.query(url, text)[0][0].as<std::int64_t>();
+  };
   const auto quiet = [&] {
     for (const auto& service : participants(system))
-      if (number(system.owner_url(service.participant),
-                 "SELECT (SELECT count(*) FROM quadrille.outbox) + (SELECT count(*) FROM quadrille.holds) + (SELECT "
-                 "count(*) FROM quadrille.waiting WHERE state <> 4)") != 0)
+      if (count(system.owner_url(service.participant),
+                "SELECT (SELECT count(*) FROM quadrille.outbox) + (SELECT count(*) FROM quadrille.holds) + (SELECT "
+                "count(*) FROM quadrille.waiting WHERE state <> 4)") != 0)
         return false;
     const auto ended =
-        number(system.owner_url("order"), std::string("SELECT count(*) FROM quadrille.events WHERE type IN ('") +
-                                              confirmed_type + "', '" + rejected_type + "')");
-    return ended >= static_cast<std::int64_t>(sagas) && unheard(system).empty();
+        count(system.owner_url("order"), std::string("SELECT count(*) FROM quadrille.events WHERE type IN ('") +
+                                             confirmed_type + "', '" + rejected_type + "')");
+    return ended >= static_cast<std::int64_t>(sagas) && unheard(system, connections).empty();
   };
   return embedded::await(
       [&] {
@@ -279,7 +300,7 @@ bool await_quiet(const dev::System& system, std::size_t sagas, std::chrono::seco
           return false;  // the server is being restarted
         }
       },
-      longest, std::chrono::milliseconds(50));  // a look is a dozen connections
+      longest, std::chrono::milliseconds(50));
 }
 
 std::vector<std::string> audit(const dev::System& system, const Opening& opening, const std::vector<Order>& orders) {

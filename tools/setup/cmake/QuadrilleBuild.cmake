@@ -37,10 +37,12 @@ add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 # Fewer garbage collections in the compiler save about 8 % of the time and use more memory.
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=800000>)
 
+add_link_options(LINKER:--as-needed)  # the default of Debian's g++, but not of Clang
 foreach(linker mold lld)
   find_program(QUADRILLE_LINKER_${linker} NAMES ${linker} ld.${linker})
   if(QUADRILLE_LINKER_${linker})
-    add_link_options(-fuse-ld=${linker})
+    set(quadrille_linker_flag -fuse-ld=${linker})
+    add_link_options(${quadrille_linker_flag})
     break()
   endif()
 endforeach()

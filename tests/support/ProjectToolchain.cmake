@@ -1,0 +1,33 @@
+# The compiler and flags for projects that tests build as a user would. They share one precompiled header. It has only
+# third-party headers, so it cannot hide a header that is missing from the installation.
+set(headers ${CMAKE_CURRENT_BINARY_DIR}/project_headers.hpp)
+file(CONFIGURE OUTPUT ${headers} CONTENT [[
+#include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/duration.pb.h>
+#include <google/protobuf/generated_message_reflection.h>
+#include <google/protobuf/text_format.h>
+#include <google/protobuf/wire_format.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <filesystem>
+#include <functional>
+]])
+
+set(project_flags "${CMAKE_CXX_FLAGS} -std=gnu++20 -O0 -DGTEST_HAS_PTHREAD=1")
+get_target_property(definitions protobuf::libprotobuf INTERFACE_COMPILE_DEFINITIONS)
+if("PROTOBUF_USE_DLLS" IN_LIST definitions)
+  string(APPEND project_flags " -DPROTOBUF_USE_DLLS")
+endif()
+separate_arguments(flags UNIX_COMMAND "${project_flags}")
+set(precompiled ${headers}${CMAKE_PCH_EXTENSION})
+add_custom_command(OUTPUT ${precompiled}
+  COMMAND ${CMAKE_CXX_COMPILER} ${flags} ${CMAKE_CXX_COMPILE_OPTIONS_INSTANTIATE_TEMPLATES_PCH}
+          -MD -MF ${headers}.d -MT ${precompiled} -x c++-header ${headers} -o ${precompiled}
+  DEPENDS ${headers} DEPFILE ${headers}.d VERBATIM)
+add_custom_target(project-headers DEPENDS ${precompiled})
+
+string(APPEND project_flags " -include ${headers}")
+string(STRIP "${CMAKE_EXE_LINKER_FLAGS} ${quadrille_linker_flag}" project_link_flags)
+# As environment variables of a test.
+set(project_toolchain "CXX=${CMAKE_CXX_COMPILER}" "CXXFLAGS=${project_flags}" "LDFLAGS=${project_link_flags}")
