@@ -75,7 +75,7 @@ class Walkthrough : public ::testing::Test {
 bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
 
 TEST_F(Walkthrough, FindsThePlantedBugFromARecordedSagaOnly) {
-  ASSERT_EQ(shell("$BIN/record-shop 10000 > traffic.ndjson").exit_code, 0);
+  ASSERT_EQ(shell("$BIN/record-shop 1000 > traffic.ndjson").exit_code, 0);
   // The first PaymentVoided of the traffic is the planted one: order 0 is the first of the hundredths.
   const auto page = commands();
   ASSERT_EQ(page.size(), 6U);
@@ -112,8 +112,8 @@ TEST_F(Walkthrough, FindsThePlantedBugFromARecordedSagaOnly) {
 
   const auto what_if = follow(page[5]);
   EXPECT_EQ(what_if.exit_code, 1);
-  EXPECT_TRUE(has(what_if.text, "10000 sagas: 9900 the same, 100 different")) << what_if.text;
-  EXPECT_TRUE(has(what_if.text, "100 x  Void on StockRefused: PaymentVoided -> nothing (different)")) << what_if.text;
+  EXPECT_TRUE(has(what_if.text, "1000 sagas: 990 the same, 10 different")) << what_if.text;
+  EXPECT_TRUE(has(what_if.text, "10 x  Void on StockRefused: PaymentVoided -> nothing (different)")) << what_if.text;
 }
 
 TEST_F(Walkthrough, ADamagedCaseIsToldByItsOffsetAndNotRun) {

@@ -28,6 +28,7 @@ function(quadrille_profile name)
 endfunction()
 
 # Gives each target in FOLDER and below the profile in its QUADRILLE_PROFILE property, or else that of its folder.
+# The profile `plain` leaves a target as it is.
 function(quadrille_apply_profiles folder)
   get_directory_property(targets DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
   get_directory_property(inherited DIRECTORY ${folder} DEFINITION QUADRILLE_PROFILE)
