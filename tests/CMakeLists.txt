@@ -32,14 +32,14 @@ endfunction()
 
 set(shop shop-order shop-payment shop-inventory shop-shipping)
 quadrille_test_program(unit_test LABEL unit TIMEOUT 300 RUNS protoc-gen-quadrille)
-quadrille_test_program(runtime_test LABEL unit TIMEOUT 60)
+quadrille_test_program(runtime_test LABEL unit_runtime TIMEOUT 60)
 quadrille_test_program(tools_test LABEL unit TIMEOUT 300 RUNS quadrille unit_test)
 quadrille_test_program(simulation_test LABEL unit TIMEOUT 120)
 quadrille_test_program(ports_test LABEL contract TIMEOUT 180)
 quadrille_test_program(system_test LABEL integration TIMEOUT 400
   RUNS ${shop} hasty-checkout orchestrated-checkout orchestrated-parcels orchestrated-shelf orchestrated-till patterns
        project-headers protoc-gen-quadrille quadrille quadrille-completion quadrille-demo quadrille-manual quadrille-tracker quadrille_testing_postgres
-       record-shop shop-demo shop-mutant shop-payment-double-void tickets webshop)
+       record-shop shop-demo shop-mutant shop-payment-double-void tickets webshop with-shared-servers)
 quadrille_test_program(browser_test LABEL browser TIMEOUT 300 RUNS ${shop} quadrille quadrille-tracker)
 quadrille_test_program(chaos_test LABEL chaos TIMEOUT 400 RUNS ${shop} quadrille skewed-clock)
 # Each of these has its own variant of a contract, and one program can hold only one variant.

@@ -158,7 +158,7 @@ bool decode_external_keys(EventType type, Message message, google::protobuf::Mes
     auto& data = member_at(body, type.format.data());
     for (int i = 0; i < event.GetDescriptor()->field_count() && data.is_object(); ++i) {
       const auto& field = *event.GetDescriptor()->field(i);
-      for (const auto& name : {field.name(), field.json_name()})
+      for (const auto& name : {std::string(field.name()), std::string(field.json_name())})
         if (type.find_field(std::string(field.name()))->type != "string" || value_at(name, data, {}).empty())
           data.erase(name);
     }

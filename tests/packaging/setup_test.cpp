@@ -1,6 +1,7 @@
 // tools/setup/lib/setup.sh, which installs and builds for the scripts in tools/, and what tools/demo refuses.
 #include "support/program.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace quadrille {
@@ -28,6 +29,29 @@ TEST(SetUp, LeavesWhatSomebodyElseHoldsOff) {
 TEST(SetUp, BuildsForOneScriptAfterTheOther) {
   const auto answer = with_set_up("for i in 1 2 3; do alone bash -c 'echo in; sleep 0.1; echo out' & done; wait");
   EXPECT_EQ(answer.output, "in\nout\nin\nout\nin\nout\n");
+}
+
+/// Runs install_missing as on another distribution, or as a user who cannot become root.
+Answer install_without(const std::string& ability, const std::string& script) {
+  return run({"/bin/bash", "-c",
+              ". tools/setup/lib/setup.sh; " + ability + "() { false; }; install_quietly() { exit 9; }; " + script});
+}
+
+TEST(SetUp, GoesOnWhereItCannotInstallButEverythingIsThere) {
+  for (const auto* ability : {"uses_debian_packages", "as_root"}) {
+    const auto answer =
+        install_without(ability, "missing_libraries() { :; }; install_missing cmake curl no-such-package");
+    EXPECT_EQ(answer.exit_code, 0) << answer.output;
+  }
+}
+
+TEST(SetUp, ListsMissingProgramsAndLibrariesWhereItCannotInstall) {
+  const auto answer = install_without("uses_debian_packages",
+                                      "programs_in[graphviz]='no-dot no-neato'; "
+                                      "PKG_CONFIG_PATH= PKG_CONFIG=/bin/false install_missing cmake graphviz");
+  EXPECT_EQ(answer.exit_code, 2);
+  EXPECT_THAT(answer.output, testing::HasSubstr("Missing programs: no-dot, no-neato\n"));
+  EXPECT_THAT(answer.output, testing::ContainsRegex("Missing libraries: .*libpq, uuid"));
 }
 
 TEST(Demo, RefusesAnArgumentBeforeItInstallsOrBuilds) {
