@@ -40,6 +40,7 @@ Scope Scope::of(std::string_view trace_context) {
     if (!entry.starts_with(scope_entry)) continue;
     for (entry.remove_prefix(scope_entry.size()); !entry.empty();) {
       auto text = next_part(entry, ':');
+      if (text == "c" && !scope.empty()) scope.segments_.back().of_command = true;
       Segment segment{std::string(next_part(text, '.')), {}};
       auto& [number, count] = segment.value;
       if (segment.id.size() != scope_hash_length + 1 ||
@@ -58,7 +59,8 @@ std::string Scope::into(const std::string& trace_context) const {
   auto [parent, entries] = split_trace_context(trace_context);
   if (empty() && entries.empty()) return trace_context;
   std::string state;
-  for (const auto& segment : segments_) state.append(state.empty() ? scope_entry : ":").append(segment.text());
+  for (const auto& segment : segments_)
+    state.append(state.empty() ? scope_entry : ":").append(segment.text()).append(segment.of_command ? ":c" : "");
   if (state.size() > scope_entry.size() + max_value_bytes)
     throw Error(Disposition::park, "too many loops and fan-outs are nested; at most 10 are supported",
                 ReasonClass::contract);
@@ -75,7 +77,7 @@ std::uint32_t Scope::rounds(const std::string& loop) const {
 std::uint32_t Scope::rounds() const {
   std::uint32_t count = 0;
   for (const auto& segment : segments_)
-    if (!segment.is_item()) count = segment.value.number;
+    if (!segment.is_item() && !segment.of_command) count = segment.value.number;
   return count;
 }
 
@@ -85,6 +87,13 @@ void Scope::set_rounds(const std::string& loop, std::uint32_t count) {
   if (found == segments_.end()) found = segments_.insert(found, {id, {}});
   found->value.number = count;
   if (count == 0) segments_.erase(found);
+}
+
+void Scope::set_repetitions(const std::string& command, std::uint32_t count) {
+  const auto name = "command " + command;
+  set_rounds(name, count);
+  for (const auto id = segment_id('r', name); auto& segment : segments_)
+    if (segment.id == id) segment.of_command = true;
 }
 
 void Scope::merge_rounds(const Scope& other) {

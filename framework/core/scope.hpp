@@ -10,7 +10,8 @@ namespace quadrille {
 
 /// The loop rounds and fan-out items that an event belongs to. Whatever the event causes inherits them, because they
 /// travel as the `quadrille` entry of its W3C tracestate: `r<loop>.<rounds>` and `i<fan-out>.<number>.<count>`,
-/// separated by colons, outermost first.
+/// separated by colons, outermost first. A `c` after an `r` segment says that it counts the repetitions of a command.
+/// It is a segment of its own, because older instances skip what they do not know and must derive the same keys.
 class Scope {
  public:
   struct Item {
@@ -27,6 +28,8 @@ class Scope {
   [[nodiscard]] std::uint32_t rounds(const std::string& loop) const;
   [[nodiscard]] std::uint32_t rounds() const;
   void set_rounds(const std::string& loop, std::uint32_t count);
+  /// Earlier runs of a command, at least one. They distinguish idempotency keys as rounds do, but are not a loop.
+  void set_repetitions(const std::string& command, std::uint32_t count);
   /// Takes the higher count of each loop.
   void merge_rounds(const Scope& other);
 
@@ -45,6 +48,7 @@ class Scope {
   struct Segment {
     std::string id;  ///< `r` or `i`, and a hash
     Item value;      ///< of a loop, `number` counts the rounds
+    bool of_command = false;
 
     [[nodiscard]] bool is_item() const { return id.front() == 'i'; }
     [[nodiscard]] std::string text() const;

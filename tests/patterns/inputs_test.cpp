@@ -46,6 +46,25 @@ TEST(Scopes, SurviveAFullTracestateAndAnyDamage) {
   }
 }
 
+TEST(Scopes, RepetitionsOfACommandChangeKeysButNotTheRound) {
+  Scope released;  // as older instances write it
+  released.set_rounds("bills", 2);
+  released.enter_item("a", {1, 2});
+  released.set_rounds("command bills.Receive", 5);
+  auto scope = released;
+  scope.set_repetitions("bills.Receive", 5);
+  const auto parent = next_traceparent("");
+  EXPECT_EQ(scope.into(parent), released.into(parent) + ":c");
+  scope = Scope::of(scope.into(parent));
+  EXPECT_EQ(scope.key_suffix(), released.key_suffix());
+  EXPECT_EQ(scope.rounds(), 2U);
+  Scope joined;
+  joined.merge_rounds(scope);
+  EXPECT_EQ(joined.rounds(), 2U);
+  scope.set_rounds("bills", 0);
+  EXPECT_EQ(scope.rounds(), 0U);
+}
+
 TEST(PreferHeader, FollowsRfc7240) {
   const std::map<std::string, int> cases{{"wait=5", 5},
                                          {"respond-async, WAIT = \"7\"; x=1", 7},

@@ -83,11 +83,11 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
         wait = {Wait::State::over, cause, known->short_name};
       }
     }
-  // Each repetition of a command is a round of its own for the steps that follow.
+  // After each repetition of a command, the steps that follow get idempotency keys of their own.
   if (const auto count = runs[wait.cause.saga_id].size(); count > 0 && declared.start == contract::Start::command) {
     wait.cause.hops = 0;
     auto scope = Scope::of(wait.cause.traceparent);
-    scope.set_rounds("command " + declared.full_name(), static_cast<std::uint32_t>(count));
+    scope.set_repetitions(declared.full_name(), static_cast<std::uint32_t>(count));
     wait.cause.traceparent = scope.into(wait.cause.traceparent);
   }
   return wait;
