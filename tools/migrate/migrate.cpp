@@ -3,6 +3,7 @@
 #include "core/redact.hpp"
 #include "core/sha256.hpp"
 #include "migrate/connect.hpp"
+#include "migrate/dependents.hpp"
 #include "postgres/conninfo.hpp"
 #include "quadrille/error.hpp"
 #include "support/data/data_folder.hpp"
@@ -56,11 +57,14 @@ void check_history(const std::map<std::string, std::string>& applied,
   }
 }
 
-void apply_one(pqxx::work& work, const std::string& name, const std::string& content) {
+std::vector<std::string> apply_one(pqxx::work& work, const std::string& name, const std::string& content) {
+  std::vector<std::string> recreated;
   try {
+    Dependents dependents(work, name);
     // A participant's own tables are where its owner looks for them.
     if (!name.starts_with("framework/")) work.exec("SET LOCAL search_path TO DEFAULT");
     work.exec(content);
+    recreated = dependents.restore();
     // A plain SET in the file must not outlive it in a pooler's server session.
     work.exec("RESET ALL; SET LOCAL search_path TO pg_catalog");
   } catch (const pqxx::sql_error& error) {
@@ -69,6 +73,7 @@ void apply_one(pqxx::work& work, const std::string& name, const std::string& con
   work.exec("INSERT INTO quadrille.migrations (name, sha256) VALUES (" + work.quote(name) + ", " +
             work.quote(sha256(content)) + ")");
   work.exec("GRANT SELECT ON quadrille.migrations TO quadrille_service");
+  return recreated;
 }
 
 std::string conninfo_of(const std::string& database_url) {
@@ -122,7 +127,7 @@ std::vector<Migration> find(const std::filesystem::path& folder, const std::stri
 }
 
 std::vector<std::string> apply(const std::string& database_url, const std::vector<Migration>& migrations, bool dry_run,
-                               bool framework_only) {
+                               bool framework_only, const std::function<void(const std::string&)>& report) {
   std::map<std::string, std::string> contents;
   for (const auto& migration : migrations) contents[migration.name] = content_of(migration.file);
   auto connection = connect(database_url);
@@ -144,8 +149,9 @@ std::vector<std::string> apply(const std::string& database_url, const std::vecto
     if (dry_run) return pending;
     if (pending.empty()) return names;
     if (applied.empty()) work.exec(bookkeeping);
-    apply_one(work, pending.front(), contents.at(pending.front()));
+    const auto recreated = apply_one(work, pending.front(), contents.at(pending.front()));
     work.commit();
+    if (report) std::ranges::for_each(recreated, report);
     names.push_back(pending.front());
   }
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -22,9 +23,10 @@ struct Migration {
 /// Applies those that are missing, each in a transaction of its own with its record, under an advisory lock: several
 /// may run this at once. Returns the names of what was (or, dry, would be) applied. Throws Error(stop) when an applied
 /// file has changed or is gone, and when a statement fails (its migration is then rolled back).
-/// With `framework_only`, applied migrations of a participant need not be among `migrations`.
+/// With `framework_only`, applied migrations of a participant need not be among `migrations`. `report` gets a line
+/// for each object of a user that a migration had to recreate.
 std::vector<std::string> apply(const std::string& database_url, const std::vector<Migration>& migrations, bool dry_run,
-                               bool framework_only = false);
+                               bool framework_only = false, const std::function<void(const std::string&)>& report = {});
 
 /// Throws Error(stop) if the database belongs to another participant. With `claim`, one without an owner gets this one.
 void check_owner(const std::string& database_url, const std::string& participant, bool claim);
