@@ -1,7 +1,7 @@
 # Data and a project from each released version. Never edit the files in released/.
 quadrille_tests(compatibility_tests IN system_test
-  SOURCES released_data_test.cpp
-  DEPS quadrille::embedded)
+  SOURCES format_2_test.cpp own_objects_test.cpp released_data_test.cpp
+  DEPS quadrille::embedded quadrille::jetstream nlohmann_json::nlohmann_json QuadrilleDep::httplib)
 
 if(NOT QUADRILLE_SANITIZE)  # the project is built without sanitizers and could not link
   add_test(NAME ReleasedProject.BuildsUnchangedAndPassesItsTests

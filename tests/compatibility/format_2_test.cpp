@@ -1,0 +1,173 @@
+// The data and the program of format 2: joins, waits, loops and a fan-out in flight.
+#include "compatibility/released_system.hpp"
+#include "jetstream/jetstream_broker.hpp"
+
+#include <httplib.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <array>
+
+namespace quadrille {
+namespace {
+
+using ::testing::HasSubstr;
+
+const std::array<std::string, 3> caterers{"planner", "pantry", "cashier"};
+
+/// Builds the released project against an installation of this build. Returns the folder of its programs.
+std::filesystem::path build_catering() {
+  const auto folder = build_folder() / "released-2";  // kept, so that the next run compiles only what changed
+  std::filesystem::remove_all(folder / "prefix");
+  output_of(run({"cmake", "--install", build_folder(), "--prefix", folder / "prefix"}));
+  output_of(run({"cmake", "-S", released(2, "program"), "-B", folder / "build", "-G", "Ninja",
+                 "-DCMAKE_PREFIX_PATH=" + (folder / "prefix").string()},
+                project_toolchain()));
+  output_of(run({"ninja", "-C", folder / "build", "-j1"}));
+  return folder / "build";
+}
+
+TEST(ReleasedCateringFiles, ArchiveAndCaseOpen) {
+  const auto archive = released(2, "catering.qarc");
+  output_of(tool({"archive", "verify", archive}));
+  EXPECT_THAT(output_of(tool({"archive", "show", archive})), HasSubstr("285"));
+  EXPECT_EQ(std::ranges::count(output_of(tool({"archive", "read", archive})), '\n'), 285);
+  EXPECT_THAT(output_of(tool({"case", "show", released(2, "done.case")})), HasSubstr("Confirmed"));
+}
+
+class ReleasedCatering : public ReleasedSystem {
+ protected:
+  ReleasedCatering() : ReleasedSystem(2) {
+    for (const auto& name : caterers) restore_participant(name);
+  }
+
+  void upgrade(const std::string& name) {
+    migrate(name, {"--participant", name, "--migrations", released(2, "program/migrations")});
+  }
+
+  /// Waits until an event of the aggregate has this type and contains the text.
+  bool records(const std::string& name, const std::string& key, const std::string& event,
+               const std::string& text = "") {
+    return eventually([&] {
+      return !sql(name, "SELECT 1 FROM quadrille.events WHERE key = '" + key + "' AND type = 'catering." + event +
+                            "' AND position('" + text + "' IN payload) > 0")
+                  .empty();
+    });
+  }
+
+  int post_to_cashier(const std::string& path, const httplib::Headers& headers, const nlohmann::json& body) const {
+    httplib::Client client(cashier_);
+    client.set_read_timeout(60);
+    const auto response = client.Post(path, headers, body.dump(), "application/json");
+    return response ? response->status : 0;
+  }
+
+  int bank_reports(const std::string& reference, bool bounced = false) const {
+    return post_to_cashier("/bank", {{"X-Bank", "1"}},
+                           {{"id", "report of " + reference},
+                            {"payment", {{"reference", reference}, {"payer", "B. Guest"}, {"bounced", bounced}}}});
+  }
+
+  void end_the_waits() {
+    ASSERT_EQ(bank_reports("waiting/1"), 201);
+    ASSERT_TRUE(records("planner", "waiting", "Confirmed", "soup 107, paid by B. Guest"));
+    ASSERT_EQ(post_to_cashier("/Reschedule", {{"Idempotency-Key", "move"}}, {{"party_id", "timer"}, {"seconds", 1}}),
+              201);
+    ASSERT_TRUE(records("planner", "timer", "CalledOff"));
+  }
+
+  void end_the_loops() {
+    ASSERT_EQ(bank_reports("round-two/2"), 201);
+    ASSERT_TRUE(records("planner", "round-two", "Confirmed", "pie 3, paid by B. Guest"));
+    ASSERT_EQ(bank_reports("never-pays/2", true), 201);
+    // The release numbered this round 2. The idempotency key of its call is the one that the release derives.
+    ASSERT_TRUE(records("cashier", "never-pays", "Billed", "never-pays/3"));
+    ASSERT_TRUE(records("cashier", "never-pays", "Billed", ":Bill:do:r8fbd41c3829a.1:ra652518c696b.2"));
+    ASSERT_EQ(bank_reports("never-pays/3", true), 201);
+    ASSERT_TRUE(records("planner", "never-pays", "CalledOff"));
+  }
+
+  void end_the_fan_outs() {
+    // These two items were only in the stream, and their numbers continue from a snapshot.
+    ASSERT_TRUE(records("planner", "undelivered", "Confirmed", "soup 109, soup 110, paid by A. Host"));
+    ASSERT_EQ(sql("planner", "SELECT 1 FROM quadrille.events WHERE key = 'fan-out' AND type = 'catering.MenuReady'"),
+              "");
+    sql("pantry", "UPDATE dishes SET missing = NULL");
+    output_of(tool({"parked", "retry", "--participant", "pantry", "--all", "--reason", "out of plums", "--why",
+                    "the plums have come", "--nats-url", nats_url()}));
+    ASSERT_TRUE(records("planner", "fan-out", "Confirmed", "soup 108, tart 1, pie 6, paid by A. Host"));
+  }
+
+  std::string cashier_;
+};
+
+TEST_F(ReleasedCatering, MigratesWithoutChangingRows) {
+  std::string rows;
+  for (const auto& [table, columns] :
+       std::map<std::string, std::string>{{"arrivals", "join_id, slot, saga_id, traceparent, trigger"},
+                                          {"correlations", "field, value, key"},
+                                          {"deadlines", "id, step, key, due_at"},
+                                          {"events", "id, type, category, key, version, saga_id, payload"},
+                                          {"snapshots", "category, key, version, state"},
+                                          {"step_records", "saga_id, record"},
+                                          {"waiting", "message_id, key, version, state"}})
+    rows += "SELECT " + columns + " FROM quadrille." + table + " ORDER BY " + columns + ";";
+  for (const auto& name : caterers) {
+    const auto before = sql(name, rows);
+    ASSERT_NE(before, "");
+    upgrade(name);
+    EXPECT_EQ(sql(name, rows), before) << name;
+  }
+}
+
+// One test does all that needs the program, so that it is built once.
+TEST_F(ReleasedCatering, ProgramBuildsRerunsItsCaseAndEndsTheSixSagasInFlight) {
+#ifdef QUADRILLE_SANITIZED
+  GTEST_SKIP() << "the project is built without sanitizers and could not link";
+#endif
+  const auto programs = build_catering();
+  std::vector<std::string> rerun{"case", "run", "--strict", released(2, "done.case")};
+  for (const auto& name : caterers) rerun.push_back("--participant=" + name + "=" + (programs / name).string());
+  output_of(tool(rerun));
+
+  restore_jetstream();
+  int events = 0;
+  jetstream::read_stream({.url = nats_url(), .client_name = "tester"}, "EVT", "evt.>", [&](const auto&) { ++events; });
+  EXPECT_EQ(events, 285);
+  for (const auto& name : caterers) {
+    upgrade(name);
+    const auto address = start(name, {programs / name});
+    ASSERT_TRUE(eventually([&] {
+      const auto response = httplib::Client(address).Get("/ready");
+      return response && response->status == 200;
+    })) << log();
+    if (name == "cashier") cashier_ = address;
+  }
+  const auto tracker = restore_and_start_tracker();
+
+  ASSERT_NO_FATAL_FAILURE(end_the_waits()) << log();
+  ASSERT_NO_FATAL_FAILURE(end_the_loops()) << log();
+  ASSERT_NO_FATAL_FAILURE(end_the_fan_outs()) << log();
+  EXPECT_EQ(sql("pantry", "SELECT name, cooked FROM dishes ORDER BY name"), "pie|6\nsoup|110\ntart|1\n");
+  EXPECT_EQ(sql("cashier", "SELECT key FROM quadrille.deadlines"), "");
+  // Runtime::submit in the caller's transaction finds the stored idempotency key.
+  EXPECT_THAT(output_of(run({programs / "catering", "done", "soup", "pie"}, settings_of("planner"))),
+              HasSubstr("01a2ad50-12c8-76a5-abe5-9bfabfbde9c3 replayed completed\n"));
+
+  const std::map<std::string, std::string> ends{
+      {"banquet", "COMPLETED"}, {"done", "COMPLETED"},        {"fan-out", "COMPLETED"},
+      {"lapsed", "CANCELLED"},  {"never-pays", "CANCELLED"},  {"round-two", "COMPLETED"},
+      {"timer", "CANCELLED"},   {"undelivered", "COMPLETED"}, {"waiting", "COMPLETED"}};
+  std::map<std::string, std::string> states;
+  eventually([&] {
+    const auto listed = tool({"saga", "list", "--tracker", tracker, "--format", "json"});
+    if (listed.exit_code != 0) return false;
+    const auto document = nlohmann::json::parse(listed.output);
+    for (const auto& saga : document.at("sagas")) states[saga.at("key")] = saga.at("state");
+    return states == ends;
+  });
+  EXPECT_EQ(states, ends) << log();
+}
+
+}  // namespace
+}  // namespace quadrille

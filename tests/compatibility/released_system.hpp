@@ -1,0 +1,119 @@
+#pragma once
+
+#include "local_servers/embedded/nats_server.hpp"
+#include "local_servers/embedded/probe.hpp"
+#include "support/program.hpp"
+#include "support/shared_postgres.hpp"
+
+#include <gmock/gmock.h>
+
+#include <fstream>
+#include <stdexcept>
+
+namespace quadrille {
+
+inline std::string released(int format, const std::string& file) {
+  return root() / "tests/compatibility/released" / std::to_string(format) / file;
+}
+
+inline std::string output_of(const Answer& answer) {
+  if (answer.exit_code != 0)
+    throw std::runtime_error("exit code " + std::to_string(answer.exit_code) + ":\n" + answer.output);
+  return answer.output;
+}
+
+/// Servers with the data of one released format, and programs that run on them.
+class ReleasedSystem : public ::testing::Test {
+ protected:
+  explicit ReleasedSystem(int format) : format_(format) {
+    std::ofstream(folder() / "password") << password;
+    load("postgres", "roles.sql");
+  }
+
+  void restore_participant(const std::string& name) {
+    sql("postgres", "CREATE DATABASE \"" + name + "\"");
+    load(name, name + ".sql.gz");
+    // Makes the run independent of the date: retries are due, leases have expired, and no timeout races the steps.
+    sql(name,
+        "UPDATE quadrille.deadlines SET due_at = now() + interval '1 day';"
+        "UPDATE quadrille.holds SET expires_at = now() + interval '1 day';"
+        "UPDATE quadrille.idempotency_keys SET expires_at = now() + interval '1 day';"
+        "UPDATE quadrille.leases SET expires_at = now();"
+        "UPDATE quadrille.waiting SET due_at = now()");
+  }
+
+  void restore_jetstream() {
+    const auto store = folder() / "nats";
+    std::filesystem::create_directories(store / "jetstream");
+    output_of(
+        run({"tar", "--no-same-owner", "-xzf", released(format_, "jetstream.tar.gz"), "-C", store / "jetstream"}));
+    // In format 1, three consumers have unacknowledged deliveries, which NATS repeats only after their stored time.
+    // Lowering the top byte of that varint moves it to 1975, so the test also passes on a clock that is behind the
+    // dump.
+    output_of(
+        run({"find", store, "-name", "o.dat", "-exec", "sed", "-i", R"(s/\(\xae\xb6\xeb\xb2\)\x0d/\1\x01/)", "{}", "+"},
+            {{"LC_ALL", "C"}}));
+    nats_.emplace(embedded::NatsServer::Options{.folder = store});
+  }
+
+  std::string sql(const std::string& database, const std::string& statement) {
+    return output_of(run({"psql", "-XAtq", "-d", owner_url(database), "-c", statement}, {{"LC_ALL", "C"}}));
+  }
+
+  std::string migrate(const std::string& name, std::vector<std::string> arguments = {}) {
+    arguments.insert(arguments.begin(), {"migrate", "--database-url", owner_url(name), "--service-role", name,
+                                         "--service-password-file", folder() / "password"});
+    return output_of(tool(std::move(arguments)));
+  }
+
+  [[nodiscard]] std::map<std::string, std::string> settings_of(const std::string& name) const {
+    return {{"QUADRILLE_NATS_URL", nats_url()}, {"QUADRILLE_DATABASE_URL", postgres_->conninfo(name, name, password)}};
+  }
+
+  /// Returns the program's HTTP address.
+  std::string start(const std::string& name, std::vector<std::string> arguments) {
+    const auto address = "127.0.0.1:" + std::to_string(embedded::free_port());
+    arguments.insert(arguments.end(), {"--http", address});
+    programs_.emplace_back(embedded::Command{
+        .arguments = std::move(arguments), .environment = settings_of(name), .output = folder() / "log"});
+    return "http://" + address;
+  }
+
+  std::string restore_and_start_tracker() {
+    sql("postgres", "CREATE DATABASE tracker OWNER tracker");
+    sql("postgres", std::string("ALTER ROLE tracker PASSWORD '") + password + "'");
+    load("tracker", "tracker.sql.gz");
+    // The tracker would otherwise delete the finished sagas once the dump is old enough.
+    return start("tracker", {binaries() / "quadrille-tracker", "--keep-finished", "438000h"});
+  }
+
+  template <class Condition>
+  static bool eventually(const Condition& condition) {
+    return embedded::await(condition, std::chrono::seconds(90), std::chrono::milliseconds(200));
+  }
+
+  [[nodiscard]] std::string owner_url(const std::string& database) const { return postgres_->conninfo(database); }
+  [[nodiscard]] std::string nats_url() const { return nats_.value().url(); }
+  [[nodiscard]] std::filesystem::path folder() const { return folder_.path(); }
+  [[nodiscard]] std::string log() const { return content(folder() / "log"); }
+
+ private:
+  static constexpr const char* password = "compatibility";
+
+  /// Skips the roles that exist already, and meta-commands that older psql versions lack.
+  void load(const std::string& database, const std::string& dump) {
+    output_of(
+        run({"bash", "-o", "pipefail", "-c",
+             R"(zcat -f "$0" | grep -avE '^((CREATE|ALTER) ROLE (postgres|quadrille_service)\b|\\(un)?restrict )' |
+                      psql -Xq1 -v ON_ERROR_STOP=1 -d "$1" -f -)",
+             released(format_, dump), owner_url(database)}));
+  }
+
+  const int format_;
+  embedded::TemporaryFolder folder_;
+  const std::shared_ptr<embedded::PostgresServer> postgres_ = support::lease_postgres();
+  std::optional<embedded::NatsServer> nats_;
+  std::vector<embedded::ChildProcess> programs_;
+};
+
+}  // namespace quadrille
