@@ -41,7 +41,6 @@ jetstream::JetStreamSettings broker_settings(const runtime::Settings& settings, 
   broker.password_file = settings.nats_password_file;
   broker.domain = settings.nats_domain;
   broker.inbox_prefix = settings.nats_inbox_prefix;
-  broker.requires_explicit_domain = true;
   broker.connect_timeout = settings.start_timeout;
   broker.warn = [&log](const std::string& text) { log.warn(text); };
   broker.reconnected = [&metrics] { metrics.add(telemetry::Counter::broker_reconnects); };

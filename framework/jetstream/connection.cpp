@@ -31,10 +31,10 @@ Connection::Connection(const JetStreamSettings& settings, const std::string& rol
       shown_url_(without_password(settings.url)),
       inbox_prefix_(settings.inbox_prefix.empty() ? "_INBOX_" + settings.client_name : settings.inbox_prefix),
       collects_(!send_asap),
-      login_(login_options(settings_)) {
-  const auto options = login_options(settings_);
-  configure(options.get(), role, send_asap);
-  handle_ = connect_with_retries(options.get(), shown_url_, settings.connect_timeout);
+      logins_(login_options(settings_)) {
+  const auto logins = login_options(settings_);
+  for (const auto& options : logins) configure(options.get(), role, send_asap);
+  handle_ = connect_with_retries(logins, shown_url_, settings.connect_timeout);
 }
 
 Connection::~Connection() {
@@ -178,9 +178,8 @@ void Connection::knock(const std::stop_token& stopping) const {
   std::condition_variable_any stopped;
   std::unique_lock lock(mutex);
   for (std::uint32_t attempt = 1; !stopping.stop_requested(); ++attempt) {
-    natsConnection* raw = nullptr;
-    if (natsConnection_Connect(&raw, login_.get()) == NATS_OK) {
-      natsConnection_Destroy(raw);
+    if (ConnectionHandle probe; try_to_connect(logins_, probe) == NATS_OK) {
+      probe.reset();
       settings_.closed();
       break;
     }

@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 #include <thread>
+#include <vector>
 
 namespace quadrille::jetstream {
 
@@ -84,7 +85,7 @@ class Connection {
   std::condition_variable closed_;
   bool is_closed_ = false;
   mutable std::set<std::string> refused_;  ///< what we know of the server, no state of ours
-  Options login_;                          ///< for connections that say nothing to us
+  std::vector<Options> logins_;            ///< for connections that say nothing to us
   ConnectionHandle handle_;
   const std::shared_ptr<SubscriptionReaper> reaper_ = std::make_shared<SubscriptionReaper>();
   std::jthread knocking_;  ///< where the server has closed the connection

@@ -45,9 +45,9 @@ void check_domain(const Connection& connection, const Topology& topology) {
   const auto missing = "JetStream domain '" + domain + "' has no stream " + topology.stream;
   if (reachable) throw Error(Disposition::stop, missing + ", but another domain has: set --nats-domain to that domain");
   // The probe finds nothing while the leaf node connection is down.
-  if (settings.domain.empty() && settings.requires_explicit_domain)
-    throw Error(Disposition::stop,
-                missing + ": set --nats-domain to the domain that has it, or to '" + domain + "' to create it here");
+  if (settings.domain.empty())
+    settings.warn(missing +
+                  ", so it is created here; if it belongs to another domain, delete it and set --nats-domain");
 }
 
 }  // namespace quadrille::jetstream

@@ -6,7 +6,7 @@
 namespace quadrille::jetstream {
 
 /// Call this before creating a stream of `topology`. Throws Error(stop) if the event stream is missing from this
-/// JetStream domain and exists, or may exist, in another one. Servers without a domain always pass.
+/// JetStream domain and exists in another reachable one. Servers without a domain always pass.
 void check_domain(const Connection& connection, const Topology& topology);
 
 }  // namespace quadrille::jetstream

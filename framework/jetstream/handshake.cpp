@@ -6,6 +6,8 @@
 
 #include <cstdint>
 #include <dlfcn.h>
+#include <iostream>
+#include <mutex>
 #include <thread>
 
 #if NATS_VERSION_NUMBER < 0x030800
@@ -43,15 +45,30 @@ std::string refusal_advice(natsStatus status) {
 
 }  // namespace
 
-ConnectionHandle connect_with_retries(natsOptions* options, const std::string& shown_url,
+natsStatus try_to_connect(const std::vector<Options>& logins, ConnectionHandle& connection) {
+  natsConnection* raw = nullptr;
+  auto status = natsConnection_Connect(&raw, logins.front().get());
+  if (status != NATS_OK && logins.size() > 1 && natsConnection_Connect(&raw, logins.back().get()) == NATS_OK) {
+    status = NATS_OK;
+    static std::once_flag warned;
+    std::call_once(warned, [] {
+      std::cerr << "warning: the login in the NATS URL works only as release 0.1.0 read it; write %25 for a percent "
+                   "sign, %5C for a backslash and %22 for a double quote\n";
+    });
+  }
+  if (status == NATS_OK) connection.reset(raw);
+  return status;
+}
+
+ConnectionHandle connect_with_retries(const std::vector<Options>& logins, const std::string& shown_url,
                                       std::chrono::milliseconds timeout) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   const Backoff backoff{std::chrono::milliseconds(100), std::chrono::seconds(2)};
   int refusals = 0;
   for (std::uint32_t attempt = 1;; ++attempt) {
-    natsConnection* raw = nullptr;
-    const auto status = natsConnection_Connect(&raw, options);
-    if (status == NATS_OK) return ConnectionHandle(raw);
+    ConnectionHandle connection;
+    const auto status = try_to_connect(logins, connection);
+    if (status == NATS_OK) return connection;
     const std::string why = natsStatus_GetText(status);
     refusals = disposition_of(status) == Disposition::stop ? refusals + 1 : 0;
     if (refusals == max_refusals)

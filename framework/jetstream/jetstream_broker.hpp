@@ -21,9 +21,8 @@ struct JetStreamSettings {
   std::string tls_key;
   std::string user;  ///< with password_file; a login in the URL takes precedence
   std::string password_file;
-  std::string domain;                     ///< JetStream domain of the streams; empty: that of the connected server
-  std::string inbox_prefix;               ///< of reply subjects; empty: `_INBOX_<client_name>`
-  bool requires_explicit_domain = false;  ///< never create the event stream in a domain that `domain` does not name
+  std::string domain;        ///< JetStream domain of the streams; empty: that of the connected server
+  std::string inbox_prefix;  ///< of reply subjects; empty: `_INBOX_<client_name>`
   std::chrono::milliseconds connect_timeout{30'000};  ///< how long to wait for the server at start; later for ever
   std::chrono::milliseconds publish_timeout{5'000};   ///< an answer later than that is unknown
   std::function<void(const std::string&)> warn = [](const std::string&) {};

@@ -1,5 +1,6 @@
 #include "jetstream/login.hpp"
 
+#include "core/percent_encoding.hpp"
 #include "core/secret_file.hpp"
 #include "jetstream/server_url.hpp"
 #include "jetstream/translate.hpp"
@@ -75,12 +76,13 @@ ServerUrl default_login(const std::vector<ServerUrl>& urls, const JetStreamSetti
 /// Only a login that differs from the default one has to pass through the URL parser of nats.c.
 std::string url_for_client(const ServerUrl& url, const ServerUrl& login) {
   if (url.user.empty() || (url.user == login.user && url.password == login.password)) return "nats://" + url.address;
-  const auto own = json_escaped(url.user + (url.password.empty() ? "" : ":" + url.password));
-  if (own.find('%') != std::string::npos || url.user.find(':') != std::string::npos)
+  if (url.user.find(':') != std::string::npos)
     throw Error(Disposition::stop,
-                "setting nats-url: logins that differ between servers cannot contain a percent sign, or a colon in the "
-                "user name; use one login for all servers");
-  return "nats://" + own + "@" + url.address;
+                "setting nats-url: logins that differ between servers cannot have a colon in the user name; use one "
+                "login for all servers");
+  const auto own = json_escaped(url.user + (url.password.empty() ? "" : ":" + url.password));
+  const bool client_decodes = nats_GetVersionNumber() >= 0x030900;
+  return "nats://" + (client_decodes ? percent_encode(own, "") : own) + "@" + url.address;
 }
 
 void set_servers(natsOptions* options, const std::vector<ServerUrl>& urls, const ServerUrl& login) {
@@ -109,18 +111,27 @@ void set_tls(natsOptions* options, const std::vector<ServerUrl>& urls, const Jet
           "settings tls-certificate '" + settings.tls_certificate + "' and tls_key");
 }
 
-}  // namespace
-
-Options login_options(const JetStreamSettings& settings) {
+Options options_for(const std::string& list, const JetStreamSettings& settings) {
   natsOptions* raw = nullptr;
   check(natsOptions_Create(&raw), "make options");
   Options options(raw);
-  const auto urls = parse_server_urls(settings.url);
+  const auto urls = parse_server_urls(list);
   set_servers(raw, urls, default_login(urls, settings));
   set_keys(raw, settings);
   set_tls(raw, urls, settings);
   check(natsOptions_SetTimeout(raw, 5'000), "set the connect timeout");
   return options;
+}
+
+}  // namespace
+
+std::vector<Options> login_options(const JetStreamSettings& settings) {
+  std::vector<Options> logins;
+  logins.push_back(options_for(settings.url, settings));
+  if (const auto literal = with_literal_logins(settings.url);
+      parse_server_urls(literal) != parse_server_urls(settings.url))
+    logins.push_back(options_for(literal, settings));
+  return logins;
 }
 
 }  // namespace quadrille::jetstream

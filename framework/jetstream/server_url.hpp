@@ -12,10 +12,16 @@ struct ServerUrl {
   std::string user;      ///< decoded; a token if there is no password
   std::string password;  ///< decoded
   std::string address;   ///< host:port
+
+  bool operator==(const ServerUrl&) const = default;
 };
 
 /// Parses a comma-separated list of at least one URL. Throws Error(stop) without quoting the text, which may contain a
 /// password.
 [[nodiscard]] std::vector<ServerUrl> parse_server_urls(const std::string& list);
+
+/// Rewrites the list so that parse_server_urls() finds the logins that release 0.1.0 sent. That release decoded no
+/// percent escapes, and needed a backslash before a backslash or a double quote.
+[[nodiscard]] std::string with_literal_logins(const std::string& list);
 
 }  // namespace quadrille::jetstream

@@ -68,12 +68,26 @@ TEST_F(LeafNode, ParticipantInTheWrongDomainStops) {
   EXPECT_THAT(at_leaf_.request({"$JS.hub.API.STREAM.INFO.EVT", {}, ""}, 60s).value_or(""), HasSubstr("\"messages\":0"));
 }
 
-TEST_F(LeafNode, ParticipantCreatesNoStreamWhileTheHubIsDown) {
+TEST_F(LeafNode, ParticipantOfTheHubCreatesNoStreamWhileTheHubIsDown) {
   hub_.stop();
-  EXPECT_THAT(start_participant("").output, HasSubstr("set --nats-domain"));
   const auto configured = start_participant("hub");
   EXPECT_EQ(configured.exit_code, 1);
   EXPECT_THAT(configured.output, HasSubstr("check --nats-domain and the leaf node connection"));
+}
+
+TEST(NatsDomain, ParticipantCreatesTheStreamInTheDomainOfItsServer) {
+  const embedded::TemporaryFolder folder;
+  const embedded::NatsServer server({.folder = folder.path() / "nats", .domain = "hub"});
+  const support::TemporaryDatabase database;
+  const auto log = folder.path() / "log";
+  embedded::ChildProcess shipping({.arguments = {binaries() / "shop-shipping", "--nats-url", server.url(),
+                                                 "--database-url", database.service_url()},
+                                   .output = log});
+  ASSERT_TRUE(eventually([&] { return !shipping.running() || content(log).find(": ready") != std::string::npos; }));
+  EXPECT_TRUE(shipping.running()) << content(log);
+  EXPECT_THAT(content(log), HasSubstr("domain 'hub' has no stream EVT, so it is created here"));
+  const jetstream::ServerApi api({.url = server.url(), .client_name = "tester"});
+  EXPECT_THAT(api.request({"$JS.API.STREAM.NAMES", {}, ""}, 60s).value_or(""), HasSubstr("\"EVT\""));
 }
 
 void expect_shop_runs_on(const std::string& server_config, const Shop::Environment& environment) {
