@@ -1,5 +1,7 @@
 #include "formats/input_files.hpp"
 
+#include <array>
+
 namespace quadrille {
 namespace {
 
@@ -46,15 +48,42 @@ TEST_F(SettingsFiles, ListsAddressesAndEscapesAreRead) {
   expect_answer(printed(first.output), 0, {R"(instance = "a\"b\\")"});
 }
 
+TEST_F(SettingsFiles, FormsOfTheFirstReleaseGiveTheSameValues) {
+  for (const auto& [line, setting] :
+       Replacements{{"max-attempts = 20# tuned in May", R"(max-attempts = "20")"},
+                    {"max-attempts = 20,", R"(max-attempts = "20")"},
+                    {"lease-time = 7s#Gr\xF6\xDF", R"(lease-time = "7s")"},
+                    {"log-level = warn#", R"(log-level = "warn")"},
+                    {"instance = one# of three", R"(instance = "one")"},
+                    {"nats-url = nats://a:4222#main", R"(nats-url = "nats://a:4222")"},
+                    {"timeout = A=3s, 'B=1m' C=2s#why", R"(timeout = ["A=3s", "B=1m", "C=2s"])"},
+                    {R"(timeout = ["A=3s" "B=1m"])", R"(timeout = ["A=3s", "B=1m"])"},
+                    {R"(instance = 'a \'b\' c')", R"(instance = "a 'b' c")"}}) {
+    const auto answer = printed(replaced(sample_, {{"instance = one", line}}));
+    expect_answer(answer, 0, {"\n" + setting});
+    EXPECT_THAT(answer.output, Not(HasSubstr("warning:")));
+  }
+}
+
+TEST_F(SettingsFiles, SlipsThatTheFirstReleaseAcceptedGetAWarning) {
+  for (const auto& [line, warning, setting] : std::vector<std::array<std::string, 3>>{
+           {"batch = 8", "batch is already set in line 3", R"(batch = "7")"},
+           {"payment.max-attempts = 20", "the name's prefix", R"(max-attempts = "20")"},
+           {"--", "this line is no setting", R"(batch = "7")"},
+           {"instance = \"a b # why", "the closing quote", R"(instance = "a b")"},
+           {"instance = a#1", "the # is part of the value", R"(instance = "a#1")"},
+           {"instance = \u201ca\u201d", "the value has typographic", "instance = \"\u201ca\u201d\""},
+           {"instance = \"a\u00a0\"", "the value contains a no-break", "instance = \"a\u00a0\""},
+           {"instance = a\xE4", "the value is not UTF-8", "instance = \"a\xE4\""}})
+    expect_answer(printed(replaced(sample_, {{"instance = one", line}})), 0, {"s.toml:4: " + warning, "\n" + setting});
+}
+
 TEST_F(SettingsFiles, RefusalsNameLineAndCauseButNoValue) {
-  for (const auto& [line, cause] : Replacements{{"nats-url = \u201cs3cret\u201d", "typographic"},
-                                                {"nats-url = \"s3cret", "closing quote"},
-                                                {"nats-url = \"s3cret\u00a0\"", "no-break"},
-                                                {"nats-url = s3cret\xE4", "Latin-1"},
+  for (const auto& [line, cause] : Replacements{{"nats-url = \"s3cret", "closing quote"},
                                                 {"nats-url: s3cret", "name = value"},
                                                 {"nats-url = \"a\"s3cret", "after the value"},
                                                 {"[nats]", "sections"},
-                                                {"batch = 8", "already set in line 3"},
+                                                {"max-attempts = 8,9", "after the value"},
                                                 {"timeout = [A=1s,\n", "end it with ]"},
                                                 {"max-attempts = 99999999999999999999", "max-attempts"},
                                                 {"lease-time = 9999999999999h", "lease-time"}}) {

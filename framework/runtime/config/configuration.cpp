@@ -49,9 +49,18 @@ std::string value_of(const CLI::Option& option) {
   return list + "]";
 }
 
-std::vector<SettingsEntry> entries_in_file(const std::string& file) {
+SettingForm form_of_setting(const CLI::Option* option) {
+  if (option == nullptr) return SettingForm::text;
+  if (option->get_items_expected_max() > 1) return SettingForm::list;
+  const auto type = option->get_type_name();
+  return type.starts_with("TEXT") || type.starts_with("URL") || type.starts_with("PATH") ? SettingForm::text
+                                                                                         : SettingForm::word;
+}
+
+std::vector<SettingsEntry> entries_in_file(const std::string& file, const CLI::App& app) {
   try {
-    return read_settings_file(file);
+    return read_settings_file(file,
+                              [&](const auto& name) { return form_of_setting(app.get_option_no_throw("--" + name)); });
   } catch (const std::runtime_error& error) {
     throw CLI::ConfigError(std::string("--config ") + error.what());
   }
@@ -90,27 +99,23 @@ std::optional<int> Configuration::read(int argc, char** argv) {
 }
 
 void Configuration::apply_file() {
-  for (const auto& entry : entries_in_file(file_)) {
-    const auto error = [&](const std::string& message) {
-      return CLI::ConfigError("--config " + file_ + ":" + std::to_string(entry.line) + ": " + message);
-    };
+  for (const auto& entry : entries_in_file(file_, app_)) {
+    const auto place = file_ + ":" + std::to_string(entry.line) + ": ";
+    const auto error = [&](const std::string& message) { return CLI::ConfigError("--config " + place + message); };
     auto* option = app_.get_option_no_throw("--" + entry.name);
     if (option == nullptr || !is_setting(*option))
       throw error("there is no setting '" + entry.name + "'; use the name of a flag without its leading dashes");
-    const bool is_list = option->get_items_expected_max() > 1;
+    const bool is_list = form_of_setting(option) == SettingForm::list;
     const auto [known, first] = in_file_.try_emplace(option, FileEntry{entry.line, option->count() == 0});
-    if (!is_list && !first)
-      throw error(entry.name + " is already set in line " + std::to_string(known->second.line) +
-                  "; remove one of the two");
+    if (!is_list && !first) {
+      std::cerr << "warning: " << place << entry.name << " is already set in line " << known->second.line
+                << ", which counts; remove one of the two\n";
+      continue;
+    }
+    if (!known->second.applies) continue;
     if (!is_list && entry.values.size() != 1)
       throw error(entry.name + " takes one value; put it in one pair of quotes");
-    if (!known->second.applies) continue;
-    if (is_list && entry.unquoted) {
-      std::istringstream words(entry.values.front());
-      for (std::string word; words >> word;) option->add_result(word);
-    } else {
-      option->add_result(entry.values);
-    }
+    option->add_result(entry.values);
   }
   for (auto* option : app_.get_options())
     if (const auto entry = in_file_.find(option);

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <iostream>
 #include <stdexcept>
 
 namespace quadrille::runtime {
@@ -16,11 +17,14 @@ class SettingsParser {
  public:
   SettingsParser(const std::string& file, std::string_view text) : file_(file), rest_(text) {}
 
-  std::vector<SettingsEntry> parse() {
+  std::vector<SettingsEntry> parse(const std::function<SettingForm(const std::string&)>& form_of) {
     std::vector<SettingsEntry> entries;
     for (skip_empty_lines(); !rest_.empty(); skip_empty_lines()) {
-      if (!take("["))
-        entries.push_back(entry());
+      if (const auto line = rest_of_line(); line.size() < 3) {
+        warn("this line is no setting and is ignored; remove it");
+        rest_.remove_prefix(line.size());
+      } else if (!take("["))
+        entries.push_back(entry(form_of));
       else if (lower_case(name()) != "default" || !take("]"))
         fail("sections are not supported; remove this line");
       skip_spaces();
@@ -38,6 +42,14 @@ class SettingsParser {
 
   [[noreturn]] void fail(const std::string& message) const {
     throw std::runtime_error(file_ + ":" + std::to_string(line_) + ": " + message);
+  }
+  void warn(const std::string& message) const {
+    std::cerr << "warning: " << file_ << ":" << line_ << ": " << message << "\n";
+  }
+  /// Without spaces at its end.
+  [[nodiscard]] std::string_view rest_of_line(std::string_view terminators = "\n") const {
+    const auto line = rest_.substr(0, rest_.find_first_of(terminators));
+    return line.substr(0, line.find_last_not_of(" \t") + 1);
   }
   bool take(std::string_view text) {
     if (!rest_.starts_with(text)) return false;
@@ -76,24 +88,50 @@ class SettingsParser {
     return text;
   }
 
-  SettingsEntry entry() {
+  SettingsEntry entry(const std::function<SettingForm(const std::string&)>& form_of) {
     SettingsEntry entry{.name = name(), .line = line_};
     skip_spaces();
     if (entry.name.empty() || !take("=")) fail("expected name = value; begin a comment with #");
+    if (const auto dot = entry.name.rfind('.'); dot != std::string::npos) {
+      warn("the name's prefix is ignored; remove it and its dot");
+      entry.name.erase(0, dot + 1);
+    }
+    const auto form = form_of(entry.name);
     skip_spaces();
     if (at_list()) {
       entry.values = list();
+    } else if (form == SettingForm::list) {
+      while (!at_line_end()) {
+        entry.values.push_back(at_quote() ? quoted_value() : unquoted_value("\n#, \t"));
+        skip_spaces();
+        if (take(",")) skip_spaces();
+      }
     } else if (at_quote()) {
       while (at_quote()) {
         entry.values.push_back(quoted_value());
         skip_spaces();
         if (take(",")) skip_spaces();
       }
+    } else if (at_line_end()) {
+      entry.values.emplace_back();
     } else {
-      entry.values.push_back(at_line_end() ? "" : unquoted_value("\n"));
-      entry.unquoted = true;
+      entry.values.push_back(unquoted_value(form == SettingForm::word ? "\n#," : hash_ends_text() ? "\n#" : "\n"));
+      if (take(",")) skip_spaces();
     }
     return entry;
+  }
+
+  /// Release 0.1.0 ended a value at any '#', and later ones only after a space. Directly after one word of text, it
+  /// begins a comment if a space follows it or a port precedes it. Otherwise it may belong to a password or a name.
+  [[nodiscard]] bool hash_ends_text() const {
+    const auto word = rest_of_line("\n \t");
+    const auto hash = word.find('#');
+    if (hash == std::string_view::npos || word.find('@', hash) != std::string_view::npos) return false;
+    if (hash + 1 == word.size() && rest_of_line().size() > word.size()) return true;
+    const auto colon = word.find_last_not_of("0123456789", hash - 1);
+    if (colon != std::string_view::npos && colon + 1 < hash && word[colon] == ':') return true;
+    warn("the # is part of the value; put a space before a comment, or put the value in quotes");
+    return false;
   }
 
   /// An address such as [::1]:8080 is not a list.
@@ -109,46 +147,64 @@ class SettingsParser {
     for (skip_empty_lines(); !rest_.empty() && !at_any("]"); skip_empty_lines()) {
       values.push_back(at_quote() ? quoted_value() : unquoted_value("\n,]"));
       skip_empty_lines();
-      if (!take(",")) break;
+      if (!take(",") && !at_quote()) break;
     }
     if (take("]")) return values;
     line_ = first_line;
     fail("the list is incomplete; separate its values with commas and end it with ]");
   }
 
+  /// Whether the backslash at the current position escapes the next character.
+  [[nodiscard]] bool at_escape(char quote) const {
+    if (rest_.size() < 2 || rest_[0] != '\\') return false;
+    if (quote == '"') return rest_[1] == '"' || rest_[1] == '\\';
+    // Within other quotes, a backslash may also be the last character of the value.
+    const auto next = rest_.find_first_not_of(" \t", 2);
+    return rest_[1] == quote && next != std::string_view::npos &&
+           std::string_view("\n#;,]").find(rest_[next]) == std::string_view::npos;
+  }
+
   std::string quoted_value() {
-    const std::string quote(1, take_byte());
+    const char quote = take_byte();
+    const auto start = rest_;
     std::string value;
-    while (!take(quote)) {
-      if (rest_.empty() || at_any("\n"))
-        fail("the closing quote is missing or typographic; end the value with " + quote);
-      if (quote == "\"" && (rest_.starts_with("\\\"") || rest_.starts_with("\\\\"))) take_byte();
+    while (!rest_.empty() && !at_any("\n") && rest_.front() != quote) {
+      if (at_escape(quote)) take_byte();
       value += take_byte();
+    }
+    if (!take({&quote, 1})) {
+      const auto problem = std::string("the closing quote is missing or typographic; end the value with ") + quote;
+      rest_ = start;
+      value = rest_of_line("\n#");
+      // Release 0.1.0 did not need it after several words.
+      if (value.find_first_of(" ,") == std::string::npos) fail(problem);
+      warn(problem);
+      rest_.remove_prefix(value.size());
     }
     check_characters(value);
     return value;
   }
 
-  /// A comment begins only after a space, so a URL can contain '#'.
+  /// A comment after a space ends the value too.
   std::string unquoted_value(std::string_view terminators) {
     const auto start = rest_;
     std::string_view value;
     while (!rest_.empty() && !at_any(terminators)) {
       take_byte();
       value = start.substr(0, start.size() - rest_.size());
-      if (skip_spaces() && at_line_end()) break;
+      if (!at_any(terminators) && skip_spaces() && at_line_end()) break;
     }
     if (std::ranges::any_of(typographic_quotes, [&](auto quote) { return value.starts_with(quote); }))
-      fail("the value has typographic quotes; replace them with plain double quotes (\")");
+      warn("the value has typographic quotes; replace them with plain double quotes (\")");
     check_characters(value);
     return std::string(value);
   }
 
   void check_characters(std::string_view value) const {
-    if (!is_text(value)) fail("the value is not UTF-8 (probably Latin-1 or Windows-1252); save the file as UTF-8");
+    if (!is_text(value)) warn("the value is not UTF-8 (probably Latin-1 or Windows-1252); save the file as UTF-8");
     for (const auto space : invisible)
       if (value.find(space) != std::string_view::npos)
-        fail("the value contains a no-break or zero-width space; delete it or type a plain space");
+        warn("the value contains a no-break or zero-width space; delete it or type a plain space");
   }
 
   const std::string& file_;
@@ -158,10 +214,11 @@ class SettingsParser {
 
 }  // namespace
 
-std::vector<SettingsEntry> read_settings_file(const std::string& file) {
+std::vector<SettingsEntry> read_settings_file(const std::string& file,
+                                              const std::function<SettingForm(const std::string&)>& form_of) {
   constexpr std::size_t max_mib = 1;
   const auto text = read_text_file(file, max_mib);
-  return SettingsParser(file, text).parse();
+  return SettingsParser(file, text).parse(form_of);
 }
 
 }  // namespace quadrille::runtime
