@@ -1,5 +1,6 @@
 #include "contract/json_message.hpp"
 
+#include "core/lenient_json.hpp"
 #include "core/strict_json.hpp"
 #include "core/text_file.hpp"
 
@@ -114,15 +115,16 @@ bool contains_nul(const json& value) {
 std::optional<std::string> read_json_message(std::string_view text, google::protobuf::Message& message) {
   if (text.starts_with(utf8_bom)) text.remove_prefix(utf8_bom.size());
   if (text.empty()) return "expected a JSON object, found nothing";
+  const auto normalized = normalize_json(text);
   try {
-    const auto document = parse_strict_json(text);
+    const auto document = parse_strict_json(normalized);
     if (!document.is_object()) return std::string("expected a JSON object, found a JSON ") + document.type_name();
     if (contains_nul(document)) return "a string contains \\u0000, which cannot be stored; remove it";
     check_json_object(document, *message.GetDescriptor(), "");
   } catch (const JsonError& error) {
     return error.what();
   }
-  const auto status = google::protobuf::util::JsonStringToMessage({text.data(), text.size()}, &message);
+  const auto status = google::protobuf::util::JsonStringToMessage(normalized, &message);
   if (status.ok()) return std::nullopt;
   return std::string(status.message());
 }

@@ -2,7 +2,7 @@ quadrille_library(core
   SOURCES backoff.cpp envelope.cpp key.cpp layout.cpp patient_clock.cpp random.cpp redact.cpp scope.cpp sha256.cpp stop_signals.cpp store.cpp stream_name.cpp subject.cpp time_text.cpp trace_context.cpp utf8.cpp uuid.cpp
   PRIVATE OpenSSL::Crypto QuadrilleDep::uuid)
 target_include_directories(quadrille_core PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/../include>)
-target_sources(quadrille_core PRIVATE percent_encoding.cpp strict_json.cpp text_file.cpp)
+target_sources(quadrille_core PRIVATE lenient_json.cpp percent_encoding.cpp strict_json.cpp text_file.cpp)
 target_link_libraries(quadrille_core PRIVATE nlohmann_json::nlohmann_json)
 
 # A library of its own, since it changes with every commit: what generates code must not be built again for that.

@@ -6,6 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <cmath>
+#include <cstdlib>
 #include <vector>
 
 namespace quadrille {
@@ -22,7 +24,12 @@ class StrictJsonBuilder {
   bool boolean(bool value) { return add(value); }
   bool number_integer(std::int64_t value) { return add(value); }
   bool number_unsigned(std::uint64_t value) { return add(value); }
-  bool number_float(double value, const std::string&) { return add(value); }
+  /// A large double may have been rounded. If the text shows that it was not, as with 1e18, it becomes an integer.
+  bool number_float(double value, const std::string& text) {
+    const bool large = std::abs(value) >= 0x1p53 && value >= -0x1p63 && value < 0x1p64;
+    if (!large || std::strtold(text.c_str(), nullptr) != value) return add(value);
+    return value < 0 ? add(static_cast<std::int64_t>(value)) : add(static_cast<std::uint64_t>(value));
+  }
   bool string(std::string& value) { return add(std::move(value)); }
   static bool binary(Json::binary_t&) { return false; }
   bool start_object(std::size_t) { return open(Json::object()); }

@@ -1,6 +1,7 @@
 #include "http/routes.hpp"
 
 #include "core/lower_case.hpp"
+#include "core/utf8.hpp"
 #include "http/body.hpp"
 
 #include <charconv>
@@ -45,9 +46,10 @@ std::optional<std::string> rest_below(const Route& route, std::string_view path)
   return rest.find('/') == std::string_view::npos ? std::optional(decoded(rest, false)) : std::nullopt;
 }
 
+/// Some clients send the header with a plain body, for example to name its character set.
 bool has_encoded_body(const Request& request) {
   const auto encoding = lower_case(request.header("content-encoding"));
-  return !request.body.empty() && !encoding.empty() && encoding != "identity";
+  return !encoding.empty() && encoding != "identity" && !is_text(request.body);
 }
 
 }  // namespace

@@ -53,8 +53,15 @@ class CommandRequests : public InputFiles, public runtime::Stopper {
 
 TEST_F(CommandRequests, InvalidBodiesGetTheCauseAndStartNothing) {
   const auto with = [&](const std::string& from, const std::string& to) { return replaced(body_, {{from, to}}); };
-  for (const auto& [body, cause] : Replacements{{with("}", ",}"), "trailing comma"},
-                                                {with("\"", "'"), "double quotes"},
+  for (const auto& [body, cause] : Replacements{{with("}", ",,}"), "invalid JSON"},
+                                                {"{,}", "invalid JSON"},
+                                                {with("}", "/* why */}"), "no comments"},
+                                                {with("\"ada\"", "ada"), "double quotes"},
+                                                {with("\"ada\"", "'ada\""), "invalid JSON"},
+                                                {with("ada", "C:\\data"), "backslash"},
+                                                {with("2500", "007"), "invalid JSON"},
+                                                {with("2500", "-."), "invalid JSON"},
+                                                {with("}", ", quantity: 9}"), "duplicate key"},
                                                 {body_ + body_, "expected end of input"},
                                                 {with("}", ", \"quantity\": 9}"), "duplicate key"},
                                                 {with("}", ", \"amountCents\": 9}"), "same field"},
@@ -74,7 +81,7 @@ TEST_F(CommandRequests, InvalidBodiesGetTheCauseAndStartNothing) {
     EXPECT_EQ(response.get_header_value("Content-Type"), "application/problem+json");
     EXPECT_THAT(response.body, HasSubstr(cause));
   }
-  const auto compressed = post(body_, "k", {{"Content-Encoding", "gzip"}});
+  const auto compressed = post("\x1f\x8b\x08", "k", {{"Content-Encoding", "gzip"}});
   EXPECT_EQ(compressed.status, 415);
   EXPECT_EQ(compressed.get_header_value("Accept-Encoding"), "identity");
   EXPECT_TRUE(events().empty());
@@ -87,6 +94,33 @@ TEST_F(CommandRequests, SpellingsOfOneRequestStartOneSaga) {
   EXPECT_EQ(post(replaced(body_, {{"2500", "2.5e3"}, {"1,", "\"1\","}}), R"("a\"b";v=1)").body, first.body);
   EXPECT_EQ(post(body_, "\"\"").status, 400);
   EXPECT_EQ(events().size(), 1U);
+}
+
+// A known key with another command would get 422, so an equal response shows an equal meaning.
+TEST_F(CommandRequests, LenientFormsOfTheFirstReleaseMeanTheSameAsStrictJson) {
+  const auto strict = replaced(body_, {{"ada", R"(a\"d'a, }\t\u000b: \\)"}});
+  const auto first = post(strict);
+  ASSERT_EQ(first.status, 201) << first.body;
+  for (const auto& edit : Replacements{{"2500}", "2500 ,\n}"},
+                                       {"\"item\":", "item :"},
+                                       {"\"amount_cents\"", "'amountCents'"},
+                                       {R"("a\"d'a, }\t\u000b: \\")", R"('a"d\'a, }\t\v: \\')"},
+                                       {R"('a, }\t)", "\\'a\\, }\t"},
+                                       {"1,", "1.,\f"},
+                                       {"2500", "02500.0"},
+                                       {"2500", "25.e2"}}) {
+    ASSERT_THAT(strict, HasSubstr(edit.first));
+    EXPECT_EQ(post(replaced(strict, {edit})).body, first.body) << edit.second;
+  }
+  EXPECT_EQ(post(strict, "k", {{"Content-Encoding", "UTF-8"}}).body, first.body);
+  EXPECT_EQ(events().size(), 1U);
+}
+
+TEST_F(CommandRequests, LargeNumberWithAnExponentIsAcceptedIfItIsExact) {
+  const auto first = post(replaced(body_, {{"2500", "1000000000000000000"}}));
+  EXPECT_EQ(first.status, 201);
+  EXPECT_EQ(post(replaced(body_, {{"2500", "1e+18"}})).body, first.body);
+  EXPECT_EQ(post(replaced(body_, {{"2500", "1.000000000000000001e18"}})).status, 400);
 }
 
 TEST_F(CommandRequests, KeyThatWasStoredWithQuotesStillReplays) {

@@ -1,4 +1,5 @@
 // Bytes from a client of the HTTP edge -> a command, to the commit.
+#include "core/lenient_json.hpp"
 #include "core/uuid.hpp"
 #include "fuzz/promise.hpp"
 #include "memory/memory_broker.hpp"
@@ -7,6 +8,8 @@
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
 #include "support/raw_client.hpp"
+
+#include <nlohmann/json.hpp>
 
 #include <cstdint>
 #include <optional>
@@ -53,9 +56,18 @@ int port() {
   return storefront->port();
 }
 
+void check_normalizer(std::string_view request) {
+  const auto head_end = request.find("\r\n\r\n");
+  const auto body = request.substr(head_end == std::string_view::npos ? 0 : head_end + 4);
+  const auto normalized = normalize_json(body);
+  if (nlohmann::json::accept(body)) fuzz::expect(normalized == body, "valid JSON stays as it is");
+  if (nlohmann::json::accept(normalized)) fuzz::expect(normalize_json(normalized) == normalized, "one pass is enough");
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  check_normalizer({reinterpret_cast<const char*>(data), size});
   support::RawClient client(port());
   static_cast<void>(client.say({reinterpret_cast<const char*>(data), size}));
   client.end();

@@ -3,6 +3,7 @@
 #include "contract/external_json.hpp"
 #include "contract/protobuf_compat.hpp"
 #include "core/envelope.hpp"
+#include "core/lenient_json.hpp"
 #include "core/redact.hpp"
 #include "core/strict_json.hpp"
 #include "core/timestamp.hpp"
@@ -132,14 +133,15 @@ control::v1::StuckMessage in_full(const WaitingMessage& message) {
 }
 
 std::string payload_from_json(const WaitingMessage& message, const std::string& json) {
+  const auto normalized = normalize_json(json);
   // What was shown without personal data must not come back as if those words were the data.
-  if (json.find("\"(personal)\"") != std::string::npos)
+  if (normalized.find("\"(personal)\"") != std::string::npos)
     throw will_not_do("it contains the placeholder (personal); request the message with its personal data");
   if (is_import(message.message)) return json;  // the next import validates it
   const auto type = header(message, "ce-type");
   const auto content = new_message(type);
   if (!content) throw will_not_do("this program was not built with event type '" + type + "'");
-  const auto parsed = google::protobuf::util::JsonStringToMessage(json, content.get());
+  const auto parsed = google::protobuf::util::JsonStringToMessage(normalized, content.get());
   if (!parsed.ok()) throw will_not_do("it is not a " + type + " as JSON: " + std::string(parsed.message()));
   if (const auto key = key_of(*content); key != header(message, "ce-subject"))
     throw will_not_do("its key is '" + key + "', and the message is about '" + header(message, "ce-subject") +

@@ -3,6 +3,7 @@
 #include "cli/commands/nats_arguments.hpp"
 #include "cli/commands/person.hpp"
 #include "cli/commands/saga_reference.hpp"
+#include "core/lenient_json.hpp"
 #include "core/reason.hpp"
 #include "core/strict_json.hpp"
 #include "core/text_file.hpp"
@@ -181,7 +182,7 @@ int act(const ParkedOptions& options, Ask asked, const std::string& done) {
 
 std::string read_payload_file(const std::string& file) {
   constexpr std::size_t max_mib = 4;
-  auto text = read_text_file(file, max_mib);
+  auto text = normalize_json(read_text_file(file, max_mib));
   try {
     static_cast<void>(parse_strict_json(text));
   } catch (const JsonError& error) {
