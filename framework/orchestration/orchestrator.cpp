@@ -143,10 +143,10 @@ std::unique_ptr<Message> Orchestrator::handle(int step_index, const Message& tri
   for (const auto& command : next->commands) {
     auto message = command_of(contract().FindMethodByName(command.rpc)->index(), *context);
     set_command_key(*message, orchestrator::command_key(step.saga_id(), command));
-    field_for(*says, message->GetTypeName()).CopyFrom(*message);
+    field_for(*says, std::string(message->GetTypeName())).CopyFrom(*message);
   }
   auto& event = field_for(*says, own.event_for(next->move));
-  field_for(event, v1::SagaMove::descriptor()->full_name()).CopyFrom(next->move);
+  field_for(event, std::string(v1::SagaMove::descriptor()->full_name())).CopyFrom(next->move);
   field_for(event, own.saga.context).CopyFrom(*context);
   if (next->look_at)
     step.deadline(contract::time_out_step, std::max(std::chrono::ceil<std::chrono::milliseconds>(*next->look_at - now),

@@ -197,7 +197,7 @@ void ScenarioBase::trigger(const google::protobuf::Message& trigger) {
   const std::string type(trigger.GetTypeName());
   bool started = false;
   for (const auto& today : part.read(type, trigger.SerializeAsString()))
-    for (const auto* step : part.started_by(today->GetTypeName())) {
+    for (const auto* step : part.started_by(std::string(today->GetTypeName()))) {
       runtime::MessagePtr own(today->New());
       own->CopyFrom(*today);
       const auto target = part.key_for(*step, *today, impl_->resolve(*step, key));

@@ -16,13 +16,14 @@ using ::testing::HasSubstr;
 const std::array<std::string, 3> caterers{"planner", "pantry", "cashier"};
 
 /// Builds the released project against an installation of this build. Returns the folder of its programs.
+/// It uses the default compiler, which need not be the one that built the framework.
 std::filesystem::path build_catering() {
   const auto folder = build_folder() / "released-2";  // kept, so that the next run compiles only what changed
   std::filesystem::remove_all(folder / "prefix");
   output_of(run({"cmake", "--install", build_folder(), "--prefix", folder / "prefix"}));
   output_of(run({"cmake", "-S", released(2, "program"), "-B", folder / "build", "-G", "Ninja",
                  "-DCMAKE_PREFIX_PATH=" + (folder / "prefix").string()},
-                project_toolchain()));
+                {{"LDFLAGS", project_toolchain().at("LDFLAGS")}}));
   output_of(run({"ninja", "-C", folder / "build", "-j1"}));
   return folder / "build";
 }

@@ -10,6 +10,8 @@
 #include <nlohmann/json.hpp>
 #include <pqxx/pqxx>
 
+#include <map>
+
 namespace quadrille {
 
 /// The shop on real servers, with shop-mutant as its payment service.
@@ -48,7 +50,7 @@ class LiveShop : public InputFiles {
 
   /// The first value of the result.
   std::string sql(const std::string& participant, const std::string& statement) {
-    pqxx::connection connection(system_->owner_url(participant));
+    auto& connection = connections_.try_emplace(participant, system_->owner_url(participant)).first->second;
     const auto rows = pqxx::nontransaction(connection).exec(statement);
     return rows.empty() ? "" : rows[0][0].c_str();
   }
@@ -76,6 +78,7 @@ class LiveShop : public InputFiles {
  private:
   embedded::TemporaryFolder servers_;
   std::unique_ptr<dev::System> system_;
+  std::map<std::string, pqxx::connection> connections_;
 };
 
 }  // namespace quadrille

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -47,11 +48,11 @@ class ConductedFixture : public ::testing::Test {
   }
 
   void sql(const std::string& participant, const std::string& statements) const {
-    pqxx::connection connection(system_.owner_url(participant));
-    pqxx::nontransaction(connection).exec(statements);
+    static_cast<void>(query(participant, statements));
   }
   [[nodiscard]] pqxx::result query(const std::string& participant, const std::string& text) const {
-    pqxx::connection connection(system_.owner_url(participant));
+    const std::scoped_lock lock(connections_mutex_);
+    auto& connection = connections_.try_emplace(participant, system_.owner_url(participant)).first->second;
     return pqxx::nontransaction(connection).exec(text);
   }
   [[nodiscard]] std::int64_t number(const std::string& participant, const std::string& text) const {
@@ -123,6 +124,8 @@ class ConductedFixture : public ::testing::Test {
 
   quadrille::embedded::TemporaryFolder folder_;
   quadrille::dev::System system_;
+  mutable std::mutex connections_mutex_;
+  mutable std::map<std::string, pqxx::connection> connections_;
 
  private:
   [[nodiscard]] std::vector<quadrille::dev::ServiceSpec> services(const Variant& variant) const {

@@ -36,8 +36,8 @@ class CppNameCheck {
     for (int i = 0; i < service.method_count(); ++i) {
       const auto& method = *service.method(i);
       const auto function = contract::step_function(std::string(method.name()));
-      const auto [other, added] =
-          signatures.emplace(function + " " + (orchestrated ? "" : method.input_type()->full_name()), method.name());
+      const auto [other, added] = signatures.emplace(
+          function + " " + (orchestrated ? "" : std::string(method.input_type()->full_name())), method.name());
       if (!added) refuse(method, "and " + other->second + " both become the C++ function " + function);
     }
   }

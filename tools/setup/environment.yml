@@ -10,7 +10,7 @@ dependencies:
   - ninja
   - pkg-config
   - ccache
-  - mold
+  - lld
   - libprotobuf
   - spdlog
   - cli11
