@@ -10,7 +10,9 @@ quadrille_library(cli
 target_compile_definitions(quadrille_cli PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
 
 quadrille_program(quadrille-demo SOURCES demo_main.cpp DEPS quadrille::cli)
-set_target_properties(quadrille-demo PROPERTIES OUTPUT_NAME quadrille RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/demo)
+# A link gives it the tool's name. OUTPUT_NAME would also take over the name of the tool's target in Ninja.
+file(MAKE_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/demo)
+file(CREATE_LINK ../quadrille-demo ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/demo/quadrille SYMBOLIC)
 
 quadrille_program(quadrille
   SOURCES main.cpp commands/archive.cpp commands/case.cpp commands/case_program.cpp commands/case_runs.cpp commands/conform.cpp
