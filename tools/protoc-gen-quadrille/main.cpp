@@ -10,6 +10,8 @@
 #include <iostream>
 #include <iterator>
 #include <string>
+#include <sys/mman.h>
+#include <unistd.h>
 
 namespace {
 
@@ -32,8 +34,9 @@ int tell_about_itself(int argc, char** argv) {
   return 0;
 }
 
-/// Like Protobuf's PluginMain(), but checks the files before their descriptors are built. Returns the error, if any.
-std::string answer_request() {
+/// Checks the files before their descriptors are built, and puts the request back on standard input for PluginMain().
+/// Returns the error, if any.
+std::string check_request() {
   namespace compiler = google::protobuf::compiler;
   const std::string bytes(std::istreambuf_iterator<char>(std::cin), {});
   compiler::CodeGeneratorRequest request;
@@ -41,19 +44,19 @@ std::string answer_request() {
     for (const auto& file : request.proto_file())
       if (const auto fault = quadrille::contract::unsupported(file)) return quadrille::fault_text({*fault});
   if (!request.ParseFromString(bytes)) return "cannot parse the request from protoc; `quadrille check` names the cause";
-  compiler::CodeGeneratorResponse response;
-  std::string error;
-  if (!compiler::GenerateCode(request, quadrille::StepsGenerator(), &response, &error))
-    return error.empty() ? "cannot build the descriptors of the request" : error;
-  return response.SerializeToOstream(&std::cout) && std::cout.flush() ? "" : "cannot write the response";
+  const int copy = memfd_create("request", 0);
+  const bool copied =
+      request.SerializeToFileDescriptor(copy) && lseek(copy, 0, SEEK_SET) == 0 && dup2(copy, STDIN_FILENO) >= 0;
+  return copied ? "" : "cannot copy the request from protoc";
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
   if (argc > 1) return tell_about_itself(argc, argv);
-  const auto error = answer_request();
-  if (error.empty()) return 0;
+  const auto error = check_request();
+  const quadrille::StepsGenerator generator;
+  if (error.empty()) return google::protobuf::compiler::PluginMain(argc, argv, &generator);
   std::cerr << "protoc-gen-quadrille: " << error << "\n";
   return 1;
 }
