@@ -112,6 +112,12 @@ std::vector<Graph::Node> shortest_cycle(const Graph& graph, Graph::Node node, co
   return back;
 }
 
+std::set<std::string> participants_of(const Graph& graph, const std::vector<Graph::Node>& steps) {
+  std::set<std::string> names;
+  for (const auto step : steps) names.insert(graph.step(step).participant);
+  return names;
+}
+
 std::vector<std::vector<std::string>> service_circles(const Graph& graph) {
   // Participants as a model of their own, in which each is a step that hears the others.
   contract::Model services;
@@ -121,10 +127,9 @@ std::vector<std::vector<std::string>> service_circles(const Graph& graph) {
   std::set<std::pair<std::string, std::string>> told;
   for (const auto event : graph.all_events()) {
     if (!graph.event(event).command_to.empty()) continue;  // to command is not to hear
-    for (const auto from : graph.before(event))
-      for (const auto to : graph.next(event)) {
-        const auto& speaker = graph.step(from).participant;
-        const auto& hearer = graph.step(to).participant;
+    const auto hearers = participants_of(graph, graph.next(event));
+    for (const auto& speaker : participants_of(graph, graph.before(event)))
+      for (const auto& hearer : hearers) {
         if (speaker == hearer || !told.emplace(speaker, hearer).second) continue;
         services.events[speaker].name = speaker;
         talkers[hearer].triggers.push_back(speaker);

@@ -16,6 +16,9 @@ namespace quadrille::checker {
 /// A shortest cycle through `node` within some nodes; empty when there is none. Never enumerates cycles.
 [[nodiscard]] std::vector<Graph::Node> shortest_cycle(const Graph& graph, Graph::Node node, const NodeSet& within);
 
+/// The participants that these steps belong to.
+[[nodiscard]] std::set<std::string> participants_of(const Graph& graph, const std::vector<Graph::Node>& steps);
+
 /// Participants that hear each other in a circle, each group by name.
 [[nodiscard]] std::vector<std::vector<std::string>> service_circles(const Graph& graph);
 
