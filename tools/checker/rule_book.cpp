@@ -249,6 +249,17 @@ const std::vector<RuleText>& rule_book() {
        "Check how the emitter generates ids."},
       {"QDR213", "one event handled twice", "An effect was applied twice, or both branches of a choice were taken.",
        "Check the inbox of the participant that handled it."},
+      {"QDR301", "a part of an AsyncAPI document that is not read",
+       "Without a payload schema, the report lacks its fields. Without a trait, binding or server, connections can be "
+       "wrong.",
+       "Correct the $ref, or refer to a local file."},
+      {"QDR302", "a file that is not an AsyncAPI document",
+       "If the file was meant to describe a service, that service is missing from the graph.",
+       "Correct the file, or pass only the AsyncAPI documents."},
+      {"QDR303", "an assumed connection between AsyncAPI documents",
+       "The messages have different keys, or a channel has no fixed address, so the documents do not prove the "
+       "connection.",
+       "Give both messages the same name, and both channels the same address."},
   };
   return rules;
 }

@@ -1,5 +1,6 @@
 quadrille_library(asyncapi
-  SOURCES application.cpp design.cpp documents.cpp
+  SOURCES address_pattern.cpp application.cpp channel.cpp connections.cpp design.cpp discovery.cpp documents.cpp
+          findings.cpp message_name.cpp payload.cpp syntax_tree.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::checker
   PRIVATE nlohmann_json::nlohmann_json QuadrilleDep::yaml_cpp)

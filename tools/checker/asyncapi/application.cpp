@@ -1,151 +1,211 @@
 #include "checker/asyncapi/application.hpp"
 
 #include <algorithm>
-#include <set>
 
 namespace quadrille::asyncapi {
 namespace {
 
-using Messages = std::vector<ChannelMessage>;
-
-std::string first_text(std::initializer_list<std::string> texts) {
-  const auto* found = std::ranges::find_if(texts, [](const auto& text) { return !text.empty(); });
-  return found == texts.end() ? "" : *found;
-}
-
-std::string schema_type(const Value& schema) {
-  if (const auto reference = schema["$ref"].text(); !reference.empty())
-    return reference.substr(reference.rfind('/') + 1);
-  if (schema["items"].exists()) return "array of " + schema_type(schema["items"]);
-  auto type = schema["type"].text();
-  if (schema["type"].json->is_array())
-    for (const auto& option : schema["type"].children())
-      type += (type.empty() ? "" : " or ") + first_text({option.text(), "null"});
-  return first_text({type, "any"}) + (schema["format"].exists() ? " (" + schema["format"].text() + ")" : "");
-}
-
-/// The flow does not depend on payloads, so a schema in a registry or in another language is skipped.
-bool is_readable_schema(const Value& schema) {
-  const auto reference = schema["$ref"].text();
-  const auto extension = std::filesystem::path(reference.substr(0, reference.find('#'))).extension();
-  return schema.exists() && reference.find("://") == std::string::npos && extension != ".proto" && extension != ".xsd";
-}
-
-class ApplicationReader {
+class OperationReader {
  public:
-  explicit ApplicationReader(Documents& documents) : documents_(documents) {}
+  OperationReader(Documents& documents, const Value& root, std::string service, System& system)
+      : documents_(documents),
+        root_(root),
+        version_2_(root["asyncapi"].text().starts_with("2.")),
+        service_(std::move(service)),
+        system_(system),
+        channels_(documents, root, version_2_),
+        payloads_(documents) {}
 
-  /// Version 2 takes the client's view: others `publish` what the application receives.
-  std::vector<Operation> version_2(const Value& root) {
-    std::vector<Operation> operations;
-    for (const auto& channel : documents_.resolve(root["channels"]).children())
-      for (const bool receives : {true, false}) {
-        const auto operation = documents_.resolve(documents_.resolve(channel)[receives ? "publish" : "subscribe"]);
-        if (!operation.exists()) continue;
-        auto& added = operations.emplace_back();
-        added.name = first_text({operation["operationId"].text(), (receives ? "receive " : "send ") + channel.key});
-        auto choices = documents_.resolve(operation["message"])["oneOf"].children();
-        if (choices.empty()) choices.push_back(operation["message"]);
-        for (const auto& choice : choices)
-          (receives ? added.receives : added.sends).push_back(message(choice, channel.key, choice["$ref"].exists()));
-      }
-    return operations;
-  }
-
-  std::vector<Operation> version_3(const Value& root) {
-    std::vector<Operation> operations;
-    for (const auto& entry : documents_.resolve(root["operations"]).children()) {
-      const auto operation = documents_.resolve(entry);
-      const auto action = operation["action"].text();
-      if (action != "send" && action != "receive") operation["action"].fail("expected send or receive");
-      if (!operation["channel"].exists()) operation.fail("the operation has no channel; add a $ref to one");
-      const auto reply = documents_.resolve(operation["reply"]);
-      const auto own = messages(operation, operation["channel"]);
-      const auto replies = reply["channel"].exists() ? messages(reply, reply["channel"]) : Messages();
-      operations.push_back(action == "send" ? Operation{entry.key, {}, own} : Operation{entry.key, own, replies});
-      if (action == "send" && !replies.empty()) operations.push_back({entry.key + " reply", replies, {}});
-    }
-    return operations;
+  std::vector<Operation> read() {
+    reject_other_version();
+    if (version_2_)
+      for (const auto& channel : documents_.resolve(root_["channels"]).children()) add_version_2(channel);
+    else
+      for (const auto& operation : documents_.resolve(root_["operations"]).children()) add_version_3(operation);
+    if (operations_.empty())
+      documents_.report(skipped_part, checker::Severity::note, root_["channels"].location(), service_,
+                        service_ + " has no operations, so it has no connections",
+                        version_2_ ? "add publish or subscribe to its channels"
+                                   : "add `operations` that send or receive on its channels");
+    return std::move(operations_);
   }
 
  private:
-  Messages messages(const Value& operation, const Value& channel_reference) {
-    const auto channel = documents_.resolve(channel_reference);
-    const auto address = first_text({channel["address"].text(), channel.key});
-    Messages all;
-    for (const auto& entry :
-         documents_.resolve((operation["messages"].exists() ? operation : channel)["messages"]).children())
-      all.push_back(message(entry, address, true));
-    if (all.empty()) all.push_back({.address = address});
-    return all;
+  /// Read by the wrong version's rules, a document would seem to have no operations.
+  void reject_other_version() {
+    const auto reject = [&](const Value& field, const char* version, const char* example) {
+      if (field.exists())
+        field.fail("`" + std::string(field.key) + "` belongs to AsyncAPI " + version + ", but the document declares " +
+                   root_["asyncapi"].text() + "; convert the document, or declare asyncapi: " + example);
+    };
+    if (version_2_) reject(root_["operations"], "3", "3.0.0");
+    const auto channels = documents_.resolve_or_skip(root_["channels"]);
+    if (version_2_ || channels.size() == 0) return;
+    for (const auto& channel : documents_.entries_or_skip(channels))
+      for (const auto* field : {"publish", "subscribe"}) reject(channel[field], "2", "2.6.0");
   }
 
-  ChannelMessage message(const Value& reference, const std::string& address, bool has_key) {
-    count(reference);
-    const auto source = documents_.resolve(reference);
-    const auto declared = first_text({source["name"].text(), source["messageId"].text()});
-    ChannelMessage result{.address = address,
-                          .name = first_text({declared, has_key ? source.key : "", source["title"].text()}),
-                          .declared_name = !declared.empty(),
-                          .description = first_text({source["description"].text(), source["summary"].text()})};
-    std::set<const nlohmann::json*> seen;
-    for (std::vector<Value> schemas{source["payload"]}; !schemas.empty();) {
-      const auto next = schemas.back();
-      schemas.pop_back();
-      if (!is_readable_schema(next)) continue;
-      const auto schema = documents_.resolve(next);
-      if (!seen.insert(schema.json).second) continue;
-      schemas.push_back(schema["schema"]);
-      for (const auto& part : schema["allOf"].children()) schemas.push_back(part);
-      for (const auto& field : schema["properties"].children()) add_field(field.key, field, result);
-      for (const auto& field : schema["fields"].children()) add_field(field["name"].text(), field, result);  // Avro
+  /// Version 2 takes the client's view: others `publish` what the application receives.
+  void add_version_2(const Value& entry) {
+    const auto channel = documents_.resolve(entry);
+    const std::string address(entry.key);
+    for (const bool sends : {false, true}) {
+      const auto declared = channel[sends ? "subscribe" : "publish"];
+      if (!declared.exists()) continue;
+      const auto source = documents_.resolve(declared);
+      const WithTraits operation(documents_, source, true);
+      const auto use = use_of(channel, address, &operation, sends);
+      std::vector<Value> choices;
+      add_choices(source["message"], choices, 0);
+      auto& added = operations_.emplace_back();
+      added.name = first_text({operation.at({"operationId"}).text(), (sends ? "send " : "receive ") + address});
+      added.location = declared.location();
+      for (const auto& choice : choices)
+        (sends ? added.sends : added.receives).push_back(add(use, choice, choices.size()));
     }
-    return result;
   }
 
-  void add_field(const std::string& name, const Value& schema, ChannelMessage& to) {
-    count(schema);
-    if (to.field_descriptions.emplace(name, first_text({schema["description"].text(), schema["doc"].text()})).second)
-      to.fields.push_back({name, schema_type(schema)});
+  void add_choices(const Value& message, std::vector<Value>& choices, int depth) {
+    count(message);
+    if (depth > max_depth) message.fail("oneOf contains itself; list the messages");
+    const auto options = documents_.resolve(message)["oneOf"].children();
+    if (options.empty()) choices.push_back(message);
+    for (const auto& option : options) add_choices(option, choices, depth + 1);
+  }
+
+  void add_version_3(const Value& entry) {
+    const std::string name(entry.key);
+    const auto source = documents_.resolve(entry);
+    const auto action = source["action"].text();
+    if (action != "send" && action != "receive")
+      source["action"].fail("operation " + name + ": expected send or receive as its action");
+    if (source["channel"].size() == 0)
+      source["channel"].fail("operation " + name + " has no channel; add a $ref to one");
+    const bool sends = action == "send";
+    const WithTraits operation(documents_, source, false);
+    const auto channel = documents_.resolve(source["channel"]);
+    const auto own = add_listed(use_of(channel, std::string(channel.key), &operation, sends), source, channel);
+    const auto replies = add_replies(documents_.resolve(source["reply"]), name, !sends);
+    if (!replies.empty()) system_.exchanges.push_back({own, replies});
+    operations_.push_back({name, entry.location(), sends ? MessageIds() : own, sends ? own : replies});
+    if (sends && !replies.empty()) operations_.push_back({name + " reply", source["reply"].location(), replies, {}});
+  }
+
+  MessageIds add_replies(const Value& reply, const std::string& operation, bool sends) {
+    if (reply.size() == 0) return {};
+    const auto channel = documents_.resolve(reply["channel"]);
+    auto use = use_of(channel, channel.exists() ? std::string(channel.key) : "reply to " + operation, nullptr, sends);
+    use.reply = true;
+    use.to_requester = reply["address"].exists() || use.channel->address.empty();
+    return add_listed(use, reply, channel);
+  }
+
+  /// Without `messages`, an operation has all those of its channel. With an empty list, it has none.
+  MessageIds add_listed(const Message& use, const Value& operation, const Value& channel) {
+    const auto listed = documents_.resolve(operation["messages"]);
+    const auto offered = documents_.resolve(channel["messages"]);
+    MessageIds ids;
+    for (const auto& entry : (listed.exists() ? listed : offered).children()) {
+      count(entry);
+      ids.push_back(add(use, entry, offered.size()));
+    }
+    if (ids.empty() && !listed.exists()) ids.push_back(add(use, operation["messages"], 0));
+    return ids;
+  }
+
+  /// What the messages of an operation have in common.
+  Message use_of(const Value& channel, const std::string& key, const WithTraits* operation, bool sends) {
+    auto read = channels_.read(channel, key, operation, sends);
+    auto& shared = known_channels_[read.identity + key];
+    if (!shared) shared = std::make_shared<const Channel>(std::move(read));
+    return {.service = service_, .sent = sends, .channel = shared};
+  }
+
+  /// `alternatives` is the number of messages on the channel.
+  std::size_t add(Message message, const Value& reference, std::size_t alternatives) {
+    const auto source = documents_.resolve(reference);
+    const WithTraits merged(documents_, source, version_2_);
+    message.name = name_of_message(reference, source, merged, *message.channel, alternatives);
+    const auto exchange = message.to_requester ? system_.exchanges.size() + 1 : 0;
+    const auto [known, added] = known_messages_.try_emplace(
+        {message.channel->identity, message.name.text, message.sent, message.reply, exchange}, system_.messages.size());
+    if (!added) return known->second;
+    message.description = first_text({merged.at({"description"}).text(), merged.at({"summary"}).text()});
+    message.payload = payloads_.read(source["payload"], message.label());
+    message.location = reference.location();
+    system_.messages.push_back(std::move(message));
+    return known->second;
+  }
+
+  [[nodiscard]] MessageName name_of_message(const Value& reference, const Value& source, const WithTraits& merged,
+                                            const Channel& channel, std::size_t alternatives) const {
+    std::string key(version_2_ && !reference["$ref"].exists() ? "" : source.key);
+    if (source.exists() && source.node == source.file->root && (key.empty() || is_generic(key)))
+      key = source.file->path.stem().string();
+    const auto id = merged.at({"messageId"}).text();
+    const auto declared = first_text({merged.at({"name"}).text(), id});
+    MessageName name{.text = first_text({declared, key, merged.at({"title"}).text()}),
+                     .declared = !declared.empty(),
+                     .definition = source.exists() ? source.node : nullptr};
+    // Generators derive keys such as CHANNEL:Message from the channel.
+    const auto own_part = name.text.substr(name.text.starts_with(channel.key + ":") ? channel.key.size() : 0);
+    name.nameless = name.text.empty() || (!name.declared && alternatives <= 1 && is_generic(own_part));
+    if (!name.nameless) {
+      name.spellings.insert(comparable(name.text));
+      for (const auto& other : {id, key})
+        if (!other.empty() && !is_generic(other)) name.spellings.insert(comparable(other));
+    } else if (channel.address.empty()) {
+      name.spellings.insert("channel " + channel.key);
+    }
+    return name;
   }
 
   void count(const Value& at) {
-    constexpr std::size_t max_items = 200'000;
-    if (++items_ > max_items) at.fail("the operations use more than 200,000 messages and fields; split the document");
+    constexpr std::size_t max_messages = 200'000;
+    if (++messages_ > max_messages) at.fail("the operations use more than 200,000 messages; split the document");
   }
 
   Documents& documents_;
-  std::size_t items_ = 0;
+  Value root_;
+  bool version_2_;
+  std::string service_;
+  System& system_;
+  ChannelReader channels_;
+  PayloadReader payloads_;
+  std::vector<Operation> operations_;
+  std::map<std::string, std::shared_ptr<const Channel>> known_channels_;
+  std::map<std::tuple<std::string, std::string, bool, bool, std::size_t>, std::size_t> known_messages_;
+  std::size_t messages_ = 0;
 };
 
-/// The messages that `names` lists, from one side of the operations. Adds their names to `used`.
-Messages select_messages(const Value& names, const std::vector<Operation>& operations, Messages Operation::*side,
-                         std::set<std::string>& used) {
-  Messages selected;
-  for (const auto& name : names.children()) {
-    const auto before = selected.size();
-    for (const auto& operation : operations)
-      std::ranges::copy_if(operation.*side, std::back_inserter(selected),
-                           [&](const auto& one) { return one.name == name.text(); });
-    if (selected.size() == before) name.fail("no operation " + names.key + " a message named '" + name.text() + "'");
-    used.insert(name.text());
-  }
-  return selected;
-}
-
 /// x-quadrille-steps states which received message leads to which sent ones.
-std::vector<Operation> group_into_steps(const Value& declared, std::vector<Operation> operations) {
+std::vector<Operation> group_into_steps(const Value& declared, std::vector<Operation> operations,
+                                        const System& system) {
+  std::map<std::pair<bool, std::string>, std::set<std::size_t>> by_name;
+  for (const auto& operation : operations)
+    for (const auto* ids : {&operation.receives, &operation.sends})
+      for (const auto id : *ids) by_name[{system.messages[id].sent, system.messages[id].name.text}].insert(id);
+  std::set<std::size_t> used;
+  const auto select = [&](const Value& names, bool sent) {
+    MessageIds selected;
+    for (const auto& name : names.children()) {
+      const auto found = by_name.find({sent, name.text()});
+      if (found == by_name.end())
+        name.fail("no operation " + std::string(names.key) + " a message named '" + name.text() + "'");
+      selected.insert(selected.end(), found->second.begin(), found->second.end());
+    }
+    used.insert(selected.begin(), selected.end());
+    return selected;
+  };
   std::vector<Operation> steps;
-  std::set<std::string> received;
-  std::set<std::string> sent;
   for (const auto& step : declared.children()) {
     if (step["name"].text().empty()) step.fail("the step needs a name");
-    steps.push_back({step["name"].text(), select_messages(step["receives"], operations, &Operation::receives, received),
-                     select_messages(step["sends"], operations, &Operation::sends, sent)});
+    steps.push_back(
+        {step["name"].text(), step.location(), select(step["receives"], false), select(step["sends"], true)});
   }
   for (auto& operation : operations) {
-    std::erase_if(operation.receives, [&](const auto& one) { return received.contains(one.name); });
-    std::erase_if(operation.sends, [&](const auto& one) { return sent.contains(one.name); });
+    for (auto* ids : {&operation.receives, &operation.sends})
+      std::erase_if(*ids, [&](std::size_t id) { return used.contains(id); });
     if (!operation.receives.empty() || !operation.sends.empty()) steps.push_back(std::move(operation));
   }
   return steps;
@@ -153,7 +213,7 @@ std::vector<Operation> group_into_steps(const Value& declared, std::vector<Opera
 
 }  // namespace
 
-Application read_application(Documents& documents, const Value& root) {
+void read_application(Documents& documents, const Value& root, System& system) {
   const auto version = root["asyncapi"].text();
   if (!version.starts_with("2.") && !version.starts_with("3."))
     root["asyncapi"].fail("expected an AsyncAPI version 2.x or 3.x, such as \"3.0.0\"");
@@ -161,15 +221,17 @@ Application read_application(Documents& documents, const Value& root) {
   Application application;
   auto& participant = application.participant;
   participant.name = participant.service = info["title"].text();
-  if (participant.name.empty()) info["title"].fail("missing; the title names the service");
-  participant.owner = first_text({info["x-quadrille-owner"].text(), info["contact"]["name"].text()});
+  if (participant.name.empty()) info["title"].fail("info.title is missing; it names the service");
+  participant.owner =
+      first_text({info["x-quadrille-owner"].text(), documents.resolve_or_skip(info["contact"])["name"].text()});
   participant.description = info["description"].text();
+  const auto tags = documents.entries_or_skip((version.starts_with("2.") ? root : info)["tags"]);
+  if (!tags.empty()) application.domain = tags.front()["name"].text();
   participant.external = true;
-  participant.location.file = root.file.string();
-  ApplicationReader reader(documents);
-  application.operations = group_into_steps(
-      root["x-quadrille-steps"], version.starts_with("2.") ? reader.version_2(root) : reader.version_3(root));
-  return application;
+  participant.location = root["info"].location();
+  application.operations = group_into_steps(root["x-quadrille-steps"],
+                                            OperationReader(documents, root, participant.name, system).read(), system);
+  system.applications.push_back(std::move(application));
 }
 
 }  // namespace quadrille::asyncapi

@@ -1,33 +1,57 @@
 #pragma once
 
-#include "checker/asyncapi/documents.hpp"
-#include "contract/model.hpp"
+#include "checker/asyncapi/channel.hpp"
+#include "checker/asyncapi/message_name.hpp"
+#include "checker/asyncapi/payload.hpp"
 
 namespace quadrille::asyncapi {
 
-/// A message on a channel.
-struct ChannelMessage {
-  std::string address;
-  std::string name;            ///< empty for an anonymous message
-  bool declared_name = false;  ///< from `name` or `messageId`, and not just a key in this document
+/// A message that one application sends or receives on one channel, in any number of operations.
+struct Message {
+  std::string service;
+  bool sent = false;
+  bool reply = false;
+  bool to_requester = false;  ///< a reply whose address comes with the request
+  std::shared_ptr<const Channel> channel;
+  MessageName name;
   std::string description;
-  std::vector<contract::Field> fields;
-  std::map<std::string, std::string> field_descriptions;
+  Payload payload;
+  contract::Location location;
+
+  [[nodiscard]] const std::string& label() const { return name.nameless ? channel->label() : name.text; }
 };
+
+/// Places in System::messages.
+using MessageIds = std::vector<std::size_t>;
 
 /// Sends its messages in response to those that it receives. Either list may be empty.
 struct Operation {
   std::string name;
-  std::vector<ChannelMessage> receives;
-  std::vector<ChannelMessage> sends;
+  contract::Location location;
+  MessageIds receives;
+  MessageIds sends;
+};
+
+/// One side of an operation with a `reply`.
+struct Exchange {
+  MessageIds requests;
+  MessageIds replies;
 };
 
 /// One AsyncAPI document, independent of its version.
 struct Application {
   contract::Participant participant;  ///< without steps
   std::vector<Operation> operations;
+  std::string domain;  ///< its first tag
 };
 
-[[nodiscard]] Application read_application(Documents& documents, const Value& root);
+struct System {
+  std::vector<Application> applications;
+  std::vector<Message> messages;  ///< those of an application are adjacent
+  std::vector<Exchange> exchanges;
+};
+
+/// Adds one document. Throws InputError.
+void read_application(Documents& documents, const Value& root, System& system);
 
 }  // namespace quadrille::asyncapi

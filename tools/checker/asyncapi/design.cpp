@@ -1,178 +1,201 @@
 #include "checker/asyncapi/design.hpp"
 
-#include "checker/asyncapi/application.hpp"
-#include "checker/rules.hpp"
-#include "core/lower_case.hpp"
-#include "core/text_file.hpp"
+#include "checker/asyncapi/connections.hpp"
+#include "checker/asyncapi/discovery.hpp"
 
 #include <algorithm>
-#include <cctype>
-#include <set>
 
 namespace quadrille::asyncapi {
 namespace {
 
-namespace fs = std::filesystem;
-
-bool is_yaml_or_json(const fs::path& file) {
-  const auto extension = lower_case(file.extension().string());
-  return extension == ".yaml" || extension == ".yml" || extension == ".json";
+std::string describe_message(const Message& message) {
+  return (message.name.nameless ? "a message" : message.name.text) + " " + message.channel->describe();
 }
 
-std::set<fs::path> documents_in(const fs::path& path, Documents& documents) {
-  std::error_code not_a_folder;
-  if (!fs::is_directory(path, not_a_folder)) return is_yaml_or_json(path) ? std::set{path} : std::set<fs::path>();
-  std::set<fs::path> files;
-  for (const auto& entry : fs::recursive_directory_iterator(path)) {
-    if (entry.path().extension() == ".proto") return {};
-    if (is_yaml_or_json(entry) && entry.is_regular_file() && !entry.path().filename().string().starts_with('.'))
-      files.insert(entry);
+/// Appends a number to a name that was handed out before.
+class UniqueNames {
+ public:
+  std::string take(const std::string& wanted) {
+    auto name = wanted;
+    for (auto& uses = uses_[wanted]; !taken_.insert(name).second;)
+      name = wanted + " (" + std::to_string(++uses + 1) + ")";
+    return name;
   }
-  // Unrelated files, such as templates, need not be valid YAML.
-  std::erase_if(files, [&](const fs::path& file) {
-    return read_text_file(file, 64).find("asyncapi") == std::string::npos || !documents.open(file)["asyncapi"].exists();
-  });
-  return files;
-}
 
-/// Whether a subscription covers an address. Parameters, * and + match one segment; > and # match the rest.
-bool covers(std::string_view pattern, std::string_view address) {
-  const auto pop = [](std::string_view& text) {
-    const auto segment = text.substr(0, text.find_first_of("./"));
-    text.remove_prefix(std::min(text.size(), segment.size() + 1));
-    return segment;
-  };
-  while (!pattern.empty() && !address.empty()) {
-    const auto wanted = pop(pattern);
-    const auto actual = pop(address);
-    if (wanted == ">" || wanted == "#") return true;
-    if (wanted != actual && wanted != "*" && wanted != "+" && !wanted.starts_with('{') && !actual.starts_with('{'))
-      return false;
-  }
-  return pattern.empty() && address.empty();
-}
-
-/// Drops the package of shop.v1.OrderPlaced, but leaves order.placed whole.
-std::string display_name(const ChannelMessage& message) {
-  if (message.name.empty()) return message.address;
-  const auto last = message.name.substr(message.name.rfind('.') + 1);
-  return !last.empty() && std::isupper(static_cast<unsigned char>(last.front())) != 0 ? last : message.name;
-}
+ private:
+  std::set<std::string> taken_;
+  std::map<std::string, int> uses_;
+};
 
 class DesignBuilder {
  public:
-  Design build(const std::vector<Application>& applications) {
-    for (const auto& application : applications)
-      for (const auto& operation : application.operations)
-        for (const auto& message : operation.sends)
-          sent_.emplace(event_for(message, application.participant, true), &message);
-    for (const auto& application : applications) {
+  explicit DesignBuilder(const System& system)
+      : system_(system), connections_(find_connections(system)), events_(system.messages.size()) {}
+
+  Design build() {
+    add_sent_events();
+    add_unsent_events();
+    choose_labels();
+    for (const auto& [receiver, sender] : connections_.assumed)
+      add_notice(system_.messages[sender], system_.messages[receiver]);
+    for (const auto& application : system_.applications) {
       auto& participant = design_.model.participants.emplace_back(application.participant);
+      design_.domains[participant.name] = application.domain;
+      UniqueNames names;
       for (const auto& operation : application.operations)
-        participant.steps.push_back(step_for(operation, participant));
+        participant.steps.push_back(step_for(operation, names.take(operation.name), participant.name));
     }
     return std::move(design_);
   }
 
  private:
-  std::string event_for(const ChannelMessage& message, const contract::Participant& participant, bool sent) {
+  /// Senders share an event only if they reach the same receivers. Otherwise each would gain the edges of the other.
+  void add_sent_events() {
+    std::map<std::tuple<std::string, std::string, MessageIds>, std::string> known;
+    for (std::size_t id = 0; id < system_.messages.size(); ++id) {
+      const auto& message = system_.messages[id];
+      if (!message.sent) continue;
+      const auto& receivers = connections_.receivers[id];
+      const auto [event, added] = known.try_emplace({message.label(), message.channel->label(), receivers});
+      if (added) {
+        event->second = add_event(message);
+        for (const auto receiver : receivers) events_[receiver].push_back(event->second);
+      }
+      events_[id].push_back(event->second);
+      if (!message.name.nameless) sender_by_name_.emplace(comparable(message.name.text), &message);
+    }
+  }
+
+  void add_unsent_events() {
+    std::map<std::pair<std::string, std::string>, std::string> known;
+    for (std::size_t id = 0; id < system_.messages.size(); ++id) {
+      if (!events_[id].empty()) continue;
+      const auto& message = system_.messages[id];
+      const auto [event, added] = known.try_emplace({message.label(), message.channel->label()});
+      if (added) {
+        event->second = add_event(message);
+        explain_missing_sender(id, design_.origins[event->second]);
+      }
+      events_[id].push_back(event->second);
+    }
+  }
+
+  std::string add_event(const Message& message) {
     auto& events = design_.model.events;
-    auto name = message.name.empty() ? message.address : message.name;
-    if (events.contains(name) && events.at(name).subject != message.address) name += " on " + message.address;
-    if (events.contains(name)) return name;
+    const auto& address = message.channel->label();
+    const bool elsewhere = events.contains(message.label()) && events.at(message.label()).subject != address;
+    auto name = event_names_.take(message.label() + (elsewhere ? " on " + address : ""));
     auto& event = events[name];
     event.name = name;
-    event.short_name = display_name(message);
-    event.context = sent ? participant.name : "its sender";
-    event.subject = message.address;
-    event.fields = message.fields;
-    event.location = participant.location;
+    event.context = message.sent ? message.service : "its sender";
+    event.subject = address;
+    event.fields = message.payload.fields;
+    event.location = message.location;
+    design_.origins[name].description = describe_message(message);
     design_.comments[name] = message.description;
     const auto prefix = name + ".";
-    for (const auto& [field, text] : message.field_descriptions) design_.comments[prefix + field] = text;
+    for (const auto& [field, text] : message.payload.descriptions) design_.comments[prefix + field] = text;
+    sources_.emplace_back(&event, &message);
     return name;
   }
 
-  /// Matches by address, then by name. Different names rule out a match only if both documents declare them.
-  [[nodiscard]] std::set<std::string> events_received_as(const ChannelMessage& received) const {
-    std::set<std::string> same_name;
-    std::set<std::string> possible;
-    for (const auto& [event, message] : sent_) {
-      if (!covers(received.address, message->address)) continue;
-      if (!received.name.empty() && lower_case(received.name) == lower_case(message->name)) same_name.insert(event);
-      if (!received.declared_name || !message->declared_name) possible.insert(event);
+  void explain_missing_sender(std::size_t id, Design::Origin& origin) const {
+    const auto& message = system_.messages[id];
+    const auto& channel = *message.channel;
+    origin.likely_cause = "add the sender's document, or correct the channel address or message name";
+    origin.sender_is_needed = !channel.address.empty() && std::ranges::all_of(channel.routes, [](const Route& route) {
+      return route.protocol->brokered;
+    });
+    const auto namesake = sender_by_name_.find(comparable(message.name.text));
+    const auto neighbour = connections_.neighbours.find(id);
+    if (namesake != sender_by_name_.end() && namesake->second->service != message.service) {
+      origin.likely_cause = namesake->second->service + " sends " + describe_message(*namesake->second) +
+                            "; if that is meant, make the addresses and protocols agree";
+    } else if (neighbour != connections_.neighbours.end()) {
+      const auto& other = system_.messages[neighbour->second];
+      origin.likely_cause =
+          other.service + " sends " + describe_message(other) +
+          "; if that is the same message, give both the same `name`, or else add the sender's document";
+      origin.sender_is_needed &= message.name.declared && other.name.declared;
+    } else if (channel.address.empty() && !message.to_requester) {
+      origin.likely_cause = "give the channel an `address`, or add the sender's document";
     }
-    return same_name.empty() ? possible : same_name;
   }
 
-  contract::Step step_for(const Operation& operation, const contract::Participant& participant) {
-    contract::Step step;
-    step.name = step.rpc = step.input = operation.name;
-    if (participant.find_step(step.name) != nullptr)
-      throw std::runtime_error(participant.location.file + ": two operations or steps are named '" + step.name +
-                               "'; rename one");
-    step.participant = step.service = participant.name;
-    step.location = participant.location;
-    std::set<std::string> triggers;
-    for (const auto& message : operation.receives) {
-      auto events = events_received_as(message);
-      if (events.empty()) events.insert(event_for(message, participant, false));
-      triggers.merge(events);
+  /// Each event gets the shortest label that no different message has: its type, its full name, or that and its
+  /// address.
+  void choose_labels() {
+    const auto short_name = [](const Message& one) {
+      return one.name.nameless ? one.label() : without_package(one.label());
+    };
+    std::map<std::string, std::set<std::string>> names;
+    std::map<std::string, std::set<std::string>> addresses;
+    for (const auto& [event, message] : sources_) {
+      names[short_name(*message)].insert(message->label());
+      addresses[message->label()].insert(event->subject);
     }
+    for (const auto& [event, message] : sources_) {
+      event->short_name = names[short_name(*message)].size() == 1 ? short_name(*message) : message->label();
+      if (addresses[message->label()].size() > 1 && !message->name.nameless)
+        event->short_name += " on " + event->subject;
+    }
+  }
+
+  void add_notice(const Message& sent, const Message& received) {
+    design_.notices.push_back(
+        {assumed_connection,
+         checker::Severity::note,
+         received.location,
+         received.service + " receives " + describe_message(received) + "; this is taken to be " +
+             describe_message(sent) + ", which " + sent.service + " sends",
+         sent.name.is_same(received.name)
+             ? "to make it certain, give both channels the same address"
+             : "give both messages a `name`: the same to confirm this, or different ones to separate them",
+         {},
+         {received.service, received.label()},
+         ""});
+  }
+
+  [[nodiscard]] contract::Step step_for(const Operation& operation, const std::string& name,
+                                        const std::string& service) const {
+    contract::Step step;
+    step.name = step.rpc = step.input = name;
+    step.participant = step.service = service;
+    step.location = operation.location;
+    std::set<std::string> triggers;
+    for (const auto id : operation.receives) triggers.insert(events_[id].begin(), events_[id].end());
     step.triggers.assign(triggers.begin(), triggers.end());
     step.trigger_fields.resize(triggers.size());
     if (triggers.size() != 1) step.start = triggers.empty() ? contract::Start::command : contract::Start::any_of;
-    for (const auto& message : operation.sends)
-      step.outcomes.push_back({.fields = {""}, .events = {event_for(message, participant, true)}});
+    for (const auto id : operation.sends) step.outcomes.push_back({.fields = {""}, .events = events_[id]});
     return step;
   }
 
+  const System& system_;
+  Connections connections_;
+  std::vector<std::vector<std::string>> events_;  ///< that each message is sent or received as
+  std::vector<std::pair<contract::EventType*, const Message*>> sources_;
+  std::map<std::string, const Message*> sender_by_name_;
+  UniqueNames event_names_;
   Design design_;
-  std::map<std::string, const ChannelMessage*> sent_;
 };
 
 }  // namespace
 
-std::optional<Design> read_design(const std::vector<fs::path>& paths) {
+std::optional<Design> read_design(const std::vector<std::filesystem::path>& paths) {
   Documents documents;
-  std::set<fs::path> files;
-  std::string other;
-  for (const auto& path : paths) {
-    auto found = documents_in(path.lexically_normal(), documents);
-    if (found.empty()) other = path.string();
-    files.merge(found);
-  }
-  if (files.empty()) return std::nullopt;
-  if (!other.empty())
-    throw std::runtime_error(
-        other +
-        " is not AsyncAPI, and formats cannot be mixed; convert contracts with `quadrille export --format asyncapi`");
-  std::vector<Application> applications;
-  applications.reserve(files.size());
-  for (const auto& file : files) applications.push_back(read_application(documents, documents.open(file)));
-  const auto title = [](const Application& application) { return application.participant.name; };
-  std::ranges::stable_sort(applications, {}, title);
-  if (const auto twin = std::ranges::adjacent_find(applications, {}, title); twin != applications.end())
-    throw std::runtime_error(twin->participant.location.file + " and " + std::next(twin)->participant.location.file +
-                             " have the same info.title; pass one document per service");
-  return DesignBuilder().build(applications);
-}
-
-std::vector<checker::Finding> check_design(const checker::Graph& graph) {
-  const std::map<std::string, std::string> hints{
-      {"QDR101", "add the sender's document, or correct the channel address or message name"},
-      {"QDR102", "add the receiver's document, or remove the operation"},
-      {"QDR140", "break the cycle, or waive this finding with --policy if the code limits the rounds"}};
-  std::vector<checker::Finding> findings;
-  const std::vector<checker::SagaFlow> no_sagas;
-  checker::check_wiring({graph, no_sagas, findings});
-  checker::check_cycles({graph, no_sagas, findings});
-  for (auto& finding : findings) {
-    if (hints.contains(finding.code)) finding.hint = hints.at(finding.code);
-    // AsyncAPI cannot mark a message as final, or as a command with several senders.
-    if (finding.code == "QDR102" || finding.code == "QDR103") finding.severity = checker::Severity::warning;
-  }
-  return findings;
+  auto roots = find_documents(paths, documents);
+  if (roots.empty()) return std::nullopt;
+  const auto title = [&](const Value& root) { return documents.resolve(root["info"])["title"].text(); };
+  std::ranges::stable_sort(roots, {}, title);
+  System system;
+  for (const auto& root : roots) read_application(documents, root, system);
+  if (const auto twin = std::ranges::adjacent_find(roots, {}, title); twin != roots.end())
+    (*std::next(twin))["info"].fail("this document and " + twin->file->path.string() +
+                                    " have the same info.title; pass one document per service");
+  auto design = DesignBuilder(system).build();
+  design.notices.insert(design.notices.end(), documents.findings().begin(), documents.findings().end());
+  return design;
 }
 
 }  // namespace quadrille::asyncapi

@@ -1,41 +1,84 @@
 #pragma once
 
-#include <nlohmann/json.hpp>
+#include "checker/asyncapi/syntax_tree.hpp"
+#include "checker/finding.hpp"
 
-#include <filesystem>
 #include <map>
-#include <string>
-#include <vector>
+#include <set>
+#include <unordered_map>
+#include <variant>
 
 namespace quadrille::asyncapi {
 
-/// A value in a document, with its location. A missing value is null.
-struct Value {
-  const nlohmann::json* json;
-  std::filesystem::path file;
-  std::string pointer;
-  std::string key;  ///< the last part of the pointer, unescaped
+inline constexpr const char* skipped_part = "QDR301";
+inline constexpr const char* skipped_file = "QDR302";
+inline constexpr const char* assumed_connection = "QDR303";
 
-  [[nodiscard]] bool exists() const { return !json->is_null(); }
-  [[nodiscard]] Value operator[](const std::string& name) const;
-  /// The entries of a mapping or list. Throws for a scalar.
-  [[nodiscard]] std::vector<Value> children() const;
-  /// Empty unless the value is a string.
-  [[nodiscard]] std::string text() const;
-  [[noreturn]] void fail(const std::string& problem) const;
+struct File {
+  std::filesystem::path path;
+  const Node* root = nullptr;
 };
 
-/// Loads YAML and JSON files within fixed limits, and follows local references. Owns what each Value points to.
-/// All errors are std::runtime_error and name the file.
+/// A value in a document. It may be missing, and then has the position of its nearest parent.
+struct Value {
+  const File* file = nullptr;
+  const Node* node = nullptr;
+  bool missing = false;
+  std::string_view key;  ///< for a whole file, the key of the $ref that leads to it
+
+  [[nodiscard]] bool exists() const { return !missing && node->kind != Node::Kind::null; }
+  [[nodiscard]] bool is(Node::Kind kind) const { return !missing && node->kind == kind; }
+  [[nodiscard]] std::size_t size() const { return missing ? 0 : node->children.size(); }
+  [[nodiscard]] Value operator[](std::string_view name) const;
+  /// The entries of a mapping or list. Throws for a scalar.
+  [[nodiscard]] std::vector<Value> children() const;
+  /// Empty unless the value is a scalar.
+  [[nodiscard]] std::string text() const { return missing ? "" : node->text; }
+  /// A scalar, or the scalars in a list.
+  [[nodiscard]] std::vector<std::string> texts() const;
+  [[nodiscard]] contract::Location location() const { return {file->path.string(), node->line, node->column}; }
+  [[noreturn]] void fail(const std::string& problem) const { throw InputError(location(), problem); }
+};
+
+/// The first text that is not empty.
+[[nodiscard]] std::string first_text(std::initializer_list<std::string> texts);
+
+/// Loads files, follows local references and collects findings about what was skipped. Owns what each Value points to.
 class Documents {
  public:
-  [[nodiscard]] Value open(const std::filesystem::path& file);
-  /// The value itself, or the target of its $ref.
-  [[nodiscard]] Value resolve(Value value, int depth = 0);
+  /// Throws InputError.
+  [[nodiscard]] Value open(const std::filesystem::path& path);
+  /// The value itself, or the target of its $ref. Throws InputError.
+  [[nodiscard]] Value resolve(const Value& value, int depth = 0);
+  /// For parts that a graph can do without: a broken $ref gives a warning and a missing value.
+  [[nodiscard]] Value resolve_or_skip(const Value& value);
+  /// The resolved entries of such a part.
+  [[nodiscard]] std::vector<Value> entries_or_skip(const Value& value);
+
+  /// Adds a finding, unless its place has one. `about` identifies it in baselines and waivers.
+  void report(const char* code, checker::Severity severity, const contract::Location& location,
+              const std::string& about, const std::string& message, const std::string& hint);
+  [[nodiscard]] const std::vector<checker::Finding>& findings() const { return findings_; }
 
  private:
-  std::map<std::filesystem::path, nlohmann::json> files_;
-  std::size_t references_ = 0;
+  std::map<std::string, File> files_;
+  std::map<std::string, std::variant<Node, InputError>> contents_;  ///< by canonical path
+  std::unordered_map<const Node*, Value> targets_;
+  std::set<std::tuple<std::string, int, int>> reported_;
+  std::vector<checker::Finding> findings_;
+};
+
+/// An operation or message together with its traits.
+class WithTraits {
+ public:
+  /// Traits override the object in version 2, and only fill its gaps in version 3. Later traits override earlier ones.
+  WithTraits(Documents& documents, const Value& object, bool version_2);
+  /// The merged value at a path, following references on the way.
+  [[nodiscard]] Value at(std::initializer_list<std::string_view> path) const;
+
+ private:
+  Documents& documents_;
+  std::vector<Value> layers_;  ///< strongest first
 };
 
 }  // namespace quadrille::asyncapi

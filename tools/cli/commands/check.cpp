@@ -108,20 +108,24 @@ std::string metrics_text(const contract::Model& model) {
   return text;
 }
 
-std::string summary(const contract::Model& model, const std::vector<checker::Finding>& findings, bool failed) {
+std::string size_text(const contract::Model& model, bool from_asyncapi) {
   std::size_t steps = 0;
   for (const auto& participant : model.participants) steps += participant.steps.size();
+  return std::to_string(model.participants.size()) + (from_asyncapi ? " services, " : " participants, ") +
+         std::to_string(steps) + (from_asyncapi ? " operations, " : " steps, ") + std::to_string(model.events.size()) +
+         (from_asyncapi ? " messages" : " events");
+}
+
+std::string summary(const std::string& size, const std::vector<checker::Finding>& findings, bool failed) {
   const auto suppressed =
       std::ranges::count_if(findings, [](const checker::Finding& finding) { return !finding.suppressed.empty(); });
-  return (failed ? "FAILED  " : "ok  ") + std::to_string(model.participants.size()) + " participants, " +
-         std::to_string(steps) + " steps, " + std::to_string(model.events.size()) +
-         " events: " + std::to_string(count(findings, checker::Severity::error)) + " errors, " +
-         std::to_string(count(findings, checker::Severity::warning)) + " warnings, " +
+  return (failed ? "FAILED  " : "ok  ") + size + ": " + std::to_string(count(findings, checker::Severity::error)) +
+         " errors, " + std::to_string(count(findings, checker::Severity::warning)) + " warnings, " +
          std::to_string(count(findings, checker::Severity::note)) + " notes" +
          (suppressed > 0 ? ", " + std::to_string(suppressed) + " waived or known" : "") + "\n";
 }
 
-std::string report(const CheckOptions& options, const contract::Model& model,
+std::string report(const CheckOptions& options, const contract::Model& model, bool from_asyncapi,
                    const std::vector<checker::Finding>& findings, bool failed) {
   if (options.format == "json") return checker::as_json(model, measure(model), findings);
   if (options.format == "sarif") return checker::as_sarif(findings, QUADRILLE_VERSION);
@@ -131,7 +135,7 @@ std::string report(const CheckOptions& options, const contract::Model& model,
     return checker::as_junit(findings, sagas, options.strict ? checker::Severity::warning : checker::Severity::error);
   }
   return checker::as_text(findings, options.output.empty() && colour_on_output()) +
-         (options.metrics ? metrics_text(model) : "") + summary(model, findings, failed);
+         (options.metrics ? metrics_text(model) : "") + summary(size_text(model, from_asyncapi), findings, failed);
 }
 
 int run(const CheckOptions& options) {
@@ -139,8 +143,7 @@ int run(const CheckOptions& options) {
   if (design && !options.server.empty())
     throw std::runtime_error("--server needs Protobuf contracts; omit it for AsyncAPI documents");
   const auto reading = design ? contract::Reading{design->model, {}} : options.contracts.load().reading();
-  const auto findings =
-      judge(options, reading, design ? asyncapi::check_design(checker::Graph(reading.model)) : checker::check(reading));
+  const auto findings = judge(options, reading, design ? asyncapi::check_design(*design) : checker::check(reading));
   auto inputs = options.contracts.paths;
   inputs.push_back(options.policy);
   if (!options.write_baseline.empty()) {
@@ -159,7 +162,7 @@ int run(const CheckOptions& options) {
   const bool failed = count(findings, checker::Severity::error) > 0 ||
                       (options.strict && count(findings, checker::Severity::warning) > 0);
   inputs.push_back(options.baseline);
-  write_output(options.output, report(options, reading.model, findings, failed), inputs);
+  write_output(options.output, report(options, reading.model, design.has_value(), findings, failed), inputs);
   return failed ? 1 : 0;
 }
 

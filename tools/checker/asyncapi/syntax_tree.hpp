@@ -1,0 +1,41 @@
+#pragma once
+
+#include "contract/model.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+namespace quadrille::asyncapi {
+
+/// Invalid input. what() has the form FILE:LINE:COLUMN: PROBLEM.
+struct InputError : std::runtime_error {
+  InputError(contract::Location at, std::string text);
+  contract::Location location;
+  std::string problem;
+};
+
+/// A YAML or JSON value with its position. An entry of a mapping has the position of its key.
+struct Node {
+  enum class Kind : std::uint8_t { null, scalar, list, mapping };
+  Kind kind = Kind::null;
+  int line = 1;
+  int column = 1;
+  std::string key;             ///< in the parent; empty in a list
+  std::string text;            ///< of a scalar of any type
+  std::vector<Node> children;  ///< those of a mapping are sorted by key
+
+  /// The child with this key or index, or null.
+  [[nodiscard]] const Node* find(std::string_view name) const;
+};
+
+inline constexpr int max_depth = 100;
+
+[[nodiscard]] bool is_json(const std::filesystem::path& file);
+
+/// Reads a file within fixed limits, and expands YAML aliases and merge keys. Throws InputError.
+[[nodiscard]] Node parse_file(const std::filesystem::path& file);
+
+}  // namespace quadrille::asyncapi
