@@ -1,5 +1,6 @@
 #include "checker/asyncapi/design.hpp"
 #include "checker/check.hpp"
+#include "checker/report.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/output_format.hpp"
@@ -171,7 +172,6 @@ void warn_of_absent_participants(const checker::Graph& graph) {
 
 void write_picture(const GraphOptions& options, const contract::Model& model, const GraphInput& source) {
   const checker::Graph graph(model);
-  warn_of_absent_participants(graph);
   const auto drawn = picture(options, graph, source);
   // Names in the contracts must not control the terminal.
   write_output(options.output, options.format == "html" ? drawn : terminal::printable_lines(drawn),
@@ -193,13 +193,16 @@ int run(GraphOptions options, bool view_given) {
     if (options.view.starts_with("saga"))
       throw std::runtime_error("--view " + options.view +
                                ": AsyncAPI documents declare no sagas; use --view services or --view event:NAME");
-    write_picture(options, design->model, {asyncapi::check_design, design->comments, true});
+    std::cerr << checker::as_text(asyncapi::gaps_in_design(*design), false);
+    const auto check = [&](const checker::Graph&) { return asyncapi::check_design(*design); };
+    write_picture(options, design->model, {check, design->comments, true});
     return 0;
   }
   const auto contracts = options.contracts.load();
   if (report_faults(contracts)) return 1;
   const auto& model = contracts.reading().model;
   const auto check = [](const checker::Graph& graph) { return checker::check(graph, checker::sagas(graph)); };
+  warn_of_absent_participants(checker::Graph(model));
   write_picture(options, model, {check, report::event_comments(model, contracts.pool())});
   return 0;
 }
