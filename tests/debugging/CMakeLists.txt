@@ -5,8 +5,12 @@ target_include_directories(mutant_steps PUBLIC ${PROJECT_SOURCE_DIR}/services ${
 target_compile_options(mutant_steps PUBLIC -O0 -g2)
 quadrille_program(shop-mutant SOURCES mutant_main.cpp DEPS mutant_steps quadrille::framework shop_contracts)
 
+quadrille_tests(asyncapi_tests IN tools_test
+  SOURCES asyncapi_connections_test.cpp asyncapi_test.cpp
+  DEPS quadrille::validators)
+
 quadrille_tests(debugging_tests IN system_test
-  SOURCES asyncapi_test.cpp debug_test.cpp tracing_test.cpp verdicts_test.cpp
+  SOURCES debug_test.cpp tracing_test.cpp verdicts_test.cpp
   DEPS quadrille::certificates quadrille::jetstream quadrille::shop_load quadrille::validators QuadrilleDep::httplib
        QuadrilleDep::pqxx nlohmann_json::nlohmann_json)
 

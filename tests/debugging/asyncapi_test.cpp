@@ -47,6 +47,48 @@ TEST_F(AsyncApi, FindsWiringErrorsAndCycles) {
   expect_answer(tool({"check", at("")}), 1, {"QDR140"});
 }
 
+TEST_F(AsyncApi, FindingsHavePositionsAndUseItsTerms) {
+  for (const auto* place : {"orders.yaml:11:13", "billing.json:5:63"}) {
+    const std::string file(place, std::string_view(place).find(':'));
+    expect_answer(tool({"check", std::string(samples) + "/" + file, "--strict"}), 0,
+                  {std::string(place) + ": note QDR101", "ok  1 services"});
+  }
+  std::filesystem::copy(root() / samples, at(""));
+  write("orders.yaml", replaced(content(at("orders.yaml")), {{"PaymentTaken", "PaymentTook"}}) +
+                           "x-quadrille-steps: [{name: Again, receives: [PaymentRefused], sends: [OrderPlaced]}]\n");
+  const auto findings = tool({"check", at("")});
+  expect_answer(findings, 1, {"orders.yaml:11:13: error QDR101", "QDR102", "QDR140", "QDR142"});
+  for (const auto* word : {"saga", "participant", "step", "emit"}) EXPECT_THAT(findings.output, Not(HasSubstr(word)));
+}
+
+TEST_F(AsyncApi, PayloadProblemsAreWarnings) {
+  write("meter.avsc", R"({"type": "record", "name": "Reading", "fields": [{"name": "litres", "type": "long"}]})");
+  write("broken.json", "{");
+  const auto with = [&](const std::string& payload) {
+    return write("a.yaml",
+                 "asyncapi: 2.6.0\ninfo: {title: a}\nchannels:\n  x: {subscribe: {message: {name: M,\n"
+                 "    payload: " +
+                     payload + "}}}\n");
+  };
+  expect_answer(tool({"graph", with("{$ref: 'meter.avsc#/Reading'}"), "--format", "html"}), 0, {"litres"});
+  for (const auto* payload : {"{$ref: none.json}", "{$ref: broken.json}", "{$ref: '#/none'}", "{properties: 3}"})
+    expect_answer(tool({"graph", with(payload)}), 0, {"a.yaml:5:5: warning QDR301", "(unknown receiver)  M"});
+  expect_answer(tool({"check", with("{$ref: m.proto}"), "--strict"}), 0, {"note QDR301"});
+}
+
+TEST_F(AsyncApi, SkipsUnrelatedFilesButNotDamagedDocuments) {
+  std::filesystem::copy(root() / samples, at(""));
+  write("deploy/site.yaml", "name: asyncapi-site\n---\ndata: |\n  asyncapi: 3.0.0\n");
+  write("values.yaml", "asyncapi: {enabled: true}\n");
+  write("grpc/health.proto", "syntax = \"proto3\";\n");
+  write("node_modules/x/orders.yaml", content(at("orders.yaml")));
+  const std::string edge = "orders   billing  OrderPlaced";
+  expect_answer(tool({"graph", at("")}), 0, {edge, "site.yaml:1:1: warning QDR302", "values.yaml:1:1: warning QDR302"});
+  expect_answer(tool({"graph", at("orders.yaml"), at("messages.yaml"), at("billing.json")}), 0, {edge, "QDR302"});
+  write("stock.yaml", "asyncapi: 3.0.0\ninfo: [\n");
+  expect_answer(tool({"graph", at("")}), 2, {"stock.yaml:3:1: invalid YAML"});
+}
+
 TEST_F(AsyncApi, ExplainsInvalidAndOversizedInput) {
   const std::string head = "asyncapi: 3.0.0\ninfo: {title: a}\n";
   std::string aliases = "a0: &a0 x\n";
@@ -55,11 +97,14 @@ TEST_F(AsyncApi, ExplainsInvalidAndOversizedInput) {
         replaced("aN: &aN [" + repeated("*aM, ", 9) + "x]\n", {{"N", std::to_string(i)}, {"M", std::to_string(i - 1)}});
   for (const auto& [text, message] :
        Replacements{{"", "expected an AsyncAPI version"},
-                    {"asyncapi: 2.0.0", "#/info/title: missing"},
+                    {"asyncapi: 2.0.0", ":1:1: info.title is missing"},
                     {head + "a: [", "invalid YAML"},
-                    {head + "info: {}", ":3: invalid YAML: duplicate key"},
+                    {head + "info: {}", ":3:1: invalid YAML: duplicate key"},
                     {head + "---\na: b", "several YAML documents"},
                     {",", "a.yaml"},
+                    {head + "channels:\n  a:\n    publish: {}", ":5:5: `publish` belongs to AsyncAPI 2"},
+                    {"asyncapi: 2.6.0\ninfo: {title: a}\noperations: {}", ":3:1: `operations` belongs to AsyncAPI 3"},
+                    {head + "operations:\n  $ref: #/a", ":4:3: $ref is empty"},
                     {head + "operations: 3", "expected a mapping"},
                     {head + "operations: {x: {action: emit}}", "expected send or receive"},
                     {head + "operations: {$ref: '#/none'}", "has no target"},
