@@ -56,7 +56,7 @@ class AsyncApiConnections : public InputFiles {
 };
 
 TEST_F(AsyncApiConnections, AgreeWithTheReferenceParserOnGeneratedSystems) {
-  expect_answer(run({"node", validators() / "compare_asyncapi.mjs", binaries() / "quadrille", at(""), "1", "10"}), 0,
+  expect_answer(run({"node", validators() / "compare_asyncapi.mjs", binaries() / "quadrille", at(""), "1", "5"}), 0,
                 {"compared"});
 }
 

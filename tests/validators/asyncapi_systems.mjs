@@ -97,9 +97,9 @@ class DocumentWriter {
     const parts = ['top'];
     while (parts.length <= length) {
       const kind = this.random.below(10);
-      // A channel address must not contain #, so it appears in bindings only.
+      // An address must not contain #, which appears in bindings only, or in version 2 the wildcard >.
       if (kind === 0 && !sends && one) parts.push(one);
-      else if (kind === 1 && !sends && many === '>' && parts.length === length) parts.push(many);
+      else if (kind === 1 && !sends && many === '>' && !this.version2 && parts.length === length) parts.push(many);
       else if (kind === 2) parts.push(parameter({}));
       else if (kind === 3) parts.push(parameter({enum: ['blue', 'red-eu']}));
       else if (kind === 4) parts.push(`${parameter({})}-eu`);

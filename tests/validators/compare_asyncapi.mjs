@@ -49,7 +49,9 @@ async function readWithParser(file) {
     const address = keys?.[0] ?? channel.bindings().get('kafka')?.value().topic ?? channel.address();
     const reach = reachOf(address, protocol, valuesOf);
     const service = document.info().title();
-    return messages.all().map((/** @type {any} */ one) => ({service, step, sends, name: one.name(), protocol, reach}));
+    // The parser does not always apply traits to the messages of a reply.
+    const nameOf = (/** @type {any} */ message) => message.name() ?? message.traits().all().at(-1).name();
+    return messages.all().map(nameOf).map((/** @type {string} */ name) => ({service, step, sends, name, protocol, reach}));
   };
   return document.operations().all().flatMap(operation => {
     const id = operation.operationId() ?? operation.id();

@@ -78,7 +78,7 @@ class OperationReader {
     const auto source = documents_.resolve(entry);
     const auto action = source["action"].text();
     if (action != "send" && action != "receive")
-      source["action"].fail("operation " + name + ": expected send or receive as its action");
+      source["action"].fail("operation " + name + ": expected send or receive as its action, not '" + action + "'");
     if (source["channel"].size() == 0)
       source["channel"].fail("operation " + name + " has no channel; add a $ref to one");
     const bool sends = action == "send";

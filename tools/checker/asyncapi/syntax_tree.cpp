@@ -155,7 +155,6 @@ bool has_second_document(const std::string& text) {
 }
 
 std::string yaml_hint(const std::string& text) {
-  if (text.starts_with("```")) return "; remove the Markdown fence";
   if (text.find("\n\t") != std::string::npos) return "; indent with spaces instead of tabs";
   return text.find("\u00a0") == std::string::npos ? "" : "; replace non-breaking spaces with plain ones";
 }
@@ -191,6 +190,7 @@ Node parse_file(const std::filesystem::path& file) {
   try {
     text = read_text_file(file, max_mib);
     if (!is_text(text)) throw std::runtime_error("not valid UTF-8; save it in that encoding");
+    if (text.starts_with("```")) throw std::runtime_error("remove the Markdown fence around the document");
     if (is_json(file)) {
       static_cast<void>(parse_strict_json(text));
       return JsonWalker(text).value();
