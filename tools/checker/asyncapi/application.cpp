@@ -164,6 +164,9 @@ Application read_application(Documents& documents, const Value& root) {
   if (participant.name.empty()) info["title"].fail("missing; the title names the service");
   participant.owner = first_text({info["x-quadrille-owner"].text(), info["contact"]["name"].text()});
   participant.description = info["description"].text();
+  const auto tags = (version.starts_with("2.") ? root : info)["tags"];
+  if (tags.json->is_array() && !tags.json->empty())
+    application.domain = documents.resolve(tags.children().front())["name"].text();
   participant.external = true;
   participant.location.file = root.file.string();
   ApplicationReader reader(documents);

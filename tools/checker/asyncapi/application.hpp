@@ -26,6 +26,7 @@ struct Operation {
 struct Application {
   contract::Participant participant;  ///< without steps
   std::vector<Operation> operations;
+  std::string domain;  ///< its first tag
 };
 
 [[nodiscard]] Application read_application(Documents& documents, const Value& root);

@@ -68,6 +68,7 @@ class DesignBuilder {
           sent_.emplace(event_for(message, application.participant, true), &message);
     for (const auto& application : applications) {
       auto& participant = design_.model.participants.emplace_back(application.participant);
+      design_.domains[participant.name] = application.domain;
       for (const auto& operation : application.operations)
         participant.steps.push_back(step_for(operation, participant));
     }

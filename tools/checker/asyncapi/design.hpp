@@ -11,6 +11,7 @@ namespace quadrille::asyncapi {
 struct Design {
   contract::Model model;
   std::map<std::string, std::string> comments;  ///< by event name, or EVENT.FIELD
+  std::map<std::string, std::string> domains;   ///< by service
 };
 
 /// Reads YAML and JSON files, and folders without .proto files. Empty if the paths contain no AsyncAPI document.
