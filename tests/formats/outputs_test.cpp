@@ -100,7 +100,7 @@ TEST_F(Outputs, ParticipantPrintsOpenApiWithoutServers) {
 TEST_F(Outputs, FormatFlagOverridesTheExtension) {
   expect_answer(tool({"graph", "contracts/shop", "--format", "dot", "-o", at("a.svg")}), 0);
   EXPECT_THAT(content(at("a.svg")), HasSubstr("digraph"));
-  expect_answer(tool({"graph", "contracts/shop", "-o", at("a.png")}), 2, {".svg"});
+  expect_answer(tool({"graph", "contracts/shop", "-o", at("a.jpg")}), 2, {".png"});
 }
 
 }  // namespace

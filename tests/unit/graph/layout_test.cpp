@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <cmath>
 #include <random>
 
 namespace quadrille::graph {
@@ -166,6 +167,58 @@ TEST(Layout, DrawsWhatIsEmptyOrJoinedByNothing) {
   expect_well_drawn(drawing);
   const auto layout = lay_out(drawing);
   EXPECT_LT(layout.width, 2000) << "not all in one row";
+}
+
+TEST(Layout, LongEdgesDoNotZigzag) {
+  auto drawing = tangle(30, 90);
+  for (auto& edge : drawing.edges) edge.labels = {"Event"};
+  int turns = 0;
+  for (const auto& edge : lay_out(drawing).edges) {
+    double direction = 0;
+    for (std::size_t i = 3; i < edge.curve.size(); i += 3) {
+      const double step = edge.curve[i].x - edge.curve[i - 3].x;
+      if (std::abs(step) < 10) continue;
+      turns += step * direction < 0 ? 1 : 0;
+      direction = step;
+    }
+  }
+  EXPECT_LT(turns, 90);
+}
+
+TEST(Layout, LabelsStayBesideTheirEdgesAmongUnconnectedNodes) {
+  auto drawing = chain(9);
+  drawing.edges = {{"0", "1", {"Ordered", "Dropped"}}, {"1", "0", {"Cooked"}}, {"0", "2", {"Ordered"}}};
+  expect_well_drawn(drawing);
+  const auto layout = lay_out(drawing);
+  for (const auto& edge : layout.edges) {
+    const auto [left, right] = std::ranges::minmax(edge.curve, {}, &Point::x);
+    const auto [top, bottom] = std::ranges::minmax(edge.curve, {}, &Point::y);
+    EXPECT_TRUE(overlap(edge.label, {left.x - 12, top.y, right.x - left.x + 24, bottom.y - top.y}));
+  }
+  EXPECT_GT(std::abs(layout.edges[0].curve.front().x - layout.edges[1].tip.x), 4) << "two directions, two lines";
+}
+
+TEST(Layout, DenseDrawingFitsAScreen) {
+  auto drawing = tangle(30, 400);
+  drawing.fit = true;
+  expect_well_drawn(drawing);
+  EXPECT_LE(lay_out(drawing).width, screen_width);
+}
+
+TEST(Layout, TreesRunSidewaysOrIfLongDownwardsWithoutOverlap) {
+  for (const std::size_t children : {1U, 5U}) {
+    auto drawing = tangle(13, 12);
+    std::vector<Branch> branches;
+    for (std::size_t i = 0; i < 12; ++i) {
+      const Branch branch{i / children, i < children ? i % 2 == 1 : branches[i / children - 1].upstream};
+      branches.push_back(branch);
+      drawing.edges[i].from = std::to_string(branch.upstream ? i + 1 : branch.parent);
+      drawing.edges[i].to = std::to_string(branch.upstream ? branch.parent : i + 1);
+    }
+    drawing.tree = branches;
+    expect_well_drawn(drawing);
+    EXPECT_EQ(lay_out(drawing).downwards, children == 1);
+  }
 }
 
 TEST(Layout, CountsTheLabelsThatAreTooMany) {

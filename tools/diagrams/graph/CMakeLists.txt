@@ -1,5 +1,7 @@
 quadrille_library(graph
-  SOURCES dot.cpp drawing.cpp graphml.cpp graphviz.cpp labels.cpp layout_input.cpp layout.cpp loops.cpp mermaid.cpp outline.cpp paths.cpp scenario.cpp sequence.cpp shape.cpp svg.cpp
+  SOURCES connections.cpp convert.cpp dot.cpp drawing.cpp filter_program.cpp graphml.cpp graphviz.cpp groups.cpp labels.cpp layout_input.cpp layout.cpp
+          loops.cpp mermaid.cpp network.cpp orchestrated.cpp outline.cpp paths.cpp ring_layout.cpp scenario.cpp sequence.cpp shape.cpp svg.cpp
+          svg_style.cpp tree_layout.cpp views.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::checker
   PRIVATE quadrille::embedded nlohmann_json::nlohmann_json)

@@ -36,6 +36,8 @@ const char* look(Kind kind) {
       {Kind::observer, "shape=ellipse, fillcolor=\"#f2f2f2\""},
       {Kind::done, "shape=doublecircle, fillcolor=\"#bfe3bf\""},
       {Kind::undone, "shape=doublecircle, fillcolor=\"#f2bcbc\""},
+      {Kind::message, "shape=note, fillcolor=\"#fff6d6\""},
+      {Kind::group, "shape=folder, fillcolor=\"#d5e1f5\""},
       {Kind::outside, "shape=plaintext, style=\"\""}};
   return looks.at(kind);
 }

@@ -2,21 +2,36 @@
 
 #include "checker/graph.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
 namespace quadrille::graph {
 
 /// What a node stands for; each kind has a shape and a colour of its own, so that colour is never alone.
-enum class Kind { participant, compensatable, pivot, retriable, compensation, query, observer, done, undone, outside };
+enum class Kind {
+  participant,
+  compensatable,
+  pivot,
+  retriable,
+  compensation,
+  query,
+  observer,
+  done,
+  undone,
+  outside,
+  message,
+  group
+};
 
 struct Node {
   std::string id;  ///< unique; any text
   std::string title;
   std::string subtitle;
   Kind kind = Kind::participant;
-  std::string state = {};  ///< style class: visited, unvisited, waiting or stuck
+  std::string state = {};  ///< style class: visited, unvisited, waiting or stuck; focus, repeat or cyclic
   bool joins = false;      ///< the step needs all of its incoming events
+  int row = -1;            ///< nodes of one row stand side by side; -1 leaves the row to the layout
 };
 
 enum class Line {
@@ -27,12 +42,26 @@ enum class Line {
   undeclared,  ///< taken, and not declared
 };
 
+enum class Cycle {
+  none,
+  dependency,  ///< the two services depend on each other, directly or through others
+  loop,        ///< the message can cause itself again
+};
+
 struct Edge {
   std::string from;
   std::string to;
   std::vector<std::string> labels;
   Line line = Line::forward;
   std::string state = {};  ///< style class: visited or unvisited
+  std::vector<checker::Graph::Node> events = {};
+  Cycle cycle = Cycle::none;
+};
+
+/// Where a node of a tree hangs.
+struct Branch {
+  std::size_t parent = 0;
+  bool upstream = false;
 };
 
 /// One picture, before any format. Nodes and edges are in a fixed order.
@@ -41,13 +70,30 @@ struct Drawing {
   std::vector<Node> nodes;
   std::vector<Edge> edges;
   bool swimlanes = false;  ///< one column per participant, instead of a straight happy path
+  bool fit = false;        ///< the layout may shorten or drop labels to fit a screen
+  /// Set for a tree around the first node, in which ids may repeat. Edge i joins node i + 1 to its parent.
+  std::optional<std::vector<Branch>> tree = {};
+  std::string note = {};  ///< a sentence under the picture
 };
 
-/// Participants and the events between them.
-[[nodiscard]] Drawing draw_services(const checker::Graph& graph);
+/// The mark is left out if all services are external, as they are in AsyncAPI documents.
+[[nodiscard]] bool is_marked_external(const contract::Model& model, const std::string& name);
+[[nodiscard]] Kind kind_of(v1::StepKind kind);
+[[nodiscard]] Node step_node(const checker::Graph& graph, checker::Graph::Node step);
+[[nodiscard]] Edge event_edge(const checker::Graph& graph, std::string from, std::string to,
+                              checker::Graph::Node event);
+/// From a step to a timer step that it arms.
+[[nodiscard]] Edge timer_edge(const checker::Graph& graph, checker::Graph::Node step, checker::Graph::Node timer);
 
-/// Extends draw_services() with the messages that have no sender or no receiver.
-void add_unmatched_messages(const checker::Graph& graph, Drawing& drawing);
+/// The ids of edge ends that are neither steps nor services.
+inline constexpr const char* unknown_sender = "(unknown sender)";
+inline constexpr const char* unknown_receiver = "(unknown receiver)";
+inline constexpr const char* framework_sender = "(framework)";
+
+/// The source of an event that no step emits.
+[[nodiscard]] const char* outside_sender(const contract::EventType& event);
+/// Appends a node for each such id, and for each end of a saga, that an edge uses and the drawing lacks.
+void add_outside_nodes(Drawing& drawing);
 
 /// The saga's steps as they come, breadth first from its beginning.
 [[nodiscard]] std::vector<checker::Graph::Node> in_flow_order(const checker::Graph& graph,
@@ -56,11 +102,7 @@ void add_unmatched_messages(const checker::Graph& graph, Drawing& drawing);
 /// The steps of a saga and what leads from one to the next.
 [[nodiscard]] Drawing draw_saga(const checker::Graph& graph, const checker::SagaView& saga);
 
-/// What leads to an event and what follows from it, `depth` steps either way, over the borders of sagas.
-[[nodiscard]] Drawing draw_neighbourhood(const checker::Graph& graph, checker::Graph::Node event, int depth);
-
-/// What one finding is about: its steps and the way that shows it, or its participants. Empty where it is about
-/// neither.
+/// The steps that a finding is about, and those on the path that shows it. Empty if it is about no step or event.
 [[nodiscard]] Drawing draw_finding(const checker::Graph& graph, const checker::Finding& finding);
 
 [[nodiscard]] std::string as_dot(const Drawing& drawing);
@@ -68,12 +110,17 @@ void add_unmatched_messages(const checker::Graph& graph, Drawing& drawing);
 [[nodiscard]] std::string as_mermaid(const Drawing& drawing);
 /// For tools that read GraphML (yEd, Gephi, networkx): ids, labels, kinds.
 [[nodiscard]] std::string as_graphml(const Drawing& drawing);
-/// Who brings svg_style() along.
-enum class Style { inside, page };
+enum class Style {
+  inside,  ///< a complete file
+  page,    ///< the page brings svg_style()
+  bare,    ///< the page also brings the heading and the description
+};
 
-/// Laid out by Graphviz, for light and dark pages; complete in itself unless its page has the style. Throws
-/// std::runtime_error with a way out above 300 nodes.
+/// For light and dark pages. Throws std::runtime_error if lay_out() does.
 [[nodiscard]] std::string as_svg(const Drawing& drawing, Style style = Style::inside);
+/// The SVG, converted by rsvg-convert. Both throw std::runtime_error if that program is missing or fails.
+[[nodiscard]] std::string as_png(const Drawing& drawing);
+[[nodiscard]] std::string as_pdf(const Drawing& drawing);
 
 /// A saga for a terminal: the happy path as a chain, then what happens after each failure and each time-out.
 [[nodiscard]] std::string as_outline(const checker::Graph& graph, const checker::SagaView& saga);

@@ -3,6 +3,8 @@
 #include "diagrams/graph/graphviz.hpp"
 #include "diagrams/graph/labels.hpp"
 #include "diagrams/graph/layout_input.hpp"
+#include "diagrams/graph/ring_layout.hpp"
+#include "diagrams/graph/tree_layout.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -15,7 +17,7 @@ namespace {
 
 /// Reads Graphviz's "x,y x,y ..." and turns the y axis downwards.
 std::vector<Point> read_points(std::string text, const Point& top_left) {
-  if (text.starts_with("e,")) text.erase(0, 2);
+  if (text.starts_with("e,") || text.starts_with("s,")) text.erase(0, 2);
   std::ranges::replace(text, ',', ' ');
   std::istringstream numbers(text);
   std::vector<Point> points;
@@ -33,6 +35,7 @@ void place_edge(const nlohmann::json& from, const Point& top_left, PlacedEdge& e
   if (edge.curve.size() < 2) throw std::runtime_error("Graphviz could not route an edge; choose a smaller --view");
   edge.tip = edge.curve.front();
   edge.curve.erase(edge.curve.begin());
+  if (from.value("dir", "") == "back") std::ranges::reverse(edge.curve);
   const Point halfway{(edge.curve.front().x + edge.tip.x) / 2, (edge.curve.front().y + edge.tip.y) / 2};
   centre_on(edge.label, from.contains("lp") ? read_points(from["lp"], top_left).at(0) : halfway);
 }
@@ -50,15 +53,16 @@ void mirror(Layout& layout) {
 
 std::string coordinates(const Point& at) { return number(at.x) + " " + number(at.y); }
 
-}  // namespace
+/// Graphviz needs many seconds for denser graphs, and their layers cannot be read.
+bool suits_layers(const Drawing& drawing) {
+  const std::size_t max_surplus_edges = drawing.fit ? 40 : 110;
+  return drawing.edges.size() <= 250 && drawing.edges.size() <= drawing.nodes.size() + max_surplus_edges;
+}
 
-Layout lay_out(const Drawing& drawing) {
-  if (drawing.nodes.size() > most_nodes)
-    throw std::runtime_error("the drawing has " + std::to_string(drawing.nodes.size()) + " nodes, and the limit is " +
-                             std::to_string(most_nodes) +
-                             "; draw one saga (--view saga:NAME), or one neighbourhood in --format html");
-  if (drawing.nodes.empty()) return {};
-  auto layout = measure(drawing);
+Layout lay_out_layers(const Drawing& drawing, Labels labels, bool downwards) {
+  auto layout = measure(drawing, labels);
+  layout.downwards = downwards;
+  if (drawing.swimlanes) assign_lanes(drawing, layout);
   auto placed = nlohmann::json::parse(run_graphviz(layout_source(drawing, layout)));
   const auto bounds = read_points(placed.at("bb"), {});
   const Point top_left{bounds.at(0).x, -bounds.at(1).y};
@@ -77,10 +81,28 @@ Layout lay_out(const Drawing& drawing) {
     }
   // The flow should start on the left.
   const auto& lanes = layout.lanes;
-  if (lanes.empty() ? layout.nodes.front().box.x > layout.width * 0.6 : lanes.front().box.x > lanes.back().box.x)
-    mirror(layout);
+  const auto start = layout.nodes.front().box.middle_x();
+  const double limit = layout.width * (drawing.nodes.front().row < 0 ? 0.7 : 0.5);
+  if (downwards && (lanes.empty() ? start > limit : lanes.front().box.x > lanes.back().box.x)) mirror(layout);
   adjust_labels(layout);
   return layout;
+}
+
+}  // namespace
+
+Layout lay_out(const Drawing& drawing) {
+  if (drawing.nodes.empty()) return {};
+  if (drawing.tree) return lay_out_tree(drawing, *drawing.tree);
+  if (drawing.nodes.size() > most_nodes && !drawing.fit)
+    throw std::runtime_error("the drawing has " + std::to_string(drawing.nodes.size()) + " nodes, and the limit is " +
+                             std::to_string(most_nodes) +
+                             "; draw one saga (--view saga:NAME), a part of it (--view event:NAME) or --view overview");
+  if (!suits_layers(drawing)) return lay_out_ring(drawing);
+  for (const auto labels : {Labels::names, Labels::counts})
+    for (const bool downwards : {true, false})
+      if (auto layout = lay_out_layers(drawing, labels, downwards); !drawing.fit || layout.width <= screen_width)
+        return layout;
+  return lay_out_ring(drawing);
 }
 
 std::string line_path(const PlacedEdge& edge) {

@@ -32,19 +32,24 @@ struct Swimlane {
   Box box;
 };
 
-/// Where everything of a drawing goes, from top to bottom. Parallel to the drawing's nodes and edges.
+/// Where everything of a drawing goes. Parallel to the drawing's nodes and edges.
 struct Layout {
   double width = 0;
   double height = 0;
   std::vector<PlacedNode> nodes;
   std::vector<PlacedEdge> edges;
   std::vector<Swimlane> lanes;
+  bool downwards = true;  ///< the flow runs from top to bottom
+  bool weighted = false;  ///< labels are shortened or left out, so line widths show the numbers of messages
 };
 
 inline constexpr std::size_t most_nodes = 300;
+/// With its margins, a layout of this width fits the report in a window of 1,440 px.
+inline constexpr double screen_width = 1320;
 
-/// Places nodes, edges and labels with Graphviz. The result depends only on the drawing and the Graphviz version.
-/// Throws std::runtime_error above `most_nodes`, or if Graphviz fails.
+/// Places nodes, edges and labels: as a tree if the drawing is one, in layers by Graphviz, or on a ring if it is too
+/// dense for layers. The result depends only on the drawing and the Graphviz version. Throws std::runtime_error if
+/// Graphviz fails, and above `most_nodes` unless the drawing is a tree or has `fit`.
 [[nodiscard]] Layout lay_out(const Drawing& drawing);
 
 /// The curve as the data of an SVG path, and the head of its arrow.

@@ -4,8 +4,18 @@
 
 namespace quadrille::graph {
 
-/// A layout with texts, sizes and swimlanes, but without positions.
-[[nodiscard]] Layout measure(const Drawing& drawing);
+/// What stands beside an edge with several messages.
+enum class Labels { names, counts, none };
+
+/// A layout with texts and sizes, but without positions.
+[[nodiscard]] Layout measure(const Drawing& drawing, Labels labels);
+
+/// Adds a swimlane for each participant, and drops the participant from the titles of its steps.
+void assign_lanes(const Drawing& drawing, Layout& sizes);
+
+/// The indexes of the two nodes of each edge.
+using EdgeEnds = std::vector<std::pair<std::size_t, std::size_t>>;
+[[nodiscard]] EdgeEnds edge_ends(const Drawing& drawing);
 
 /// The DOT graph from which Graphviz computes positions. It holds sizes and no text, so neither fonts nor names can
 /// affect it. Nodes, edges and swimlanes have the ids n0, e0, l0 and so on.

@@ -39,22 +39,22 @@ struct Shape {
 };
 
 Shape shape(Kind kind) {
-  static const std::map<Kind, Shape> shapes{{Kind::participant, {"[", "]"}},    {Kind::compensatable, {"[", "]"}},
-                                            {Kind::pivot, {"{{", "}}"}},        {Kind::retriable, {"(", ")"}},
-                                            {Kind::compensation, {"[/", "/]"}}, {Kind::query, {"{", "}"}},
-                                            {Kind::observer, {"([", "])"}},     {Kind::done, {"((", "))"}},
-                                            {Kind::undone, {"((", "))"}},       {Kind::outside, {"[", "]"}}};
+  static const std::map<Kind, Shape> shapes{
+      {Kind::participant, {"[", "]"}}, {Kind::compensatable, {"[", "]"}},  {Kind::pivot, {"{{", "}}"}},
+      {Kind::retriable, {"(", ")"}},   {Kind::compensation, {"[/", "/]"}}, {Kind::query, {"{", "}"}},
+      {Kind::observer, {"([", "])"}},  {Kind::done, {"((", "))"}},         {Kind::undone, {"((", "))"}},
+      {Kind::outside, {"[", "]"}},     {Kind::message, {">", "]"}},        {Kind::group, {"[[", "]]"}}};
   return shapes.at(kind);
 }
 
 const char* arrow(Line line) {
   switch (line) {
     case Line::forward:
-      return " -->|";
+      return " -->";
     case Line::undeclared:
-      return " ==>|";
+      return " ==>";
     default:
-      return " -.->|";
+      return " -.->";
   }
 }
 
@@ -71,7 +71,8 @@ std::string as_mermaid(const Drawing& drawing) {
             close + "\n";
   }
   for (const auto& edge : drawing.edges)
-    text += "  " + ids.at(edge.from) + arrow(edge.line) + label(edge.labels) + "| " + ids.at(edge.to) + "\n";
+    text += "  " + ids.at(edge.from) + arrow(edge.line) +
+            (edge.labels.empty() ? " " : "|" + label(edge.labels) + "| ") + ids.at(edge.to) + "\n";
   refuse_over_mermaids_limits(text.size(), drawing.edges.size());
   return text;
 }

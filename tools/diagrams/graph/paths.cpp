@@ -65,10 +65,7 @@ Drawing present(Drawing drawing, const Presentation& presentation) {
   for (const auto& node : drawing.nodes)
     if (std::ranges::count(drawing.edges, node.id, &Edge::to) == 0) roots.insert(node.id);
   auto hidden = reachable_from(drawing, roots);
-  std::erase_if(drawing.edges, [&](const Edge& edge) {
-    return (presentation.hide_failures && edge.line == Line::failure) ||
-           (presentation.hide_timeouts && edge.line == Line::timer);
-  });
+  std::erase_if(drawing.edges, [&](const Edge& edge) { return presentation.hides(edge); });
   for (const auto& id : reachable_from(drawing, roots)) hidden.erase(id);
   std::erase_if(drawing.nodes, [&](const Node& node) { return hidden.contains(node.id); });
   std::erase_if(drawing.edges,

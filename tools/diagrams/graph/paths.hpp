@@ -16,6 +16,10 @@ struct Presentation {
   bool swimlanes = false;
   bool hide_failures = false;
   bool hide_timeouts = false;
+
+  [[nodiscard]] bool hides(const Edge& edge) const {
+    return (hide_failures && edge.line == Line::failure) || (hide_timeouts && edge.line == Line::timer);
+  }
 };
 
 /// Hiding a kind of edge also removes the nodes that can only be reached through it.

@@ -15,6 +15,7 @@ constexpr double depth_of_box = 6;
 constexpr double corner = 12;
 constexpr double ring = 4;  // between the two lines of an end
 constexpr double bracket = 6;
+constexpr double fold = 9;  // of a message's corner
 
 /// In units of the font's size, for a common sans-serif font.
 double width_of(unsigned char lead) {
@@ -73,6 +74,10 @@ std::string shortened(std::string_view text, std::size_t most) {
   return valid;
 }
 
+std::string counted(std::size_t count, const std::string& noun) {
+  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
+}
+
 Box size_of(const Node& node) {
   const double text = std::max(text_width(shortened(node.title, longest_title), title_size) * bold,
                                text_width(shortened(node.subtitle, longest_title), small_size));
@@ -89,6 +94,7 @@ Box size_of(const Node& node) {
     case Kind::pivot:
       box.width += 2 * point_of_hexagon;
       break;
+    case Kind::group:
     case Kind::participant:
       box.width += depth_of_box;
       box.height += depth_of_box;
@@ -100,7 +106,7 @@ Box size_of(const Node& node) {
 }
 
 std::pair<double, double> middle_of_text(Kind kind, const Box& box) {
-  const double aside = kind == Kind::participant ? depth_of_box / 2 : 0;  // on its front
+  const double aside = kind == Kind::participant || kind == Kind::group ? depth_of_box / 2 : 0;  // on its front
   return {box.middle_x() - aside, box.middle_y() + aside};
 }
 
@@ -115,6 +121,17 @@ std::string border(Kind kind, const Box& box) {
                       {right, bottom - depth_of_box},
                       {right - depth_of_box, bottom},
                       {box.x, bottom}});
+    case Kind::group:
+      return polygon({{box.x, box.y + depth_of_box},
+                      {box.x + depth_of_box, box.y + depth_of_box},
+                      {box.x + depth_of_box, box.y},
+                      {right, box.y},
+                      {right, bottom - depth_of_box},
+                      {right - depth_of_box, bottom - depth_of_box},
+                      {right - depth_of_box, bottom},
+                      {box.x, bottom}});
+    case Kind::message:
+      return polygon({{box.x, box.y}, {right - fold, box.y}, {right, box.y + fold}, {right, bottom}, {box.x, bottom}});
     case Kind::pivot:
       return polygon({{box.x, box.middle_y()},
                       {box.x + point_of_hexagon, box.y},
@@ -148,6 +165,9 @@ std::string inner_lines(Kind kind, const Box& box) {
   if (kind == Kind::participant)
     return "M" + point(box.x, box.y + depth_of_box) + "H" + number(right - depth_of_box) + "V" + number(bottom) + "M" +
            point(right - depth_of_box, box.y + depth_of_box) + "L" + point(right, box.y);
+  if (kind == Kind::group)
+    return "M" + point(box.x, box.y + depth_of_box) + "H" + number(right - depth_of_box) + "V" + number(bottom);
+  if (kind == Kind::message) return "M" + point(right - fold, box.y) + "V" + number(box.y + fold) + "H" + number(right);
   if (kind == Kind::outside)
     return "M" + point(box.x + bracket, box.y) + "H" + number(box.x) + "V" + number(bottom) + "H" +
            number(box.x + bracket) + "M" + point(right - bracket, box.y) + "H" + number(right) + "V" + number(bottom) +
@@ -183,6 +203,10 @@ const char* name_of(Kind kind) {
       return "undone";
     case Kind::outside:
       return "outside";
+    case Kind::message:
+      return "message";
+    case Kind::group:
+      return "group";
   }
   return "";
 }

@@ -27,6 +27,8 @@ inline constexpr double line_height = 15;
 [[nodiscard]] double text_width(std::string_view text, double size);
 /// At most `most` characters, with an ellipsis where something is left out. Valid UTF-8.
 [[nodiscard]] std::string shortened(std::string_view text, std::size_t most);
+/// "1 message", "2 messages"
+[[nodiscard]] std::string counted(std::size_t count, const std::string& noun);
 
 /// Room for the title and the subtitle inside the kind's shape.
 [[nodiscard]] Box size_of(const Node& node);

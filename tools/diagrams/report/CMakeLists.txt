@@ -1,7 +1,7 @@
 # The page's sources travel inside the program: a report is one file, wherever it was made.
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/page)
 set(page_sources ${page}/report.html ${page}/report.css
-    ${page}/model.js ${page}/dom.js ${page}/drawing.js ${page}/columns.js ${page}/findings.js ${page}/flow.js ${page}/neighbourhood.js ${page}/matrix.js
+    ${page}/model.js ${page}/dom.js ${page}/drawing.js ${page}/findings.js ${page}/flow.js ${page}/neighbourhood.js ${page}/matrix.js
     ${page}/contract.js ${page}/search.js ${page}/report.js)
 set(page_cpp ${CMAKE_CURRENT_BINARY_DIR}/page.cpp)
 add_custom_command(OUTPUT ${page_cpp}
@@ -11,7 +11,7 @@ add_custom_command(OUTPUT ${page_cpp}
   VERBATIM)
 
 quadrille_library(report
-  SOURCES report.cpp report_model.cpp ${page_cpp}
+  SOURCES picture_store.cpp report.cpp report_model.cpp report_pictures.cpp ${page_cpp}
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::graph
-  PRIVATE quadrille::core nlohmann_json::nlohmann_json)
+  PRIVATE quadrille::core quadrille::traffic QuadrilleDep::zlib nlohmann_json::nlohmann_json)

@@ -4,6 +4,7 @@
 #include "diagrams/graph/svg.hpp"
 #include "diagrams/report/page.hpp"
 #include "diagrams/report/report_model.hpp"
+#include "diagrams/report/report_pictures.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -78,10 +79,12 @@ std::map<std::string, std::string> event_comments(const contract::Model& model,
 std::string as_html(const Report& input) {
   const auto style = graph::svg_style() + std::string(page_style());
   const std::string script(page_script());
+  auto model = model_of(input);
+  add_pictures(input, model);
   return fill(page_html(), {{"policy", "default-src 'none'; style-src " + allowed(style) + "; script-src " +
                                            allowed(script) + "; base-uri 'none'; form-action 'none'"},
                             {"style", style},
-                            {"model", embeddable(model_of(input))},
+                            {"model", embeddable(model)},
                             {"script", script}});
 }
 

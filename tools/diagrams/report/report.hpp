@@ -3,6 +3,7 @@
 #include "checker/finding.hpp"
 #include "checker/graph.hpp"
 #include "diagrams/graph/scenario.hpp"
+#include "diagrams/graph/views.hpp"
 
 #include <map>
 #include <string>
@@ -20,6 +21,7 @@ struct Report {
   std::vector<Saga> sagas;
   std::vector<checker::Finding> findings;
   std::map<std::string, std::string> comments = {};  ///< by full name of an event, or EVENT.FIELD
+  graph::ViewOptions views = {};
 };
 
 /// The comments in the contracts on events and their fields.

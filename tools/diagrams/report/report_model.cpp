@@ -3,8 +3,6 @@
 #include "checker/rule_book.hpp"
 #include "core/lower_case.hpp"
 #include "core/time_text.hpp"
-#include "diagrams/graph/layout.hpp"
-#include "diagrams/graph/paths.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -50,15 +48,16 @@ ordered_json step_json(const Graph& graph, const Places& places, Graph::Node nod
   for (const auto& group : step.outcomes)
     outcomes.push_back(
         {{"exclusive", group.exclusive}, {"nothing", group.may_be_nothing}, {"events", indices(group.events)}});
-  ordered_json json{{"name", graph.label(node)},
-                    {"participant", step.participant},
-                    {"kind", lower_case(v1::StepKind_Name(step.kind))},
-                    {"start", starts[static_cast<std::size_t>(step.start)]},
-                    {"input", step.input},
-                    {"triggers", indices(step.triggers)},
-                    {"outcomes", outcomes},
-                    {"arms", places.among(graph, graph.next(node), true)},
-                    {"place", place(step.location)}};
+  ordered_json json{
+      {"name", graph.label(node)},
+      {"participant", step.participant},
+      {"kind", step.kind == v1::STEP_KIND_UNSPECIFIED ? "operation" : lower_case(v1::StepKind_Name(step.kind))},
+      {"start", starts[static_cast<std::size_t>(step.start)]},
+      {"input", step.input},
+      {"triggers", indices(step.triggers)},
+      {"outcomes", outcomes},
+      {"arms", places.among(graph, graph.next(node), true)},
+      {"place", place(step.location)}};
   if (!step.compensated_by.empty()) json["compensated_by"] = step.compensated_by;
   if (graph.by_person(node))
     json["by_person"] = true;
@@ -114,97 +113,19 @@ ordered_json participants_json(const contract::Model& model) {
   return list;
 }
 
-ordered_json node_json(const graph::Node& node, const graph::PlacedNode& placed) {
-  const auto [x, y] = graph::middle_of_text(node.kind, placed.box);
-  return {{"id", node.id},
-          {"name", node.title},
-          {"title", placed.title},
-          {"subtitle", placed.subtitle},
-          {"kind", graph::name_of(node.kind)},
-          {"border", graph::border(node.kind, placed.box)},
-          {"inner", graph::inner_lines(node.kind, placed.box)},
-          {"x", graph::number(x)},
-          {"y", graph::number(y)}};
-}
-
-ordered_json edge_json(const graph::Edge& edge, const graph::PlacedEdge& placed) {
-  return {{"from", edge.from},
-          {"to", edge.to},
-          {"kind", graph::name_of(edge.line)},
-          {"labels", edge.labels},
-          {"lines", placed.lines},
-          {"happy", placed.happy},
-          {"path", graph::line_path(placed)},
-          {"head", graph::head_path(placed)},
-          {"x", graph::number(placed.label.middle_x())},
-          {"y", graph::number(placed.label.y)}};
-}
-
-/// Without places where there is too much to draw: the page then lists.
-ordered_json drawing_json(const graph::Drawing& drawing) {
-  const bool drawable = drawing.nodes.size() <= graph::most_nodes;
-  const auto layout = drawable ? graph::lay_out(drawing) : graph::Layout{};
-  auto nodes = ordered_json::array();
-  auto edges = ordered_json::array();
-  for (std::size_t i = 0; i < drawing.nodes.size(); ++i)
-    nodes.push_back(drawable ? node_json(drawing.nodes[i], layout.nodes[i])
-                             : ordered_json{{"id", drawing.nodes[i].id}, {"name", drawing.nodes[i].title}});
-  for (std::size_t i = 0; i < drawing.edges.size(); ++i) {
-    const auto& edge = drawing.edges[i];
-    edges.push_back(drawable ? edge_json(edge, layout.edges[i])
-                             : ordered_json{{"from", edge.from}, {"to", edge.to}, {"labels", edge.labels}});
-  }
-  auto lanes = ordered_json::array();
-  for (const auto& lane : layout.lanes)
-    lanes.push_back({{"name", lane.name}, {"x", lane.box.x}, {"width", lane.box.width}});
-  return {{"drawable", drawable},
-          {"lanes", lanes},
-          {"width", graph::number(layout.width)},
-          {"height", graph::number(layout.height)},
-          {"nodes", nodes},
-          {"edges", edges}};
-}
-
-/// The nodes that remain when the reader hides failures, timeouts or both.
-ordered_json remaining_json(const graph::Drawing& drawing) {
-  const auto ids = [&](const graph::Presentation& presentation) {
-    std::vector<std::string> nodes;
-    if (drawing.nodes.size() > graph::most_nodes) return nodes;
-    for (const auto& node : graph::present(drawing, presentation).nodes) nodes.push_back(node.id);
-    return nodes;
-  };
-  return {{"failure", ids({.hide_failures = true})},
-          {"timer", ids({.hide_timeouts = true})},
-          {"failure timer", ids({.hide_failures = true, .hide_timeouts = true})}};
-}
-
-/// Null if the saga is too large for swimlanes, or Graphviz fails on them. The report works without.
-ordered_json swimlanes_json(const graph::Drawing& drawing) {
-  constexpr std::size_t max_nodes = 60;
-  if (drawing.nodes.size() > max_nodes) return nullptr;
-  try {
-    return drawing_json(graph::present(drawing, {.swimlanes = true}));
-  } catch (const std::runtime_error&) {
-    return nullptr;
-  }
-}
-
 ordered_json saga_json(const Graph& graph, const Saga& saga) {
   auto scenarios = ordered_json::array();
   for (const auto& scenario : saga.scenarios) {
     auto lit = ordered_json::array();
     for (const auto node : scenario.nodes) lit.push_back(graph.label(node));
-    scenarios.push_back({{"name", scenario.name}, {"lit", lit}});
+    const bool timed = std::ranges::count(scenario.beats, graph::Beat::Kind::timer, &graph::Beat::kind) > 0;
+    scenarios.push_back({{"name", scenario.name}, {"lit", lit}, {"timed", timed}});
   }
 
-  const auto drawing = graph::draw_saga(graph, saga.view);
   const auto* declared = graph.model().find_saga(saga.view.name);
   return {{"name", saga.view.name},
           {"deadline", declared == nullptr ? "" : duration_text(declared->deadline)},
-          {"scenarios", scenarios},
-          {"drawing", drawing_json(drawing)},
-          {"swimlanes", swimlanes_json(drawing)},
-          {"without", remaining_json(drawing)}};
+          {"scenarios", scenarios}};
 }
 
 ordered_json finding_json(const checker::Finding& finding) {
@@ -233,7 +154,7 @@ ordered_json model_of(const Report& input) {
   for (const auto node : graph.all_events()) events.push_back(event_json(input, places, node));
   auto& sagas = model["sagas"] = ordered_json::array();
   for (const auto& saga : input.sagas) sagas.push_back(saga_json(graph, saga));
-  model["services"] = drawing_json(graph::draw_services(graph));
+  model["asyncapi"] = input.views.asyncapi;
   auto& findings = model["findings"] = ordered_json::array();
   for (const auto& finding : input.findings) findings.push_back(finding_json(finding));
   auto& rules = model["rules"] = ordered_json::array();

@@ -20,7 +20,7 @@ packages=(
 )
 
 # What the tests need besides: much, for a browser is among it.
-test_packages=("${packages[@]}" chromium gdb openssl prometheus man-db mandoc doxygen plantuml systemd pgbouncer nginx-light clang-tidy-19 shellcheck)
+test_packages=("${packages[@]}" chromium librsvg2-bin gdb openssl prometheus man-db mandoc doxygen plantuml systemd pgbouncer nginx-light clang-tidy-19 shellcheck)
 
 # The real readers of some formats come from npm; wherever node is from, it is good enough.
 lint_packages=("${packages[@]}" clang-tidy-19 shellcheck)

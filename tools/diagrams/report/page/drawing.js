@@ -1,36 +1,81 @@
-// Pictures whose layout the tool has computed.
+// Shows the pictures that the tool has drawn. The page adds links, highlights and zoom, and draws nothing itself.
 
-function drawnEdge(edge, lit) {
-  const sentence = edge.from + ' to ' + edge.to + (edge.labels.length ? ': ' + edge.labels.join(', ') : '');
-  return svgElement('g', {class: 'edge ' + edge.kind + (edge.happy ? ' happy' : '') + (lit ? ' lit' : '')}, svgElement('title', {}, sentence),
-                    svgElement('path', {class: 'line', d: edge.path}), svgElement('path', {class: 'head', d: edge.head}),
-                    edge.lines.map((text, i) => svgElement('text', {class: 'small', x: edge.x, y: Number(edge.y) + 11 + 15 * i}, text)));
+/** @typedef {{id: string, name: string, kinds: DOMTokenList, element: Element}} PictureNode */
+/** @typedef {{from: string, to: string, labels: string[], kinds: DOMTokenList, element: Element}} PictureEdge */
+/** @typedef {{svg: SVGSVGElement, nodes: PictureNode[], edges: PictureEdge[]}} Picture */
+
+/**
+ * @param {number} number
+ * @returns {Promise<string>} the picture's SVG, in which the tool has escaped all names
+ */
+async function unpackPicture(number) {
+  const chunk = model.pictures.findLast((one) => one.first <= number);
+  const stream = new DecompressionStream('deflate');
+  const writer = stream.writable.getWriter();
+  writer.write(Uint8Array.from(atob(chunk.data), (character) => character.charCodeAt(0)));
+  writer.close();
+  const reader = stream.readable.getReader();
+  const decoder = new TextDecoder();
+  let text = '';
+  for (let part = await reader.read(); !part.done; part = await reader.read()) text += decoder.decode(part.value, {stream: true});
+  return text.split('\0')[number - chunk.first];
 }
 
-function drawnNode(node, href, lit) {
-  const lift = node.subtitle ? 7.5 : 0;
-  const y = Number(node.y);
-  const group = svgElement('g', {class: 'node ' + node.kind + (lit ? ' lit' : '')},
-                           svgElement('title', {}, node.name + (node.subtitle ? ' (' + node.subtitle + ')' : '')),
-                           svgElement('path', {class: 'border', d: node.border}),
-                           node.inner && svgElement('path', {class: 'inner', d: node.inner}),
-                           svgElement('text', {class: 'title', x: node.x, y: y - lift + 4.5}, node.title),
-                           node.subtitle && svgElement('text', {class: 'small', x: node.x, y: y + lift + 4}, node.subtitle));
-  return href ? svgElement('a', {href, 'aria-label': node.name + (node.subtitle ? ', ' + node.subtitle : '')}, group) : group;
+/**
+ * @param {string} text
+ * @returns {Picture}
+ */
+function parsePicture(text) {
+  const svg = document.adoptNode(new DOMParser().parseFromString(text, 'text/html').querySelector('svg'));
+  const nodes = [...svg.querySelectorAll('[data-node]')].map((group) =>
+      ({id: group.dataset.node, name: group.firstChild.textContent, kinds: group.classList, element: group}));
+  const edges = [...svg.querySelectorAll('[data-from]')].map((group) => {
+    const {from, to} = group.dataset;
+    const labels = group.firstChild.textContent.slice(`${from} to ${to}`.length).replace(/ \(failure\)$/, '').slice(2);
+    return {from, to, labels: labels ? labels.split(', ') : [], kinds: group.classList, element: group};
+  });
+  return {svg, nodes, edges};
 }
 
-function legend(edges) {
-  const meanings = [['forward', 'event'], ['failure', 'failure'], ['timer', 'timeout']];
-  const there = meanings.filter(([kind]) => edges.some((edge) => edge.kind === kind));
-  if (there.length < 2) return null;
-  return element('ul', {class: 'legend', 'aria-label': 'Lines'},
-                 there.map(([kind, text]) => element('li', {},
-                   svgElement('svg', {class: 'drawing', width: 40, height: 10, 'aria-hidden': 'true'},
-                              svgElement('g', {class: 'edge ' + kind}, svgElement('path', {class: 'line', d: 'M2 5H38'}))), text)));
+/**
+ * @param {string} id of a node
+ * @returns {?string} the address of its view
+ */
+function hrefOfNode(id) {
+  if (participantByName.has(id)) return path('services', id);
+  if (stepByName.has(id)) return hrefOfStep(stepByName.get(id));
+  const [, kind, name] = id.match(/^(\w+):(.*)$/s) || [];
+  if (kind === 'message' && eventByName.has(name)) return hrefOfEvent(eventByName.get(name));
+  if (kind === 'group') return path('group', name);
+  return kind === 'groups' ? '#/services' : null;
 }
 
-// The picture in a box that scrolls, with buttons for its size. What `centre` names is in sight at first.
-function scrollable(svg, width, height, label, centre) {
+/**
+ * Makes nodes into links. Pointing at a node, or giving it the focus, fades the edges of the others.
+ * @param {Picture} picture
+ */
+function linkNodes({svg, nodes, edges}) {
+  for (const {id, name, element: group} of nodes) {
+    const href = hrefOfNode(id);
+    if (!href) continue;
+    const trace = (on) => () => {
+      svg.classList.toggle('tracing', on);
+      for (const edge of edges) edge.kinds.toggle('traced', on && (edge.from === id || edge.to === id));
+    };
+    const anchor = svgElement('a', {href, 'aria-label': name, onpointerenter: trace(true), onpointerleave: trace(false),
+                                    onfocus: trace(true), onblur: trace(false)});
+    group.replaceWith(anchor);
+    anchor.append(group);
+  }
+}
+
+/**
+ * The picture in a box that scrolls, with buttons for its size.
+ * @param {SVGSVGElement} svg
+ * @param {string} label
+ */
+function scrollable(svg, label) {
+  const {width, height} = svg.viewBox.baseVal;
   const box = element('div', {class: 'picture', role: 'group', 'aria-label': label, tabindex: '0'}, svg);
   const sizes = element('div', {class: 'sizes', role: 'group', 'aria-label': 'Size of the picture'});
   let scale = 1;
@@ -47,50 +92,57 @@ function scrollable(svg, width, height, label, centre) {
   button('Fit', 'Fit the width', () => show(fitting()));
   button('1:1', 'Natural size', () => show(1));
   requestAnimationFrame(() => {
-    box.scrollTo(centre.x * scale - box.clientWidth / 2, centre.y * scale - box.clientHeight / 2);
+    const focus = svg.querySelector('.focus');
+    const at = (focus || svg.querySelector('.node'))?.getBBox();
+    if (at) box.scrollTo(at.x + at.width / 2 - box.clientWidth / 2, focus ? at.y - box.clientHeight / 2 : 0);
   });
   return element('div', {}, sizes, box);
 }
 
-// `hrefOf` gives a node's link, or null. `lit`, where given, says of a node or an edge whether it takes part.
-function picture(drawing, label, hrefOf, lit) {
-  const width = Number(drawing.width) + 24;
-  const height = Number(drawing.height) + 24;
-  const on = lit || (() => false);
-  const svg = svgElement('svg', {class: 'drawing' + (lit ? ' some-lit' : ''), viewBox: '-12 -12 ' + width + ' ' + height,
-                                 width, height, role: 'group', 'aria-label': label},
-                         drawing.lanes.map((lane) => svgElement('g', {class: 'lane'},
-          svgElement('rect', {class: 'band', x: lane.x, width: lane.width, height: drawing.height}),
-          svgElement('text', {class: 'title', x: lane.x + lane.width / 2, y: 22}, lane.name))),
-      drawing.edges.map((edge) => drawnEdge(edge, on(edge))),
-                         drawing.nodes.map((node) => drawnNode(node, hrefOf(node), on(node))));
-  const first = drawing.nodes[0] || {x: 0, y: 0};
-  return [scrollable(svg, width, height, label, {x: Number(first.x), y: Number(first.y)}), legend(drawing.edges)];
-}
-
-// The same as text: for screen readers, for searching, and for what is too large to draw.
-function connections(drawing, hrefOf) {
-  const nodes = new Map(drawing.nodes.map((node) => [node.id, node]));
+/**
+ * The edges as text: for screen readers, for searching, and for what is too large to draw.
+ * @param {{from: string, to: string, labels: string[]}[]} all
+ */
+function connections(all) {
   const named = (id) => {
-    const node = nodes.get(id);
-    const href = node && hrefOf(node);
-    return href ? link(href, node.name) : id;
+    const href = hrefOfNode(id);
+    return href ? link(href, id.replace(/^(groups?|message):/, '')) : id;
   };
   let wanted = '';
   const [list, again] = live(() => {
-    const edges = drawing.edges.filter((edge) => matches([edge.from, edge.to, ...edge.labels].join(' '), wanted));
+    const edges = all.filter((edge) => matches([edge.from, edge.to, ...edge.labels].join(' '), wanted));
     if (edges.length === 0) return element('p', {}, 'No connection.');
-    return growing(edges, (edge) => element('li', {}, named(edge.from), ' → ', named(edge.to), ': ', edge.labels.join(', ')),
+    return growing(edges, (edge) => element('li', {}, named(edge.from), ' → ', named(edge.to), edge.labels.length > 0 && ': ', edge.labels.join(', ')),
                    element('ul', {class: 'rows'}));
   });
   return [textFilter('Filter connections', '', (value) => { wanted = value; again(); }), list];
 }
 
-function pictureOrList(drawing, label, hrefOf, lit) {
-  if (drawing.drawable)
-    return [picture(drawing, label, hrefOf, lit),
-            element('details', {}, element('summary', {}, 'Show as a list'), connections(drawing, hrefOf))];
-  return [element('p', {class: 'hint'}, drawing.nodes.length + ' nodes are more than a picture can show (' + mostDrawn +
-                  '). Filter the list, or look at one saga or the neighbourhood of one event.'),
-          connections(drawing, hrefOf)];
+/**
+ * @param {number} number
+ * @param {string} label
+ * @param {(picture: Picture) => any} [adapt] may change the picture, and return content to show below it
+ * @returns {Element} filled in as soon as the picture is unpacked
+ */
+function picture(number, label, adapt) {
+  const holder = element('div', {'aria-busy': 'true'});
+  unpackPicture(number).then((text) => {
+    const parsed = parsePicture(text);
+    const below = adapt?.(parsed);
+    fillElement(parsed.svg, {role: 'group', 'aria-label': label}, []);
+    linkNodes(parsed);
+    return [scrollable(parsed.svg, label), element('details', {}, element('summary', {}, 'Show as a list'), connections(parsed.edges)), below];
+  }).catch((error) => element('p', {class: 'hint'}, 'This browser cannot show the picture: ' + error.message))
+    .then((content) => fillElement(holder, {'aria-busy': 'false'}, [content]));
+  return holder;
+}
+
+/**
+ * Links to the variants of a view.
+ * @param {string} label
+ * @param {[string, string, boolean][]} entries text, address, and whether it is the current one
+ */
+function variants(label, entries) {
+  return element('nav', {class: 'scenarios', 'aria-label': label}, element('ul', {}, entries.map(([text, href, current]) =>
+      element('li', {}, element('a', {href, 'aria-current': current ? 'true' : null}, text)))));
 }

@@ -26,10 +26,19 @@ function findingCard(finding) {
                          finding.suppressed && element('span', {class: 'badge'}, 'does not count: ' + finding.suppressed)),
                  element('p', {}, finding.message),
                  finding.witness.length > 0 && witness(finding.witness),
+                 Number.isInteger(finding.picture) && element('p', {}, link(path('cycle', String(finding.number)), 'Show the cycle')),
                  element('p', {class: 'where'}, placeText(finding.place),
                          finding.saga && [' in saga ', sagaByName.has(finding.saga) ? link(path('saga', finding.saga), finding.saga)
                                                                                       : finding.saga]),
                  finding.hint && element('p', {class: 'hint'}, element('strong', {}, 'Repair: '), finding.hint));
+}
+
+/** @param {string} [number] of a finding */
+function cycleView(number) {
+  const finding = model.findings[Number(number) - 1];
+  if (!Number.isInteger(finding?.picture)) return findingsView();
+  return [element('h1', {}, 'Cycle of ' + finding.code), picture(finding.picture, 'Cycle of ' + finding.code),
+          findingCard({...finding, picture: null})];
 }
 
 const counts = (severity) => model.findings.filter((one) => one.severity === severity && !one.suppressed).length;

@@ -2,11 +2,11 @@
 // The contracts as the tool read them, and indices into them. Nothing here touches the page.
 
 const model = JSON.parse(document.getElementById('model').textContent);
-const mostDrawn = 300;  // nodes; above that a picture helps nobody and a list does
 
 // The worst first; those that do not count last.
 const gravity = (finding) => (finding.suppressed ? 9 : ['error', 'warning', 'note'].indexOf(finding.severity));
 model.findings.sort((a, b) => gravity(a) - gravity(b));
+model.findings.forEach((finding, index) => { finding.number = index + 1; });
 
 const participantByName = new Map(model.participants.map((one) => [one.name, one]));
 const sagaByName = new Map(model.sagas.map((one) => [one.name, one]));

@@ -1,29 +1,31 @@
 // What leads to an event and what follows from it, in steps and events.
 
-const deepest = 4;
-const isStep = (node) => node.outcomes !== undefined;
-
-function neighbours(node, sign) {
-  if (!isStep(node)) return (sign > 0 ? node.to : node.by).map((i) => model.steps[i]);
-  if (sign > 0) return [...node.says.map((i) => model.events[i]), ...node.arms.map((i) => model.steps[i])];
-  return [...node.triggers.map((i) => model.events[i]), ...armersOf(node)];
+/**
+ * The steps that come directly before or after a step. In AsyncAPI, any operation of a service may follow another.
+ * @param {any} step
+ * @param {boolean} upstream
+ * @returns {any[]}
+ */
+function adjacentSteps(step, upstream) {
+  const steps = model.asyncapi ? participantByName.get(step.participant).steps : [step];
+  const indices = steps.flatMap((one) => (upstream ? one.triggers.flatMap((i) => model.events[i].by)
+                                                   : [...one.says.flatMap((i) => model.events[i].to), ...one.arms]));
+  const armer = upstream && step.timeout && stepByName.get(step.participant + '.' + step.timeout.armed_by);
+  return [...indices.map((i) => model.steps[i]), ...(armer ? [armer] : [])];
 }
 
-function armersOf(step) {
-  if (!step.timeout) return [];
-  const armer = stepByName.get(step.participant + '.' + step.timeout.armed_by);
-  return armer ? [armer] : [];
+/**
+ * Lists every service upstream or downstream of an event, nearest first. The picture may only count the distant ones.
+ * @param {any} event
+ * @param {boolean} upstream
+ */
+function reachedServices(event, upstream) {
+  const steps = new Set((upstream ? event.by : event.to).map((i) => model.steps[i]));
+  for (const step of steps) for (const next of adjacentSteps(step, upstream)) steps.add(next);
+  const names = [...new Set([...steps].map((step) => step.participant))];
+  return element('section', {class: 'reached'}, element('h2', {}, plural(names.length, 'service') + (upstream ? ' upstream' : ' downstream')),
+                 element('p', {}, listed(names.map((name) => link(path('services', name), name)))));
 }
-
-const eventsAndSteps = {
-  neighbours,
-  href: (node) => (isStep(node) ? hrefOfStep(node) : hrefOfEvent(node)),
-  name: (node) => (isStep(node) ? node.name : node.short),
-  word: (node) => (isStep(node) ? node.kind : (node.failure ? '✖ failure event' : 'event')),
-  kind: (node) => (isStep(node) ? node.kind : (node.failure ? 'undone' : 'observer')),
-  corner: (node) => (isStep(node) ? (node.kind === 'retriable' ? 10 : 2) : 20),
-  line: (from, to) => (isStep(from) && isStep(to) ? 'timer' : ((isStep(from) ? to : from).failure ? 'failure' : 'forward')),
-};
 
 function eventList() {
   let wanted = '';
@@ -34,23 +36,20 @@ function eventList() {
           textFilter('Filter events', '', (value) => { wanted = value; again(); }), list];
 }
 
-function neighbourhoodView(name, depthText) {
+function neighbourhoodView(name, wanted) {
   const event = eventByName.get(name);
   if (!event) return eventList();
-  const depth = Math.min(deepest, Math.max(1, Number(depthText) || 2));
-  const levels = around(event, 2 * depth - 1, neighbours);  // a step and its event are two
-  const depths = Array.from({length: deepest}, (_, i) => i + 1);
-  return [element('h1', {}, 'Around ' + event.short),
+  const shown = Object.hasOwn(event.pictures, wanted) ? wanted : '2';
+  const direction = {upstream: 'Upstream', downstream: 'Downstream'};
+  const heading = (direction[shown] ? direction[shown] + ' of ' : 'Around ') + event.short;
+  return [element('h1', {}, heading),
           element('p', {class: 'lead'}, element('code', {}, event.name), ' of ',
                   participantByName.has(event.context) ? link(hrefOfParticipant(event.context), event.context) : event.context,
                   event.failure ? ', a failure' : '', event.public ? ', public' : ''),
-          element('nav', {class: 'scenarios', 'aria-label': 'Depth in steps'},
-                  element('ul', {}, element('li', {class: 'plain'}, 'Steps either way:'), depths.map((one) => element('li', {},
-                      element('a', {href: path('event', event.name, String(one)), 'aria-current': one === depth ? 'true' : null}, String(one)))))),
-          levels.size <= mostDrawn
-              ? [columnsPicture(event, levels, eventsAndSteps), element('details', {}, element('summary', {}, 'Show as a list'), columnsList(levels, eventsAndSteps))]
-              : [element('p', {class: 'hint'}, levels.size + ' nodes are more than a picture can show (' + mostDrawn + '); fewer steps may help.'),
-                 columnsList(levels, eventsAndSteps)],
+          variants('Depth', Object.keys(event.pictures).map((key) =>
+              [direction[key] ? 'Everything ' + key : 'Depth ' + key, path('event', event.name, key), key === shown])),
+          picture(event.pictures[shown], heading),
+          direction[shown] ? reachedServices(event, shown === 'upstream') : null,
           eventCard(event),
           element('p', {}, link('#/event', 'All events'))];
 }

@@ -1,11 +1,15 @@
 // Which view the address asks for.
 
 const views = [
-  ['findings', 'Findings', findingsView], ['services', 'Services', servicesView], ['saga', 'Sagas', sagaView],
+  ['services', 'Services', servicesView], ['findings', 'Findings', findingsView], ['saga', 'Sagas', sagaView],
   ['event', 'Events', neighbourhoodView], ['matrix', 'Matrix', matrixView], ['participant', 'Contracts', participantView],
   ['rule', 'Rules', ruleView],
 ];
-const withoutTab = [['search', 'Search', searchView]];
+// A fourth entry is the address of a view that belongs to another view's tab.
+const withoutTab = [
+  ['search', 'Search', searchView], ['services', 'Services', groupView, 'group'],
+  ['services', 'Services', () => systemView(true), 'messages'], ['findings', 'Findings', cycleView, 'cycle'],
+];
 
 function partsOfAddress() {
   try {
@@ -17,7 +21,7 @@ function partsOfAddress() {
 
 function open(focus) {
   const [name, ...rest] = partsOfAddress();
-  const [key, title, render] = [...views, ...withoutTab].find(([one]) => one === name) || views[0];
+  const [key, title, render] = [...views, ...withoutTab].find(([tab, , , address = tab]) => address === name) || views[0];
   const main = byId('main');
   main.replaceChildren();
   fillElement(main, {'data-view': key}, render(...rest.filter((one) => one !== '')));

@@ -1,0 +1,169 @@
+#include "diagrams/graph/views.hpp"
+
+#include "diagrams/graph/orchestrated.hpp"
+#include "diagrams/graph/shape.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace quadrille::graph {
+namespace {
+
+/// More services than this are hard to read in one picture.
+constexpr std::size_t max_ungrouped_services = 20;
+
+Node group_node(const Group& group, std::size_t services) {
+  return {"group:" + group.name, group.name, counted(services, "service"), Kind::group};
+}
+
+}  // namespace
+
+Views::Views(const checker::Graph& graph, const ViewOptions& options)
+    : graph_(graph),
+      asyncapi_(options.asyncapi),
+      cycles_(graph),
+      grouping_(group_services(graph.model(), options.domains, options.group_by)),
+      connections_(service_connections(graph, cycles_)) {
+  for (const auto& group : grouping_.shown)
+    for (const auto& service : group.services) group_of_[service] = group_node(group, 0).id;
+  for (const auto step : graph.all_steps()) step_by_id_[graph.label(step)] = step;
+}
+
+bool Views::is_large() const { return connections_.nodes.size() > max_ungrouped_services; }
+
+Drawing Views::connections(Messages messages) const {
+  auto drawing = connections_;
+  if (!asyncapi_ && messages == Messages::on_edges)
+    std::erase_if(drawing.edges, [](const Edge& edge) { return edge.to == unknown_receiver; });
+  return drawing;
+}
+
+Drawing Views::finish_services(Drawing connections, Messages messages) const {
+  if (messages == Messages::on_edges) return bundled(std::move(connections));
+  connections.fit = true;
+  return with_message_nodes(graph_, std::move(connections));
+}
+
+Drawing Views::finish_steps(Drawing steps, Messages messages) const {
+  for (const auto& node : steps.nodes) {
+    const auto step = step_by_id_.find(node.id);
+    if (step == step_by_id_.end()) continue;
+    for (const auto event : graph_.before(step->second))
+      if (!graph_.is_step(event) && graph_.before(event).empty())
+        steps.edges.push_back(event_edge(graph_, outside_sender(graph_.event(event)), node.id, event));
+  }
+  add_outside_nodes(steps);
+  cycles_.mark(steps);
+  if (messages == Messages::as_nodes) return with_message_nodes(graph_, std::move(steps));
+  return steps;
+}
+
+Drawing Views::opening(Messages messages) const {
+  constexpr std::size_t max_listed_messages = 4;
+  if (is_large()) return overview();
+  if (connections_.nodes.size() == 1 &&
+      (messages == Messages::as_nodes || connections_.edges.size() > max_listed_messages))
+    return service_network(Messages::as_nodes).tree(service_focus(connections_.nodes.front().id), {});
+  auto drawing = services(messages);
+  drawing.fit = true;
+  return drawing;
+}
+
+Drawing Views::services(Messages messages) const { return finish_services(connections(messages), messages); }
+
+Drawing Views::in_groups(Drawing connections) const {
+  std::map<std::string, std::size_t> sizes;
+  for (const auto& node : connections.nodes) ++sizes[group_of_.at(node.id)];
+  std::map<std::string, Cycle> inside;
+  for (auto& edge : connections.edges) {
+    for (auto* end : {&edge.from, &edge.to})
+      if (const auto found = group_of_.find(*end); found != group_of_.end()) *end = found->second;
+    if (edge.from == edge.to) inside[edge.from] = std::max(inside[edge.from], edge.cycle);
+  }
+  std::erase_if(connections.edges, [](const Edge& edge) { return edge.from == edge.to; });
+  connections.nodes.clear();
+  for (const auto& group : grouping_.shown) {
+    const auto id = group_node(group, 0).id;
+    if (!sizes.contains(id)) continue;
+    auto& node = connections.nodes.emplace_back(group_node(group, sizes.at(id)));
+    if (inside[id] == Cycle::none) continue;
+    node.state = "cyclic";
+    node.subtitle += inside[id] == Cycle::loop ? ", with a loop" : ", with a cycle";
+  }
+  auto drawing = bundled(std::move(connections));
+  for (auto& edge : drawing.edges) edge.labels = {counted(edge.events.size(), "message")};
+  drawing.fit = true;
+  return drawing;
+}
+
+Drawing Views::overview() const {
+  auto drawing = in_groups(connections(Messages::on_edges));
+  drawing.title = counted(connections_.nodes.size(), "service") + " by " + grouping_.by;
+  return drawing;
+}
+
+Drawing Views::group(const Group& group, Messages messages) const {
+  constexpr std::size_t max_neighbours = 5;
+  const std::set<std::string> members(group.services.begin(), group.services.end());
+  Drawing drawing{group.name, {}, {}};
+  for (const auto& node : connections_.nodes)
+    if (members.contains(node.id)) drawing.nodes.push_back(node);
+  const auto is_foreign = [&](const std::string& id) { return group_of_.contains(id) && !members.contains(id); };
+  std::set<std::string> neighbours;
+  for (auto& edge : connections(messages).edges) {
+    if (!members.contains(edge.from) && !members.contains(edge.to)) continue;
+    for (const auto& end : {edge.from, edge.to})
+      if (is_foreign(end)) neighbours.insert(group_of_.at(end));
+    drawing.edges.push_back(std::move(edge));
+  }
+  std::map<std::string, std::set<std::string>> foreign;  // the services that each node stands for
+  const auto collapse = [&](std::string& end, const char* rest) {
+    if (!is_foreign(end)) return;
+    const auto id = neighbours.size() > max_neighbours ? rest : group_of_.at(end);
+    foreign[id].insert(end);
+    end = id;
+  };
+  for (auto& edge : drawing.edges) {
+    collapse(edge.from, "groups:senders in other groups");
+    collapse(edge.to, "groups:receivers in other groups");
+  }
+  for (const auto& [id, services] : foreign)
+    drawing.nodes.push_back(
+        {id, id.substr(id.find(':') + 1), counted(services.size(), "connected service"), Kind::group});
+  drawing.fit = true;
+  return finish_services(std::move(drawing), messages);
+}
+
+Drawing Views::saga(const checker::SagaView& saga, Messages messages) const {
+  if (messages == Messages::on_edges)
+    if (auto steps = draw_orchestrated(graph_, saga)) return finish_steps(std::move(*steps), messages);
+  return finish_steps(draw_saga(graph_, saga), messages);
+}
+
+Drawing Views::finding(const checker::Finding& finding, bool fit, Messages messages) const {
+  if (auto steps = draw_finding(graph_, finding); !steps.nodes.empty()) return finish_steps(std::move(steps), messages);
+  const std::set<std::string> members(finding.about.begin(), finding.about.end());
+  Drawing drawing{finding.code, {}, {}};
+  for (const auto& node : connections_.nodes)
+    if (members.contains(node.id)) drawing.nodes.push_back(node);
+  for (const auto& edge : connections_.edges)
+    if (members.contains(edge.to) && (members.contains(edge.from) || edge.from == unknown_sender))
+      drawing.edges.push_back(edge);
+  if (fit && drawing.nodes.size() > 2 * max_ungrouped_services) return in_groups(std::move(drawing));
+  return finish_services(std::move(drawing), messages);
+}
+
+Network Views::service_network(Messages messages) const {
+  auto drawing = connections(messages);
+  if (messages == Messages::as_nodes) drawing = with_message_nodes(graph_, std::move(drawing));
+  return Network(std::move(drawing));
+}
+
+Network Views::event_network(Messages messages, const Presentation& presentation) const {
+  auto drawing = asyncapi_ ? connections_ : step_connections(graph_, cycles_);
+  std::erase_if(drawing.edges, [&](const Edge& edge) { return presentation.hides(edge); });
+  if (messages == Messages::as_nodes) drawing = with_message_nodes(graph_, std::move(drawing));
+  return Network(std::move(drawing));
+}
+
+}  // namespace quadrille::graph
