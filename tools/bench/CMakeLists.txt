@@ -1,10 +1,11 @@
 quadrille_program(bench-checker
-  SOURCES checker_bench.cpp
+  SOURCES checker_bench.cpp view_bench.cpp
   DEPS quadrille::checker quadrille::embedded quadrille::estate nlohmann_json::nlohmann_json protobuf::libprotoc CLI11::CLI11)
 target_include_directories(bench-checker PRIVATE ${PROJECT_SOURCE_DIR}/tools)
 find_path(protobuf_headers google/protobuf/descriptor.proto)
 target_compile_definitions(bench-checker PRIVATE QUADRILLE_CONTRACTS="${QUADRILLE_CONTRACTS_DIR}"
   QUADRILLE_PROTOBUF_HEADERS="${protobuf_headers}")
+add_dependencies(bench-checker quadrille)
 quadrille_program(bench-tracker
   SOURCES tracker_bench.cpp
   DEPS quadrille::shop_load quadrille::saga quadrille::jetstream nlohmann_json::nlohmann_json QuadrilleDep::pqxx CLI11::CLI11)

@@ -1,6 +1,7 @@
 // Measures the checker on estates nobody has. The limit beside each figure is what protobuf alone takes to build the
 // descriptors of the same contracts, in the same run.
 #include "bench/estate/estate.hpp"
+#include "bench/view_bench.hpp"
 #include "checker/check.hpp"
 #include "checker/load.hpp"
 #include "checker/protobuf_callbacks.hpp"
@@ -173,13 +174,21 @@ int run(int argc, char** argv) {
   CLI::App app("Benchmark the checker on generated contracts of growing size, with protobuf alone as the baseline.");
   bool quick = false;
   bool as_json = false;
+  bool views = false;
   std::string write;
   app.add_flag("--quick", quick, "Measure only two small sizes");
   app.add_flag("--json", as_json, "Print the results as JSON");
-  app.add_option("--write", write, "Write the .proto files of 3,000 services to this folder instead of measuring");
+  app.add_flag("--views", views, "Time the views of quadrille graph instead of the checker");
+  app.add_option("--write", write,
+                 "Write the .proto files of 3,000 services to this folder instead of measuring; with --views, the "
+                 "AsyncAPI documents of 50");
   CLI11_PARSE(app, argc, argv);
   if (!write.empty()) {
-    estate::generate(3'000, {3'000, 1'750, 1}).write(write);
+    (views ? estate::generate_asyncapi(1, 50) : estate::generate(3'000, {3'000, 1'750, 1})).write(write);
+    return 0;
+  }
+  if (views) {
+    std::cout << measure_views(quick, as_json);
     return 0;
   }
   std::vector<std::pair<std::size_t, std::size_t>> sizes{{100, 115}, {1'000, 580}, {3'000, 1'750}, {20'000, 11'600}};

@@ -1,3 +1,3 @@
 quadrille_library(estate
-  SOURCES estate.cpp saga_text.cpp
+  SOURCES asyncapi_system.cpp estate.cpp saga_text.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools)

@@ -40,4 +40,8 @@ struct Estate {
 /// with a bounded retry. A participant takes part in a saga once. `size.participants` is at least 8.
 [[nodiscard]] Estate generate(std::uint64_t seed, const Size& size);
 
+/// One AsyncAPI document per service, and no sagas. The services form domains of about the square root of their number.
+/// Each receives from up to two of its domain and some from another domain; one in twelve answers its domain's first.
+[[nodiscard]] Estate generate_asyncapi(std::uint64_t seed, std::size_t services);
+
 }  // namespace quadrille::estate
