@@ -19,7 +19,10 @@ std::string harness(const std::string& script, int width) {
          std::to_string(width) + R"( height=900></iframe><pre id=answer></pre><script>
 const holder = document.getElementById('report');
 let frame;
-const settle = () => new Promise((done) => setTimeout(done, 60));
+const settle = async () => {
+  do await new Promise((done) => setTimeout(done, 60));
+  while (frame?.document.querySelector('[aria-busy=true]'));
+};
 const page = () => frame.document;
 const go = async (hash) => { frame.location.hash = hash; await settle(); };
 const press = async (key) => {

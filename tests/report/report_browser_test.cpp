@@ -92,6 +92,7 @@ TEST(Report, ShowsEventFieldsSwimlanesAndHiddenPaths) {
     for (const select of page().querySelectorAll('main select')) {
       select.selectedIndex = select.length - 1;
       select.dispatchEvent(new Event('change'));
+      await settle();
     }
     return {...event, lanes: page().querySelectorAll('.picture .lane').length, nodes: page().querySelectorAll('.picture .node').length};
   )");
@@ -100,6 +101,45 @@ TEST(Report, ShowsEventFieldsSwimlanesAndHiddenPaths) {
               HasSubstr("// " + seen["comment"].get<std::string>().substr(0, 30)));
   EXPECT_EQ(seen["lanes"], 4);
   EXPECT_EQ(seen["nodes"], 8);
+}
+
+TEST(Report, FindingLinksToItsCycle) {
+  const auto seen = look(report_of("tools/checker/examples/QDR140/faulty"), R"(
+    await go('#/findings/error');
+    await go([...page().querySelectorAll('.finding a')].find((one) => one.textContent === 'Show the cycle').hash);
+    return {heading: page().querySelector('h1').textContent, marked: page().querySelectorAll('.picture [data-from].loop').length};
+  )");
+  EXPECT_EQ(seen["heading"], "Cycle of QDR140");
+  EXPECT_GE(seen["marked"], 1);
+}
+
+TEST(Report, EventPageOfAsyncApiIsLegibleAndShowsAMissingSender) {
+  const auto seen = look(report_of("tests/debugging/asyncapi/orders.yaml"), R"(
+    await go('#/event');
+    await go([...page().querySelectorAll('main a')].find((one) => one.textContent === 'PaymentRefused').hash);
+    const nodes = [...page().querySelectorAll('.picture .node')];
+    const seen = {names: nodes.map((one) => one.dataset.node), fills: nodes.map((one) => frame.getComputedStyle(one.querySelector('.border')).fill)};
+    await go('#/participant/orders');
+    return {...seen, contract: page().getElementById('main').textContent};
+  )");
+  EXPECT_THAT(seen["names"].get<std::vector<std::string>>(), testing::IsSupersetOf({"(unknown sender)", "orders"}));
+  EXPECT_THAT(seen["fills"].dump(), Not(HasSubstr("rgb(0, 0, 0)")));
+  EXPECT_THAT(seen["contract"].get<std::string>(), Not(HasSubstr("unspecified")));
+}
+
+TEST(Report, OrchestratedSagaHasStepsInALineAndCompensationsBesideThem) {
+  const auto at = look(report_of("contracts/orchestrated"), R"(
+    await go('#/saga');
+    return Object.fromEntries([...page().querySelectorAll('[data-node]')].map((one) => {
+      const box = one.querySelector('.border').getBBox();
+      return [one.dataset.node, {x: box.x + box.width / 2, y: box.y + box.height / 2}];
+    }));
+  )");
+  const auto place = [&](const char* step, const char* axis) { return at.at(step).at(axis).get<double>(); };
+  for (const auto* step : {"till.Authorize", "shelf.Reserve", "till.Capture", "parcels.Book", "COMPLETED"})
+    EXPECT_NEAR(place(step, "x"), place("checkout.Start", "x"), 1) << step;
+  EXPECT_NEAR(place("till.Void", "y"), place("till.Authorize", "y"), 1);
+  EXPECT_NEAR(place("shelf.Release", "y"), place("shelf.Reserve", "y"), 1);
 }
 
 TEST(Report, FitsANarrowPage) {
@@ -124,7 +164,7 @@ TEST(Report, LightsWhatTakesPartInAScenario) {
   EXPECT_THAT(happy, testing::Contains("order.Confirm to COMPLETED: OrderConfirmed"));
   EXPECT_THAT(happy, Not(testing::Contains("CANCELLED")));
   const auto declined = lit.at("PaymentDeclined by payment.Authorize").get<std::vector<std::string>>();
-  EXPECT_THAT(declined, testing::Contains("payment.Authorize to order.Reject: PaymentDeclined"));
+  EXPECT_THAT(declined, testing::Contains("payment.Authorize to order.Reject: PaymentDeclined (failure)"));
   EXPECT_THAT(declined, testing::Contains("CANCELLED"));
   EXPECT_THAT(declined, Not(testing::Contains("inventory.Reserve (pivot)")));
 }

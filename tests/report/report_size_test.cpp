@@ -1,6 +1,9 @@
-// Estates of hundreds of services: what cannot be drawn is listed, and nothing takes long.
+// Estates of hundreds of services: they open as an overview, and what cannot be drawn is listed.
+#include "bench/estate/estate.hpp"
 #include "browser.hpp"
+#include "checker/asyncapi/design.hpp"
 #include "diagrams/report/report.hpp"
+#include "support/program.hpp"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +11,7 @@ namespace quadrille {
 namespace {
 
 /// Everybody hears a hub, and most the one before them.
-contract::Model estate(int participants) {
+contract::Model hub_system(int participants) {
   contract::Model model;
   for (int i = 0; i < participants; ++i) {
     const auto name = "service" + std::to_string(i);
@@ -52,39 +55,87 @@ std::string report_of(const contract::Model& model) {
   return report::as_html(input);
 }
 
-TEST(ReportSize, DrawsThreeHundredServicesAndListsMore) {
-  const auto script = R"(
-    await go('#/services');
-    return {drawn: page().querySelectorAll('svg.drawing .node').length, listed: page().querySelectorAll('main > div .rows > li').length,
-            text: page().getElementById('main').textContent};
-  )";
-  const auto drawn = look_at(report_of(estate(300)), script).answer;
-  EXPECT_EQ(drawn["drawn"], 300) << drawn;
-  const auto listed = look_at(report_of(estate(301)), script).answer;
-  EXPECT_EQ(listed["drawn"], 0);
-  EXPECT_EQ(listed["listed"], 50) << "a first part; the rest by request";
-  EXPECT_NE(listed["text"].get<std::string>().find("301 nodes are more than a picture can show"), std::string::npos);
+/// Measures the first view, and collects the services that its links and those of its groups lead to.
+void expect_readable_at_first_sight(const std::string& report, int services, bool grouped) {
+  const auto look = look_at(report, R"(
+    await settle();
+    const box = page().querySelector('.picture');
+    const svg = box.querySelector('svg');
+    const sizes = [...svg.querySelectorAll('text')].map((one) => parseFloat(frame.getComputedStyle(one).fontSize) * one.getScreenCTM().a);
+    const seen = {overflow: Math.max(box.scrollWidth - box.clientWidth, page().documentElement.scrollWidth - 1440), smallest: Math.min(...sizes)};
+    const links = (view) => [...page().querySelectorAll('.picture a')].map((one) => one.getAttribute('href')).filter((href) => href.startsWith(view));
+    const reached = new Set(links('#/services/'));
+    const groups = links('#/group/');
+    for (const group of groups) {
+      await go(group);
+      for (const service of links('#/services/')) reached.add(service);
+    }
+    await go([...reached].at(-1));
+    return {...seen, groups: groups.length, reached: reached.size, focus: page().querySelectorAll('.picture .focus').length};
+  )",
+                            1440);
+  ASSERT_FALSE(look.answer.contains("failed")) << look.answer;
+  EXPECT_EQ(look.console, "");
+  EXPECT_LE(look.answer["overflow"], 0);
+  EXPECT_GE(look.answer["smallest"], 12);
+  EXPECT_EQ(look.answer["groups"] > 1, grouped);
+  EXPECT_EQ(look.answer["reached"], services);
+  EXPECT_EQ(look.answer["focus"], 1);
+}
+
+TEST(ReportSize, FirstViewFitsAScreenAndEveryServiceIsTwoClicksAway) {
+  for (const int services : {5, 50}) {
+    SCOPED_TRACE(services);
+    const embedded::TemporaryFolder folder;
+    estate::generate_asyncapi(1, static_cast<std::size_t>(services)).write(folder.path() / "system");
+    ASSERT_EQ(tool({"graph", folder.path() / "system", "-o", folder.path() / "report.html"}).exit_code, 0);
+    expect_readable_at_first_sight(content(folder.path() / "report.html"), services, services > 5);
+  }
+}
+
+/// A whole report of this size is too slow for an unoptimized build, so this draws only its first two levels.
+TEST(ReportSize, OverviewOfFiveHundredServicesFitsAScreenAndItsGroupsShowThemAll) {
+  const embedded::TemporaryFolder folder;
+  estate::generate_asyncapi(1, 500).write(folder.path());
+  const auto design = asyncapi::read_design({folder.path()});
+  if (!design) FAIL() << "no documents";
+  const checker::Graph flow(design->model);
+  const graph::Views views(flow, {true, design->domains});
+  const auto first = views.opening();
+  const auto svg = graph::as_svg(first);
+  EXPECT_LE(std::stod(svg.substr(svg.find(" width=\"") + 8)), 1360);
+  std::set<std::string> reached;
+  for (const auto& group : views.grouping().shown) {
+    EXPECT_NE(svg.find("data-node=\"group:" + group.name + "\""), std::string::npos) << group.name;
+    for (const auto& node : views.group(group).nodes)
+      if (node.kind == graph::Kind::participant) reached.insert(node.id);
+  }
+  EXPECT_EQ(reached.size(), 500U);
+}
+
+TEST(ReportSize, ServicesOfOneOwnerAndFolderAreGroupedByName) {
+  expect_readable_at_first_sight(report_of(hub_system(30)), 30, true);
 }
 
 TEST(ReportSize, GoesThroughALargeMatrixAndAroundAHub) {
-  const auto look = look_at(report_of(estate(300)), R"(
+  const auto look = look_at(report_of(hub_system(80)), R"(
     const began = performance.now();
     await go('#/matrix');
     const cells = page().querySelectorAll('td').length;
     const pages = page().querySelector('.pager').textContent;
     page().querySelector('main input').focus();
-    await type('Event250x');
+    await type('Event50x');
     const rows = page().querySelectorAll('tbody tr').length;
-    await go('#/event/service0.v1.Event0x0/1');
-    const listed = page().getElementById('main').textContent;
+    await go('#/event/service0.v1.Event0x0/downstream');
+    const listed = page().querySelectorAll('.reached a').length;
     await go('#/saga/large');
     return {cells, pages, rows, listed, saga: page().getElementById('main').textContent, took: performance.now() - began};
   )");
   EXPECT_TRUE(look.console.empty()) << look.console;
   EXPECT_LE(look.answer["cells"], 25 * 12);
-  EXPECT_NE(look.answer["pages"].get<std::string>().find("of 1200"), std::string::npos);
+  EXPECT_NE(look.answer["pages"].get<std::string>().find("of 320"), std::string::npos);
   EXPECT_EQ(look.answer["rows"], 4);
-  EXPECT_NE(look.answer["listed"].get<std::string>().find("fewer steps may help"), std::string::npos);
+  EXPECT_EQ(look.answer["listed"], 79);
   EXPECT_NE(look.answer["saga"].get<std::string>().find("more than a picture can show"), std::string::npos);
 }
 

@@ -1,0 +1,170 @@
+// The views of `quadrille graph`, on small AsyncAPI systems whose right answers can be read off.
+#include "bench/estate/estate.hpp"
+#include "formats/input_files.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+namespace quadrille {
+namespace {
+
+class GraphViews : public InputFiles {
+ protected:
+  using Names = std::vector<std::string>;
+
+  void service(const std::string& file, const Names& receives, const Names& sends, const std::string& info = "",
+               const std::string& more = "") const {
+    std::string channels;
+    std::string operations;
+    for (const auto& [action, messages] : {std::pair{"receive", receives}, std::pair{"send", sends}})
+      for (const auto& name : messages) {
+        channels += name + ": {address: " + name + ", messages: {" + name + ": {}}}, ";
+        operations += action + name + ": {action: " + action + ", channel: {$ref: '#/channels/" + name + "'}}, ";
+      }
+    write("system/" + file + ".yaml",
+          "asyncapi: 3.0.0\ninfo: {title: " + std::filesystem::path(file).filename().string() + ", version: '1', " +
+              info + "}\nchannels: {" + channels + "}\noperations: {" + operations + "}\n" + more);
+  }
+
+  /// A chain from web to mail. Nothing sends Imported.
+  void write_chain() const {
+    service("front/web", {}, {"Clicked"}, "tags: [{name: sales}], contact: {name: red}");
+    service("front/cart", {"Clicked", "Imported"}, {"Ordered", "Priced"},
+            "tags: [{name: sales}], contact: {name: blue}");
+    service("front/till", {"Ordered", "Priced"}, {"Paid"}, "tags: [{name: money}], contact: {name: red}");
+    service("back/mail", {"Paid"}, {}, "tags: [{name: money}], contact: {name: blue}");
+  }
+
+  Answer graph(Names arguments) const {
+    arguments.insert(arguments.begin(), {"graph", at("system")});
+    return tool(arguments);
+  }
+
+  /// The edges of the text format, with single blanks.
+  Names rows(const Names& arguments) const {
+    const auto answer = graph(arguments);
+    EXPECT_EQ(answer.exit_code, 0) << answer.output;
+    std::istringstream lines(answer.output.substr(answer.output.find("FROM")));
+    Names result;
+    for (std::string line; std::getline(lines, line);) {
+      line.erase(std::unique(line.begin(), line.end(), [](char a, char b) { return a == ' ' && b == ' '; }),
+                 line.end());
+      if (!line.starts_with("FROM")) result.push_back(line);
+    }
+    return result;
+  }
+
+  std::string svg(Names arguments) const {
+    arguments.insert(arguments.end(), {"-o", at("view.svg")});
+    expect_answer(graph(arguments), 0);
+    return content(at("view.svg"));
+  }
+};
+
+using testing::UnorderedElementsAre;
+
+TEST_F(GraphViews, OverviewCountsTheMessagesBetweenDomainsOwnersOrFolders) {
+  write_chain();
+  EXPECT_THAT(rows({"--view", "overview"}),
+              UnorderedElementsAre("group:sales group:money 2 messages", "(unknown sender) group:sales 1 message"));
+  EXPECT_THAT(rows({"--view", "overview", "--group-by", "owner"}),
+              UnorderedElementsAre("group:red group:blue 2 messages", "group:blue group:red 2 messages",
+                                   "(unknown sender) group:blue 1 message"));
+  EXPECT_THAT(rows({"--view", "overview", "--group-by", "folder"}),
+              UnorderedElementsAre("group:front group:back 1 message", "(unknown sender) group:front 1 message"));
+}
+
+TEST_F(GraphViews, GroupShowsItsServicesAndNeighbouringGroups) {
+  write_chain();
+  EXPECT_THAT(rows({"--view", "group:money"}),
+              UnorderedElementsAre("group:sales till Ordered", "group:sales till Priced", "till mail Paid"));
+}
+
+TEST_F(GraphViews, NeighbourhoodFollowsItsDepthAndDirection) {
+  write_chain();
+  EXPECT_THAT(rows({"--view", "service:mail"}), UnorderedElementsAre("till mail Paid"));
+  EXPECT_THAT(rows({"--view", "service:mail:2"}),
+              UnorderedElementsAre("till mail Paid", "cart till Ordered", "cart till Priced"));
+  EXPECT_THAT(rows({"--view", "downstream:Ordered"}), UnorderedElementsAre("message:Ordered till", "till mail Paid"));
+  EXPECT_THAT(rows({"--view", "upstream:Ordered"}),
+              UnorderedElementsAre("cart message:Ordered", "web cart Clicked", "(unknown sender) cart Imported"));
+  EXPECT_THAT(rows({"--view", "event:Ordered:1"}),
+              UnorderedElementsAre("cart message:Ordered", "message:Ordered till"));
+}
+
+TEST_F(GraphViews, EveryViewDrawsAMessageWithoutASender) {
+  write_chain();
+  const std::string edge = "data-from=\"(unknown sender)\"";
+  for (const auto* view :
+       {"services", "overview", "group:sales", "service:cart", "service:till:2", "event:Imported", "upstream:Paid"}) {
+    EXPECT_THAT(svg({"--view", view}), HasSubstr(edge)) << view;
+    EXPECT_THAT(svg({"--view", view, "--messages"}), HasSubstr(edge)) << view;
+  }
+  for (const auto* view : {"saga", "services", "finding:QDR101", "event:OrderPlaced"})
+    expect_answer(tool({"graph", "contracts/shop/payment", "--view", view, "--format", "svg"}), 0, {edge});
+}
+
+TEST_F(GraphViews, SingleServiceOpensWithItsMessagesAsNodes) {
+  Names sends;
+  for (int i = 0; i < 33; ++i) sends.push_back("Sent" + std::to_string(i));
+  service("alone", {"Asked"}, sends);
+  EXPECT_EQ(occurrences(svg({}), "class=\"node message"), 34);
+}
+
+TEST_F(GraphViews, CyclesAreMarkedAndOtherEdgesAreNot) {
+  const auto steps = [](const std::string& in, const std::string& out) {
+    return "x-quadrille-steps: [{name: Step, receives: [" + in + "], sends: [" + out + "]}]";
+  };
+  service("a", {"Pong"}, {"Ping"}, "", steps("Pong", "Ping"));
+  service("b", {"Ping"}, {"Pong", "Logged"}, "", steps("Ping", "Pong"));
+  service("c", {"Logged", "Answered"}, {"Asked"});
+  service("d", {"Asked"}, {"Answered"});
+  const auto services = svg({});
+  for (const auto* edge : {R"(forward loop" data-from="a" data-to="b")", R"(forward cycle" data-from="c" data-to="d")",
+                           R"(forward" data-from="b" data-to="c")", ">message loop<", ">dependency cycle<"})
+    EXPECT_THAT(services, HasSubstr(edge));
+  EXPECT_EQ(occurrences(svg({"--view", "finding:QDR140"}), "loop\" data-from"), 2);
+  EXPECT_THAT(svg({"--view", "overview"}), HasSubstr("2 services, with a loop"));
+  EXPECT_THAT(svg({"--view", "downstream:Ping"}), HasSubstr("b (shown elsewhere)"));
+}
+
+TEST_F(GraphViews, LargeTreeCountsEveryServiceThatItLeavesOut) {
+  service("source", {}, {"Level0"});
+  for (int i = 0; i < 100; ++i)
+    service("s" + std::to_string(i), {"Level" + std::to_string(i / 25)},
+            i % 25 == 0 && i < 75 ? Names{"Level" + std::to_string(i / 25 + 1)} : Names{});
+  const auto picture = svg({"--view", "downstream:Level0"});
+  EXPECT_EQ(occurrences(picture, "class=\"node participant"), 25);
+  EXPECT_THAT(picture, HasSubstr("s0 (and 75 more downstream)"));
+  EXPECT_EQ(rows({"--view", "downstream:Level0"}).size(), 100U);
+}
+
+TEST_F(GraphViews, TooManyServicesForOnePictureBecomeAnOverview) {
+  estate::generate_asyncapi(1, 301).write(at("system"));
+  expect_answer(graph({"--view", "services", "--format", "svg"}), 0,
+                {"drawing --view overview", ">301 services by domain<"});
+}
+
+TEST_F(GraphViews, OrchestratedSagaShowsCommandedStepsAndCompensations) {
+  const auto dot = tool({"graph", "contracts/orchestrated", "--format", "dot"});
+  expect_answer(
+      dot, 0,
+      {R"("till.Authorize" -> "shelf.Reserve")", R"("shelf.Reserve" -> "shelf.Release" [label="after 15 min")",
+       R"("shelf.Reserve" -> "till.Void")", R"("shelf.Release" -> "till.Void")", R"("till.Void" -> "CANCELLED")"});
+  EXPECT_THAT(dot.output, Not(HasSubstr("checkout.Reserve")));
+  expect_answer(tool({"graph", "contracts/orchestrated", "--format", "dot", "--messages"}), 0,
+                {"checkout.Reserve", "ReserveStock"});
+}
+
+TEST_F(GraphViews, BadRequestsNameTheChoices) {
+  write_chain();
+  expect_answer(graph({"--view", "group:red"}), 2, {"no such group by domain", "'money', 'sales'"});
+  expect_answer(graph({"--view", "service:shop"}), 2, {"no such service", "'cart'"});
+  expect_answer(graph({"--view", "service:cart:0"}), 2, {"the depth is a number from 1"});
+  expect_answer(graph({"--view", "upstream:Lost"}), 2, {"no contract declares such an event"});
+  expect_answer(graph({"--messages"}), 2, {"--messages needs --format"});
+  expect_answer(tool({"graph", "contracts/shop", "--view", "overview", "--group-by", "domain"}), 2, {"info.tags"});
+}
+
+}  // namespace
+}  // namespace quadrille
