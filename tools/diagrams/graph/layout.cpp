@@ -84,7 +84,6 @@ Layout lay_out_layers(const Drawing& drawing, Labels labels, bool downwards) {
   const auto start = layout.nodes.front().box.middle_x();
   const double limit = layout.width * (drawing.nodes.front().row < 0 ? 0.7 : 0.5);
   if (downwards && (lanes.empty() ? start > limit : lanes.front().box.x > lanes.back().box.x)) mirror(layout);
-  adjust_labels(layout);
   return layout;
 }
 
@@ -99,9 +98,12 @@ Layout lay_out(const Drawing& drawing) {
                              "; draw one saga (--view saga:NAME), a part of it (--view event:NAME) or --view overview");
   if (!suits_layers(drawing)) return lay_out_ring(drawing);
   for (const auto labels : {Labels::names, Labels::counts})
-    for (const bool downwards : {true, false})
-      if (auto layout = lay_out_layers(drawing, labels, downwards); !drawing.fit || layout.width <= screen_width)
-        return layout;
+    for (const bool downwards : {true, false}) {
+      auto layout = lay_out_layers(drawing, labels, downwards);
+      if (drawing.fit && layout.width > screen_width) continue;
+      adjust_labels(layout);
+      return layout;
+    }
   return lay_out_ring(drawing);
 }
 
