@@ -54,13 +54,24 @@ Cycle Cycles::between(checker::Graph::Node from, checker::Graph::Node event, che
   return depends && in_same_part(circle_of_service_, sender, receiver) ? Cycle::dependency : Cycle::none;
 }
 
+std::vector<checker::Graph::Node> Cycles::representatives(const std::vector<checker::Graph::Node>& steps,
+                                                          checker::Graph::Node event) const {
+  std::set<std::pair<std::string, bool>> seen;
+  std::vector<checker::Graph::Node> kept;
+  for (const auto step : steps)
+    if (seen.emplace(graph_.step(step).participant, in_same_part(loop_of_node_, step, event)).second)
+      kept.push_back(step);
+  return kept;
+}
+
 Drawing service_connections(const checker::Graph& graph, const Cycles& cycles) {
   Drawing drawing{"services", {}, {}};
   for (const auto& service : graph.model().participants)
     drawing.nodes.push_back({service.name, service.name, service_subtitle(graph.model(), service), Kind::participant});
-  for (const auto event : graph.all_events())
-    for (const auto from : or_outside(graph.before(event)))
-      for (const auto to : or_outside(graph.next(event))) {
+  for (const auto event : graph.all_events()) {
+    const auto receivers = or_outside(cycles.representatives(graph.next(event), event));
+    for (const auto from : or_outside(cycles.representatives(graph.before(event), event)))
+      for (const auto to : receivers) {
         if (from < 0 && to < 0) continue;
         auto& edge = drawing.edges.emplace_back(
             event_edge(graph, from < 0 ? outside_sender(graph.event(event)) : graph.step(from).participant,
@@ -68,6 +79,7 @@ Drawing service_connections(const checker::Graph& graph, const Cycles& cycles) {
         edge.line = Line::forward;  // one line between two services carries failures and other events
         if (from >= 0 && to >= 0) edge.cycle = cycles.between(from, event, to);
       }
+  }
   return drawing;
 }
 

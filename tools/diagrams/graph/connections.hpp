@@ -16,6 +16,9 @@ class Cycles {
   void mark(Drawing& steps) const;
   /// For the connection from one step to another through an event, in a drawing of services.
   [[nodiscard]] Cycle between(checker::Graph::Node from, checker::Graph::Node event, checker::Graph::Node to) const;
+  /// One of these steps for each distinct connection: per service, one on the event's loop and one off it.
+  [[nodiscard]] std::vector<checker::Graph::Node> representatives(const std::vector<checker::Graph::Node>& steps,
+                                                                  checker::Graph::Node event) const;
 
  private:
   const checker::Graph& graph_;
