@@ -24,5 +24,8 @@ quadrille_library(tracker
   PRIVATE quadrille::asking quadrille::cases quadrille::replay quadrille::runtime CLI11::CLI11 QuadrilleDep::prometheus OpenSSL::Crypto quadrille_tracker_messages)
 set_source_files_properties(${console_cpp} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # editing the console recompiles only this
 target_compile_definitions(quadrille_tracker PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
+if(QUADRILLE_OPTIMISE AND NOT QUADRILLE_TESTS)  # an installed tracker has to keep up with the participants
+  set_target_properties(quadrille_tracker PROPERTIES QUADRILLE_PROFILE optimised)
+endif()
 
 quadrille_program(quadrille-tracker SOURCES main.cpp DEPS quadrille::tracker)

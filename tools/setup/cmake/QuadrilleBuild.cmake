@@ -26,12 +26,11 @@ set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
 find_program(QUADRILLE_CCACHE ccache)
 if(QUADRILLE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # These settings let build folders, clones and worktrees share objects, also those made with a precompiled header.
+  # With these settings ccache works with precompiled headers, and a miss costs no extra run of the preprocessor.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1
     CCACHE_SLOPPINESS=pch_defines,time_macros ${QUADRILLE_CCACHE})
 endif()
-# No object says in which folder it was made: packages come out alike everywhere, and another clone or worktree finds in
-# ccache what this one has compiled.
+# No object says in which folder it was made: packages come out alike everywhere.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
 # Fewer garbage collections in the compiler save about 8 % of the time and use more memory.
