@@ -70,7 +70,7 @@ ordered_json field_schema(const FieldDescriptor& field, FieldNames names, ordere
 }  // namespace
 
 ordered_json add_schema(const Descriptor& message, FieldNames names, ordered_json& schemas) {
-  const std::string name(message.full_name());
+  const auto name = std::string(message.full_name());
   if (const auto* known = well_known_schema(name)) return ordered_json::parse(known);
   if (message.file()->name() == "google/protobuf/wrappers.proto" && message.field_count() == 1 &&
       message.field(0)->message_type() == nullptr) {

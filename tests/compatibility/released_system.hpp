@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 
 #include <fstream>
+#include <memory>
 #include <stdexcept>
 
 namespace quadrille {
@@ -53,7 +54,7 @@ class ReleasedSystem : public ::testing::Test {
     output_of(
         run({"find", store, "-name", "o.dat", "-exec", "sed", "-i", R"(s/\(\xae\xb6\xeb\xb2\)\x0d/\1\x01/)", "{}", "+"},
             {{"LC_ALL", "C"}}));
-    nats_.emplace(embedded::NatsServer::Options{.folder = store});
+    nats_ = std::make_unique<embedded::NatsServer>(embedded::NatsServer::Options{.folder = store});
   }
 
   std::string sql(const std::string& database, const std::string& statement) {
@@ -93,7 +94,7 @@ class ReleasedSystem : public ::testing::Test {
   }
 
   [[nodiscard]] std::string owner_url(const std::string& database) const { return postgres_->conninfo(database); }
-  [[nodiscard]] std::string nats_url() const { return nats_.value().url(); }
+  [[nodiscard]] std::string nats_url() const { return nats_->url(); }
   [[nodiscard]] std::filesystem::path folder() const { return folder_.path(); }
   [[nodiscard]] std::string log() const { return content(folder() / "log"); }
 
@@ -112,7 +113,7 @@ class ReleasedSystem : public ::testing::Test {
   const int format_;
   embedded::TemporaryFolder folder_;
   const std::shared_ptr<embedded::PostgresServer> postgres_ = support::lease_postgres();
-  std::optional<embedded::NatsServer> nats_;
+  std::unique_ptr<embedded::NatsServer> nats_;
   std::vector<embedded::ChildProcess> programs_;
 };
 

@@ -21,6 +21,8 @@ inline std::string compile_command(const std::string& inputs, const std::string&
       libraries += " " + entry.path().string();
   }
   auto toolchain = project_toolchain();
+  toolchain["LDFLAGS"] +=
+      " -fuse-ld=bfd";  // mold would take inline functions from libraries that the test does not use
   return toolchain["CXX"] + " " + toolchain["CXXFLAGS"] + flags + " " + toolchain["LDFLAGS"] + " " + inputs + " -o " +
          program + " -Wl,--start-group" + libraries +
          " -Wl,--end-group $(pkg-config --libs protobuf uuid openssl spdlog fmt prometheus-cpp-core) -lgtest "

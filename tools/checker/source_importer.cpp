@@ -58,7 +58,7 @@ std::vector<fs::path> SourceImporter::copies_of(const std::string& name) const {
 }
 
 google::protobuf::io::ZeroCopyInputStream* SourceImporter::Open(SourceTreeName requested) {
-  const std::string name(requested);
+  const auto name = std::string(requested);
   const auto copies = copies_of(name);
   if (copies.empty()) {
     missing_.insert(name);
@@ -91,7 +91,7 @@ google::protobuf::io::ZeroCopyInputStream* SourceImporter::Open(SourceTreeName r
 }
 
 bool SourceImporter::FindFileByName(DatabaseName requested, FileProto* file) {
-  const std::string name(requested);
+  const auto name = std::string(requested);
   constexpr int max_import_depth = 200;  // the pool recurses for each import
   if (silenced_.contains(name)) return false;
   if (const auto* known = well_known_file(name); known != nullptr && copies_of(name).empty()) {

@@ -29,7 +29,7 @@ class CppNameCheck {
 
   void service(const google::protobuf::ServiceDescriptor& service) {
     const bool orchestrated = service.options().HasExtension(v1::orchestration);
-    const std::string name(service.name());
+    const auto name = std::string(service.name());
     if (contract::is_keyword(name) || name == "Folded" || name == (orchestrated ? "Context" : "State"))
       refuse(service, "cannot be the name of the generated C++ class");
     std::map<std::string, std::string> signatures;

@@ -70,7 +70,8 @@ class Comparison {
       return;
     }
     if (after->name() != before.name())
-      tell(name, name + " is called " + after->name() + " now: JSON clients and other readers by name lose it",
+      tell(name,
+           name + " is called " + std::string(after->name()) + " now: JSON clients and other readers by name lose it",
            "keep the name, or add a new field and reserve the old one later");
     if (after->is_repeated() == before.is_repeated() && after->type() != before.type() && one_number(before, *after))
       tell(name,
@@ -90,8 +91,8 @@ class Comparison {
     if (before.message_type() != nullptr && after->message_type() != nullptr) {
       if (before.message_type()->full_name() != after->message_type()->full_name())
         tell(name,
-             name + " was a " + before.message_type()->full_name() + " and is a " + after->message_type()->full_name() +
-                 " now",
+             name + " was a " + std::string(before.message_type()->full_name()) + " and is a " +
+                 std::string(after->message_type()->full_name()) + " now",
              "add a field with a new number for the new type");
       else
         messages(*before.message_type(), *after->message_type());

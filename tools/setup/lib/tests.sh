@@ -16,9 +16,9 @@ test_folder_parent() {
 run_tests() (
   # Tests spend much of their time waiting for servers.
   jobs=$((3 * $(nproc)))
-  TMPDIR=$(mktemp -d -p "$(test_folder_parent)")
-  trap 'rm -rf "$TMPDIR"' EXIT
-  chmod 755 "$TMPDIR"
-  QUADRILLE_CLUSTER_TEMPLATE=$(realpath "$1")/cluster-template \
+  folder=$(mktemp -d -p "$(test_folder_parent)")
+  trap 'rm -rf "$folder"' EXIT
+  chmod 755 "$folder"
+  TMPDIR=$folder QUADRILLE_CLUSTER_TEMPLATE=$(realpath "$1")/cluster-template \
     "$1/bin/with-shared-servers" "$((jobs + 1))" ctest -j "$jobs" --output-on-failure "${@:2}"
 )
