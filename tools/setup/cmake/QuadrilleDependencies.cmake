@@ -113,7 +113,7 @@ macro(quadrille_find_dependencies purpose)
   endif()
 
   quadrille_find_protobuf()
-  foreach(quadrille_package Threads OpenSSL spdlog nlohmann_json CLI11)
+  foreach(quadrille_package Threads Iconv OpenSSL spdlog nlohmann_json CLI11)
     quadrille_find_package(${quadrille_package})
   endforeach()
   quadrille_find_nats()
