@@ -37,7 +37,7 @@ const runtime::PlannedStep& command_step(runtime::Loops& loops, const std::strin
 
 Runtime::Receipt to_receipt(const http::Response& response) {
   const auto body = parse_strict_json(response.body);
-  if (response.status != 201)
+  if (response.status != 201 && response.status != 200)
     throw CommandRefused(response.headers.contains("Retry-After") ? Disposition::retry : Disposition::park,
                          response.status, body.value("title", "") + ": " + body.value("detail", ""));
   return {body.value("key", ""), body.value("saga_id", ""), response.headers.contains("Idempotency-Replayed")};

@@ -72,9 +72,10 @@ struct Topology {
 
 /// What became of a publication.
 enum class Published {
-  stored,   ///< the broker has it (also: had it already)
-  unknown,  ///< no answer in time, or a duplicate that is not committed yet: publish again later
-  refused,  ///< the broker forbids the subject: publishing again cannot help
+  stored,    ///< the broker has it (also: had it already)
+  unknown,   ///< no answer in time, or a duplicate that is not committed yet: publish again later
+  refused,   ///< the broker forbids the subject: publishing again cannot help
+  rejected,  ///< its stream has answered that it does not store it, such as for its size
 };
 
 /// Reads from several durables at once. One thread listens and receives; any thread may answer deliveries.
@@ -128,6 +129,8 @@ class Broker {
   /// Sends all, waits for the answers (bounded), and tells what became of each, in order. The header `Nats-Msg-Id` of
   /// each must be set. Messages of one call may be stored in any order.
   [[nodiscard]] virtual std::vector<Published> publish(std::span<const Message> messages) = 0;
+  /// Why a recent message with this `Nats-Msg-Id` was not stored; empty if the broker gave no reason.
+  [[nodiscard]] virtual std::string why_not_stored(const std::string& /*id*/) { return {}; }
   [[nodiscard]] virtual std::unique_ptr<Receiver> receiver() = 0;
   /// Creates the consumer on the stream of another service that stores its filter, and returns a receiver for that
   /// stream. Throws Error if there is no such stream. The default suits a broker that has a single stream.

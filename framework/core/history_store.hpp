@@ -6,6 +6,7 @@
 #include <map>
 #include <span>
 #include <string>
+#include <vector>
 
 namespace quadrille {
 
@@ -30,6 +31,9 @@ class HistoryStore {
   [[nodiscard]] virtual std::map<std::string, TimePoint> find_sagas(const std::string& id) = 0;
   [[nodiscard]] virtual std::map<std::uint64_t, Event> saga_events(const std::string& saga_id, std::uint64_t after) = 0;
   [[nodiscard]] virtual std::map<std::uint64_t, Event> stream_events(const StreamName& stream, std::uint64_t after) = 0;
+  /// The idempotency keys of the commands for this step and saga whose responses are still stored. Reads all of the
+  /// step's responses.
+  [[nodiscard]] virtual std::vector<std::string> command_keys(const std::string& step, const std::string& saga_id) = 0;
 };
 
 }  // namespace quadrille

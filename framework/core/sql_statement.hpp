@@ -16,4 +16,11 @@ namespace quadrille {
          words.starts_with("TABLE") || words.find("RETURNING") != std::string::npos;
 }
 
+/// Whether an SQL statement is a plain SELECT.
+[[nodiscard]] inline bool only_reads(std::string_view statement) {
+  statement.remove_prefix(std::min(statement.find_first_not_of(" \t\n"), statement.size()));
+  return std::ranges::equal(statement.substr(0, 6), std::string_view("SELECT"), {},
+                            [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+}
+
 }  // namespace quadrille

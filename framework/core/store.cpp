@@ -35,7 +35,21 @@ BatchStart Transaction::start_batch(const BatchStart::Question& question) {
   start.applied = inbox().applied(question.consumer, question.heard);
   start.waiting = inbox().waiting_streams(question.consumer, question.heard, question.reacts);
   start.histories = events().load_rest(question.aggregates, question.shape);
+  start.calls = calls().of_jobs(question.keys_of_calls, question.commands);
   return start;
+}
+
+CallRecord CallStart::write(Calls& calls, Deadlines& deadlines) const {
+  calls.put(earlier);
+  if (timer) deadlines.arm(std::span(&*timer, 1));
+  return calls.start(record, may_repeat);
+}
+
+CallRecord Store::start_call(const CallStart& start) {
+  const auto transaction = begin();
+  auto stored = start.write(transaction->calls(), transaction->deadlines());
+  transaction->commit();
+  return stored;
 }
 
 std::optional<std::vector<std::uint64_t>> Store::remove_published(std::span<const std::uint64_t> positions,

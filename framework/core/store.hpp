@@ -1,10 +1,12 @@
 #pragma once
 
 #include "core/broker.hpp"
+#include "core/calls.hpp"
 #include "core/clock.hpp"
 #include "core/event.hpp"
 #include "core/idempotency_keys.hpp"
 #include "core/key_locks.hpp"
+#include "core/leases.hpp"
 #include "core/saga_records.hpp"
 #include "core/stream_name.hpp"
 #include "core/timer_change.hpp"
@@ -216,6 +218,7 @@ struct Deadline {
 class Deadlines {
  public:
   virtual ~Deadlines() = default;
+  /// Leaves one that is armed already as it is.
   virtual void arm(std::span<const Deadline> deadlines) = 0;
   /// Moves due_at and attempts of one that is still armed with fewer attempts. False, and nothing done, when it is not.
   virtual bool put_off(const Deadline& deadline) = 0;
@@ -279,32 +282,6 @@ class Quantities {
   static bool repeats(std::string_view resource, std::int64_t held, std::int64_t amount);
 };
 
-/// A right that one process at a time has. The epoch grows with every change of owner and fences the old one.
-struct Lease {
-  std::string name;
-  std::uint64_t epoch = 0;
-};
-
-/// Leases by the clock of the database alone.
-class Leases {
- public:
-  virtual ~Leases() = default;
-  /// Takes or renews those of the names that are free, expired, or the owner's already. Others are absent.
-  [[nodiscard]] virtual std::vector<Lease> acquire(std::span<const std::string> names, std::string_view owner,
-                                                   std::chrono::milliseconds time_to_live) = 0;
-  /// The same for no more than `most` of the names, the owner's own first.
-  [[nodiscard]] virtual std::vector<Lease> acquire_some(std::span<const std::string> names, std::string_view owner,
-                                                        std::chrono::milliseconds time_to_live, std::size_t most) = 0;
-  /// Lets others have those of the names that are the owner's. Waits for transactions that have verified them, a second
-  /// at most: Error(retry) then, and the leases run out by themselves.
-  virtual void give_back(std::span<const std::string> names, std::string_view owner) = 0;
-  /// How many leases whose name begins so somebody has.
-  [[nodiscard]] virtual std::size_t held(std::string_view prefix) = 0;
-  /// True when all leases are still at their epoch; then nobody can take one over before this transaction ends.
-  [[nodiscard]] virtual bool verify(std::span<const Lease> leases, std::string_view owner) = 0;
-  virtual void release(std::string_view owner) = 0;
-};
-
 /// What people did. Never changed or removed.
 class AuditTrail {
  public:
@@ -337,12 +314,26 @@ struct BatchStart {
     std::span<const StreamRest> aggregates;  ///< to load
     std::string_view shape;                  ///< of their snapshots; empty: they have none
     std::span<const std::string> reacts{};   ///< to which types of events this version does
+    std::span<const std::string> keys_of_calls{};
+    std::span<const std::string> commands{};
   };
   bool leases_held = false;  ///< false: the rest is of no use
   std::vector<bool> claimed{};
   std::map<StreamName, std::uint64_t> applied{};
   std::set<StreamName> waiting{};  ///< of the streams heard
   std::map<StreamName, History> histories{};
+  std::vector<CallRecord> calls{};  ///< Calls::of_jobs()
+};
+
+/// What commits before a call is made.
+struct CallStart {
+  CallRecord record;
+  bool may_repeat = false;            ///< see Calls::start()
+  std::vector<CallRecord> earlier{};  ///< the results of the step's calls so far
+  std::optional<Deadline> timer{};    ///< resumes a command that its client does not send again
+
+  /// Returns what Calls::start() returns.
+  CallRecord write(Calls& calls, Deadlines& deadlines) const;
 };
 
 class HistoryStore;
@@ -361,6 +352,7 @@ class Transaction {
   virtual KeyLocks& key_locks() = 0;
   virtual SagaRecords& sagas() = 0;
   virtual AuditTrail& audit() = 0;
+  virtual Calls& calls() = 0;
   /// Null for a store that does not outlive its process.
   virtual HistoryStore* history() { return nullptr; }
   /// Leases::verify, Inbox::claim, applied and waiting_streams, EventLog::load_rest: where the store is another
@@ -386,6 +378,8 @@ class Store {
   /// answers what Outbox::remove would, or nothing where the lease is another's.
   [[nodiscard]] virtual std::optional<std::vector<std::uint64_t>> remove_published(
       std::span<const std::uint64_t> positions, const Lease& lease, std::string_view owner);
+  /// Commits the start at once, even if the caller has a transaction open. Returns what Calls::start() returns.
+  [[nodiscard]] virtual CallRecord start_call(const CallStart& start);
   /// Tells relays in other processes that the outbox has grown. Cheap; coalesced to one signal every few milliseconds.
   virtual void ring() = 0;
   /// Housekeeping that may run at any time, about once an hour: partitions of the inbox made ahead and dropped past

@@ -31,6 +31,10 @@ class JetStreamBroker final : public Broker {
   [[nodiscard]] std::vector<Published> publish(std::span<const Message> messages) override {
     return messages.size() <= few ? hurried_.publish(messages) : publisher_.publish(messages);
   }
+  [[nodiscard]] std::string why_not_stored(const std::string& id) override {
+    const auto reason = hurried_.why_not_stored(id);
+    return reason.empty() ? publisher_.why_not_stored(id) : reason;
+  }
   [[nodiscard]] std::unique_ptr<Receiver> receiver() override {
     const auto restore = [this](const std::string& consumer) {
       if (restore_consumer(consume_, topology_, consumer))

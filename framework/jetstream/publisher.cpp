@@ -49,13 +49,23 @@ std::vector<Published> Publisher::publish(std::span<const Message> messages) {
   connection_.push();
   std::unique_lock lock(mutex_);
   // nats.c answers each with a time-out itself; the extra second covers its own scheduling.
-  all_answered_.wait_for(lock, timeout_ + std::chrono::seconds(1), [this] { return waiting_.empty(); });
+  const auto end = std::chrono::steady_clock::now() + timeout_ + std::chrono::seconds(1);
+  constexpr std::chrono::milliseconds until_refusal{50};
+  while (!all_answered_.wait_for(lock, until_refusal, [this] { return waiting_.empty(); }) &&
+         std::chrono::steady_clock::now() < end)
+    // A forbidden message gets no answer, and must not hold up the next batch until its timeout.
+    std::erase_if(waiting_, [&](const auto& entry) {
+      if (!connection_.is_refused(messages[entry.second].subject)) return false;
+      answers_[entry.second] = Published::refused;
+      return true;
+    });
   for (const auto& [id, index] : waiting_) answers_[index] = Published::unknown;
   waiting_.clear();
   return answers_;
 }
 
 bool Publisher::send(std::size_t index, const Message& message) {
+  connection_.forget_refusal(message.subject);  // the permission may have been granted since
   const auto subject = connection_.in_domain(message.subject);
   auto prepared = subject == message.subject ? to_nats(message) : to_nats({subject, message.headers, message.payload});
   const auto id = id_of(prepared.get());
@@ -69,14 +79,20 @@ bool Publisher::send(std::size_t index, const Message& message) {
   natsMsg* raw = prepared.release();
   const auto status = js_PublishMsgAsync(context_.get(), &raw, &options);
   const Msg not_taken(raw);  // nullptr where nats.c has taken it over
-  if (status != NATS_OK) answered(id, meaning_of(status, 0, false, 0));
+  if (status != NATS_OK) answered(id, meaning_of(status, 0, false, 0), natsStatus_GetText(status));
   return status == NATS_OK || disposition_of(status) != Disposition::retry;
 }
 
-void Publisher::answered(const std::string& id, Published meaning) {
+std::string Publisher::why_not_stored(const std::string& id) {
+  const std::scoped_lock lock(mutex_);
+  return reasons_.take(id).value_or("");
+}
+
+void Publisher::answered(const std::string& id, Published meaning, const char* reason) {
   const std::scoped_lock lock(mutex_);
   const auto found = waiting_.find(id);
   if (found == waiting_.end()) return;  // of an earlier batch, given up meanwhile
+  if (reason != nullptr) reasons_.put(id, reason);
   answers_[found->second] = meaning;
   waiting_.erase(found);
   if (waiting_.empty()) all_answered_.notify_all();
@@ -91,7 +107,7 @@ void Publisher::on_answer(jsCtx*, natsMsg* message, jsPubAck* ack, jsPubAckErr* 
   // To a publisher a refused subject looks like a time-out; the refusal came as an error of the connection.
   if (meaning == Published::unknown && us.connection_.is_refused(natsMsg_GetSubject(message)))
     meaning = Published::refused;
-  us.answered(id_of(message), meaning);
+  us.answered(id_of(message), meaning, error != nullptr ? error->ErrText : nullptr);
 }
 
 }  // namespace quadrille::jetstream

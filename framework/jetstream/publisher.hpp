@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/broker.hpp"
+#include "core/recent.hpp"
 #include "jetstream/connection.hpp"
 #include "jetstream/handles.hpp"
 
@@ -23,11 +24,12 @@ class Publisher {
   ~Publisher();
 
   [[nodiscard]] std::vector<Published> publish(std::span<const Message> messages);
+  [[nodiscard]] std::string why_not_stored(const std::string& id);
 
  private:
   /// Returns false if the connection accepts no more data.
   [[nodiscard]] bool send(std::size_t index, const Message& message);
-  void answered(const std::string& id, Published meaning);
+  void answered(const std::string& id, Published meaning, const char* reason);
   static void on_answer(jsCtx* context, natsMsg* message, jsPubAck* ack, jsPubAckErr* error, void* self);
 
   Connection& connection_;
@@ -38,6 +40,7 @@ class Publisher {
   std::condition_variable all_answered_;
   std::map<std::string, std::size_t> waiting_;  ///< index in the batch by message id
   std::vector<Published> answers_;
+  Recent<std::string, std::string> reasons_{1000};  ///< by message id
   JetStreamContext context_;
 };
 

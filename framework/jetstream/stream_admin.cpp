@@ -125,7 +125,14 @@ std::optional<StreamState> StreamAdmin::stream(const Topology& topology, const s
                      .readable = config.value("allow_direct", false),
                      .layout = Layout::from_text(description),
                      .repartitioning = description.ends_with(layout_changing),
-                     .drift = drift_of(required_config(topology, name), config)};
+                     .drift = drift_of(required_config(topology, name), config),
+                     .created = server_time(info.value("created", "")),
+                     .keeps_consumed = config.value("retention", "limits") == "limits"};
+}
+
+std::string StreamAdmin::stream_of(const std::string& filter) const {
+  const auto names = api_request(*connection_, "STREAM.NAMES", {{"subject", filter}}).value("streams", json());
+  return names.empty() ? "" : names.front().get<std::string>();
 }
 
 std::vector<ConsumerState> StreamAdmin::consumers(const Topology& topology, const std::string& stream) const {

@@ -36,6 +36,8 @@ struct StreamState {
   Layout layout;          ///< of `EVT` only
   bool repartitioning = false;
   Drift drift;
+  TimePoint created{};
+  bool keeps_consumed = true;  ///< its retention policy is `limits`
 };
 
 struct ConsumerState {
@@ -57,6 +59,8 @@ class StreamAdmin {
 
   /// Empty if the stream does not exist.
   [[nodiscard]] std::optional<StreamState> stream(const Topology& topology, const std::string& name) const;
+  /// The stream that stores these subjects; empty if there is none.
+  [[nodiscard]] std::string stream_of(const std::string& filter) const;
   /// The topology's consumers that belong on this stream.
   [[nodiscard]] std::vector<ConsumerState> consumers(const Topology& topology, const std::string& stream) const;
   /// The messages of an inclusive range, without their payloads.

@@ -1,5 +1,7 @@
 #include "jetstream/translate.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 
 namespace quadrille::jetstream {
@@ -29,6 +31,11 @@ void check(natsStatus status, const std::string& doing) {
 
 Published meaning_of(natsStatus status, int error_code, bool duplicate, std::uint64_t sequence) {
   if (status == NATS_NOT_PERMITTED) return Published::refused;
+  // The server's codes for: account resources, insufficient resources, message size, a limit of the stream, header
+  // size, and a sealed stream.
+  constexpr std::array definite{10002, 10023, 10054, 10077, 10097, 10109};
+  if (status == NATS_MAX_PAYLOAD || status == NATS_INVALID_SUBJECT || std::ranges::count(definite, error_code) > 0)
+    return Published::rejected;
   if (status != NATS_OK || error_code != 0) return Published::unknown;
   // A duplicate without a sequence is staged but not committed: a change of leader may still drop it.
   if (duplicate && sequence == 0) return Published::unknown;

@@ -1,5 +1,7 @@
 #include "memory/memory_store.hpp"
 
+#include "memory/memory_calls.hpp"
+#include "memory/memory_deadlines.hpp"
 #include "memory/memory_inbox.hpp"
 #include "memory/memory_keys.hpp"
 #include "memory/memory_leases.hpp"
@@ -123,70 +125,6 @@ class MemoryOutbox final : public Outbox {
   Tables& tables_;
 };
 
-class MemoryDeadlines final : public Deadlines {
- public:
-  explicit MemoryDeadlines(Tables& tables) : tables_(tables) {}
-  void arm(std::span<const Deadline> deadlines) override {
-    for (const auto& deadline : deadlines) tables_.deadlines.change()[deadline.id] = deadline;
-  }
-  bool put_off(const Deadline& deadline) override {
-    auto& deadlines = tables_.deadlines.change();
-    const auto row = deadlines.find(deadline.id);
-    if (row == deadlines.end() || row->second.attempts >= deadline.attempts) return false;
-    row->second.due_at = deadline.due_at;
-    row->second.attempts = deadline.attempts;
-    return true;
-  }
-  [[nodiscard]] std::vector<Deadline> take_due(TimePoint now, std::size_t limit,
-                                               std::span<const std::string> steps) override {
-    std::vector<Deadline> due;
-    for (const auto& [id, deadline] : *tables_.deadlines)
-      if (deadline.due_at <= now && (steps.empty() || std::ranges::find(steps, deadline.step) != steps.end()))
-        due.push_back(deadline);
-    std::ranges::stable_sort(due, {}, &Deadline::due_at);
-    if (due.size() > limit) due.resize(limit);
-    return due;
-  }
-  [[nodiscard]] std::vector<Deadline> find(std::span<const std::string> ids) override {
-    std::vector<Deadline> found;
-    for (const auto& id : ids)
-      if (const auto row = tables_.deadlines->find(id); row != tables_.deadlines->end()) found.push_back(row->second);
-    return found;
-  }
-  void remove(std::string_view id) override { tables_.deadlines.change().erase(std::string(id)); }
-
-  void change(std::span<const TimerChange> changes) override {
-    for (const auto& one : changes) one.apply_to_all(tables_.deadlines.change());
-  }
-  [[nodiscard]] std::vector<Deadline> armed(std::string_view saga_id, std::size_t limit) override {
-    std::vector<Deadline> found;
-    for (const auto& [id, deadline] : *tables_.deadlines)
-      if (deadline.saga_id == saga_id) found.push_back(deadline);
-    std::ranges::stable_sort(found, {}, &Deadline::due_at);
-    if (found.size() > limit) found.resize(limit);
-    return found;
-  }
-  std::vector<Deadline> hurry(std::string_view saga_id, std::string_view step, TimePoint now,
-                              std::uint32_t attempts) override {
-    std::vector<Deadline> found;
-    for (auto& [id, deadline] : tables_.deadlines.change()) {
-      if (deadline.saga_id != saga_id || deadline.step != step || deadline.attempts < attempts) continue;
-      deadline.due_at = std::min(deadline.due_at, now);
-      found.push_back(deadline);
-    }
-    return found;
-  }
-  [[nodiscard]] Backlog backlog(std::uint64_t most) override {
-    Backlog backlog{std::min<std::uint64_t>(most, tables_.deadlines->size()), {}};
-    for (const auto& [id, deadline] : *tables_.deadlines)
-      backlog.oldest = std::min(backlog.oldest.value_or(deadline.due_at), deadline.due_at);
-    return backlog;
-  }
-
- private:
-  Tables& tables_;
-};
-
 class MemoryQuantities final : public Quantities {
  public:
   explicit MemoryQuantities(Tables& tables) : tables_(tables) {}
@@ -272,7 +210,12 @@ class MemoryAuditTrail final : public AuditTrail {
 class MemoryTransaction final : public Transaction {
  public:
   explicit MemoryTransaction(MemoryStore& store)
-      : store_(store), alone_(store.one_transaction_), tables_(*store.tables_), now_(store.clock_.now()) {}
+      : store_(store), alone_(store.one_transaction_), tables_(*store.tables_), now_(store.clock_.now()) {
+    store_.one_transaction_.set_copy(&tables_);
+  }
+  ~MemoryTransaction() override {
+    if (alone_) alone_.unlock();  // before the copy ends
+  }
 
   EventLog& events() override { return events_; }
   Outbox& outbox() override { return outbox_; }
@@ -284,6 +227,7 @@ class MemoryTransaction final : public Transaction {
   KeyLocks& key_locks() override { return key_locks_; }
   SagaRecords& sagas() override { return sagas_; }
   AuditTrail& audit() override { return audit_; }
+  Calls& calls() override { return calls_; }
   std::vector<SqlRow> sql(std::string_view, std::span<const std::string>) override {
     throw Error(Disposition::stop, "the in-memory store has no SQL; test steps that use step.sql() on PostgreSQL");
   }
@@ -317,6 +261,7 @@ class MemoryTransaction final : public Transaction {
   MemoryKeyLocks key_locks_{tables_, now_};
   MemorySagaRecords sagas_{tables_};
   MemoryAuditTrail audit_{tables_, now_};
+  MemoryCalls calls_{tables_, now_};
 };
 
 MemoryStore::MemoryStore(const Clock& clock) : clock_(clock), tables_(std::make_unique<Tables>()) {}
@@ -325,6 +270,18 @@ MemoryStore::~MemoryStore() = default;
 std::unique_ptr<Transaction> MemoryStore::begin() {
   if (on_moment_) on_moment_(Moment::before_begin);
   return std::make_unique<MemoryTransaction>(*this);
+}
+
+CallRecord MemoryStore::start_call(const CallStart& start) {
+  auto* copy = one_transaction_.copy_of_this_thread();
+  if (copy == nullptr) return Store::start_call(start);
+  const auto write = [&](Tables& tables) {
+    MemoryCalls calls(tables, clock_.now());
+    MemoryDeadlines deadlines(tables);
+    return start.write(calls, deadlines);
+  };
+  write(*tables_);
+  return write(*copy);
 }
 
 std::size_t MemoryStore::unpublished() {
@@ -370,6 +327,7 @@ bool MemoryStore::await_ring(std::chrono::milliseconds longest) {
 void MemoryStore::maintain() {
   const std::scoped_lock alone(one_transaction_);
   std::erase_if(tables_->keys.change(), [now = clock_.now()](const auto& row) { return row.second.expires_at <= now; });
+  MemoryCalls(*tables_, clock_.now()).expire();
 }
 
 void MemoryStore::fail_next_commit(Fault fault) {

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 namespace quadrille::memory {
@@ -28,6 +29,7 @@ class MemoryStore final : public Store {
 
   [[nodiscard]] std::unique_ptr<Transaction> begin() override;
   [[nodiscard]] TimePoint now() override { return clock_.now(); }
+  [[nodiscard]] CallRecord start_call(const CallStart& start) override;
   void ring() override;
   bool await_ring(std::chrono::milliseconds longest) override;
   void maintain() override;
@@ -66,13 +68,26 @@ class MemoryStore final : public Store {
     void unlock() {
       const std::scoped_lock guard(mutex_);
       taken_ = false;
+      copy_ = nullptr;
       freed_.notify_one();
+    }
+    /// The tables on which the open transaction works.
+    void set_copy(Tables* copy) {
+      const std::scoped_lock guard(mutex_);
+      copy_ = copy;
+      thread_ = std::this_thread::get_id();
+    }
+    [[nodiscard]] Tables* copy_of_this_thread() {
+      const std::scoped_lock guard(mutex_);
+      return thread_ == std::this_thread::get_id() ? copy_ : nullptr;
     }
 
    private:
     std::mutex mutex_;
     std::condition_variable freed_;
     bool taken_ = false;
+    Tables* copy_ = nullptr;
+    std::thread::id thread_;
   };
 
   const Clock& clock_;

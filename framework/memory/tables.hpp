@@ -66,7 +66,8 @@ struct Tables {
   Shared<std::map<std::string, Shared<std::map<std::string, SagaRecords::Arrival>>>> arrivals;  ///< join, slot
   Shared<std::map<std::pair<std::string, std::string>, std::string>> correlations;
   Shared<std::vector<AuditTrail::Entry>> audit;
-  std::string refused_key;  ///< a fault of the test
+  Shared<std::vector<Shared<CallRecord>>> calls;  ///< oldest first
+  std::string refused_key;                        ///< a fault of the test
 };
 
 }  // namespace quadrille::memory

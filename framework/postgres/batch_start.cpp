@@ -12,6 +12,7 @@ BatchStart start_batch(Session& session, const BatchStart::Question& question) {
     commands.push_back(ask_waiting_streams(question.consumer, question.heard, question.reacts));
   }
   commands.push_back(ask_histories(question.aggregates, question.shape));
+  commands.push_back(ask_calls(question.keys_of_calls, question.commands));
   const auto answers = session.run_all(std::move(commands));
   auto answer = answers.begin();
   BatchStart start{.leases_held = question.leases.empty() || read_leases(*answer++, question.leases)};
@@ -20,7 +21,8 @@ BatchStart start_batch(Session& session, const BatchStart::Question& question) {
     start.applied = read_applied(*answer++);
     start.waiting = read_waiting_streams(*answer++);
   }
-  start.histories = read_histories(*answer);
+  start.histories = read_histories(*answer++);
+  start.calls = read_calls(*answer);
   return start;
 }
 

@@ -28,4 +28,7 @@ namespace quadrille::postgres {
 [[nodiscard]] Command ask_histories(std::span<const StreamRest> streams, std::string_view shape);
 [[nodiscard]] std::map<StreamName, History> read_histories(const Rows& rows);
 
+[[nodiscard]] Command ask_calls(std::span<const std::string> aggregates, std::span<const std::string> commands);
+[[nodiscard]] std::vector<CallRecord> read_calls(const Rows& rows);
+
 }  // namespace quadrille::postgres

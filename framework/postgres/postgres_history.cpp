@@ -97,6 +97,15 @@ std::map<std::uint64_t, Event> PostgresHistory::stream_events(const StreamName& 
                          {std::to_string(after), stream.category, stream.key});
 }
 
+std::vector<std::string> PostgresHistory::command_keys(const std::string& step, const std::string& saga_id) {
+  const auto rows =
+      session_.run_once("SELECT key FROM quadrille.idempotency_keys WHERE scope = $1 AND strpos(response, $2) > 0",
+                        std::vector{step, saga_id});
+  std::vector<std::string> keys;
+  for (std::size_t i = 0; i < rows.size(); ++i) keys.push_back(rows.text(i, 0));
+  return keys;
+}
+
 void expire_step_records(Pool& pool, std::chrono::milliseconds retention) {
   const Command command{.statement = &delete_step_records, .parameters = {std::to_string(retention.count())}};
   for (bool more = true; more;) more = Session(pool).run_and_commit(command).count(0, 0) > 0;

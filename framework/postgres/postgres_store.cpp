@@ -5,6 +5,7 @@
 #include "core/time_text.hpp"
 #include "postgres/batch_start.hpp"
 #include "postgres/bell.hpp"
+#include "postgres/calls.hpp"
 #include "postgres/coordination.hpp"
 #include "postgres/event_log.hpp"
 #include "postgres/inbox.hpp"
@@ -22,7 +23,7 @@ namespace quadrille::postgres {
 namespace {
 
 /// The newest migration of framework/ this program relies on.
-constexpr const char* needed_migration = "framework/0020_step_records.sql";
+constexpr const char* needed_migration = "framework/0021_calls.sql";
 
 constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM quadrille.migrations WHERE name = $1"};
 constexpr Statement tell_time{"read the database time",
@@ -83,6 +84,7 @@ class PostgresTransaction final : public Transaction {
   KeyLocks& key_locks() override { return key_locks_; }
   SagaRecords& sagas() override { return sagas_; }
   AuditTrail& audit() override { return audit_; }
+  Calls& calls() override { return calls_; }
   HistoryStore* history() override { return &history_; }
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); }, statement);
@@ -112,6 +114,7 @@ class PostgresTransaction final : public Transaction {
   PostgresKeyLocks key_locks_{session_};
   PostgresSagaRecords sagas_{session_};
   PostgresAuditTrail audit_{session_};
+  PostgresCalls calls_{session_};
   PostgresHistory history_;
 };
 
@@ -132,6 +135,7 @@ class PostgresStore final : public Store {
                                                                            std::string_view owner) override {
     return postgres::remove_published(pool_, positions, lease, owner);
   }
+  [[nodiscard]] CallRecord start_call(const CallStart& start) override { return starter_.start(start); }
   void ring() override { bell_.ring(); }
   bool await_ring(std::chrono::milliseconds longest) override { return bell_.await(longest); }
   void maintain() override {
@@ -145,6 +149,7 @@ class PostgresStore final : public Store {
     alone(forget_attempts);
     alone(forget_left, {std::to_string(inbox_days_)});  // nobody has come for it
     expire_step_records(pool_, record_retention_);
+    expire_calls(pool_);
   }
   void rest_what_is_behind() override { Session(pool_).run_and_commit({.statement = &rest_behind}); }
   void check_schema() {
@@ -158,6 +163,7 @@ class PostgresStore final : public Store {
   const int inbox_days_;
   const std::chrono::milliseconds record_retention_;
   Pool pool_;
+  CallStarter starter_{pool_};
   Bell bell_;
 };
 

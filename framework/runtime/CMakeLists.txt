@@ -4,6 +4,9 @@ quadrille_library(manual SOURCES config/manual.cpp DEPS CLI11::CLI11)
 # The loops, over the ports alone.
 quadrille_library(runtime
   SOURCES
+    calls/call_journal.cpp
+    calls/past_calls.cpp
+    calls/step_calls.cpp
     commands/command_runner.cpp
     commands/command_request.cpp
     commands/edge_service.cpp
@@ -20,6 +23,7 @@ quadrille_library(runtime
     config/settings_file.cpp
     config/tracing.cpp
     control/acts.cpp
+    control/call_acts.cpp
     control/control.cpp
     control/control_messages.cpp
     control/database_probe.cpp
@@ -37,6 +41,7 @@ quadrille_library(runtime
     delivery/waiting_room.cpp
     engine/engine.cpp
     engine/gate.cpp
+    engine/job.cpp
     engine/key_guard.cpp
     engine/scheduler.cpp
     engine/step_profiles.cpp
@@ -46,6 +51,8 @@ quadrille_library(runtime
     engine/worker_pool.cpp
     leases/lease_keeper.cpp
     leases/lease_round.cpp
+    outbox/exporter.cpp
+    outbox/exports.cpp
     outbox/relay.cpp
     service/loops.cpp
     service/metered_broker.cpp
@@ -63,6 +70,7 @@ quadrille_library(runtime
     steps/waits.cpp
     steps/patience.cpp
     steps/personal_text.cpp
+    steps/side_rows.cpp
     steps/step_context.cpp
     steps/step_recorder.cpp
     steps/step_spans.cpp
@@ -74,4 +82,4 @@ quadrille_library(runtime
   DEPS quadrille::api quadrille::core quadrille::contract quadrille::telemetry quadrille::http Threads::Threads
   PRIVATE quadrille::version quadrille::manual CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_compile_definitions(quadrille_runtime PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" $<$<BOOL:${QUADRILLE_FAULT_POINTS}>:QUADRILLE_FAULT_POINTS>)
-set_target_properties(quadrille_runtime PROPERTIES UNITY_BUILD_BATCH_SIZE 17)  # an edit recompiles a quarter
+set_target_properties(quadrille_runtime PROPERTIES UNITY_BUILD_BATCH_SIZE 19)  # an edit recompiles a quarter

@@ -83,6 +83,7 @@ const std::map<Gauge, Description>& gauges() {
         {"reason"},
         reasons}},
       {Gauge::holds_expired, {"holds_expired", "Expired holds that have not been released, counted up to 1000."}},
+      {Gauge::calls_unknown, {"calls_unknown", "Outside calls whose result is unknown, counted up to 1000."}},
       {Gauge::steps_running, {"steps_running", "Runs of a step that are in progress.", {"step"}}},
       {Gauge::steps_hanging,
        {"steps_hanging",

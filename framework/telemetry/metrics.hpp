@@ -38,6 +38,7 @@ enum class Gauge {
   waiting_messages,      ///< state
   stuck_messages,        ///< reason
   holds_expired,         //
+  calls_unknown,         //
   lanes_held,            //
   relay_leader,          //
   slot_lag,              //

@@ -5,6 +5,12 @@
 
 namespace quadrille::testing {
 
+namespace {
+
+std::string calls_statement(std::string_view step) { return "calls of " + std::string(step); }
+
+}  // namespace
+
 class StepAnswers::AnsweredStep final : public runtime::EffectStep {
  public:
   AnsweredStep(Step& inner, StepAnswers& answers) : EffectStep(inner), answers_(answers) {}
@@ -32,6 +38,13 @@ class StepAnswers::AnsweredStep final : public runtime::EffectStep {
                              "'; add .outside(ANSWER) to the step's answers");
   }
 
+  void call_unrecorded(const std::function<void(std::string)>& call) override { call(idempotency_key()); }
+
+  [[nodiscard]] std::vector<RecordedCall> find_calls(std::string_view step) const override {
+    const auto call = take(calls_statement(step));
+    return call ? runtime::to_recorded_calls(call->rows) : EffectStep::find_calls(step);
+  }
+
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> /*parameters*/) override {
     if (const auto call = take(std::string(statement))) return call->rows;
     if (!asks_for_rows(statement)) return {};
@@ -42,7 +55,7 @@ class StepAnswers::AnsweredStep final : public runtime::EffectStep {
  private:
   void perform(Effect& /*effect*/, const std::function<void()>& execute) const override { execute(); }
 
-  std::optional<Call> take(const std::optional<std::string>& statement) {
+  std::optional<Call> take(const std::optional<std::string>& statement) const {
     const auto found = std::ranges::find(answers_.calls_, statement, &Call::statement);
     if (found == answers_.calls_.end()) return std::nullopt;
     auto call = std::move(*found);
@@ -83,6 +96,10 @@ StepAnswers& StepAnswers::outside(std::string answer) {
 StepAnswers& StepAnswers::outside_throws(const std::exception_ptr& error) {
   calls_.push_back({std::nullopt, {}, {}, error});
   return *this;
+}
+
+StepAnswers& StepAnswers::calls(const std::string& step, std::vector<Step::Row> rows) {
+  return sql(calls_statement(step), std::move(rows));
 }
 
 StepAnswers& StepAnswers::outcome(const google::protobuf::Message& recorded) {

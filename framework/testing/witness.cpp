@@ -1,6 +1,7 @@
 #include "testing/witness.hpp"
 
 #include "quadrille/v1/options.pb.h"
+#include "runtime/steps/effect_step.hpp"
 #include "testing/coverage_record.hpp"
 
 #include <chrono>
@@ -13,40 +14,19 @@ namespace {
 using google::protobuf::Message;
 
 /// Passes everything on, and remembers whether the step says that it has said it before.
-class WitnessedStep final : public Step {
+class WitnessedStep final : public runtime::EffectStep {
  public:
-  explicit WitnessedStep(Step& inner) : inner_(inner) {}
+  using EffectStep::EffectStep;
 
-  [[nodiscard]] const std::string& saga_id() const override { return inner_.saga_id(); }
-  [[nodiscard]] const std::string& key() const override { return inner_.key(); }
-  [[nodiscard]] std::chrono::system_clock::time_point now() const override { return inner_.now(); }
-  [[nodiscard]] std::string idempotency_key() const override { return inner_.idempotency_key(); }
-  [[nodiscard]] const Message* recorded_outcome() const override { return inner_.recorded_outcome(); }
   [[nodiscard]] AlreadyRecorded already_recorded() override {
     again = true;
-    return inner_.already_recorded();
-  }
-  [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override {
-    return inner_.hold(resource, amount);
-  }
-  std::int64_t release(std::string_view resource) override { return inner_.release(resource); }
-  std::int64_t settle(std::string_view resource) override { return inner_.settle(resource); }
-  [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override { return inner_.add(resource, delta); }
-  void deadline(std::string_view timer_step, std::chrono::milliseconds after) override {
-    inner_.deadline(timer_step, after);
-  }
-  [[nodiscard]] Round round() const override { return inner_.round(); }
-  void change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override {
-    inner_.change_timer(timer_step, after);
-  }
-  std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override {
-    return inner_.sql(statement, parameters);
+    return EffectStep::already_recorded();
   }
 
   bool again = false;
 
  private:
-  Step& inner_;
+  void perform(Effect& /*effect*/, const std::function<void()>& execute) const override { execute(); }
 };
 
 bool is_event(const Message& message) { return message.GetDescriptor()->options().HasExtension(v1::event); }

@@ -200,6 +200,7 @@ class WatchedTransaction final : public Transaction {
   IdempotencyKeys& idempotency() override { return inner_->idempotency(); }
   KeyLocks& key_locks() override { return key_locks_; }
   quadrille::SagaRecords& sagas() override { return inner_->sagas(); }
+  quadrille::Calls& calls() override { return inner_->calls(); }
   AuditTrail& audit() override { return inner_->audit(); }
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return inner_->sql(statement, parameters);

@@ -19,7 +19,7 @@ quadrille_program(quadrille
           commands/coverage.cpp commands/debug.cpp commands/deploy.cpp commands/diff.cpp commands/explain.cpp commands/export.cpp
           commands/manual.cpp commands/migrate.cpp commands/new.cpp commands/new_tests.cpp commands/parked.cpp commands/person.cpp
           commands/read_model.cpp commands/rebuild.cpp commands/recover.cpp commands/republish.cpp commands/retire.cpp
-          commands/saga.cpp commands/status.cpp commands/where.cpp
+          commands/calls.cpp commands/participant_arguments.cpp commands/saga.cpp commands/status.cpp commands/where.cpp
   DEPS quadrille::admin quadrille::asking quadrille::cases quadrille::cli quadrille::conform quadrille::coverage quadrille::data
        quadrille::export quadrille::manual quadrille::migrate quadrille::postgres quadrille::recover quadrille::republish quadrille::saga)
 

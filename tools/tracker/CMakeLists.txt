@@ -6,7 +6,7 @@ set(console_sources ${console}/act.js ${console}/api.js ${console}/base.css ${co
     ${console}/findings.js ${console}/flow.js ${console}/health.js ${console}/icon.svg ${console}/list.css ${console}/list.js ${console}/live.js
     ${console}/morph.js ${console}/overview.js ${console}/pages.js ${console}/parked.js ${console}/participants.js ${console}/rows.js
     ${console}/saga.js ${console}/sequence.js ${console}/start.js ${console}/time.js ${console}/token.js ${console}/view.js ${console}/views.css
-    ${console}/words.js ${console}/bulk.js ${console}/diagram.js)
+    ${console}/words.js ${console}/bulk.js ${console}/calls.js ${console}/diagram.js)
 set(console_cpp ${CMAKE_CURRENT_BINARY_DIR}/console_files.cpp)
 add_custom_command(OUTPUT ${console_cpp}
   COMMAND ${CMAKE_COMMAND} "-DOUTPUT=${console_cpp}" "-DSOURCES=${console_sources}" -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake

@@ -98,6 +98,11 @@ Response Acts::act(const http::Request& request, const std::string& authenticate
   if (name == "rebuild") return rebuild(body, ask);
   const auto participant = body.needed("participant");
   if (auto unknown = unknown_participant(view_, participant)) return *unknown;
+  if (name == "settle_call") {
+    ask.mutable_settle_call()->set_key(body.needed("key"));
+    if (body.has("answer")) ask.mutable_settle_call()->set_answer(body.needed("answer"));
+    return told(participant, control_.act(participant, ask), About::saga);
+  }
   if (name == "retry_all") return retry_all(participant, body, std::move(ask));
   return about_message(name, participant, body, std::move(ask));
 }

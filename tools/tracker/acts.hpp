@@ -19,6 +19,7 @@ namespace quadrille::tracker {
 ///   {"act": "discard",   "participant", "message_id"}
 ///   {"act": "cancel",    "saga_id", "part"}
 ///   {"act": "resolve",   "saga_id", "part", "outcome": "COMPLETED" or "CANCELLED"}
+///   {"act": "settle_call", "participant", "key", "answer": absent if nothing remains of the call}
 ///   {"act": "rebuild",   "from": the first message of the stream to be folded anew, optional}
 /// and in each "who" and "why".
 class Acts {

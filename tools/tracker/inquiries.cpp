@@ -155,6 +155,33 @@ std::optional<Json> Inquiries::parked_message(const std::string& participant, co
   return json;
 }
 
+Json Inquiries::unknown_calls(const std::string& saga_id) {
+  control::v1::Ask question;
+  if (saga_id.empty())
+    question.mutable_list_calls();
+  else
+    question.mutable_locate()->set_saga_id(saga_id);
+  const auto participants = view_.participants();
+  const auto answers = control_.ask_each(participants, question);
+  Json json{{"calls", Json::array()}, {"silent", Json::array()}};
+  for (const auto& participant : participants) {
+    const auto answer = answers.find(participant);
+    if (answer == answers.end() || answer->second.has_failure()) {
+      json["silent"].push_back(participant);
+      continue;
+    }
+    for (const auto& call : saga_id.empty() ? answer->second.calls().call() : answer->second.located().call())
+      json["calls"].push_back({{"participant", participant},
+                               {"key", call.key()},
+                               {"saga_id", call.saga_id()},
+                               {"step", call.step()},
+                               {"aggregate", call.aggregate()},
+                               {"started_at", time_or_null(true, call.started_at())},
+                               {"retried", call.pending()}});
+  }
+  return json;
+}
+
 std::vector<Answer> Inquiries::asked_lately() {
   const std::lock_guard lock(mutex_);
   const auto now = std::chrono::steady_clock::now();

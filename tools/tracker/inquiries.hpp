@@ -24,6 +24,8 @@ class Inquiries {
   /// has no such message. Throws Error(retry) when it does not answer.
   [[nodiscard]] std::optional<Json> parked_message(const std::string& participant, const std::string& message_id,
                                                    bool personal);
+  /// {"calls": [...], "silent": [...]}: the outside calls with an unknown result, of one saga or with no id of all.
+  [[nodiscard]] Json unknown_calls(const std::string& saga_id);
   /// A line for each participant whose contract is known, with its instances.
   [[nodiscard]] Json instances();
 

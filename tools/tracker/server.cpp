@@ -137,6 +137,9 @@ void Server::route_participants() {
                     return message ? json(*message)
                                    : http::problem(404, "No such message", request.rest + " is not stuck there");
                   }));
+  http_.get("/api/calls", answered({"saga"}, [this](const Request& request) {
+              return json(inquiries_.unknown_calls(request.asked("saga")));
+            }));
   http_.get("/api/instances", answered({}, [this](const Request&) { return json(inquiries_.instances()); }));
   http_.post("/api/acts", answered({}, [this](const Request& request) {
                if (auto refused = access_.refused_without_token(request, "Operator action")) return *refused;

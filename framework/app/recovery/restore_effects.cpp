@@ -34,7 +34,7 @@ class Rerun final : runtime::StepDatabase {
       if (after_unproven && uses_database_)
         return "its holds and SQL were not restored, because they may depend on this saga's item above; correct that "
                "one first, then this one";
-      if (decision.timers.has_requested_changes)
+      if (decision.rows.timers.has_requested_changes)
         return "the step moves or cancels timers; check its timers, holds and SQL";
       restore_timers(decision);
       recovery::query(*transaction_, "DELETE FROM quadrille.unproven WHERE id = $1::uuid", {id_});
@@ -135,7 +135,7 @@ class Rerun final : runtime::StepDatabase {
                *transaction_, "DELETE FROM quadrille.deadlines WHERE saga_id = $1 AND causation_id = $2 RETURNING step",
                {place.event.saga_id, place.event.id}))
         derived.insert(row[0]);
-    for (auto timer : decision.timers.armed) {
+    for (auto timer : decision.rows.timers.armed) {
       if (!part_.orchestrates() && !derived.contains(timer.step)) continue;
       timer.causation_id = original_ids_.at(timer.causation_id);
       const auto stream = part_.stream_of(timer.key);

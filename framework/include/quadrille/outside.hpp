@@ -18,11 +18,11 @@ class Unknown final : public Error {
       : Error(Disposition::retry, "unknown: " + call + " was not answered, and may have happened") {}
 };
 
-/// The idempotency_key() with which another step of this saga, by its rpc name, has made its call. A compensation takes
-/// the call back by it, also one that nobody has answered.
+/// The idempotency key of the first call in the latest run of another step of this saga, by its rpc name. Step::calls()
+/// returns all of its calls.
 [[nodiscard]] inline std::string key_of_call(const Step& compensation, std::string_view step) {
   static_cast<void>(compensation.idempotency_key());  // where outside calls are refused, in a rerun, this one is too
-  return compensation.saga_id() + ":" + std::string(step) + ":do";
+  return compensation.find_call_key(step);
 }
 
 }  // namespace quadrille

@@ -16,7 +16,7 @@ namespace quadrille {
 /// Executes one statement with text parameters in a transaction of the caller. quadrille/pqxx.hpp makes one.
 using SqlExecutor = std::function<std::vector<Step::Row>(const std::string& statement, const Step::Row& parameters)>;
 
-/// A command that changed nothing. It can be submitted again if the disposition is `retry`.
+/// A command that was not accepted. If the disposition is `retry`, submit it again with the same idempotency key.
 class CommandRefused final : public Error {
  public:
   CommandRefused(Disposition disposition, int status, const std::string& what)

@@ -2,6 +2,7 @@
 
 #include "quadrille/recordable.hpp"
 #include "quadrille/sql.hpp"
+#include "quadrille/step_hooks.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -10,12 +11,9 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
-
-namespace google::protobuf {
-class Message;
-}  // namespace google::protobuf
 
 namespace quadrille {
 
@@ -32,24 +30,23 @@ struct AlreadyRecorded {
 /// used by its thread. There is no publish function: what a step returns is what is said.
 ///
 /// Any call may throw Error; let it pass.
-class Step {
+class Step : public detail::StepHooks {
  public:
-  virtual ~Step() = default;
-
   /// The saga instance; set from its START event on.
-  [[nodiscard]] virtual const std::string& saga_id() const = 0;
+  [[nodiscard]] const std::string& saga_id() const override = 0;
   /// Key of the aggregate this step decides for.
   [[nodiscard]] virtual const std::string& key() const = 0;
   /// One time for the whole step, by the clock of the participant's database: use it instead of a clock of your own, so
   /// that a replay decides the same.
   [[nodiscard]] virtual std::chrono::system_clock::time_point now() const = 0;
-  /// `{saga}:{step}:{do|undo}`: the same at every repetition of this step, for calls to the outside. Later
-  /// rounds of a loop and the items of a fan-out have a suffix.
-  [[nodiscard]] virtual std::string idempotency_key() const = 0;
+  /// The key of the step's first outside call, or of the call in progress. Prefer outside(), which also stores the
+  /// answer.
+  [[nodiscard]] std::string idempotency_key() const override = 0;
 
-  /// Calls another system. `call` receives the idempotency key and returns a Recordable answer. `request` describes the
-  /// call, such as "charge 1900 EUR", and must contain no secrets. Replay does not run `call`: it compares `request`
-  /// and returns the recorded answer.
+  /// Calls another system. `call` receives the call's idempotency key, which is the same in every attempt, and returns
+  /// a Recordable answer. It throws Unknown if the answer does not come. `request` describes the call, such as
+  /// "charge 1900 EUR", and must contain no secrets. A retry of the step and a replay return the stored answer
+  /// instead of running `call`.
   template <class Call>
   [[nodiscard]] auto outside(std::string_view request, const Call& call) -> decltype(call(std::string())) {
     return recorded_call(request, call, false).value();
@@ -63,19 +60,12 @@ class Step {
       if (auto answer = recorded_call({}, call, true)) return std::move(*answer);
     }
     if (const auto* outcome = recorded_outcome()) return recorded(dynamic_cast<const Outcome&>(*outcome));
-    return call(idempotency_key());
+    return unrecorded_call(call);
   }
 
-  /// The untyped part of outside(), for implementations of Step. Returns the encoded answer. Returns nothing only if
-  /// the caller `can_derive` the answer from recorded_outcome().
-  virtual std::optional<std::string> call_outside([[maybe_unused]] std::string_view request,
-                                                  const std::function<std::string(std::string)>& call,
-                                                  bool can_derive) {
-    if (can_derive && recorded_outcome() != nullptr) return std::nullopt;
-    return call(idempotency_key());
-  }
-  /// In such a run: what the step returned then, where that is recorded. Else nullptr.
-  [[nodiscard]] virtual const google::protobuf::Message* recorded_outcome() const { return nullptr; }
+  /// The calls that a step of this participant, by its rpc name, has made for this saga and aggregate, oldest first.
+  /// The step's compensation gets those that it has not reversed yet. Waits while the result of one is unknown.
+  [[nodiscard]] std::vector<RecordedCall> calls(std::string_view step) const { return find_calls(step); }
 
   /// The step's question has been settled before (a repetition, or another step came first): nothing is recorded and
   /// nothing is said. `return step.already_recorded();`
@@ -124,10 +114,6 @@ class Step {
   void move_timer(std::string_view timer_step, std::chrono::milliseconds after) { change_timer(timer_step, after); }
   /// Removes the same timers. A step that would arm the timer does not.
   void cancel_timer(std::string_view timer_step) { change_timer(timer_step, std::nullopt); }
-  /// Implements the two.
-  virtual void change_timer(std::string_view /*timer_step*/, std::optional<std::chrono::milliseconds> /*after*/) {
-    throw Error(Disposition::stop, "this implementation of Step does not override change_timer()");
-  }
 
  private:
   template <class Call>
@@ -141,6 +127,23 @@ class Step {
         can_derive);
     if (!answer && bytes) answer = detail::decode_answer<Answer>(*bytes);
     return answer;
+  }
+
+  template <class Call>
+  auto unrecorded_call(const Call& call) -> decltype(call(std::string())) {
+    using Answer = decltype(call(std::string()));
+    if constexpr (std::is_void_v<Answer>) {
+      call_unrecorded([&](std::string call_key) { call(std::move(call_key)); });
+    } else if constexpr (std::is_move_constructible_v<Answer>) {
+      struct Held {
+        Answer answer;
+      };
+      std::optional<Held> held;
+      call_unrecorded([&](std::string call_key) { held.emplace(Held{call(std::move(call_key))}); });
+      return std::forward<Answer>(held.value().answer);
+    } else {
+      return call(idempotency_key());
+    }
   }
 };
 

@@ -40,7 +40,8 @@ void ReplayedStep::perform(Effect& effect, const std::function<void()>& execute)
   const auto& function = effect.function();
   if (function == "hold" || function == "add") watch_.said_no = recorded->number() == 0;
   // Local effects still run, for the report's balances and for a scratch database.
-  if (function != "outside" && (function != "sql" || !asks_for_rows(effect.argument(0)))) execute();
+  if (function != "outside" && function != "calls" && (function != "sql" || !asks_for_rows(effect.argument(0))))
+    execute();
   effect = *recorded;
 }
 

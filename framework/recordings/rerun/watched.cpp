@@ -26,6 +26,9 @@ class WatchedStep final : public Step {
     // Whoever asks for the key is about to call the outside; a rerun must not charge a card again.
     refuse("the answer to an outside call with the key " + inner_.idempotency_key());
   }
+  [[nodiscard]] std::vector<RecordedCall> find_calls(std::string_view step) const override {
+    refuse("the outside calls of step " + std::string(step));
+  }
 
   [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override {
     watch_.used_outcome = true;

@@ -2,48 +2,91 @@
 
 #include "core/key.hpp"
 #include "core/scope.hpp"
-#include "core/sha256.hpp"
+#include "core/sql_statement.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 #include "http/body.hpp"
+#include "runtime/calls/past_calls.hpp"
 #include "runtime/commands/responses.hpp"
 #include "runtime/steps/personal_text.hpp"
+#include "runtime/steps/step_recorder.hpp"
+#include "runtime/timers/timer_job.hpp"
 
 namespace quadrille::runtime {
 namespace {
 
 Job::Description describe_command(const Engine::Context& context, const contract::Step& step, const std::string& key,
-                                  const CommandRequest& request) {
+                                  const CommandRequest& request, const std::optional<Deadline>& timer) {
   constexpr std::chrono::seconds max_queue_time{10};
   const auto request_key = step.name + "\x1f" + request.idempotency_key;
-  return {
-      .id = request_key + "\x1f" + request.hash,
-      .key = key,
-      .request_key = request_key,
-      .steps = {step.name},
-      .aggregates = is_key(key) ? std::set{key} : std::set<std::string>{},
-      // The saga id is chosen once, so a step that runs again has the same idempotency key.
-      .log = {.saga = new_time_uuid(context.clock.now()), .step = step.name, .trace = trace_id(request.trace_context)},
-      .isolate = !step.continues.empty(),  // its wait is read from committed events
-      .start_by = context.clock.steady() + max_queue_time};
+  return {.id = request_key + "\x1f" + request.hash,
+          .key = key,
+          .request_key = request_key,
+          .steps = {step.name},
+          .aggregates = is_key(key) ? std::set{key} : std::set<std::string>{},
+          // The saga id is chosen once, so a step that runs again has the same idempotency key.
+          .log = {.saga = timer ? timer->saga_id : new_time_uuid(context.clock.now()),
+                  .step = step.name,
+                  .trace = trace_id(request.trace_context)},
+          .isolate = timer || !step.continues.empty(),  // its wait is read from committed events
+          .start_by = timer ? Instant::max() : context.clock.steady() + max_queue_time};
+}
+
+/// Whether a step that recorded no event may have changed something.
+bool has_effect(const RecordedRun& run) {
+  return std::ranges::any_of(run.record.effect(),
+                             [&](const control::v1::Effect& effect) {
+                               return !run.already_recorded || effect.function() != "sql" ||
+                                      !only_reads(effect.argument(0));
+                             }) ||
+         run.record.truncated();
 }
 
 }  // namespace
 
-CommandJob::CommandJob(JobSource& its_source, const Engine::Context& context, const PlannedStep& step,
-                       const std::string& key, MessagePtr command, CommandRequest request)
-    : Job(its_source, describe_command(context, *step.declared, key, request)),
+CommandJob::CommandJob(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry,
+                       const PlannedStep& step, const std::string& key, MessagePtr command, CommandRequest request,
+                       std::optional<Deadline> timer)
+    : Job(its_source, describe_command(context, *step.declared, key, request, timer)),
       context_(context),
+      retry_(retry),
       step_(step),
       command_(std::move(command)),
       request_(std::move(request)),
       name_{step.declared->name, request_.idempotency_key},
+      call_job_(name_uuid(about.request_key)),
+      timer_(std::move(timer)),
       cause_{.key = key,
              .saga_id = about.log.saga,
              .traceparent = Scope().into(request_.trace_context),  // a caller cannot choose rounds or items
              .caller_traceparent = request_.caller_traceparent} {}
 
+JobPtr CommandJob::resume(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry,
+                          const Deadline& timer) {
+  const auto transaction = context.store.begin();
+  for (const auto& call : transaction->calls().of_jobs({}, std::span(&timer.id, 1))) {
+    control::v1::StoredCommand stored;
+    if (call.saga_id != timer.saga_id || call.command.empty() || !stored.ParseFromString(call.command)) continue;
+    const auto& step = context.part.step(call.step);
+    auto command = context.part.parse(step.declared->input, "");
+    if (!command->ParseFromString(stored.payload())) continue;
+    return std::make_shared<CommandJob>(its_source, context, retry, step, stored.key(), std::move(command),
+                                        CommandRequest{.idempotency_key = stored.idempotency_key(),
+                                                       .hash = call.command_hash,
+                                                       .trace_context = stored.trace_context(),
+                                                       .webhook = stored.webhook()},
+                                        timer);
+  }
+  for (const auto& armed : transaction->deadlines().find(std::span(&timer.id, 1)))
+    if (armed.saga_id == timer.saga_id && armed.due_at == timer.due_at)
+      finish_timer(*transaction, {context.part.name(), context.part.fingerprint()}, retry, armed, context.clock.now());
+  transaction->commit();
+  return nullptr;
+}
+
 void CommandJob::request(RowRequest& rows) {
+  rows.commands.push_back(call_job_);
+  if (timer_) rows.timers.push_back(call_job_);
   rows.requests.push_back(name_);
   if (!request_.legacy_key.empty()) rows.requests.push_back({name_.scope, request_.legacy_key});
 }
@@ -56,7 +99,57 @@ bool CommandJob::admit(JobRows& rows) {
     refusal_.reset();
     return false;
   }
-  return !refusal_ && (!about.isolate || !needs_run() || about.aggregates.empty() || join_saga(rows.transaction));
+  if (refusal_ || !earlier_key_.empty()) return false;
+  if (!needs_run()) return true;
+  return join_earlier_attempt(rows) &&
+         (step_.declared->continues.empty() || about.aggregates.empty() || join_saga(rows.transaction));
+}
+
+bool CommandJob::join_earlier_attempt(const JobRows& rows) {
+  const CallRecord* earlier = nullptr;
+  bool open = false;
+  for (const auto& call : rows.calls) {
+    if (call.job != call_job_) continue;
+    const bool same = call.command_hash == request_.hash;
+    if (!same && call.is_open()) {
+      refusal_ = key_in_use(false, context_.instruments.metrics);
+      return false;
+    }
+    if (same) earlier = &call;
+    open |= call.is_open();
+  }
+  if (timer_) {
+    const auto armed = rows.timers.find(call_job_);  // another instance may have run it since the poll
+    if (!open || armed == rows.timers.end() || armed->second.attempts != timer_->attempts) return false;
+  }
+  if (earlier == nullptr) return true;
+  has_earlier_attempt_ = true;
+  if (request_.key_is_generated && earlier->aggregate != about.key) {
+    earlier_key_ = earlier->aggregate;
+    return false;
+  }
+  cause_.saga_id = earlier->saga_id;
+  return true;
+}
+
+void CommandJob::prepare_calls(TimePoint now) {
+  constexpr std::chrono::seconds for_the_client{5};
+  control::v1::StoredCommand stored;
+  stored.set_payload(command_->SerializeAsString());
+  stored.set_key(about.key);
+  stored.set_idempotency_key(request_.idempotency_key);
+  stored.set_trace_context(request_.trace_context);
+  stored.set_webhook(request_.webhook);
+  state.calls.command = stored.SerializeAsString();
+  state.calls.command_hash = request_.hash;
+  state.calls.timer = {.id = call_job_,
+                       .step = resume_timer_of(step_name()),
+                       .key = index_key(about.key),
+                       .saga_id = cause_.saga_id,
+                       .causation_id = cause_.id,
+                       .hops = cause_.hops,
+                       .traceparent = cause_.traceparent,
+                       .due_at = now + for_the_client};
 }
 
 bool CommandJob::join_saga(Transaction& transaction) {
@@ -72,7 +165,7 @@ bool CommandJob::join_saga(Transaction& transaction) {
   }
   if (wait.state != Wait::State::unknown) {
     cause_ = wait.cause;
-    cause_.request = ":c" + sha256(request_.idempotency_key).substr(0, 12);
+    cause_.request = command_suffix(request_.idempotency_key);
   }
   if (wait.state == Wait::State::open || step_.declared->wait_is_inferred) return true;
   if (wait.state == Wait::State::over) {
@@ -87,9 +180,53 @@ bool CommandJob::join_saga(Transaction& transaction) {
 }
 
 void CommandJob::record(JobRows& rows, bool admitted) {
-  if (!admitted || !state.decision || state.decision->events.empty()) return;
-  stored_ = {request_.hash, 201, http::json_object({{"key", about.key}, {"saga_id", cause_.saga_id}})};
+  if (admitted && state.decision) store_response(rows, *state.decision);
+  if (admitted && state.failure && !has_open_call()) close_attempt(state.calls.records, true, rows.now);
+  if (state.calls.timer || timer_) record_timer(rows, admitted);
+}
+
+void CommandJob::store_response(JobRows& rows, const Decision& decision) {
+  auto body = http::json_object({{"key", about.key}, {"saga_id", cause_.saga_id}});
+  if (!decision.events.empty()) {
+    stored_ = {request_.hash, 201, std::move(body)};
+  } else if (const auto& run = *decision.tally.runs.back(); !has_effect(run)) {
+    stored_ = {};
+    return;
+  } else if (run.already_recorded && !request_.webhook) {
+    stored_ = {request_.hash, 409,
+               http::problem(409, "Already exists", "'" + about.key + "' exists; no event was recorded.").body};
+  } else {
+    stored_ = {request_.hash, 200, std::move(body)};
+  }
   rows.new_responses[name_] = stored_;
+}
+
+void CommandJob::record_timer(JobRows& rows, bool admitted) {
+  auto& deadlines = rows.transaction.deadlines();
+  if (!admitted) {
+    const auto armed = rows.timers.find(call_job_);
+    if (!timer_ || armed == rows.timers.end() || armed->second.attempts != timer_->attempts) return;
+    load_calls(rows.calls);
+    if (has_open_call() && stored_.status == 0)
+      return put_off_timer(rows, retry_, *timer_,
+                           {.kind = Failure::Kind::permanent,
+                            .reason = "command " + step_name() + " has made an outside call, and its saga no longer " +
+                                      "accepts it; check the call at the provider, and run `quadrille calls settle`",
+                            .reason_class = ReasonClass::business},
+                           context_.log, about.log);
+    close_attempt(state.calls.records, true, rows.now);
+    rows.transaction.calls().put(state.calls.records);
+  } else if (state.failure && has_open_call()) {
+    auto failure = *state.failure;
+    failure.reason = shown(std::move(failure.reason));
+    if (timer_) return put_off_timer(rows, retry_, *timer_, failure, context_.log, about.log);
+    return deadlines.arm(std::span(&*state.calls.timer, 1));
+  } else if (!has_earlier_attempt_) {
+    if (!state.calls.records.empty()) deadlines.remove(call_job_);
+    return;
+  }
+  for (const auto& armed : deadlines.find(std::span(&call_job_, 1)))
+    finish_timer(rows.transaction, rows.speaker, retry_, armed, rows.now);
 }
 
 std::string CommandJob::shown(std::string error) const { return without_personal(error, *command_); }
@@ -101,26 +238,32 @@ http::Response CommandJob::unchanged() const {
 
 http::Response CommandJob::response() const {
   const auto& metrics = context_.instruments.metrics;
+  const auto* content_type = stored_.status == 409 ? "application/problem+json" : "application/json";
   if (!state.cancelled && state.not_admitted) {
     if (refusal_) return *refusal_;
+    if (stored_.status == 0) return unavailable("Send the request again with the same Idempotency-Key.");
     if (stored_.request_hash != request_.hash) return key_in_use(false, metrics);
     metrics.add(telemetry::Counter::idempotency_requests, {"replayed"});
-    return {stored_.status, stored_.response, "application/json", {{"Idempotency-Replayed", "true"}}};
+    return {stored_.status, stored_.response, content_type, {{"Idempotency-Replayed", "true"}}};
   }
-  if (state.failure) return response_to(*state.failure, shown(state.failure->reason), context_.log);
+  if (state.failure) {
+    auto failure = *state.failure;
+    if (has_open_call()) failure.kind = Failure::Kind::transient;  // the command is not over
+    return response_to(failure, shown(failure.reason), context_.log);
+  }
   if (state.cancelled || !state.decision) {
     if (state.blocked_by.starts_with(about.request_key + "\x1f"))
       return key_in_use(state.blocked_by == about.id, metrics);
     return unavailable("The request waited too long behind other work. Send it again with the same Idempotency-Key.");
   }
   const auto& events = state.decision->events;
-  if (events.empty()) return unchanged();
+  if (stored_.status == 0) return unchanged();
   metrics.add(telemetry::Counter::idempotency_requests, {"new"});
   auto fields = about.log;
   fields.saga = cause_.saga_id;
-  fields.event = events.front().id;
+  if (!events.empty()) fields.event = events.front().id;
   context_.log.info("command accepted", fields);
-  return {stored_.status, stored_.response, "application/json", {}};
+  return {stored_.status, stored_.response, content_type, {}};
 }
 
 }  // namespace quadrille::runtime

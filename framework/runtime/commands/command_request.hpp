@@ -16,6 +16,7 @@ struct CommandRequest {
   std::string trace_context;
   bool webhook = false;
   std::string caller_traceparent = {};
+  bool key_is_generated = false;  ///< the command came with an empty key field
 };
 
 /// For a command that the program itself submits.

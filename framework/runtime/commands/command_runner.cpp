@@ -1,21 +1,46 @@
 #include "runtime/commands/command_runner.hpp"
 
+#include "core/key.hpp"
 #include "core/uuid.hpp"
 #include "runtime/commands/command_job.hpp"
 #include "runtime/steps/step_recorder.hpp"
 
 namespace quadrille::runtime {
+namespace {
+
+/// A transaction of the caller. Call records commit outside it, because its rollback does not undo a call.
+class CallerDatabase final : public StepDatabase {
+ public:
+  CallerDatabase(Transaction& transaction, Store& store) : transaction_(transaction), store_(store) {}
+  void use(const std::function<void(Transaction&)>& operation) override { operation(transaction_); }
+  [[nodiscard]] CallRecord start_call(const CallStart& start) override { return store_.start_call(start); }
+
+ private:
+  Transaction& transaction_;
+  Store& store_;
+};
+
+void commit_calls(Store& store, const Part& part, const SideRows& rows, TimePoint now) {
+  const auto transaction = store.begin();
+  rows.write(part, *transaction, now);
+  transaction->commit();
+}
+
+}  // namespace
 
 std::shared_ptr<CommandJob> CommandRunner::make_job(const PlannedStep& step, const google::protobuf::Message& command,
-                                                    const CommandRequest& request, Transaction* transaction) {
+                                                    CommandRequest request, Transaction* transaction,
+                                                    const std::string& earlier_key) {
   const auto& context = engine_.context();
   MessagePtr copy(command.New());
   copy->CopyFrom(command);
   const bool must_wait = !step.declared->continues.empty() && !step.declared->wait_is_inferred;
-  if (context.part.key_of(*copy).empty() && !must_wait) context.part.set_key(*copy, new_uuid());
+  request.key_is_generated = context.part.key_of(*copy).empty() && !must_wait;
+  if (request.key_is_generated) context.part.set_key(*copy, earlier_key.empty() ? new_uuid() : earlier_key);
   std::optional key = context.part.key_of(*copy);
   if (must_wait) key = waiting_aggregate(step, transaction != nullptr ? *transaction : *context.store.begin(), *key);
-  return key ? std::make_shared<CommandJob>(*this, context, step, *key, std::move(copy), request) : nullptr;
+  return key ? std::make_shared<CommandJob>(*this, context, retry_, step, *key, std::move(copy), std::move(request))
+             : nullptr;
 }
 
 http::Response CommandRunner::run_in(Transaction& transaction, const PlannedStep& step,
@@ -23,36 +48,87 @@ http::Response CommandRunner::run_in(Transaction& transaction, const PlannedStep
   const auto& context = engine_.context();
   const auto job = make_job(step, command, request, &transaction);
   if (!job) return no_saga_waits(step.declared->name, context.part.key_of(command));
-  if (const auto locks = transaction.key_locks().lock(std::vector{job->about.request_key, job->about.key});
-      !locks.busy.empty() ||
-      std::ranges::any_of(locks.attempts, [&](const auto& row) { return row.second.expires_at > context.clock.now(); }))
-    return unavailable("Other work on this key is in progress. Submit the command again.");
-  UnitOfWork unit(context.part, transaction, engine_.settings().limits, context.clock.now());
+  const auto response = run_in(transaction, *job);
+  if (job->earlier_key().empty()) return response;
+  return run_in(transaction, *make_job(step, command, request, &transaction, job->earlier_key()));
+}
+
+http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) {
+  const auto& context = engine_.context();
+  const auto now = context.clock.now();
+  const auto busy = unavailable("Other work on this key is in progress. Submit the command again.");
+  const std::vector keys{job.about.request_key, index_key(job.about.key)};
+  if (!transaction.key_locks().lock(keys).busy.empty()) return busy;
+  // The caller's snapshot may be older than its locks, so what others have committed is read in a new transaction.
+  auto latest = context.store.begin();
+  if (std::ranges::any_of(latest->key_locks().lock(keys).attempts,
+                          [&](const auto& row) { return row.second.starts > 0 && row.second.expires_at > now; }))
+    return busy;
+  CallerDatabase database(transaction, context.store);
+  UnitOfWork unit(context.part, database, engine_.settings().limits, now);
   RowRequest wanted;
-  job->request(wanted);
+  job.request(wanted);
   JobRows rows{.transaction = transaction,
-               .now = context.clock.now(),
+               .now = now,
                .tally = unit.tally(),
                .gate = Gate(transaction.inbox(), context.part.name(), std::map<StreamName, std::uint64_t>(), {}),
-               .responses = transaction.idempotency().find(wanted.requests)};
-  job->state.not_admitted = !job->admit(rows);
-  if (job->state.not_admitted) return job->response();
-  job->decide(unit);
-  unit.adopt(job->state.decision.emplace(unit.take_decision()));
+               .responses = transaction.idempotency().find(wanted.requests),
+               .calls = latest->calls().of_jobs(std::span(keys).last(1), wanted.commands)};
+  rows.responses.merge(latest->idempotency().find(wanted.requests));
+  job.state.not_admitted = !job.admit(rows);
+  if (job.state.not_admitted) return job.response();
+  if (call_in_the_way(context.part, rows.calls, job.call_job(), job.saga_id(), job.about.aggregates, now) != nullptr)
+    return busy;
+  KnownAggregates none(1);
+  for (const auto& key : job.about.aggregates) static_cast<void>(unit.state(key));
+  if (!latest->events().load_rest(unit.recall(job.about.aggregates, none), {}).empty())
+    return unavailable("The aggregate has changed since this transaction began. Submit the command in a new one.");
+  latest.reset();
+
+  job.load_calls(rows.calls);
+  job.prepare_calls(now);
+  // Only the caller can run the command again, because it belongs to the caller's transaction.
+  job.state.calls.timer.reset();
+  job.state.calls.command.clear();
+  auto& journal = unit.journal();
+  journal.calls = job.state.calls;
+  try {
+    job.decide(unit);
+    journal.check_none_is_left(context.part);
+  } catch (...) {
+    auto& records = journal.calls.records;
+    close_attempt(records, std::ranges::none_of(records, &CallRecord::is_open), now);
+    SideRows failed;
+    for (const auto& call : records) failed.calls[{call.saga_id, call.name}] = call;
+    if (!records.empty()) commit_calls(context.store, context.part, failed, now);
+    throw;
+  }
+  auto& decision = job.state.decision.emplace(unit.take_decision());
+  if (!decision.rows.calls.empty())
+    commit_calls(
+        context.store, context.part,
+        {.ended_sagas = std::exchange(decision.rows.ended_sagas, {}), .calls = std::exchange(decision.rows.calls, {})},
+        now);
+  unit.adopt(decision);
   unit.flush_last();
   store_step_records(transaction, unit.tally());
-  job->record(rows, true);
+  job.record(rows, true);
   transaction.idempotency().put(rows.new_responses, response_retention);
   transaction.commit();
   unit.tally().report(context.instruments.metrics);
-  return job->response();
+  return job.response();
 }
 
 http::Response CommandRunner::run(const PlannedStep& step, const google::protobuf::Message& command,
                                   const CommandRequest& request) {
-  const auto& context = engine_.context();
   const auto job = make_job(step, command, request, nullptr);
-  if (!job) return no_saga_waits(step.declared->name, context.part.key_of(command));
+  if (!job) return no_saga_waits(step.declared->name, engine_.context().part.key_of(command));
+  const auto response = await(job);
+  return job->earlier_key().empty() ? response : await(make_job(step, command, request, nullptr, job->earlier_key()));
+}
+
+http::Response CommandRunner::await(const std::shared_ptr<CommandJob>& job) {
+  const auto& context = engine_.context();
   auto response = job->future();
   {
     const std::scoped_lock lock(mutex_);

@@ -4,6 +4,7 @@
 #include "runtime/commands/command_request.hpp"
 #include "runtime/commands/responses.hpp"
 #include "runtime/engine/engine.hpp"
+#include "runtime/steps/retry_policy.hpp"
 
 namespace quadrille::runtime {
 
@@ -12,8 +13,10 @@ class CommandJob;
 /// Runs commands through the engine. A command's events and its stored response commit together. Thread-safe.
 class CommandRunner final : public JobSource {
  public:
-  explicit CommandRunner(Engine& engine)
-      : JobSource({"command", FaultPoint::command_recorded, FaultPoint::command_over, false}), engine_(engine) {}
+  CommandRunner(Engine& engine, const RetryPolicy& retry)
+      : JobSource({"command", FaultPoint::command_recorded, FaultPoint::command_over, false}),
+        engine_(engine),
+        retry_(retry) {}
 
   /// Runs the step once per idempotency key and waits for the response. An empty key field gets a new UUID.
   [[nodiscard]] http::Response run(const PlannedStep& step, const google::protobuf::Message& command,
@@ -26,9 +29,13 @@ class CommandRunner final : public JobSource {
  private:
   /// Null if the command's correlation value is unknown.
   [[nodiscard]] std::shared_ptr<CommandJob> make_job(const PlannedStep& step, const google::protobuf::Message& command,
-                                                     const CommandRequest& request, Transaction* transaction);
+                                                     CommandRequest request, Transaction* transaction,
+                                                     const std::string& earlier_key = {});
+  [[nodiscard]] http::Response await(const std::shared_ptr<CommandJob>& job);
+  [[nodiscard]] http::Response run_in(Transaction& transaction, CommandJob& job);
 
   Engine& engine_;
+  const RetryPolicy& retry_;
   std::mutex mutex_;
   std::map<std::string, JobPtr> in_progress_;  ///< by request key
 };

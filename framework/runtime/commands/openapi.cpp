@@ -47,7 +47,7 @@ class OpenApiWriter {
     add_problem(operation, "400", "The Idempotency-Key or the body is invalid.");
     add_problem(operation, "401", "The service expects a caller header, and the request has none.");
     add_problem(operation, "409",
-                "The step recorded no event, or a request with this Idempotency-Key is still running.");
+                "The step had nothing to do, or a request with this Idempotency-Key is still running.");
     add_problem(operation, "413", "The body is too large.");
     add_problem(operation, "415", "The Content-Encoding is not supported.");
     add_problem(operation, "422", "The command was refused, or the Idempotency-Key was used for another request.");
@@ -56,10 +56,10 @@ class OpenApiWriter {
       add_problem(operation, "404", "No saga waits for this command yet.");
       add_problem(operation, "410", "The saga no longer waits for this command.");
     }
+    operation["responses"]["200"]["description"] = "The step ran and recorded no event.";
     if (route.webhook) {
       operation["parameters"].erase(0);
       operation["requestBody"]["content"]["application/json"]["schema"] = {{"type", "object"}};
-      operation["responses"]["200"]["description"] = "The delivery changed nothing.";
       add_problem(operation, "401", "The signature is invalid.");
     }
     add_operation(route.path, "post", std::move(operation));

@@ -4,6 +4,7 @@
 #include "core/utf8.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
+#include "runtime/outbox/exports.hpp"
 #include "runtime/steps/edited_retry.hpp"
 
 #include <algorithm>
@@ -24,6 +25,14 @@ void check_text(const std::string& what, const std::string& text) {
                 "an operator action needs " + what + ": text of at most " + std::to_string(longest_text) + " bytes");
 }
 
+/// Sets `queue` to where the message is.
+std::optional<WaitingMessage> find_pending(Inbox& inbox, const std::string& participant, const std::string& message_id,
+                                           std::string& queue) {
+  for (const auto& name : queues_of(participant))
+    if (auto message = inbox.find_waiting(queue = name, message_id)) return message;
+  return std::nullopt;
+}
+
 }  // namespace
 
 Acts::Acts(Store& store, const Clock& clock, Speaker speaker, Hand hand)
@@ -33,8 +42,11 @@ Acts::Acts(Store& store, const Clock& clock, Speaker speaker, Hand hand)
 
 bool Acts::retry(const std::string& message_id, const Edit& edit) {
   const auto transaction = store_.begin();
-  auto message = transaction->inbox().find_waiting(speaker_.participant, message_id);
+  std::string queue;
+  auto message = find_pending(transaction->inbox(), speaker_.participant, message_id, queue);
   if (!message || !message->stuck) return false;
+  if (edit && queue != speaker_.participant)
+    throw Error(Disposition::park, "an outgoing message cannot be edited; retry it as it is, or discard it");
   std::string original;
   std::string act = "retry";
   if (edit) {
@@ -45,7 +57,7 @@ bool Acts::retry(const std::string& message_id, const Edit& edit) {
   message->state = Waiting::retry;
   message->attempts = 0;
   message->due_at = TimePoint{};  // now, whatever the clocks of two machines say
-  transaction->inbox().put_waiting(speaker_.participant, std::span(&*message, 1));
+  transaction->inbox().put_waiting(queue, std::span(&*message, 1));
   if (const auto stuck = stuck_step(*message)) say_act(*transaction, speaker_, *stuck, act, hand_, clock_.now());
   record(*transaction, act, message_id, original);
   transaction->commit();
@@ -57,16 +69,20 @@ bool Acts::discard(const std::string& message_id) {
   const auto transaction = store_.begin();
   auto& inbox = transaction->inbox();
   const auto& participant = speaker_.participant;
-  const auto message = inbox.find_waiting(participant, message_id);
+  std::string queue;
+  const auto message = find_pending(inbox, participant, message_id, queue);
   if (!message || !message->stuck) return false;
+  if (queue != participant && !copy_in(*message))
+    throw Error(Disposition::park, "a recorded event cannot be discarded; let its stream accept it");
   // What was left to a newer version, its stream has passed.
-  if (!message->stream.category.empty() && message->left_type.empty()) {
+  if (queue == participant && !message->stream.category.empty() && message->left_type.empty()) {
     const auto applied = inbox.applied(participant, std::span(&message->stream, 1));  // locks the gate
     if (inbox.oldest_waiting(participant, message->stream) != message->version) throw StillBehind(message->stream);
     if (!applied.contains(message->stream) || applied.at(message->stream) < message->version)
       inbox.set_applied(participant, {{message->stream, message->version}});
   }
-  inbox.remove_waiting(participant, std::span(&message_id, 1));
+  inbox.remove_waiting(queue, std::span(&message_id, 1));
+  abandon_calls(*transaction, *message);
   if (const auto stuck = stuck_step(*message)) {
     say_act(*transaction, speaker_, *stuck, "discard", hand_, clock_.now());
     say_resumed(*transaction, speaker_, *stuck, v1::StepResumed::DISCARDED, hand_.why, clock_.now());
@@ -115,7 +131,8 @@ void Acts::finish(Transaction& transaction, const Deadline& timer, const std::st
 void Acts::note(const std::string& saga_id, const std::string& act) {
   check_text("a saga", saga_id);
   check_text("the declared action", act);
-  if (std::ranges::find(own_acts, act) != own_acts.end() || act.starts_with(edited_retry_action))
+  if (std::ranges::find(own_acts, act) != own_acts.end() || act.starts_with(edited_retry_action) ||
+      act.starts_with("call:"))
     throw Error(Disposition::park, "'" + act + "' is a separate operator action and cannot just be declared");
   const auto transaction = store_.begin();
   StuckStep saga;

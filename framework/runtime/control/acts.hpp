@@ -5,6 +5,7 @@
 #include "runtime/steps/supervision.hpp"
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,8 +34,13 @@ class Acts {
   [[nodiscard]] bool give_up(const std::string& saga_id, const std::string& step);
   /// Records only that a person declares something about the saga. Throws Error(park) for what cannot be declared.
   void note(const std::string& saga_id, const std::string& act);
+  /// Gives an open or unknown call its answer, or with none declares that nothing remains of it. Its step is retried
+  /// now. False if there is no such call. Throws Refusal while a step runs on its key.
+  [[nodiscard]] bool settle_call(const std::string& key, const std::optional<std::string>& answer);
 
  private:
+  /// The calls of a discarded message hold nothing up any more. An unknown one stays listed.
+  void abandon_calls(Transaction& transaction, const WaitingMessage& message) const;
   /// Says and records an act on a timer's saga, and commits.
   void finish(Transaction& transaction, const Deadline& timer, const std::string& act);
   void record(Transaction& transaction, const std::string& act, const std::string& about,

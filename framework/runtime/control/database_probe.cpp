@@ -5,6 +5,7 @@
 #include "core/timestamp.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
+#include "runtime/outbox/exports.hpp"
 #include "runtime/steps/supervision.hpp"
 
 #include <utility>
@@ -55,13 +56,14 @@ DatabaseProbe::Result DatabaseProbe::measure() const {
     const auto outbox = transaction->outbox().backlog(most_counted);
     found.set_outbox_pending(outbox.entries);
     if (outbox.oldest) *found.mutable_outbox_oldest() = to_timestamp(*outbox.oldest);
-    for (const auto& count : transaction->inbox().count_waiting(participant_, most_counted)) {
-      auto& waiting = *found.add_waiting();
-      waiting.set_state(static_cast<control::v1::WaitingState>(count.state));
-      waiting.set_stuck(count.stuck);
-      waiting.set_reason_class(static_cast<v1::ReasonClass>(count.reason_class));
-      waiting.set_messages(count.messages);
-    }
+    for (const auto& queue : queues_of(participant_))
+      for (const auto& count : transaction->inbox().count_waiting(queue, most_counted)) {
+        auto& waiting = *found.add_waiting();
+        waiting.set_state(static_cast<control::v1::WaitingState>(count.state));
+        waiting.set_stuck(count.stuck);
+        waiting.set_reason_class(static_cast<v1::ReasonClass>(count.reason_class));
+        waiting.set_messages(count.messages);
+      }
     const auto deadlines = transaction->deadlines().backlog(most_counted);
     found.set_deadlines_open(deadlines.entries);
     if (deadlines.oldest) *found.mutable_deadline_oldest() = to_timestamp(*deadlines.oldest);

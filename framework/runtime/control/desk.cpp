@@ -28,6 +28,7 @@ bool is_act(const Ask& ask) {
     case Ask::kDiscard:
     case Ask::kFireTimer:
     case Ask::kNote:
+    case Ask::kSettleCall:
       return true;
     default:
       return false;
@@ -46,6 +47,9 @@ void Desk::answer(const Ask& ask, Answer& answer) const {
       case Ask::kListStuck:
         *answer.mutable_stuck() = questions_.list(ask.list_stuck());
         return;
+      case Ask::kListCalls:
+        *answer.mutable_calls() = questions_.unknown_calls(clock_.now());
+        return;
       case Ask::kShowStuck:
         *answer.mutable_shown() = questions_.show(ask.show_stuck());
         return;
@@ -55,6 +59,7 @@ void Desk::answer(const Ask& ask, Answer& answer) const {
       case Ask::kDiscard:
       case Ask::kFireTimer:
       case Ask::kNote:
+      case Ask::kSettleCall:
         return act(ask, *answer.mutable_done());
       default:
         throw Refusal(Why::REFUSED, "unknown request type (this instance runs framework " QUADRILLE_VERSION ")");
@@ -81,6 +86,10 @@ void Desk::act(const Ask& ask, control::v1::ActDone& done) const {
     check_found(gives_up ? acts.give_up(timer.saga_id(), timer.step())
                          : acts.fire_timer(timer.saga_id(), timer.step(), timer.retry() ? "retry" : "cancel"),
                 "saga " + timer.saga_id() + " has no timer step '" + timer.step() + "' armed here");
+  } else if (ask.has_settle_call()) {
+    const auto& call = ask.settle_call();
+    check_found(acts.settle_call(call.key(), call.has_answer() ? std::optional(call.answer()) : std::nullopt),
+                "no call with the key " + call.key() + " is open here");
   } else {
     acts.note(ask.note().saga_id(), ask.note().act());
   }

@@ -2,11 +2,14 @@
 
 #include "core/timestamp.hpp"
 #include "core/utf8.hpp"
+#include "runtime/calls/call_journal.hpp"
 #include "runtime/control/control_messages.hpp"
+#include "runtime/outbox/exports.hpp"
 #include "runtime/steps/supervision.hpp"
 
 #include <algorithm>
 #include <map>
+#include <utility>
 #include <vector>
 
 namespace quadrille::runtime {
@@ -30,7 +33,35 @@ void check_text(const std::string& text, const char* what) {
   if (!is_text(text)) throw Refusal(Why::REFUSED, std::string(what) + " is not text");
 }
 
+void describe_call(const CallRecord& call, control::v1::UnknownCall& shown) {
+  shown.set_key(call.key());
+  shown.set_saga_id(call.saga_id);
+  shown.set_step(call.step);
+  shown.set_aggregate(call.aggregate);
+  *shown.mutable_started_at() = to_timestamp(call.started_at);
+  shown.set_pending(call.pending);
+}
+
 }  // namespace
+
+std::vector<WaitingMessage> Questions::look(Transaction& transaction, const Inbox::Filter& filter,
+                                            std::size_t limit) const {
+  std::vector<WaitingMessage> found;
+  for (const auto& queue : queues_of(participant_))
+    std::ranges::move(transaction.inbox().look(queue, filter, limit), std::back_inserter(found));
+  std::ranges::stable_sort(found, {}, &WaitingMessage::first_failed_at);
+  found.resize(std::min(found.size(), limit));
+  return found;
+}
+
+control::v1::UnknownCalls Questions::unknown_calls(TimePoint now) const {
+  const auto calls = runtime::unknown_calls(*store_.begin(), now, longest_list + 1);
+  control::v1::UnknownCalls listed;
+  for (const auto& call : std::span(calls).first(std::min(longest_list, calls.size())))
+    describe_call(call, *listed.add_call());
+  listed.set_more(calls.size() > longest_list);
+  return listed;
+}
 
 control::v1::StuckMessages Questions::list(const control::v1::ListStuck& asked) const {
   check_text(asked.reason(), "reason");
@@ -39,7 +70,7 @@ control::v1::StuckMessages Questions::list(const control::v1::ListStuck& asked) 
   if (asked.reason_class() != v1::REASON_CLASS_UNSPECIFIED)
     filter.reason_class = static_cast<ReasonClass>(asked.reason_class());
   const auto limit = asked.limit() == 0 ? usual_list : std::min<std::size_t>(asked.limit(), longest_list);
-  const auto found = store_.begin()->inbox().look(participant_, filter, limit + 1);
+  const auto found = look(*store_.begin(), filter, limit + 1);
   control::v1::StuckMessages listed;
   for (const auto& message : std::span(found).first(std::min(limit, found.size())))
     *listed.add_message() = summary_of(message);
@@ -49,7 +80,7 @@ control::v1::StuckMessages Questions::list(const control::v1::ListStuck& asked) 
 
 control::v1::StuckMessage Questions::show(const control::v1::ShowStuck& asked) const {
   check_text(asked.message_id(), "message_id");
-  const auto found = store_.begin()->inbox().look(participant_, {.message_ids = {asked.message_id()}}, 1);
+  const auto found = look(*store_.begin(), {.message_ids = {asked.message_id()}}, 1);
   if (found.empty()) throw Refusal(Why::NOT_FOUND, "no message " + asked.message_id() + " waits at " + participant_);
   return in_full(found.front());
 }
@@ -92,8 +123,11 @@ void Questions::locate_events(const control::v1::Locate& asked, Transaction& tra
 }
 
 void Questions::locate_saga(const std::string& saga_id, Transaction& transaction, control::v1::Located& located) const {
-  for (const auto& message : transaction.inbox().look(participant_, {.saga_id = saga_id}, most_of_a_saga))
+  for (const auto& message : look(transaction, {.saga_id = saga_id}, most_of_a_saga))
     *located.add_waiting() = summary_of(message);
+  for (const auto& call : transaction.calls().of_saga(saga_id, "", ""))
+    if (call.is_unknown() && !call.handed_over && std::cmp_less(located.call_size(), most_of_a_saga))
+      describe_call(call, *located.add_call());
   for (const auto& deadline : transaction.deadlines().armed(saga_id, most_of_a_saga)) {
     auto& armed = *located.add_deadline();
     armed.set_step(deadline.step);

@@ -17,8 +17,12 @@ class Questions {
   [[nodiscard]] control::v1::StuckMessages list(const control::v1::ListStuck& asked) const;
   [[nodiscard]] control::v1::StuckMessage show(const control::v1::ShowStuck& asked) const;
   [[nodiscard]] control::v1::Located locate(const control::v1::Locate& asked) const;
+  [[nodiscard]] control::v1::UnknownCalls unknown_calls(TimePoint now) const;
 
  private:
+  /// Among the incoming and the outgoing pending messages.
+  [[nodiscard]] std::vector<WaitingMessage> look(Transaction& transaction, const Inbox::Filter& filter,
+                                                 std::size_t limit) const;
   void locate_events(const control::v1::Locate& asked, Transaction& transaction, control::v1::Located& located) const;
   void locate_saga(const std::string& saga_id, Transaction& transaction, control::v1::Located& located) const;
 

@@ -99,12 +99,4 @@ bool is_fault_of_message(const Error& error) {
   return error.reason_class() == ReasonClass::contract || error.reason_class() == ReasonClass::business;
 }
 
-std::optional<Message> exported(const Part& part, const Event& event) {
-  const auto* type = part.model().find_event(event.type);
-  if (type == nullptr || type->publish_to.empty() || event.source != part.name()) return std::nullopt;
-  auto message = contract::encode_external(*type, event.id + "-out", *part.parse(event.type, event.payload));
-  if (!event.traceparent.empty()) message.headers["traceparent"] = split_trace_context(event.traceparent).traceparent;
-  return message;
-}
-
 }  // namespace quadrille::runtime

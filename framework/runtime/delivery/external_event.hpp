@@ -18,7 +18,4 @@ void label_import(const Part& part, Transaction& transaction, Message& message);
 /// False for a failure of the database.
 [[nodiscard]] bool is_fault_of_message(const Error& error);
 
-/// The copy of an own event for an external service, if its contract has `publish_to`.
-[[nodiscard]] std::optional<Message> exported(const Part& part, const Event& event);
-
 }  // namespace quadrille::runtime

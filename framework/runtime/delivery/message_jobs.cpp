@@ -1,6 +1,7 @@
 #include "runtime/delivery/message_jobs.hpp"
 
 #include "core/envelope.hpp"
+#include "core/sha256.hpp"
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
 #include "runtime/delivery/left_to_newer.hpp"
@@ -26,6 +27,7 @@ Job::Description with_event(Job::Description about, const EventHandler& handler,
   about.key = event->stream.key;
   about.steps = std::move(targets.steps);
   about.aggregates = std::move(targets.keys);
+  about.command_key = std::move(targets.command_key);
   about.log = {.saga = event->saga_id, .event = event->id, .type = event->type, .trace = trace_id(event->traceparent)};
   return about;
 }
@@ -62,7 +64,12 @@ std::string MessageJob::shown(std::string error) const {
 void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure failure) const {
   failure.reason = shown(std::move(failure.reason));
   const bool compensates = content_.event && engine_.handler().compensates(event());
-  const bool stuck = retry_.note_failure(message, failure, compensates, rows.now);
+  const bool calls_again = !failure.hopeless() && std::ranges::any_of(state.calls.records, &CallRecord::is_unknown);
+  const bool stuck = retry_.note_failure(message, failure, compensates || calls_again, rows.now);
+  if (failure.kind == Failure::Kind::waiting) {
+    engine_.context().log.debug(failure.reason, about.log);
+    return rows.new_pending.push_back(std::move(message));
+  }
   const bool parked = message.state == Waiting::parked;
   auto fields = about.log;
   fields.step = failure.step;
@@ -72,12 +79,34 @@ void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure f
     log.error((message.attempts == 1 ? "parked: " : "parked after " + attempts + " attempts: ") + failure.reason,
               fields);
   else if (stuck)
-    log.error("compensation is stuck after attempt " + attempts + ", retrying: " + failure.reason, fields);
+    log.error((compensates ? "compensation is stuck after attempt " : "call is stuck after attempt ") + attempts +
+                  ", retrying: " + failure.reason,
+              fields);
   else
     log.warn("attempt " + attempts + " failed, retrying later: " + failure.reason, fields);
   if (stuck) say_stuck(rows.transaction, rows.speaker, message, rows.now);
   ++(parked ? rows.tally.parked : rows.tally.retries)[message.reason_class];
   rows.new_pending.push_back(std::move(message));
+}
+
+IdempotencyKeys::Name MessageJob::command_name() const {
+  return {event().type, sha256(event().stream.key + "\n" + about.command_key)};
+}
+
+void MessageJob::request_command(RowRequest& rows) const {
+  if (!about.command_key.empty()) rows.requests.push_back(command_name());
+}
+
+void MessageJob::check_command(const JobRows& rows) {
+  executed_before_ = !about.command_key.empty() &&
+                     (rows.responses.contains(command_name()) || rows.executed_commands.contains(command_name()));
+}
+
+void MessageJob::record_command(JobRows& rows) const {
+  if (about.command_key.empty() || executed_before_ || !state.decision || state.decision->events.empty()) return;
+  const auto refuses = [this](const Event& reply) { return engine_.context().part.event_type(reply.type).failure; };
+  if (std::ranges::none_of(state.decision->events, refuses))
+    rows.executed_commands[command_name()] = {event().id, 200, ""};
 }
 
 DeliveryJob::DeliveryJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Delivery delivery,
@@ -98,17 +127,21 @@ Delivery DeliveryJob::receipt() const {
 
 void DeliveryJob::request(RowRequest& rows) {
   if (content_.event) rows.streams.insert(event().stream);
+  request_command(rows);
   if (state.plan == Plan::launch) return;  // the claim commits with the result; the version check finds duplicates
   claim_ = rows.claims.size();
   rows.claims.push_back({about.id, content_.event ? event().recorded_at : TimePoint{}});
 }
 
 bool DeliveryJob::admit(JobRows& rows) {
+  check_command(rows);
   return (state.plan == Plan::launch || rows.claimed[claim_]) && content_.event &&
          rows.gate.judge(event().stream, event().version) == Gate::Verdict::next && !engine_.handler().leaves(event());
 }
 
-void DeliveryJob::decide(UnitOfWork& unit) const { engine_.handler().handle(event(), unit, delivery_.attempt); }
+void DeliveryJob::decide(UnitOfWork& unit) const {
+  if (!executed_before_) engine_.handler().handle(event(), unit, delivery_.attempt);
+}
 
 WaitingMessage DeliveryJob::as_pending(TimePoint now) {
   became_pending_ = true;
@@ -135,7 +168,10 @@ void DeliveryJob::record(JobRows& rows, bool admitted) {
     rows.gate.hold_back(event().stream);
     return record_failure(rows, as_pending(rows.now), *failure);
   }
-  if (!admitted) rows.new_pending.push_back(left_to_newer(as_pending(rows.now), event().type, rows.now));
+  if (admitted)
+    record_command(rows);
+  else
+    rows.new_pending.push_back(left_to_newer(as_pending(rows.now), event().type, rows.now));
   rows.gate.pass(event().stream, event().version);
 }
 
@@ -168,11 +204,13 @@ PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy&
 
 void PendingJob::request(RowRequest& rows) {
   if (is_ordered(message_)) rows.streams.insert(message_.stream);
+  request_command(rows);
 }
 
 bool PendingJob::admit(JobRows& rows) {
   // Another instance or an operator may have acted since the poll.
   finding_ = Finding::changed;
+  check_command(rows);
   const auto row = rows.transaction.inbox().find_waiting(rows.speaker.participant, about.id);
   if (!row || row->state == Waiting::parked || row->attempts != message_.attempts ||
       row->left_type != message_.left_type || row->message != message_.message)
@@ -195,12 +233,13 @@ void PendingJob::decide(UnitOfWork& unit) const {
   const auto& part = engine_.context().part;
   if (!is_ordered(message_) && !part.knows(event().type))
     static_cast<void>(part.parse(event().type, event().payload));  // throws the reason
-  engine_.handler().handle(event(), unit, message_.attempts + 1);
+  if (!executed_before_) engine_.handler().handle(event(), unit, message_.attempts + 1);
 }
 
 void PendingJob::record(JobRows& rows, bool admitted) {
   if (finding_ == Finding::changed) return;
   if (admitted && state.failure) return record_failure(rows, message_, *state.failure);
+  if (admitted) record_command(rows);
   rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
   if (finding_ == Finding::stale)
     ++rows.tally.stale;

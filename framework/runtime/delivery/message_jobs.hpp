@@ -3,6 +3,8 @@
 #include "runtime/engine/engine.hpp"
 #include "runtime/steps/retry_policy.hpp"
 
+#include <atomic>
+
 namespace quadrille::runtime {
 
 /// What deliveries and pending messages share: an event that starts steps, and the retry policy.
@@ -21,10 +23,16 @@ class MessageJob : public Job {
   [[nodiscard]] const Event& event() const;
   /// Schedules the message's next attempt, or parks it.
   void record_failure(JobRows& rows, WaitingMessage message, Failure failure) const;
+  /// An orchestrator sends a command again until it has the reply. A command that has succeeded runs no more steps.
+  void request_command(RowRequest& rows) const;
+  void check_command(const JobRows& rows);
+  void record_command(JobRows& rows) const;
+  [[nodiscard]] IdempotencyKeys::Name command_name() const;
 
   Engine& engine_;
   const RetryPolicy& retry_;
   const Content content_;
+  std::atomic<bool> executed_before_ = false;
 };
 
 /// A message from the broker. It is claimed in the inbox, then handled or stored as pending.

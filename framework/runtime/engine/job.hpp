@@ -7,6 +7,7 @@
 #include "runtime/steps/unit_of_work.hpp"
 #include "telemetry/log.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 
@@ -16,6 +17,8 @@ using Instant = std::chrono::steady_clock::time_point;
 
 /// How long the response to an idempotency key is stored.
 inline constexpr std::chrono::hours response_retention{24};
+/// How long an orchestrator's command is known to have succeeded.
+inline constexpr std::chrono::days executed_command_retention{30};
 
 /// The rows that the jobs of a transaction need. They are read together.
 struct RowRequest {
@@ -23,6 +26,7 @@ struct RowRequest {
   std::set<StreamName> streams;
   std::vector<std::string> timers;
   std::vector<IdempotencyKeys::Name> requests;
+  std::vector<std::string> commands;  ///< whose calls are needed
 };
 
 /// The open transaction as its jobs see it.
@@ -35,9 +39,11 @@ struct JobRows {
   std::vector<bool> claimed;               ///< parallel to RowRequest::claims
   std::map<std::string, Deadline> timers;  ///< by id
   IdempotencyKeys::Entries responses;
+  std::vector<CallRecord> calls;  ///< Calls::of_jobs()
   // Written together after the last job.
   std::vector<WaitingMessage> new_pending;
   IdempotencyKeys::Entries new_responses;
+  IdempotencyKeys::Entries executed_commands;  ///< of orchestrators
 };
 
 class Job;
@@ -75,6 +81,7 @@ class Job {
     std::size_t bytes = 0;
     bool isolate = false;               ///< never runs in a batch
     Instant start_by = Instant::max();  ///< cancelled if it still waits then
+    std::string command_key{};          ///< of an orchestrator's command
   };
   /// What the next transaction does with the job.
   enum class Plan {
@@ -100,6 +107,7 @@ class Job {
     Instant not_before{};
     std::string blocked_by;                    ///< id of the job that has an attempt on its key
     std::map<std::string, Folded> aggregates;  ///< loaded for the worker
+    JobCalls calls;                            ///< before a run: as stored; after it: with its results
   };
 
   Job(JobSource& its_source, Description description) : source(its_source), about(std::move(description)) {}
@@ -112,6 +120,11 @@ class Job {
   virtual void decide(UnitOfWork& unit) const = 0;
   /// Writes the job's own rows: for state.decision or state.failure if it was admitted.
   virtual void record(JobRows& rows, bool admitted) = 0;
+  /// CallRecord::job, and the saga whose steps it runs. The saga is valid after admit().
+  [[nodiscard]] virtual const std::string& call_job() const { return about.id; }
+  [[nodiscard]] virtual const std::string& saga_id() const { return about.log.saga; }
+  /// Completes state.calls before a run that may call another system.
+  virtual void prepare_calls(TimePoint /*now*/) { state.calls.may_repeat = false; }
   /// An error text without the job's personal data.
   [[nodiscard]] virtual std::string shown(std::string error) const { return error; }
   /// The job will not run. It may stay in the engine until its attempt is removed.
@@ -127,6 +140,10 @@ class Job {
   [[nodiscard]] bool needs_run() const {
     return !state.decision && !state.failure && !state.cancelled && !state.not_admitted;
   }
+
+  /// Takes the job's pending records, and keeps the results of its run that they lack.
+  void load_calls(std::span<const CallRecord> stored);
+  [[nodiscard]] bool has_open_call() const { return std::ranges::any_of(state.calls.records, &CallRecord::is_open); }
 
   JobSource& source;
   const Description about;

@@ -1,20 +1,16 @@
 #include "runtime/engine/key_guard.hpp"
 
 #include "core/key.hpp"
-#include "core/sha256.hpp"
 
 #include <algorithm>
 
 namespace quadrille::runtime {
 namespace {
 
-/// A malformed key fails its own step later. It must not fail the statement that locks all keys.
 std::vector<std::string> lock_names(const Job& job) {
-  constexpr std::size_t max_bytes = 1000;
   std::vector<std::string> names;
   if (!job.about.request_key.empty()) names.push_back(job.about.request_key);
-  for (const auto key : job.keys())
-    names.push_back(is_key(key) && key.size() <= max_bytes ? std::string(key) : sha256(key));
+  for (const auto key : job.keys()) names.push_back(index_key(key));
   return names;
 }
 
@@ -41,10 +37,11 @@ bool KeyGuard::admit(Job& job, Instant now) {
   if (refused_.contains(job.about.key)) return false;
   if (job.state.cancelled) return true;
   const auto names = lock_names(job);
-  job.state.has_attempt = job.state.has_attempt && std::ranges::all_of(names, [this](const std::string& name) {
-                            const auto attempt = found_.attempts.find(name);
-                            return attempt != found_.attempts.end() && attempt->second.owner == owner_;
-                          });
+  job.state.has_attempt =
+      job.state.has_attempt && std::ranges::all_of(names, [this](const std::string& name) {
+        const auto attempt = found_.attempts.find(name);
+        return attempt != found_.attempts.end() && attempt->second.owner == owner_ && attempt->second.starts > 0;
+      });
   // The owner of an attempt needs no lock: a transaction that holds it sees the attempt and leaves the key alone.
   if (job.state.has_attempt ||
       std::ranges::all_of(names, [&](const std::string& name) { return admit_to(name, job, now); }))
@@ -62,13 +59,15 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
   };
   if (found_.busy.contains(key)) return block("");
   const auto place = found_.attempts.find(key);
-  if (place == found_.attempts.end() || place->second.owner == owner_) return true;
+  if (place == found_.attempts.end() || place->second.owner == owner_ || place->second.starts == 0) return true;
   const auto& attempt = place->second;
   if (attempt.running) {
-    state.cancelled = key == job.about.request_key;  // the caller learns that the request is in progress
+    // A caller learns that its request is in progress.
+    state.cancelled = key == job.about.request_key && !job.source.traits.durable;
     return block(attempt.job);
   }
   if (attempt.job != job.about.id) return orphans_.grace_is_over(attempt, now) || block(attempt.job);
+  state.calls.interrupted_without_journal |= !attempt.owner.ends_with(keeps_call_records);
   if (!job.needs_run() || state.interruptions >= attempt.starts) return true;
   state.interruptions = attempt.starts;
   if (attempt.starts >= max_crashes_)
@@ -85,16 +84,32 @@ void KeyGuard::begin_attempt(Job& job, TimePoint expires_at) {
     begun_.push_back({std::move(name), job.about.id, owner_, job.state.interruptions + 1, expires_at});
 }
 
-void KeyGuard::end_attempt(const Job& job) {
+void KeyGuard::end_attempt(const Job& job, bool admitted) {
   if (found_.attempts.empty()) return;
-  for (const auto& name : lock_names(job))
-    if (const auto place = found_.attempts.find(name);
-        place != found_.attempts.end() && (!job.state.cancelled || place->second.owner == owner_))
-      ended_.push_back(place->second);
+  for (const auto& name : lock_names(job)) {
+    const auto place = found_.attempts.find(name);
+    if (place == found_.attempts.end()) continue;
+    const auto& attempt = place->second;
+    const bool own = attempt.owner == owner_;
+    if (attempt.starts == 0 ? admitted && attempt.job == job.about.id
+        : own               ? job.state.has_attempt || name != job.about.request_key
+                            : !job.state.cancelled)
+      ended_.push_back(attempt);
+  }
+}
+
+void KeyGuard::reserve(const Job& job, TimePoint now) {
+  constexpr std::chrono::hours longest_retry_delay{2};
+  for (auto& name : lock_names(job))
+    begun_.push_back({std::move(name), job.about.id, owner_, 0, now + longest_retry_delay});
 }
 
 void KeyGuard::write() {
   if (!ended_.empty()) locks_.end(ended_);
+  // A statement cannot write one key twice. The later job's row counts.
+  std::set<std::string> written;
+  std::ranges::reverse(begun_);
+  std::erase_if(begun_, [&](const auto& attempt) { return !written.insert(attempt.key).second; });
   if (!begun_.empty()) locks_.begin(begun_);
 }
 

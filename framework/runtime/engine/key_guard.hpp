@@ -19,6 +19,9 @@ class Orphans {
   Recent<std::string, Instant> seen_{10'000};
 };
 
+/// Ends the lease owner name of an instance that keeps call records.
+inline constexpr const char* keeps_call_records = "+c";
+
 /// Decides within one transaction which jobs may work on their keys, and maintains their attempts.
 class KeyGuard {
  public:
@@ -29,7 +32,10 @@ class KeyGuard {
   /// Called in order. If false, the job's state tells the scheduler what happens next.
   [[nodiscard]] bool admit(Job& job, Instant now);
   void begin_attempt(Job& job, TimePoint expires_at);
-  void end_attempt(const Job& job);
+  void end_attempt(const Job& job, bool admitted);
+  /// Ends the attempt of a job that has an open call. Its rows stay with no starts, as a reservation that keeps
+  /// instances without call records away from its keys. Other instances go by the call records.
+  void reserve(const Job& job, TimePoint now);
   void write();
 
  private:

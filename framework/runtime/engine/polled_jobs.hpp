@@ -14,18 +14,18 @@ class PolledJobs {
  public:
   static constexpr std::size_t capacity = 1000;
 
-  /// The step of each job, by job id.
+  /// The step of each job, by the id of its row.
   [[nodiscard]] std::map<std::string, std::string> snapshot() const {
     const std::scoped_lock lock(mutex_);
     return jobs_;
   }
   void add(std::span<const JobPtr> jobs) {
     const std::scoped_lock lock(mutex_);
-    for (const auto& job : jobs) jobs_[job->about.id] = job->step_name();
+    for (const auto& job : jobs) jobs_[job->call_job()] = job->step_name();
   }
   void remove(std::span<const JobPtr> jobs) {
     const std::scoped_lock lock(mutex_);
-    for (const auto& job : jobs) jobs_.erase(job->about.id);
+    for (const auto& job : jobs) jobs_.erase(job->call_job());
     woken_ = true;
     wake_.notify_all();
   }

@@ -48,12 +48,25 @@ void StepSession::use(const std::function<void(Transaction&)>& operation) {
     check_not_revoked();
     connection_ = std::move(connection);
   }
-  in_statement_ = usage_.touched_database = true;
+  usage_.touched_database = true;
+  run_statement(lock, [&] { operation(transaction()); });
+}
+
+CallRecord StepSession::start_call(const CallStart& start) {
+  std::unique_lock lock(mutex_);
+  check_not_revoked();
+  CallRecord stored;
+  run_statement(lock, [&] { stored = store_.start_call(start); });
+  return stored;
+}
+
+void StepSession::run_statement(std::unique_lock<std::mutex>& lock, const std::function<void()>& operation) {
+  in_statement_ = true;
   lock.unlock();
   const auto began = clock_.steady();
   std::exception_ptr error;
   try {
-    operation(transaction());
+    operation();
   } catch (const std::exception&) {
     error = std::current_exception();
   } catch (...) {

@@ -39,6 +39,7 @@ class StepSession final : public StepDatabase {
   void use(const std::function<void(Transaction&)>& operation) override;
   void read(const std::function<void(Transaction&)>& operation) override;
   void before_outside_call() override;
+  [[nodiscard]] CallRecord start_call(const CallStart& start) override;
 
   /// The running step as the watchdog sees it.
   struct Watched {
@@ -59,6 +60,8 @@ class StepSession final : public StepDatabase {
 
  private:
   void check_not_revoked() const;
+  /// Runs a database operation without the lock. The watchdog waits for it.
+  void run_statement(std::unique_lock<std::mutex>& lock, const std::function<void()>& operation);
 
   Store& store_;
   const Clock& clock_;

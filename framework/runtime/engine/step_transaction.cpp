@@ -1,5 +1,6 @@
 #include "runtime/engine/step_transaction.hpp"
 
+#include "core/key.hpp"
 #include "runtime/steps/step_recorder.hpp"
 
 #include <algorithm>
@@ -24,10 +25,14 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   using Mode = StepSession::Mode;
   UnitOfWork unit(environment.part, session, environment.limits, environment.clock.now());
   unit.restore(std::exchange(aggregates, {}));
+  auto& journal = unit.journal();
+  journal.calls = job->state.calls;
+  job->state.calls.records.clear();  // after a timeout, the stored records are the newest
   std::optional<Failure> failure;
   session.enter(job, follows);
   try {
     job->decide(unit);
+    journal.check_none_is_left(environment.part);
   } catch (...) {
     failure = current_failure(unit.running_step());
   }
@@ -39,8 +44,10 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
     return exit;
   auto& state = job->state;
   state.interruptions = 0;
+  state.calls.records = journal.calls.records;
   if (failure) {
-    failure->run = failed_run(unit.tally(), job->shown(failure->reason), failure->reason_class);
+    if (failure->kind != Failure::Kind::waiting)
+      failure->run = failed_run(unit.tally(), job->shown(failure->reason), failure->reason_class);
     store_failure(state, std::move(*failure));
     return exit;
   }
@@ -74,6 +81,7 @@ JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, Ti
   std::vector<Lease> leases;
   std::set<std::string> keys;
   std::set<std::string> claiming;
+  std::vector<std::string> call_keys;
   for (const auto& job : jobs) {
     // A committed attempt fences its job, so a call in flight is recorded even after its partition has moved.
     if (const auto& name = job->about.lease;
@@ -87,6 +95,7 @@ JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, Ti
     const auto claims = request.claims.size();
     job->request(request);
     if (request.claims.size() > claims) claiming.insert(job->about.key);
+    for (const auto& key : job->about.aggregates) call_keys.push_back(index_key(key));
     if (!job->state.failure) keys.insert(job->about.aggregates.begin(), job->about.aggregates.end());
   }
   std::unique_lock cache(environment_.cache_mutex);
@@ -95,8 +104,9 @@ JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, Ti
   const auto& part = environment_.part;
   auto& transaction = session_.transaction();
   const std::vector<StreamName> streams(request.streams.begin(), request.streams.end());
-  auto start = transaction.start_batch({leases, environment_.leases.owner(), part.name(), request.claims, streams,
-                                        aggregates, part.snapshot_shape(), environment_.handler.heard_types()});
+  auto start =
+      transaction.start_batch({leases, environment_.leases.owner(), part.name(), request.claims, streams, aggregates,
+                               part.snapshot_shape(), environment_.handler.heard_types(), call_keys, request.commands});
   if (!start.leases_held) throw Error(Disposition::retry, "the lease of a partition has moved to another instance");
   if (!claiming.empty()) fault_point(FaultPoint::claimed, [&](const auto& key) { return claiming.contains(key); });
   unit.fold(aggregates, start.histories);
@@ -106,6 +116,7 @@ JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, Ti
                unit.tally(),
                Gate(transaction.inbox(), part.name(), std::move(start.applied), std::move(start.waiting)),
                std::move(start.claimed)};
+  rows.calls = std::move(start.calls);
   if (!request.timers.empty())
     for (const auto& timer : transaction.deadlines().find(request.timers)) rows.timers[timer.id] = timer;
   if (!request.requests.empty()) rows.responses = transaction.idempotency().find(request.requests);
@@ -119,8 +130,15 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
   const bool admitted = !state.cancelled && job->admit(rows);
   state.not_admitted = !admitted;
   if (!admitted && state.provisional) return false;  // the step's own writes are in this transaction
+  if (admitted) {
+    job->load_calls(rows.calls);
+    const auto* call = call_in_the_way(environment_.part, rows.calls, job->call_job(), job->saga_id(),
+                                       job->about.aggregates, rows.now);
+    if (call != nullptr && job->needs_run()) state.failure = to_failure(AwaitsCall(*call, rows.now), job->step_name());
+  }
   if (state.plan == Job::Plan::launch && !state.cancelled) {
-    if (!admitted) return true;  // the next transaction claims and records it
+    if (!job->needs_run()) return true;  // the next transaction claims and records it
+    job->prepare_calls(rows.now);
     state.aggregates = unit.lend(job->about.aggregates);
     guard.begin_attempt(*job, rows.now + timeout_of(*job, environment_.step_limits) + Orphans::grace);
     state.fate = Job::Fate::launched;
@@ -134,12 +152,17 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
     const bool runs = state.plan == Job::Plan::run;
     if ((runs && !run_inline(job, unit, follows)) || !adopt(*job, unit, runs)) return false;
     if (state.decision)
-      for (const auto& change : state.decision->timers.changes)  // a later job of this batch may be that timer
+      for (const auto& change : state.decision->rows.timers.changes)  // a later job of this batch may be that timer
         change.apply_to_all(rows.timers);
   }
   if (admitted && state.failure && state.failure->run) rows.tally.runs.push_back(state.failure->run);
+  if (admitted && state.failure) close_attempt(state.calls.records, false, rows.now);
   if (!state.cancelled) job->record(rows, admitted);
-  guard.end_attempt(*job);
+  if (admitted && state.failure) rows.transaction.calls().put(state.calls.records);
+  if (admitted && state.failure && job->has_open_call())
+    guard.reserve(*job, rows.now);
+  else
+    guard.end_attempt(*job, admitted);
   state.fate = Job::Fate::done;
   return true;
 }
@@ -189,6 +212,8 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
   rows.gate.store();
   if (!rows.new_pending.empty()) transaction.inbox().put_waiting(environment_.part.name(), rows.new_pending);
   if (!rows.new_responses.empty()) transaction.idempotency().put(rows.new_responses, response_retention);
+  if (!rows.executed_commands.empty())
+    transaction.idempotency().put(rows.executed_commands, executed_command_retention);
   reach(&JobSource::Traits::before_commit);
   result_.recorded = transaction.commit();
   reach(&JobSource::Traits::after_commit);

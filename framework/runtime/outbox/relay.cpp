@@ -3,6 +3,7 @@
 #include "core/envelope.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/common/fault_point.hpp"
+#include "runtime/outbox/exporter.hpp"
 #include "runtime/outbox/polling_source.hpp"
 
 #include <algorithm>
@@ -83,6 +84,8 @@ bool Relay::drain(std::chrono::milliseconds longest) {
       if (failures_ == 0 && published_.empty()) break;  // empty
       std::this_thread::sleep_for(between_tries);       // the broker is away
     }
+    while (settings_.exporter != nullptr && std::chrono::steady_clock::now() < end && settings_.exporter->publish_due())
+      continue;
     return rest.take(1).empty();
   } catch (const Error& error) {
     log_.warn(std::string("outbox not drained; publishing resumes at the next start: ") + error.what());
@@ -106,9 +109,12 @@ void Relay::run(const std::stop_token& stopping) {
 std::optional<std::chrono::milliseconds> Relay::step() {
   settings_.beat();
   try {
-    if (const auto lease = leases_.held(lease_name)) return go_round(*lease);
-    forget();
-    return std::min(settings_.slow_poll, between_lease_looks);  // nobody rings when it becomes ours
+    auto pause = std::min(settings_.slow_poll, between_lease_looks);  // nobody rings when it becomes ours
+    if (const auto lease = leases_.held(lease_name))
+      pause = go_round(*lease);
+    else
+      forget();
+    return std::min(pause, export_copies());
   } catch (const Error& error) {
     if (error.disposition() == Disposition::stop) {
       stopper_.stop_because(error.what());
@@ -119,7 +125,26 @@ std::optional<std::chrono::milliseconds> Relay::step() {
   }
 }
 
+std::chrono::milliseconds Relay::export_copies() {
+  auto* exporter = settings_.exporter;
+  if (exporter == nullptr) return std::chrono::milliseconds::max();
+  if (clock_.steady() >= next_export_ || (settings_.drive == Drive::steps && exporter->expects_work())) {
+    next_export_ = clock_.steady() + settings_.slow_poll;
+    if (exporter->publish_due()) next_export_ = clock_.steady();
+  }
+  return std::max(std::chrono::milliseconds(0),
+                  std::chrono::ceil<std::chrono::milliseconds>(next_export_ - clock_.steady()));
+}
+
+void Relay::note_rejected(const Event& event) {
+  constexpr std::chrono::seconds until_next_try{10};
+  if (rejected_.insert_or_assign(event.stream, clock_.steady() + until_next_try).second &&
+      settings_.exporter != nullptr)
+    settings_.exporter->report_rejected(event);
+}
+
 void Relay::forget() {
+  rejected_.clear();
   published_.clear();
   newest_.clear();
   next_look_ = {};
@@ -196,17 +221,30 @@ void Relay::wait(const std::stop_token& stopping, std::chrono::milliseconds long
 }
 
 bool Relay::pass(OutboxSource& source) {
-  auto entries = source.take(settings_.batch);
-  const bool there_may_be_more = entries.size() == settings_.batch;
+  // Rejected events stay at the head of the outbox, so the look reaches past them.
+  constexpr std::size_t most_behind_rejected = 100'000;
+  const auto limit = settings_.batch + std::min(behind_rejected_, most_behind_rejected);
+  auto entries = source.take(limit);
+  const bool there_may_be_more = entries.size() == limit;
+  const auto now = clock_.steady();
+  const auto skipped_before = behind_rejected_;
+  behind_rejected_ =
+      std::ranges::count_if(entries, [this](const auto& entry) { return rejected_.contains(entry.event.stream); });
+  std::erase_if(entries, [&](const auto& entry) {
+    const auto stream = rejected_.find(entry.event.stream);
+    return stream != rejected_.end() && now < stream->second;
+  });
   std::vector<std::uint64_t> known;
   for (const auto& entry : entries)
     if (published_.contains(entry.position)) known.push_back(entry.position);
   std::erase_if(entries, [this](const auto& entry) { return published_.contains(entry.position); });
   source.settle(known);
+  if (settings_.exporter != nullptr) settings_.exporter->adopt(entries);
   const auto asked = entries.size();
   const auto stored = publish(std::move(entries), source);
   failures_ = asked == 0 || stored > 0 ? 0 : failures_ + 1;
-  return stored > 0 && (there_may_be_more || stored < asked);
+  return (stored > 0 && (there_may_be_more || stored < asked)) ||
+         (there_may_be_more && behind_rejected_ > skipped_before);
 }
 
 bool Relay::remove(const Lease& lease) {
@@ -215,32 +253,12 @@ bool Relay::remove(const Lease& lease) {
   for (const auto& [position, key] : published_) positions.push_back(position);
   const auto removed = store_.remove_published(positions, lease, leases_.owner());
   if (!removed) return false;
+  if (settings_.exporter != nullptr && settings_.exporter->expects_work()) next_export_ = {};
   for (const auto position : *removed) {
     const auto entry = published_.extract(position);
     fault_point(FaultPoint::removed, [&](const auto& key) { return entry.mapped() == key; });
   }
   return true;
-}
-
-void Relay::publish_exported(std::span<const Event* const> events, std::vector<Published>& answers) {
-  std::vector<Message> copies;
-  std::vector<std::size_t> places;
-  for (std::size_t i = 0; i < events.size(); ++i)
-    if (auto copy = answers[i] == Published::stored ? settings_.exported(*events[i]) : std::nullopt) {
-      copies.push_back(std::move(*copy));
-      places.push_back(i);
-    }
-  if (copies.empty()) return;
-  const auto results = broker_.publish(copies);
-  std::string failed;
-  for (std::size_t i = 0; i < results.size(); ++i)
-    if (results[i] != Published::stored) {
-      answers[places[i]] = Published::unknown;
-      failed = copies[i].subject;
-    }
-  if (!failed.empty())
-    log_.warn("cannot publish to " + failed +
-              ", retrying; check that a stream stores this subject and that this user may publish to it");
 }
 
 std::size_t Relay::publish(std::vector<Outbox::Entry> entries, OutboxSource& source) {
@@ -251,26 +269,25 @@ std::size_t Relay::publish(std::vector<Outbox::Entry> entries, OutboxSource& sou
   std::vector<std::uint64_t> stored;
   for (std::size_t wave = 0; !streams.empty(); ++wave) {
     std::vector<Message> messages;
-    std::vector<const Event*> events;
     std::vector<std::map<StreamName, std::vector<Outbox::Entry*>>::iterator> senders;
     for (auto stream = streams.begin(); stream != streams.end();) {
       if (wave >= stream->second.size()) {
         stream = streams.erase(stream);
         continue;
       }
-      messages.push_back(to_message(*events.emplace_back(&stream->second[wave]->event)));
+      messages.push_back(to_message(stream->second[wave]->event));
       messages.back().subject = settings_.layout.route(messages.back().subject, stream->first.key);
       senders.push_back(stream++);
     }
     if (messages.empty()) break;
-    auto answers = broker_.publish(messages);
-    publish_exported(events, answers);
+    const auto answers = broker_.publish(messages);
     for (std::size_t i = 0; i < answers.size(); ++i) {
       auto& [position, event] = *senders[i]->second[wave];
       if (answers[i] == Published::refused)
         throw Error(Disposition::stop, "the broker forbids participant " + event.source + " to publish " +
                                            event.subject + "; grant it publish permission for evt.*." + event.source +
                                            ".>");
+      if (answers[i] == Published::rejected) note_rejected(event);
       if (answers[i] != Published::stored) {
         streams.erase(senders[i]);  // unknown: nothing newer of this stream before it
         continue;
@@ -278,6 +295,7 @@ std::size_t Relay::publish(std::vector<Outbox::Entry> entries, OutboxSource& sou
       if (published_.empty()) next_removal_ = clock_.steady() + settings_.until_removal;
       fault_point(FaultPoint::published, [&](const auto& key) { return event.stream.key == key; });
       stored.push_back(position);
+      rejected_.erase(event.stream);
       newest_.put(event.stream, event.version);
       published_.emplace(position, event.stream.key);
     }

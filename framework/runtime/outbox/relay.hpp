@@ -23,6 +23,8 @@
 
 namespace quadrille::runtime {
 
+class Exporter;
+
 /// What the process does when something can only be mended by a person.
 class Stopper {
  public:
@@ -48,8 +50,7 @@ class Relay {
     std::function<void()> beat = [] {};  ///< called each time round
     Drive drive = Drive::threads;
     Layout layout;
-    /// An event's copy for an external service, if it has one.
-    std::function<std::optional<Message>(const Event&)> exported = [](const Event&) { return std::nullopt; };
+    Exporter* exporter = nullptr;  ///< outlives the relay, and runs on its thread
   };
 
   /// Everything it is given outlives it.
@@ -79,8 +80,9 @@ class Relay {
   bool remove(const Lease& lease);
   /// How many the broker has taken.
   std::size_t publish(std::vector<Outbox::Entry> entries, OutboxSource& source);
-  /// An event counts as stored only if its external copy is stored too.
-  void publish_exported(std::span<const Event* const> events, std::vector<Published>& answers);
+  /// Returns how long to wait for the next copy.
+  [[nodiscard]] std::chrono::milliseconds export_copies();
+  void note_rejected(const Event& event);
   void forget();
   void wait(const std::stop_token& stopping, std::chrono::milliseconds longest);
 
@@ -103,6 +105,10 @@ class Relay {
   Recent<StreamName, std::uint64_t> newest_;        ///< versions that the broker has
   std::chrono::steady_clock::time_point next_look_{};
   std::chrono::steady_clock::time_point next_removal_{};
+  std::chrono::steady_clock::time_point next_export_{};
+  /// Streams whose next event the broker has rejected, and when to try it again.
+  std::map<StreamName, std::chrono::steady_clock::time_point> rejected_;
+  std::size_t behind_rejected_ = 0;  ///< entries of those streams in the last look
   std::jthread listener_;
   std::jthread worker_;
 };

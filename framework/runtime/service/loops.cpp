@@ -2,7 +2,6 @@
 
 #include "core/subject.hpp"
 #include "core/uuid.hpp"
-#include "runtime/delivery/external_event.hpp"
 
 #include <cstdint>
 #include <vector>
@@ -11,7 +10,9 @@ namespace quadrille::runtime {
 namespace {
 
 /// Unique to this process: a restarted instance of the same name must not share an epoch with a frozen one.
-std::string lease_owner(const std::string& instance) { return instance + "/" + new_uuid().substr(0, 8); }
+std::string lease_owner(const std::string& instance) {
+  return instance + "/" + new_uuid().substr(0, 8) + keeps_call_records;
+}
 
 std::vector<std::string> lane_leases(const Layout& layout) {
   std::vector<std::string> names;
@@ -28,12 +29,13 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
   const Limits limits{.max_message_bytes = broker.max_message_bytes(), .max_hops = settings_.max_hops};
   leases_.emplace(store, log, lease_owner(settings_.instance), std::vector<std::string>{Relay::lease_name},
                   settings_.lease_time, &instruments, lane_leases(settings_.layout), settings_.drive, clock);
+  exporter_.emplace(part, store, measured, clock, log);
   relay_.emplace(store, source, measured, *leases_, clock, log, stopper,
                  Relay::Settings{.until_removal = std::chrono::milliseconds(settings_.drive == Drive::threads ? 20 : 0),
                                  .beat = [&instruments] { instruments.heartbeats.beat(telemetry::Loop::relay); },
                                  .drive = settings_.drive,
                                  .layout = settings_.layout,
-                                 .exported = [&part](const Event& event) { return exported(part, event); }});
+                                 .exporter = &*exporter_});
   engine_.emplace(Engine::Context{part, store, *leases_, clock, log, instruments, stopper,
                                   [this](std::vector<Outbox::Entry> recorded) { relay_->offer(std::move(recorded)); }},
                   Engine::Settings{.batch = settings_.batch,
@@ -43,7 +45,7 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
                                    .limits = limits,
                                    .step_limits = settings_.step_limits,
                                    .drive = settings_.drive});
-  commands_.emplace(*engine_);
+  commands_.emplace(*engine_, settings_.retry);
   dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll, settings_.layout);
   sweeper_.emplace(*engine_, settings_.retry,
                    Sweeper::Settings{.log_kept = [&source = source] { return source.lag_bytes(); }});

@@ -8,6 +8,7 @@
 #include "runtime/common/drive.hpp"
 #include "runtime/delivery/dispatcher.hpp"
 #include "runtime/leases/lease_keeper.hpp"
+#include "runtime/outbox/exporter.hpp"
 #include "runtime/outbox/relay.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/retry_policy.hpp"
@@ -66,6 +67,7 @@ class Loops {
   const telemetry::Log& log_;
   const Settings settings_;
   std::optional<LeaseKeeper> leases_;
+  std::optional<Exporter> exporter_;
   std::optional<Relay> relay_;
   std::optional<Engine> engine_;
   std::optional<CommandRunner> commands_;

@@ -14,6 +14,7 @@ class MeteredBroker final : public Broker {
 
   void ensure(const Topology& topology) override { broker_.ensure(topology); }
   [[nodiscard]] std::vector<Published> publish(std::span<const Message> messages) override;
+  [[nodiscard]] std::string why_not_stored(const std::string& id) override { return broker_.why_not_stored(id); }
   [[nodiscard]] std::unique_ptr<Receiver> receiver() override { return broker_.receiver(); }
   [[nodiscard]] std::unique_ptr<Serving> serve(const std::string& subject, const std::string& group,
                                                Answerer answer) override {

@@ -21,6 +21,7 @@ struct Cause {
   std::string caller_traceparent{};  ///< of the request that carried a command
   std::string request{};             ///< distinguishes the commands that continue one saga
   bool joined = false;               ///< the trigger already has all events of its join
+  std::string command_key{};         ///< of an orchestrator's command; the same when it is sent again
 };
 
 }  // namespace quadrille::runtime

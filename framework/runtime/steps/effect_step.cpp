@@ -20,6 +20,16 @@ void store_rows(std::vector<Step::Row> rows, EffectStep::Effect& effect) {
   }
 }
 
+std::vector<Step::Row> take_rows(EffectStep::Effect& effect) {
+  std::vector<Step::Row> rows;
+  for (auto& stored : *effect.mutable_row()) {
+    auto& row = rows.emplace_back();
+    for (auto& cell : *stored.mutable_cell())
+      row.push_back(cell.has_value() ? std::optional(std::move(*cell.mutable_value())) : std::nullopt);
+  }
+  return rows;
+}
+
 }  // namespace
 
 std::int64_t EffectStep::perform_numeric(Effect effect, const std::function<std::int64_t()>& execute) const {
@@ -45,6 +55,22 @@ std::optional<std::string> EffectStep::call_outside(std::string_view request,
     if (answer) effect.set_answer(std::move(*answer));
   });
   return answered ? std::optional(std::move(*effect.mutable_answer())) : std::nullopt;
+}
+
+void EffectStep::call_unrecorded(const std::function<void(std::string)>& call) {
+  auto effect = make_effect("idempotency_key", {});
+  perform(effect, [&] { inner_.call_unrecorded(call); });
+}
+
+std::vector<RecordedCall> EffectStep::find_calls(std::string_view step) const {
+  auto effect = make_effect("calls", {step});
+  perform(effect, [&] {
+    std::vector<Row> rows;
+    for (auto& call : inner_.find_calls(step))
+      rows.push_back({std::move(call.key), std::move(call.request), std::move(call.answer)});
+    store_rows(std::move(rows), effect);
+  });
+  return to_recorded_calls(take_rows(effect));
 }
 
 bool EffectStep::hold(std::string_view resource, std::int64_t amount) {
@@ -80,13 +106,14 @@ std::vector<Step::Row> EffectStep::sql(std::string_view statement, std::span<con
   auto effect = make_effect("sql", {statement});
   for (const auto& parameter : parameters) effect.add_argument(parameter);
   perform(effect, [&] { store_rows(inner_.sql(statement, parameters), effect); });
-  std::vector<Row> rows;
-  for (auto& stored : *effect.mutable_row()) {
-    auto& row = rows.emplace_back();
-    for (auto& cell : *stored.mutable_cell())
-      row.push_back(cell.has_value() ? std::optional(std::move(*cell.mutable_value())) : std::nullopt);
-  }
-  return rows;
+  return take_rows(effect);
+}
+
+std::vector<RecordedCall> to_recorded_calls(const std::vector<Step::Row>& rows) {
+  std::vector<RecordedCall> calls;
+  calls.reserve(rows.size());
+  for (const auto& row : rows) calls.push_back({row.at(0).value_or(""), row.at(1).value_or(""), row.at(2)});
+  return calls;
 }
 
 std::vector<control::v1::Effect> timer_effects(const Part& part, const PlannedStep& step) {

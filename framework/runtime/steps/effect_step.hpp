@@ -24,6 +24,9 @@ class EffectStep : public Step {
   [[nodiscard]] std::string idempotency_key() const override;
   std::optional<std::string> call_outside(std::string_view request, const std::function<std::string(std::string)>& call,
                                           bool can_derive) override;
+  void call_unrecorded(const std::function<void(std::string)>& call) override;
+  [[nodiscard]] std::vector<RecordedCall> find_calls(std::string_view step) const override;
+  [[nodiscard]] std::string find_call_key(std::string_view step) const override { return inner_.find_call_key(step); }
   [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override;
   std::int64_t release(std::string_view resource) override;
   std::int64_t settle(std::string_view resource) override;
@@ -41,6 +44,9 @@ class EffectStep : public Step {
 
   Step& inner_;
 };
+
+/// The calls in the rows of the effect `calls`.
+[[nodiscard]] std::vector<RecordedCall> to_recorded_calls(const std::vector<Step::Row>& rows);
 
 /// The timers that the contract arms when `step` records an event. Uses the contract's delays, because an override by
 /// --timeout belongs to the deployment and not to the program.

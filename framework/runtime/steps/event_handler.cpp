@@ -8,6 +8,20 @@
 #include <exception>
 
 namespace quadrille::runtime {
+namespace {
+
+std::string command_key_of(const Part& part, const google::protobuf::Message& event) {
+  if (part.event_type(std::string(event.GetTypeName())).command_to.empty()) return {};
+  const auto& type = *event.GetDescriptor();
+  for (int i = 0; i < type.field_count(); ++i)
+    if (const auto* field = type.field(i); field->options().GetExtension(v1::field).command_key() &&
+                                           field->type() == google::protobuf::FieldDescriptor::TYPE_STRING &&
+                                           !field->is_repeated())
+      return event.GetReflection()->GetString(event, field);
+  return {};
+}
+
+}  // namespace
 
 EventHandler::Targets EventHandler::targets(const Event& event) const {
   Targets targets;
@@ -15,6 +29,7 @@ EventHandler::Targets EventHandler::targets(const Event& event) const {
   try {
     for (const auto& message : part_.read(event.type, event.payload))
       for (const auto* step : part_.started_by(std::string(message->GetTypeName()))) {
+        targets.command_key = command_key_of(part_, *message);
         targets.steps.insert(step->declared->name);
         if (auto key = part_.key_for(*step, *message, event.stream.key); is_key(key))
           targets.keys.insert(std::move(key));
@@ -47,9 +62,16 @@ void EventHandler::run(const PlannedStep& step, const google::protobuf::Message&
   MessagePtr own(message.New());
   own->CopyFrom(message);
   const auto trigger = part_.trigger_for(step, std::move(own));
-  const auto result = unit.run(
-      step, *trigger,
-      {key, event.saga_id, event.id, event.hops, event.traceparent, event.recorded_at, attempt, event.subject});
+  const auto result = unit.run(step, *trigger,
+                               {.key = key,
+                                .saga_id = event.saga_id,
+                                .id = event.id,
+                                .hops = event.hops,
+                                .traceparent = event.traceparent,
+                                .recorded_at = event.recorded_at,
+                                .attempt = attempt,
+                                .subject = event.subject,
+                                .command_key = command_key_of(part_, message)});
   unit.note_end(part_.event_type(std::string(message.GetTypeName())), event.saga_id);
   log_.debug(result.recorded.empty() ? "step returned no new event" : "step decided",
              {.saga = event.saga_id,

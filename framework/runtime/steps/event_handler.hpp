@@ -23,6 +23,7 @@ class EventHandler {
   struct Targets {
     std::set<std::string> steps;
     std::set<std::string> keys;  ///< of their aggregates
+    std::string command_key;     ///< empty unless the event is an orchestrator's command
   };
   /// What the event starts; empty when it starts no step or cannot be read.
   [[nodiscard]] Targets targets(const Event& event) const;

@@ -1,6 +1,7 @@
 #include "runtime/steps/failure.hpp"
 
 #include "core/utf8.hpp"
+#include "runtime/calls/call_journal.hpp"
 
 #include <cstdlib>
 #include <cxxabi.h>
@@ -9,10 +10,16 @@
 
 namespace quadrille::runtime {
 
+Failure to_failure(const AwaitsCall& wait, const std::string& step) {
+  return {Failure::Kind::waiting, wait.what(), wait.reason_class(), step, nullptr, wait.delay};
+}
+
 Failure current_failure(const std::string& step) {
   using Kind = Failure::Kind;
   try {
     throw;
+  } catch (const AwaitsCall& wait) {
+    return to_failure(wait, step);
   } catch (const Contention& error) {
     return {Kind::contention, to_text(error.what()), error.reason_class(), step};
   } catch (const VersionConflict& error) {

@@ -2,6 +2,7 @@
 
 #include "quadrille/error.hpp"
 
+#include <chrono>
 #include <memory>
 #include <string>
 
@@ -18,15 +19,20 @@ struct Failure {
     contention,  ///< another transaction was in the way
     fatal,       ///< Error(stop)
     crashed,     ///< the process ended repeatedly while the step ran; only an operator retries it
+    waiting,     ///< AwaitsCall; not counted as an attempt
   };
   Kind kind = Kind::transient;
   std::string reason;
   ReasonClass reason_class = ReasonClass::technical;
   std::string step;                            ///< empty if no step had begun
   std::shared_ptr<RecordedRun> run = nullptr;  ///< set if the step itself threw
+  std::chrono::milliseconds delay{};           ///< of a wait
 
   [[nodiscard]] bool hopeless() const { return kind == Kind::permanent || kind == Kind::crashed; }
 };
+
+class AwaitsCall;
+[[nodiscard]] Failure to_failure(const AwaitsCall& wait, const std::string& step);
 
 /// Describes the exception that is being handled, whatever its type.
 [[nodiscard]] Failure current_failure(const std::string& step);

@@ -22,10 +22,16 @@ struct RetryPolicy {
   [[nodiscard]] bool note_failure(WaitingMessage& message, const Failure& failure, bool never_give_up,
                                   TimePoint now) const {
     if (message.attempts == 0 && !message.stuck) message.first_failed_at = now;
-    ++message.attempts;
+    const bool waits = failure.kind == Failure::Kind::waiting;
+    if (!waits || message.attempts == 0) ++message.attempts;
     message.reason = failure.reason;
     message.reason_class = failure.reason_class;
     message.step = failure.step;
+    if (waits) {
+      message.state = Waiting::retry;
+      message.due_at = now + failure.delay;
+      return false;
+    }
     const bool told = message.stuck;  // and again after a person has had it tried, which counts anew
     const bool out_of_patience = failure.hopeless()
                                      ? !told || message.attempts == 1

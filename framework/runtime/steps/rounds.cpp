@@ -51,4 +51,11 @@ Scope scope_after(const PlannedStep& step, Scope scope, const std::multiset<std:
   return scope;
 }
 
+Scope scope_before(const contract::Step& step, Scope scope) {
+  if (!step.fan_out().empty()) scope.leave_item();
+  const auto loop = loop_name(step);
+  if (const auto rounds = scope.rounds(loop); rounds > 0) scope.set_rounds(loop, rounds - 1);
+  return scope;
+}
+
 }  // namespace quadrille::runtime

@@ -11,7 +11,7 @@
 namespace quadrille::runtime {
 
 StepContext::StepContext(const Part& part, const PlannedStep& step, StepDatabase& database, const Cause& cause,
-                         TimePoint now)
+                         TimePoint now, StepCalls& calls)
     : part_(part),
       step_(step),
       database_(database),
@@ -20,12 +20,14 @@ StepContext::StepContext(const Part& part, const PlannedStep& step, StepDatabase
       now_(now),
       scope_(Scope::of(cause.traceparent)),
       round_(round_of(step, scope_)),
-      request_(cause.request) {}
+      calls_(calls) {}
 
-std::string StepContext::idempotency_key() const {
-  database_.before_outside_call();
-  return saga_id_ + ":" + step_.declared->name + ":" + (step_.is_compensation() ? "undo" : "do") + scope_.key_suffix() +
-         request_;
+void StepContext::call_unrecorded(const std::function<void(std::string)>& call) {
+  const auto without_answer = [&](std::string key) {
+    call(std::move(key));
+    return std::nullopt;
+  };
+  calls_.call({}, without_answer, false);
 }
 
 AlreadyRecorded StepContext::already_recorded() {

@@ -3,6 +3,7 @@
 #include "core/scope.hpp"
 #include "core/store.hpp"
 #include "quadrille/step.hpp"
+#include "runtime/calls/step_calls.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/step_database.hpp"
 #include "runtime/steps/timer_plan.hpp"
@@ -18,12 +19,22 @@ namespace quadrille::runtime {
 /// The Step that a service author sees, over the open transaction.
 class StepContext final : public Step {
  public:
-  StepContext(const Part& part, const PlannedStep& step, StepDatabase& database, const Cause& cause, TimePoint now);
+  StepContext(const Part& part, const PlannedStep& step, StepDatabase& database, const Cause& cause, TimePoint now,
+              StepCalls& calls);
 
   [[nodiscard]] const std::string& saga_id() const override { return saga_id_; }
   [[nodiscard]] const std::string& key() const override { return key_; }
   [[nodiscard]] std::chrono::system_clock::time_point now() const override { return now_; }
-  [[nodiscard]] std::string idempotency_key() const override;
+  [[nodiscard]] std::string idempotency_key() const override { return calls_.key(); }
+  std::optional<std::string> call_outside(std::string_view request, const std::function<std::string(std::string)>& call,
+                                          bool /*can_derive*/) override {
+    return calls_.call(request, call, true);
+  }
+  void call_unrecorded(const std::function<void(std::string)>& call) override;
+  [[nodiscard]] std::vector<RecordedCall> find_calls(std::string_view step) const override {
+    return calls_.calls_of(step);
+  }
+  [[nodiscard]] std::string find_call_key(std::string_view step) const override { return calls_.key_of(step); }
   [[nodiscard]] AlreadyRecorded already_recorded() override;
   [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override;
   std::int64_t release(std::string_view resource) override;
@@ -56,7 +67,7 @@ class StepContext final : public Step {
   bool nothing_new_ = false;
   Scope scope_;
   Round round_;
-  std::string request_;
+  StepCalls& calls_;
   TimerRequests timers_;
   std::map<std::string, std::int64_t, std::less<>> held_;  ///< the resources of this run, with the amount held before
 };

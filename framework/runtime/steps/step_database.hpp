@@ -15,6 +15,12 @@ class StepDatabase {
   virtual void read(const std::function<void(Transaction&)>& operation) { use(operation); }
   /// The step is about to call another system. Throws Error(retry) if the step must leave its batch first.
   virtual void before_outside_call() {}
+  /// Commits before the step's transaction does, where the step can outlive that transaction.
+  [[nodiscard]] virtual CallRecord start_call(const CallStart& start) {
+    CallRecord stored;
+    use([&](Transaction& transaction) { stored = start.write(transaction.calls(), transaction.deadlines()); });
+    return stored;
+  }
 
   template <class Operation>
   auto query(const Operation& operation) {

@@ -66,6 +66,7 @@ void StepRecorder::perform(Effect& effect, const std::function<void()>& execute)
     exception = std::current_exception();
   }
   in_effect_ = false;
+  last_effect_threw_ = exception != nullptr;
   append(effect);
   if (exception) std::rethrow_exception(exception);
 }
@@ -100,6 +101,7 @@ std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& e
   auto run = tally.runs.back();
   run->ended = std::chrono::system_clock::now();
   run->record.set_error(error.empty() ? "an exception without a message" : shown_error(error));
+  run->record.set_has_call_records(true);
   run->error_class = name_of(reason);
   return run;
 }

@@ -20,6 +20,7 @@ struct RecordedRun {
   std::chrono::system_clock::time_point ended;
   std::vector<Output> outputs;
   std::string error_class;
+  bool already_recorded = false;
 };
 
 /// Records the effects of one run of a step, and adds the run to a Tally.
@@ -35,6 +36,11 @@ class StepRecorder final : public EffectStep {
   /// Called when the step has succeeded. `events` and `timers` may also contain those of earlier steps.
   void finish(const StepResult& result, const std::map<std::string, std::vector<Event>>& events,
               const std::vector<Deadline>& timers);
+  [[nodiscard]] AlreadyRecorded already_recorded() override {
+    run_.already_recorded = true;
+    return EffectStep::already_recorded();
+  }
+  [[nodiscard]] bool last_effect_threw() const { return last_effect_threw_; }
 
  private:
   void perform(Effect& effect, const std::function<void()>& execute) const override;
@@ -45,6 +51,7 @@ class StepRecorder final : public EffectStep {
   RecordedRun& run_;
   mutable std::size_t bytes_ = 0;
   mutable bool in_effect_ = false;
+  mutable bool last_effect_threw_ = false;
 };
 
 /// The run that has just thrown, marked with its error. Null if no step had begun.

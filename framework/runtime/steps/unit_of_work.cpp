@@ -1,12 +1,12 @@
 #include "runtime/steps/unit_of_work.hpp"
 
-#include "contract/external.hpp"
 #include "core/envelope.hpp"
 #include "core/key.hpp"
 #include "core/subject.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
+#include "runtime/outbox/exports.hpp"
 #include "runtime/steps/join.hpp"
 #include "runtime/steps/patience.hpp"
 #include "runtime/steps/rounds.hpp"
@@ -67,8 +67,12 @@ std::map<std::string, Folded> UnitOfWork::lend(const std::set<std::string>& keys
 }
 
 Decision UnitOfWork::take_decision() {
-  return {std::exchange(based_on_, {}), take_events(), std::exchange(timers_, {}), std::exchange(ended_sagas_, {}),
-          std::exchange(tally_, {})};
+  return {std::exchange(based_on_, {}), take_events(), take_rows(), std::exchange(tally_, {})};
+}
+
+SideRows UnitOfWork::take_rows() {
+  rows_.calls.merge(journal_.conclude(now_));
+  return std::exchange(rows_, {});
 }
 
 bool UnitOfWork::apply(const Decision& decision) {
@@ -85,8 +89,7 @@ bool UnitOfWork::apply(const Decision& decision) {
 
 void UnitOfWork::adopt(const Decision& decision) {
   for (const auto& event : decision.events) events_[event.stream.key].push_back(event);
-  timers_.add(decision.timers);
-  ended_sagas_.insert(ended_sagas_.end(), decision.ended_sagas.begin(), decision.ended_sagas.end());
+  rows_.add(decision.rows);
   tally_.add_steps(decision.tally);
 }
 
@@ -178,18 +181,26 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   StepResult result{cause.saga_id, {}};
   Join join(step, database_);
   const auto* input = join.arrive(trigger, cause);
-  StepContext context(part_, step, database_, cause, now_);
+  StepCalls calls({part_, *step.declared, cause, database_, journal_, event_count(loaded(cause.key)), now_});
+  StepContext context(part_, step, database_, cause, now_, calls);
   StepRecorder recorder(context, part_, step, trigger, cause, event_count(loaded(cause.key)), tally_);
   if (input != nullptr) {
     const telemetry::Stopwatch watch;
-    const auto outcome = part_.participant().handle(step.index, *input, aggregate, recorder);
+    MessagePtr outcome;
+    try {
+      outcome = part_.participant().handle(step.index, *input, aggregate, recorder);
+    } catch (...) {
+      calls.step_threw(recorder.last_effect_threw());
+      throw;
+    }
+    calls.step_returned();
     tally_.step_seconds[running_step_].push_back(watch.seconds());
     if (cause.recorded_at) tally_.triggered[running_step_].push_back(*cause.recorded_at);
     result.recorded = conclude(step, *outcome, cause, context);
     if (result.recorded.empty()) ++tally_.steps[{running_step_, "nothing"}];
     join.finish();
   }
-  recorder.finish(result, events_, timers_.armed);
+  recorder.finish(result, events_, rows_.timers.armed);
   running_step_.clear();
   return result;
 }
@@ -224,15 +235,16 @@ std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step, google::p
   }
   cause.traceparent = trace;
   const auto recorded = ids.empty() ? std::span<Event>() : std::span(events_.at(cause.key)).last(ids.size());
-  timers_.add(plan_timers(part_, step, cause, recorded, context.timer_requests(), now_));
+  rows_.timers.add(plan_timers(part_, step, cause, recorded, context.timer_requests(), now_));
   return ids;
 }
 
 void UnitOfWork::note_end(const contract::EventType& type, const std::string& saga_id) {
-  // Only a participant with a timer can hold, and a saga that starts another one may pass its holds on.
-  if (type.is_end() && !type.has_role(v1::SagaRole::START) && !part_.orchestrates() &&
-      std::ranges::count(part_.declared().steps, contract::Start::timer, &contract::Step::start) > 0)
-    ended_sagas_.push_back(saga_id);
+  if (!type.is_end() || type.has_role(v1::SagaRole::START) || part_.orchestrates()) return;  // another saga may go on
+  rows_.ended_sagas.push_back(saga_id);
+  // Only a participant with a timer can hold.
+  if (std::ranges::count(part_.declared().steps, contract::Start::timer, &contract::Step::start) > 0)
+    rows_.ended_holders.push_back(saga_id);
 }
 
 void UnitOfWork::count(const PlannedStep& step, const contract::EventType& type, const std::string& saga_id) {
@@ -287,14 +299,15 @@ std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Messag
                     " cannot be parsed by its consumers: a string in it is not UTF-8 (declare bytes, or cut text "
                     "between characters)",
                 ReasonClass::contract);
-  const auto external_bytes =
-      type.publish_to.empty() ? 0 : wire_bytes(contract::encode_external(type, event.id + "-out", message));
+  const auto copy = type.publish_to.empty() ? std::nullopt : std::optional(export_of(type, event, message));
+  const auto external_bytes = copy ? wire_bytes(*copy) : 0;
   if (const auto bytes = std::max(wire_bytes(to_message(event)), external_bytes); bytes > limits_.max_message_bytes)
     throw Error(Disposition::park,
                 "event " + type.name + " takes " + std::to_string(bytes) + " bytes, the broker's limit is " +
                     std::to_string(limits_.max_message_bytes) +
                     " (max_payload); record a reference instead of the content",
                 ReasonClass::contract);
+  if (copy) rows_.exports.push_back(export_row(event, copy));
   count(step, type, cause.saga_id);
   note_end(type, cause.saga_id);
   store_correlations(part_, database_, message, cause.key);
@@ -320,10 +333,7 @@ std::vector<Event> UnitOfWork::prepare_append(Transaction& transaction) {
   if (part_.orchestrates())
     for (const auto& event : events) watch_patience(part_, transaction, event, now_, tally_);
   // First what may wait for the next answer: it is in when the events are. None is armed without an event.
-  std::exchange(timers_, {}).write(transaction.deadlines());
-  constexpr std::chrono::minutes for_late_compensations{1};
-  if (!ended_sagas_.empty())
-    transaction.quantities().shorten(std::exchange(ended_sagas_, {}), now_ + for_late_compensations);
+  take_rows().write(part_, transaction, now_);
   keep_snapshots(transaction);
   return events;
 }

@@ -1,9 +1,11 @@
 #pragma once
 
 #include "core/store.hpp"
+#include "runtime/calls/call_journal.hpp"
 #include "runtime/steps/cause.hpp"
 #include "runtime/steps/folded.hpp"
 #include "runtime/steps/part.hpp"
+#include "runtime/steps/side_rows.hpp"
 #include "runtime/steps/step_context.hpp"
 #include "runtime/steps/step_database.hpp"
 #include "runtime/steps/tally.hpp"
@@ -36,8 +38,7 @@ struct StepResult {
 struct Decision {
   std::map<std::string, std::uint64_t> based_on;  ///< how many events each aggregate had before
   std::vector<Event> events;
-  TimerPlan timers;
-  std::vector<std::string> ended_sagas;
+  SideRows rows;
   Tally tally;
 };
 
@@ -67,10 +68,12 @@ class UnitOfWork {
   /// Runs a step. What it says is folded into its aggregate at once, for later steps of this unit. Throws what the step
   /// throws; the whole unit is then void.
   StepResult run(const PlannedStep& step, const google::protobuf::Message& trigger, Cause cause);
-  /// If the event ends the saga, its remaining holds are soon reported as expired.
+  /// If the event ends the saga, its remaining holds are soon reported as expired, and its calls expire.
   void note_end(const contract::EventType& type, const std::string& saga_id);
   /// The timer changes since the last flush.
-  [[nodiscard]] const TimerPlan& timers() const { return timers_; }
+  [[nodiscard]] const TimerPlan& timers() const { return rows_.timers; }
+  /// The outside calls of the steps so far. A job gives it the records of its earlier attempts before they run.
+  [[nodiscard]] CallJournal& journal() { return journal_; }
   /// Appends all events and arms all deadlines, of what ran since the last time, and throws what would else make the
   /// commit fail. VersionConflict when an aggregate has moved; the unit is void.
   void flush();
@@ -89,6 +92,7 @@ class UnitOfWork {
 
  private:
   [[nodiscard]] std::vector<Event> take_events();
+  [[nodiscard]] SideRows take_rows();
   [[nodiscard]] std::vector<StreamRest> rest_of(const std::string& key);
   void take_in(const StreamRest& stream, const std::map<StreamName, History>& histories);
   void keep_snapshots(Transaction& transaction);
@@ -108,8 +112,8 @@ class UnitOfWork {
   TimePoint now_;
   std::map<std::string, Folded> loaded_;
   std::map<std::string, std::vector<Event>> events_;  ///< by key, so that a stream's are contiguous
-  TimerPlan timers_;
-  std::vector<std::string> ended_sagas_;
+  SideRows rows_;
+  CallJournal journal_;
   std::string running_step_;
   std::map<std::string, std::uint64_t> based_on_;
   Tally tally_;

@@ -3,8 +3,10 @@
 #include "core/reason.hpp"
 #include "core/trace_context.hpp"
 #include "quadrille/error.hpp"
+#include "runtime/commands/command_job.hpp"
 #include "runtime/common/ends_process.hpp"
 #include "runtime/common/fault_point.hpp"
+#include "runtime/outbox/exports.hpp"
 #include "runtime/steps/supervision.hpp"
 #include "runtime/timers/timer_job.hpp"
 
@@ -73,7 +75,7 @@ std::size_t Sweeper::sweep() {
   for (const auto& step : part_.declared().steps) {
     const std::size_t count = std::ranges::count_if(running, [&](const auto& job) { return job.second == step.name; });
     if (count >= PolledJobs::capacity) continue;
-    steps.push_back(step.name);
+    steps.push_back(step.start == contract::Start::command ? resume_timer_of(step.name) : step.name);
     limit += count;
   }
   if (steps.empty()) return 0;
@@ -81,6 +83,10 @@ std::size_t Sweeper::sweep() {
   std::vector<JobPtr> jobs;
   for (auto& timer : due) {
     if (running.contains(timer.id)) continue;
+    if (part_.declared().find_step(timer.step) == nullptr) {
+      if (auto job = CommandJob::resume(*this, engine_.context(), retry_, timer)) jobs.push_back(std::move(job));
+      continue;
+    }
     // A timer that was due before this process started may have crashed its predecessor.
     const bool isolate = timer.attempts > 0 || timer.due_at <= started_at_;
     jobs.push_back(std::make_shared<TimerJob>(*this, engine_.context(), retry_, std::move(timer), isolate));
@@ -93,7 +99,8 @@ std::size_t Sweeper::sweep() {
 
 void Sweeper::finished(std::span<const JobPtr> jobs) {
   for (const auto& job : jobs) {
-    if (job->state.cancelled || job->state.not_admitted || !job->state.decision) continue;
+    if (job->state.cancelled || job->state.not_admitted || !job->state.decision || !job->about.request_key.empty())
+      continue;
     instruments_.metrics.add(telemetry::Counter::deadlines_fired, {job->step_name()});
     instruments_.metrics.add(telemetry::Counter::deadlines_late, {job->step_name()},
                              job->state.decision->events.empty() ? 1 : 0);
@@ -114,14 +121,17 @@ void Sweeper::sample() {
   std::map<std::string_view, std::uint64_t> waiting{{"retry", 0}, {"gap", 0}, {"behind", 0}, {"parked", 0}};
   std::map<ReasonClass, std::uint64_t> stuck;
   for (const auto reason : all_reason_classes) stuck[reason] = 0;
-  for (const auto& count : transaction->inbox().count_waiting(part_.name(), most_counted)) {
-    waiting[name_of(count.state)] += count.messages;
-    if (count.stuck) stuck[count.reason_class] += count.messages;
-  }
+  for (const auto& queue : queues_of(part_.name()))
+    for (const auto& count : transaction->inbox().count_waiting(queue, most_counted)) {
+      waiting[name_of(count.state)] += count.messages;
+      if (count.stuck) stuck[count.reason_class] += count.messages;
+    }
   for (const auto& [state, count] : waiting)
     metrics.set(telemetry::Gauge::waiting_messages, static_cast<double>(count), {state});
   for (const auto& [reason, count] : stuck)
     metrics.set(telemetry::Gauge::stuck_messages, static_cast<double>(count), {name_of(reason)});
+  metrics.set(telemetry::Gauge::calls_unknown,
+              static_cast<double>(unknown_calls(*transaction, clock_.now(), most_holds).size()));
   const auto expired = transaction->quantities().expired(clock_.now(), most_holds);
   metrics.set(telemetry::Gauge::holds_expired, static_cast<double>(expired.size()));
   for (const auto& hold : expired)

@@ -36,28 +36,41 @@ void TimerJob::decide(UnitOfWork& unit) const {
 
 void TimerJob::record(JobRows& rows, bool admitted) {
   if (!admitted) return;
-  if (state.failure) return put_off(rows, *state.failure);
-  rows.transaction.deadlines().remove(timer_.id);
-  if (timer_.attempts >= retry_.max_attempts)
-    say_resumed(rows.transaction, rows.speaker, stuck_step(timer_), v1::StepResumed::HANDLED, "", rows.now);
+  if (state.failure) return put_off_timer(rows, retry_, timer_, *state.failure, context_.log, about.log);
+  finish_timer(rows.transaction, rows.speaker, retry_, timer_, rows.now);
 }
 
-void TimerJob::put_off(JobRows& rows, const Failure& failure) const {
+void finish_timer(Transaction& transaction, const Speaker& speaker, const RetryPolicy& retry, const Deadline& timer,
+                  TimePoint now) {
+  transaction.deadlines().remove(timer.id);
+  if (timer.attempts >= retry.max_attempts)
+    say_resumed(transaction, speaker, stuck_step(timer), v1::StepResumed::HANDLED, "", now);
+}
+
+void put_off_timer(JobRows& rows, const RetryPolicy& retry, Deadline timer, const Failure& failure,
+                   const telemetry::Log& log, const telemetry::Fields& fields) {
   constexpr std::chrono::days until_an_operator_retries{36'500};
+  auto& deadlines = rows.transaction.deadlines();
+  if (failure.kind == Failure::Kind::waiting) {
+    timer.due_at = rows.now + failure.delay;
+    deadlines.remove(timer.id);  // put_off() would need one more attempt
+    deadlines.arm(std::span(&timer, 1));
+    if (timer.attempts > 0) deadlines.put_off(timer);
+    return log.debug(failure.reason, fields);
+  }
   const bool crashed = failure.kind == Failure::Kind::crashed;
-  auto timer = timer_;
-  timer.attempts = std::max(timer.attempts + 1, crashed ? retry_.max_attempts : 0);
-  timer.due_at = rows.now + (crashed ? until_an_operator_retries : retry_.backoff.delay(timer.attempts));
-  rows.transaction.deadlines().put_off(timer);
+  timer.attempts = std::max(timer.attempts + 1, crashed ? retry.max_attempts : 0);
+  timer.due_at = rows.now + (crashed ? until_an_operator_retries : retry.backoff.delay(timer.attempts));
+  deadlines.put_off(timer);
   ++rows.tally.retries[failure.reason_class];
-  if (!crashed && timer.attempts != retry_.max_attempts)
-    return context_.log.warn(
-        "timer step failed " + std::to_string(timer.attempts) + " times, retrying later: " + failure.reason, about.log);
+  if (!crashed && timer.attempts != retry.max_attempts)
+    return log.warn("timer step failed " + std::to_string(timer.attempts) + " times, retrying later: " + failure.reason,
+                    fields);
   auto step = stuck_step(timer);
   step.reason = failure.reason;
   step.reason_class = failure.reason_class;
   say_stuck(rows.transaction, rows.speaker, step, rows.now);
-  context_.log.error("timer step is stuck: " + failure.reason, about.log);
+  log.error("timer step is stuck: " + failure.reason, fields);
 }
 
 }  // namespace quadrille::runtime

@@ -5,6 +5,12 @@
 
 namespace quadrille::runtime {
 
+/// Schedules the next attempt of a timer whose step has failed, and reports it as stuck after max_attempts.
+void put_off_timer(JobRows& rows, const RetryPolicy& retry, Deadline timer, const Failure& failure,
+                   const telemetry::Log& log, const telemetry::Fields& fields);
+void finish_timer(Transaction& transaction, const Speaker& speaker, const RetryPolicy& retry, const Deadline& timer,
+                  TimePoint now);
+
 /// A timer that is due. A timer step that fails is retried for ever, and reported as stuck after max_attempts.
 class TimerJob final : public Job {
  public:
@@ -17,8 +23,6 @@ class TimerJob final : public Job {
   void record(JobRows& rows, bool admitted) override;
 
  private:
-  void put_off(JobRows& rows, const Failure& failure) const;
-
   const Engine::Context& context_;
   const RetryPolicy& retry_;
   const Deadline timer_;

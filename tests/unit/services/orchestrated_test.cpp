@@ -223,6 +223,7 @@ class MortalStore final : public quadrille::Store {
     quadrille::IdempotencyKeys& idempotency() override { return inner_->idempotency(); }
     quadrille::KeyLocks& key_locks() override { return inner_->key_locks(); }
     quadrille::SagaRecords& sagas() override { return inner_->sagas(); }
+    quadrille::Calls& calls() override { return inner_->calls(); }
     quadrille::AuditTrail& audit() override { return inner_->audit(); }
     std::vector<quadrille::SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
       return inner_->sql(statement, parameters);

@@ -1,19 +1,16 @@
 #include "checker/load.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/commands/nats_arguments.hpp"
+#include "cli/commands/participant_arguments.hpp"
 #include "cli/commands/person.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "core/lenient_json.hpp"
 #include "core/reason.hpp"
 #include "core/strict_json.hpp"
 #include "core/text_file.hpp"
-#include "operations/admin/members.hpp"
 #include "operations/admin/show.hpp"
 #include "operations/asking/asker.hpp"
 #include "operations/deploy/registry.hpp"
-#include "postgres/postgres_store.hpp"
 #include "quadrille/v1/options.pb.h"
-#include "runtime/control/desk.hpp"
 #include "support/terminal/table.hpp"
 #include "support/terminal/watch.hpp"
 
@@ -30,10 +27,7 @@ namespace {
 using control::v1::Answer;
 using control::v1::Ask;
 
-struct ParkedOptions {
-  NatsArguments nats;
-  std::string database_url;
-  std::string participant;
+struct ParkedOptions : ParticipantArguments {
   Person person;
   std::string format;
   bool watch = false;
@@ -48,36 +42,7 @@ struct ParkedOptions {
   bool dry_run = false;
 };
 
-/// Over the broker; or in the participant's database itself, where somebody may and nothing of it runs.
-Answer ask(const ParkedOptions& options, const Ask& ask) {
-  Answer answer;
-  if (options.database_url.empty()) {
-    const auto broker = jetstream::connect(options.nats.settings());
-    answer = asking::Asker(*broker).ask(options.participant, ask);
-  } else {
-    const SystemClock clock;
-    const auto store = postgres::connect({.url = options.database_url,
-                                          .application_name = "quadrille-parked",
-                                          .connections = 2,
-                                          .connect_timeout = std::chrono::seconds(5)});
-    runtime::Desk({options.participant, ""}, *store, clock).answer(ask, answer);
-  }
-  return answer;
-}
-
-/// 1 where there is no such thing, or something else has to be decided before; 2 where it could not be asked or done.
-int report(const Answer& answer) {
-  std::cerr << "quadrille: " << answer.failure().text() << "\n";
-  switch (answer.failure().kind()) {
-    case control::v1::Failure::NOT_FOUND:
-      std::cerr << "`quadrille parked list` shows what is stuck\n";
-      return 1;
-    case control::v1::Failure::BLOCKED:
-      return 1;
-    default:
-      return 2;
-  }
-}
+int report(const Answer& answer) { return report_failure(answer, "`quadrille parked list` shows what is stuck"); }
 
 v1::ReasonClass reason_class(const std::string& name) {
   for (const auto reason : all_reason_classes)
@@ -85,19 +50,10 @@ v1::ReasonClass reason_class(const std::string& name) {
   return v1::REASON_CLASS_UNSPECIFIED;
 }
 
-/// Whose messages are meant: those of one participant, or of all that are registered.
-std::vector<std::string> asked_of(const ParkedOptions& options) {
-  if (!options.participant.empty()) return {options.participant};
-  if (!options.database_url.empty()) throw CLI::RequiredError("--participant, with --database-url,");
-  std::vector<std::string> names;
-  for (const auto& member : admin::members(options.nats.settings())) names.push_back(member.participant);
-  return names;
-}
-
 /// What is stuck there; a line on the error output where it cannot be asked. False then.
 bool add_stuck(const ParkedOptions& options, const Ask& asked, admin::Messages& messages, bool& more) {
   try {
-    const auto answer = ask(options, asked);
+    const auto answer = options.ask(asked);
     for (const auto& message : answer.stuck().message()) messages.push_back({options.participant, message});
     more = more || answer.stuck().more();
     if (!answer.has_failure()) return true;
@@ -113,7 +69,7 @@ terminal::Look look(const ParkedOptions& options, const Ask& asked) {
   bool all_answered = true;
   bool more = false;
   auto of_one = options;
-  for (const auto& participant : asked_of(options)) {
+  for (const auto& participant : options.participants()) {
     of_one.participant = participant;
     all_answered = add_stuck(of_one, asked, messages, more) && all_answered;
   }
@@ -152,7 +108,7 @@ checker::Contracts contracts_of(const ParkedOptions& options) {
 int show(const ParkedOptions& options) {
   Ask asked;
   asked.mutable_show_stuck()->set_message_id(options.message);
-  auto answer = ask(options, asked);
+  auto answer = options.ask(asked);
   if (answer.has_failure()) return report(answer);
   if (!options.contracts.empty()) answer.mutable_shown()->clear_payload_json();
   const auto message = admin::in_full({options.participant, answer.shown()}, SystemClock().now(),
@@ -165,7 +121,7 @@ int act(const ParkedOptions& options, Ask asked, const std::string& done) {
   if (!options.dry_run) options.person.check();
   asked.set_who(options.person.name());
   asked.set_why(options.person.why);
-  const auto answer = ask(options, asked);
+  const auto answer = options.ask(asked);
   if (answer.has_failure()) return report(answer);
   for (const auto& id : answer.done().message_id()) std::cout << done << ": " << id << "\n";
   if (answer.done().message_id_size() > 1) std::cerr << answer.done().message_id_size() << " messages\n";
@@ -215,17 +171,7 @@ int discard(const ParkedOptions& options) {
 CLI::App* add(CLI::App& parked, const std::shared_ptr<ParkedOptions>& options, int& exit_code, const std::string& name,
               const std::string& help, int (*run)(const ParkedOptions&)) {
   auto* command = parked.add_subcommand(name, help);
-  auto* whose = command->add_option("--participant", options->participant, "Participant name");
-  if (name == "list")
-    whose->description("Participant name; default: all participants");
-  else
-    whose->required();
-  options->nats.add_to(*command);
-  command
-      ->add_option("--database-url", options->database_url,
-                   "Use the participant's database (libpq connection string) instead of NATS. Pass passwords by "
-                   "environment, because other users can see flags")
-      ->envname("QUADRILLE_DATABASE_URL");
+  options->add_to(*command, name == "list");
   command->callback([options, run, &exit_code] { exit_code = run(*options); });
   return command;
 }

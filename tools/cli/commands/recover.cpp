@@ -28,6 +28,7 @@ int run(const RecoverOptions& options) {
   }
   const checker::Contracts contracts(options.contracts, options.import_roots);
   if (report_faults(contracts)) return 2;
+  recovery.types = &contracts.pool();
   return recover::run(contracts.reading().model, recovery, std::cout) ? 0 : 1;
 }
 

@@ -48,7 +48,8 @@ std::optional<std::string> subject_of(const Trace& trace) {
     for (const auto& event : answer.located().event())
       if (event.has_recorded())
         return event.recorded().published() ? std::optional(event.recorded().subject()) : std::nullopt;
-    saga = saga || answer.located().waiting_size() > 0 || answer.located().deadline_size() > 0;
+    saga = saga || answer.located().waiting_size() > 0 || answer.located().deadline_size() > 0 ||
+           answer.located().call_size() > 0;
   }
   return saga ? std::nullopt : std::optional<std::string>("evt.>");
 }
@@ -97,7 +98,7 @@ void add_consumers(Trace& trace, Broker& broker, const std::vector<Member>& memb
 bool Trace::found() const {
   return in_stream || !saga.empty() || std::ranges::any_of(said, [](const Answer& answer) {
            const auto& located = answer.located();
-           return located.waiting_size() > 0 || located.deadline_size() > 0 ||
+           return located.waiting_size() > 0 || located.deadline_size() > 0 || located.call_size() > 0 ||
                   std::ranges::any_of(located.event(), [](const auto& event) {
                     return event.has_recorded() || event.claimed() || event.has_waiting();
                   });

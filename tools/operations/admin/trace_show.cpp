@@ -87,6 +87,12 @@ nlohmann::ordered_json participant_json(const Answer& answer) {
                          {"key", deadline.key()},
                          {"due_at", to_rfc3339(to_time(deadline.due_at()))},
                          {"attempts", deadline.attempts()}});
+  auto& calls = shown["unknown_calls"] = nlohmann::ordered_json::array();
+  for (const auto& call : answer.located().call())
+    calls.push_back({{"step", call.step()},
+                     {"key", call.key()},
+                     {"started_at", to_rfc3339(to_time(call.started_at()))},
+                     {"retried", call.pending()}});
   return shown;
 }
 
@@ -141,6 +147,11 @@ std::string as_text(const Trace& trace, TimePoint now) {
     for (const auto& message : answer.located().waiting())
       rows.push_back({"", answer.participant(),
                       short_name(message.event_type()) + " " + message.message_id() + " " + sentence(message, now)});
+    for (const auto& call : answer.located().call())
+      rows.push_back({"", answer.participant(),
+                      "call " + call.key() + " has had no answer for " +
+                          terminal::age_text(std::chrono::seconds(seconds_since(call.started_at(), now))) +
+                          (call.pending() ? "; its step is repeated" : "; nothing repeats it, see `quadrille calls`")});
     for (const auto& deadline : answer.located().deadline())
       rows.push_back({"", answer.participant(),
                       "timer step " + deadline.step() + " is armed, due " + to_rfc3339(to_time(deadline.due_at())) +

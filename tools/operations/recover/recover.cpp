@@ -1,6 +1,7 @@
 #include "operations/recover/recover.hpp"
 
 #include "local_servers/embedded/child_process.hpp"
+#include "operations/recover/lost_copies.hpp"
 #include "operations/recover/restore.hpp"
 #include "operations/recover/stream_comparison.hpp"
 #include "operations/recover/topology_repair.hpp"
@@ -47,6 +48,7 @@ bool review(const Deployment& deployment, const Database& database) {
 struct DatabaseFindings {
   bool lost_commits = false;
   bool open_review = false;
+  std::set<std::string> restored;  ///< event ids
 };
 
 DatabaseFindings check_databases(const Deployment& deployment) {
@@ -58,6 +60,7 @@ DatabaseFindings check_databases(const Deployment& deployment) {
     if (!events.empty() || has_lost_commits(deployment, database)) {
       deployment.print(name + ": the database has lost commits; " + std::to_string(events.size()) +
                        " of its missing events are in the streams or archives");
+      for (const auto& event : events) findings.restored.insert(event.id);
       if (options.apply) restore(deployment, database, std::move(events));
       findings.lost_commits = !options.apply;
     }
@@ -126,9 +129,10 @@ bool run(const contract::Model& model, const Options& options, std::ostream& out
     const Deployment deployment(model, options, out);
     // The databases come first: rewinding the consumers of a restored one would repeat its steps.
     deployment.print("Checking the databases");
-    const auto [lost_commits, open_review] = check_databases(deployment);
+    const auto [lost_commits, open_review, restored] = check_databases(deployment);
+    const bool has_copies = check_copies(deployment, restored);
     deployment.print("Checking the streams and consumers");
-    const bool intact = check_streams(deployment, !lost_commits && !open_review) && !lost_commits;
+    const bool intact = check_streams(deployment, !lost_commits && !open_review) && !lost_commits && has_copies;
     deployment.print(conclusion(deployment, intact, open_review));
     return intact && !open_review;
   } catch (const jetstream::Forbidden& error) {

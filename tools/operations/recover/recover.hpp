@@ -15,6 +15,7 @@ struct Options {
   std::uint32_t replicas = 1;                   ///< used if no stream is left
   bool apply = false;
   bool accept = false;
+  const google::protobuf::DescriptorPool* types = nullptr;  ///< of the contracts
 };
 
 /// `quadrille recover`. Returns true if nothing is missing at the end. Throws Error if it cannot compare.

@@ -244,7 +244,10 @@ class Restoration {
       const Inbox::Key key{id, event.recorded_at};
       static_cast<void>(inbox.claim(participant_.name, std::span(&key, 1)));
       inbox.remove_waiting(participant_.name, std::span(&id, 1));
-      query(*transaction_, "DELETE FROM quadrille.attempts WHERE job = $1", {id});
+      query(*transaction_,
+            "WITH ended AS (UPDATE quadrille.calls SET pending = false, status = 2 WHERE pending AND job = $1) "
+            "DELETE FROM quadrille.attempts WHERE job = $1",
+            {id});
     }
     // A pending message may be the only copy of a trigger.
     for (const auto& event : events_) {

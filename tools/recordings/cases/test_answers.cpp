@@ -43,6 +43,7 @@ std::string exception_source(const Effect& effect) {
 std::string call_source(const Effect& effect) {
   const bool is_sql = effect.function() == "sql";
   const auto statement = bytes_source(effect.argument(0));
+  if (effect.function() == "calls") return ".calls(" + statement + rows_source(effect) + ")";
   if (effect.exception() != Effect::NONE)
     return (is_sql ? ".sql_throws(" + statement + ", " : ".outside_throws(") + "std::make_exception_ptr(" +
            exception_source(effect) + "))";
@@ -54,8 +55,8 @@ std::string call_source(const Effect& effect) {
 std::string answer_calls(const control::v1::StepRecord& record) {
   std::string source;
   for (const auto& effect : record.effect())
-    if ((effect.function() == "sql" || effect.function() == "outside") && !effect.argument().empty() &&
-        !effect.redacted_result())
+    if ((effect.function() == "sql" || effect.function() == "outside" || effect.function() == "calls") &&
+        !effect.argument().empty() && !effect.redacted_result())
       source += "\n      " + call_source(effect);
   return source;
 }

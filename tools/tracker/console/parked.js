@@ -2,6 +2,7 @@
 
 import {act} from './act.js';
 import {authorize, get, query} from './api.js';
+import {callsTable, loadCalls} from './calls.js';
 import {button, element, field, link, say} from './dom.js';
 import {age} from './time.js';
 import {reloading} from './view.js';
@@ -113,8 +114,11 @@ export function parkedView(_, parameters) {
   const view = reloading({
     title: 'Parked',
     every: askEvery,
-    load: () => get('api/parked' + query({class: cause})),
-    draw: ({messages, silent, more}) => [
+    async load() {
+      const [parked, calls] = await Promise.all([get('api/parked' + query({class: cause})), loadCalls()]);
+      return {...parked, calls};
+    },
+    draw: ({messages, silent, more, calls}) => [
       element('h1', {}, 'Parked messages'),
       element('nav', {class: 'choices', 'aria-label': 'Cause'}, ['', ...classes].map((one) =>
           element('a', {href: '#/parked' + query({class: one}), 'aria-current': one === cause ? 'page' : null}, one || 'every cause'))),
@@ -122,6 +126,7 @@ export function parkedView(_, parameters) {
       trouble && element('p', {class: 'bad', role: 'alert'}, trouble),
       more && element('p', {class: 'warn'}, '▲ More are parked than are shown here.'),
       messages.length === 0 ? element('p', {}, 'Nothing is parked' + (silent.length > 0 ? ' at the other participants.' : '.')) : grouped(messages).map(group),
+      callsTable(calls, after),
     ],
   });
   return view;

@@ -2,6 +2,7 @@
 
 import {actButton} from './act.js';
 import {Refused, authorize, get, query, request} from './api.js';
+import {callsTable, loadCalls} from './calls.js';
 import {diagram, loadDiagram} from './diagram.js';
 import {button, element, link, table} from './dom.js';
 import {mostDrawn, sequence} from './sequence.js';
@@ -113,11 +114,23 @@ export function sagaView([id]) {
   let downloadError = '';
   let personal = false;
   let chosen = null;
+  let calls = [];
+  let asksForCalls = false;
+  // The page does not wait for the participants.
+  const askForCalls = async () => {
+    if (asksForCalls) return;
+    asksForCalls = true;
+    const known = JSON.stringify(calls);
+    calls = await loadCalls(id);
+    asksForCalls = false;
+    if (JSON.stringify(calls) !== known) view.redraw();
+  };
   const view = reloading({
     title: 'Saga ' + (id || ''),
     async load() {
       try {
         const saga = await get('api/sagas/' + encodeURIComponent(id || '') + (personal ? '?personal=1' : ''));
+        askForCalls();
         const types = [...new Set(saga.parts.map((part) => part.saga))].filter(Boolean);
         return {...saga, paths: await Promise.all(types.map((type) => loadDiagram({saga: type, id})))};
       } catch (error) {
@@ -135,6 +148,7 @@ export function sagaView([id]) {
              view.redraw();
            }), downloadError && element('span', {class: 'bad', role: 'alert'}, downloadError)),
          parts.map((part) => partView(part, id, parts.length)),
+         callsTable(calls, view.reload),
          paths.map((svg) => [element('h2', {}, 'Path'), diagram(svg, 'Path of this saga', view.reload)]),
          timeline(events, chosen, (event) => { chosen = event === chosen ? null : event; view.redraw(); }),
          element('p', {}, button(personal ? 'Mask personal data' : 'Show personal data', async () => {

@@ -25,6 +25,8 @@ class StepAnswers {
   StepAnswers& outside(std::string answer);
   /// The next outside call throws instead.
   StepAnswers& outside_throws(const std::exception_ptr& error);
+  /// The result of Step::calls() for this step. Each row has a key, a request and an answer.
+  StepAnswers& calls(const std::string& step, std::vector<Step::Row> rows = {});
   /// The outcome from which `Step::outside<Outcome>` derives an answer that was not given.
   StepAnswers& outcome(const google::protobuf::Message& recorded);
 

@@ -1,0 +1,237 @@
+#include "postgres/calls.hpp"
+
+#include "postgres/array_text.hpp"
+#include "postgres/batch_start.hpp"
+#include "postgres/coordination.hpp"
+
+#include <array>
+
+namespace quadrille::postgres {
+namespace {
+
+#define CALL_FIELDS                                                                                             \
+  "saga_id, name, identity, step, aggregate, job, cause_id, item, version, position, shared, request, answer, " \
+  "status, rejections, pending, handed_over, command_hash, command"
+#define CALL_COLUMNS CALL_FIELDS ", (extract(epoch FROM started_at) * 1000000)::bigint"
+// Sorted, so that transactions lock their rows in one order.
+#define UPSERT_CALLS                                                                                              \
+  "INSERT INTO quadrille.calls AS c (" CALL_FIELDS ", started_at, expires_at) SELECT " CALL_FIELDS                \
+  ", to_timestamp(started / 1000000.0), to_timestamp(expires / 1000000.0) FROM unnest($1::text[], $2::text[], "   \
+  "$3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::bigint[], $10::integer[], "        \
+  "$11::integer[], $12::bytea[], $13::bytea[], $14::smallint[], $15::integer[], $16::boolean[], $17::boolean[], " \
+  "$18::text[], $19::bytea[], $20::bigint[], $21::bigint[]) AS g (" CALL_FIELDS                                   \
+  ", started, expires) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET "               \
+  "job = excluded.job, cause_id = excluded.cause_id, version = excluded.version, position = excluded.position, "  \
+  "request = excluded.request, answer = excluded.answer, status = excluded.status, "                              \
+  "rejections = excluded.rejections, pending = excluded.pending, handed_over = excluded.handed_over, "            \
+  "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "          \
+  "expires_at = excluded.expires_at WHERE c.identity = excluded.identity AND "
+
+constexpr Statement start_calls{"start calls",
+                                UPSERT_CALLS "(c.pending OR c.job <> excluded.job OR c.job = ANY ($22::text[]))"};
+constexpr Statement put_calls{"store calls", UPSERT_CALLS "(c.pending OR NOT excluded.pending)"};
+constexpr Statement read_named_calls{
+    "read calls",
+    "SELECT c.* FROM unnest($1::text[], $2::text[]) WITH ORDINALITY AS g (saga, call, place) CROSS JOIN LATERAL "
+    "(SELECT " CALL_COLUMNS
+    " FROM quadrille.calls WHERE saga_id = g.saga AND name = g.call OFFSET 0) AS c ORDER BY g.place",
+    Statement::Effect::reads};
+// OFFSET 0: one index lookup each, although the plan is made while the table may be small.
+constexpr Statement read_calls_of_jobs{
+    "read pending calls",
+    "SELECT c.* FROM unnest($1::text[]) AS g (key) CROSS JOIN LATERAL (SELECT " CALL_COLUMNS
+    ", sequence FROM quadrille.calls WHERE pending AND aggregate = g.key OFFSET 0) AS c UNION "
+    "SELECT c.* FROM unnest($2::text[]) AS g (id) CROSS JOIN LATERAL (SELECT " CALL_COLUMNS
+    ", sequence FROM quadrille.calls WHERE command_hash <> '' AND job = g.id AND "
+    "(pending OR started_at > now() - make_interval(hours => $3::integer)) OFFSET 0) AS c ORDER BY sequence",
+    Statement::Effect::reads};
+constexpr Statement read_calls_of_saga{"read the calls of a saga",
+                                       "SELECT " CALL_COLUMNS
+                                       " FROM quadrille.calls WHERE saga_id = $1 AND $2::text IN ('', step) AND "
+                                       "$3::text IN ('', aggregate) ORDER BY sequence",
+                                       Statement::Effect::reads};
+constexpr Statement read_unknown_calls{
+    "read unknown calls",
+    "SELECT " CALL_COLUMNS
+    " FROM quadrille.calls WHERE (pending OR (status = 3 AND NOT handed_over)) AND NOT handed_over AND (status = 3 OR "
+    "(status = 1 AND started_at < to_timestamp($1::bigint / 1000000.0))) ORDER BY sequence LIMIT $2::bigint",
+    Statement::Effect::reads};
+constexpr Statement shorten_calls{
+    "set when calls expire",
+    "UPDATE quadrille.calls SET expires_at = to_timestamp($2::bigint / 1000000.0) WHERE ctid = ANY (ARRAY(SELECT "
+    "c.ctid "
+    "FROM unnest($1::text[]) AS g (id) CROSS JOIN LATERAL (SELECT ctid FROM quadrille.calls WHERE saga_id = g.id AND "
+    "NOT pending AND expires_at > to_timestamp($2::bigint / 1000000.0) FOR UPDATE SKIP LOCKED) AS c))"};
+// An operator needs the request of an unknown call.
+constexpr Statement erase_expired_calls{
+    "erase expired calls",
+    "WITH erased AS (UPDATE quadrille.calls SET request = '', answer = NULL, command = '', expires_at = NULL WHERE "
+    "ctid "
+    "= ANY (ARRAY(SELECT ctid FROM quadrille.calls WHERE expires_at < now() AND (handed_over OR status NOT IN (1, 3)) "
+    "LIMIT 5000 FOR UPDATE SKIP LOCKED)) RETURNING 1) SELECT count(*) FROM erased"};
+
+std::vector<std::string> columns_of_calls(std::span<const CallRecord> records) {
+  std::array<ArrayText, 21> columns;
+  for (const auto& call : records) {
+    auto* column = columns.data();
+    for (const auto* text : {&call.saga_id, &call.name, &call.identity, &call.step, &call.aggregate, &call.job,
+                             &call.cause_id, &call.item})
+      column++->add(*text);
+    column++->add(static_cast<std::int64_t>(call.version));
+    column++->add(call.position);
+    column++->add(call.shared);
+    column++->add_bytes(call.request);
+    call.answer ? column++->add_bytes(*call.answer) : column++->add_null();
+    column++->add(static_cast<std::int64_t>(call.status));
+    column++->add(call.rejections);
+    column++->add(call.pending ? "true" : "false");
+    column++->add(call.handed_over ? "true" : "false");
+    column++->add(call.command_hash);
+    column++->add_bytes(call.command);
+    column++->add(call.started_at.time_since_epoch().count());
+    column->add(call.expires_at.time_since_epoch().count());
+  }
+  std::vector<std::string> parameters;
+  append_to(parameters, columns);
+  return parameters;
+}
+
+/// Queues the starts, and returns the command that reads what they have led to.
+Command queue_starts(Session& session, std::span<const CallRecord> records, std::span<const std::string> repeating) {
+  auto parameters = columns_of_calls(records);
+  Command read{.statement = &read_named_calls, .parameters = {parameters[0], parameters[1]}};
+  parameters.push_back(array_of(repeating));
+  session.later(start_calls, std::move(parameters));
+  return read;
+}
+
+}  // namespace
+
+Command ask_calls(std::span<const std::string> aggregates, std::span<const std::string> commands) {
+  return {.statement = &read_calls_of_jobs,
+          .parameters = {array_of(aggregates), array_of(commands), std::to_string(Calls::command_retention.count())}};
+}
+
+std::vector<CallRecord> read_calls(const Rows& rows) {
+  std::vector<CallRecord> calls;
+  calls.reserve(rows.size());
+  for (std::size_t i = 0; i < rows.size(); ++i)
+    calls.push_back({.saga_id = rows.text(i, 0),
+                     .name = rows.text(i, 1),
+                     .identity = rows.text(i, 2),
+                     .step = rows.text(i, 3),
+                     .aggregate = rows.text(i, 4),
+                     .job = rows.text(i, 5),
+                     .cause_id = rows.text(i, 6),
+                     .item = rows.text(i, 7),
+                     .version = rows.count(i, 8),
+                     .position = static_cast<std::uint32_t>(rows.count(i, 9)),
+                     .shared = static_cast<std::uint32_t>(rows.count(i, 10)),
+                     .request = from_bytea(rows.view(i, 11)),
+                     .answer = rows.is_null(i, 12) ? std::nullopt : std::optional(from_bytea(rows.view(i, 12))),
+                     .status = static_cast<CallRecord::Status>(rows.number(i, 13)),
+                     .rejections = static_cast<std::uint32_t>(rows.count(i, 14)),
+                     .pending = rows.truth(i, 15),
+                     .handed_over = rows.truth(i, 16),
+                     .command_hash = rows.text(i, 17),
+                     .command = from_bytea(rows.view(i, 18)),
+                     .started_at = rows.time(i, 19)});
+  return calls;
+}
+
+CallRecord PostgresCalls::start(const CallRecord& record, bool may_repeat) {
+  return read_calls(session_.run(queue_starts(session_, {&record, 1}, {&record.job, may_repeat ? 1U : 0U}))).at(0);
+}
+
+void PostgresCalls::put(std::span<const CallRecord> records) {
+  if (!records.empty()) session_.later(put_calls, columns_of_calls(records));
+}
+
+std::vector<CallRecord> PostgresCalls::of_jobs(std::span<const std::string> aggregates,
+                                               std::span<const std::string> commands) {
+  return read_calls(session_.run(ask_calls(aggregates, commands)));
+}
+
+std::vector<CallRecord> PostgresCalls::of_saga(const std::string& saga_id, const std::string& step,
+                                               const std::string& aggregate) {
+  return read_calls(session_.run(read_calls_of_saga, {saga_id, step, aggregate}));
+}
+
+std::vector<CallRecord> PostgresCalls::unknown(TimePoint overdue, std::size_t limit) {
+  return read_calls(session_.run(read_unknown_calls, {micros(overdue), std::to_string(limit)}));
+}
+
+void PostgresCalls::shorten(std::span<const std::string> saga_ids, TimePoint expires_at) {
+  session_.later(shorten_calls, {array_of(saga_ids), micros(expires_at)});
+}
+
+CallRecord CallStarter::start(const CallStart& start) {
+  Request request{start};
+  std::unique_lock lock(mutex_);
+  queue_.push_back(&request);
+  while (!request.done) {
+    if (committing_) {
+      request.wake.wait(lock);
+      continue;
+    }
+    committing_ = true;
+    const auto group = take_group();
+    lock.unlock();
+    std::exception_ptr error;
+    try {
+      commit(group);
+    } catch (const std::exception&) {
+      error = std::current_exception();
+    }
+    lock.lock();
+    committing_ = false;
+    for (auto* member : group) {
+      member->error = error;
+      member->done = true;
+      member->wake.notify_one();
+    }
+    if (!queue_.empty()) queue_.front()->wake.notify_one();
+  }
+  if (request.error) std::rethrow_exception(request.error);
+  return std::move(request.stored);
+}
+
+std::vector<CallStarter::Request*> CallStarter::take_group() {
+  // One statement cannot write a row twice, and the starts of one saga may compete for a name.
+  std::set<std::pair<std::string_view, std::string_view>> names;
+  std::vector<Request*> group;
+  queue_.remove_if([&](Request* request) {
+    const auto& start = request->start;
+    bool joins = names.emplace(start.record.saga_id, start.record.name).second;
+    for (const auto& earlier : start.earlier) joins &= names.emplace(earlier.saga_id, earlier.name).second;
+    if (joins) group.push_back(request);
+    return joins;
+  });
+  return group;
+}
+
+void CallStarter::commit(std::span<Request* const> group) {
+  std::vector<CallRecord> records;
+  std::vector<CallRecord> earlier;
+  std::vector<std::string> repeating;
+  std::vector<Deadline> timers;
+  for (const auto* request : group) {
+    const auto& start = request->start;
+    records.push_back(start.record);
+    earlier.insert(earlier.end(), start.earlier.begin(), start.earlier.end());
+    if (start.may_repeat) repeating.push_back(start.record.job);
+    if (start.timer) timers.push_back(*start.timer);
+  }
+  Session session(pool_);
+  PostgresCalls(session).put(earlier);
+  if (!timers.empty()) PostgresDeadlines(session).arm(timers);
+  auto stored = read_calls(session.run_and_commit(queue_starts(session, records, repeating)));
+  for (std::size_t i = 0; i < group.size(); ++i) group[i]->stored = std::move(stored.at(i));
+}
+
+void expire_calls(Pool& pool) {
+  for (bool more = true; more;)
+    more = Session(pool).run_and_commit({.statement = &erase_expired_calls}).count(0, 0) > 0;
+}
+
+}  // namespace quadrille::postgres

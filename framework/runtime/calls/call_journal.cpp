@@ -1,0 +1,83 @@
+#include "runtime/calls/call_journal.hpp"
+
+#include "core/key.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+/// An open call holds up its key as long as a running step can by default.
+constexpr std::chrono::minutes open_call_patience{5};
+
+/// A step of a newer version of the participant is taken to be one that matters.
+v1::StepKind kind_of_caller(const Part& part, const CallRecord& call) {
+  const auto* step = part.declared().find_step(call.step);
+  return step == nullptr ? v1::COMPENSATABLE : step->kind;
+}
+
+}  // namespace
+
+void CallJournal::check_none_is_left(const Part& part) const {
+  for (std::size_t i = 0; i < calls.records.size(); ++i) {
+    const auto& call = calls.records[i];
+    if (reached.contains(i) || !call.is_open() || kind_of_caller(part, call) == v1::QUERY) continue;
+    throw Error(Disposition::park,
+                "step " + call.step + " no longer makes its call " + call.key() + ", which " +
+                    (call.is_unknown() ? "may have been applied" : "was answered") +
+                    " in an earlier attempt; check it at the provider, reverse it if necessary, and run `quadrille "
+                    "calls settle`",
+                ReasonClass::business);
+  }
+}
+
+CallsByName CallJournal::conclude(TimePoint now) {
+  auto all = std::exchange(handed_over, {});
+  for (auto& [name, call] : all) {
+    call.handed_over = true;
+    call.expires_at = now + call_retention;
+  }
+  close_attempt(calls.records, true, now);
+  for (auto& call : calls.records) all[{call.saga_id, call.name}] = call;
+  calls.records.clear();
+  reached.clear();
+  return all;
+}
+
+void close_attempt(std::span<CallRecord> records, bool for_good, TimePoint now) {
+  for (auto& call : records) {
+    if (call.status == CallRecord::Status::started) call.status = CallRecord::Status::unknown;
+    call.expires_at = now + (call.handed_over ? call_retention : call_retention_without_end);
+    call.pending = !for_good;
+    if (for_good) call.command.clear();
+  }
+}
+
+AwaitsCall::AwaitsCall(const CallRecord& call, TimePoint now)
+    : Error(Disposition::retry,
+            "waits for step " + call.step + ", whose call " + call.key() +
+                (call.is_unknown() ? " has an unknown result" : " is answered but not recorded yet")),
+      delay(std::clamp<std::chrono::milliseconds>(
+          std::chrono::duration_cast<std::chrono::milliseconds>(now - call.started_at) / 4,
+          std::chrono::milliseconds(200), std::chrono::seconds(30))) {}
+
+const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> calls, const std::string& job,
+                                  const std::string& saga_id, const std::set<std::string>& aggregates, TimePoint now) {
+  const CallRecord* found = nullptr;
+  for (const auto& call : calls) {
+    if (!call.is_open()) continue;
+    if (call.job == job) return nullptr;  // two jobs with open calls would wait for each other
+    if (std::ranges::none_of(aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; })) continue;
+    const auto kind = kind_of_caller(part, call);
+    const bool decides_saga =
+        call.saga_id == saga_id && call.is_unknown() && (kind == v1::COMPENSATABLE || kind == v1::PIVOT);
+    if (decides_saga || (kind != v1::QUERY && now < call.started_at + open_call_patience)) found = &call;
+  }
+  return found;
+}
+
+std::vector<CallRecord> unknown_calls(Transaction& transaction, TimePoint now, std::size_t limit) {
+  return transaction.calls().unknown(now - open_call_patience, limit);
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,279 @@
+#include "runtime/calls/step_calls.hpp"
+
+#include "core/key.hpp"
+#include "core/sha256.hpp"
+#include "core/utf8.hpp"
+#include "quadrille/outside.hpp"
+#include "runtime/calls/past_calls.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+/// A step that keeps throwing after an answer may be waiting for another one, as after a status 503 that it got as a
+/// number. From this many failures on the provider is asked again, under the same key.
+constexpr std::uint32_t max_rejections = 3;
+
+enum class Thrown : std::uint8_t { unknown, refusal, retry, unexpected };
+
+Thrown classify_thrown() {
+  try {
+    throw;
+  } catch (const Unknown&) {
+    return Thrown::unknown;
+  } catch (const NotYet&) {
+    return Thrown::refusal;
+  } catch (const Error& error) {
+    return error.disposition() == Disposition::retry ? Thrown::retry : Thrown::refusal;
+  } catch (...) {
+    return Thrown::unexpected;
+  }
+}
+
+bool has_usable_answer(const CallRecord& call, const std::string& request, std::uint64_t version) {
+  if (!call.answer || call.handed_over || call.rejections >= max_rejections) return false;
+  // Without a description, only the same state shows that the step means the same call.
+  return call.status == CallRecord::Status::confirmed ||
+         (call.status == CallRecord::Status::answered && call.request == request &&
+          (!request.empty() || call.version == version));
+}
+
+}  // namespace
+
+const std::string& StepCalls::job() const {
+  return run_.journal.calls.job.empty() ? run_.cause.id : run_.journal.calls.job;
+}
+
+bool StepCalls::is_own(const CallRecord& record) const {
+  return record.step == run_.step.name && record.saga_id == run_.cause.saga_id && record.job == job();
+}
+
+std::string StepCalls::key() {
+  run_.database.before_outside_call();
+  if (const auto known = current_ ? current_ : first_) return records_[*known].key();
+  const auto earlier = match(std::nullopt);
+  const auto index = earlier ? *earlier : begin_new("");
+  if (earlier && !records_[index].is_open()) begin_again(index);
+  bare_ = index;
+  return records_[index].key();
+}
+
+std::optional<std::string> StepCalls::call(std::string_view full_request, const Function& function, bool replayable) {
+  run_.database.before_outside_call();
+  const std::string request(full_request.substr(0, max_request_bytes));
+  const auto bare = std::exchange(bare_, std::nullopt);
+  const auto earlier = bare ? bare : match(request);
+  const auto index = earlier ? *earlier : begin_new(request);
+  if (replayable && has_usable_answer(records_[index], request, run_.version)) return records_[index].answer;
+  if (records_[index].request.empty() || before_ == Status::failed) records_[index].request = request;
+  if (records_[index].status != Status::started) begin_again(index);
+
+  const auto before = before_;
+  const auto outer = std::exchange(current_, index);
+  try {
+    auto answer = function(records_[index].key());
+    current_ = outer;
+    records_[index].status = Status::answered;
+    records_[index].answer = answer && answer->size() <= max_answer_bytes ? answer : std::nullopt;
+    return answer;
+  } catch (...) {
+    current_ = outer;
+    const auto thrown = classify_thrown();
+    // An error of this attempt says nothing about an earlier one.
+    records_[index].status = thrown == Thrown::unknown || thrown == Thrown::unexpected ? Status::unknown : before;
+    throw;
+  }
+}
+
+std::optional<std::size_t> StepCalls::match(const std::optional<std::string>& request) {
+  if (request && displaced_.contains(*request))
+    throw Error(Disposition::park,
+                "step " + run_.step.name +
+                    " makes its outside calls in another order than in its earlier attempt, so their keys do not fit; "
+                    "check them at the provider, and make the step's calls depend on its trigger alone",
+                ReasonClass::technical);
+  std::optional<std::size_t> found;
+  for (std::size_t i = 0; i < records_.size(); ++i) {
+    if (!is_own(records_[i]) || run_.journal.reached.contains(i)) continue;
+    if (!found || (records_[i].request == request && records_[*found].request != request)) found = i;
+  }
+  if (!found) return std::nullopt;
+  const auto& record = records_[*found];
+  if (request && record.request != *request && !record.request.empty() && record.is_open())
+    displaced_.insert(record.request);
+  before_ = record.is_unknown() ? Status::unknown : record.status;
+  reach(*found);
+  return found;
+}
+
+void StepCalls::reach(std::size_t index) {
+  run_.journal.reached.insert(index);
+  last_ = index;
+  if (!first_) first_ = index;
+}
+
+std::size_t StepCalls::begin_new(const std::string& request) {
+  const auto& cause = run_.cause;
+  const auto scope = Scope::of(cause.traceparent);
+  const auto name = first_call_name(run_.step, scope) + cause.request;
+  const auto position =
+      static_cast<std::uint32_t>(std::ranges::count_if(records_, [this](const auto& call) { return is_own(call); })) +
+      1;
+  CallRecord record{.saga_id = cause.saga_id,
+                    .name = name,
+                    .identity = sha256(name + "\n" + trigger_of(request, position)).substr(0, 16),
+                    .step = run_.step.name,
+                    .aggregate = index_key(cause.key),
+                    .job = job(),
+                    .cause_id = cause.id,
+                    .item = scope.item_text(),
+                    .version = run_.version,
+                    .position = position,
+                    .shared = shared_positions(),
+                    .request = request,
+                    .command_hash = run_.journal.calls.command_hash,
+                    .command = position == 1 ? run_.journal.calls.command : "",
+                    .started_at = run_.now,
+                    .expires_at = run_.now + call_retention_without_end};
+  if (position > 1 || first_key_is_used(name) || !commit_start(record)) {
+    record.name += CallRecord::further + record.identity;
+    if (!commit_start(record)) throw std::logic_error("two outside calls have the key " + record.key());
+  }
+  before_ = position <= record.shared ? Status::unknown : Status::failed;
+  records_.push_back(std::move(record));
+  reach(records_.size() - 1);
+  return records_.size() - 1;
+}
+
+void StepCalls::begin_again(std::size_t index) {
+  auto record = records_[index];
+  if (!record.is_open()) record.started_at = run_.now;
+  record.status = Status::started;
+  record.version = run_.version;
+  record.expires_at = run_.now + call_retention_without_end;
+  // The stored record of an unknown call says all that a crash would need.
+  if (records_[index].status != Status::unknown) static_cast<void>(commit_start(record));
+  records_[index] = std::move(record);
+}
+
+std::string StepCalls::trigger_of(const std::string& request, std::uint32_t position) {
+  const auto& cause = run_.cause;
+  if (run_.step.kind != v1::COMPENSATION) {
+    const auto& trigger = run_.step.start == contract::Start::command ? job() : cause.id;
+    return (cause.command_key.empty() ? trigger : cause.command_key) + "\n" + std::to_string(position);
+  }
+  // Several failures may ask for one compensation. The same request about the same calls is then the same call.
+  std::size_t undone = 0;
+  for (const auto& step : run_.part.declared().steps)
+    if (step.compensated_by == run_.step.name)
+      run_.database.read(
+          [&](Transaction& transaction) { undone += past_calls(run_.part, transaction, step, cause).size(); });
+  return cause.key + "\n" + std::to_string(undone) + "\n" + std::to_string(position) + "\n" + request;
+}
+
+std::uint32_t StepCalls::shared_positions() {
+  constexpr std::uint32_t all = 1'000'000;
+  for (const auto& record : records_)
+    if (is_own(record)) return record.shared;
+  if (run_.journal.calls.interrupted_without_journal) return all;
+  std::uint32_t count = 0;
+  if (run_.cause.attempt > 1)
+    run_.database.read(
+        [&](Transaction& transaction) { count = calls_without_journal(transaction, run_.step, run_.cause); });
+  return count;
+}
+
+bool StepCalls::first_key_is_used(const std::string& name) {
+  if (run_.step.start != contract::Start::any_of || run_.step.kind == v1::COMPENSATION || run_.version == 0)
+    return false;
+  // The run for another trigger may have no call record.
+  bool used = false;
+  run_.database.read([&](Transaction& transaction) {
+    for (const auto& call : past_calls(run_.part, transaction, run_.step, run_.cause))
+      used |= call.name == name && call.cause_id != run_.cause.id && run_.cause.command_key.empty();
+  });
+  return used;
+}
+
+bool StepCalls::commit_start(const CallRecord& record) {
+  const auto& job_calls = run_.journal.calls;
+  CallStart start{.record = record, .may_repeat = job_calls.may_repeat, .timer = job_calls.timer};
+  // The previous answer commits now, so that a crash in this call does not repeat that one.
+  for (auto index = run_.journal.reached.rbegin(); index != run_.journal.reached.rend() && start.earlier.empty();
+       ++index)
+    if (const auto& earlier = records_[*index]; earlier.name != record.name) {
+      start.earlier.push_back(earlier);
+      start.earlier.back().expires_at = record.expires_at;
+    }
+  const auto stored = run_.database.start_call(start);
+  if (stored.identity != record.identity) return false;
+  if (!stored.pending) throw Error(Disposition::retry, "another instance has committed step " + record.step);
+  return true;
+}
+
+void StepCalls::step_returned() {
+  if (bare_ && records_[*bare_].is_unknown()) records_[*bare_].status = Status::answered;
+}
+
+void StepCalls::step_threw(bool by_effect) {
+  if (!last_) return;
+  auto& record = records_[*last_];
+  const auto thrown = classify_thrown();
+  if (bare_) {
+    record.status = thrown == Thrown::unknown ? Status::unknown : before_;
+    return;
+  }
+  if (by_effect || (record.status != Status::answered && record.status != Status::confirmed)) return;
+  // The step has judged the answer outside the call's function.
+  record.rejections = thrown == Thrown::unknown || thrown == Thrown::refusal ? max_rejections : record.rejections + 1;
+  if (thrown == Thrown::unknown)
+    record.status = Status::unknown;
+  else if (thrown != Thrown::unexpected && record.rejections >= max_rejections)
+    record.status = Status::failed;
+}
+
+bool StepCalls::compensates(const std::string& step) const {
+  return run_.part.declared().find_step(step)->compensated_by == run_.step.name;
+}
+
+std::vector<CallRecord> StepCalls::read(std::string_view step) {
+  run_.database.before_outside_call();  // a batch would not see the results of its own steps
+  std::vector<CallRecord> calls;
+  run_.database.read([&](Transaction& transaction) {
+    calls = past_calls(run_.part, transaction, *run_.part.declared().find_step(step), run_.cause);
+  });
+  const auto item = Scope::of(run_.cause.traceparent).item_text();
+  std::erase_if(calls, [this](const CallRecord& call) { return call.pending && call.job == job(); });
+  for (const auto& call : calls) {
+    if (call.is_open() && call.is_unknown()) throw AwaitsCall(call, run_.now);
+    // The items of another fan-out each choose among all calls.
+    if (compensates(call.step) && !call.handed_over && (item.empty() || item == call.item))
+      run_.journal.handed_over[{call.saga_id, call.name}] = call;
+  }
+  return calls;
+}
+
+std::vector<RecordedCall> StepCalls::calls_of(std::string_view step) {
+  if (run_.part.declared().find_step(step) == nullptr)
+    throw Error(Disposition::park,
+                "step " + run_.step.name + " asks for the calls of '" + to_text(step) + "', which is not a step of " +
+                    run_.part.name() + "; use the name of its rpc",
+                ReasonClass::contract);
+  std::vector<RecordedCall> calls;
+  for (auto& call : read(step))
+    if (call.status != Status::dismissed && !(call.handed_over && compensates(call.step)) &&
+        std::ranges::count(calls, call.key(), &RecordedCall::key) == 0)
+      calls.push_back({call.key(), std::move(call.request), std::move(call.answer)});
+  return calls;
+}
+
+std::string StepCalls::key_of(std::string_view step) {
+  auto key = run_.cause.saga_id + ":" + std::string(step) + ":do";
+  if (run_.part.declared().find_step(step) == nullptr) return key;  // of another participant
+  for (const auto& call : read(step))
+    if (call.position == 1) key = call.key();
+  return key;
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,20 @@
+#include "runtime/engine/job.hpp"
+
+namespace quadrille::runtime {
+
+void Job::load_calls(std::span<const CallRecord> stored) {
+  auto& records = state.calls.records;
+  const auto results = std::exchange(records, {});
+  state.calls.job = call_job();
+  for (const auto& call : stored) {
+    if (call.job != call_job() || !call.pending) continue;
+    const auto result = std::ranges::find_if(
+        results, [&](const CallRecord& own) { return own.saga_id == call.saga_id && own.name == call.name; });
+    // Before another run, others may have changed the record. Only an answer is news then.
+    const bool newer = result != results.end() &&
+                       (!needs_run() || (result->status == CallRecord::Status::answered && call.is_unknown()));
+    records.push_back(newer ? *result : call);
+  }
+}
+
+}  // namespace quadrille::runtime

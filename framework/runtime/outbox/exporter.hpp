@@ -1,0 +1,41 @@
+#pragma once
+
+#include "core/broker.hpp"
+#include "core/store.hpp"
+#include "runtime/steps/part.hpp"
+#include "runtime/steps/supervision.hpp"
+#include "telemetry/log.hpp"
+
+namespace quadrille::runtime {
+
+/// Publishes the export queue, and reports what the broker does not take. A copy follows its event, and needs no
+/// contract. Every instance takes part, because the active relay may belong to an earlier release.
+class Exporter {
+ public:
+  /// Everything outlives it.
+  Exporter(const Part& part, Store& store, Broker& broker, const Clock& clock, const telemetry::Log& log);
+
+  /// Whether this version of the contract has `publish_to`.
+  [[nodiscard]] bool expects_work() const { return expects_work_; }
+  /// Publishes the copies that are due. True if more may be due at once.
+  bool publish_due();
+  /// Queues the copies that are missing for these events of the outbox. An earlier release records none.
+  void adopt(std::span<const Outbox::Entry> entries);
+  /// Marks the event's saga as stuck until the event is published.
+  void report_rejected(const Event& event);
+
+ private:
+  [[nodiscard]] std::string cause_of(const Message& message, Published result) const;
+  void note_failure(Transaction& transaction, WaitingMessage& row, const Message& copy, Published result) const;
+
+  const Part& part_;
+  Store& store_;
+  Broker& broker_;
+  const Clock& clock_;
+  const telemetry::Log& log_;
+  const std::string queue_;
+  const Speaker speaker_;
+  const bool expects_work_;
+};
+
+}  // namespace quadrille::runtime

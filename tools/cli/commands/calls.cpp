@@ -1,0 +1,126 @@
+#include "cli/commands/commands.hpp"
+#include "cli/commands/participant_arguments.hpp"
+#include "cli/commands/person.hpp"
+#include "core/time_text.hpp"
+#include "core/timestamp.hpp"
+#include "operations/asking/asker.hpp"
+#include "support/terminal/table.hpp"
+#include "support/terminal/watch.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <fstream>
+#include <iostream>
+#include <iterator>
+#include <memory>
+
+namespace quadrille::tool {
+namespace {
+
+constexpr const char* calls_listing = "`quadrille calls list` shows the calls with an unknown result";
+
+struct CallsOptions : ParticipantArguments {
+  Person person;
+  std::string format;
+  std::string key;
+  std::optional<std::string> answer;
+  std::string answer_file;
+};
+
+int list_calls(CallsOptions options) {
+  control::v1::Ask question;
+  question.mutable_list_calls();
+  int exit_code = 0;
+  auto json = nlohmann::ordered_json::array();
+  std::vector<std::vector<std::string>> rows{{"PARTICIPANT", "STEP", "AGGREGATE", "AGE", "RETRIED", "KEY"}};
+  for (const auto& participant : options.participants()) try {
+      options.participant = participant;
+      const auto answer = options.ask(question);
+      if (answer.has_failure()) exit_code = report_failure(answer, calls_listing);
+      if (answer.calls().more()) std::cerr << participant << " has more calls with an unknown result\n";
+      for (const auto& call : answer.calls().call()) {
+        const auto started = to_time(call.started_at());
+        rows.push_back({participant, call.step(), call.aggregate(), terminal::age_text(SystemClock().now() - started),
+                        call.pending() ? "yes" : "no", call.key()});
+        json.push_back({{"participant", participant},
+                        {"step", call.step()},
+                        {"aggregate", call.aggregate()},
+                        {"saga_id", call.saga_id()},
+                        {"started_at", to_rfc3339(started)},
+                        {"retried", call.pending()},
+                        {"key", call.key()}});
+      }
+    } catch (const asking::Silent& silent) {
+      std::cerr << "quadrille: " << silent.what() << "\n";
+      exit_code = 2;
+    }
+  if (!terminal::as_table(options.format))
+    std::cout << terminal::printable_json(json.dump(2)) << "\n";
+  else if (!json.empty() || exit_code == 0)
+    std::cout << (json.empty() ? "no call has an unknown result\n" : terminal::table(rows));
+  return exit_code;
+}
+
+int settle_call(const CallsOptions& options) {
+  options.person.check();
+  control::v1::Ask act;
+  act.set_who(options.person.name());
+  act.set_why(options.person.why);
+  auto& settle = *act.mutable_settle_call();
+  settle.set_key(options.key);
+  if (options.answer) settle.set_answer(*options.answer);
+  if (!options.answer_file.empty()) {
+    std::ifstream file(options.answer_file, std::ios::binary);
+    if (!file) throw std::runtime_error("cannot read " + options.answer_file);
+    settle.set_answer(std::string(std::istreambuf_iterator<char>(file), {}));
+  }
+  const auto answer = options.ask(act);
+  if (answer.has_failure()) return report_failure(answer, calls_listing);
+  std::cout << (settle.has_answer() ? "answered: " : "dismissed: ") << terminal::printable(options.key) << "\n";
+  return 0;
+}
+
+}  // namespace
+
+void add_calls(CLI::App& app, int& exit_code) {
+  auto options = std::make_shared<CallsOptions>();
+  auto* calls = app.add_subcommand(
+      "calls",
+      "List and settle outside calls whose result is unknown.\n\n"
+      "A participant repeats such a call under its idempotency key until it is answered. If that cannot\n"
+      "succeed, look the key up at the provider and settle the call. The action is written to the\n"
+      "participant's audit trail and recorded as ActTaken.\n\n"
+      "  quadrille calls list\n"
+      "  quadrille calls settle --participant payment --key 019b...:Charge:do --answer 200 --why \"ticket 41\"\n"
+      "  quadrille calls settle --participant payment --key 019b...:Charge:do --dismiss --why \"never arrived\"");
+  calls->require_subcommand(1);
+  auto* list = calls->add_subcommand("list", "List the calls with an unknown result, oldest first");
+  options->add_to(*list, true);
+  list->add_option("--format", options->format, "table or json; default: table on a terminal, json otherwise")
+      ->check(CLI::IsMember({"table", "json"}));
+  list->callback([options, &exit_code] { exit_code = list_calls(*options); });
+
+  auto* settle = calls->add_subcommand("settle", "Record what became of a call, and retry its step now");
+  options->add_to(*settle, false);
+  settle->add_option("--key", options->key, "The call's idempotency key")->required();
+  auto* answer = settle->add_option(
+      "--answer", options->answer,
+      "The step continues with this answer: a string, a number, or 1 or 0 for a bool, as its call returns it");
+  auto* file =
+      settle->add_option("--answer-file", options->answer_file, "The same from a file, such as a serialized message")
+          ->check(CLI::ExistingFile)
+          ->excludes(answer);
+  auto* dismiss = settle
+                      ->add_flag("--dismiss",
+                                 "Nothing remains of the call at the provider. A step that still wants to make it "
+                                 "does so again, under the same key")
+                      ->excludes(answer, file);
+  options->person.add_to(*settle);
+  settle->callback([=, &exit_code] {
+    if (answer->count() + file->count() + dismiss->count() == 0)
+      throw CLI::RequiredError("--answer, --answer-file or --dismiss");
+    exit_code = settle_call(*options);
+  });
+}
+
+}  // namespace quadrille::tool

@@ -1,0 +1,58 @@
+// Outside calls whose result is unknown.
+
+import {act} from './act.js';
+import {get, query} from './api.js';
+import {button, element, field, table} from './dom.js';
+import {age} from './time.js';
+import {code, sagaLink} from './words.js';
+
+/**
+ * @typedef {object} UnknownCall
+ * @property {string} participant
+ * @property {string} key
+ * @property {string} saga_id
+ * @property {string} step
+ * @property {string} aggregate
+ * @property {string} started_at
+ * @property {boolean} retried
+ */
+
+/**
+ * The calls of one saga, or of all. Participants that do not respond have none.
+ * @param {string} [sagaId]
+ * @returns {Promise<UnknownCall[]>}
+ */
+export async function loadCalls(sagaId) {
+  const answer = await get('api/calls' + query({saga: sagaId})).catch(() => ({calls: []}));
+  return answer.calls;
+}
+
+/**
+ * @param {UnknownCall} call
+ * @returns {Promise<?object>} null if nothing was done
+ */
+function settle({participant, key}) {
+  const answer = element('input', {name: 'answer', type: 'text', autocomplete: 'off'});
+  /** @param {{answer?: string}} body */
+  const take = (body) => { if (answer.value !== '') body.answer = answer.value; };
+  return act({
+    title: 'Settle call',
+    what: 'Look up the key ' + key + ' at the provider. Enter the answer that the step continues with, or leave it empty if nothing remains of the call there.',
+    body: {act: 'settle_call', participant, key},
+    more: [{node: field('Answer', answer), take}],
+  });
+}
+
+/**
+ * @param {UnknownCall[]} calls
+ * @param {() => void} reload
+ * @returns {?Element} null if there are no calls
+ */
+export function callsTable(calls, reload) {
+  if (calls.length === 0) return null;
+  const title = 'Calls with an unknown result';
+  return element('section', {'data-key': 'calls'}, element('h2', {}, title),
+      table(title, ['Step', 'Saga', 'Idempotency key', 'Since', 'Retried', 'Action'], calls.map((call) => [
+        call.participant + '.' + call.step, sagaLink(call.saga_id, call.aggregate), code(call.key), age(call.started_at),
+        call.retried ? 'yes' : 'no', button('Settle', async () => { if (await settle(call)) reload(); })]), ''));
+}
