@@ -158,6 +158,11 @@ Choreography& Choreography::crash(const std::string& participant) {
   return *this;
 }
 
+Choreography& Choreography::crash_before_next_commit() {
+  impl_->world.crash_before_next_commit();
+  return *this;
+}
+
 Choreography& Choreography::fail(const std::string& participant, const std::string& step, std::uint32_t times,
                                  const std::string& what) {
   auto& role = impl_->world.actor(participant).role;

@@ -4,6 +4,7 @@
 #include "contract/topology.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
+#include "runtime/outbox/exports.hpp"
 
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
@@ -19,6 +20,11 @@ namespace {
 TimePoint next_job(const World::Instance& instance) {
   const auto next = instance.loops ? instance.loops->engine().next_start() : std::nullopt;
   return next ? VirtualClock::time_of(*next) : TimePoint::max();
+}
+
+bool has_unknown_call(Store& store, const std::string& command_hash) {
+  const auto calls = store.begin()->calls().unknown(TimePoint::max(), std::numeric_limits<std::size_t>::max());
+  return std::ranges::count(calls, command_hash, &CallRecord::command_hash) > 0;
 }
 
 }  // namespace
@@ -38,6 +44,13 @@ void World::add(Role& role, std::size_t instances) {
   broker_.ensure(role.topology);
   broker_.ensure({.consumers = contract::external_consumers(role.part.model(), role.part.declared())});
   actors_.push_back(std::make_unique<Actor>(role, clock_));
+  actors_.back()->store.on_moment([this](memory::MemoryStore::Moment moment) {
+    if (moment != memory::MemoryStore::Moment::before_commit || acting_ == nullptr ||
+        !std::exchange(crash_is_due_, false))
+      return;
+    restarts_ = true;
+    throw Crash{};
+  });
   for (std::size_t i = 0; i < instances; ++i) {
     auto instance = std::make_unique<Instance>();
     instance->actor = actors_.size() - 1;
@@ -114,6 +127,7 @@ bool World::step(Instance& instance, Loop loop) {
   instance.busy = false;
   acting_ = before;
   if (!alive) stop(instance, false);
+  if (!alive && std::exchange(restarts_, false)) start(instance);
   throw_if_stopped();
   return alive;
 }
@@ -134,7 +148,8 @@ bool World::has_work(const Instance& instance, Loop loop) {
     case Loop::sweeper:
       return actor.store.next_timer().value_or(TimePoint::max()) <= clock_.now();
     case Loop::relay:
-      return actor.store.unpublished() > 0;
+      return actor.store.unpublished() > 0 ||
+             actor.store.has_waiting_due(runtime::export_queue(actor.role.part.name()));
   }
   return false;
 }
@@ -198,11 +213,19 @@ std::string World::command(const google::protobuf::Message& command) {
           std::ranges::find_if(actor->instances, [&](auto i) { return instances_[i]->loops != nullptr; });
       if (place == actor->instances.end())
         throw std::runtime_error("when: " + actor->role.part.name() + " is stopped and accepts no command");
-      const auto answer = instances_[*place]->loops->commands().run(
-          actor->role.part.step(step.name), command,
-          {.idempotency_key = new_uuid(), .hash = type, .trace_context = next_traceparent("")});
+      const runtime::CommandRequest request{
+          .idempotency_key = new_uuid(), .hash = type, .trace_context = next_traceparent("")};
+      const auto send = [&] {
+        return instances_[*place]->loops->commands().run(actor->role.part.step(step.name), command, request);
+      };
+      constexpr int max_resends = 100;
+      auto answer = send();
+      for (int resends = 0; answer.status == 503 && resends < max_resends && has_unknown_call(actor->store, type);
+           ++resends)
+        answer = send();
       google::protobuf::Struct body;
-      if (answer.status != 201 || !google::protobuf::util::JsonStringToMessage(answer.body, &body).ok())
+      if ((answer.status != 201 && answer.status != 200) ||
+          !google::protobuf::util::JsonStringToMessage(answer.body, &body).ok())
         throw std::runtime_error("when: " + type + " was not accepted: " + answer.body);
       return body.fields().at("saga_id").string_value();
     }

@@ -84,6 +84,8 @@ class World : public runtime::Stopper {
   void start(Instance& instance);
   /// Ends its process; `leases_given_back`: in good order.
   void stop(Instance& instance, bool leases_given_back);
+  /// The instance that next commits within a step of a loop crashes first, and is started again.
+  void crash_before_next_commit() { crash_is_due_ = true; }
   /// False: a step of the loop would change nothing now.
   [[nodiscard]] bool has_work(const Instance& instance, Loop loop);
   /// One step of one loop. False when the instance ended with a Crash.
@@ -119,6 +121,8 @@ class World : public runtime::Stopper {
   std::vector<std::unique_ptr<Instance>> instances_;  ///< end before what they work on
   Instance* acting_ = nullptr;
   std::string stopped_because_;
+  bool crash_is_due_ = false;
+  bool restarts_ = false;
 };
 
 }  // namespace quadrille::testing

@@ -14,14 +14,15 @@ quadrille_contract(patterns_contract PROTOS
   fees/fees_events.proto
   fees/fee-steps.proto
   trip/quotes.proto
+  fair/fair.proto
   loan/loans.proto)
-quadrille_program(patterns SOURCES patterns_main.cpp DEPS patterns_contract quadrille::framework OpenSSL::Crypto)
+quadrille_program(patterns SOURCES patterns_main.cpp DEPS patterns_contract quadrille::framework OpenSSL::Crypto QuadrilleDep::httplib)
 quadrille_tests(patterns_tests IN unit_test
-  SOURCES recipes_test.cpp inputs_test.cpp model_test.cpp random_design.cpp random_designs_test.cpp
+  SOURCES calls_test.cpp recipes_test.cpp inputs_test.cpp model_test.cpp random_design.cpp random_designs_test.cpp
   DEPS patterns_contract quadrille::checker quadrille::conform quadrille::evolution quadrille::runtime quadrille::testing
        quadrille::traffic nlohmann_json::nlohmann_json)
 quadrille_tests(patterns_server_tests IN system_test
-  SOURCES designs_test.cpp interfaces_test.cpp tools_test.cpp
-  DEPS patterns_contract quadrille::dev quadrille::framework quadrille::jetstream OpenSSL::Crypto QuadrilleDep::httplib
+  SOURCES designs_test.cpp interfaces_test.cpp real_calls_test.cpp tools_test.cpp
+  DEPS patterns_contract quadrille::dev quadrille::framework quadrille::jetstream quadrille::testing OpenSSL::Crypto QuadrilleDep::httplib
        QuadrilleDep::pqxx nlohmann_json::nlohmann_json)
 target_include_directories(patterns_contract INTERFACE ${PROJECT_SOURCE_DIR}/tests)

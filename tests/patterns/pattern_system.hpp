@@ -26,7 +26,7 @@ class PatternSystem : public ::testing::Test {
     std::filesystem::create_directories(options.folder);
     for (const auto& name : names) {
       std::filesystem::create_symlink(quadrille::binaries() / "patterns", folder_.path() / name);
-      options.services.push_back({name, folder_.path() / name, {{"QUADRILLE_LEASE_TIME", "3s"}}});
+      options.services.push_back({name, folder_.path() / name, environment_});
     }
     if (tracker) options.services.push_back(quadrille::dev::tracker_service(quadrille::binaries(), options.folder));
     if (tracker && names.back() == "billing")
@@ -109,6 +109,7 @@ class PatternSystem : public ::testing::Test {
          {{"id", type + std::to_string(order)}, {"type", type}, {"data", {{"order_id", order}, {"cents", order}}}});
   }
 
+  std::map<std::string, std::string> environment_{{"QUADRILLE_LEASE_TIME", "3s"}};
   quadrille::embedded::TemporaryFolder folder_;
   std::unique_ptr<quadrille::dev::System> system_;
   std::unique_ptr<quadrille::jetstream::ServerApi> store_;

@@ -1,12 +1,15 @@
 #include "patterns/basket/steps.hpp"
 #include "patterns/credit/steps.hpp"
 #include "patterns/dunning/steps.hpp"
+#include "patterns/fair/steps.hpp"
 #include "patterns/fees/steps.hpp"
 #include "patterns/loan/steps.hpp"
 #include "patterns/retail/steps.hpp"
 #include "patterns/seats/signature.hpp"
 #include "patterns/seats/steps.hpp"
 #include "patterns/trip/steps.hpp"
+
+#include <httplib.h>
 
 #include <filesystem>
 
@@ -25,6 +28,26 @@ quadrille::Edge provider_route(const std::string& secret) {
   return edge;
 }
 
+struct FairOverHttp : fair::Fair {
+  FairOverHttp() {
+    provider = [](const std::string& action, const std::string& key, const std::string& request, std::int64_t cents) {
+      const char* url = std::getenv("FAIR_PROVIDER");
+      const httplib::Params form{
+          {"action", action}, {"key", key}, {"request", request}, {"cents", std::to_string(cents)}};
+      const auto answer = httplib::Client(url == nullptr ? "" : url).Post("/", form);
+      if (!answer || answer->status >= 500) throw quadrille::Unknown(request);
+      return answer->status == 200;
+    };
+  }
+};
+
+quadrille::Edge fair_routes() {
+  auto edge = route<fair::OrderTickets>("Order");
+  edge.webhook<fair::ConfirmVisit>("/confirmed", "Confirm",
+                                   {.id = "id", .data = "data", .verify = [](const auto&) { return true; }});
+  return edge;
+}
+
 }  // namespace
 
 /// Runs the participant that the program is named after.
@@ -36,6 +59,7 @@ int main(int argc, char** argv) {
   if (name == "hall") return run<seats::Hall>(argc, argv, route<seats::BookSeats>("Hold"));
   if (name == "checkout") return run<seats::Checkout>(argc, argv, provider_route("test secret"));
   if (name == "baskets") return run<basket::Baskets>(argc, argv, route<basket::PlaceBasket>("Place"));
+  if (name == "fair") return run<FairOverHttp>(argc, argv, fair_routes());
   if (name == "fees") return run<fees::Fees>(argc, argv, route<fees::AssessFee>("Assess"));
   if (name == "stock") return run<basket::Stock>(argc, argv);
   if (name == "invoices") return run<dunning::Invoices>(argc, argv, route<dunning::IssueInvoice>("Issue"));

@@ -13,6 +13,40 @@ Deadline deadline(const std::string& step, TimePoint due_at) {
   return {new_uuid(), step, "key", "saga", "cause", 3, "trace", due_at, 0};
 }
 
+TEST_P(StoreContract, GivesACallsNameToOneIdentityAndKeepsItsStartThroughARollback) {
+  CallRecord call{.saga_id = "saga",
+                  .name = "Pay:do",
+                  .identity = "one",
+                  .step = "Pay",
+                  .aggregate = "key",
+                  .job = "job",
+                  .request = std::string("a\0b", 3),
+                  .started_at = now,
+                  .expires_at = now + hours(1)};
+  look([&](Transaction&) { return store().start_call({call}); });
+  auto other = call;
+  other.identity = "two";
+  EXPECT_EQ(store().start_call({other}).identity, "one");
+  const auto pending = [&] {
+    return look(
+        [](Transaction& transaction) { return transaction.calls().of_jobs(std::vector<std::string>{"key"}, {}); });
+  };
+  ASSERT_EQ(pending().size(), 1U);
+  EXPECT_EQ(pending()[0].request, call.request);
+
+  auto done = call;
+  done.pending = false;
+  done.status = CallRecord::Status::answered;
+  done.answer = "";
+  done.expires_at = now - hours(1);
+  commit([&](Transaction& transaction) { transaction.calls().put(std::span(&done, 1)); });
+  EXPECT_TRUE(pending().empty());
+  EXPECT_EQ(store().start_call({call}).answer, "") << "a frozen instance does not reopen it";
+  store().maintain();
+  EXPECT_EQ(store().start_call({call}).answer, std::nullopt);
+  EXPECT_TRUE(store().start_call({call, true}).pending);
+}
+
 TEST_P(StoreContract, HandsOutDeadlinesThatAreDueOldestFirst) {
   const auto late = deadline("Late", now);
   const auto early = deadline("Early", now - hours(1));

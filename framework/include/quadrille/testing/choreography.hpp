@@ -58,7 +58,8 @@ class Choreography {
   /// Adds to what there is of a counted resource at a participant.
   Choreography& resource(const std::string& participant, std::string_view name, std::int64_t amount);
 
-  /// A command arrives at the edge of its participant; the saga it begins or continues.
+  /// A command arrives at the edge of its participant; the saga it begins or continues. It is sent again while
+  /// the result of its outside call is unknown.
   std::string when(const google::protobuf::Message& command);
   /// An external service publishes a message; the saga that it starts or continues, or an empty text.
   std::string when_published(const std::string& subject, const std::string& body,
@@ -74,6 +75,8 @@ class Choreography {
   Choreography& back(const std::string& participant);
   /// It is killed and starts anew at once: it has to wait for its own leases, and what it had in hand comes again.
   Choreography& crash(const std::string& participant);
+  /// The participant that next tries to commit for a message or timer is killed just before, and starts again.
+  Choreography& crash_before_next_commit();
   /// The next calls of a step (its rpc name) throw; the message is tried again after a while.
   Choreography& fail(const std::string& participant, const std::string& step, std::uint32_t times,
                      const std::string& what = "failure injected by the test");

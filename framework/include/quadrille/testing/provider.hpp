@@ -1,0 +1,90 @@
+#pragma once
+
+#include "quadrille/testing/choreography.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace quadrille::testing {
+
+/// A payment or mail provider for tests. It applies each idempotency key once and keeps a ledger. A function that gets
+/// no answer throws Unknown. Thread-safe.
+///
+/// A `request` names what the step intends, and differs between any two calls that should both be applied: "charge
+/// order 7, try 2". That is how the provider tells a lost call and a doubled call from a correct one.
+class FakeProvider {
+ public:
+  enum class Fault : std::uint8_t {
+    none,
+    decline,       ///< of a charge; its key stays declined
+    lose_request,  ///< not applied, and not answered
+    lose_answer,   ///< applied, and not answered
+    apply_late,    ///< not answered; applied when its key is sent again, or by apply_late_calls()
+  };
+  /// Chooses the fault of each request from now on.
+  using Faults = std::function<Fault(const std::string& key, const std::string& request)>;
+  void inject(Faults faults);
+
+  /// A call that a cancelled saga has to reverse. False if it is declined.
+  [[nodiscard]] bool charge(const std::string& key, const std::string& request, std::int64_t amount = 0);
+  /// A call that cannot be reversed, such as a mail.
+  void send(const std::string& key, const std::string& request);
+  /// Reverses the charge that has the key `charge_key`. Does nothing if no such charge has been applied.
+  void reverse(const std::string& key, const std::string& charge_key);
+  void apply_late_calls();
+
+  struct Entry {
+    std::string key;
+    std::string request;
+    std::int64_t amount = 0;
+    bool is_charge = false;
+    std::uint32_t reversals = 0;
+  };
+  /// The applied charges and sends, oldest first.
+  [[nodiscard]] std::vector<Entry> ledger() const;
+  /// The sum of the charges, less their reversals.
+  [[nodiscard]] std::int64_t balance() const;
+  /// How many requests have come, with repetitions.
+  [[nodiscard]] std::size_t requests() const;
+
+  /// What breaks these rules: each intended call is applied once, a saga with a call has ended, a cancelled saga has no
+  /// charge left, and a completed one has none reversed.
+  [[nodiscard]] std::vector<std::string> violations(
+      const std::function<SagaState(const std::string& saga_id)>& state_of) const;
+
+ private:
+  struct Request {
+    Entry entry;
+    std::string reverses{};
+  };
+  bool receive(const Request& request);
+  void apply(const Request& request);
+
+  mutable std::mutex mutex_;
+  Faults faults_;
+  std::size_t requests_ = 0;
+  std::map<std::string, std::string> request_by_key_;
+  std::map<std::string, bool> answers_;
+  std::map<std::string, Request> late_;
+  std::vector<Entry> ledger_;
+  std::set<std::string> dropped_;
+};
+
+/// What explore_calls() has found.
+struct CallExploration {
+  std::size_t runs = 0;
+  std::vector<std::string> violations;  ///< each with the faults that lead to it; empty if all runs were correct
+};
+
+/// Runs `story` with every choice of up to `depth` faults at its outside calls: a decline, a lost request, a lost
+/// answer, a late call, an outage of about an hour, or a crash before the step commits. After each run a day passes,
+/// and the provider's ledger is compared with the sagas. The story adds the participants and sends the commands.
+[[nodiscard]] CallExploration explore_calls(const std::function<void(Choreography&, FakeProvider&)>& story,
+                                            std::size_t depth = 1);
+
+}  // namespace quadrille::testing

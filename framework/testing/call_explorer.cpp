@@ -1,0 +1,75 @@
+#include "quadrille/testing/provider.hpp"
+
+#include <array>
+
+namespace quadrille::testing {
+namespace {
+
+struct CallFault {
+  const char* name;
+  FakeProvider::Fault fault;
+  std::size_t requests = 1;  ///< with this key that it hits
+  bool crash = false;
+};
+constexpr std::array<CallFault, 6> call_faults{{{"declined", FakeProvider::Fault::decline},
+                                                {"lost", FakeProvider::Fault::lose_request},
+                                                {"not answered", FakeProvider::Fault::lose_answer},
+                                                {"applied late", FakeProvider::Fault::apply_late},
+                                                {"not answered for an hour", FakeProvider::Fault::lose_answer, 14},
+                                                {"followed by a crash", FakeProvider::Fault::none, 1, true}}};
+
+/// By the number of the request that it hits, not counting those within an outage.
+using FaultPlan = std::map<std::size_t, const CallFault*>;
+using Story = std::function<void(Choreography&, FakeProvider&)>;
+
+/// Returns the number of requests at which a fault can begin.
+std::size_t run_with_faults(const Story& story, const FaultPlan& plan, CallExploration& found) {
+  FakeProvider provider;
+  Choreography system;
+  std::size_t count = 0;
+  std::string faults;
+  std::map<std::string, CallFault> lasting;
+  provider.inject([&](const std::string& key, const std::string& request) {
+    if (!lasting.contains(key)) {
+      const auto planned = plan.find(count++);
+      if (planned == plan.end()) return FakeProvider::Fault::none;
+      lasting.emplace(key, *planned->second);
+      faults += (faults.empty() ? "when '" : " and '") + request + "' is " + planned->second->name;
+      if (planned->second->crash) system.crash_before_next_commit();
+    }
+    const auto fault = lasting.at(key).fault;
+    if (--lasting.at(key).requests == 0) lasting.erase(key);
+    return fault;
+  });
+  std::vector<std::string> violations;
+  try {
+    story(system, provider);
+    system.advance(std::chrono::hours(24));
+    provider.apply_late_calls();
+    violations = provider.violations([&](const std::string& saga) { return system.state(saga); });
+  } catch (const std::runtime_error& error) {
+    violations.emplace_back(error.what());
+  }
+  ++found.runs;
+  for (auto& violation : violations)
+    found.violations.push_back(violation.append(", ").append(faults.empty() ? "without a fault" : faults));
+  return count;
+}
+
+}  // namespace
+
+CallExploration explore_calls(const Story& story, std::size_t depth) {
+  CallExploration found;
+  std::vector<FaultPlan> plans(1);
+  for (std::size_t next = 0; next < plans.size(); ++next) {
+    const auto plan = plans[next];
+    const auto requests = run_with_faults(story, plan, found);
+    // Further faults would only repeat a violation.
+    if (plan.size() == depth || (next == 0 && !found.violations.empty())) continue;
+    for (auto request = plan.empty() ? 0 : plan.rbegin()->first + 1; request < requests; ++request)
+      for (const auto& fault : call_faults) plans.emplace_back(plan)[request] = &fault;
+  }
+  return found;
+}
+
+}  // namespace quadrille::testing
