@@ -1,7 +1,6 @@
 // Estates of hundreds of services: they open as an overview, and what cannot be drawn is listed.
 #include "bench/estate/estate.hpp"
 #include "browser.hpp"
-#include "checker/asyncapi/design.hpp"
 #include "diagrams/report/report.hpp"
 #include "support/program.hpp"
 
@@ -84,33 +83,13 @@ void expect_readable_at_first_sight(const std::string& report, int services, boo
 }
 
 TEST(ReportSize, FirstViewFitsAScreenAndEveryServiceIsTwoClicksAway) {
-  for (const int services : {5, 50}) {
+  for (const int services : {5, 50, 500}) {
     SCOPED_TRACE(services);
     const embedded::TemporaryFolder folder;
     estate::generate_asyncapi(1, static_cast<std::size_t>(services)).write(folder.path() / "system");
     ASSERT_EQ(tool({"graph", folder.path() / "system", "-o", folder.path() / "report.html"}).exit_code, 0);
     expect_readable_at_first_sight(content(folder.path() / "report.html"), services, services > 5);
   }
-}
-
-/// A whole report of this size is too slow for an unoptimized build, so this draws only its first two levels.
-TEST(ReportSize, OverviewOfFiveHundredServicesFitsAScreenAndItsGroupsShowThemAll) {
-  const embedded::TemporaryFolder folder;
-  estate::generate_asyncapi(1, 500).write(folder.path());
-  const auto design = asyncapi::read_design({folder.path()});
-  if (!design) FAIL() << "no documents";
-  const checker::Graph flow(design->model);
-  const graph::Views views(flow, {true, design->domains});
-  const auto first = views.opening();
-  const auto svg = graph::as_svg(first);
-  EXPECT_LE(std::stod(svg.substr(svg.find(" width=\"") + 8)), 1360);
-  std::set<std::string> reached;
-  for (const auto& group : views.grouping().shown) {
-    EXPECT_NE(svg.find("data-node=\"group:" + group.name + "\""), std::string::npos) << group.name;
-    for (const auto& node : views.group(group).nodes)
-      if (node.kind == graph::Kind::participant) reached.insert(node.id);
-  }
-  EXPECT_EQ(reached.size(), 500U);
 }
 
 TEST(ReportSize, ServicesOfOneOwnerAndFolderAreGroupedByName) {

@@ -17,13 +17,14 @@ inline bool turns_text_round(std::string_view sign) {
 inline std::string xml_text(std::string_view text) {
   static constexpr std::string_view unknown = "\xEF\xBF\xBD";
   std::string result;
+  result.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
-    if (turns_text_round(text.substr(i, 3))) {
+    const char c = text[i];
+    if (c == '\xE2' && turns_text_round(text.substr(i, 3))) {
       result += unknown;
       i += 2;
       continue;
     }
-    const char c = text[i];
     switch (c) {
       case '&':
         result += "&amp;";

@@ -1,5 +1,7 @@
 #include "tracker/flow_drawing.hpp"
 
+#include "diagrams/graph/declared_flow.hpp"
+
 #include <algorithm>
 #include <set>
 
@@ -35,6 +37,41 @@ PassedByKind counts_by_step(const Choreography& choreography, const PassedByKind
   return result;
 }
 
+Passed passed_along(const Graph& flow, const graph::Edge& edge, const PassedByKind& counts) {
+  Passed sum;
+  for (const auto& [step, event] : graph::emissions(flow, edge))
+    if (const auto found = counts.find({flow.label(step), flow.label(event)}); found != counts.end())
+      sum.add(found->second);
+  return sum;
+}
+
+/// The ids of the steps and ends to which no recorded event leads. A reply alone does not lead to the next step of an
+/// orchestrated saga: that takes a command.
+std::set<std::string> not_triggered(const Choreography& choreography, const checker::SagaView& saga,
+                                    const Trail& trail) {
+  const auto& flow = choreography.graph;
+  std::set<std::string> ids{"COMPLETED", "CANCELLED"};
+  for (const auto step : graph::in_flow_order(flow, saga)) ids.insert(flow.label(step));
+  for (const auto& recorded : trail.events()) {
+    const auto event = choreography.declared.event_of(recorded.event.type);
+    if (event < 0) continue;
+    for (const auto step : flow.next(event)) ids.erase(flow.label(step));
+    if (std::ranges::count(saga.done, event) > 0) ids.erase("COMPLETED");
+    if (std::ranges::count(saga.undone, event) > 0) ids.erase("CANCELLED");
+  }
+  return ids;
+}
+
+/// A timeout of an orchestrated saga has no step of its own in the picture. It shows in that the saga went back from a
+/// commanded step without a failure.
+bool timed_out(const graph::Drawing& drawing, const graph::Edge& timeout, const std::set<std::string>& untriggered) {
+  return !untriggered.contains(timeout.from) && !untriggered.contains(timeout.to) &&
+         std::ranges::none_of(drawing.edges, [&](const graph::Edge& edge) {
+           return edge.state == "visited" && edge.line != graph::Line::timer &&
+                  (edge.line == graph::Line::failure || edge.from == timeout.from);
+         });
+}
+
 void mark_incident(graph::Node& node, const Standing& standing) {
   if (is_over(standing.state)) return;
   if (std::ranges::count(standing.waiting, node.id, &WaitedStep::step) > 0) node.state = node.subtitle = "waiting";
@@ -53,8 +90,11 @@ PassedByKind::key_type traffic_key(const Trail& trail, const Event& event) {
   return {event.source, event.type + " " + (cause == trail.events().end() ? "" : cause->event.type)};
 }
 
-void mark_traffic(graph::Drawing& drawing, const Choreography& choreography, const PassedByKind& passed,
-                  const std::map<std::string, StepLoad>& loads, TimePoint now) {
+graph::Drawing draw_traffic(const Choreography& choreography, const checker::SagaView& saga, const PassedByKind& passed,
+                            const std::map<std::string, StepLoad>& loads, TimePoint now) {
+  auto drawing = graph::draw_declared_flow(choreography.graph, saga);
+  for (const auto& [step, load] : loads)
+    if (load.stuck > 0 || load.waiting > 0) graph::add_orchestrator_step(choreography.graph, saga, step, drawing);
   for (auto& node : drawing.nodes) {
     const auto load = loads.contains(node.id) ? loads.at(node.id) : StepLoad();
     const auto waiting = std::to_string(load.waiting) + " waiting";
@@ -66,30 +106,45 @@ void mark_traffic(graph::Drawing& drawing, const Choreography& choreography, con
       node.subtitle = waiting + " for " + rounded_age(load.oldest, now);
     }
   }
-  auto counts = counts_by_step(choreography, passed);
+  const auto counts = counts_by_step(choreography, passed);
   for (auto& edge : drawing.edges) {
     if (edge.line == graph::Line::timer || edge.labels.empty()) continue;
-    const auto& events = counts[{edge.from, edge.labels.front()}];
+    const auto events = passed_along(choreography.graph, edge, counts);
     edge.labels.push_back(std::to_string(events.count) +
                           (events.count == 0 ? "" : " (" + rounded_age(events.latest, now) + " ago)"));
   }
+  return drawing;
 }
 
-void mark_path(graph::Drawing& drawing, const Choreography& choreography, const Trail& trail, TimePoint now) {
+graph::Drawing draw_path(const Choreography& choreography, const checker::SagaView& saga, const Trail& trail,
+                         TimePoint now) {
+  const auto& flow = choreography.graph;
+  auto drawing = graph::draw_declared_flow(flow, saga);
   PassedByKind passed;
   for (const auto& recorded : trail.events()) passed[traffic_key(trail, recorded.event)].add({1, {}});
   const auto emitted = counts_by_step(choreography, passed);
   std::set<std::string> visited;
   std::set<std::string> reached;
   for (const auto& entry : emitted) visited.insert(entry.first.first);
-  for (auto& edge : drawing.edges) {
-    const bool taken = edge.line == graph::Line::timer
-                           ? visited.contains(edge.to)
-                           : !edge.labels.empty() && emitted.contains({edge.from, edge.labels.front()});
+  const auto untriggered = not_triggered(choreography, saga, trail);
+  const auto mark = [&](graph::Edge& edge, bool taken) {
     edge.state = taken ? "visited" : "unvisited";
     if (taken) reached.insert(edge.to);
-  }
+  };
+  for (auto& edge : drawing.edges)
+    if (edge.line != graph::Line::timer)
+      mark(edge, passed_along(flow, edge, emitted).count > 0 && !untriggered.contains(edge.to));
+  const bool orchestrated =
+      std::ranges::any_of(saga.roots, [&](auto node) { return flow.is_step(node) && flow.conducts(node); });
+  for (auto& edge : drawing.edges)
+    if (edge.line == graph::Line::timer)
+      mark(edge, orchestrated ? timed_out(drawing, edge, untriggered) : visited.contains(edge.to));
   const auto standings = judge(trail, &choreography, now);
+  for (const auto& standing : standings) {
+    if (is_over(standing.state)) continue;
+    for (const auto& waited : standing.waiting) graph::add_orchestrator_step(flow, saga, waited.step, drawing);
+    for (const auto& reason : standing.stuck) graph::add_orchestrator_step(flow, saga, reason.step, drawing);
+  }
   for (auto& node : drawing.nodes) {
     // A trigger does not show that its step ran: the message may be blocked, or a join incomplete.
     if (reached.contains(node.id) && !visited.contains(node.id)) {
@@ -101,6 +156,7 @@ void mark_path(graph::Drawing& drawing, const Choreography& choreography, const 
     node.state = visited.contains(node.id) ? "visited" : "unvisited";
     for (const auto& standing : standings) mark_incident(node, standing);
   }
+  return drawing;
 }
 
 }  // namespace quadrille::tracker

@@ -15,11 +15,13 @@ struct StepLoad {
 /// that emit one type, and does so without the contracts, which may arrive later.
 [[nodiscard]] PassedByKind::key_type traffic_key(const Trail& trail, const Event& event);
 
-/// Labels each edge with its number of events, and each step with its waiting and stuck sagas.
-void mark_traffic(graph::Drawing& drawing, const Choreography& choreography, const PassedByKind& passed,
-                  const std::map<std::string, StepLoad>& loads, TimePoint now);
+/// The saga's flow, with the number of events on each edge, and the waiting and stuck sagas at each step.
+[[nodiscard]] graph::Drawing draw_traffic(const Choreography& choreography, const checker::SagaView& saga,
+                                          const PassedByKind& passed, const std::map<std::string, StepLoad>& loads,
+                                          TimePoint now);
 
-/// Highlights the path of one saga, and the steps at which it waits or is stuck.
-void mark_path(graph::Drawing& drawing, const Choreography& choreography, const Trail& trail, TimePoint now);
+/// The same flow with the path of one saga highlighted, and the steps at which it waits or is stuck.
+[[nodiscard]] graph::Drawing draw_path(const Choreography& choreography, const checker::SagaView& saga,
+                                       const Trail& trail, TimePoint now);
 
 }  // namespace quadrille::tracker

@@ -253,12 +253,13 @@ std::optional<std::string> View::flow_svg(const std::string& saga, const std::st
   const auto declared = trail == nullptr ? choreography({}) : choreography(spoken_contracts(*trail));
   const int place = declared == nullptr ? -1 : declared->declared.saga_of(saga);
   if (place < 0) return std::nullopt;
-  auto drawing = graph::draw_saga(declared->graph, declared->sagas[static_cast<std::size_t>(place)]);
+  const auto& flow = declared->sagas[static_cast<std::size_t>(place)];
+  graph::Drawing drawing;
   if (trail != nullptr) {
-    mark_path(drawing, *declared, *trail, clock_.now());
+    drawing = draw_path(*declared, flow, *trail, clock_.now());
   } else {
     const auto counts = engine_.counts();
-    mark_traffic(drawing, *declared, counts.passed, step_loads(tables->pool(), saga, counts), clock_.now());
+    drawing = draw_traffic(*declared, flow, counts.passed, step_loads(tables->pool(), saga, counts), clock_.now());
   }
   lock.unlock();
   return graph::as_svg(graph::present(std::move(drawing), presentation), style);

@@ -1,6 +1,7 @@
 // What the conducted shop records is what its contracts declare.
 #include "checker/load.hpp"
 #include "recordings/conform/conformance.hpp"
+#include "recordings/conform/overlay.hpp"
 #include "support/conducted_shop.hpp"
 #include "support/places.hpp"
 
@@ -36,6 +37,18 @@ TEST_F(Conducted, GoesTheDeclaredWay) {
   put("shelf", "item/clock", 1);
   static_cast<void>(begin());
   EXPECT_THAT(found(), IsEmpty());
+}
+
+TEST_F(Conducted, OverlayCountsTheRepliesOfTheCommandedSteps) {
+  static_cast<void>(begin());
+  const checker::Contracts contracts({root() / "contracts" / "orchestrated"}, {});
+  const checker::Graph flow(contracts.reading().model);
+  const auto sagas = checker::sagas(flow);
+  Conformance conformance(flow, sagas, {});
+  for (const auto& event : world.recorded()) conformance.take(event);
+  const auto dot = graph::as_dot(overlay(flow, sagas.front(), conformance.finish(world.clock().now())));
+  EXPECT_THAT(dot, ::testing::HasSubstr(R"("shelf.Reserve" -> "till.Void" [label="StockRefused\n1 times)"));
+  EXPECT_THAT(dot, ::testing::HasSubstr(R"("shelf.Reserve" -> "till.Capture" [label="StockReserved\nnever seen)"));
 }
 
 TEST_F(Conducted, IsUndoneTheDeclaredWay) {

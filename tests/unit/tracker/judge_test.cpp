@@ -28,9 +28,8 @@ class Judge : public ::testing::Test {
 
 TEST_F(Judge, PathHighlightsOnlyStepsThatRecordedAnEvent) {
   saga_.say("order", "CheckoutTimedOut", saga_.say("order", "OrderPlaced", -1));
-  const auto& flow = saga_.choreography->graph;
-  auto drawing = graph::draw_saga(flow, checker::sagas(flow).front());
-  mark_path(drawing, *saga_.choreography, ShopSagas::trail_of(saga_.events), saga_.events.back().recorded_at);
+  const auto drawing = draw_path(*saga_.choreography, saga_.choreography->sagas.front(),
+                                 ShopSagas::trail_of(saga_.events), saga_.events.back().recorded_at);
   std::vector<std::string> visited;
   for (const auto& node : drawing.nodes)
     if (node.state == "visited") visited.push_back(node.id);

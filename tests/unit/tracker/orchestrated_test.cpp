@@ -2,6 +2,7 @@
 #include "shop_sagas.hpp"
 #include "support/conducted_shop.hpp"
 #include "support/places.hpp"
+#include "tracker/flow_drawing.hpp"
 #include "tracker/legal_acts.hpp"
 
 #include <gmock/gmock.h>
@@ -20,6 +21,17 @@ class JudgeOfTheConducted : public ::testing::Test, protected support::Conducted
  protected:
   [[nodiscard]] Standing standing(const std::string& saga) {
     return judge(ShopSagas::trail_of(world.recorded(saga), saga), &choreography_, world.clock().now()).front();
+  }
+
+  [[nodiscard]] graph::Drawing path_of(const std::string& saga) {
+    return draw_path(choreography_, choreography_.sagas.front(), ShopSagas::trail_of(world.recorded(saga), saga),
+                     world.clock().now());
+  }
+  [[nodiscard]] std::vector<std::string> edges_taken(const std::string& saga) {
+    std::vector<std::string> taken;
+    for (const auto& edge : path_of(saga).edges)
+      if (edge.state == "visited") taken.push_back(edge.from + " " + edge.labels.front());
+    return taken;
   }
 
   Choreography choreography_{checker::Contracts({root() / "contracts" / "orchestrated"}, {})};
@@ -78,8 +90,27 @@ TEST_F(JudgeOfTheConducted, IsStuckWhereItsPatienceIsSpentAndMayBeRetried) {
   EXPECT_EQ(told.stuck.front().participant, "checkout");
   EXPECT_EQ(told.stuck.front().step, "checkout.Book");
   EXPECT_TRUE(told.stuck.front().parked);
+  const auto drawing = path_of(saga);
+  const auto stuck = std::ranges::find(drawing.nodes, "stuck", &graph::Node::state);
+  ASSERT_NE(stuck, drawing.nodes.end());
+  EXPECT_EQ(stuck->id, "checkout.Book");
   const auto transaction = world.actor("checkout").store.begin();
   EXPECT_TRUE(transaction->inbox().find_waiting("checkout", told.stuck.front().message_id)) << "retry has to find it";
+}
+
+TEST_F(JudgeOfTheConducted, PathOfARejectionLeadsThroughTheCommandedSteps) {
+  EXPECT_THAT(edges_taken(begin()),
+              ::testing::UnorderedElementsAre("checkout.Start AuthorizePayment", "till.Authorize PaymentAuthorized",
+                                              "shelf.Reserve StockRefused", "till.Void PaymentVoided"));
+}
+
+TEST_F(JudgeOfTheConducted, PathShowsOnlyTheTimeoutThatHappened) {
+  leave("shelf");
+  const auto saga = begin();
+  world.advance(std::chrono::minutes(20));
+  EXPECT_THAT(edges_taken(saga),
+              ::testing::UnorderedElementsAre("checkout.Start AuthorizePayment", "till.Authorize PaymentAuthorized",
+                                              "shelf.Reserve after 15 min"));
 }
 
 }  // namespace

@@ -31,17 +31,21 @@ class AnonymousFile {
 }  // namespace
 
 std::string run_filter(const FilterProgram& program, const std::string& input) {
-  auto arguments = program.arguments;
-  if (embedded::find_program(arguments.front()).empty()) throw std::runtime_error(program.if_missing);
+  const auto& name = program.arguments.front();
+  const auto executable = embedded::find_program(name);
+  if (executable.empty()) throw std::runtime_error(program.if_missing);
   const AnonymousFile source;
   const AnonymousFile output;
   const AnonymousFile errors;
   std::ofstream(source.path()) << input;
-  arguments.insert(arguments.end(), {"-o", output.path(), source.path()});
+  // The shell keeps the output apart from warnings. dot's own -o takes only the first graph of its input.
+  std::vector<std::string> arguments{"/bin/sh", "-c", R"(exec "$@" >"$0")", output.path(), executable.string()};
+  arguments.insert(arguments.end(), program.arguments.begin() + 1, program.arguments.end());
+  arguments.push_back(source.path());
   embedded::ChildProcess child({.arguments = arguments, .output = errors.path()});
   const auto exit_code = child.wait(std::chrono::minutes(1));
   if (exit_code == 0) return read_file_bytes(output.path(), 64);
-  throw std::runtime_error(arguments.front() + (exit_code ? " failed; " : " timed out; ") + program.if_failed + ". " +
+  throw std::runtime_error(name + (exit_code ? " failed; " : " timed out; ") + program.if_failed + ". " +
                            read_file_bytes(errors.path(), 1).substr(0, 300));
 }
 

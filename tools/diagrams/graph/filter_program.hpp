@@ -5,7 +5,7 @@
 
 namespace quadrille::graph {
 
-/// A program that is called as `ARGUMENTS -o OUTPUT INPUT`.
+/// A program that is called as `ARGUMENTS INPUT`, and prints its result.
 struct FilterProgram {
   std::vector<std::string> arguments;
   std::string if_missing;  ///< the error message if it is not installed

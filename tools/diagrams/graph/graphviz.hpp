@@ -1,11 +1,12 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace quadrille::graph {
 
-/// Runs `dot -Tjson0` on a graph, or returns a cached result. Throws std::runtime_error if Graphviz is missing, fails
-/// or takes more than a minute. Thread-safe.
-[[nodiscard]] std::string run_graphviz(const std::string& source);
+/// Runs `dot -Tjson0` once for all graphs, and returns the result of each. That of a single graph may be cached. Throws
+/// std::runtime_error if Graphviz is missing, fails or takes more than a minute. Thread-safe.
+[[nodiscard]] std::vector<std::string> run_graphviz(const std::vector<std::string>& sources);
 
 }  // namespace quadrille::graph

@@ -9,19 +9,24 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <sstream>
+#include <charconv>
 #include <stdexcept>
 
 namespace quadrille::graph {
 namespace {
 
 /// Reads Graphviz's "x,y x,y ..." and turns the y axis downwards.
-std::vector<Point> read_points(std::string text, const Point& top_left) {
-  if (text.starts_with("e,") || text.starts_with("s,")) text.erase(0, 2);
-  std::ranges::replace(text, ',', ' ');
-  std::istringstream numbers(text);
+std::vector<Point> read_points(const std::string& text, const Point& top_left) {
+  std::size_t at = 0;
+  const auto read = [&](double& value) {
+    at = text.find_first_of("-.0123456789", at);
+    if (at == std::string::npos) return false;
+    const auto [end, error] = std::from_chars(text.data() + at, text.data() + text.size(), value);
+    at = static_cast<std::size_t>(end - text.data());
+    return error == std::errc();
+  };
   std::vector<Point> points;
-  for (Point next; numbers >> next.x >> next.y;) points.push_back({next.x - top_left.x, top_left.y - next.y});
+  for (Point next; read(next.x) && read(next.y);) points.push_back({next.x - top_left.x, top_left.y - next.y});
   return points;
 }
 
@@ -51,19 +56,15 @@ void mirror(Layout& layout) {
   }
 }
 
-std::string coordinates(const Point& at) { return number(at.x) + " " + number(at.y); }
-
 /// Graphviz needs many seconds for denser graphs, and their layers cannot be read.
 bool suits_layers(const Drawing& drawing) {
   const std::size_t max_surplus_edges = drawing.fit ? 40 : 110;
   return drawing.edges.size() <= 250 && drawing.edges.size() <= drawing.nodes.size() + max_surplus_edges;
 }
 
-Layout lay_out_layers(const Drawing& drawing, Labels labels, bool downwards) {
-  auto layout = measure(drawing, labels);
-  layout.downwards = downwards;
-  if (drawing.swimlanes) assign_lanes(drawing, layout);
-  auto placed = nlohmann::json::parse(run_graphviz(layout_source(drawing, layout)));
+/// Copies Graphviz's positions into the measured layout.
+void place_layers(const Drawing& drawing, const std::string& json, Layout& layout) {
+  auto placed = nlohmann::json::parse(json);
   const auto bounds = read_points(placed.at("bb"), {});
   const Point top_left{bounds.at(0).x, -bounds.at(1).y};
   layout.width = bounds[1].x - bounds[0].x;
@@ -83,41 +84,59 @@ Layout lay_out_layers(const Drawing& drawing, Labels labels, bool downwards) {
   const auto& lanes = layout.lanes;
   const auto start = layout.nodes.front().box.middle_x();
   const double limit = layout.width * (drawing.nodes.front().row < 0 ? 0.7 : 0.5);
-  if (downwards && (lanes.empty() ? start > limit : lanes.front().box.x > lanes.back().box.x)) mirror(layout);
-  return layout;
+  if (layout.downwards && (lanes.empty() ? start > limit : lanes.front().box.x > lanes.back().box.x)) mirror(layout);
+}
+
+/// Lays out the drawings with the indexes in `pending` in layers. Returns those that must fit a screen and do not.
+std::vector<std::size_t> try_layers(std::span<const Drawing> drawings, const std::vector<std::size_t>& pending,
+                                    Labels labels, bool downwards, std::vector<Layout>& layouts) {
+  if (pending.empty()) return {};
+  std::vector<std::string> sources;
+  for (const auto i : pending) {
+    layouts[i] = measure(drawings[i], labels);
+    layouts[i].downwards = downwards;
+    if (drawings[i].swimlanes) assign_lanes(drawings[i], layouts[i]);
+    sources.push_back(layout_source(drawings[i], layouts[i]));
+  }
+  const auto placed = run_graphviz(sources);
+  std::vector<std::size_t> too_wide;
+  for (std::size_t k = 0; k < pending.size(); ++k) {
+    const auto i = pending[k];
+    place_layers(drawings[i], placed[k], layouts[i]);
+    if (drawings[i].fit && layouts[i].width > screen_width)
+      too_wide.push_back(i);
+    else
+      adjust_labels(layouts[i]);
+  }
+  return too_wide;
 }
 
 }  // namespace
 
-Layout lay_out(const Drawing& drawing) {
-  if (drawing.nodes.empty()) return {};
-  if (drawing.tree) return lay_out_tree(drawing, *drawing.tree);
-  if (drawing.nodes.size() > most_nodes && !drawing.fit)
-    throw std::runtime_error("the drawing has " + std::to_string(drawing.nodes.size()) + " nodes, and the limit is " +
-                             std::to_string(most_nodes) +
-                             "; draw one saga (--view saga:NAME), a part of it (--view event:NAME) or --view overview");
-  if (!suits_layers(drawing)) return lay_out_ring(drawing);
+std::vector<Layout> lay_out_all(std::span<const Drawing> drawings) {
+  std::vector<Layout> layouts(drawings.size());
+  std::vector<std::size_t> pending;
+  for (std::size_t i = 0; i < drawings.size(); ++i) {
+    const auto& drawing = drawings[i];
+    if (drawing.nodes.empty()) continue;
+    if (drawing.tree)
+      layouts[i] = lay_out_tree(drawing, *drawing.tree);
+    else if (drawing.nodes.size() > most_nodes && !drawing.fit)
+      throw std::runtime_error(
+          "the drawing has " + std::to_string(drawing.nodes.size()) + " nodes, and the limit is " +
+          std::to_string(most_nodes) +
+          "; draw one saga (--view saga:NAME), a part of it (--view event:NAME) or --view overview");
+    else if (suits_layers(drawing))
+      pending.push_back(i);
+    else
+      layouts[i] = lay_out_ring(drawing);
+  }
   for (const auto labels : {Labels::names, Labels::counts})
-    for (const bool downwards : {true, false}) {
-      auto layout = lay_out_layers(drawing, labels, downwards);
-      if (drawing.fit && layout.width > screen_width) continue;
-      adjust_labels(layout);
-      return layout;
-    }
-  return lay_out_ring(drawing);
+    for (const bool downwards : {true, false}) pending = try_layers(drawings, pending, labels, downwards, layouts);
+  for (const auto i : pending) layouts[i] = lay_out_ring(drawings[i]);
+  return layouts;
 }
 
-std::string line_path(const PlacedEdge& edge) {
-  auto data = "M" + coordinates(edge.curve.front());
-  for (std::size_t i = 1; i < edge.curve.size(); ++i) data += (i == 1 ? "C" : " ") + coordinates(edge.curve[i]);
-  return data;
-}
-
-std::string head_path(const PlacedEdge& edge) {
-  const auto& base = edge.curve.back();
-  const Point side{(base.y - edge.tip.y) * 0.45, (edge.tip.x - base.x) * 0.45};
-  return "M" + coordinates(edge.tip) + "L" + coordinates({base.x + side.x, base.y + side.y}) + "L" +
-         coordinates({base.x - side.x, base.y - side.y}) + "Z";
-}
+Layout lay_out(const Drawing& drawing) { return std::move(lay_out_all({&drawing, 1}).front()); }
 
 }  // namespace quadrille::graph

@@ -2,6 +2,7 @@
 
 #include "diagrams/graph/shape.hpp"
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -52,8 +53,7 @@ inline constexpr double screen_width = 1320;
 /// Graphviz fails, and above `most_nodes` unless the drawing is a tree or has `fit`.
 [[nodiscard]] Layout lay_out(const Drawing& drawing);
 
-/// The curve as the data of an SVG path, and the head of its arrow.
-[[nodiscard]] std::string line_path(const PlacedEdge& edge);
-[[nodiscard]] std::string head_path(const PlacedEdge& edge);
+/// The same for each drawing. Starting Graphviz takes longer than most layouts, so they share its runs.
+[[nodiscard]] std::vector<Layout> lay_out_all(std::span<const Drawing> drawings);
 
 }  // namespace quadrille::graph

@@ -119,6 +119,8 @@ void stack_parts(std::ostream& dot, std::size_t nodes, const EdgeEnds& ends) {
 Layout measure(const Drawing& drawing, Labels labels) {
   Layout sizes;
   sizes.weighted = labels != Labels::names || (!drawing.nodes.empty() && drawing.nodes.front().kind == Kind::group);
+  sizes.nodes.reserve(drawing.nodes.size());
+  sizes.edges.reserve(drawing.edges.size());
   for (const auto& node : drawing.nodes)
     sizes.nodes.push_back(
         {size_of(node), shortened(node.title, max_label_characters), shortened(node.subtitle, max_label_characters)});

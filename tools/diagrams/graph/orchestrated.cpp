@@ -62,7 +62,10 @@ class OrchestratedDrawer {
 
   Edge& connect(const std::string& from, const std::string& to, const std::vector<std::string>& events, Line line) {
     Edge edge{from, to, {}, line};
-    for (const auto& event : events) edge.labels.push_back(graph_.label(graph_.event_node(event)));
+    for (const auto& event : events) {
+      edge.events.push_back(graph_.event_node(event));
+      edge.labels.push_back(graph_.label(edge.events.back()));
+    }
     return drawing_.edges.emplace_back(std::move(edge));
   }
 

@@ -1,8 +1,10 @@
 #include "diagrams/graph/shape.hpp"
 
 #include "core/utf8.hpp"
+#include "diagrams/graph/markup.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 
 namespace quadrille::graph {
@@ -30,40 +32,46 @@ double width_of(unsigned char lead) {
 
 bool is_continuation(char byte) { return (static_cast<unsigned char>(byte) & 0xC0U) == 0x80U; }
 
-std::string point(double x, double y) { return number(x) + " " + number(y); }
-
 std::string polygon(std::initializer_list<std::pair<double, double>> corners) {
   std::string text;
-  for (const auto& [x, y] : corners) text += (text.empty() ? "M" : "L") + point(x, y);
+  for (const auto& [x, y] : corners) text += (text.empty() ? "M" : "L") + point_at(x, y);
   return text + "Z";
 }
 
 std::string rounded(const Box& box, double radius) {
-  const auto arc = [&](double x, double y) { return "A" + point(radius, radius) + " 0 0 1 " + point(x, y); };
+  const auto arc = [&](double x, double y) {
+    return "A" + number(radius) + " " + number(radius) + " 0 0 1 " + point_at(x, y);
+  };
   const double right = box.x + box.width;
   const double bottom = box.y + box.height;
-  return "M" + point(box.x + radius, box.y) + "H" + number(right - radius) + arc(right, box.y + radius) + "V" +
-         number(bottom - radius) + arc(right - radius, bottom) + "H" + number(box.x + radius) +
-         arc(box.x, bottom - radius) + "V" + number(box.y + radius) + arc(box.x + radius, box.y) + "Z";
+  return "M" + point_at(box.x + radius, box.y) + "H" + x_at(right - radius) + arc(right, box.y + radius) + "V" +
+         y_at(bottom - radius) + arc(right - radius, bottom) + "H" + x_at(box.x + radius) +
+         arc(box.x, bottom - radius) + "V" + y_at(box.y + radius) + arc(box.x + radius, box.y) + "Z";
 }
 
 std::string ellipse(const Box& box) {
-  const auto radii = point(box.width / 2, box.height / 2);
-  return "M" + point(box.x, box.middle_y()) + "A" + radii + " 0 1 1 " + point(box.x + box.width, box.middle_y()) + "A" +
-         radii + " 0 1 1 " + point(box.x, box.middle_y()) + "Z";
+  const auto radii = number(box.width / 2) + " " + number(box.height / 2);
+  return "M" + point_at(box.x, box.middle_y()) + "A" + radii + " 0 1 1 " + point_at(box.x + box.width, box.middle_y()) +
+         "A" + radii + " 0 1 1 " + point_at(box.x, box.middle_y()) + "Z";
 }
 
 }  // namespace
 
 double text_width(std::string_view text, double size) {
+  static const auto widths = [] {
+    std::array<double, 256> all{};
+    for (std::size_t byte = 0; byte < all.size(); ++byte)
+      if (!is_continuation(static_cast<char>(byte))) all[byte] = width_of(static_cast<unsigned char>(byte));
+    return all;
+  }();
   double width = 0;
-  for (const char byte : text)
-    if (!is_continuation(byte)) width += width_of(static_cast<unsigned char>(byte));
+  for (const char byte : text) width += widths[static_cast<unsigned char>(byte)];
   return width * size;
 }
 
 std::string shortened(std::string_view text, std::size_t most) {
   std::string valid = to_text(text);
+  if (valid.size() <= most) return valid;
   std::size_t characters = 0;
   std::size_t cut = 0;  // where the last character that stays begins
   for (std::size_t i = 0; i < valid.size(); ++i) {
@@ -163,22 +171,22 @@ std::string inner_lines(Kind kind, const Box& box) {
   if (kind == Kind::done || kind == Kind::undone)
     return rounded({box.x + ring, box.y + ring, box.width - 2 * ring, box.height - 2 * ring}, box.height / 2 - ring);
   if (kind == Kind::participant)
-    return "M" + point(box.x, box.y + depth_of_box) + "H" + number(right - depth_of_box) + "V" + number(bottom) + "M" +
-           point(right - depth_of_box, box.y + depth_of_box) + "L" + point(right, box.y);
+    return "M" + point_at(box.x, box.y + depth_of_box) + "H" + x_at(right - depth_of_box) + "V" + y_at(bottom) + "M" +
+           point_at(right - depth_of_box, box.y + depth_of_box) + "L" + point_at(right, box.y);
   if (kind == Kind::group)
-    return "M" + point(box.x, box.y + depth_of_box) + "H" + number(right - depth_of_box) + "V" + number(bottom);
-  if (kind == Kind::message) return "M" + point(right - fold, box.y) + "V" + number(box.y + fold) + "H" + number(right);
+    return "M" + point_at(box.x, box.y + depth_of_box) + "H" + x_at(right - depth_of_box) + "V" + y_at(bottom);
+  if (kind == Kind::message) return "M" + point_at(right - fold, box.y) + "V" + y_at(box.y + fold) + "H" + x_at(right);
   if (kind == Kind::outside)
-    return "M" + point(box.x + bracket, box.y) + "H" + number(box.x) + "V" + number(bottom) + "H" +
-           number(box.x + bracket) + "M" + point(right - bracket, box.y) + "H" + number(right) + "V" + number(bottom) +
-           "H" + number(right - bracket);
+    return "M" + point_at(box.x + bracket, box.y) + "H" + x_at(box.x) + "V" + y_at(bottom) + "H" +
+           x_at(box.x + bracket) + "M" + point_at(right - bracket, box.y) + "H" + x_at(right) + "V" + y_at(bottom) +
+           "H" + x_at(right - bracket);
   return {};
 }
 
 std::string number(double value) {
-  const long tenths = std::lround(value * 10);
-  const long whole = std::labs(tenths);
-  return (tenths < 0 ? "-" : "") + std::to_string(whole / 10) + "." + std::to_string(whole % 10);
+  const long rounded = tenths(value);
+  const long whole = std::labs(rounded);
+  return (rounded < 0 ? "-" : "") + std::to_string(whole / 10) + "." + std::to_string(whole % 10);
 }
 
 const char* name_of(Kind kind) {

@@ -35,7 +35,7 @@ inline constexpr double line_height = 15;
 /// Where its text is centred.
 [[nodiscard]] std::pair<double, double> middle_of_text(Kind kind, const Box& box);
 
-/// As the data of an SVG path: the border, and lines inside it where the kind has some.
+/// As the data of a path in a piece of markup: the border, and lines inside it where the kind has some.
 [[nodiscard]] std::string border(Kind kind, const Box& box);
 [[nodiscard]] std::string inner_lines(Kind kind, const Box& box);
 

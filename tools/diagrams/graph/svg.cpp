@@ -2,7 +2,6 @@
 
 #include "checker/xml_text.hpp"
 #include "core/utf8.hpp"
-#include "diagrams/graph/layout.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -19,7 +18,7 @@ constexpr double legend_row = 22;
 std::string escaped(const std::string& text) { return checker::xml_text(to_text(text)); }
 
 std::string text_at(double x, double y, const std::string& text, const char* look) {
-  return "<text class=\"" + std::string(look) + "\" x=\"" + number(x) + "\" y=\"" + number(y) + "\">" + escaped(text) +
+  return "<text class=\"" + std::string(look) + "\" x=\"" + x_at(x) + "\" y=\"" + y_at(y) + "\">" + escaped(text) +
          "</text>";
 }
 
@@ -28,28 +27,37 @@ std::string path(const char* look, const std::string& data) {
 }
 
 /// `data` names what is drawn, for pages that want to know what was clicked; it may be empty.
-std::string group(const std::string& look, const std::string& data, const std::string& title,
-                  const std::string& content) {
-  return "<g class=\"" + look + "\"" + data + "><title>" + escaped(title) + "</title>" + content + "</g>\n";
+std::string open_group(const std::string& look, const std::string& data, const std::string& title) {
+  return "<g class=\"" + look + "\"" + data + "><title>" + escaped(title) + "</title>";
 }
 
 std::string extra_class(const std::string& name) { return name.empty() ? "" : " " + name; }
 
 std::string draw_lane(const Swimlane& lane) {
-  return group("lane", "", lane.name,
-               path("band", border(Kind::outside, lane.box)) + text_at(lane.box.middle_x(), 22, lane.name, "title"));
+  return open_group("lane", "", lane.name) + path("band", border(Kind::outside, lane.box)) +
+         text_at(lane.box.middle_x(), 22, lane.name, "title") + "</g>\n";
 }
 
-std::string draw_node(const Node& node, const PlacedNode& placed) {
-  const auto& box = placed.box;
-  const auto [middle_x, middle_y] = middle_of_text(node.kind, box);
-  const double lift = placed.subtitle.empty() ? 0 : line_height / 2;
-  std::string content = path("border", border(node.kind, box)) + path("inner", inner_lines(node.kind, box)) +
-                        text_at(middle_x, middle_y - lift + 4.5, placed.title, "title");
-  if (!placed.subtitle.empty()) content += text_at(middle_x, middle_y + lift + 4, placed.subtitle, "small");
-  return group(std::string("node ") + name_of(node.kind) + extra_class(node.state),
-               " data-node=\"" + escaped(node.id) + "\"",
-               node.subtitle.empty() ? node.title : node.title + " (" + node.subtitle + ")", content);
+double pixels(long length_in_tenths) { return static_cast<double>(length_in_tenths) / 10; }
+
+PlacedPiece paint_node(const Node& node, const PlacedNode& placed, Pieces& pieces) {
+  const long width = tenths(placed.box.width);
+  const long height = tenths(placed.box.height);
+  const auto draw = [&] {
+    const Box box{0, 0, pixels(width), pixels(height)};
+    const auto [middle_x, middle_y] = middle_of_text(node.kind, box);
+    const double lift = placed.subtitle.empty() ? 0 : line_height / 2;
+    auto text = open_group(std::string("node ") + name_of(node.kind) + extra_class(node.state),
+                           " data-node=\"" + escaped(node.id) + "\"",
+                           node.subtitle.empty() ? node.title : node.title + " (" + node.subtitle + ")") +
+                path("border", border(node.kind, box)) + path("inner", inner_lines(node.kind, box)) +
+                text_at(middle_x, middle_y - lift + 4.5, placed.title, "title");
+    if (!placed.subtitle.empty()) text += text_at(middle_x, middle_y + lift + 4, placed.subtitle, "small");
+    return text + "</g>\n";
+  };
+  return {pieces.get(draw, "node", name_of(node.kind), node.state, node.id, node.title, node.subtitle, placed.title,
+                     placed.subtitle, width, height),
+          tenths(placed.box.x), tenths(placed.box.y)};
 }
 
 std::string joined(const std::vector<std::string>& texts) {
@@ -71,16 +79,59 @@ const char* weight_class(const Edge& edge) {
   return edge.events.size() >= 10 ? " many" : edge.events.size() >= 3 ? " several" : "";
 }
 
-std::string draw_edge(const Edge& edge, const PlacedEdge& placed, bool weighted) {
-  std::string content = path("line", line_path(placed)) + path("head", head_path(placed));
-  if (edge.cycle == Cycle::loop) content += path("halo", line_path(placed));
-  for (std::size_t i = 0; i < placed.lines.size(); ++i)
-    content += text_at(placed.label.middle_x(), placed.label.y + 11 + line_height * static_cast<double>(i),
-                       placed.lines[i], "small");
-  return group(std::string("edge ") + name_of(edge.line) + (placed.happy ? " happy" : "") + extra_class(edge.state) +
-                   cycle_class(edge.cycle) + (weighted ? weight_class(edge) : ""),
-               " data-from=\"" + escaped(edge.from) + "\" data-to=\"" + escaped(edge.to) + "\"", sentence(edge),
-               content);
+/// Opens the edge's group.
+PlacedPiece paint_edge_title(const Edge& edge, bool happy, bool weighted, Pieces& pieces) {
+  const char* emphasis = happy ? " happy" : "";
+  const char* weight = weighted ? weight_class(edge) : "";
+  const auto draw = [&] {
+    return open_group(std::string("edge ") + name_of(edge.line) + emphasis + extra_class(edge.state) +
+                          cycle_class(edge.cycle) + weight,
+                      " data-from=\"" + escaped(edge.from) + "\" data-to=\"" + escaped(edge.to) + "\"", sentence(edge));
+  };
+  return {pieces.get(draw, "edge", name_of(edge.line), emphasis, edge.state, cycle_class(edge.cycle), weight, edge.from,
+                     edge.to, edge.labels)};
+}
+
+PlacedPiece paint_arrow(const PlacedEdge& edge, bool halo, Pieces& pieces) {
+  const long x = tenths(edge.curve.front().x);
+  const long y = tenths(edge.curve.front().y);
+  std::vector<long> shape;  // x and y of the curve's points and then of the tip, from the start of the curve
+  shape.reserve(2 * edge.curve.size() + 2);
+  for (std::size_t i = 0; i <= edge.curve.size(); ++i) {
+    const auto& at = i < edge.curve.size() ? edge.curve[i] : edge.tip;
+    shape.push_back(tenths(at.x) - x);
+    shape.push_back(tenths(at.y) - y);
+  }
+  const auto draw = [&] {
+    const auto at = [&](std::size_t i) { return Point{pixels(shape[2 * i]), pixels(shape[2 * i + 1])}; };
+    std::string line;
+    for (std::size_t i = 0; i < edge.curve.size(); ++i) {
+      line += i == 0 ? 'M' : i == 1 ? 'C' : ' ';
+      line += point_at(at(i).x, at(i).y);
+    }
+    const auto base = at(edge.curve.size() - 1);
+    const auto tip = at(edge.curve.size());
+    const Point side{(base.y - tip.y) * 0.45, (tip.x - base.x) * 0.45};
+    const auto head = "M" + point_at(tip.x, tip.y) + "L" + point_at(base.x + side.x, base.y + side.y) + "L" +
+                      point_at(base.x - side.x, base.y - side.y) + "Z";
+    return path("line", line) + path("head", head) + (halo ? path("halo", line) : "");
+  };
+  return {pieces.get(draw, halo ? "arrow with halo" : "arrow", shape), x, y};
+}
+
+/// Closes the edge's group.
+PlacedPiece paint_label(const PlacedEdge& edge, Pieces& pieces) {
+  const auto draw = [&] {
+    std::string text;
+    for (std::size_t i = 0; i < edge.lines.size(); ++i)
+      text += text_at(0, 11 + line_height * static_cast<double>(i), edge.lines[i], "small");
+    return text + "</g>\n";
+  };
+  return {pieces.get(draw, "label", edge.lines), tenths(edge.label.middle_x()), tenths(edge.label.y)};
+}
+
+PlacedPiece paint_markup(const std::string& markup, Pieces& pieces, double y = 0) {
+  return {pieces.get([&] { return markup; }, "markup", markup), 0, tenths(y)};
 }
 
 struct Legend {
@@ -90,18 +141,18 @@ struct Legend {
 };
 
 /// Explains the kinds of lines that the drawing has, and gives its note.
-Legend draw_legend(const Drawing& drawing, const Layout& layout, double top) {
+Legend draw_legend(const Drawing& drawing, const Layout& layout) {
   Legend legend;
   const auto add_line = [&](const std::string& look, const char* meaning) {
-    const auto data = "M" + number(margin + legend.width) + " " + number(top + 10) + "h36";
+    const auto data = "M" + point_at(margin + legend.width, 10) + "h36";
     legend.content += "<g class=\"edge " + look + "\">" + path("line", data) +
                       (look.ends_with("loop") ? path("halo", data) : "") +
-                      text_at(margin + legend.width + 44, top + 14, meaning, "small start") + "</g>";
+                      text_at(margin + legend.width + 44, 14, meaning, "small start") + "</g>";
     legend.width += 64 + text_width(meaning, small_size);
     legend.height = legend_row;
   };
   const auto add_note = [&](const std::string& text) {
-    legend.content += text_at(margin, top + legend.height + 14, text, "small start");
+    legend.content += text_at(margin, legend.height + 14, text, "small start");
     legend.width = std::max(legend.width, text_width(text, small_size));
     legend.height += legend_row;
   };
@@ -141,14 +192,13 @@ std::string draw_frame(const Drawing& drawing, const Layout& layout, Style style
 
 }  // namespace
 
-std::string as_svg(const Drawing& drawing, Style style) {
+std::vector<PlacedPiece> paint(const Drawing& drawing, const Layout& layout, Style style, Pieces& pieces) {
   constexpr std::size_t max_title_characters = 70;
   constexpr std::size_t max_opaque_edges = 60;
-  const auto layout = lay_out(drawing);
   const bool framed = style != Style::bare;
   const auto title = framed ? shortened(drawing.title, max_title_characters) : "";
   const double top = framed ? margin + heading : margin;
-  const auto legend = draw_legend(drawing, layout, top + layout.height + margin);
+  const auto legend = draw_legend(drawing, layout);
   const auto width = number(std::ceil(std::max({layout.width, text_width(title, 18), legend.width}) + 2 * margin));
   const auto height = number(std::ceil(top + layout.height + legend.height + 1.5 * margin));
   std::string text = "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"drawing\" " +
@@ -159,10 +209,23 @@ std::string as_svg(const Drawing& drawing, Style style) {
   text += std::string(dense ? "<g class=\"dense\"" : "<g") + " transform=\"translate(" + number(margin) + " " +
           number(top) + ")\">\n";
   for (const auto& lane : layout.lanes) text += draw_lane(lane);
-  for (std::size_t i = 0; i < drawing.edges.size(); ++i)
-    text += draw_edge(drawing.edges[i], layout.edges[i], layout.weighted);
-  for (std::size_t i = 0; i < drawing.nodes.size(); ++i) text += draw_node(drawing.nodes[i], layout.nodes[i]);
-  return text + "</g>\n" + legend.content + "</svg>\n";
+  std::vector<PlacedPiece> picture{paint_markup(text, pieces)};
+  picture.reserve(3 * drawing.edges.size() + drawing.nodes.size() + 2);
+  for (std::size_t i = 0; i < drawing.edges.size(); ++i) {
+    const auto& placed = layout.edges[i];
+    picture.push_back(paint_edge_title(drawing.edges[i], placed.happy, layout.weighted, pieces));
+    picture.push_back(paint_arrow(placed, drawing.edges[i].cycle == Cycle::loop, pieces));
+    picture.push_back(paint_label(placed, pieces));
+  }
+  for (std::size_t i = 0; i < drawing.nodes.size(); ++i)
+    picture.push_back(paint_node(drawing.nodes[i], layout.nodes[i], pieces));
+  picture.push_back(paint_markup("</g>\n" + legend.content + "</svg>\n", pieces, top + layout.height + margin));
+  return picture;
+}
+
+std::string as_svg(const Drawing& drawing, Style style) {
+  Pieces pieces;
+  return pieces.join(paint(drawing, lay_out(drawing), style, pieces));
 }
 
 }  // namespace quadrille::graph

@@ -103,7 +103,8 @@ class TreePlacer {
     const double end = levels_.at(level_[to]).start - arrow;
     auto& edge = layout_.edges[node - 1];
     edge.tip = point(end + arrow, middle_[to]);
-    edge.curve = {point(start, middle_[from])};
+    edge.curve.reserve(7);
+    edge.curve.push_back(point(start, middle_[from]));
     const auto run = [&](double first, double last, std::size_t leaves, std::size_t arrives) {
       const double half = (first + last) / 2;
       edge.curve.insert(edge.curve.end(),
@@ -128,10 +129,9 @@ class TreePlacer {
 }  // namespace
 
 Layout lay_out_tree(const Drawing& drawing, const std::vector<Branch>& branches) {
-  auto sizes = measure(drawing, Labels::names);
-  auto sideways = TreePlacer(sizes, branches, false).place();
+  auto sideways = TreePlacer(measure(drawing, Labels::names), branches, false).place();
   if (sideways.width <= screen_width) return sideways;
-  auto downwards = TreePlacer(std::move(sizes), branches, true).place();
+  auto downwards = TreePlacer(measure(drawing, Labels::names), branches, true).place();
   if (downwards.width < sideways.width) return downwards;
   return sideways;
 }

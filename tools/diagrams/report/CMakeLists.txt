@@ -11,7 +11,7 @@ add_custom_command(OUTPUT ${page_cpp}
   VERBATIM)
 
 quadrille_library(report
-  SOURCES picture_store.cpp report.cpp report_model.cpp report_pictures.cpp ${page_cpp}
+  SOURCES layered_pictures.cpp picture_store.cpp report.cpp report_model.cpp report_pictures.cpp ${page_cpp}
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::graph
   PRIVATE quadrille::core quadrille::traffic QuadrilleDep::zlib nlohmann_json::nlohmann_json)

@@ -1,5 +1,6 @@
 #include "diagrams/report/picture_store.hpp"
 
+#include "diagrams/graph/svg.hpp"
 #include "recordings/traffic/base64.hpp"
 
 #include <nlohmann/json.hpp>
@@ -8,35 +9,41 @@
 #include <zlib.h>
 
 namespace quadrille::report {
+namespace {
 
-std::size_t PictureStore::add(const graph::Drawing& drawing) {
-  constexpr std::size_t chunk_bytes = 500'000;
-  auto svg = graph::as_svg(drawing, graph::Style::bare);
-  if (svg == previous_) return count_ - 1;
-  if (open_.size() > chunk_bytes) close_chunk();
-  open_ += svg;
-  open_ += '\0';
-  previous_ = std::move(svg);
-  return count_++;
+void append_varint(std::string& bytes, long value) {
+  auto rest = static_cast<unsigned long>(value < 0 ? -2 * value - 1 : 2 * value);
+  for (; rest >= 0x80U; rest >>= 7U) bytes += static_cast<char>(rest | 0x80U);
+  bytes += static_cast<char>(rest);
 }
 
-void PictureStore::close_chunk() {
-  auto size = compressBound(open_.size());
-  std::string packed(size, '\0');
-  if (compress(reinterpret_cast<Bytef*>(packed.data()), &size, reinterpret_cast<const Bytef*>(open_.data()),
-               open_.size()) != Z_OK)
+std::string packed(const std::string& bytes) {
+  auto size = compressBound(bytes.size());
+  std::string result(size, '\0');
+  if (compress2(reinterpret_cast<Bytef*>(result.data()), &size, reinterpret_cast<const Bytef*>(bytes.data()),
+                bytes.size(), Z_BEST_SPEED) != Z_OK)
     throw std::runtime_error("out of memory while compressing the report's pictures");
-  packed.resize(size);
-  chunks_.emplace_back(first_open_, traffic::to_base64(packed));
-  open_.clear();
-  first_open_ = count_;
+  result.resize(size);
+  return traffic::to_base64(result);
 }
 
-nlohmann::ordered_json PictureStore::finish() {
-  if (!open_.empty()) close_chunk();
-  auto list = nlohmann::ordered_json::array();
-  for (const auto& [first, data] : chunks_) list.push_back({{"first", first}, {"data", data}});
-  return list;
+}  // namespace
+
+std::size_t PictureStore::add(const graph::Drawing& drawing, const graph::Layout& layout) {
+  auto picture = graph::paint(drawing, layout, graph::Style::bare, pieces_);
+  if (picture == previous_) return previous_number_;
+  previous_number_ = lists_.size();
+  append_varint(lists_, static_cast<long>(picture.size()));
+  for (const auto& [piece, x, y] : picture)
+    for (const long value : {static_cast<long>(piece), x, y}) append_varint(lists_, value);
+  previous_ = std::move(picture);
+  return previous_number_;
+}
+
+nlohmann::ordered_json PictureStore::finish() const {
+  std::string markup;
+  for (const auto& piece : pieces_.markup()) markup.append(piece).push_back('\0');
+  return {{"pieces", packed(markup)}, {"lists", packed(lists_)}};
 }
 
 }  // namespace quadrille::report

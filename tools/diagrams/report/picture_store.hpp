@@ -1,29 +1,29 @@
 #pragma once
 
-#include "diagrams/graph/drawing.hpp"
+#include "diagrams/graph/layout.hpp"
+#include "diagrams/graph/markup.hpp"
 
 #include <nlohmann/json_fwd.hpp>
 
 namespace quadrille::report {
 
-/// The pictures of a report, as the command line draws them. A large system has thousands, so they are compressed in
-/// chunks, and the page unpacks only the chunk that it needs.
+/// The pictures of a report, as the command line draws them. A large system has tens of thousands, which show the same
+/// nodes and edges again and again. So each piece of markup is stored once, and a picture lists where its pieces stand.
 class PictureStore {
  public:
   /// Returns the picture's number. A picture that equals the one before it is stored once.
-  std::size_t add(const graph::Drawing& drawing);
+  std::size_t add(const graph::Drawing& drawing, const graph::Layout& layout);
 
-  /// A list of {first, data}. `data` is Base64 of zlib of the pictures from number `first` on, each followed by NUL.
-  [[nodiscard]] nlohmann::ordered_json finish();
+  /// {pieces, lists}, both as Base64 of zlib. `pieces` is the markup, each piece followed by NUL. `lists` consists of
+  /// zigzag varints, as in Protobuf: for each picture the number of its pieces, then the index, x and y of each. A
+  /// picture's number is its offset there.
+  [[nodiscard]] nlohmann::ordered_json finish() const;
 
  private:
-  void close_chunk();
-
-  std::vector<std::pair<std::size_t, std::string>> chunks_;
-  std::string open_;
-  std::string previous_;
-  std::size_t first_open_ = 0;
-  std::size_t count_ = 0;
+  graph::Pieces pieces_;
+  std::string lists_;
+  std::vector<graph::PlacedPiece> previous_;
+  std::size_t previous_number_ = 0;
 };
 
 }  // namespace quadrille::report

@@ -34,12 +34,12 @@ std::string allowed(std::string_view text) {
 
 /// JSON inside a script element: no name can end it.
 std::string embeddable(const nlohmann::ordered_json& json) {
+  const auto plain = json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
   std::string text;
-  for (const char c : json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace))
-    if (c == '<')
-      text += "\\u003c";
-    else
-      text += c;
+  std::size_t at = 0;
+  for (auto open = plain.find('<'); open != std::string::npos; at = open + 1, open = plain.find('<', at))
+    text.append(plain, at, open - at).append("\\u003c");
+  text.append(plain, at);
   return text;
 }
 

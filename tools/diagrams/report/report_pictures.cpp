@@ -1,7 +1,6 @@
 #include "diagrams/report/report_pictures.hpp"
 
-#include "diagrams/graph/layout.hpp"
-#include "diagrams/report/picture_store.hpp"
+#include "diagrams/report/layered_pictures.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -24,28 +23,30 @@ ordered_json remaining_json(const graph::Drawing& drawing) {
           {"failure timer", ids({.hide_failures = true, .hide_timeouts = true})}};
 }
 
-/// Null if the drawing is too large, or Graphviz fails on it. The report works without it.
-ordered_json optional_picture(const graph::Drawing& drawing, std::size_t max_nodes, PictureStore& store) {
-  if (drawing.nodes.empty() || drawing.nodes.size() > max_nodes) return nullptr;
-  try {
-    return store.add(drawing);
-  } catch (const std::runtime_error&) {
-    return nullptr;
-  }
+/// The report works without this picture, so it is left out if it is too large or Graphviz fails on it.
+void add_optional(const std::string& place, graph::Drawing drawing, std::size_t max_nodes, LayeredPictures& layered) {
+  if (!drawing.nodes.empty() && drawing.nodes.size() <= max_nodes) layered.add(place, std::move(drawing), false);
 }
 
-ordered_json system_json(const graph::Views& views, PictureStore& store) {
+ordered_json system_json(const graph::Views& views, LayeredPictures& layered) {
   constexpr std::size_t max_nodes_with_messages = 100;
-  ordered_json system{
-      {"opening", store.add(views.opening())}, {"grouped_by", views.grouping().by}, {"groups", ordered_json::array()}};
+  ordered_json system{{"grouped_by", views.grouping().by}, {"groups", ordered_json::array()}};
+  layered.add("/system/opening", views.opening(), true);
   if (!views.is_large()) {
-    system["messages"] = optional_picture(views.opening(graph::Messages::as_nodes), max_nodes_with_messages, store);
+    add_optional("/system/messages", views.opening(graph::Messages::as_nodes), max_nodes_with_messages, layered);
     return system;
   }
-  for (const auto& group : views.grouping().shown)
-    system["groups"].push_back(
-        {{"name", group.name}, {"services", group.services}, {"picture", store.add(views.group(group))}});
+  for (const auto& group : views.grouping().shown) {
+    layered.add("/system/groups/" + std::to_string(system["groups"].size()) + "/picture", views.group(group), true);
+    system["groups"].push_back({{"name", group.name}, {"services", group.services}});
+  }
   return system;
+}
+
+std::size_t add_tree(const graph::Network& network, const graph::Focus& focus, graph::Reach reach,
+                     PictureStore& store) {
+  const auto drawing = network.tree(focus, reach);
+  return store.add(drawing, graph::lay_out(drawing));
 }
 
 void add_service_pictures(const graph::Views& views, PictureStore& store, ordered_json& services) {
@@ -54,8 +55,8 @@ void add_service_pictures(const graph::Views& views, PictureStore& store, ordere
   for (auto& service : services) {
     const auto focus = graph::Views::service_focus(service["name"].get<std::string>());
     auto& pictures = service["pictures"];
-    for (const int depth : {1, 2, 3}) pictures[std::to_string(depth)] = store.add(plain.tree(focus, {depth, depth}));
-    pictures["messages"] = store.add(with_messages.tree(focus, {}));
+    for (const int depth : {1, 2, 3}) pictures[std::to_string(depth)] = add_tree(plain, focus, {depth, depth}, store);
+    pictures["messages"] = add_tree(with_messages, focus, {}, store);
   }
 }
 
@@ -68,13 +69,14 @@ void add_event_pictures(const checker::Graph& flow, const graph::Views& views, P
     const auto focus = views.event_focus(flow.all_events()[i]);
     auto& pictures = events[i]["pictures"];
     for (int depth = 1; depth <= max_depth; ++depth)
-      pictures[std::to_string(depth)] = store.add(network.tree(focus, {depth, depth}));
-    pictures["upstream"] = store.add(network.tree(focus, {graph::Reach::all, 0}));
-    pictures["downstream"] = store.add(network.tree(focus, {0, graph::Reach::all}));
+      pictures[std::to_string(depth)] = add_tree(network, focus, {depth, depth}, store);
+    pictures["upstream"] = add_tree(network, focus, {graph::Reach::all, 0}, store);
+    pictures["downstream"] = add_tree(network, focus, {0, graph::Reach::all}, store);
   }
 }
 
-void add_saga_pictures(const graph::Drawing& drawing, PictureStore& store, ordered_json& saga) {
+void add_saga_pictures(const graph::Drawing& drawing, const std::string& place, LayeredPictures& layered,
+                       ordered_json& saga) {
   constexpr std::size_t max_nodes_in_swimlanes = 60;
   saga["size"] = drawing.nodes.size();
   if (drawing.nodes.size() > graph::most_nodes) {
@@ -83,8 +85,8 @@ void add_saga_pictures(const graph::Drawing& drawing, PictureStore& store, order
       edges.push_back({{"from", edge.from}, {"to", edge.to}, {"labels", edge.labels}});
     return;
   }
-  saga["picture"] = store.add(drawing);
-  saga["swimlanes"] = optional_picture(graph::present(drawing, {.swimlanes = true}), max_nodes_in_swimlanes, store);
+  layered.add(place + "/picture", drawing, true);
+  add_optional(place + "/swimlanes", graph::present(drawing, {.swimlanes = true}), max_nodes_in_swimlanes, layered);
   saga["without"] = remaining_json(drawing);
 }
 
@@ -93,16 +95,19 @@ void add_saga_pictures(const graph::Drawing& drawing, PictureStore& store, order
 void add_pictures(const Report& input, ordered_json& model) {
   const std::set<std::string> cycle_rules{"QDR140", "QDR141", "QDR142", "QDR143"};
   const graph::Views views(input.graph, input.views);
-  PictureStore store;
-  model["system"] = system_json(views, store);
-  add_service_pictures(views, store, model["participants"]);
-  add_event_pictures(input.graph, views, store, model["events"]);
+  LayeredPictures layered;
+  model["system"] = system_json(views, layered);
   for (std::size_t i = 0; i < input.sagas.size(); ++i)
-    add_saga_pictures(views.saga(input.sagas[i].view), store, model["sagas"][i]);
+    add_saga_pictures(views.saga(input.sagas[i].view), "/sagas/" + std::to_string(i), layered, model["sagas"][i]);
   for (std::size_t i = 0; i < input.findings.size(); ++i)
     if (cycle_rules.contains(input.findings[i].code))
-      model["findings"][i]["picture"] =
-          optional_picture(views.finding(input.findings[i], true), graph::most_nodes, store);
+      add_optional("/findings/" + std::to_string(i) + "/picture", views.finding(input.findings[i], true),
+                   graph::most_nodes, layered);
+  layered.start();
+  PictureStore store;
+  add_service_pictures(views, store, model["participants"]);
+  add_event_pictures(input.graph, views, store, model["events"]);
+  layered.finish(store, model);
   model["pictures"] = store.finish();
 }
 

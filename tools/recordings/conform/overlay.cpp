@@ -1,31 +1,43 @@
 #include "recordings/conform/overlay.hpp"
 
+#include "diagrams/graph/declared_flow.hpp"
+
 #include <algorithm>
+#include <set>
 
 namespace quadrille::conform {
 namespace {
 
 std::string milliseconds(std::chrono::microseconds time) { return std::to_string((time.count() + 500) / 1000); }
 
-/// What is known of `step` saying `event`, whatever made it.
-EdgeUse emitted(const Report& report, const Graph& graph, const std::string& step, const std::string& event) {
+/// What is known of these steps saying these events, whatever made them.
+EdgeUse emitted(const Report& report, const std::vector<graph::Emission>& emissions) {
   EdgeUse sum;
   for (const auto& [edge, use] : report.edges)
-    if (graph.label(edge[1]) == step && graph.event(edge[2]).short_name == event) {
-      sum.count += use.count;
-      if (use.p50 > sum.p50) sum.p50 = use.p50;
-      if (use.p99 > sum.p99) sum.p99 = use.p99;
-    }
+    for (const auto& [step, event] : emissions)
+      if (edge[1] == step && edge[2] == event) {
+        sum.count += use.count;
+        if (use.p50 > sum.p50) sum.p50 = use.p50;
+        if (use.p99 > sum.p99) sum.p99 = use.p99;
+      }
   return sum;
+}
+
+/// The ids of the steps that were seen to say an event of this short name.
+std::set<std::string> senders_of(const Report& report, const Graph& graph, const std::string& event) {
+  std::set<std::string> steps;
+  for (const auto& [edge, use] : report.edges)
+    if (use.count > 0 && graph.event(edge[2]).short_name == event) steps.insert(graph.label(edge[1]));
+  return steps;
 }
 
 }  // namespace
 
 graph::Drawing overlay(const Graph& graph, const checker::SagaView& saga, const Report& report) {
-  auto drawing = quadrille::graph::draw_saga(graph, saga);
+  auto drawing = quadrille::graph::draw_declared_flow(graph, saga);
   for (auto& edge : drawing.edges) {
     if (edge.line == quadrille::graph::Line::timer) continue;
-    const auto use = emitted(report, graph, edge.from, edge.labels.front());
+    const auto use = emitted(report, quadrille::graph::emissions(graph, edge));
     if (use.count == 0) {
       edge.line = quadrille::graph::Line::never;
       edge.labels.emplace_back("never seen");
@@ -43,10 +55,10 @@ graph::Drawing overlay(const Graph& graph, const checker::SagaView& saga, const 
     const auto participant = edge.substr(first + 4, second - first - 4) + " (undeclared)";
     if (std::ranges::find(drawing.nodes, participant, &quadrille::graph::Node::id) == drawing.nodes.end())
       drawing.nodes.push_back({participant, participant, "", quadrille::graph::Kind::outside});
-    for (const auto& node : std::vector(drawing.nodes)) {
-      const auto use = emitted(report, graph, node.id, cause);
-      if (use.count > 0)
-        drawing.edges.push_back({node.id,
+    for (const auto& sender : senders_of(report, graph, cause)) {
+      quadrille::graph::add_orchestrator_step(graph, saga, sender, drawing);
+      if (std::ranges::count(drawing.nodes, sender, &quadrille::graph::Node::id) > 0)
+        drawing.edges.push_back({sender,
                                  participant,
                                  {cause + " / " + edge.substr(second + 4), std::to_string(count) + " times"},
                                  quadrille::graph::Line::undeclared});

@@ -5,20 +5,43 @@
 /** @typedef {{svg: SVGSVGElement, nodes: PictureNode[], edges: PictureEdge[]}} Picture */
 
 /**
+ * @param {string} text Base64 of zlib
+ * @returns {Promise<Uint8Array>}
+ */
+async function inflate(text) {
+  const characters = atob(text);
+  const packed = new Uint8Array(characters.length);
+  for (let i = 0; i < packed.length; ++i) packed[i] = characters.charCodeAt(i);
+  return new Uint8Array(await new Response(new Response(packed).body.pipeThrough(new DecompressionStream('deflate'))).arrayBuffer());
+}
+
+/** @type {Promise<{pieces: string[], lists: Uint8Array}> | undefined} */
+let pictureStore;
+
+/**
+ * Joins a picture's pieces of markup, as the command line does. picture_store.hpp describes the format.
  * @param {number} number
  * @returns {Promise<string>} the picture's SVG, in which the tool has escaped all names
  */
 async function unpackPicture(number) {
-  const chunk = model.pictures.findLast((one) => one.first <= number);
-  const stream = new DecompressionStream('deflate');
-  const writer = stream.writable.getWriter();
-  writer.write(Uint8Array.from(atob(chunk.data), (character) => character.charCodeAt(0)));
-  writer.close();
-  const reader = stream.readable.getReader();
-  const decoder = new TextDecoder();
-  let text = '';
-  for (let part = await reader.read(); !part.done; part = await reader.read()) text += decoder.decode(part.value, {stream: true});
-  return text.split('\0')[number - chunk.first];
+  pictureStore ??= Promise.all([inflate(model.pictures.pieces), inflate(model.pictures.lists)])
+      .then(([markup, lists]) => ({pieces: new TextDecoder().decode(markup).split('\0'), lists}));
+  const {pieces, lists} = await pictureStore;
+  let at = number;
+  const next = () => {
+    let value = 0;
+    for (let scale = 1, more = true; more; scale *= 128) {
+      more = lists[at] >= 128;
+      value += (lists[at++] % 128) * scale;
+    }
+    return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
+  };
+  const moved = (/** @type {string} */ markup, /** @type {string} */ mark, /** @type {number} */ offset) =>
+      markup.replace(new RegExp(mark + '(-?\\d+)', 'g'), (_, tenths) => ((Number(tenths) + offset) / 10).toFixed(1));
+  return Array.from({length: next()}, () => {
+    const [piece, x, y] = [next(), next(), next()];
+    return moved(moved(pieces[piece], '\x01', x), '\x02', y);
+  }).join('');
 }
 
 /**

@@ -85,7 +85,7 @@ function sagaPicture(saga, scenario) {
     return scenario && lightScenario(drawn, scenario);
   };
   const [holder, again] = live(() => picture(saga[layout], 'Flow of saga ' + saga.name + (scenario ? ', ' + scenario.name : ''), adapt));
-  return [saga.swimlanes !== null && choice('Layout', [['picture', 'top-down'], ['swimlanes', 'swimlanes']], layout, (value) => { layout = value; again(); }), ' ',
+  return [Number.isInteger(saga.swimlanes) && choice('Layout', [['picture', 'top-down'], ['swimlanes', 'swimlanes']], layout, (value) => { layout = value; again(); }), ' ',
           choice('Hide', [['', 'nothing'], ['failure', 'failures'], ['timer', 'timeouts'], ['failure timer', 'failures and timeouts']],
                  hidden, (value) => { hidden = value; again(); }),
           holder];
