@@ -16,6 +16,16 @@ std::string snake_case(const std::string& rpc) {
   return name;
 }
 
+std::string camel_case(const std::string& snake) {
+  std::string camel;
+  bool upper = true;
+  for (const char c : snake) {
+    if (c != '_') camel += upper ? static_cast<char>(std::toupper(static_cast<unsigned char>(c))) : c;
+    upper = c == '_';
+  }
+  return camel;
+}
+
 bool is_keyword(const std::string& word) {
   static const std::set<std::string> words{
       "alignas",     "alignof",   "and",        "and_eq",    "asm",      "auto",         "bitand",

@@ -8,6 +8,9 @@ namespace quadrille::contract {
 /// GiveUp -> give_up
 [[nodiscard]] std::string snake_case(const std::string& rpc);
 
+/// front_desk -> FrontDesk
+[[nodiscard]] std::string camel_case(const std::string& snake);
+
 /// Of C++.
 [[nodiscard]] bool is_keyword(const std::string& word);
 

@@ -1,5 +1,6 @@
 #include "contract/fingerprint.hpp"
 
+#include "contract/declared.hpp"
 #include "contract/model.hpp"
 #include "core/sha256.hpp"
 
@@ -34,18 +35,18 @@ class Canon {
     if (!seen_.insert(std::string(type.full_name())).second) return;
     std::map<int, const FieldDescriptor*> by_number;
     for (int i = 0; i < type.field_count(); ++i) by_number[type.field(i)->number()] = type.field(i);
-    const auto& stream = type.file()->options().GetExtension(v1::stream);
-    std::string text =
-        "message " + std::string(type.full_name()) + " event=" + (type.options().HasExtension(v1::event) ? "1" : "0") +
-        option_text(type.options().GetExtension(v1::event)) +
-        " trigger=" + option_text(type.options().GetExtension(v1::trigger)) + " stream=" + option_text(stream) + "\n";
+    const auto stream = stream_option(type);
+    std::string text = "message " + std::string(type.full_name()) + " event=" + (is_event(type) ? "1" : "0") +
+                       option_text(event_option(type)) +
+                       " trigger=" + option_text(trigger_option(type).value_or(v1::Trigger())) +
+                       " stream=" + option_text(stream) + "\n";
     for (const auto& [number, field] : by_number) {
       text += "  " + std::to_string(number) + " " + std::string(field->name()) + " " + std::string(field->type_name()) +
               " " + (field->is_repeated() ? "repeated" : "single");
       if (const auto* choice = field->real_containing_oneof()) text += " oneof=" + std::string(choice->name());
       if (field->message_type() != nullptr) text += " type=" + std::string(field->message_type()->full_name());
       if (field->enum_type() != nullptr) text += " type=" + std::string(field->enum_type()->full_name());
-      text += " option=" + option_text(field->options().GetExtension(v1::field)) + "\n";
+      text += " option=" + option_text(field_option(*field)) + "\n";
     }
     parts_.push_back(std::move(text));
     for (const auto& [number, field] : by_number) {
@@ -82,15 +83,15 @@ class Canon {
 
 std::string canonical_text(const google::protobuf::ServiceDescriptor& service) {
   Canon canon;
-  canon.add("participant " + std::string(service.full_name()) + " " +
-            option_text(service.file()->options().GetExtension(v1::participant)) + "\n");
+  const std::string package(service.file()->package());
+  canon.add("participant " + package + (package.empty() ? "" : ".") + long_name(service) + " " +
+            option_text(participant_option(service)) + "\n");
   if (service.options().HasExtension(v1::orchestration))
     canon.add("orchestration " + option_text(service.options().GetExtension(v1::orchestration)) + "\n");
   for (int i = 0; i < service.method_count(); ++i) {
     const auto& method = *service.method(i);
     canon.add("step " + std::string(method.name()) + " " + std::string(method.input_type()->full_name()) + " -> " +
-              std::string(method.output_type()->full_name()) + " " +
-              option_text(method.options().GetExtension(v1::step)) + "\n");
+              std::string(method.output_type()->full_name()) + " " + option_text(step_option(method)) + "\n");
     canon.message(*method.input_type());
     canon.message(*method.output_type());
   }

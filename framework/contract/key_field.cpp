@@ -1,6 +1,6 @@
 #include "contract/key_field.hpp"
 
-#include "quadrille/v1/options.pb.h"
+#include "contract/declared.hpp"
 
 #include <google/protobuf/descriptor.h>
 
@@ -17,7 +17,7 @@ std::string lack_of_key(const Descriptor& command) {
   int keys = 0;
   bool usable = true;
   for (int i = 0; i < command.field_count(); ++i) {
-    if (!command.field(i)->options().GetExtension(v1::field).key()) continue;
+    if (!field_option(*command.field(i)).key()) continue;
     ++keys;
     usable = usable && can_be_key(*command.field(i));
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "contract/declared.hpp"
 #include "contract/model.hpp"
 
 #include <functional>
@@ -15,9 +16,6 @@ class ServiceDescriptor;
 /// Orchestrated sagas in contracts: how a service declares one, which steps its participant has because of that, and
 /// what no such saga may be.
 namespace quadrille::contract {
-
-/// Whether it has the option quadrille.v1.event.
-[[nodiscard]] bool is_event(const google::protobuf::Descriptor& message);
 
 /// What the reader of a whole contract lends to that of a saga.
 struct OrchestrationReader {

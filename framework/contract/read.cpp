@@ -7,6 +7,7 @@
 #include "contract/orchestration.hpp"
 #include "contract/read_step.hpp"
 #include "contract/references.hpp"
+#include "contract/short_form.hpp"
 #include "core/utf8.hpp"
 
 #include <google/protobuf/descriptor.h>
@@ -34,14 +35,6 @@ std::string comment_above(const ServiceDescriptor& service) {
   return service.file()->GetSourceLocation(syntax_path, &source) ? source.leading_comments : "";
 }
 
-/// The place of the nth value of a repeated option of a file.
-Location locate_option(const FileDescriptor& file, int extension, int nth) {
-  google::protobuf::SourceLocation source;
-  const std::vector<int> path{google::protobuf::FileDescriptorProto::kOptionsFieldNumber, extension, nth};
-  if (!file.GetSourceLocation(path, &source)) return {std::string(file.name()), 0, 0};
-  return {std::string(file.name()), source.start_line + 1, source.start_column + 1};
-}
-
 std::string type_text(const FieldDescriptor& field) {
   std::string name = std::string(field.type_name());
   if (field.message_type() != nullptr) name = field.message_type()->full_name();
@@ -54,8 +47,8 @@ class Reader {
  public:
   void event(const Descriptor& message) {
     if (reading_.model.events.contains(std::string(message.full_name()))) return;
-    const auto& option = message.options().GetExtension(v1::event);
-    const auto& stream = message.file()->options().GetExtension(v1::stream);
+    const auto option = event_option(message);
+    const auto stream = stream_option(message);
     EventType type;
     type.name = message.full_name();
     type.short_name = message.name();
@@ -77,7 +70,12 @@ class Reader {
     type.format = stream.format();
     type.deprecated = message.options().deprecated();
     type.lite = message.file()->options().optimize_for() == google::protobuf::FileOptions::LITE_RUNTIME;
-    if (type.context.empty())
+    if (type.context.empty() && is_short_form(*message.file()))
+      fault(type.location, "no step of its file emits event " + type.short_name,
+            "return it from an rpc; if it is only stored, list it in the service that emitted it: `option "
+            "(quadrille.v1.service_stream).retired = \"" +
+                type.short_name + "\";`");
+    else if (type.context.empty())
       fault(type.location, "event " + std::string(message.name()) + " is declared in a file without a stream option",
             "add `option (quadrille.v1.stream) = { context: \"...\" };` to " + std::string(message.file()->name()));
     if (type.aggregate.find('-') != std::string::npos)
@@ -93,7 +91,7 @@ class Reader {
         break;
       }
     for (int i = 0; i < message.field_count(); ++i) {
-      const auto& use = message.field(i)->options().GetExtension(v1::field);
+      const auto use = field_option(*message.field(i));
       type.fields.push_back({std::string(message.field(i)->name()), type_text(*message.field(i)),
                              message.field(i)->cpp_type() == FieldDescriptor::CPPTYPE_STRING, use.token(),
                              message.field(i)->number()});
@@ -109,7 +107,7 @@ class Reader {
   }
 
   void participant(const ServiceDescriptor& service) {
-    const auto& option = service.file()->options().GetExtension(v1::participant);
+    const auto option = participant_option(service);
     Participant participant;
     participant.name = option.name();
     participant.owner = option.owner();
@@ -152,6 +150,7 @@ class Reader {
   }
 
   void sagas(const FileDescriptor& file) {
+    for (auto& faulty : short_form_faults(file)) reading_.faults.push_back(std::move(faulty));
     for (auto& faulty : durations_out_of_range(file)) reading_.faults.push_back(std::move(faulty));
     for (int i = 0; i < file.options().ExtensionSize(v1::saga); ++i) {
       const auto& option = file.options().GetExtension(v1::saga, i);
@@ -176,7 +175,8 @@ class Reader {
         if (file.service(i)->method(m)->options().HasExtension(v1::step)) {
           fault(locate(*file.service(i), file),
                 "service " + std::string(file.service(i)->name()) + " has steps but its file names no participant",
-                "add `option (quadrille.v1.participant) = { name: \"...\" };` to " + std::string(file.name()));
+                "add `option (quadrille.v1.participant) = { name: \"...\" };` to " + std::string(file.name()) +
+                    ", or give its saga a `key` to use the short form");
           break;
         }
   }
@@ -260,7 +260,7 @@ Reading read(std::span<const FileDescriptor* const> files) {
     for (int i = 0; i < file->message_type_count() && !ours; ++i)
       if (is_event(*file->message_type(i))) reader.event(*file->message_type(i));
     reader.sagas(*file);
-    if (!file->options().HasExtension(v1::participant)) {
+    if (!file->options().HasExtension(v1::participant) && !is_short_form(*file)) {
       reader.services_of_nobody(*file);
       continue;
     }

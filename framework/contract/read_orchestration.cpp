@@ -21,7 +21,7 @@ constexpr std::size_t usual_context_limit = 4096;
 constexpr milliseconds usual_timeout{60'000};
 constexpr milliseconds usual_patience{3'600'000};
 
-bool is_command(const Descriptor& message) { return !message.options().GetExtension(v1::event).command_to().empty(); }
+bool is_command(const Descriptor& message) { return !event_option(message).command_to().empty(); }
 bool is_failure(const Descriptor& message) { return message.options().GetExtension(v1::event).failure(); }
 
 milliseconds time_of(const google::protobuf::Duration& duration, milliseconds usual) {
@@ -109,13 +109,13 @@ class SagaReader {
   }
 
   void step(const MethodDescriptor& method) {
-    const auto& option = method.options().GetExtension(v1::step);
+    const auto option = step_option(method);
     const auto& command = *method.input_type();
     OrchestratedStep step;
     step.name = method.name();
     step.kind = option.kind();
     step.command = command.full_name();
-    step.participant = command.options().GetExtension(v1::event).command_to();
+    step.participant = event_option(command).command_to();
     step.reply = method.output_type()->full_name();
     step.compensated_by = option.compensated_by();
     step.group = option.group();
@@ -125,15 +125,13 @@ class SagaReader {
     reader_.event(command);
     replies(*method.output_type(), step);
     if (step.kind == v1::STEP_KIND_UNSPECIFIED || step.kind == v1::OBSERVER)
-      fault(step.location, "has no success reply " + step.name + " does not declare its kind",
+      fault(step.location, "step " + step.name + " does not declare its kind",
             "add `option (quadrille.v1.step) = { kind: ... };` with COMPENSATABLE, PIVOT, RETRIABLE, QUERY or "
             "COMPENSATION");
     if (step.ok.empty())
-      fault(step.location, "has no success reply " + step.name + " has only failure replies",
+      fault(step.location, "step " + step.name + " has only failure replies",
             "let " + std::string(method.output_type()->name()) + " be an event, or have one that is not failure: true");
-    if (!has_field(command, [](const auto& field) {
-          return field.options().GetExtension(v1::field).command_key() && can_be_key(field);
-        }))
+    if (!has_field(command, [](const auto& field) { return field_option(field).command_key() && can_be_key(field); }))
       fault(step.location, "command " + std::string(command.name()) + " has no field for its key",
             "add `string command_key = 15 [(quadrille.v1.field).command_key = true];`: the same for each repetition");
     saga_.steps.push_back(std::move(step));
@@ -168,7 +166,8 @@ class SagaReader {
       reader_.event(*type);
       if (is_command(*type)) continue;
       auto* own = &saga_.moved;
-      for (const auto& role : type->options().GetExtension(v1::event).role()) {
+      const auto option = event_option(*type);
+      for (const auto& role : option.role()) {
         if (role.role() == v1::SagaRole::START) own = &saga_.started;
         if (role.role() == v1::SagaRole::END_DONE) own = &saga_.completed;
         if (role.role() == v1::SagaRole::END_UNDONE) own = &saga_.cancelled;
@@ -214,8 +213,8 @@ class SagaReader {
     for (const auto& step : saga_.steps)
       if (!step.compensated_by.empty() && saga_.find_step(step.compensated_by) == nullptr)
         fault(step.location,
-              "has no success reply " + step.name + ": compensated_by names '" + step.compensated_by +
-                  "', which is not a step of " + std::string(service_.name()),
+              "step " + step.name + ": compensated_by names '" + step.compensated_by + "', which is not a step of " +
+                  std::string(service_.name()),
               "name an rpc of the same service");
     for (std::size_t i = 2; i < saga_.steps.size(); ++i)
       for (std::size_t j = 0; j + 1 < i; ++j)
@@ -233,8 +232,6 @@ class SagaReader {
 };
 
 }  // namespace
-
-bool is_event(const Descriptor& message) { return message.options().HasExtension(v1::event); }
 
 const FieldDescriptor* field_of_type(const Descriptor& message, const std::string& type) {
   for (int i = 0; i < message.field_count(); ++i)

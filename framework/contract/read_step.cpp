@@ -3,6 +3,7 @@
 #include "contract/durations.hpp"
 #include "contract/key_field.hpp"
 #include "contract/orchestration.hpp"
+#include "contract/short_form.hpp"
 
 #include <algorithm>
 
@@ -24,7 +25,7 @@ struct StepReader {
   }
 
   Step step(const MethodDescriptor& method, const Participant& participant) {
-    const auto& option = method.options().GetExtension(v1::step);
+    const auto option = step_option(method);
     Step step;
     step.name = step.rpc = method.name();
     step.participant = participant.name;
@@ -60,6 +61,7 @@ struct StepReader {
             "QUERY or OBSERVER");
     input(*method.input_type(), step);
     output(*method.output_type(), step);
+    if (auto needs_code = passing_fault(method)) faults.push_back(std::move(*needs_code));
     return step;
   }
 
@@ -72,20 +74,19 @@ struct StepReader {
     } else if (is_event(message)) {
       step.start = Start::event;
       add_trigger(step, message, "");
-    } else if (message.options().HasExtension(v1::trigger)) {
+    } else if (trigger_option(message)) {
       joined_input(message, step);
     } else {
       step.start = Start::command;
       for (int i = 0; i < message.field_count(); ++i) {
         step.input_fields.push_back(std::string(message.field(i)->name()));
-        if (message.field(i)->options().GetExtension(v1::field).key()) step.input_key = message.field(i)->name();
+        if (field_option(*message.field(i)).key()) step.input_key = message.field(i)->name();
       }
       if (const auto lack = lack_of_key(message); !lack.empty())
-        fault(
-            step.location,
-            "step " + step.name + " takes the command " + std::string(message.name()) + ", which " + lack,
-            "mark the one string field that names the aggregate with [(quadrille.v1.field).key = true], or make it an "
-            "event");
+        fault(step.location,
+              "step " + step.name + " takes the command " + std::string(message.name()) + ", which " + lack,
+              key_repair(message) +
+                  (is_short_form(*message.file()) ? ", or let a step emit it" : ", or make it an event"));
     }
     if (step.timeout && step.start != Start::timer)
       fault(step.location, "step " + step.name + " has a timeout but is not triggered by a timer",
@@ -93,12 +94,15 @@ struct StepReader {
   }
 
   void joined_input(const Descriptor& message, Step& step) {
-    const auto join = message.options().GetExtension(v1::trigger).join();
+    const auto join = trigger_option(message)->join();
     step.start = join == v1::Trigger::ALL ? Start::all_of : Start::any_of;
     if (join == v1::Trigger::JOIN_UNSPECIFIED)
       fault(locate(message, *message.file()),
             "trigger " + std::string(message.name()) + " does not declare how its events are joined",
-            "add join: ALL or join: ANY to its trigger option");
+            message.options().HasExtension(v1::trigger)
+                ? "add join: ALL or join: ANY to its trigger option"
+                : "put its fields into a oneof if any of them triggers the step, or add `option "
+                  "(quadrille.v1.trigger).join = ALL;` to wait for all");
     for (int i = 0; i < message.field_count(); ++i) {
       const auto* type = message.field(i)->message_type();
       const bool gathers = message.field(i)->is_repeated();
@@ -126,6 +130,10 @@ struct StepReader {
   }
 
   void output(const Descriptor& message, Step& step) {
+    if (is(message, v1::Nothing::descriptor())) {
+      step.outcomes.push_back({.may_be_nothing = true});
+      return;
+    }
     if (is_event(message)) {
       event(message);
       step.outcomes.push_back({false, false, {""}, {std::string(message.full_name())}});
@@ -167,6 +175,13 @@ struct StepReader {
 };
 
 }  // namespace
+
+Location locate_option(const google::protobuf::FileDescriptor& file, int extension, int nth) {
+  google::protobuf::SourceLocation source;
+  const std::vector<int> path{google::protobuf::FileDescriptorProto::kOptionsFieldNumber, extension, nth};
+  if (!file.GetSourceLocation(path, &source)) return {std::string(file.name()), 0, 0};
+  return {std::string(file.name()), source.start_line + 1, source.start_column + 1};
+}
 
 Step read_step(const MethodDescriptor& method, const Participant& participant, const EventFound& found,
                std::vector<Fault>& faults) {

@@ -15,6 +15,9 @@ Location locate(const Described& described, const google::protobuf::FileDescript
   return {std::string(file.name()), source.start_line + 1, source.start_column + 1};
 }
 
+/// The place of the nth value of a repeated option of a file.
+[[nodiscard]] Location locate_option(const google::protobuf::FileDescriptor& file, int extension, int nth);
+
 /// Called for each event that a step consumes or emits.
 using EventFound = std::function<void(const google::protobuf::Descriptor&)>;
 

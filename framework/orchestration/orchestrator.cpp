@@ -23,7 +23,7 @@ bool says_no(const Message& reply) {
   const auto failure = [](const google::protobuf::Descriptor& type) {
     return type.options().GetExtension(v1::event).failure();
   };
-  if (reply.GetDescriptor()->options().HasExtension(v1::event)) return failure(*reply.GetDescriptor());
+  if (contract::is_event(*reply.GetDescriptor())) return failure(*reply.GetDescriptor());
   std::vector<const FieldDescriptor*> set;
   reply.GetReflection()->ListFields(reply, &set);
   return std::ranges::any_of(
@@ -41,7 +41,7 @@ const v1::SagaMove* move_of(const Message& event) {
 void set_command_key(Message& command, const std::string& key) {
   const auto& type = *command.GetDescriptor();
   for (int i = 0; i < type.field_count(); ++i)
-    if (type.field(i)->options().GetExtension(v1::field).command_key())
+    if (contract::field_option(*type.field(i)).command_key())
       command.GetReflection()->SetString(&command, type.field(i), key);
 }
 

@@ -1,3 +1,4 @@
+#include "contract/declared.hpp"
 #include "core/clock.hpp"
 #include "core/subject.hpp"
 #include "core/uuid.hpp"
@@ -189,7 +190,7 @@ void ScenarioBase::record(const google::protobuf::Message& event) {
 }
 
 void ScenarioBase::trigger(const google::protobuf::Message& trigger) {
-  if (trigger.GetDescriptor()->options().HasExtension(v1::trigger)) return impl_->run_joined(trigger);
+  if (contract::trigger_option(*trigger.GetDescriptor())) return impl_->run_joined(trigger);
   const auto& part = impl_->part;
   const auto key = part.key_of(trigger);
   if (key.empty()) throw std::runtime_error("when: " + shown(trigger) + " has an empty key");

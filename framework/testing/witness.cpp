@@ -1,5 +1,6 @@
 #include "testing/witness.hpp"
 
+#include "contract/declared.hpp"
 #include "quadrille/v1/options.pb.h"
 #include "testing/coverage_record.hpp"
 
@@ -49,11 +50,11 @@ class WitnessedStep final : public Step {
   Step& inner_;
 };
 
-bool is_event(const Message& message) { return message.GetDescriptor()->options().HasExtension(v1::event); }
+bool is_event(const Message& message) { return contract::is_event(*message.GetDescriptor()); }
 
 /// Of a message that joins events, the one that is there.
 std::string trigger_name(const Message& trigger) {
-  if (!trigger.GetDescriptor()->options().HasExtension(v1::trigger)) return std::string(trigger.GetTypeName());
+  if (!contract::trigger_option(*trigger.GetDescriptor())) return std::string(trigger.GetTypeName());
   std::vector<const google::protobuf::FieldDescriptor*> set;
   trigger.GetReflection()->ListFields(trigger, &set);
   return set.empty() ? std::string(trigger.GetTypeName()) : std::string(set.front()->message_type()->full_name());
@@ -72,8 +73,7 @@ std::vector<std::string> events_in(const Message& outcome) {
 
 }  // namespace
 
-Witness::Witness(Participant& inner)
-    : inner_(inner), name_(inner.contract().file()->options().GetExtension(v1::participant).name()) {}
+Witness::Witness(Participant& inner) : inner_(inner), name_(contract::participant_option(inner.contract()).name()) {}
 
 std::unique_ptr<Message> Witness::handle(int step_index, const Message& trigger, const Aggregate& aggregate,
                                          Step& step) {

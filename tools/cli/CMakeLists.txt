@@ -17,7 +17,7 @@ file(CREATE_LINK ../quadrille-demo ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/demo/quadri
 quadrille_program(quadrille
   SOURCES main.cpp commands/archive.cpp commands/case.cpp commands/case_program.cpp commands/case_runs.cpp commands/conform.cpp
           commands/coverage.cpp commands/debug.cpp commands/deploy.cpp commands/diff.cpp commands/explain.cpp commands/export.cpp
-          commands/manual.cpp commands/migrate.cpp commands/new.cpp commands/new_tests.cpp commands/parked.cpp commands/person.cpp
+          commands/expand.cpp commands/manual.cpp commands/migrate.cpp commands/new.cpp commands/new_tests.cpp commands/parked.cpp commands/person.cpp
           commands/read_model.cpp commands/rebuild.cpp commands/recover.cpp commands/republish.cpp commands/retire.cpp
           commands/saga.cpp commands/status.cpp commands/where.cpp
   DEPS quadrille::admin quadrille::asking quadrille::cases quadrille::cli quadrille::conform quadrille::coverage quadrille::data

@@ -24,7 +24,7 @@ int main(int argc, char** argv) {
       "  quadrille parked list --participant payment  list parked (dead-lettered) messages\n\n"
       "Exit code: 0 success, 1 findings, 2 the command failed.";
   const std::vector<CommandGroup> groups{
-      {"Build", {add_new, add_check, add_explain, add_dev, add_coverage}},
+      {"Build", {add_new, add_check, add_expand, add_explain, add_dev, add_coverage}},
       {"Graph", {add_graph, add_export}},
       {"Debug", {add_debug, add_replay, add_where, add_case, add_conform, add_archive, add_republish}},
       {"Deploy", {add_diff, add_can_deploy, add_migrate, add_deploy, add_retire}},

@@ -2,5 +2,5 @@
 quadrille_library(scaffold
   SOURCES edits.cpp event.cpp project.cpp step.cpp words.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
-  DEPS quadrille::options
-  PRIVATE quadrille::contract quadrille::data)
+  DEPS quadrille::contract
+  PRIVATE quadrille::data)

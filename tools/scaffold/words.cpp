@@ -46,16 +46,6 @@ std::string snake_case(const std::string& camel) {
   return snake;
 }
 
-std::string camel_case(const std::string& snake) {
-  std::string camel;
-  bool upper = true;
-  for (const char c : snake) {
-    if (c != '_') camel += upper ? static_cast<char>(std::toupper(static_cast<unsigned char>(c))) : c;
-    upper = c == '_';
-  }
-  return camel;
-}
-
 void check_lower_name(const std::string& name, const std::string& what) {
   if (!std::regex_match(name, std::regex("[a-z][a-z0-9_]*")))
     throw std::runtime_error(what + " '" + name +

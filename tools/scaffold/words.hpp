@@ -1,5 +1,7 @@
 #pragma once
 
+#include "contract/cpp_names.hpp"
+
 #include <string>
 
 /// How the same thing is called in a contract, in C++ and in a file name.
@@ -7,8 +9,7 @@ namespace quadrille::scaffold {
 
 /// SeatTaken -> seat_taken
 [[nodiscard]] std::string snake_case(const std::string& camel);
-/// front_desk -> FrontDesk
-[[nodiscard]] std::string camel_case(const std::string& snake);
+using contract::camel_case;
 
 /// Lower-case letters, digits and underscores, a letter first. Throws std::runtime_error that names `what` and the
 /// repair.

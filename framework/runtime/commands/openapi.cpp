@@ -1,5 +1,6 @@
 #include "runtime/commands/openapi.hpp"
 
+#include "contract/declared.hpp"
 #include "contract/json_schema.hpp"
 #include "quadrille/exit_code.hpp"
 #include "quadrille/v1/options.pb.h"
@@ -17,7 +18,7 @@ class OpenApiWriter {
  public:
   std::string write(const Participant& participant, const Edge& edge) {
     auto& info = document_["info"];
-    info["title"] = participant.contract().file()->options().GetExtension(v1::participant).name();
+    info["title"] = contract::participant_option(participant.contract()).name();
     info["version"] = participant.fingerprint().substr(0, 12);
     for (const auto& route : edge.commands()) add_command(route, participant.contract());
     for (const auto& route : edge.views()) add_view(route);

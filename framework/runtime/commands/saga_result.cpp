@@ -1,5 +1,6 @@
 #include "runtime/commands/saga_result.hpp"
 
+#include "contract/declared.hpp"
 #include "core/key.hpp"
 
 #include <thread>
@@ -22,9 +23,11 @@ SagaResult await_result(const Part& part, Store& store, const std::string& key, 
       rest.after = event.version;
       if (event.saga_id != saga_id) continue;
       result.known = true;
-      for (auto& message : part.read(event.type, event.payload))
-        for (const auto& role : message->GetDescriptor()->options().GetExtension(v1::event).role())
+      for (auto& message : part.read(event.type, event.payload)) {
+        const auto option = contract::event_option(*message->GetDescriptor());
+        for (const auto& role : option.role())
           if (states.contains(role.role())) return {true, states.at(role.role()), std::move(message)};
+      }
     }
     if (!result.known || std::chrono::steady_clock::now() >= deadline || give_up()) return result;
     std::this_thread::sleep_for(pause);

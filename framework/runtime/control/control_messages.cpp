@@ -1,5 +1,6 @@
 #include "runtime/control/control_messages.hpp"
 
+#include "contract/declared.hpp"
 #include "contract/external_json.hpp"
 #include "contract/protobuf_compat.hpp"
 #include "core/envelope.hpp"
@@ -54,11 +55,8 @@ Error will_not_do(const std::string& why) {
 
 /// The text of the field that says which aggregate an event is about.
 std::string key_of(const google::protobuf::Message& message) {
-  const auto& type = *message.GetDescriptor();
-  for (int i = 0; i < type.field_count(); ++i)
-    if (type.field(i)->options().GetExtension(v1::field).key())
-      return message.GetReflection()->GetString(message, type.field(i));
-  return {};
+  const auto* field = contract::key_field(*message.GetDescriptor());
+  return field == nullptr ? std::string() : message.GetReflection()->GetString(message, field);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "runtime/control/registrar.hpp"
 
+#include "contract/expand.hpp"
 #include "core/backoff.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
@@ -40,7 +41,14 @@ Message Registrar::registration() const {
   registration.set_framework(QUADRILLE_VERSION);
   *registration.mutable_renewed_at() = google::protobuf::util::TimeUtil::GetCurrentTime();
   std::set<std::string> added;
-  add_file(*part_.participant().contract().file(), *registration.mutable_contract(), added);
+  // The long form gives each participant its own files, so the registry can combine contracts of different versions.
+  const auto& service = part_.participant().contract();
+  try {
+    add_file(contract::Expansion({service.file()}).steps_file(service), *registration.mutable_contract(), added);
+  } catch (const std::runtime_error& error) {
+    log_.warn(std::string("registering the contract in its short form: ") + error.what());
+    add_file(*service.file(), *registration.mutable_contract(), added);
+  }
   return {bucket_subject(Topology{}.registry, part_.name() + "." + part_.fingerprint()),
           {{"Nats-Msg-Id", new_uuid()}},
           registration.SerializeAsString()};

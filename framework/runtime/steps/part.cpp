@@ -21,13 +21,6 @@ using google::protobuf::DescriptorPool;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::MessageFactory;
 
-/// The one field with the key option; nullptr where there is none.
-const FieldDescriptor* key_field(const Descriptor& type) {
-  for (int i = 0; i < type.field_count(); ++i)
-    if (type.field(i)->options().GetExtension(v1::field).key()) return type.field(i);
-  return nullptr;
-}
-
 std::string faults_text(const std::vector<contract::Fault>& faults) {
   std::string text;
   for (const auto& fault : faults) text += "\n  " + fault.location.file + ": " + fault.what + "; " + fault.repair;
@@ -148,7 +141,7 @@ std::vector<std::string> Part::heard_types() const {
 bool Part::knows(const std::string& event_type) const {
   if (upcasters_.knows(event_type)) return true;
   const auto* type = linked(event_type);
-  return type != nullptr && type->options().HasExtension(v1::event);
+  return type != nullptr && contract::is_event(*type);
 }
 
 void Part::check_origin(const Event& event) const {
@@ -210,7 +203,7 @@ MessagePtr Part::trigger_for(const PlannedStep& step, MessagePtr event) const {
 }
 
 std::string Part::key_of(const google::protobuf::Message& message) const {
-  const auto* field = key_field(*message.GetDescriptor());
+  const auto* field = contract::key_field(*message.GetDescriptor());
   return field == nullptr ? std::string{} : message.GetReflection()->GetString(message, field);
 }
 
@@ -233,13 +226,13 @@ std::set<std::string> Part::correlation_fields(const std::string& event_type) co
 }
 
 void Part::set_key(google::protobuf::Message& message, const std::string& key) const {
-  message.GetReflection()->SetString(&message, key_field(*message.GetDescriptor()), key);
+  message.GetReflection()->SetString(&message, contract::key_field(*message.GetDescriptor()), key);
 }
 
 std::vector<google::protobuf::Message*> Part::events_of(const PlannedStep& step,
                                                         google::protobuf::Message& outcome) const {
   const auto* type = outcome.GetDescriptor();
-  if (type->options().HasExtension(v1::event)) return {&outcome};
+  if (contract::is_event(*type)) return {&outcome};
   const auto* reflection = outcome.GetReflection();
   std::vector<google::protobuf::Message*> events;
   for (int i = 0; i < type->field_count(); ++i) {

@@ -1,4 +1,5 @@
 #include "checker/evolution/evolution.hpp"
+#include "contract/declared.hpp"
 
 #include <set>
 
@@ -85,7 +86,7 @@ class CommandComparison {
     if (old.json_name() != now.json_name() && old.json_name() != now.name())
       report(old, "lost its JSON name " + std::string(old.json_name()) + ": requests with that name are refused",
              "restore the json_name");
-    if (old.options().GetExtension(v1::field).key() && !now.options().GetExtension(v1::field).key())
+    if (contract::field_option(old).key() && !contract::field_option(now).key())
       report(old, "is no longer the key: the same request addresses another aggregate",
              "add a new command with the new key");
     if (newly_exclusive(old, now))

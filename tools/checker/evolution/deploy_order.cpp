@@ -1,4 +1,5 @@
 #include "checker/evolution/evolution.hpp"
+#include "contract/declared.hpp"
 #include "contract/fingerprint.hpp"
 
 #include <algorithm>
@@ -102,12 +103,11 @@ bool same(const contract::Participant& one, const contract::Participant& other, 
 /// Unlike the fingerprint, this omits consumed events: a consumer needs no deployment when one of them gains a field.
 std::vector<std::string> own_declarations(const Version& version, const contract::Participant& participant) {
   const auto& service = *version.pool.FindServiceByName(participant.service);
-  const auto& options = service.file()->options();
-  std::vector<std::string> parts{options.GetExtension(v1::participant).SerializeAsString(),
+  std::vector<std::string> parts{contract::participant_option(service).SerializeAsString(),
                                  service.options().GetExtension(v1::orchestration).SerializeAsString()};
-  for (const auto& saga : options.GetRepeatedExtension(v1::saga)) parts.push_back(saga.SerializeAsString());
+  for (const auto& saga : contract::saga_options(service)) parts.push_back(saga.SerializeAsString());
   for (int i = 0; i < service.method_count(); ++i)
-    parts.push_back(service.method(i)->options().GetExtension(v1::step).SerializeAsString());
+    parts.push_back(contract::step_option(*service.method(i)).SerializeAsString());
   auto messages = said(participant);
   for (const auto& step : participant.steps)
     if (step.start == contract::Start::command) messages.insert(step.input);

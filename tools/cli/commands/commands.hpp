@@ -16,6 +16,7 @@ void add_debug(CLI::App& app, int& exit_code);
 void add_deploy(CLI::App& app, int& exit_code);
 void add_dev(CLI::App& app, int& exit_code);
 void add_diff(CLI::App& app, int& exit_code);
+void add_expand(CLI::App& app, int& exit_code);
 void add_explain(CLI::App& app, int& exit_code);
 void add_export(CLI::App& app, int& exit_code);
 void add_graph(CLI::App& app, int& exit_code);

@@ -1,0 +1,127 @@
+#include "contract/short_form.hpp"
+
+#include "contract/declared.hpp"
+#include "contract/read_step.hpp"
+
+namespace quadrille::contract {
+namespace {
+
+using google::protobuf::Descriptor;
+using google::protobuf::FieldDescriptor;
+using google::protobuf::FileDescriptor;
+
+constexpr const char* add_saga_key =
+    "give the file's saga a key, as in `option (quadrille.v1.saga) = { name: \"...\", key: \"order_id\" };`";
+
+void check_saga(const FileDescriptor& file, int index, std::vector<Fault>& faults) {
+  const auto& saga = file.options().GetExtension(v1::saga, index);
+  const auto place = locate_option(file, v1::saga.number(), index);
+  const auto title = "saga " + std::string(saga.name());
+  if (!is_short_form(file)) {
+    if (!saga.owner().empty() || saga.started_by_size() + saga.completed_by_size() + saga.cancelled_by_size() > 0)
+      faults.push_back({place, title + " uses options of the short form but has no key", add_saga_key});
+    return;
+  }
+  for (const auto* names : {&saga.started_by(), &saga.completed_by(), &saga.cancelled_by()})
+    for (const auto& name : *names)
+      if (const auto* message = file.FindMessageTypeByName(name); message == nullptr || !is_event(*message))
+        faults.push_back({place, title + " names '" + name + "', which no step of this file emits",
+                          "name a message that an rpc returns, directly or in its outcome"});
+}
+
+void check_event(const Descriptor& message, std::vector<Fault>& faults) {
+  const auto place = locate(message, *message.file());
+  const auto title = "event " + std::string(message.name());
+  if (const auto senders = emitters(message); senders.size() > 1)
+    faults.push_back(
+        {place, title + " is emitted by " + std::string(senders[0]->name()) + " and " + std::string(senders[1]->name()),
+         "an event belongs to one participant: give each its own message"});
+  if (key_field(message) == nullptr) faults.push_back({place, title + " has no key field", key_repair(message)});
+}
+
+bool same_field_type(const FieldDescriptor& one, const FieldDescriptor& other) {
+  if (one.is_map() && other.is_map())
+    return same_field_type(*one.message_type()->field(0), *other.message_type()->field(0)) &&
+           same_field_type(*one.message_type()->field(1), *other.message_type()->field(1));
+  return one.type() == other.type() && one.is_repeated() == other.is_repeated() &&
+         one.message_type() == other.message_type() && one.enum_type() == other.enum_type();
+}
+
+}  // namespace
+
+std::string key_repair(const Descriptor& message) {
+  const std::string mark = "mark the one string field that names the aggregate with [(quadrille.v1.field).key = true]";
+  int number = 1;
+  while (message.FindFieldByNumber(number) != nullptr) ++number;
+  for (const auto& saga : message.file()->options().GetRepeatedExtension(v1::saga))
+    if (!saga.key().empty() && message.FindFieldByName(saga.key()) == nullptr)
+      return "add `string " + std::string(saga.key()) + " = " + std::to_string(number) + ";`, or " + mark;
+  return mark;
+}
+
+std::vector<Fault> short_form_faults(const FileDescriptor& file) {
+  std::vector<Fault> faults;
+  for (int i = 0; i < file.options().ExtensionSize(v1::saga); ++i) check_saga(file, i, faults);
+  if (!is_short_form(file)) {
+    for (int i = 0; i < file.service_count(); ++i)
+      if (const auto& service = *file.service(i);
+          service.options().HasExtension(v1::service_participant) || service.options().HasExtension(v1::service_stream))
+        faults.push_back({locate(service, file),
+                          "service " + std::string(service.name()) + " has an option of the short form", add_saga_key});
+    return faults;
+  }
+  if (file.options().HasExtension(v1::participant) || file.options().HasExtension(v1::stream))
+    faults.push_back({locate_option(file, v1::saga.number(), 0),
+                      "a saga with a key selects the short form, but the file has a participant or stream option",
+                      "move these into the service, as service_participant and service_stream, or remove the key"});
+  for (int i = 0; i < file.message_type_count(); ++i)
+    if (is_event(*file.message_type(i))) check_event(*file.message_type(i), faults);
+  return faults;
+}
+
+const FieldDescriptor* uncopied_field(const Descriptor& source, const Descriptor& target) {
+  if (const auto trigger = trigger_option(source); trigger && trigger->join() == v1::Trigger::ANY) {
+    for (int i = 0; i < source.field_count(); ++i)
+      if (const auto* event = source.field(i)->message_type(); event != nullptr && is_event(*event))
+        if (const auto* field = uncopied_field(*event, target)) return field;
+    return nullptr;
+  }
+  for (int i = 0; i < target.field_count(); ++i) {
+    const auto* field = target.field(i);
+    const auto* origin = source.FindFieldByName(field->name());
+    const auto option = field_option(*field);
+    if (origin == nullptr ? !option.key() && !option.command_key() : !same_field_type(*origin, *field)) return field;
+  }
+  return nullptr;
+}
+
+std::optional<Fault> passing_fault(const google::protobuf::MethodDescriptor& method) {
+  const auto option = step_option(method);
+  if (!option.passes_on()) return std::nullopt;
+  const bool is_default = !method.options().GetExtension(v1::step).passes_on();
+  const auto fault = [&](const std::string& cause, const std::string& other_repair) {
+    return Fault{
+        locate(method, *method.file()),
+        "step " + std::string(method.name()) +
+            (is_default ? " has no kind, so it only passes an event on, but " : " has passes_on, but ") + cause,
+        (is_default ? "declare its kind, as in `option (quadrille.v1.step).kind = RETRIABLE;`," : "remove passes_on") +
+            std::string(" and write the step in C++") + other_repair};
+  };
+  const auto& event = *method.output_type();
+  if (!participant_option(*method.service()).short_code())
+    return fault("its participant uses the long C++ form", ", or set short_code: true in the participant option");
+  if (!is_event(event)) return fault("its output is not one event", "");
+  if (const auto* field = uncopied_field(*method.input_type(), event))
+    return fault("its trigger cannot fill the field " + std::string(field->name()) + " of " + std::string(event.name()),
+                 ", or give the trigger a field of that name and type");
+  bool competes = option.settles_size() > 0;
+  for (int m = 0; m < method.service()->method_count(); ++m)
+    for (const auto& name : method.service()->method(m)->options().GetExtension(v1::step).settles())
+      competes = competes || name == method.name();
+  if (competes && stream_option(event).shared())
+    return fault("it competes with another step on a shared aggregate", "");
+  if (option.holds_size() + option.releases_size() > 0) return fault("it takes or releases a hold", "");
+  return std::nullopt;
+}
+
+}  // namespace quadrille::contract

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "contract/model.hpp"
+
+#include <google/protobuf/descriptor.h>
+
+namespace quadrille::contract {
+
+/// Misplaced options of the short form, and declarations for which it has no default.
+[[nodiscard]] std::vector<Fault> short_form_faults(const google::protobuf::FileDescriptor& file);
+
+/// How to give an event or a command its key field.
+[[nodiscard]] std::string key_repair(const google::protobuf::Descriptor& message);
+
+/// The first field of `target` that copying by name from `source` cannot fill; nullptr if there is none. The framework
+/// fills the key and the command key. A source that is a choice of events needs the field in each of them.
+[[nodiscard]] const google::protobuf::FieldDescriptor* uncopied_field(const google::protobuf::Descriptor& source,
+                                                                      const google::protobuf::Descriptor& target);
+
+/// Why a step with `passes_on` needs code after all.
+[[nodiscard]] std::optional<Fault> passing_fault(const google::protobuf::MethodDescriptor& method);
+
+}  // namespace quadrille::contract
