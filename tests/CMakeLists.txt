@@ -69,6 +69,7 @@ if(NOT QUADRILLE_SANITIZE)  # it builds projects as users do, who have none
 endif()
 add_subdirectory(docs)
 add_subdirectory(recipes)
+add_subdirectory(short)
 add_subdirectory(walkthrough)
 add_subdirectory(debugging)
 add_subdirectory(wire)

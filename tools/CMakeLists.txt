@@ -42,4 +42,5 @@ add_subdirectory(local_servers/shop)
 add_subdirectory(cli)
 if(PROJECT_IS_TOP_LEVEL)  # a parent project may be a copy of the example, with the same target names
   add_subdirectory(scaffold/example EXCLUDE_FROM_ALL)
+  add_subdirectory(scaffold/short EXCLUDE_FROM_ALL)
 endif()

@@ -6,6 +6,7 @@
 #include "postgres/postgres_store.hpp"
 #include "postgres/replication/tailing_source.hpp"
 #include "quadrille/error.hpp"
+#include "quadrille/routes.hpp"
 #include "runtime/config/settings.hpp"
 #include "runtime/config/tracing.hpp"
 #include "runtime/outbox/polling_source.hpp"
@@ -116,6 +117,11 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
 }
 
 }  // namespace
+
+Edge app::with_routes(const Participant& participant, Edge edge) {
+  if (const auto* routes = dynamic_cast<const Routes*>(&participant)) routes->add_routes(edge);
+  return edge;
+}
 
 void app::serve(Participant& participant, const Edge& edge, const runtime::Settings& settings,
                 const telemetry::Log& log, Host& host) {

@@ -14,6 +14,9 @@ class Host : public runtime::Stopper {
   [[nodiscard]] virtual bool await_stop(std::chrono::milliseconds timeout) = 0;
 };
 
+/// `edge` with the routes that a participant in the short C++ form adds itself.
+[[nodiscard]] Edge with_routes(const Participant& participant, Edge edge);
+
 /// Runs the participant until its host asks it to stop. Starts it again after an Error(retry), and throws other errors.
 void serve(Participant& participant, const Edge& edge, const runtime::Settings& settings, const telemetry::Log& log,
            Host& host);

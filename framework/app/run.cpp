@@ -2,6 +2,7 @@
 
 #include "app/compose.hpp"
 #include "app/recovery/restore_effects.hpp"
+#include "contract/declared.hpp"
 #include "core/stop_signals.hpp"
 #include "postgres/scratch_copies.hpp"
 #include "quadrille/exit_code.hpp"
@@ -78,11 +79,11 @@ rerun::Scratch scratch_stores(const std::string& url) {
 }  // namespace
 
 int run(int argc, char** argv, Participant& participant, const Edge& edge) {
-  const auto name = participant.contract().file()->options().GetExtension(v1::participant).name();
+  const std::string name = contract::participant_option(participant.contract()).name();
   if (argc > 1 && std::string_view(argv[1]) == "case")
     return rerun::case_command(argc, argv, participant, name, scratch_stores);
   if (argc > 1 && std::string_view(argv[1]) == "openapi")
-    return runtime::openapi_command(argc, argv, participant, edge);
+    return runtime::openapi_command(argc, argv, participant, app::with_routes(participant, edge));
   if (argc > 1 && std::string_view(argv[1]) == "restore-effects")
     return recovery::restore_effects_command(argc, argv, participant, name);
   const StopSignals signals;
@@ -91,7 +92,7 @@ int run(int argc, char** argv, Participant& participant, const Edge& edge) {
   const telemetry::Log log(name, settings.log_level, settings.log_format);
   ProcessHost host(signals, log);
   try {
-    app::serve(participant, edge, settings, log, host);
+    app::serve(participant, app::with_routes(participant, edge), settings, log, host);
     return host.fatal() ? set_up_is_wrong : 0;
   } catch (const std::exception& error) {
     log.error(error.what());

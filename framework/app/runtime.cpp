@@ -1,6 +1,7 @@
 #include "quadrille/runtime.hpp"
 
 #include "app/compose.hpp"
+#include "contract/declared.hpp"
 #include "core/strict_json.hpp"
 #include "postgres/postgres_store.hpp"
 #include "runtime/commands/saga_result.hpp"
@@ -47,7 +48,9 @@ Runtime::Receipt to_receipt(const http::Response& response) {
 
 struct Runtime::Impl final : app::Host {
   Impl(Participant& its_participant, const std::multimap<std::string, std::string>& values, Edge its_edge)
-      : participant(its_participant), edge(std::move(its_edge)), settings(library_settings(name, values)) {}
+      : participant(its_participant),
+        edge(app::with_routes(its_participant, std::move(its_edge))),
+        settings(library_settings(name, values)) {}
 
   template <class Change>
   void update(const Change& change) {
@@ -89,7 +92,7 @@ struct Runtime::Impl final : app::Host {
   }
 
   Participant& participant;
-  const std::string name = participant.contract().file()->options().GetExtension(v1::participant).name();
+  const std::string name = contract::participant_option(participant.contract()).name();
   const Edge edge;
   const runtime::Settings settings;
   const telemetry::Log log{name, settings.log_level, settings.log_format};

@@ -1,3 +1,3 @@
-quadrille_program(protoc-gen-quadrille SOURCES main.cpp cpp_name_check.cpp generator.cpp DEPS quadrille::contract quadrille::manual CLI11::CLI11 protobuf::libprotoc)
+quadrille_program(protoc-gen-quadrille SOURCES main.cpp cpp_name_check.cpp cpp_text.cpp generator.cpp step_function.cpp DEPS quadrille::contract quadrille::manual CLI11::CLI11 protobuf::libprotoc)
 add_executable(quadrille::protoc-gen-quadrille ALIAS protoc-gen-quadrille)
 target_compile_definitions(protoc-gen-quadrille PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")

@@ -1,6 +1,7 @@
 #include "cpp_name_check.hpp"
 
 #include "contract/cpp_names.hpp"
+#include "contract/declared.hpp"
 #include "core/lower_case.hpp"
 
 #include <set>
@@ -29,8 +30,9 @@ class CppNameCheck {
 
   void service(const google::protobuf::ServiceDescriptor& service) {
     const bool orchestrated = service.options().HasExtension(v1::orchestration);
-    const auto name = std::string(service.name());
-    if (contract::is_keyword(name) || name == "Folded" || name == (orchestrated ? "Context" : "State"))
+    const auto name = contract::long_name(service);
+    if (contract::is_keyword(name) || name == "Folded" || service.file()->FindMessageTypeByName(name) != nullptr ||
+        name == (orchestrated ? "Context" : "State"))
       refuse(service, "cannot be the name of the generated C++ class");
     std::map<std::string, std::string> signatures;
     for (int i = 0; i < service.method_count(); ++i) {
@@ -38,6 +40,9 @@ class CppNameCheck {
       const auto function = contract::step_function(std::string(method.name()));
       const auto [other, added] = signatures.emplace(
           function + " " + (orchestrated ? "" : std::string(method.input_type()->full_name())), method.name());
+      if (contract::participant_option(service).short_code() && !orchestrated &&
+          (function == "routes" || function == "default_routes" || function == "add_routes"))
+        refuse(method, "would hide the generated C++ function " + function);
       if (!added) refuse(method, "and " + other->second + " both become the C++ function " + function);
     }
   }

@@ -1,9 +1,13 @@
 #include "generator.hpp"
 
 #include "contract/cpp_names.hpp"
+#include "contract/declared.hpp"
 #include "contract/fingerprint.hpp"
 #include "contract/model.hpp"
+#include "contract/short_form.hpp"
 #include "cpp_name_check.hpp"
+#include "cpp_text.hpp"
+#include "step_function.hpp"
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/io/printer.h>
@@ -18,29 +22,9 @@
 namespace quadrille {
 namespace {
 
-using google::protobuf::Descriptor;
 using google::protobuf::FileDescriptor;
-using google::protobuf::MethodDescriptor;
 using google::protobuf::ServiceDescriptor;
 using google::protobuf::io::Printer;
-
-/// The name that protoc gives the class.
-std::string class_name(const Descriptor& message) {
-  const auto* outer = message.containing_type();
-  const auto name = (outer == nullptr ? "" : class_name(*outer) + "_") + std::string(message.name());
-  return contract::is_keyword(name) ? name + "_" : name;
-}
-
-std::string cpp_type(const Descriptor& message) {
-  const std::string package(message.file()->package());
-  return (package.empty() ? "" : "::" + contract::cpp_scope(package)) + "::" + class_name(message);
-}
-
-std::string join(const std::vector<std::string>& parts, const std::string& separator) {
-  std::string text;
-  for (const auto& part : parts) text += (text.empty() ? "" : separator) + part;
-  return text;
-}
 
 /// The C++ types of the events a participant records, each once, and then of those it no longer says: they are stored.
 std::vector<std::string> recorded_events(const contract::Participant& participant, const FileDescriptor& file) {
@@ -73,31 +57,6 @@ std::string beyond_the_runtime(const contract::Model& model) {
   return {};
 }
 
-/// The body of contract(). It must refer to a symbol of the file, or the linker drops the file's descriptors.
-std::string service_lookup(const ServiceDescriptor& service) {
-  const auto& file = *service.file();
-  if (file.message_type_count() > 0)
-    return "return *" + cpp_type(*file.message_type(0)) + "::descriptor()->file()->FindServiceByName(\"" +
-           std::string(service.name()) + "\");";
-  std::ostringstream table;  // named as protoc names it
-  for (const unsigned char c : file.name()) {
-    if (std::isalnum(c) != 0)
-      table << c;
-    else
-      table << '_' << std::hex << static_cast<int>(c);
-  }
-  return "[[maybe_unused]] const void* volatile linked = &::descriptor_table_" + table.str() +
-         ";\n    return *::google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(\"" +
-         std::string(service.full_name()) + "\");";
-}
-
-void write_step(Printer& out, const MethodDescriptor& method) {
-  out.Print(
-      "\n  virtual $outcome$ $name$(const $trigger$& trigger, const State& state, ::quadrille::Step& step) = 0;\n",
-      "outcome", cpp_type(*method.output_type()), "name", contract::step_function(std::string(method.name())),
-      "trigger", cpp_type(*method.input_type()));
-}
-
 void write_dispatch(Printer& out, const ServiceDescriptor& service) {
   out.Print(
       "\n  std::unique_ptr<::google::protobuf::Message> handle(int step_index, const ::google::protobuf::Message& "
@@ -109,8 +68,10 @@ void write_dispatch(Printer& out, const ServiceDescriptor& service) {
   for (int i = 0; i < service.method_count(); ++i)
     out.Print(
         "      case $index$:\n"
-        "        return ::quadrille::boxed(this->$name$(static_cast<const $trigger$&>(trigger), state, step));\n",
-        "index", std::to_string(i), "name", contract::step_function(std::string(service.method(i)->name())), "trigger",
+        "        return ::quadrille::boxed(this->$name$(static_cast<const $trigger$&>(trigger), state, "
+        "step)$outcome$);\n",
+        "outcome", returns_result(*service.method(i)) ? ".outcome()" : "", "index", std::to_string(i), "name",
+        contract::step_function(std::string(service.method(i)->name())), "trigger",
         cpp_type(*service.method(i)->input_type()));
   out.Print(
       "      default:\n"
@@ -119,18 +80,25 @@ void write_dispatch(Printer& out, const ServiceDescriptor& service) {
       "  }\n");
 }
 
-void write_class(Printer& out, const ServiceDescriptor& service, const contract::Participant& participant) {
+void write_class(Printer& out, const ServiceDescriptor& service, const contract::Model& model,
+                 const contract::Participant& participant) {
   const auto events = join(recorded_events(participant, *service.file()), ", ");
+  const bool short_code = contract::participant_option(service).short_code();
   out.Print(
       "/// The steps of participant \"$participant$\". State is folded from the events it records: it needs one\n"
       "/// `void apply(const Event&)` for each of them. A step returns its outcome, and the framework records its "
       "events.\n"
-      "template <class State>\n"
-      "class $name$ : public ::quadrille::Participant {\n"
-      " public:\n"
+      "template <class $state$>\n"
+      "class $name$ : public ::quadrille::Participant$routes$ {\n"
+      " public:\n$aliases$"
       "  using Folded = ::quadrille::AggregateOf<State$events$>;\n",
-      "participant", participant.name, "name", service.name(), "events", events.empty() ? "" : ", " + events);
-  for (int i = 0; i < service.method_count(); ++i) write_step(out, *service.method(i));
+      "participant", participant.name, "name", contract::long_name(service), "events",
+      events.empty() ? "" : ", " + events, "state",
+      short_code ? "StateType = ::quadrille::EventHistory<" + events + ">" : "State", "routes",
+      short_code ? ", public ::quadrille::Routes" : "", "aliases",
+      short_code ? "  using State = StateType;\n  using Step = ::quadrille::Step;\n" : "");
+  for (int i = 0; i < service.method_count(); ++i) write_step(out, *service.method(i), model, participant);
+  if (short_code) write_program_members(out, service, participant);
   out.Print(
       "\n  const ::google::protobuf::ServiceDescriptor& contract() const final {\n"
       "    $lookup$\n"
@@ -149,25 +117,31 @@ void write_saga(Printer& out, const ServiceDescriptor& service, const contract::
   const auto type = [&](const std::string& name) { return cpp_type(*pool.FindMessageTypeByName(name)); };
   const auto context = type(saga.context);
   const auto& start = *service.FindMethodByName(saga.start);
+  const bool short_code = contract::participant_option(service).short_code();
+  const auto& context_type = *pool.FindMessageTypeByName(saga.context);
   out.Print(
       "/// The saga that participant \"$participant$\" orchestrates. Implement pure functions that build each command "
       "and\n"
       "/// fold each reply into the context. The framework handles ordering, retries and compensation.\n"
-      "class $name$ : public ::quadrille::Orchestrator {\n"
+      "class $name$ : public ::quadrille::Orchestrator$routes$ {\n"
       " public:\n"
       "  using Context = $context$;\n"
       "  using Folded = ::quadrille::SagaOf<Context>;\n\n"
-      "  virtual Context begin(const $start$& command) const = 0;\n",
-      "participant", participant.name, "name", service.name(), "context", context, "start",
-      cpp_type(*start.input_type()));
+      "  virtual Context begin(const $start$& command) const $begin$\n",
+      "routes", short_code ? ", public ::quadrille::Routes" : "", "begin",
+      short_code ? "{ return ::quadrille::from<Context>(command); }" : "= 0;", "participant", participant.name, "name",
+      contract::long_name(service), "context", context, "start", cpp_type(*start.input_type()));
   for (const auto& step : saga.steps) {
-    const bool undoes = step.kind == v1::COMPENSATION;
+    const bool can_copy = contract::uncopied_field(context_type, *pool.FindMessageTypeByName(step.command)) == nullptr;
     out.Print(
-        "\n  virtual $command$ command_$name$(const Context& context) const = 0;\n"
+        "\n  virtual $command$ command_$name$(const Context& context) const $build$\n"
         "  virtual void fold_$name$(const $reply$& reply, Context& context) const $body$\n",
         "command", type(step.command), "name", contract::snake_case(step.name), "reply", type(step.reply), "body",
-        undoes ? "{ static_cast<void>(reply), static_cast<void>(context); }" : "= 0;");
+        short_code ? "{ ::quadrille::copy_fields(reply, context); }"
+                   : "{ static_cast<void>(reply), static_cast<void>(context); }",
+        "build", can_copy ? "{ return ::quadrille::from<" + type(step.command) + ">(context); }" : "= 0;");
   }
+  if (short_code) write_program_members(out, service, participant);
   out.Print(
       "\n  const ::google::protobuf::ServiceDescriptor& contract() const final {\n"
       "    return *$says$::descriptor()->file()->FindServiceByName(\"$name$\");\n"
@@ -230,7 +204,8 @@ bool StepsGenerator::Generate(const FileDescriptor* file, const std::string&,
     *error = fault_text(reading.faults);
     return false;
   }
-  if (reading.model.participants.empty()) return true;  // an events file: its classes are all there is
+  // An events file needs only the classes that protoc generates.
+  if (reading.model.participants.empty() && !contract::is_short_form(*file)) return true;
   if (const auto complaint = beyond_the_runtime(reading.model); !complaint.empty()) {
     *error = complaint;
     return false;
@@ -251,15 +226,23 @@ bool StepsGenerator::Generate(const FileDescriptor* file, const std::string&,
   out.Print(
       "// Generated by protoc-gen-quadrille from $file$; do not edit.\n#pragma once\n\n"
       "#include <memory>\n#include <string_view>\n\n#include \"$base$.pb.h\"\n#include "
-      "\"$header$\"\n\n",
-      "header", conducts ? "quadrille/orchestrator.hpp" : "quadrille/participant.hpp", "file", file->name(), "base",
-      base);
+      "\"quadrille/participant.hpp\"\n",
+      "file", file->name(), "base", base);
+  if (conducts) out.Print("#include \"quadrille/from.hpp\"\n#include \"quadrille/orchestrator.hpp\"\n");
+  if (file->service_count() > 0 && contract::participant_option(*file->service(0)).short_code())
+    for (const char* header : {"from", "history", "result", "routes", "run"})
+      out.Print("#include \"quadrille/$header$.hpp\"\n", "header", header);
+  out.Print("\n");
   const auto scope = contract::cpp_scope(std::string(file->package()));
   if (!scope.empty()) out.Print("namespace $namespace$ {\n\n", "namespace", scope);
   for (int i = 0; i < file->service_count(); ++i)
-    for (const auto& participant : reading.model.participants)
-      if (participant.service == file->service(i)->full_name())
-        (participant.orchestration ? write_saga : write_class)(out, *file->service(i), participant);
+    for (const auto& participant : reading.model.participants) {
+      if (participant.service != file->service(i)->full_name()) continue;
+      if (participant.orchestration)
+        write_saga(out, *file->service(i), participant);
+      else
+        write_class(out, *file->service(i), reading.model, participant);
+    }
   if (!scope.empty()) out.Print("}  // namespace $namespace$\n", "namespace", scope);
   return true;
 }

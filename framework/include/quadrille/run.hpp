@@ -3,6 +3,9 @@
 #include "quadrille/edge.hpp"
 #include "quadrille/participant.hpp"
 
+#include <memory>
+#include <vector>
+
 namespace quadrille {
 
 /// Runs a participant until SIGTERM or SIGINT: settings from file, environment and flags (`--help` lists them), the
@@ -16,6 +19,34 @@ template <class Service>
 int run(int argc, char** argv, const Edge& edge = {}) {
   Service service;
   return run(argc, argv, service, edge);
+}
+
+namespace detail {
+
+struct Runnable {
+  const google::protobuf::ServiceDescriptor* contract;
+  std::unique_ptr<Participant> (*make)();
+};
+
+template <class Service>
+Runnable runnable() {
+  const auto make = []() -> std::unique_ptr<Participant> { return std::make_unique<Service>(); };
+  if constexpr (requires { Service::service_descriptor(); })
+    return {&Service::service_descriptor(), make};
+  else
+    return {&make()->contract(), make};
+}
+
+int run_several(int argc, char** argv, const std::vector<Runnable>& participants);
+
+}  // namespace detail
+
+/// Runs the participant that `--participant` or QUADRILLE_PARTICIPANT names. Without either, it runs all of them, each
+/// in a process of its own, until a signal arrives or one of them ends. `--help` shows how to give each its database.
+template <class First, class Second, class... Others>
+int run(int argc, char** argv) {
+  return detail::run_several(argc, argv,
+                             {detail::runnable<First>(), detail::runnable<Second>(), detail::runnable<Others>()...});
 }
 
 }  // namespace quadrille

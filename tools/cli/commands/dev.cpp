@@ -35,7 +35,9 @@ dev::ServiceSpec parse_service(const std::string& text) {
   const auto equals = text.find('=');
   if (equals == std::string::npos || equals == 0)
     throw CLI::ValidationError("--service", "'" + text + "' is not PARTICIPANT=PROGRAM");
-  return {text.substr(0, equals), std::filesystem::absolute(text.substr(equals + 1)), {}};
+  return {text.substr(0, equals),
+          std::filesystem::absolute(text.substr(equals + 1)),
+          {{"QUADRILLE_PARTICIPANT", text.substr(0, equals)}}};
 }
 
 /// Derives the options that were not given from the layout of `quadrille new project`.

@@ -49,6 +49,7 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
     command.arguments.insert(command.arguments.end(), {"--timeout", timeout});
   command.arguments.insert(command.arguments.end(), program.options.begin(), program.options.end());
   const auto report_file = folder.path() / "reports";
+  if (!program.participant.empty()) command.environment["QUADRILLE_PARTICIPANT"] = program.participant;
   command.environment["QUADRILLE_REPORT_FILE"] = report_file.string();
   embedded::ChildProcess child(command);
   constexpr auto patience = std::chrono::hours(1);

@@ -143,12 +143,21 @@ std::string upper_first(std::string text) {
 
 TestNames usual_names(const casefile::v1::Case& one, const std::string& participant, std::string package) {
   TestNames names;
-  for (const auto& file : one.header().descriptors().file())
-    if (package.empty() && file.options().GetExtension(v1::participant).name() == participant) package = file.package();
+  bool short_code = false;
+  for (const auto& file : one.header().descriptors().file()) {
+    const auto& option = file.options().GetExtension(v1::participant);
+    if (package.empty() && option.name() == participant) package = file.package();
+    if (file.package() == package && (option.short_code() || contract::is_short_form(file.options())))
+      short_code = true;
+  }
   if (!package.empty())
     names.service =
         contract::cpp_scope(package.substr(0, package.rfind('.'))) + "::" + upper_first(participant) + "Service";
   names.header = participant + "/" + participant + "_service.hpp";
+  if (short_code) {  // as `quadrille new project` names them
+    names.service = contract::cpp_scope(package) + "::" + contract::camel_case(participant);
+    names.header = "steps.hpp";
+  }
   names.suite = upper_first(participant) + "Case";
   names.test = "Saga";
   for (const char c : one.header().saga_id())

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstddef>
+#include <tuple>
+#include <type_traits>
+
+namespace quadrille {
+
+/// The default state of an aggregate: how often it has recorded each of its participant's events, and the last one of
+/// each type. Its size does not grow with the stream.
+template <class... Events>
+class EventHistory {
+ public:
+  /// True if the aggregate has recorded any of these events.
+  template <class... Wanted>
+  [[nodiscard]] bool has() const {
+    return ((count<Wanted>() > 0) || ...);
+  }
+  /// The last event of this type, or one with default values if there is none.
+  template <class Event>
+  [[nodiscard]] const Event& last() const {
+    return entry<Event>().event;
+  }
+  template <class Event>
+  [[nodiscard]] std::size_t count() const {
+    return entry<Event>().count;
+  }
+  /// True if the aggregate has recorded no event.
+  [[nodiscard]] bool empty() const { return !has<Events...>(); }
+
+  template <class Event>
+  void apply(const Event& event) {
+    auto& known = std::get<Entry<Event>>(entries_);
+    known.event = event;
+    ++known.count;
+  }
+
+ private:
+  template <class Event>
+  struct Entry {
+    Event event;
+    std::size_t count = 0;
+  };
+
+  template <class Event>
+  [[nodiscard]] const Entry<Event>& entry() const {
+    constexpr bool is_own = (std::is_same_v<Event, Events> || ...);
+    static_assert(is_own,
+                  "the state has only the events that this participant emits: copy the values that you need from the "
+                  "other participant's event into one of your own");
+    if constexpr (is_own) {
+      return std::get<Entry<Event>>(entries_);
+    } else {
+      static const Entry<Event> none;  // spares the author a second error
+      return none;
+    }
+  }
+
+  std::tuple<Entry<Events>...> entries_;
+};
+
+}  // namespace quadrille

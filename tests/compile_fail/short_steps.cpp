@@ -1,0 +1,14 @@
+// Mistakes in the short C++ form: an undeclared event, another participant's event, and code for a step without a kind.
+#include "purchase.quadrille.hpp"
+
+namespace purchase {
+
+PaymentSteps<>::ChargeResult undeclared() { return ParcelShipped(); }
+
+bool foreign(const PaymentSteps<>::State& state) { return state.has<OrderPlaced>(); }
+
+struct Order : OrderSteps<> {
+  OrderCompleted complete(const ParcelShipped&, const State&, Step&) override { return {}; }
+};
+
+}  // namespace purchase

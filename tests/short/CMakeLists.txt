@@ -1,0 +1,26 @@
+# The short form, and the same steps built against the files that `quadrille expand` writes.
+set(short ${PROJECT_SOURCE_DIR}/tools/scaffold/short)
+set(expanded ${CMAKE_CURRENT_BINARY_DIR}/expanded)
+set(pieces order order_events payment payment_events shipping shipping_events)
+list(TRANSFORM pieces REPLACE ".+" "${expanded}/purchase/\\0.proto")
+set(views ${expanded}/purchase/other_types.proto)
+add_custom_command(OUTPUT ${pieces} ${views}
+  COMMAND ${CMAKE_COMMAND} -E rm -rf ${expanded}
+  COMMAND quadrille expand ${short} --folder ${expanded}
+  DEPENDS ${short}/purchase.proto quadrille
+  VERBATIM)
+quadrille_messages(split_views PROTOS ${views} IMPORT_DIR ${expanded} DEPS quadrille::api)
+quadrille_contract(split_contract PROTOS ${pieces} IMPORT_DIR ${expanded} DEPS split_views)
+quadrille_program(purchase-split SOURCES ${short}/main.cpp DEPS split_contract quadrille::framework)
+target_include_directories(purchase-split PRIVATE split)
+
+quadrille_contract(errand_contract PROTOS errand.proto)
+quadrille_tests(short_tests IN system_test
+  SOURCES contract_test.cpp steps_test.cpp
+  DEPS errand_contract purchase_contract quadrille::embedded quadrille::orchestrator quadrille::testing)
+target_include_directories(short_tests PRIVATE ${short})
+add_dependencies(system_test purchase purchase-split)
+
+add_test(NAME ShortForm.RunsAloneAndAgainstTheLongForm COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/both_forms ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(ShortForm.RunsAloneAndAgainstTheLongForm PROPERTIES LABELS integration TIMEOUT 900
+  ENVIRONMENT "QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")

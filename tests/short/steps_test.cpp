@@ -1,0 +1,76 @@
+#include "steps.hpp"
+
+#include "errand.quadrille.hpp"
+#include "quadrille/testing.hpp"
+#include "quadrille/testing/choreography.hpp"
+#include "quadrille/testing/message.hpp"
+
+#include <gmock/gmock.h>
+
+namespace purchase {
+namespace {
+
+using namespace std::chrono_literals;
+using quadrille::testing::Choreography;
+using quadrille::testing::message;
+using quadrille::testing::SagaState;
+using quadrille::testing::Scenario;
+
+TEST(ShortSteps, TimeoutBeforeTheChargeCancelsAndTakesNoMoney) {
+  Choreography system;
+  system.add<Order>().add<Payment>().add<Shipping>().resource("payment", "balance/ada", 500).away("payment");
+  const auto saga = system.when(message<PlaceOrder>("order_id: '1' account: 'ada' item: 'book' cents: 300"));
+  system.advance(16min).back("payment").advance(1min).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(system.free("payment", "balance/ada"), 500);
+}
+
+TEST(ShortSteps, StepsWithoutCodeCopyFieldsAndStartAndEndOnce) {
+  const auto command = message<PlaceOrder>("order_id: '1' item: 'book'");
+  Scenario<Order> scenario;
+  scenario.when(command).then(message<OrderPlaced>("item: 'book'")).when(command).then();
+  scenario.when(message<PaymentRefunded>("order_id: '1' reason: 'late'"))
+      .then(message<OrderCancelled>("reason: 'late'"));
+  scenario.when(message<PaymentDeclined>("order_id: '1'")).then();
+  scenario.when(message<ParcelShipped>("order_id: '1'")).then();
+}
+
+TEST(ShortSteps, FromCopiesByNameAndRefusesAnotherType) {
+  const std::string text = "names: ['a', 'b'] counts { key: 'c' value: 4 } notes { item: 'd' }";
+  const auto source = message<errand::Lists>(text);
+  EXPECT_EQ(from<errand::OtherLists>(source, source).SerializeAsString(),
+            message<errand::OtherLists>(text).SerializeAsString());
+  EXPECT_THAT([] { return from<errand::Wide>(errand::Narrow()); },
+              testing::ThrowsMessage<quadrille::Error>(testing::HasSubstr("errand.Narrow.cents to errand.Wide.cents")));
+}
+
+TEST(ShortSteps, OnlyCommandsWithoutARouteGetTheDefaultOne) {
+  quadrille::Edge edge;
+  Order().add_routes(edge);
+  errand::BossSteps().add_routes(edge);
+  ASSERT_EQ(edge.commands().size(), 2U);
+  EXPECT_EQ(edge.commands()[0].path, "/orders");
+  EXPECT_EQ(edge.commands()[1].path, "/start");
+}
+
+struct Runner : errand::RunnerSteps<> {
+  errand::Fetched fetch(const errand::FetchItem& command, const State&, Step&) override {
+    return message<errand::Fetched>("receipt: 'one " + command.item() + "'");
+  }
+  NoteResult note(const errand::Completed& completed, const State&, Step&) override {
+    receipt = completed.notes().receipt();
+    return {};
+  }
+  std::string receipt;
+};
+
+TEST(ShortSteps, OrchestratorNeedsNoCode) {
+  auto owned = std::make_unique<Runner>();
+  const auto& runner = *owned;
+  Choreography system;
+  system.add<errand::BossSteps>().add(std::move(owned));
+  system.expect_state(system.when(message<errand::StartErrand>("id: '1' item: 'tea'")), SagaState::completed);
+  EXPECT_EQ(runner.receipt, "one tea");
+}
+
+}  // namespace
+}  // namespace purchase
