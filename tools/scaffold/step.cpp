@@ -169,6 +169,12 @@ void edit_contract(Edits& edits, const Plan& plan) {
                                    ") {\n    option (quadrille.v1.step) = { " + option_of(step) + " };\n  }\n");
 }
 
+/// Many sagas use one shared aggregate, so an earlier event does not mean that the step has decided for this saga.
+bool has_shared_aggregate(Edits& edits, const Plan& plan) {
+  return std::regex_search(edits.text(plan.project.events_file(plan.step.participant)),
+                           std::regex(R"(\bshared\s*[:=]\s*true)"));
+}
+
 void edit_service(Edits& edits, const Plan& plan) {
   const auto& step = plan.step;
   const auto function = contract::step_function(step.name);
@@ -198,9 +204,9 @@ void edit_service(Edits& edits, const Plan& plan) {
       others += (others.empty() ? "  // or mutable_" : ", mutable_") + snake_case(event) + "()";
   }
   if (said.empty()) said = "false /* replace with a test of the state: has this step decided before? */";
+  const auto guard = has_shared_aggregate(edits, plan) ? "" : "  if (" + said + ") return step.already_recorded();\n";
   edits.insert_before(Project::service_file(step.participant, "_service.cpp"), end,
-                      head + "[[maybe_unused]] " + arguments + " {\n  if (" + said +
-                          ") return step.already_recorded();\n  v1::" + plan.outcome() +
+                      head + "[[maybe_unused]] " + arguments + " {\n" + guard + "  v1::" + plan.outcome() +
                           " outcome;\n  outcome.mutable_" + snake_case(plan.outcomes.front()) + "();" + others +
                           "\n  return outcome;\n}\n\n");
 }
@@ -242,13 +248,15 @@ void edit_test(Edits& edits, const Plan& plan) {
     when = "when(trigger)";
   }
   const bool silent = plan.outcomes.empty();
+  const bool once = !has_shared_aggregate(edits, plan);
   const auto expected = silent ? ".then_among();  // other steps with this trigger may emit events\n"
-                               : ".then_among(v1::" + plan.outcomes.front() + "());\n  scenario." + when +
-                                     ".then();  // a duplicate emits nothing\n";
+                               : ".then_among(v1::" + plan.outcomes.front() + "());\n" +
+                                     (once ? "  scenario." + when + ".then();  // a duplicate emits nothing\n" : "");
   edits.insert_before(Project::service_file(step.participant, "_test.cpp"), "}  // namespace",
                       "TEST(" + plan.type() + "Service, " + step.name +
-                          (silent ? "EmitsNothing" : "Emits" + plan.outcomes.front() + "Once") + ") {\n" + trigger +
-                          "  Scenario<" + plan.type() + "Service> scenario;\n  scenario." + when + expected + "}\n\n");
+                          (silent ? "EmitsNothing" : "Emits" + plan.outcomes.front() + (once ? "Once" : "")) + ") {\n" +
+                          trigger + "  Scenario<" + plan.type() + "Service> scenario;\n  scenario." + when + expected +
+                          "}\n\n");
 }
 
 }  // namespace

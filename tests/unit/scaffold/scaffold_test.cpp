@@ -45,6 +45,20 @@ TEST(NewStep, CancelsASagaByItsNoWhereItHasOne) {
               HasSubstr(event("Refused", "{ role: { saga: \"booking\", role: END_UNDONE } }")));
 }
 
+TEST(NewStep, GuardsAgainstRepetitionUnlessTheAggregateIsShared) {
+  for (const bool shared : {false, true}) {
+    const embedded::TemporaryFolder folder;
+    const auto project = Project::make(folder.path(), "cinema", {});
+    Edits edits(project.root());
+    project.add_participant(edits, "hall");
+    if (shared) edits.replace(project.events_file("hall"), "context:", "shared: true, context:");
+    static_cast<void>(edits.write());
+    add_step(edits, project, {.participant = "hall", .name = "Seat", .command = "Ask", .says = {"Taken"}, .key = "id"});
+    EXPECT_EQ(edits.text(Project::service_file("hall", "_service.cpp")).find("already_recorded") == std::string::npos,
+              shared);
+  }
+}
+
 TEST(NewParticipant, IsNotCalledWhatCannotBeBuilt) {
   for (const auto* name : {"register", "export", "union", "operator", "co_await", "std", "quadrille", "unix", "test",
                            "all", "install", "step", "key", "nats", "tracker", "cinema", "hall_test"})
