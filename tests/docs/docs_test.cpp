@@ -100,8 +100,9 @@ TEST(Pages, AreAllInTheIndex) {
 TEST(Pages, NameTestsThatThereAre) {
   const std::regex named(R"((tests/[a-z_/]+\.cpp): (\w+)\.(\w+))");
   std::size_t count = 0;
-  for (const auto* page : {"guarantees.md", "threat-model.md"}) {
-    const auto text = content(pages() / page);
+  for (const auto& [page, heading] : {std::pair{"guarantees.md", "# "}, std::pair{"secure.md", "## Threat model"}}) {
+    const auto whole = content(pages() / page);
+    const auto text = whole.substr(whole.find(heading));
     for (std::sregex_iterator found(text.begin(), text.end(), named), end; found != end; ++found, ++count) {
       const std::regex definition("TEST(_F|_P)?\\(" + (*found)[2].str() + ", " + (*found)[3].str() + "\\)");
       EXPECT_TRUE(std::regex_search(content(source / (*found)[1].str()), definition)) << page << ": " << found->str();
