@@ -16,7 +16,7 @@ struct CardService final : v1::PaymentSteps<Payment> {
     const httplib::Params form{{"account", order.account()}, {"cents", std::to_string(order.cents())}};
     const auto call = [&](const std::string& key) { return post(url, "/charges", key, form, 402).status != 402; };
     v1::ChargeOutcome outcome;
-    if (step.outside<v1::ChargeOutcome>(call, [](const auto& recorded) { return recorded.has_charged(); })) {
+    if (step.outside("charge " + std::to_string(order.cents()), call)) {
       outcome.mutable_charged()->set_item(order.item());
       outcome.mutable_charged()->set_cents(order.cents());
     } else {
@@ -28,11 +28,13 @@ struct CardService final : v1::PaymentSteps<Payment> {
   v1::PaymentRefunded refund(const shipping::v1::ShipmentRefused& refused, const Payment& payment,
                              Step& step) override {
     if (payment.payment_refunded) return step.already_recorded();
-    // Cancel even if no charge is recorded, because its response may have been lost.
-    const auto call = [&](const std::string& key) {
-      post(url, "/cancellations", key, {{"charge", quadrille::key_of_call(step, "Charge")}});
-    };
-    step.outside<v1::PaymentRefunded>(call, [](const auto&) {});
+    for (const auto& charge : step.calls("Charge")) {
+      if (charge.answer_as<bool>() == false) continue;  // declined
+      const auto call = [&](const std::string& key) {
+        return post(url, "/cancellations", key, {{"charge", charge.key}}).status;
+      };
+      static_cast<void>(step.outside("cancel " + charge.key, call));
+    }
     v1::PaymentRefunded refunded;
     refunded.set_cents(payment.cents);
     refunded.set_reason(refused.reason());

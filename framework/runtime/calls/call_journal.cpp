@@ -62,15 +62,19 @@ AwaitsCall::AwaitsCall(const CallRecord& call, TimePoint now)
           std::chrono::milliseconds(200), std::chrono::seconds(30))) {}
 
 const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> calls, const std::string& job,
-                                  const std::string& saga_id, const std::set<std::string>& aggregates, TimePoint now) {
+                                  const std::string& saga_id, const std::set<std::string>& aggregates,
+                                  const std::set<std::string>& steps, TimePoint now) {
   const CallRecord* found = nullptr;
   for (const auto& call : calls) {
     if (!call.is_open()) continue;
     if (call.job == job) return nullptr;  // two jobs with open calls would wait for each other
     if (std::ranges::none_of(aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; })) continue;
     const auto kind = kind_of_caller(part, call);
-    const bool decides_saga =
-        call.saga_id == saga_id && call.is_unknown() && (kind == v1::COMPENSATABLE || kind == v1::PIVOT);
+    // Its compensation may cancel it by its key, or wait for it in Step::calls().
+    const auto* caller = part.declared().find_step(call.step);
+    const bool reverses_it = caller != nullptr && steps.contains(caller->compensated_by);
+    const bool decides_saga = call.saga_id == saga_id && call.is_unknown() && !reverses_it &&
+                              (kind == v1::COMPENSATABLE || kind == v1::PIVOT);
     if (decides_saga || (kind != v1::QUERY && now < call.started_at + open_call_patience)) found = &call;
   }
   return found;

@@ -53,7 +53,8 @@ class AwaitsCall final : public Error {
 /// The open call of another job, if any, that a job on these aggregates must not overtake.
 [[nodiscard]] const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> calls,
                                                 const std::string& job, const std::string& saga_id,
-                                                const std::set<std::string>& aggregates, TimePoint now);
+                                                const std::set<std::string>& aggregates,
+                                                const std::set<std::string>& steps, TimePoint now);
 
 /// The timer step that runs a command again while it has an open call. Earlier releases do not know the name.
 [[nodiscard]] inline std::string resume_timer_of(const std::string& step) { return step + ":resume"; }

@@ -246,7 +246,6 @@ std::vector<CallRecord> StepCalls::read(std::string_view step) {
   const auto item = Scope::of(run_.cause.traceparent).item_text();
   std::erase_if(calls, [this](const CallRecord& call) { return call.pending && call.job == job(); });
   for (const auto& call : calls) {
-    if (call.is_open() && call.is_unknown()) throw AwaitsCall(call, run_.now);
     // The items of another fan-out each choose among all calls.
     if (compensates(call.step) && !call.handed_over && (item.empty() || item == call.item))
       run_.journal.handed_over[{call.saga_id, call.name}] = call;
@@ -261,10 +260,15 @@ std::vector<RecordedCall> StepCalls::calls_of(std::string_view step) {
                     run_.part.name() + "; use the name of its rpc",
                 ReasonClass::contract);
   std::vector<RecordedCall> calls;
-  for (auto& call : read(step))
+  for (auto& call : read(step)) {
+    if (call.is_open() && call.is_unknown()) {
+      run_.journal.handed_over.clear();  // in case the step catches this
+      throw AwaitsCall(call, run_.now);
+    }
     if (call.status != Status::dismissed && !(call.handed_over && compensates(call.step)) &&
         std::ranges::count(calls, call.key(), &RecordedCall::key) == 0)
       calls.push_back({call.key(), std::move(call.request), std::move(call.answer)});
+  }
   return calls;
 }
 

@@ -77,7 +77,8 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
   rows.responses.merge(latest->idempotency().find(wanted.requests));
   job.state.not_admitted = !job.admit(rows);
   if (job.state.not_admitted) return job.response();
-  if (call_in_the_way(context.part, rows.calls, job.call_job(), job.saga_id(), job.about.aggregates, now) != nullptr)
+  if (call_in_the_way(context.part, rows.calls, job.call_job(), job.saga_id(), job.about.aggregates, job.about.steps,
+                      now) != nullptr)
     return busy;
   KnownAggregates none(1);
   for (const auto& key : job.about.aggregates) static_cast<void>(unit.state(key));

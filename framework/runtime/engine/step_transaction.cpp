@@ -133,7 +133,7 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
   if (admitted) {
     job->load_calls(rows.calls);
     const auto* call = call_in_the_way(environment_.part, rows.calls, job->call_job(), job->saga_id(),
-                                       job->about.aggregates, rows.now);
+                                       job->about.aggregates, job->about.steps, rows.now);
     if (call != nullptr && job->needs_run()) state.failure = to_failure(AwaitsCall(*call, rows.now), job->step_name());
   }
   if (state.plan == Job::Plan::launch && !state.cancelled) {

@@ -1,5 +1,6 @@
 #include "runtime/steps/event_handler.hpp"
 
+#include "contract/declared.hpp"
 #include "core/key.hpp"
 #include "core/trace_context.hpp"
 #include "runtime/steps/personal_text.hpp"
@@ -14,7 +15,7 @@ std::string command_key_of(const Part& part, const google::protobuf::Message& ev
   if (part.event_type(std::string(event.GetTypeName())).command_to.empty()) return {};
   const auto& type = *event.GetDescriptor();
   for (int i = 0; i < type.field_count(); ++i)
-    if (const auto* field = type.field(i); field->options().GetExtension(v1::field).command_key() &&
+    if (const auto* field = type.field(i); contract::field_option(*field).command_key() &&
                                            field->type() == google::protobuf::FieldDescriptor::TYPE_STRING &&
                                            !field->is_repeated())
       return event.GetReflection()->GetString(event, field);
