@@ -55,6 +55,15 @@ groups:
             Money or stock is held for sagas that should have ended. The log of {{ $labels.participant }} lists these sagas once
             an hour. `quadrille replay --saga ID` shows where each stopped, and `quadrille parked list` shows whether its timer
             step is stuck.
+      - alert: CallsUnknown
+        expr: max by (participant) (calls_unknown) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.participant }} has outside calls with an unknown result"
+          description: >-
+            A provider may have applied calls that it has not answered. `quadrille calls list` shows their keys and whether they
+            are still retried. If the provider cannot answer, look them up there and run `quadrille calls settle`.
   - name: health
     interval: 5s
     rules:

@@ -73,6 +73,15 @@ tests:
       - expr: ALERTS{alertname="HoldsExpired", alertstate="firing"}
         eval_time: 25m
         exp_samples: [{labels: 'ALERTS{alertname="HoldsExpired", alertstate="firing", severity="warning", participant="payment"}', value: 1}]
+  - name: CallsUnknown
+    interval: 1m
+    input_series:
+      - {series: 'calls_unknown{participant="payment", instance="a"}', values: 0x10 1x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="CallsUnknown", alertstate="firing"}', eval_time: 15m, exp_samples: []}
+      - expr: ALERTS{alertname="CallsUnknown", alertstate="firing"}
+        eval_time: 25m
+        exp_samples: [{labels: 'ALERTS{alertname="CallsUnknown", alertstate="firing", severity="warning", participant="payment"}', value: 1}]
   - name: ParticipantSilent
     interval: 1m
     input_series:
