@@ -138,6 +138,29 @@ TEST_F(OutsideCalls, AStepThatRejectsAnswersOutsideItsCallAsksAgain) {
   EXPECT_EQ(asked, 5);
 }
 
+TEST_F(OutsideCalls, ARetryAfterARefusalAsksForEarlierAnswersAgain) {
+  int logins = 0;
+  service_.instead_of_pay = [&](Step& step) {
+    const int token = step.outside("login", [&](const std::string&) { return ++logins; });
+    static_cast<void>(step.outside(
+        "receipt", [&](const std::string&) { return token > 1 ? true : throw NotYet("the token has expired"); }));
+  };
+  order();
+  world_.advance(1min);
+  EXPECT_EQ(count("Paid"), 1U);
+}
+
+TEST_F(OutsideCalls, ACallWhoseStepAnEarlierReleaseHasCommittedHoldsNothingUp) {
+  order();
+  auto call = store().begin()->calls().of_saga(world_.recorded().at(0).saga_id, "Pay", "").at(0);
+  call.status = CallRecord::Status::started;
+  call.pending = true;
+  static_cast<void>(store().start_call({call, true}));
+  world_.advance(1h);
+  EXPECT_EQ(count("Refunded"), 1U);
+  EXPECT_EQ(provider_.balance(), 0);
+}
+
 TEST_F(OutsideCalls, ACallThatTheRetryLeavesOutWaitsForAnOperator) {
   unanswered_ = "once";
   bool first = true;

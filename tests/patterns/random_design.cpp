@@ -14,7 +14,7 @@ namespace v1 = quadrille::v1;
 
 class DesignBuilder {
  public:
-  explicit DesignBuilder(std::uint32_t seed) : random_(seed) {}
+  DesignBuilder(std::uint32_t seed, bool for_calls) : random_(seed), for_calls_(for_calls) {}
 
   RandomDesign build() {
     last_ = event("Started", "role { saga: 's' role: START }");
@@ -40,7 +40,8 @@ class DesignBuilder {
     }
     owner_ = "p0";
     step("Finish", {last_}, {event("Done", "role { saga: 's' role: END_DONE }")}, "kind: RETRIABLE key: 'id'");
-    if (random_() % 3 != 0)
+    if (for_calls_) step("Notify", {steps_.front().outcomes.front(), last_}, {}, "kind: OBSERVER");
+    if (!for_calls_ && random_() % 3 != 0)
       while (design_.mistake.empty()) make_mistake(steps_[random_() % steps_.size()]);
     write_files();
     return design_;
@@ -62,7 +63,7 @@ class DesignBuilder {
   std::string key() const { return shared_.contains(owner_) ? "group" : "id"; }
 
   static void add_fields(pb::DescriptorProto& message, const std::string& key_name) {
-    for (const std::string name : {"id", "group"}) {
+    for (const std::string name : {"id", "group", "path"}) {
       auto& field = *message.add_field() = make<pb::FieldDescriptorProto>("type: TYPE_STRING name: '" + name + "'");
       field.set_number(message.field_size());
       field.mutable_options()->MutableExtension(v1::field)->set_key(name == key_name);
@@ -104,6 +105,17 @@ class DesignBuilder {
     holders_.push_back(owner_);
   }
 
+  /// Adds a compensation that every later failure starts.
+  void make_compensatable(Rpc& rpc) {
+    if (!for_calls_) return;
+    rpc.option.set_kind(v1::COMPENSATABLE);
+    rpc.option.set_compensated_by("Undo");
+    const auto later = std::exchange(owner_, rpc.owner);
+    const auto undone = undo_->triggers.emplace_back(event("Undone"));
+    undo_ = &step("Undo", {}, {undone}, "kind: COMPENSATION null_safe: true key: 'id'");
+    owner_ = later;
+  }
+
   void shared() {
     shared_.insert(owner_);
     hold({failure()});
@@ -111,8 +123,10 @@ class DesignBuilder {
   void command() {
     advance("Open", "kind: QUERY");
     const auto awaited = std::exchange(last_, event("Confirmed"));
-    step("Confirm", {}, {last_, failure()}, "kind: QUERY settles: 'Expire' continues: '" + awaited + "'");
+    auto& confirm =
+        step("Confirm", {}, {last_, failure()}, "kind: QUERY settles: 'Expire' continues: '" + awaited + "'");
     timer("Expire", "Open", {failure()});
+    make_compensatable(confirm);
   }
   void delay() {
     advance("Rest", "kind: QUERY");
@@ -126,6 +140,7 @@ class DesignBuilder {
     step("Count", {declined}, {again, failure()}, "kind: QUERY bound { loop: '" + owner_ + "' max: 2 exit: 'f2' }");
     if (random_() % 2 == 0) timer("Resume", "Count", {again = event("Resumed")});
     attempt.triggers.push_back(again);
+    make_compensatable(attempt);
   }
   void join() {
     const auto split = last_;
@@ -246,6 +261,7 @@ class DesignBuilder {
   }
 
   std::mt19937 random_;
+  const bool for_calls_;
   RandomDesign design_;
   std::map<std::string, pb::FileDescriptorProto> events_;  ///< by participant
   std::deque<Rpc> steps_;
@@ -259,6 +275,6 @@ class DesignBuilder {
 
 }  // namespace
 
-RandomDesign random_design(std::uint32_t seed) { return DesignBuilder(seed).build(); }
+RandomDesign random_design(std::uint32_t seed, bool for_calls) { return DesignBuilder(seed, for_calls).build(); }
 
 }  // namespace patterns

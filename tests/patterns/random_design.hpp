@@ -19,7 +19,9 @@ struct RandomDesign {
   std::string outline;
 };
 
-/// Every event and command has the string fields `id`, unique to its saga, and `group`, shared by all sagas.
-[[nodiscard]] RandomDesign random_design(std::uint32_t seed);
+/// Every event and command has the string fields `id`, unique to its saga, and `group`, shared by all sagas, and
+/// `path`. A design `for_calls` has no mistake. Its loops and commands are compensatable, and an observer has two
+/// triggers.
+[[nodiscard]] RandomDesign random_design(std::uint32_t seed, bool for_calls = false);
 
 }  // namespace patterns

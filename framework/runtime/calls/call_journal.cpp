@@ -33,10 +33,7 @@ void CallJournal::check_none_is_left(const Part& part) const {
 
 CallsByName CallJournal::conclude(TimePoint now) {
   auto all = std::exchange(handed_over, {});
-  for (auto& [name, call] : all) {
-    call.handed_over = true;
-    call.expires_at = now + call_retention;
-  }
+  for (auto& [name, call] : all) call.expires_at = now + call_retention;
   close_attempt(calls.records, true, now);
   for (auto& call : calls.records) all[{call.saga_id, call.name}] = call;
   calls.records.clear();

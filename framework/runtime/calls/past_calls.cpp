@@ -106,8 +106,10 @@ std::vector<CallRecord> past_calls(const Part& part, Transaction& transaction, c
   const auto item = Scope::of(cause.traceparent).item_text();
   auto calls = transaction.calls().of_saga(cause.saga_id, step.name, index_key(cause.key));
   add_unrecorded(part, transaction, step, cause, calls);
-  // A step that ran on other aggregates only is asked about as a whole.
-  if (calls.empty() && item.empty()) return transaction.calls().of_saga(cause.saga_id, step.name, "");
+  // A compensation with the step's own key has a run of its own for each aggregate.
+  const auto* compensation = part.declared().find_step(step.compensated_by);
+  if (calls.empty() && item.empty() && (compensation == nullptr || compensation->key != step.key))
+    return transaction.calls().of_saga(cause.saga_id, step.name, "");
   const auto fan_out = item.substr(0, item.find('.'));
   std::erase_if(calls, [&](const CallRecord& call) {
     return !item.empty() && call.item.starts_with(fan_out) && call.item != item;

@@ -67,6 +67,8 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   const auto index = earlier ? *earlier : begin_new(request);
   if (replayable && has_usable_answer(records_[index], request, run_.version)) return records_[index].answer;
   if (records_[index].request.empty() || before_ == Status::failed) records_[index].request = request;
+  if (!request.empty() && std::exchange(records_[index].handed_over, false))
+    records_[index].status = Status::failed;  // made again after its compensation, it is open work again
   if (records_[index].status != Status::started) begin_again(index);
 
   const auto before = before_;
@@ -174,13 +176,20 @@ std::string StepCalls::trigger_of(const std::string& request, std::uint32_t posi
 
 std::uint32_t StepCalls::shared_positions() {
   constexpr std::uint32_t all = 1'000'000;
-  for (const auto& record : records_)
-    if (is_own(record)) return record.shared;
+  constexpr std::chrono::seconds fresh{10};
+  const auto& cause = run_.cause;
+  bool key_may_change = run_.step.start == contract::Start::any_of;
+  for (const auto& record : records_) {
+    if (is_own(record) && record.shared > 0) return record.shared;
+    key_may_change |= is_own(record);
+  }
   if (run_.journal.calls.interrupted_without_journal) return all;
+  // An operator's retry counts attempts from the start.
+  const bool may_be_retry =
+      cause.attempt > 1 || (key_may_change && cause.recorded_at && run_.now > *cause.recorded_at + fresh);
   std::uint32_t count = 0;
-  if (run_.cause.attempt > 1)
-    run_.database.read(
-        [&](Transaction& transaction) { count = calls_without_journal(transaction, run_.step, run_.cause); });
+  if (may_be_retry)
+    run_.database.read([&](Transaction& transaction) { count = calls_without_journal(transaction, run_.step, cause); });
   return count;
 }
 
@@ -224,6 +233,16 @@ void StepCalls::step_threw(bool by_effect) {
     record.status = thrown == Thrown::unknown ? Status::unknown : before_;
     return;
   }
+  if (thrown == Thrown::refusal) {
+    // The next attempt comes after a change, or after an operator. An earlier answer, such as a token, may be stale
+    // then.
+    for (const auto index : run_.journal.reached) {
+      auto& earlier = records_[index];
+      if (!is_own(earlier) || earlier.status != Status::answered) continue;
+      earlier.rejections = max_rejections;
+      if (!by_effect) earlier.status = Status::failed;  // the step has seen all answers and refuses
+    }
+  }
   if (by_effect || (record.status != Status::answered && record.status != Status::confirmed)) return;
   // The step has judged the answer outside the call's function.
   record.rejections = thrown == Thrown::unknown || thrown == Thrown::refusal ? max_rejections : record.rejections + 1;
@@ -248,7 +267,7 @@ std::vector<CallRecord> StepCalls::read(std::string_view step) {
   for (const auto& call : calls) {
     // The items of another fan-out each choose among all calls.
     if (compensates(call.step) && !call.handed_over && (item.empty() || item == call.item))
-      run_.journal.handed_over[{call.saga_id, call.name}] = call;
+      (run_.journal.handed_over[{call.saga_id, call.name}] = call).handed_over = true;
   }
   return calls;
 }
@@ -277,6 +296,13 @@ std::string StepCalls::key_of(std::string_view step) {
   if (run_.part.declared().find_step(step) == nullptr) return key;  // of another participant
   for (const auto& call : read(step))
     if (call.position == 1) key = call.key();
+  // The compensation does not learn the keys of the step's further calls. People are shown them instead.
+  for (auto& [name, call] : run_.journal.handed_over) {
+    if (call.step != step || call.position <= std::max(call.shared, 1U) || call.status == Status::dismissed) continue;
+    call.handed_over = false;
+    call.status = Status::unknown;
+    call.pending = false;
+  }
   return key;
 }
 

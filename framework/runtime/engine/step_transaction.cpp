@@ -18,6 +18,31 @@ void store_failure(Job::State& state, Failure failure) {
     state.failure = std::move(failure);
 }
 
+/// True if nothing will run the call's step again: an earlier release has committed it, or its timer was cancelled.
+bool has_lost_its_job(const Part& part, Transaction& transaction, const CallRecord& call) {
+  constexpr std::size_t max_timers = 10'000;
+  const auto* step = part.declared().find_step(call.step);
+  if (step == nullptr || !call.command_hash.empty()) return false;
+  if (step->start == contract::Start::timer)
+    return std::ranges::count(transaction.deadlines().armed(call.saga_id, max_timers), call.job, &Deadline::id) == 0;
+  auto& inbox = transaction.inbox();
+  return !inbox.claimed(part.name(), std::span(&call.job, 1)).empty() &&
+         inbox.look(part.name(), {.message_ids = {call.job}}, 1).empty();
+}
+
+/// Ends such calls on the job's aggregates. They stay listed as unknown, and hold nothing up.
+void end_lost_calls(const Part& part, const Job& job, JobRows& rows) {
+  constexpr std::chrono::seconds usual_retry{30};
+  for (auto& call : rows.calls) {
+    if (!call.is_open() || call.job == job.call_job() || rows.now < call.started_at + usual_retry ||
+        !job.about.aggregates.contains(call.aggregate) || !has_lost_its_job(part, rows.transaction, call))
+      continue;
+    call.status = CallRecord::Status::unknown;
+    close_attempt(std::span(&call, 1), true, rows.now);
+    rows.transaction.calls().put(std::span(&call, 1));
+  }
+}
+
 }  // namespace
 
 StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, const JobPtr& job,
@@ -132,6 +157,7 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
   if (!admitted && state.provisional) return false;  // the step's own writes are in this transaction
   if (admitted) {
     job->load_calls(rows.calls);
+    end_lost_calls(environment_.part, *job, rows);
     const auto* call = call_in_the_way(environment_.part, rows.calls, job->call_job(), job->saga_id(),
                                        job->about.aggregates, job->about.steps, rows.now);
     if (call != nullptr && job->needs_run()) state.failure = to_failure(AwaitsCall(*call, rows.now), job->step_name());

@@ -70,6 +70,20 @@ TEST_F(ConductedShop, GoesThroughItsFiveSteps) {
   expect_sold();
 }
 
+TEST(ResentCommand, RunsNoStepAfterItHasSucceeded) {
+  parcels::ParcelsService parcels;
+  auto witness = std::make_unique<quadrille::testing::Witness>(parcels);
+  int runs = 0;
+  witness->on_run([&](const auto&) { ++runs; });
+  Choreography shop;
+  shop.add<checkout::CheckoutService>().add<till::TillService>().add<shelf::ShelfService>().add(std::move(witness));
+  shop.resource("till", "account/alice", 1000).resource("shelf", "item/clock", 5).away("parcels");
+  const auto saga = shop.when(start());
+  ASSERT_GT(std::ranges::count(shop.advance(50min).said(saga), "checkout.BookParcel"), 1);
+  shop.back("parcels").advance(1min).expect_state(saga, SagaState::completed);
+  EXPECT_EQ(runs, 1);
+}
+
 TEST_F(ConductedShop, IsCancelledWithoutMoney) {
   const auto saga = shop.when(start(2000));
   shop.expect_said(saga, {"checkout.CheckoutStarted", "checkout.AuthorizePayment", "till.PaymentDeclined",

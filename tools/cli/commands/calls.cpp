@@ -110,11 +110,10 @@ void add_calls(CLI::App& app, int& exit_code) {
       settle->add_option("--answer-file", options->answer_file, "The same from a file, such as a serialized message")
           ->check(CLI::ExistingFile)
           ->excludes(answer);
-  auto* dismiss = settle
-                      ->add_flag("--dismiss",
-                                 "Nothing remains of the call at the provider. A step that still wants to make it "
-                                 "does so again, under the same key")
-                      ->excludes(answer, file);
+  const std::string dismiss_help =
+      "Nothing remains of the call at the provider. A step that still wants to make it does so again, under the same "
+      "key. For a call that you have reversed, give the answer of a decline instead";
+  auto* dismiss = settle->add_flag("--dismiss")->description(dismiss_help)->excludes(answer, file);
   options->person.add_to(*settle);
   settle->callback([=, &exit_code] {
     if (answer->count() + file->count() + dismiss->count() == 0)
