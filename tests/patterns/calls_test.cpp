@@ -87,7 +87,10 @@ class OutsideCalls : public ::testing::Test {
     world_.settle();
     return response;
   }
-  void order() { ASSERT_EQ(send("Order", make<fair::OrderTickets>("id: 'a'"), "order").status, 201); }
+  void order() {
+    ASSERT_EQ(send("Order", make<fair::OrderTickets>("id: 'a'"), "order").status, 201);
+    saga_ = world_.recorded().at(0).saga_id;
+  }
   std::size_t count(const std::string& event) {
     return std::ranges::count_if(world_.recorded(), [&](const Event& one) { return one.type.ends_with("." + event); });
   }
@@ -103,6 +106,7 @@ class OutsideCalls : public ::testing::Test {
   FakeProvider provider_;
   std::map<std::string, std::vector<std::string>> keys_;  ///< by request
   std::string unanswered_;
+  std::string saga_;  ///< of order()
   Service service_;
   quadrille::testing::Role role_{service_};
   quadrille::testing::World world_;
@@ -152,7 +156,7 @@ TEST_F(OutsideCalls, ARetryAfterARefusalAsksForEarlierAnswersAgain) {
 
 TEST_F(OutsideCalls, ACallWhoseStepAnEarlierReleaseHasCommittedHoldsNothingUp) {
   order();
-  auto call = store().begin()->calls().of_saga(world_.recorded().at(0).saga_id, "Pay", "").at(0);
+  auto call = store().begin()->calls().of_saga(saga_, "Pay", "").at(0);
   call.status = CallRecord::Status::started;
   call.pending = true;
   static_cast<void>(store().start_call({call, true}));
@@ -229,7 +233,7 @@ TEST_F(OutsideCalls, RequestsAndAnswersAreBoundedAndExpireAfterTheSaga) {
   order();
   const auto stored = [&] {
     store().maintain();
-    return store().begin()->calls().of_saga(world_.recorded().at(0).saga_id, "Pay", "").at(0);
+    return store().begin()->calls().of_saga(saga_, "Pay", "").at(0);
   };
   world_.advance(6 * 24h);
   EXPECT_THAT(stored().request, SizeIs(1024));

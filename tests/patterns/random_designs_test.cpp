@@ -89,9 +89,12 @@ class RandomParticipant final : public Participant {
  private:
   /// The plain recipe, with no regard for rounds, items, races or repetitions.
   void make_calls(const contract::Step& rpc, Step& step, const std::string& path, bool succeeds, bool twice) const {
+    if (rpc.name == "Watch") return;  // the timers of several items have one path
+    // Participants have steps of the same name, and each has its own account at the provider.
+    const auto account = "@" + declared_.name;
     const auto call = [&](const std::string& request, const auto& function) {
       static_cast<void>(step.outside(request, [&](const std::string& key) {
-        function(key, request);
+        function(key + account, request);
         return true;
       }));
     };
@@ -99,7 +102,8 @@ class RandomParticipant final : public Participant {
       if (undone.compensated_by == rpc.name)
         for (const auto& charge : step.calls(undone.name))
           if (charge.request.starts_with("charge"))
-            call("reverse " + charge.key, [&](const auto& key, const auto&) { provider_->reverse(key, charge.key); });
+            call("reverse " + charge.key + account,
+                 [&](const auto& key, const auto&) { provider_->reverse(key, charge.key + account); });
     if (rpc.kind == v1::COMPENSATION) return;
     if (succeeds && (rpc.kind == v1::COMPENSATABLE || rpc.kind == v1::PIVOT))
       call("charge " + path,
