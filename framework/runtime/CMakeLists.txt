@@ -4,9 +4,6 @@ quadrille_library(manual SOURCES config/manual.cpp DEPS CLI11::CLI11)
 # The loops, over the ports alone.
 quadrille_library(runtime
   SOURCES
-    calls/call_journal.cpp
-    calls/past_calls.cpp
-    calls/step_calls.cpp
     commands/command_runner.cpp
     commands/command_request.cpp
     commands/edge_service.cpp
@@ -47,20 +44,24 @@ quadrille_library(runtime
     engine/step_profiles.cpp
     engine/step_session.cpp
     engine/step_transaction.cpp
+    engine/timer_retry.cpp
     engine/watchdog.cpp
     engine/worker_pool.cpp
     leases/lease_keeper.cpp
     leases/lease_round.cpp
     outbox/exporter.cpp
-    outbox/exports.cpp
     outbox/relay.cpp
     service/loops.cpp
     service/metered_broker.cpp
     service/service.cpp
     service/store_clock.cpp
+    steps/calls/call_journal.cpp
+    steps/calls/past_calls.cpp
+    steps/calls/step_calls.cpp
     steps/edited_retry.cpp
     steps/effect_step.cpp
     steps/event_handler.cpp
+    steps/exports.cpp
     steps/failure.cpp
     steps/hand.cpp
     steps/part.cpp

@@ -4,7 +4,7 @@
 #include "contract/topology.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
-#include "runtime/outbox/exports.hpp"
+#include "runtime/steps/exports.hpp"
 
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>

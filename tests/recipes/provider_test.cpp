@@ -116,7 +116,8 @@ TEST_F(ProviderRecipe, RefusedShipmentCancelsTheCharge) {
 TEST_F(ProviderRecipe, TimeoutCancelsAChargeWhoseResponseWasLost) {
   const auto saga = buy("book", lost_response);
   EXPECT_EQ(effects(), 1U);
-  EXPECT_THAT(system.advance(20min).said(saga), testing::Contains("order.OrderCancelled"));
+  EXPECT_THAT(system.advance(20min).said(saga), testing::Contains("shipping.ShipmentRefused"));
+  EXPECT_EQ(effects(), 1U) << "the refund waits for the result of the charge";
   status = 200;
   system.advance(1h).expect_state(saga, SagaState::cancelled);
   EXPECT_EQ(effects(), 0U);

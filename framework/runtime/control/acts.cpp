@@ -4,8 +4,8 @@
 #include "core/utf8.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
-#include "runtime/outbox/exports.hpp"
 #include "runtime/steps/edited_retry.hpp"
+#include "runtime/steps/exports.hpp"
 
 #include <algorithm>
 #include <array>

@@ -2,7 +2,7 @@
 
 #include "core/backoff.hpp"
 #include "core/envelope.hpp"
-#include "runtime/outbox/exports.hpp"
+#include "runtime/steps/exports.hpp"
 
 #include <algorithm>
 

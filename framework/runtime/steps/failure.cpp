@@ -1,7 +1,7 @@
 #include "runtime/steps/failure.hpp"
 
 #include "core/utf8.hpp"
-#include "runtime/calls/call_journal.hpp"
+#include "runtime/steps/calls/call_journal.hpp"
 
 #include <cstdlib>
 #include <cxxabi.h>

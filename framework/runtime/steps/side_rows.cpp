@@ -1,6 +1,6 @@
 #include "runtime/steps/side_rows.hpp"
 
-#include "runtime/outbox/exports.hpp"
+#include "runtime/steps/exports.hpp"
 
 namespace quadrille::runtime {
 

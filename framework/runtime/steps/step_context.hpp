@@ -3,7 +3,7 @@
 #include "core/scope.hpp"
 #include "core/store.hpp"
 #include "quadrille/step.hpp"
-#include "runtime/calls/step_calls.hpp"
+#include "runtime/steps/calls/step_calls.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/step_database.hpp"
 #include "runtime/steps/timer_plan.hpp"

@@ -6,7 +6,7 @@
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
-#include "runtime/outbox/exports.hpp"
+#include "runtime/steps/exports.hpp"
 #include "runtime/steps/join.hpp"
 #include "runtime/steps/patience.hpp"
 #include "runtime/steps/rounds.hpp"

@@ -6,7 +6,7 @@
 #include "runtime/commands/command_job.hpp"
 #include "runtime/common/ends_process.hpp"
 #include "runtime/common/fault_point.hpp"
-#include "runtime/outbox/exports.hpp"
+#include "runtime/steps/exports.hpp"
 #include "runtime/steps/supervision.hpp"
 #include "runtime/timers/timer_job.hpp"
 

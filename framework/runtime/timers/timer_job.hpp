@@ -5,12 +5,6 @@
 
 namespace quadrille::runtime {
 
-/// Schedules the next attempt of a timer whose step has failed, and reports it as stuck after max_attempts.
-void put_off_timer(JobRows& rows, const RetryPolicy& retry, Deadline timer, const Failure& failure,
-                   const telemetry::Log& log, const telemetry::Fields& fields);
-void finish_timer(Transaction& transaction, const Speaker& speaker, const RetryPolicy& retry, const Deadline& timer,
-                  TimePoint now);
-
 /// A timer that is due. A timer step that fails is retried for ever, and reported as stuck after max_attempts.
 class TimerJob final : public Job {
  public:

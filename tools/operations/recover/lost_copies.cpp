@@ -3,7 +3,7 @@
 #include "app/recovery/event_scan.hpp"
 #include "contract/external.hpp"
 #include "contract/fingerprint.hpp"
-#include "runtime/outbox/exports.hpp"
+#include "runtime/steps/exports.hpp"
 
 #include <google/protobuf/dynamic_message.h>
 

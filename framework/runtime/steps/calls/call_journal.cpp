@@ -1,4 +1,4 @@
-#include "runtime/calls/call_journal.hpp"
+#include "runtime/steps/calls/call_journal.hpp"
 
 #include "core/key.hpp"
 

@@ -1,4 +1,4 @@
-#include "runtime/outbox/exports.hpp"
+#include "runtime/steps/exports.hpp"
 
 #include "contract/external.hpp"
 #include "core/envelope.hpp"

@@ -1,4 +1,4 @@
-#include "runtime/calls/past_calls.hpp"
+#include "runtime/steps/calls/past_calls.hpp"
 
 #include "core/history_store.hpp"
 #include "core/key.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "quadrille/step.hpp"
-#include "runtime/calls/call_journal.hpp"
+#include "runtime/steps/calls/call_journal.hpp"
 #include "runtime/steps/cause.hpp"
 #include "runtime/steps/step_database.hpp"
 

@@ -1,10 +1,10 @@
-#include "runtime/calls/step_calls.hpp"
+#include "runtime/steps/calls/step_calls.hpp"
 
 #include "core/key.hpp"
 #include "core/sha256.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/outside.hpp"
-#include "runtime/calls/past_calls.hpp"
+#include "runtime/steps/calls/past_calls.hpp"
 
 #include <algorithm>
 

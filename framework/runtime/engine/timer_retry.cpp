@@ -1,0 +1,40 @@
+#include "runtime/engine/timer_retry.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+
+void finish_timer(Transaction& transaction, const Speaker& speaker, const RetryPolicy& retry, const Deadline& timer,
+                  TimePoint now) {
+  transaction.deadlines().remove(timer.id);
+  if (timer.attempts >= retry.max_attempts)
+    say_resumed(transaction, speaker, stuck_step(timer), v1::StepResumed::HANDLED, "", now);
+}
+
+void put_off_timer(JobRows& rows, const RetryPolicy& retry, Deadline timer, const Failure& failure,
+                   const telemetry::Log& log, const telemetry::Fields& fields) {
+  constexpr std::chrono::days until_an_operator_retries{36'500};
+  auto& deadlines = rows.transaction.deadlines();
+  if (failure.kind == Failure::Kind::waiting) {
+    timer.due_at = rows.now + failure.delay;
+    deadlines.remove(timer.id);  // put_off() would need one more attempt
+    deadlines.arm(std::span(&timer, 1));
+    if (timer.attempts > 0) deadlines.put_off(timer);
+    return log.debug(failure.reason, fields);
+  }
+  const bool crashed = failure.kind == Failure::Kind::crashed;
+  timer.attempts = std::max(timer.attempts + 1, crashed ? retry.max_attempts : 0);
+  timer.due_at = rows.now + (crashed ? until_an_operator_retries : retry.backoff.delay(timer.attempts));
+  deadlines.put_off(timer);
+  ++rows.tally.retries[failure.reason_class];
+  if (!crashed && timer.attempts != retry.max_attempts)
+    return log.warn("timer step failed " + std::to_string(timer.attempts) + " times, retrying later: " + failure.reason,
+                    fields);
+  auto step = stuck_step(timer);
+  step.reason = failure.reason;
+  step.reason_class = failure.reason_class;
+  say_stuck(rows.transaction, rows.speaker, step, rows.now);
+  log.error("timer step is stuck: " + failure.reason, fields);
+}
+
+}  // namespace quadrille::runtime
