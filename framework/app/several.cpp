@@ -162,7 +162,7 @@ int detail::run_several(int argc, char** argv, const std::vector<Runnable>& part
   }
   const auto found = std::ranges::find(names, selected.value_or(names.front()));
   if (found == names.end())
-    return refuse("--participant or QUADRILLE_PARTICIPANT: there is no participant '" + *selected + "'.");
+    return refuse("--participant or QUADRILLE_PARTICIPANT: there is no participant '" + selected.value_or("") + "'.");
   fill_environment(*found);
   ::unsetenv("QUADRILLE_PARTICIPANT");
   auto own = arguments_of(*found, names, arguments);

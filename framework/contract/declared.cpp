@@ -102,7 +102,7 @@ v1::Participant participant_option(const ServiceDescriptor& service) {
 }
 
 std::string long_name(const ServiceDescriptor& service) {
-  const std::string name(service.name());
+  const auto name = std::string(service.name());
   return is_short_form(*service.file()) && !name.ends_with(steps_suffix) ? name + std::string(steps_suffix) : name;
 }
 

@@ -39,7 +39,7 @@ std::set<std::string> used_types(const ServiceDescriptor& service) {
 }
 
 std::string piece_name(const FileDescriptor& file, const std::string& piece) {
-  const std::string name(file.name());
+  const auto name = std::string(file.name());
   return name.substr(0, name.rfind(".proto")) + "/" + piece + ".proto";
 }
 

@@ -94,7 +94,7 @@ struct StepReader {
   }
 
   void joined_input(const Descriptor& message, Step& step) {
-    const auto join = trigger_option(message)->join();
+    const auto join = trigger_option(message).value_or(v1::Trigger()).join();
     step.start = join == v1::Trigger::ALL ? Start::all_of : Start::any_of;
     if (join == v1::Trigger::JOIN_UNSPECIFIED)
       fault(locate(message, *message.file()),

@@ -22,6 +22,15 @@ constexpr std::array<CallFault, 6> call_faults{{{"declined", FakeProvider::Fault
 using FaultPlan = std::map<std::size_t, const CallFault*>;
 using Story = std::function<void(Choreography&, FakeProvider&)>;
 
+std::string describe_stuck(Choreography& system, const std::string& saga) {
+  try {
+    system.expect_state(saga, SagaState::completed);
+    return {};
+  } catch (const std::runtime_error& error) {
+    return error.what();
+  }
+}
+
 /// Returns the number of requests at which a fault can begin.
 std::size_t run_with_faults(const Story& story, const FaultPlan& plan, CallExploration& found) {
   FakeProvider provider;
@@ -46,7 +55,14 @@ std::size_t run_with_faults(const Story& story, const FaultPlan& plan, CallExplo
     story(system, provider);
     system.advance(std::chrono::hours(24));
     provider.apply_late_calls();
-    violations = provider.violations([&](const std::string& saga) { return system.state(saga); });
+    std::string stuck;
+    violations = provider.violations([&](const std::string& saga) {
+      const auto state = system.state(saga);
+      if (state == SagaState::stuck) stuck = describe_stuck(system, saga);
+      return state;
+    });
+    if (!stuck.empty()) violations.push_back(stuck);
+    if (provider.requests() == 0) violations.emplace_back("the story makes no call to the provider");
   } catch (const std::runtime_error& error) {
     violations.emplace_back(error.what());
   }

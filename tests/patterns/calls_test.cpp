@@ -59,6 +59,19 @@ TEST(CallExplorer, FindsARefundThatAssumesTheFirstRound) {
                                         EndsWith("try 1 of a' is declined"))));
 }
 
+TEST(CallExplorer, SaysWhyASagaIsStuckAndRefusesAStoryWithoutCalls) {
+  struct Misspelt : fair::Fair {
+    fair::Refunded refund(const fair::Released&, const fair::Visit&, Step& step) override {
+      reverse_calls(step, "pay");
+      return {};
+    }
+  };
+  EXPECT_THAT(quadrille::testing::explore_calls(visit_fair<Misspelt>).violations,
+              Contains(HasSubstr("'pay', which is not a step of fair")));
+  EXPECT_THAT(quadrille::testing::explore_calls([](Choreography&, FakeProvider&) {}).violations,
+              Contains(HasSubstr("makes no call")));
+}
+
 /// The fair, with a Pay that each test can replace.
 class OutsideCalls : public ::testing::Test {
  protected:

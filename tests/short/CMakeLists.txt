@@ -12,7 +12,15 @@ add_custom_command(OUTPUT ${pieces} ${views}
 quadrille_messages(split_views PROTOS ${views} IMPORT_DIR ${expanded} DEPS quadrille::api)
 quadrille_contract(split_contract PROTOS ${pieces} IMPORT_DIR ${expanded} DEPS split_views)
 quadrille_program(purchase-split SOURCES ${short}/main.cpp DEPS split_contract quadrille::framework)
-target_include_directories(purchase-split PRIVATE split)
+# This header lets the short example's steps compile against its expanded contract.
+file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/split/purchase.quadrille.hpp CONTENT [[
+#pragma once
+#include "purchase/order.quadrille.hpp"
+#include "purchase/other_types.pb.h"
+#include "purchase/payment.quadrille.hpp"
+#include "purchase/shipping.quadrille.hpp"
+]])
+target_include_directories(purchase-split PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/split)
 
 quadrille_contract(errand_contract PROTOS errand.proto)
 quadrille_tests(short_tests IN system_test

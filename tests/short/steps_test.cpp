@@ -1,6 +1,9 @@
 #include "steps.hpp"
 
 #include "errand.quadrille.hpp"
+#include "quadrille/from.hpp"
+#include "quadrille/history.hpp"
+#include "quadrille/result.hpp"
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "quadrille/testing/message.hpp"

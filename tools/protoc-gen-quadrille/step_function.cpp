@@ -56,7 +56,7 @@ bool returns_result(const MethodDescriptor& method) {
 
 void write_step(google::protobuf::io::Printer& out, const MethodDescriptor& method, const contract::Model& model,
                 const contract::Participant& participant) {
-  const std::string rpc(method.name());
+  const auto rpc = std::string(method.name());
   auto result = result_type(method);
   out.Print("\n");
   if (contract::participant_option(*method.service()).short_code()) {

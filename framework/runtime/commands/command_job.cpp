@@ -220,7 +220,8 @@ void CommandJob::record_timer(JobRows& rows, bool admitted) {
     auto failure = *state.failure;
     failure.reason = shown(std::move(failure.reason));
     if (timer_) return put_off_timer(rows, retry_, *timer_, failure, context_.log, about.log);
-    return deadlines.arm(std::span(&*state.calls.timer, 1));
+    if (const auto& timer = state.calls.timer) deadlines.arm(std::span(&*timer, 1));
+    return;
   } else if (!has_earlier_attempt_) {
     if (!state.calls.records.empty()) deadlines.remove(call_job_);
     return;

@@ -91,7 +91,7 @@ void add_calls(CLI::App& app, int& exit_code) {
       "succeed, look the key up at the provider and settle the call. The action is written to the\n"
       "participant's audit trail and recorded as ActTaken.\n\n"
       "  quadrille calls list\n"
-      "  quadrille calls settle --participant payment --key 019b...:Charge:do --answer 200 --why \"ticket 41\"\n"
+      "  quadrille calls settle --participant payment --key 019b...:Charge:do --answer 1 --why \"ticket 41\"\n"
       "  quadrille calls settle --participant payment --key 019b...:Charge:do --dismiss --why \"never arrived\"");
   calls->require_subcommand(1);
   auto* list = calls->add_subcommand("list", "List the calls with an unknown result, oldest first");
