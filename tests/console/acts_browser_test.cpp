@@ -71,6 +71,23 @@ class ConsoleActs : public ::testing::Test {
   Browser browser_;
 };
 
+TEST_F(ConsoleActs, ShowsAndSettlesACallWithAnUnknownResult) {
+  system_.start_tracker();
+  system_.place(1);
+  ASSERT_TRUE(system_.await_sagas("COMPLETED", 1));
+  system_.sql(system_.system().owner_url("shipping"), "UPDATE quadrille.calls SET status = 3");
+  const auto saga = saga_of("o-0");
+  const auto shown = "document.getElementById('main').innerText.includes('" + saga + ":Book:do')";
+  open("#/saga/" + saga);
+  browser_.await(shown);
+  go("#/parked");
+  browser_.await("document.querySelector('main h1').textContent === 'Parked messages' && " + shown);
+  click("main", "Settle");
+  decide("the carrier has no such parcel", "Settle call");
+  browser_.await("!" + shown);
+  EXPECT_THAT(system_.get("/api/calls")["calls"], IsEmpty());
+}
+
 TEST_F(ConsoleActs, RetriesDiscardsAndEditsWhatIsParked) {
   system_.start_tracker();
   system_.break_the_card_network("the card network is <b>away</b>");
