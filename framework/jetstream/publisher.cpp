@@ -38,40 +38,47 @@ Publisher::~Publisher() {
 }
 
 std::vector<Published> Publisher::publish(std::span<const Message> messages) {
-  const std::scoped_lock one_batch(one_batch_);
-  {
+  std::vector<Published> answers(messages.size(), Published::unknown);
+  const auto forget_batch = [&] {
+    std::erase_if(waiting_, [&](const auto& entry) { return entry.second.first == &answers; });
+    unanswered_.erase(&answers);
+  };
+  try {
+    for (std::size_t i = 0; i < messages.size(); ++i)
+      if (!send(answers, i, messages[i])) break;
+    connection_.push();
+  } catch (...) {
     const std::scoped_lock lock(mutex_);
-    waiting_.clear();
-    answers_.assign(messages.size(), Published::unknown);
+    forget_batch();
+    throw;
   }
-  for (std::size_t i = 0; i < messages.size(); ++i)
-    if (!send(i, messages[i])) break;
-  connection_.push();
   std::unique_lock lock(mutex_);
+  auto& unanswered = unanswered_[&answers];
   // nats.c answers each with a time-out itself; the extra second covers its own scheduling.
   const auto end = std::chrono::steady_clock::now() + timeout_ + std::chrono::seconds(1);
   constexpr std::chrono::milliseconds until_refusal{50};
-  while (!all_answered_.wait_for(lock, until_refusal, [this] { return waiting_.empty(); }) &&
+  while (!all_answered_.wait_for(lock, until_refusal, [&] { return unanswered == 0; }) &&
          std::chrono::steady_clock::now() < end)
-    // A forbidden message gets no answer, and must not hold up the next batch until its timeout.
-    std::erase_if(waiting_, [&](const auto& entry) {
-      if (!connection_.is_refused(messages[entry.second].subject)) return false;
-      answers_[entry.second] = Published::refused;
+    // A forbidden message gets no answer, and must not hold up its batch until the timeout.
+    unanswered -= std::erase_if(waiting_, [&](const auto& entry) {
+      const auto [batch, index] = entry.second;
+      if (batch != &answers || !connection_.is_refused(messages[index].subject)) return false;
+      answers[index] = Published::refused;
       return true;
     });
-  for (const auto& [id, index] : waiting_) answers_[index] = Published::unknown;
-  waiting_.clear();
-  return answers_;
+  forget_batch();
+  return answers;
 }
 
-bool Publisher::send(std::size_t index, const Message& message) {
+bool Publisher::send(std::vector<Published>& answers, std::size_t index, const Message& message) {
   connection_.forget_refusal(message.subject);  // the permission may have been granted since
   const auto subject = connection_.in_domain(message.subject);
   auto prepared = subject == message.subject ? to_nats(message) : to_nats({subject, message.headers, message.payload});
   const auto id = id_of(prepared.get());
   {
     const std::scoped_lock lock(mutex_);
-    waiting_[id] = index;
+    waiting_.emplace(id, std::pair(&answers, index));
+    ++unanswered_[&answers];
   }
   jsPubOptions options;
   jsPubOptions_Init(&options);
@@ -93,9 +100,10 @@ void Publisher::answered(const std::string& id, Published meaning, const char* r
   const auto found = waiting_.find(id);
   if (found == waiting_.end()) return;  // of an earlier batch, given up meanwhile
   if (reason != nullptr) reasons_.put(id, reason);
-  answers_[found->second] = meaning;
+  const auto [batch, index] = found->second;
+  (*batch)[index] = meaning;
   waiting_.erase(found);
-  if (waiting_.empty()) all_answered_.notify_all();
+  if (--unanswered_[batch] == 0) all_answered_.notify_all();
 }
 
 void Publisher::on_answer(jsCtx*, natsMsg* message, jsPubAck* ack, jsPubAckErr* error, void* self) {

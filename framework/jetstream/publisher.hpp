@@ -15,7 +15,8 @@
 
 namespace quadrille::jetstream {
 
-/// Asynchronous publication of a batch, waited for as a whole. Thread-safe; one batch at a time.
+/// Asynchronous publication of a batch, waited for as a whole. Thread-safe. A batch that gets no answer holds up
+/// no other.
 class Publisher {
  public:
   /// `duplicate` is called, on a thread of nats.c, for each message the server had already.
@@ -27,20 +28,22 @@ class Publisher {
   [[nodiscard]] std::string why_not_stored(const std::string& id);
 
  private:
+  /// Where the answer to a message goes, by message id.
+  using Waiting = std::multimap<std::string, std::pair<std::vector<Published>*, std::size_t>>;
+
   /// Returns false if the connection accepts no more data.
-  [[nodiscard]] bool send(std::size_t index, const Message& message);
+  [[nodiscard]] bool send(std::vector<Published>& answers, std::size_t index, const Message& message);
   void answered(const std::string& id, Published meaning, const char* reason);
   static void on_answer(jsCtx* context, natsMsg* message, jsPubAck* ack, jsPubAckErr* error, void* self);
 
   Connection& connection_;
   const std::chrono::milliseconds timeout_;
   const std::function<void()> duplicate_;
-  std::mutex one_batch_;
   std::mutex mutex_;
   std::condition_variable all_answered_;
-  std::map<std::string, std::size_t> waiting_;  ///< index in the batch by message id
-  std::vector<Published> answers_;
-  Recent<std::string, std::string> reasons_{1000};  ///< by message id
+  Waiting waiting_;
+  std::map<const std::vector<Published>*, std::size_t> unanswered_;  ///< by batch
+  Recent<std::string, std::string> reasons_{1000};                   ///< by message id
   JetStreamContext context_;
 };
 

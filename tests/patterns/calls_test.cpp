@@ -233,6 +233,17 @@ TEST_F(OutsideCalls, ATimerWaitsForACommandWhoseClientHasGivenUp) {
   EXPECT_TRUE(send("Confirm", confirm, "yes").headers.contains("Idempotency-Replayed"));
 }
 
+TEST_F(OutsideCalls, DismissingTheCallOfACommandEndsTheCommand) {
+  order();
+  unanswered_ = "deposit";
+  EXPECT_EQ(send("Confirm", make<fair::ConfirmVisit>("id: 'a' comes: true"), "yes").status, 503);
+  world_.advance(1min);
+  EXPECT_TRUE(settle(keys_["deposit of a"].at(0), std::nullopt));
+  world_.advance(1h);
+  EXPECT_EQ(count("Refunded"), 1U);
+  EXPECT_THAT(store().begin()->deadlines().armed(saga_, 9), IsEmpty());
+}
+
 TEST_F(OutsideCalls, ACommandWithoutAnEventTakesEffectOnce) {
   for (int time = 0; time < 3; ++time)
     EXPECT_EQ(send("Give", make<fair::Donate>("id: 'a' cents: 100"), "gift").status, 200);

@@ -100,7 +100,7 @@ bool CommandJob::admit(JobRows& rows) {
     return false;
   }
   if (refusal_ || !earlier_key_.empty()) return false;
-  if (!needs_run()) return true;
+  if (!needs_run() && !state.not_admitted) return true;  // only its result is left to record
   return join_earlier_attempt(rows) &&
          (step_.declared->continues.empty() || about.aggregates.empty() || join_saga(rows.transaction));
 }

@@ -35,7 +35,9 @@ void end_lost_calls(const Part& part, const Job& job, JobRows& rows) {
   constexpr std::chrono::seconds usual_retry{30};
   for (auto& call : rows.calls) {
     if (!call.is_open() || call.job == job.call_job() || rows.now < call.started_at + usual_retry ||
-        !job.about.aggregates.contains(call.aggregate) || !has_lost_its_job(part, rows.transaction, call))
+        std::ranges::none_of(job.about.aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; }) ||
+        std::ranges::count(rows.new_pending, call.job, &WaitingMessage::message_id) > 0 ||
+        !has_lost_its_job(part, rows.transaction, call))
       continue;
     call.status = CallRecord::Status::unknown;
     close_attempt(std::span(&call, 1), true, rows.now);

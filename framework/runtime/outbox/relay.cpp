@@ -39,6 +39,8 @@ Relay::Relay(Store& store, OutboxSource& source, Broker& broker, const LeaseKeep
   if (settings_.drive == Drive::steps) return;
   worker_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
   listener_ = std::jthread([this](const std::stop_token& stopping) { listen(stopping); });
+  if (settings_.exporter != nullptr)
+    export_worker_ = std::jthread([this](const std::stop_token& stopping) { run_exports(stopping); });
 }
 
 Relay::~Relay() {
@@ -48,6 +50,7 @@ Relay::~Relay() {
 
 void Relay::end_work() {
   worker_.request_stop();
+  export_worker_ = std::jthread();
   if (worker_.joinable()) worker_.join();
   source_.release();
 }
@@ -127,13 +130,27 @@ std::optional<std::chrono::milliseconds> Relay::step() {
 
 std::chrono::milliseconds Relay::export_copies() {
   auto* exporter = settings_.exporter;
-  if (exporter == nullptr) return std::chrono::milliseconds::max();
-  if (clock_.steady() >= next_export_ || (settings_.drive == Drive::steps && exporter->expects_work())) {
+  if (exporter == nullptr || settings_.drive == Drive::threads) return std::chrono::milliseconds::max();
+  if (clock_.steady() >= next_export_ || exporter->expects_work()) {
     next_export_ = clock_.steady() + settings_.slow_poll;
     if (exporter->publish_due()) next_export_ = clock_.steady();
   }
   return std::max(std::chrono::milliseconds(0),
                   std::chrono::ceil<std::chrono::milliseconds>(next_export_ - clock_.steady()));
+}
+
+void Relay::run_exports(const std::stop_token& stopping) {
+  while (!stopping.stop_requested()) {
+    try {
+      if (settings_.exporter->publish_due()) continue;
+    } catch (const Error& error) {
+      if (error.disposition() == Disposition::stop) return stopper_.stop_because(error.what());
+      log_.debug(std::string("copies for external services: ") + error.what());  // the relay reports an outage
+    }
+    std::unique_lock lock(mutex_);
+    export_bell_.wait_for(lock, stopping, settings_.slow_poll, [this] { return copies_are_due_; });
+    copies_are_due_ = false;
+  }
 }
 
 void Relay::note_rejected(const Event& event) {
@@ -253,7 +270,11 @@ bool Relay::remove(const Lease& lease) {
   for (const auto& [position, key] : published_) positions.push_back(position);
   const auto removed = store_.remove_published(positions, lease, leases_.owner());
   if (!removed) return false;
-  if (settings_.exporter != nullptr && settings_.exporter->expects_work()) next_export_ = {};
+  if (settings_.exporter != nullptr && settings_.exporter->expects_work()) {
+    const std::scoped_lock lock(mutex_);
+    copies_are_due_ = true;
+    export_bell_.notify_one();
+  }
   for (const auto position : *removed) {
     const auto entry = published_.extract(position);
     fault_point(FaultPoint::removed, [&](const auto& key) { return entry.mapped() == key; });

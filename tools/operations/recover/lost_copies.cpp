@@ -15,6 +15,7 @@ namespace {
 /// What a stream of an external service shows about the copies that it has received.
 struct Received {
   TimePoint complete_since = TimePoint::max();  ///< it has removed no message that is younger
+  TimePoint created{};
   std::unordered_set<std::size_t> id_hashes;
 };
 
@@ -22,6 +23,7 @@ Received read_received(const Deployment& deployment, const std::string& name) {
   Received received;
   const auto stream = deployment.admin.stream(deployment.topology, name);
   if (!stream) return received;
+  received.created = stream->created;
   const bool has_holes = stream->messages > 0 && stream->messages < stream->last - stream->first + 1;
   if (stream->keeps_consumed && !has_holes && (stream->messages > 0 || stream->last == 0))
     received.complete_since = stream->first > 1 ? stream->first_time : stream->created;
@@ -72,6 +74,8 @@ class CopyCheck {
     return missing;
   }
 
+  std::size_t older_than_stream = 0;
+
  private:
   bool is_missing(const Event& event) {
     const auto* type = deployment_.model.find_event(event.type);
@@ -83,7 +87,9 @@ class CopyCheck {
     }
     // An older contract may not have had `publish_to` for this type.
     const bool exported = exporting_contracts_.contains({event.type, event.contract}) || event.contract == fingerprint_;
-    return restored_.contains(event.id) || (exported && event.recorded_at >= received.complete_since);
+    if (restored_.contains(event.id)) return true;
+    older_than_stream += exported && event.recorded_at < received.created ? 1 : 0;
+    return exported && event.recorded_at >= received.complete_since;
   }
 
   const Received& received_on(const std::string& filter) {
@@ -113,17 +119,21 @@ class CopyCheck {
 
 }  // namespace
 
-bool check_copies(const Deployment& deployment, const std::set<std::string>& restored) {
+bool check_copies(const Deployment& deployment, const Database& database, std::set<std::string> restored) {
+  // An interrupted run has left its restored events among the steps that are not proven yet.
+  for (const auto& row : query(*database.store, "SELECT unnest(event_ids) FROM quadrille.unproven"))
+    restored.insert(row[0]);
   CopyCheck check(deployment, restored);
-  bool complete = true;
-  for (const auto& [name, database] : deployment.databases) {
-    const auto missing = check.run(database);
-    if (missing == 0) continue;
+  const auto missing = check.run(database);
+  const auto& name = database.participant.name;
+  if (check.older_than_stream > 0)
+    deployment.print(
+        name + ": " + std::to_string(check.older_than_stream) +
+        " events are older than the stream of their copies; if that stream was lost, ask its consumers what they lack");
+  if (missing > 0)
     deployment.print(name + ": " + std::to_string(missing) + " copies for external services " +
                      (deployment.options.apply ? "were missing and are queued again" : "are missing"));
-    complete = deployment.options.apply;
-  }
-  return complete;
+  return missing == 0 || deployment.options.apply;
 }
 
 }  // namespace quadrille::recover

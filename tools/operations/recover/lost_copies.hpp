@@ -9,6 +9,6 @@ namespace quadrille::recover {
 ///
 /// A stream that removes consumed messages cannot show what it has had, so only the copies of `restored` events count
 /// as missing there.
-[[nodiscard]] bool check_copies(const Deployment& deployment, const std::set<std::string>& restored);
+[[nodiscard]] bool check_copies(const Deployment& deployment, const Database& database, std::set<std::string> restored);
 
 }  // namespace quadrille::recover

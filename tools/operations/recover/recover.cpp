@@ -48,7 +48,7 @@ bool review(const Deployment& deployment, const Database& database) {
 struct DatabaseFindings {
   bool lost_commits = false;
   bool open_review = false;
-  std::set<std::string> restored;  ///< event ids
+  bool has_copies = true;
 };
 
 DatabaseFindings check_databases(const Deployment& deployment) {
@@ -57,13 +57,15 @@ DatabaseFindings check_databases(const Deployment& deployment) {
   DatabaseFindings findings;
   for (const auto& [name, database] : deployment.databases) {
     auto& events = unrecorded[name];
+    std::set<std::string> restored;
+    for (const auto& event : events) restored.insert(event.id);
     if (!events.empty() || has_lost_commits(deployment, database)) {
       deployment.print(name + ": the database has lost commits; " + std::to_string(events.size()) +
                        " of its missing events are in the streams or archives");
-      for (const auto& event : events) findings.restored.insert(event.id);
       if (options.apply) restore(deployment, database, std::move(events));
       findings.lost_commits = !options.apply;
     }
+    findings.has_copies &= check_copies(deployment, database, std::move(restored));
     if (options.apply && options.programs.contains(name)) rerun_steps(database, options.programs.at(name));
     if (!review(deployment, database)) findings.open_review = true;
   }
@@ -129,8 +131,7 @@ bool run(const contract::Model& model, const Options& options, std::ostream& out
     const Deployment deployment(model, options, out);
     // The databases come first: rewinding the consumers of a restored one would repeat its steps.
     deployment.print("Checking the databases");
-    const auto [lost_commits, open_review, restored] = check_databases(deployment);
-    const bool has_copies = check_copies(deployment, restored);
+    const auto [lost_commits, open_review, has_copies] = check_databases(deployment);
     deployment.print("Checking the streams and consumers");
     const bool intact = check_streams(deployment, !lost_commits && !open_review) && !lost_commits && has_copies;
     deployment.print(conclusion(deployment, intact, open_review));
