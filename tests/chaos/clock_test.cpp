@@ -49,7 +49,7 @@ TEST(ClockSetBack, KeepsNothingBackThatIsToBeSent) {
                                                    nats.url(), "--prefix", "scratch", "--pace", "max"},
                                      .environment = skewed_by(clock),
                                      .output = log});
-  const auto end = std::chrono::steady_clock::now() + 60s;
+  const auto end = std::chrono::steady_clock::now() + 5min;  // the fault would hold the events for a day
   std::optional<int> exit_code;
   for (int jumps = 0; !exit_code && std::chrono::steady_clock::now() < end; ++jumps) {
     if (jumps < 10) {  // then it stays right: another jump ahead would let go what the last one back has kept

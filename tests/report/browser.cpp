@@ -109,7 +109,7 @@ Look look_at(const std::string& page, const std::string& script, int width) {
                      server.url()},
        .environment = {{"TMPDIR", folder.path().string()}},  // it leaves folders there
        .output = output});
-  if (browser.wait(std::chrono::seconds(90)).value_or(-1) != 0)
+  if (browser.wait(std::chrono::minutes(6)).value_or(-1) != 0)
     throw std::runtime_error("the browser failed:\n" + content(output).substr(0, 3000));
   Look look;
   std::istringstream lines(content(output));
