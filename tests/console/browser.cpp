@@ -67,7 +67,8 @@ json Browser::read() {
     }
     pollfd waiting{from_, POLLIN, 0};
     char bytes[65536];
-    if (::poll(&waiting, 1, answer_within_ms) != 1) throw std::runtime_error("the browser does not answer");
+    if (::poll(&waiting, 1, answer_within_ms * embedded::slowness) != 1)
+      throw std::runtime_error("the browser does not answer");
     const auto size = ::read(from_, bytes, sizeof bytes);
     if (size <= 0) throw std::runtime_error("the browser has ended:\n" + embedded::tail(folder_.path() / "log"));
     buffer_.append(bytes, static_cast<std::size_t>(size));

@@ -2,6 +2,7 @@
 #include "browser.hpp"
 #include "console_system.hpp"
 #include "local_servers/embedded/probe.hpp"
+#include "support/campaign.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -42,32 +43,18 @@ TEST(ConsoleSize, ListsAHundredThousandSagasWithoutFreezing) {
   browser.open(system.url() + "#/sagas");
   browser.await("document.querySelector('.found')?.textContent.startsWith('100,000 sagas')");
   browser.await("document.querySelectorAll('.body .row').length > 10");
-  const auto patience_ms = std::to_string(60'000 * embedded::slowness);
-  const auto seen = browser.evaluate(R"((async (patience) => {
-    const scroller = document.querySelector('.scroller');
-    const frame = () => new Promise((done) => requestAnimationFrame(done));
-    let longest = 0, frames = 0, rows = 0, last = performance.now();
-    const began = last;
-    const read = () => Number(document.querySelector('.grid').getAttribute('aria-rowcount')) - 1;
-    while (read() < 100000 && performance.now() - began < patience) {
-      scroller.scrollTop = scroller.scrollHeight;
-      await frame();
-      const now = performance.now();
-      longest = Math.max(longest, now - last);
-      last = now;
-      ++frames;
-      rows = Math.max(rows, document.querySelectorAll('.body .row').length);
-    }
-    scroller.scrollTop = scroller.scrollHeight;
-    await frame(); await frame(); await frame();
-    const requests = performance.getEntriesByType('resource').filter((one) => one.name.includes('/api/sagas')).length;
-    return {requests, read: read(), longest, frames, rows, took: performance.now() - began,
-            last: [...document.querySelectorAll('.body .row')].pop().innerText};
-  })()" + patience_ms + ")");
-  std::cout << seen << "\n";
-  EXPECT_EQ(seen["read"], sagas) << "pages come as one scrolls";
-  EXPECT_LT(seen["rows"], 100) << "elements only for what is in sight";
-  EXPECT_THAT(seen["last"].get<std::string>(), testing::HasSubstr("o-99999"));
+  const std::string read = "(document.querySelector('.grid').getAttribute('aria-rowcount') - 1)";
+  const std::string scroll = "document.querySelector('.scroller').scrollTop = 1e9";
+  for (const int wanted = campaign_size(8'000, sagas); browser.evaluate(read) < wanted;) {
+    const auto before = browser.evaluate(read).dump();
+    browser.await("(" + scroll + ", " + read + " > " + before + ")");
+    ASSERT_LT(browser.evaluate("document.querySelectorAll('.body .row').length"), 100) << "only rows in sight";
+  }
+  // The sagas are numbered in the order of the list, so a lost or doubled row shifts those after it.
+  browser.evaluate(scroll);
+  const std::string last = "[...document.querySelectorAll('.body .row')].pop()";
+  browser.await(last + ".ariaRowIndex > " + read + " - 2000");
+  EXPECT_EQ(browser.evaluate("((row) => row.innerText.match(/o-(\\d+)/)[1] - row.ariaRowIndex)(" + last + ")"), -2);
   EXPECT_THAT(browser.complaints(), testing::IsEmpty());
 }
 

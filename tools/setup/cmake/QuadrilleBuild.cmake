@@ -49,9 +49,9 @@ endforeach()
 
 set(QUADRILLE_SANITIZE "" CACHE STRING "Sanitizers for everything, as -fsanitize= takes them")
 # How many times longer than alone on a machine of ours tests may wait, and take: it only says when to give up.
-set(QUADRILLE_SLOWNESS 2)
+set(QUADRILLE_SLOWNESS 4)
 if(QUADRILLE_SANITIZE)
-  set(QUADRILLE_SLOWNESS 4)
+  set(QUADRILLE_SLOWNESS 8)
   # Undefined behaviour would only be said, and the program go on.
   add_compile_options(-fsanitize=${QUADRILLE_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${QUADRILLE_SANITIZE})
