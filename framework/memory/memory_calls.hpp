@@ -33,8 +33,12 @@ class MemoryCalls final : public Calls {
   }
   [[nodiscard]] std::vector<CallRecord> unknown(TimePoint overdue, std::size_t limit) override {
     auto found = select([&](const CallRecord& call) {
-      return !call.handed_over && call.is_unknown() &&
-             (call.status == CallRecord::Status::unknown || call.started_at < overdue);
+      using Status = CallRecord::Status;
+      const bool orphaned =
+          call.status == Status::answered && call.pending && !tables_.deadlines->contains(call.job) &&
+          std::ranges::none_of(*tables_.waiting, [&](auto& row) { return row.first.second == call.job; });
+      return !call.handed_over && (call.status == Status::unknown ||
+                                   ((call.status == Status::started || orphaned) && call.started_at < overdue));
     });
     found.resize(std::min(found.size(), limit));
     return found;

@@ -54,7 +54,11 @@ constexpr Statement read_unknown_calls{
     "read unknown calls",
     "SELECT " CALL_COLUMNS
     " FROM quadrille.calls WHERE (pending OR (status = 3 AND NOT handed_over)) AND NOT handed_over AND (status = 3 OR "
-    "(status = 1 AND started_at < to_timestamp($1::bigint / 1000000.0))) ORDER BY sequence LIMIT $2::bigint",
+    "(started_at < to_timestamp($1::bigint / 1000000.0) AND (status = 1 OR (status = 2 AND NOT EXISTS (SELECT FROM "
+    "quadrille.waiting WHERE consumer = (SELECT participant FROM quadrille.identity) AND message_id = job OFFSET 0) "
+    "AND "
+    "NOT EXISTS (SELECT FROM quadrille.deadlines AS d WHERE d.id = CASE WHEN job ~ "
+    "'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN job::uuid END OFFSET 0))))) ORDER BY sequence LIMIT $2::bigint",
     Statement::Effect::reads};
 constexpr Statement shorten_calls{
     "set when calls expire",

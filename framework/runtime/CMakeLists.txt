@@ -10,6 +10,7 @@ quadrille_library(runtime
     commands/command_job.cpp
     commands/responses.cpp
     commands/saga_result.cpp
+    commands/submitted_calls.cpp
     commands/openapi.cpp
     common/fault_point.cpp
     config/common_options.cpp

@@ -7,6 +7,7 @@
 #include "core/uuid.hpp"
 #include "http/body.hpp"
 #include "runtime/commands/responses.hpp"
+#include "runtime/commands/submitted_calls.hpp"
 #include "runtime/engine/timer_retry.hpp"
 #include "runtime/steps/calls/past_calls.hpp"
 #include "runtime/steps/personal_text.hpp"
@@ -77,9 +78,13 @@ JobPtr CommandJob::resume(JobSource& its_source, const Engine::Context& context,
                                                        .webhook = stored.webhook()},
                                         timer);
   }
-  for (const auto& armed : transaction->deadlines().find(std::span(&timer.id, 1)))
-    if (armed.saga_id == timer.saga_id && armed.due_at == timer.due_at)
-      finish_timer(*transaction, {context.part.name(), context.part.fingerprint()}, retry, armed, context.clock.now());
+  // The caller of a submitted command holds this lock until its transaction ends.
+  if (!transaction->key_locks().lock(std::span(&timer.key, 1)).busy.empty()) return nullptr;
+  for (const auto& armed : transaction->deadlines().find(std::span(&timer.id, 1))) {
+    if (armed.saga_id != timer.saga_id || armed.due_at != timer.due_at) continue;
+    list_rolled_back_calls(*transaction, armed, context.clock.now());
+    finish_timer(*transaction, {context.part.name(), context.part.fingerprint()}, retry, armed, context.clock.now());
+  }
   transaction->commit();
   return nullptr;
 }

@@ -3,6 +3,7 @@
 #include "core/key.hpp"
 #include "core/uuid.hpp"
 #include "runtime/commands/command_job.hpp"
+#include "runtime/commands/submitted_calls.hpp"
 #include "runtime/steps/step_recorder.hpp"
 
 namespace quadrille::runtime {
@@ -89,10 +90,10 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
   job.load_calls(rows.calls);
   job.prepare_calls(now);
   // Only the caller can run the command again, because it belongs to the caller's transaction.
-  job.state.calls.timer.reset();
   job.state.calls.command.clear();
   auto& journal = unit.journal();
   journal.calls = job.state.calls;
+  job.state.calls.timer.reset();  // it is armed and removed outside the caller's transaction
   try {
     job.decide(unit);
     journal.check_none_is_left(context.part);
@@ -105,11 +106,13 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
     throw;
   }
   auto& decision = job.state.decision.emplace(unit.take_decision());
-  if (!decision.rows.calls.empty())
+  if (!decision.rows.calls.empty()) {
     commit_calls(
         context.store, context.part,
         {.ended_sagas = std::exchange(decision.rows.ended_sagas, {}), .calls = std::exchange(decision.rows.calls, {})},
         now);
+    rows.new_responses[proof_of_commit(job.call_job())] = {.status = 200};
+  }
   unit.adopt(decision);
   unit.flush_last();
   store_step_records(transaction, unit.tally());

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "core/store.hpp"
+
+/// The calls of a command that runs in its caller's transaction. Their records commit outside it, and the caller may
+/// still roll back. The command's timer therefore looks for a row that has committed with the command.
+namespace quadrille::runtime {
+
+/// The name of that row among the stored responses.
+[[nodiscard]] IdempotencyKeys::Name proof_of_commit(const std::string& call_job);
+
+/// Makes the command's answered calls unknown if the row is missing, so that an operator sees them.
+void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, TimePoint now);
+
+}  // namespace quadrille::runtime
