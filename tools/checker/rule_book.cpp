@@ -201,6 +201,10 @@ const std::vector<RuleText>& rule_book() {
       {"QDR181", "a compensation that sets a value",
        "Between the step and its compensation another saga has changed the value: its change is lost.",
        "Give back what the step took (write: DELTA)."},
+      {"QDR182", "two steps with one idempotency key",
+       "Steps of the same name in two participants give their first outside call the same key. A provider that both "
+       "call drops the second call.",
+       "If both call one provider, rename one of the steps."},
       {"QDR190", "a short duplicate window",
        "The relay republishes unacknowledged events. After the window, the broker stores them twice.",
        "Set duplicate_window to two minutes or more."},
