@@ -52,6 +52,7 @@ bool Acts::retry(const std::string& message_id, const Edit& edit) {
   if (edit) {
     original = message->message.payload;
     message->message.payload = edit(*message);
+    message->message.headers[edited_header] = "true";
     act = record_edited_retry(*transaction, speaker_.participant, *message, original);
   }
   message->state = Waiting::retry;

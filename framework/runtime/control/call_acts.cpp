@@ -17,7 +17,7 @@ std::vector<CallRecord> unsettled_calls(Transaction& transaction, const std::str
   for (auto colon = key.find(':'); colon != std::string::npos && calls.empty(); colon = key.find(':', colon + 1))
     calls = transaction.calls().of_saga(key.substr(0, colon), "", "");
   std::erase_if(calls, [&](const CallRecord& call) {
-    return call.key() != key || call.handed_over || !(call.is_open() || call.is_unknown());
+    return call.key() != key || call.handed_over || !(call.is_open() || call.is_unknown() || is_rejected(call));
   });
   return calls;
 }
@@ -70,6 +70,8 @@ void Acts::abandon_calls(Transaction& transaction, const WaitingMessage& message
   if (!stuck) return;
   auto calls = transaction.calls().of_saga(stuck->cause.saga_id, "", "");
   std::erase_if(calls, [&](const CallRecord& call) { return !call.pending || call.job != message.message_id; });
+  for (auto& call : calls)  // no event will record them
+    if (call.status == CallRecord::Status::answered) call.status = CallRecord::Status::unknown;
   close_attempt(calls, true, clock_.now());
   transaction.calls().put(calls);
 }

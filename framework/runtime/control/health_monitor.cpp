@@ -3,6 +3,7 @@
 #include "core/redact.hpp"
 #include "core/time_text.hpp"
 #include "runtime/engine/engine.hpp"
+#include "runtime/steps/exports.hpp"
 
 #include <array>
 
@@ -27,6 +28,26 @@ constexpr std::array<HealthCheck, 13> health_checks{{{"database", true},
                                                      {"slot", false},
                                                      {"imports", false},
                                                      {"stream", false}}};
+
+/// True if all that waits in the outbox is behind events that the broker has rejected, and their StepStuck has got
+/// through. A full stream also rejects that.
+bool only_rejected_events_wait(Transaction& transaction, const std::string& participant, TimePoint now) {
+  constexpr std::size_t most = 500;
+  constexpr std::chrono::seconds usual_wait{10};
+  const auto entries = transaction.outbox().oldest(most);
+  Inbox::Filter filter;
+  for (const auto& entry : entries) filter.message_ids.push_back(rejection_id(entry.event));
+  if (entries.empty()) return true;
+  std::set<std::string> reported;
+  for (const auto& row : transaction.inbox().look(export_queue(participant), filter, most))
+    reported.insert(row.message_id);
+  std::set<StreamName> rejected;
+  for (const auto& [position, event] : entries) {
+    if (reported.contains(rejection_id(event))) rejected.insert(event.stream);
+    if (!rejected.contains(event.stream)) return now - event.recorded_at < usual_wait;
+  }
+  return entries.size() < most;
+}
 
 }  // namespace
 
@@ -68,7 +89,8 @@ HealthMonitor::Verdict HealthMonitor::readiness(const std::string& database) con
   Verdict verdict{.good = true};
   for (const auto& [name, decides_readiness] : health_checks) {
     const auto& reason = verdict.reasons[name] = causes[name].empty() ? "ok" : causes[name];
-    if (decides_readiness && reason != "ok") verdict.good = false;
+    const bool harmless = std::string_view(name) == "outbox" && others_are_published_;
+    if (decides_readiness && reason != "ok" && !harmless) verdict.good = false;
   }
   return verdict;
 }
@@ -94,10 +116,13 @@ void HealthMonitor::sample() {
   // A backlog that drains is healthy, so these checks watch its head and not its age.
   const auto oldest = transaction->outbox().backlog(1).oldest;
   const auto recorded = oldest && broker_.connected() ? to_rfc3339(*oldest) : "";
-  report("outbox", outbox_.stalled(recorded) ? "the event recorded at " + recorded +
-                                                   " cannot be published; check the relay, the stream's limits and "
-                                                   "the disk of NATS"
-                                             : "");
+  const bool stalled = outbox_.stalled(recorded);
+  if (stalled && engine_ != nullptr)
+    others_are_published_ = only_rejected_events_wait(*transaction, engine_->context().part.name(), now);
+  report("outbox", stalled ? "the event recorded at " + recorded +
+                                 " cannot be published; check the relay, the stream's limits and "
+                                 "the disk of NATS"
+                           : "");
   const auto next = transaction->deadlines().backlog(1).oldest;
   const auto due = next && *next < now ? to_rfc3339(*next) : "";
   report("timers", timers_.stalled(due) ? "a timer is overdue since " + due +

@@ -5,6 +5,7 @@
 #include "runtime/leases/lease_keeper.hpp"
 #include "telemetry/heartbeats.hpp"
 
+#include <atomic>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
@@ -54,6 +55,7 @@ class HealthMonitor {
   const Engine* const engine_;
   StallDetector outbox_;
   StallDetector timers_;
+  std::atomic<bool> others_are_published_ = false;  ///< while the head of the outbox is stalled
   mutable std::mutex mutex_;
   std::map<std::string, std::string> causes_;
   std::jthread thread_;

@@ -5,6 +5,7 @@
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
 #include "runtime/delivery/left_to_newer.hpp"
+#include "runtime/steps/edited_retry.hpp"
 
 namespace quadrille::runtime {
 namespace {
@@ -200,7 +201,9 @@ PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy&
                  {.id = message.message_id, .bytes = 2 * message.message.payload.size(), .isolate = true},
                  read(engine.context().part, message.message)),
       message_(std::move(message)),
-      despite_gap_(despite_gap) {}
+      despite_gap_(despite_gap) {
+  state.calls.edited = message_.message.headers.contains(edited_header);
+}
 
 void PendingJob::request(RowRequest& rows) {
   if (is_ordered(message_)) rows.streams.insert(message_.stream);

@@ -155,9 +155,8 @@ void Relay::run_exports(const std::stop_token& stopping) {
 
 void Relay::note_rejected(const Event& event) {
   constexpr std::chrono::seconds until_next_try{10};
-  if (rejected_.insert_or_assign(event.stream, clock_.steady() + until_next_try).second &&
-      settings_.exporter != nullptr)
-    settings_.exporter->report_rejected(event);
+  if (!rejected_.contains(event.stream) && settings_.exporter != nullptr) settings_.exporter->report_rejected(event);
+  rejected_[event.stream] = clock_.steady() + until_next_try;
 }
 
 void Relay::forget() {

@@ -26,7 +26,7 @@ std::optional<Message> export_of(const Part& part, const Event& event) {
 }
 
 WaitingMessage export_row(const Event& event, const std::optional<Message>& copy) {
-  WaitingMessage row{.message_id = event.id + "-rejected",
+  WaitingMessage row{.message_id = rejection_id(event),
                      .due_at = event.recorded_at,
                      .first_failed_at = event.recorded_at,
                      .message = to_message(event)};

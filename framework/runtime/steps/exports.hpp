@@ -18,6 +18,8 @@ namespace quadrille::runtime {
 
 /// The `Nats-Msg-Id` of an event's copy.
 [[nodiscard]] inline std::string export_id(const Event& event) { return event.id + "-out"; }
+/// The id of the row that reports that the broker rejects the event itself.
+[[nodiscard]] inline std::string rejection_id(const Event& event) { return event.id + "-rejected"; }
 /// The copy of an event whose type has `publish_to`.
 [[nodiscard]] Message export_of(const contract::EventType& type, const Event& event,
                                 const google::protobuf::Message& content);

@@ -63,8 +63,11 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
                                        fingerprint_.substr(0, 12) +
                                        " is linked; build generated headers and services again from one tree");
   model_ = std::move(reading.model);
-  if (participant.contract().file()->pool() != DescriptorPool::generated_pool())
-    dynamic_ = std::make_shared<google::protobuf::DynamicMessageFactory>();
+  if (participant.contract().file()->pool() != DescriptorPool::generated_pool()) {
+    const auto factory = std::make_shared<google::protobuf::DynamicMessageFactory>();
+    factory->SetDelegateToGeneratedFactory(true);  // the orchestrator reads SagaMove as its generated class
+    dynamic_ = factory;
+  }
   check_laws(declared());
   participant.upcasters(upcasters_);
   if (const auto shape = participant.new_aggregate()->shape(); !shape.empty())

@@ -43,7 +43,8 @@ CallsByName CallJournal::conclude(TimePoint now) {
 
 void close_attempt(std::span<CallRecord> records, bool for_good, TimePoint now) {
   for (auto& call : records) {
-    if (call.status == CallRecord::Status::started) call.status = CallRecord::Status::unknown;
+    if (call.status == CallRecord::Status::started || (for_good && is_rejected(call)))
+      call.status = CallRecord::Status::unknown;
     call.expires_at = now + (call.handed_over ? call_retention : call_retention_without_end);
     call.pending = !for_good;
     if (for_good) call.command.clear();
@@ -70,8 +71,10 @@ const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> 
     // Its compensation may cancel it by its key, or wait for it in Step::calls().
     const auto* caller = part.declared().find_step(call.step);
     const bool reverses_it = caller != nullptr && steps.contains(caller->compensated_by);
-    const bool decides_saga = call.saga_id == saga_id && call.is_unknown() && !reverses_it &&
-                              (kind == v1::COMPENSATABLE || kind == v1::PIVOT);
+    // Nothing can reverse the call of a pivot, so it also decides its saga when it is answered.
+    const bool decides_saga = call.saga_id == saga_id && !reverses_it &&
+                              (kind == v1::PIVOT ? call.status != CallRecord::Status::confirmed
+                                                 : kind == v1::COMPENSATABLE && call.is_unknown());
     if (decides_saga || (kind != v1::QUERY && now < call.started_at + open_call_patience)) found = &call;
   }
   return found;

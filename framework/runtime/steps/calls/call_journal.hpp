@@ -15,6 +15,8 @@ struct JobCalls {
   /// False for messages and timers. An instance that was frozen then cannot reopen what another one has committed.
   bool may_repeat = true;
   bool interrupted_without_journal = false;  ///< in a release that kept no call records
+  bool edited = false;                       ///< an operator has changed the message
+  std::set<std::string> abandoned{};         ///< the names of unknown calls that the job had given up
   std::string command_hash{};
   std::string command{};
   std::optional<Deadline> timer{};  ///< see CallStart
@@ -40,7 +42,13 @@ inline constexpr std::chrono::days call_retention{7};
 /// A participant may never learn that a saga has ended.
 inline constexpr std::chrono::days call_retention_without_end{400};
 
-/// Prepares the records of a job that has ended its attempt, and with `for_good` will not run again.
+/// The provider has answered, and the step has refused to go on with that answer. The call holds up no other step.
+[[nodiscard]] inline bool is_rejected(const CallRecord& call) {
+  return call.status == CallRecord::Status::failed && call.rejections > 0 && !call.handed_over;
+}
+
+/// Prepares the records of a job that has ended its attempt, and with `for_good` will not run again. Nothing records
+/// the effect of a rejected call then, so it becomes unknown.
 void close_attempt(std::span<CallRecord> records, bool for_good, TimePoint now);
 
 /// Thrown by a step that cannot run before the result of another step's call is known. Not a failed attempt.

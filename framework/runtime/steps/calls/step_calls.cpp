@@ -32,11 +32,15 @@ Thrown classify_thrown() {
 }
 
 bool has_usable_answer(const CallRecord& call, const std::string& request, std::uint64_t version) {
-  if (!call.answer || call.handed_over || call.rejections >= max_rejections) return false;
+  if (!call.answer || call.handed_over) return false;
+  if (call.status == CallRecord::Status::confirmed) return true;
   // Without a description, only the same state shows that the step means the same call.
-  return call.status == CallRecord::Status::confirmed ||
-         (call.status == CallRecord::Status::answered && call.request == request &&
-          (!request.empty() || call.version == version));
+  return call.status == CallRecord::Status::answered && call.rejections < max_rejections && call.request == request &&
+         (!request.empty() || call.version == version);
+}
+
+bool describes_another(const CallRecord& call, const std::optional<std::string>& request) {
+  return request && !call.request.empty() && call.request != *request;
 }
 
 }  // namespace
@@ -98,12 +102,19 @@ std::optional<std::size_t> StepCalls::match(const std::optional<std::string>& re
   std::optional<std::size_t> found;
   for (std::size_t i = 0; i < records_.size(); ++i) {
     if (!is_own(records_[i]) || run_.journal.reached.contains(i)) continue;
+    // The provider may remember the key of a dismissed call.
+    if (records_[i].status == Status::dismissed && describes_another(records_[i], request)) continue;
     if (!found || (records_[i].request == request && records_[*found].request != request)) found = i;
   }
   if (!found) return std::nullopt;
   const auto& record = records_[*found];
-  if (request && record.request != *request && !record.request.empty() && record.is_open())
-    displaced_.insert(record.request);
+  if (describes_another(record, request) && run_.journal.calls.edited && (record.is_open() || is_rejected(record)))
+    throw Error(Disposition::park,
+                "the edit changes the call " + record.key() +
+                    ", which the provider may have applied; reverse it there if necessary, and run `quadrille calls "
+                    "settle --dismiss`",
+                ReasonClass::business);
+  if (describes_another(record, request) && record.is_open()) displaced_.insert(record.request);
   before_ = record.is_unknown() ? Status::unknown : record.status;
   reach(*found);
   return found;
@@ -111,6 +122,7 @@ std::optional<std::size_t> StepCalls::match(const std::optional<std::string>& re
 
 void StepCalls::reach(std::size_t index) {
   run_.journal.reached.insert(index);
+  if (last_ && records_[*last_].status == Status::answered) records_[*last_].rejections = 0;  // the step has gone on
   last_ = index;
   if (!first_) first_ = index;
 }
@@ -138,11 +150,12 @@ std::size_t StepCalls::begin_new(const std::string& request) {
                     .command = position == 1 ? run_.journal.calls.command : "",
                     .started_at = run_.now,
                     .expires_at = run_.now + call_retention_without_end};
-  if (position > 1 || first_key_is_used(name) || !commit_start(record)) {
+  if (position > 1 || reverses_listed_call(request) || first_key_is_used(name) || !commit_start(record)) {
     record.name += CallRecord::further + record.identity;
     if (!commit_start(record)) throw std::logic_error("two outside calls have the key " + record.key());
   }
-  before_ = position <= record.shared ? Status::unknown : Status::failed;
+  before_ = position <= record.shared || run_.journal.calls.abandoned.contains(record.name) ? Status::unknown
+                                                                                            : Status::failed;
   records_.push_back(std::move(record));
   reach(records_.size() - 1);
   return records_.size() - 1;
@@ -165,6 +178,11 @@ std::string StepCalls::trigger_of(const std::string& request, std::uint32_t posi
     const auto& trigger = run_.step.start == contract::Start::command ? job() : cause.id;
     return (cause.command_key.empty() ? trigger : cause.command_key) + "\n" + std::to_string(position);
   }
+  // The list of calls can be shorter or longer after a restore, so the key must not depend on the position.
+  if (reverses_listed_call(request))
+    return request + "\n" + std::to_string(std::ranges::count_if(records_, [&](const CallRecord& call) {
+             return is_own(call) && call.request == request;
+           }));
   // Several failures may ask for one compensation. The same request about the same calls is then the same call.
   std::size_t undone = 0;
   for (const auto& step : run_.part.declared().steps)
@@ -172,6 +190,11 @@ std::string StepCalls::trigger_of(const std::string& request, std::uint32_t posi
       run_.database.read(
           [&](Transaction& transaction) { undone += past_calls(run_.part, transaction, step, cause).size(); });
   return cause.key + "\n" + std::to_string(undone) + "\n" + std::to_string(position) + "\n" + request;
+}
+
+bool StepCalls::reverses_listed_call(const std::string& request) const {
+  return run_.step.kind == v1::COMPENSATION &&
+         std::ranges::any_of(listed_keys_, [&](const auto& key) { return request.find(key) != std::string::npos; });
 }
 
 std::uint32_t StepCalls::shared_positions() {
@@ -233,6 +256,10 @@ void StepCalls::step_threw(bool by_effect) {
     record.status = thrown == Thrown::unknown ? Status::unknown : before_;
     return;
   }
+  const auto reject = [this](CallRecord& call) {
+    call.status = Status::failed;
+    if (run_.step.kind == v1::QUERY) call.rejections = 0;  // it leaves nothing to undo
+  };
   if (thrown == Thrown::refusal) {
     // The next attempt comes after a change, or after an operator. An earlier answer, such as a token, may be stale
     // then.
@@ -240,16 +267,16 @@ void StepCalls::step_threw(bool by_effect) {
       auto& earlier = records_[index];
       if (!is_own(earlier) || earlier.status != Status::answered) continue;
       earlier.rejections = max_rejections;
-      if (!by_effect) earlier.status = Status::failed;  // the step has seen all answers and refuses
+      if (!by_effect) reject(earlier);  // the step has seen all answers and refuses
     }
   }
-  if (by_effect || (record.status != Status::answered && record.status != Status::confirmed)) return;
+  if (by_effect || record.status != Status::answered) return;
   // The step has judged the answer outside the call's function.
-  record.rejections = thrown == Thrown::unknown || thrown == Thrown::refusal ? max_rejections : record.rejections + 1;
+  record.rejections = thrown == Thrown::unknown ? max_rejections : record.rejections + 1;
   if (thrown == Thrown::unknown)
     record.status = Status::unknown;
-  else if (thrown != Thrown::unexpected && record.rejections >= max_rejections)
-    record.status = Status::failed;
+  else if (thrown == Thrown::retry && record.rejections >= max_rejections)
+    reject(record);
 }
 
 bool StepCalls::compensates(const std::string& step) const {
@@ -286,7 +313,8 @@ std::vector<RecordedCall> StepCalls::calls_of(std::string_view step) {
     }
     if (call.status != Status::dismissed && !(call.handed_over && compensates(call.step)) &&
         std::ranges::count(calls, call.key(), &RecordedCall::key) == 0)
-      calls.push_back({call.key(), std::move(call.request), std::move(call.answer)});
+      calls.push_back({listed_keys_.emplace_back(call.key()), std::move(call.request),
+                       call.is_unknown() || call.status == Status::failed ? std::nullopt : std::move(call.answer)});
   }
   return calls;
 }

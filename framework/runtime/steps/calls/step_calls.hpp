@@ -52,6 +52,8 @@ class StepCalls {
   [[nodiscard]] std::size_t begin_new(const std::string& request);
   void begin_again(std::size_t index);
   [[nodiscard]] std::string trigger_of(const std::string& request, std::uint32_t position);
+  /// The request of a compensation names a key that calls_of() has returned.
+  [[nodiscard]] bool reverses_listed_call(const std::string& request) const;
   [[nodiscard]] std::uint32_t shared_positions();
   [[nodiscard]] bool first_key_is_used(const std::string& name);
   /// False if another call has the record's name.
@@ -67,7 +69,8 @@ class StepCalls {
   std::optional<std::size_t> current_;  ///< whose function runs
   std::optional<std::size_t> bare_;     ///< begun by key(); the step may make the call itself
   Status before_ = Status::failed;      ///< of the last call, before this attempt
-  std::set<std::string> displaced_;     ///< requests whose record another request has taken
+  std::vector<std::string> listed_keys_;
+  std::set<std::string> displaced_;  ///< requests whose record another request has taken
 };
 
 }  // namespace quadrille::runtime
