@@ -3,6 +3,7 @@
 #include "app/recovery/event_scan.hpp"
 #include "contract/external.hpp"
 #include "contract/fingerprint.hpp"
+#include "quadrille/v1/supervision_events.pb.h"
 #include "runtime/steps/exports.hpp"
 
 #include <google/protobuf/dynamic_message.h>
@@ -37,6 +38,22 @@ Received read_received(const Deployment& deployment, const std::string& name) {
   return received;
 }
 
+enum class Report : std::uint8_t { none, stuck, discarded };
+
+/// What the participant's events say about a copy. Unlike its audit trail, they are restored.
+Report last_report(Store& store, const std::string& stuck_id) {
+  const StreamName stream{"supervision", stuck_id};
+  auto histories = store.begin()->events().load(std::span(&stream, 1));
+  auto report = Report::none;
+  for (const auto& event : histories[stream]) {
+    v1::StepResumed resumed;
+    if (event.type == "quadrille.v1.StepStuck") report = Report::stuck;
+    if (event.type == "quadrille.v1.StepResumed" && resumed.ParseFromString(event.payload))
+      report = resumed.how() == v1::StepResumed::DISCARDED ? Report::discarded : Report::none;
+  }
+  return report;
+}
+
 class CopyCheck {
  public:
   CopyCheck(const Deployment& deployment, const std::set<std::string>& restored)
@@ -52,9 +69,7 @@ class CopyCheck {
     // In this order, a copy that a running instance publishes meanwhile is seen in one of the three places.
     const recovery::EventScan scan(*database.store, true);
     std::set<std::string> queued;
-    for (const auto& row : query(*database.store,
-                                 "SELECT message_id FROM quadrille.waiting WHERE consumer = $1 UNION "
-                                 "SELECT message_id FROM quadrille.audit WHERE act = 'discard'",
+    for (const auto& row : query(*database.store, "SELECT message_id FROM quadrille.waiting WHERE consumer = $1",
                                  {runtime::export_queue(name)}))
       queued.insert(row[0]);
     streams_.clear();
@@ -62,9 +77,12 @@ class CopyCheck {
     std::size_t missing = 0;
     scan.read(0, TimePoint{}, [&](std::vector<Event>& events) {
       std::vector<WaitingMessage> rows;
-      for (const auto& event : events)
-        if (event.source == name && !queued.contains(runtime::export_id(event)) && is_missing(event))
-          rows.push_back(runtime::export_row(event, copy_of(event)));
+      for (const auto& event : events) {
+        if (event.source != name || queued.contains(runtime::export_id(event)) || !is_missing(event)) continue;
+        const auto fate = last_report(*database.store, name + "-" + runtime::export_id(event));
+        if (fate != Report::discarded)
+          rows.emplace_back(runtime::export_row(event, copy_of(event))).stuck = fate == Report::stuck;
+      }
       missing += rows.size();
       if (rows.empty() || !deployment_.options.apply) return;
       const auto transaction = database.store->begin();

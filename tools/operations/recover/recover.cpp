@@ -5,6 +5,7 @@
 #include "operations/recover/restore.hpp"
 #include "operations/recover/stream_comparison.hpp"
 #include "operations/recover/topology_repair.hpp"
+#include "operations/recover/unrecorded_events.hpp"
 
 #include <algorithm>
 #include <thread>

@@ -6,6 +6,7 @@
 #include "core/time_text.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
+#include "operations/recover/restored_calls.hpp"
 #include "operations/recover/saga_rows.hpp"
 #include "postgres/array_text.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
@@ -15,7 +16,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <regex>
 #include <thread>
 
 namespace quadrille::recover {
@@ -115,6 +115,7 @@ class Restoration {
     const auto restored = append();
     mark_handled();
     note_steps_without_events();
+    reserve_keys();
     find_edits();
     for (const auto& outcome : outcomes_) note_step(outcome);
     for (const auto& [id, act] : unlisted_edits_)
@@ -276,6 +277,19 @@ class Restoration {
     }
   }
 
+  void reserve_keys() {
+    std::set<std::pair<std::string, std::string>> emitted;  // cause and type
+    for (const auto& event : events_) emitted.emplace(event.causation_id, event.type);
+    for (const auto& step : participant_.steps) {
+      if (step.start != contract::Start::any_of || step.kind == v1::COMPENSATION) continue;
+      for (const auto& handled : handled_)
+        if (includes(step.triggers, handled.second.type) && std::ranges::none_of(step.emits(), [&](const auto& type) {
+              return emitted.contains({handled.first, type});
+            }))
+          reserve_first_key(step, handled.second, *transaction_);
+    }
+  }
+
   /// The steps that can have returned the event.
   [[nodiscard]] std::vector<const contract::Step*> steps_for(const Event& event, const Event* trigger) const {
     std::vector<const contract::Step*> steps;
@@ -314,6 +328,7 @@ class Restoration {
       query(*transaction_,
             "DELETE FROM quadrille.deadlines WHERE saga_id = $1 AND causation_id = $2 AND step = $3 AND key = $4",
             {event->saga_id, event->causation_id, name, event->stream.key});
+      if (step.triggers.empty()) end_restored_calls(step, *event, *transaction_);
       restore_saga_rows(deployment_.model, participant_, step, events, *transaction_);
     }
     if (names.empty()) names = "unknown step";
@@ -357,34 +372,6 @@ class Restoration {
 };
 
 }  // namespace
-
-std::map<std::string, std::vector<Event>> find_unrecorded(const Deployment& deployment) {
-  static const std::regex uuid("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
-  std::map<std::string, std::vector<Event>> unrecorded;
-  std::map<std::string, std::vector<Event>> batches;
-  std::set<std::string> found;
-  const auto look_up = [&](const std::string& participant) {
-    auto& store = *deployment.databases.at(participant).store;
-    const auto batch = std::exchange(batches[participant], {});
-    const auto accepted = query_time(store, "SELECT accepted_until FROM quadrille.identity");
-    Texts ids;
-    for (const auto& event : batch) ids.push_back(event.id);
-    std::set<std::string> recorded;
-    for (const auto& place : store.begin()->events().find(ids)) recorded.insert(place.event.id);
-    for (const auto& event : batch)
-      if (!recorded.contains(event.id) && event.recorded_at > accepted && std::regex_match(event.id, uuid) &&
-          found.insert(event.id).second)
-        unrecorded[participant].push_back(event);
-  };
-  deployment.read_copies([&](const Event& event) {
-    const auto recorder = recorder_of(deployment.model, event);
-    if (!deployment.databases.contains(recorder)) return;
-    batches[recorder].push_back(event);
-    if (batches[recorder].size() >= 1'000) look_up(recorder);
-  });
-  for (const auto& [name, database] : deployment.databases) look_up(name);
-  return unrecorded;
-}
 
 bool has_lost_commits(const Deployment& deployment, const Database& database) {
   return query_text(*database.store, "SELECT lost_commits FROM quadrille.identity") == "t" ||

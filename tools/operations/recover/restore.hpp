@@ -4,9 +4,6 @@
 
 namespace quadrille::recover {
 
-/// The events in the streams and archives that their participant's database lacks, by participant.
-[[nodiscard]] std::map<std::string, std::vector<Event>> find_unrecorded(const Deployment& deployment);
-
 /// True if an instance saw commits disappear, or a subscriber has handled versions that the database lacks.
 [[nodiscard]] bool has_lost_commits(const Deployment& deployment, const Database& database);
 

@@ -1,0 +1,43 @@
+#include "operations/recover/restored_calls.hpp"
+
+#include "core/key.hpp"
+#include "http/body.hpp"
+#include "quadrille/control/v1/history.pb.h"
+#include "runtime/engine/job.hpp"
+#include "runtime/steps/calls/past_calls.hpp"
+
+namespace quadrille::recover {
+
+void end_restored_calls(const contract::Step& step, const Event& event, Transaction& transaction) {
+  auto calls = transaction.calls().of_saga(event.saga_id, step.name, index_key(event.stream.key));
+  std::erase_if(calls, [&](const CallRecord& call) { return !call.pending || call.cause_id != event.causation_id; });
+  IdempotencyKeys::Entries responses;
+  for (auto& call : calls) {
+    call.status = CallRecord::Status::answered;
+    control::v1::StoredCommand command;
+    if (call.command.empty() || !command.ParseFromString(call.command)) continue;
+    transaction.deadlines().remove(call.job);
+    responses[{step.name, command.idempotency_key()}] = {
+        call.command_hash, 201, http::json_object({{"key", command.key()}, {"saga_id", event.saga_id}})};
+  }
+  runtime::close_attempt(calls, true, event.recorded_at);
+  transaction.calls().put(calls);
+  if (!responses.empty()) transaction.idempotency().put(responses, runtime::response_retention);
+}
+
+void reserve_first_key(const contract::Step& step, const Event& trigger, Transaction& transaction) {
+  // It is dismissed, so it is neither listed nor given to a compensation.
+  static_cast<void>(transaction.calls().start({.saga_id = trigger.saga_id,
+                                               .name = runtime::first_call_name(step, Scope::of(trigger.traceparent)),
+                                               .identity = "restored",
+                                               .step = step.name,
+                                               .job = trigger.id,
+                                               .cause_id = trigger.id,
+                                               .status = CallRecord::Status::dismissed,
+                                               .pending = false,
+                                               .started_at = trigger.recorded_at,
+                                               .expires_at = trigger.recorded_at},
+                                              false));
+}
+
+}  // namespace quadrille::recover

@@ -1,0 +1,16 @@
+#pragma once
+
+#include "contract/model.hpp"
+#include "core/store.hpp"
+
+/// Brings the call records of a backup in line with the steps that have committed since.
+namespace quadrille::recover {
+
+/// A command or timer has recorded `event`. Ends its calls that were open in the backup, so that it does not run again,
+/// and stores the response of a command.
+void end_restored_calls(const contract::Step& step, const Event& event, Transaction& transaction);
+
+/// A step with several triggers has handled `trigger` without an event, and may have used its first key.
+void reserve_first_key(const contract::Step& step, const Event& trigger, Transaction& transaction);
+
+}  // namespace quadrille::recover
