@@ -24,7 +24,8 @@ TimePoint next_job(const World::Instance& instance) {
 
 bool has_unknown_call(Store& store, const std::string& command_hash) {
   const auto calls = store.begin()->calls().unknown(TimePoint::max(), std::numeric_limits<std::size_t>::max());
-  return std::ranges::count(calls, command_hash, &CallRecord::command_hash) > 0;
+  return std::ranges::any_of(calls,
+                             [&](const auto& call) { return call.pending && call.command_hash == command_hash; });
 }
 
 }  // namespace
@@ -51,14 +52,22 @@ void World::add(Role& role, std::size_t instances) {
     restarts_ = true;
     throw Crash{};
   });
-  for (std::size_t i = 0; i < instances; ++i) {
-    auto instance = std::make_unique<Instance>();
-    instance->actor = actors_.size() - 1;
-    instance->name = role.part.name() + "-" + std::to_string(i + 1);
-    start(*instance);
-    actors_.back()->instances.push_back(instances_.size());
-    instances_.push_back(std::move(instance));
-  }
+  for (std::size_t i = 0; i < instances; ++i) add_instance(actors_.size() - 1, nullptr);
+}
+
+World::Instance& World::add_version(Role& role) {
+  broker_.ensure(role.topology);
+  return add_instance(instances_[actor(role.part.name()).instances.front()]->actor, &role);
+}
+
+World::Instance& World::add_instance(std::size_t actor, Role* version) {
+  auto instance = std::make_unique<Instance>();
+  instance->actor = actor;
+  instance->version = version;
+  instance->name = actors_[actor]->role.part.name() + "-" + std::to_string(actors_[actor]->instances.size() + 1);
+  start(*instance);
+  actors_[actor]->instances.push_back(instances_.size());
+  return *instances_.emplace_back(std::move(instance));
 }
 
 World::Actor& World::actor(const std::string& participant) {
@@ -71,7 +80,7 @@ World::Actor& World::actor(const std::string& participant) {
 }
 
 void World::start(Instance& instance) {
-  auto& role = actors_[instance.actor]->role;
+  auto& role = instance.version != nullptr ? *instance.version : actors_[instance.actor]->role;
   auto& store = store_of(instance);
   auto& broker = broker_of(instance);
   instance.source = std::make_unique<runtime::PollingSource>(store);

@@ -52,6 +52,7 @@ class World : public runtime::Stopper {
 
   struct Instance {
     std::size_t actor = 0;
+    Role* version = nullptr;  ///< null: the role of its actor
     std::string name;
     std::unique_ptr<OutboxSource> source;
     std::unique_ptr<runtime::Loops> loops;  ///< absent: not running
@@ -72,6 +73,8 @@ class World : public runtime::Stopper {
 
   /// Adds a participant with as many instances, running. The role outlives the World.
   void add(Role& role, std::size_t instances = 1);
+  /// Starts an instance of another version of a participant that takes part already.
+  Instance& add_version(Role& role);
   [[nodiscard]] std::vector<std::unique_ptr<Actor>>& actors() { return actors_; }
   [[nodiscard]] std::vector<std::unique_ptr<Instance>>& instances() { return instances_; }
   /// Throws std::runtime_error that names those there are.
@@ -112,6 +115,7 @@ class World : public runtime::Stopper {
  private:
   void stop_because(const std::string& reason) override { stopped_because_ = reason; }
   void throw_if_stopped() const;
+  Instance& add_instance(std::size_t actor, Role* version);
   [[nodiscard]] std::optional<std::chrono::milliseconds> go_round(Instance& instance, Loop loop);
 
   const Settings settings_;

@@ -17,12 +17,17 @@ quadrille_contract(patterns_contract PROTOS
   fair/fair.proto
   loan/loans.proto)
 quadrille_program(patterns SOURCES patterns_main.cpp DEPS patterns_contract quadrille::framework OpenSSL::Crypto QuadrilleDep::httplib)
+quadrille_library(random_designs
+  SOURCES random_design.cpp random_effects.cpp random_orchestration.cpp random_participant.cpp
+  INCLUDE ${PROJECT_SOURCE_DIR}/tests
+  DEPS quadrille::orchestrator quadrille::runtime quadrille::testing)
 quadrille_tests(patterns_tests IN unit_test
-  SOURCES calls_test.cpp recipes_test.cpp inputs_test.cpp model_test.cpp random_design.cpp random_designs_test.cpp
-  DEPS patterns_contract quadrille::checker quadrille::conform quadrille::evolution quadrille::runtime quadrille::testing
+  SOURCES calls_test.cpp failing_callers_test.cpp recipes_test.cpp inputs_test.cpp model_test.cpp random_designs_test.cpp
+          random_effects_test.cpp
+  DEPS patterns_contract quadrille::random_designs quadrille::checker quadrille::conform quadrille::evolution quadrille::runtime quadrille::testing
        quadrille::traffic nlohmann_json::nlohmann_json)
 quadrille_tests(patterns_server_tests IN system_test
-  SOURCES designs_test.cpp interfaces_test.cpp real_calls_test.cpp tools_test.cpp
-  DEPS patterns_contract quadrille::dev quadrille::framework quadrille::jetstream quadrille::testing OpenSSL::Crypto QuadrilleDep::httplib
+  SOURCES designs_test.cpp interfaces_test.cpp real_calls_test.cpp real_effects_test.cpp restored_calls_test.cpp tools_test.cpp
+  DEPS patterns_contract quadrille::postgres quadrille::random_designs quadrille::dev quadrille::framework quadrille::jetstream quadrille::testing OpenSSL::Crypto QuadrilleDep::httplib
        QuadrilleDep::pqxx nlohmann_json::nlohmann_json)
 target_include_directories(patterns_contract INTERFACE ${PROJECT_SOURCE_DIR}/tests)

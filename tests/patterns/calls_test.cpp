@@ -1,8 +1,7 @@
 // Outside calls on the runtime with in-memory ports.
 #include "patterns/fair/providers.hpp"
 #include "patterns/make.hpp"
-#include "runtime/control/acts.hpp"
-#include "testing/world.hpp"
+#include "patterns/outside_calls.hpp"
 
 #include <gmock/gmock.h>
 
@@ -72,59 +71,6 @@ TEST(CallExplorer, SaysWhyASagaIsStuckAndRefusesAStoryWithoutCalls) {
               Contains(HasSubstr("makes no call")));
 }
 
-/// The fair, with a Pay that each test can replace.
-class OutsideCalls : public ::testing::Test {
- protected:
-  struct Service : fair::Fair {
-    std::function<void(Step&)> instead_of_pay;
-    fair::PayOutcome pay(const fair::PayCause& cause, const fair::Visit& visit, Step& step) override {
-      if (!instead_of_pay) return Fair::pay(cause, visit, step);
-      instead_of_pay(step);
-      return make<fair::PayOutcome>("paid {}");
-    }
-  };
-
-  void SetUp() override {
-    service_.provider = fair::provider_of(provider_);
-    provider_.inject([this](const std::string& key, const std::string& request) {
-      keys_[request].push_back(key);
-      return !unanswered_.empty() && request.starts_with(unanswered_) ? FakeProvider::Fault::lose_answer
-                                                                      : FakeProvider::Fault::none;
-    });
-    world_.add(role_);
-    world_.settle();
-  }
-  http::Response send(const std::string& step, const google::protobuf::Message& command, const std::string& key) {
-    auto response = world_.instances()[0]->loops->commands().run(role_.part.step(step), command,
-                                                                 runtime::library_request(command, key));
-    world_.settle();
-    return response;
-  }
-  void order() {
-    ASSERT_EQ(send("Order", make<fair::OrderTickets>("id: 'a'"), "order").status, 201);
-    saga_ = world_.recorded().at(0).saga_id;
-  }
-  std::size_t count(const std::string& event) {
-    return std::ranges::count_if(world_.recorded(), [&](const Event& one) { return one.type.ends_with("." + event); });
-  }
-  Store& store() { return world_.actor("fair").store; }
-  std::vector<CallRecord> unknown() { return runtime::unknown_calls(*store().begin(), world_.clock().now(), 10); }
-  bool settle(const std::string& key, const std::optional<std::string>& answer) {
-    const bool found =
-        runtime::Acts(store(), world_.clock(), {"fair", ""}, {"ada", "asked the provider"}).settle_call(key, answer);
-    world_.advance(1min);
-    return found;
-  }
-
-  FakeProvider provider_;
-  std::map<std::string, std::vector<std::string>> keys_;  ///< by request
-  std::string unanswered_;
-  std::string saga_;  ///< of order()
-  Service service_;
-  quadrille::testing::Role role_{service_};
-  quadrille::testing::World world_;
-};
-
 TEST_F(OutsideCalls, AnAnsweredCallIsNotRepeatedWhileALaterOneIs) {
   unanswered_ = "receipt";
   order();
@@ -178,6 +124,20 @@ TEST_F(OutsideCalls, ACallWhoseStepAnEarlierReleaseHasCommittedHoldsNothingUp) {
   EXPECT_EQ(provider_.balance(), 0);
 }
 
+TEST_F(OutsideCalls, AnAnsweredCallIsListedOnceNothingWillRecordIt) {
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "once");
+    throw std::runtime_error("a bug after the call");
+  };
+  order();
+  world_.advance(1h);
+  EXPECT_THAT(unknown(), IsEmpty()) << "its message is parked";
+  auto call = store().begin()->calls().of_saga(saga_, "Pay", "").at(0);
+  call.job = "a timer that was cancelled";
+  static_cast<void>(store().start_call({call, true}));
+  EXPECT_THAT(unknown(), SizeIs(1));
+}
+
 TEST_F(OutsideCalls, ACallThatTheRetryLeavesOutWaitsForAnOperator) {
   unanswered_ = "once";
   bool first = true;
@@ -187,8 +147,7 @@ TEST_F(OutsideCalls, ACallThatTheRetryLeavesOutWaitsForAnOperator) {
   order();
   world_.advance(1min);
   EXPECT_EQ(count("Paid"), 0U);
-  EXPECT_THAT(store().begin()->inbox().look("fair", {.stuck = true}, 1).at(0).reason,
-              HasSubstr("no longer makes its call"));
+  EXPECT_THAT(stuck().reason, HasSubstr("no longer makes its call"));
   EXPECT_TRUE(settle(keys_["once of a"].at(0), std::nullopt));
   EXPECT_EQ(count("Paid"), 1U);
 }

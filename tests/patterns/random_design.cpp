@@ -14,7 +14,8 @@ namespace v1 = quadrille::v1;
 
 class DesignBuilder {
  public:
-  DesignBuilder(std::uint32_t seed, bool for_calls) : random_(seed), for_calls_(for_calls) {}
+  DesignBuilder(std::uint32_t seed, const DesignOptions& options)
+      : random_(seed), options_(options), for_calls_(options.for_calls) {}
 
   RandomDesign build() {
     last_ = event("Started", "role { saga: 's' role: START }");
@@ -40,7 +41,12 @@ class DesignBuilder {
     }
     owner_ = "p0";
     step("Finish", {last_}, {event("Done", "role { saga: 's' role: END_DONE }")}, "kind: RETRIABLE key: 'id'");
-    if (for_calls_) step("Notify", {steps_.front().outcomes.front(), last_}, {}, "kind: OBSERVER");
+    if (for_calls_) {
+      step("Notify", {steps_.front().outcomes.front(), last_}, {}, "kind: OBSERVER");
+      step("Poke", {}, {}, "kind: OBSERVER");
+    }
+    if (options_.next_version)
+      step("Announce", {}, {event("Announced", "audience: PUBLIC publish_to: 'ext.news'")}, "kind: QUERY");
     if (!for_calls_ && random_() % 3 != 0)
       while (design_.mistake.empty()) make_mistake(steps_[random_() % steps_.size()]);
     write_files();
@@ -93,7 +99,8 @@ class DesignBuilder {
   void timer(const std::string& name, const std::string& armed_by, Names outcomes) {
     const std::string kind = outcomes.empty() ? "OBSERVER" : "QUERY";
     step(name, {}, std::move(outcomes),
-         "kind: " + kind + " timeout { armed_by: '" + armed_by + "' after { seconds: 100 } }");
+         "kind: " + kind + " timeout { armed_by: '" + armed_by +
+             "' after { seconds: " + std::to_string(options_.timeout.count()) + " } }");
   }
   void hold(Names alternatives) {
     advance("Hold", "kind: COMPENSATABLE compensated_by: 'Undo' write: DELTA holds: '" + owner_ + "'",
@@ -199,9 +206,9 @@ class DesignBuilder {
     if (!what.empty()) design_.mistake = rpc.owner + "." + rpc.name + " " + what;
   }
 
-  pb::DescriptorProto& bundle(pb::FileDescriptorProto& file, const Names& members) {
+  pb::DescriptorProto& bundle(pb::FileDescriptorProto& file, const std::string& name, const Names& members) {
     auto& message = *file.add_message_type();
-    message.set_name("M" + std::to_string(++counter_));
+    message.set_name(name);
     for (const auto& member : members) {
       auto& field = *message.add_field();
       field.set_number(message.field_size());
@@ -218,14 +225,15 @@ class DesignBuilder {
     method.set_name(rpc.name);
     *method.mutable_options()->MutableExtension(v1::step) = rpc.option;
     design_.outline += "\n" + rpc.owner + "." + rpc.name + (rpc.all ? ": all of " : ": ");
-    auto& input = bundle(file, rpc.triggers);
+    auto& input = bundle(file, rpc.owner + rpc.name + "In", rpc.triggers);
     if (rpc.triggers.empty())
       add_fields(input, "id");
     else
       input.mutable_options()->MutableExtension(v1::trigger)->set_join(rpc.all ? v1::Trigger::ALL : v1::Trigger::ANY);
     method.set_input_type(rpc.option.has_timeout() ? "quadrille.v1.Timer" : input.name());
     design_.outline += "-> ";
-    auto& output = bundle(file, rpc.outcomes.empty() ? Names{"quadrille.v1.Nothing"} : rpc.outcomes);
+    auto& output =
+        bundle(file, rpc.owner + rpc.name + "Out", rpc.outcomes.empty() ? Names{"quadrille.v1.Nothing"} : rpc.outcomes);
     if (rpc.outcomes.size() > 1 && !rpc.outcomes.back().starts_with('*')) {
       output.add_oneof_decl()->set_name("result");
       for (auto& field : *output.mutable_field()) field.set_oneof_index(0);
@@ -261,6 +269,7 @@ class DesignBuilder {
   }
 
   std::mt19937 random_;
+  const DesignOptions options_;
   const bool for_calls_;
   RandomDesign design_;
   std::map<std::string, pb::FileDescriptorProto> events_;  ///< by participant
@@ -275,6 +284,8 @@ class DesignBuilder {
 
 }  // namespace
 
-RandomDesign random_design(std::uint32_t seed, bool for_calls) { return DesignBuilder(seed, for_calls).build(); }
+RandomDesign random_design(std::uint32_t seed, const DesignOptions& options) {
+  return DesignBuilder(seed, options).build();
+}
 
 }  // namespace patterns

@@ -4,6 +4,7 @@
 
 #include <google/protobuf/descriptor.pb.h>
 
+#include <chrono>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -19,9 +20,18 @@ struct RandomDesign {
   std::string outline;
 };
 
-/// Every event and command has the string fields `id`, unique to its saga, and `group`, shared by all sagas, and
-/// `path`. A design `for_calls` has no mistake. Its loops and commands are compensatable, and an observer has two
-/// triggers.
-[[nodiscard]] RandomDesign random_design(std::uint32_t seed, bool for_calls = false);
+struct DesignOptions {
+  /// The design has no mistake. Its loops and commands are compensatable, an observer has two triggers, and the command
+  /// Poke emits no event.
+  bool for_calls = false;
+  bool next_version = false;  ///< adds the command Announce, whose event has `publish_to`
+  std::chrono::seconds timeout{100};
+};
+
+/// Every event and command has the string fields `id`, unique to its saga, `group`, shared by all sagas, and `path`.
+/// The participant p0 starts a saga with the command Begin, and ends it with an event named Done... or Cancelled...
+[[nodiscard]] RandomDesign random_design(std::uint32_t seed, const DesignOptions& options = {});
+/// The same for a saga that p0 orchestrates. It has no mistake and no next version.
+[[nodiscard]] RandomDesign random_orchestration(std::uint32_t seed, const DesignOptions& options);
 
 }  // namespace patterns

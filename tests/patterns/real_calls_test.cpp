@@ -1,11 +1,11 @@
 // Outside calls and copies for external services on real servers.
+#include "patterns/real_calls.hpp"
+
 #include "patterns/fair/providers.hpp"
 #include "patterns/make.hpp"
-#include "patterns/pattern_system.hpp"
 #include "quadrille/pqxx.hpp"
 #include "quadrille/testing/provider.hpp"
 #include "support/campaign.hpp"
-#include "support/program.hpp"
 
 #include <gmock/gmock.h>
 
@@ -20,63 +20,6 @@ using namespace quadrille;
 using quadrille::testing::FakeProvider;
 using quadrille::testing::SagaState;
 using ::testing::HasSubstr;
-
-/// A FakeProvider on loopback. A lost answer is a status 504.
-class HttpProvider {
- public:
-  explicit HttpProvider(FakeProvider& fake) {
-    server_.Post(
-        "/", [provider = fair::provider_of(fake)](const httplib::Request& request, httplib::Response& response) {
-          const auto value = [&](const char* name) { return request.get_param_value(name); };
-          try {
-            response.status =
-                provider(value("action"), value("key"), value("request"), std::stoll(value("cents"))) ? 200 : 402;
-          } catch (const Unknown&) {
-            response.status = 504;
-          }
-        });
-    port_ = server_.bind_to_any_port("127.0.0.1");
-    thread_ = std::jthread([this] { server_.listen_after_bind(); });
-    while (!server_.is_running()) std::this_thread::yield();
-  }
-  ~HttpProvider() { server_.stop(); }
-  [[nodiscard]] std::string url() const { return "http://127.0.0.1:" + std::to_string(port_); }
-
- private:
-  httplib::Server server_;
-  int port_ = 0;
-  std::jthread thread_;
-};
-
-class RealCalls : public PatternSystem {
- protected:
-  void TearDown() override {
-    PatternSystem::TearDown();
-    system_.reset();  // before the provider
-  }
-  void prepare_fair(bool tracker = false) {
-    environment_["FAIR_PROVIDER"] = http_.url();
-    prepare({"fair"}, tracker);
-  }
-  quadrille::Answer operate(std::vector<std::string> arguments) {
-    arguments.insert(arguments.end(), {"--nats-url", system_->nats_url("operator")});
-    return tool(arguments);
-  }
-  void store_api(const std::string& action, const json& body) {
-    ASSERT_THAT(
-        store_->request({"$JS.API.STREAM." + action, {}, body.is_null() ? "" : body.dump()}, std::chrono::seconds(60))
-            .value_or("error"),
-        ::testing::Not(HasSubstr("error")));
-  }
-  std::size_t copies() {
-    std::size_t count = 0;
-    jetstream::read_stream(store_login(), "PACK", "store.pack", [&](const Delivery&) { ++count; });
-    return count;
-  }
-
-  FakeProvider provider_;
-  HttpProvider http_{provider_};
-};
 
 TEST_F(RealCalls, TheLedgerMatchesTheSagasDespiteLostAnswersAndKills) {
   const int sagas = campaign_size(60, 2000);
@@ -195,7 +138,11 @@ TEST_F(RealCalls, SubmitInASnapshotNeitherOvertakesNorRepeatsACall) {
   for (const bool commits : {false, true}) {
     pqxx::transaction<pqxx::isolation_level::repeatable_read> work(connection);
     saga_ids.insert(runtime.submit(in_transaction(work), "Order", fair::OrderTickets(), "3").saga_id);
-    if (commits) work.commit();
+    commits ? work.commit() : work.abort();
+    ASSERT_TRUE(eventually(
+        [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
+    EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE status = 3"), commits ? 0 : 1)
+        << "the call of a command that was rolled back is listed";
   }
   EXPECT_EQ(saga_ids.size(), 1U);
   EXPECT_EQ(std::ranges::count_if(provider_.ledger(),
@@ -237,6 +184,23 @@ TEST_F(RealCalls, ARejectedCopyBlocksNothingElseAndALostOneIsRecovered) {
   EXPECT_THAT(tool(recover).output, HasSubstr("1 copies for external services were missing"));
   EXPECT_TRUE(eventually([&] { return copies() == 1; }));
   EXPECT_THAT(tool(recover).output, ::testing::Not(HasSubstr("copies for external")));
+}
+
+TEST_F(RealCalls, OneRejectedEventLeavesAnInstanceReady) {
+  start({"baskets"});
+  store_ = std::make_unique<jetstream::ServerApi>(store_login());
+  auto config = json::parse(store_->answer({"$JS.API.STREAM.INFO.EVT", {}, ""})).at("config");
+  config["max_msg_size"] = 4000;
+  store_api("UPDATE.EVT", config);
+  EXPECT_EQ(post("baskets", "/Place", {{"id", "big"}, {"skus", {std::string(5000, 'x')}}}).status, 201);
+  EXPECT_TRUE(records("baskets", "StepStuck", 1));
+  EXPECT_TRUE(eventually([&] {
+    const auto ready = httplib::Client("http://" + system_->http("baskets")).Get("/ready");
+    return ready && ready->status == 200 && ready->body.find("cannot be published") != std::string::npos;
+  }));
+  config["max_msg_size"] = -1;
+  store_api("UPDATE.EVT", config);
+  EXPECT_TRUE(records("baskets", "StepResumed", 1));
 }
 
 }  // namespace

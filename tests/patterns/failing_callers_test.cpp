@@ -1,0 +1,131 @@
+// Steps that fail after a call has been answered, and what operators then do.
+#include "patterns/outside_calls.hpp"
+
+#include <gmock/gmock.h>
+
+namespace patterns {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
+
+class FailingCallers : public OutsideCalls {
+ protected:
+  int confirm() { return send("Confirm", make<fair::ConfirmVisit>("id: 'a' comes: true"), "yes").status; }
+  /// A call that the provider does not accept while `problem_` is set.
+  void send_receipt(Step& step) const {
+    static_cast<void>(step.outside(
+        "receipt", [&](const std::string&) { return problem_ ? throw Error(*problem_, "not accepted") : true; }));
+  }
+  std::optional<Disposition> problem_;
+};
+
+TEST_F(FailingCallers, TheChargeOfACommandThatGivesUpIsListedUntilItIsSentAgain) {
+  order();
+  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
+  EXPECT_EQ(confirm(), 503);
+  EXPECT_THAT(unknown(), SizeIs(1));
+  service_.after_confirm = [](Step&) {};
+  EXPECT_EQ(confirm(), 201);
+  EXPECT_THAT(unknown(), IsEmpty());
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents);
+}
+
+TEST_F(FailingCallers, TheChargeOfACommandThatKeepsFailingOutlivesItsSaga) {
+  order();
+  service_.after_confirm = [](Step&) { throw Error(Disposition::retry, "the cache is down"); };
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(24h);
+  EXPECT_EQ(count("Refunded"), 1U);
+  ASSERT_THAT(unknown(), SizeIs(1));
+  EXPECT_EQ(unknown().at(0).request, "deposit of a");
+}
+
+TEST_F(FailingCallers, ATimerWaitsForAPivotWhoseChargeIsAnswered) {
+  order();
+  problem_ = Disposition::retry;
+  service_.after_confirm = [&](Step& step) { send_receipt(step); };
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(20min);
+  problem_.reset();
+  world_.advance(24h);
+  EXPECT_EQ(count("Confirmed"), 1U);
+  EXPECT_EQ(count("Expired"), 0U);
+}
+
+TEST_F(FailingCallers, ACompensationGetsNoStaleAnswer) {
+  int runs = 0;
+  unanswered_ = "ticket";
+  service_.instead_of_pay = [&](Step& step) {
+    const auto charge = [&](const std::string& key) { return ++runs > 1 && provider_.charge(key, "ticket", 1900); };
+    try {
+      if (!step.outside("ticket", charge)) throw NotYet("not captured yet");
+    } catch (const Unknown&) {
+      EXPECT_EQ(runs, 2);
+    }
+  };
+  order();
+  world_.advance(1h);
+  EXPECT_THAT(provider_.ledger(), ::testing::Contains(::testing::Field(&FakeProvider::Entry::reversals, 1)));
+}
+
+TEST_F(FailingCallers, TheProviderDoesNotOverruleAnOperator) {
+  unanswered_ = "ticket";
+  service_.instead_of_pay = [&](Step& step) {
+    if (!service_.ask(step, "charge", "ticket", 1900)) throw NotYet("no funds");
+  };
+  order();
+  world_.advance(1min);
+  unanswered_.clear();
+  EXPECT_TRUE(settle(unknown().at(0).key(), "0"));
+  EXPECT_EQ(count("Paid"), 0U);
+}
+
+TEST_F(FailingCallers, AFreshAnswerAfterARefusalIsKept) {
+  int runs = 0;
+  unanswered_ = "receipt";
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "ticket", 1900);
+    if (++runs == 1) throw NotYet("once");
+    service_.ask(step, "send", "receipt");
+  };
+  order();
+  world_.advance(3h);
+  EXPECT_THAT(keys_["ticket of a"], SizeIs(2));
+}
+
+TEST_F(FailingCallers, AnEditDoesNotPassOffAnOldChargeAsANewOne) {
+  problem_ = Disposition::park;
+  service_.instead_of_pay = [&](Step& step) {
+    const std::int64_t cents = 100 + 100 * static_cast<std::int64_t>(service_.seats);
+    service_.ask(step, "charge", "ticket for " + std::to_string(cents), cents);
+    send_receipt(step);
+  };
+  order();
+  problem_.reset();
+  ASSERT_TRUE(acts().retry(stuck().message_id, [](const WaitingMessage&) {
+    return make<fair::Ordered>("id: 'a' seats: 4").SerializeAsString();
+  }));
+  world_.advance(1min);
+  EXPECT_THAT(stuck().reason, HasSubstr("the edit changes the call " + saga_ + ":Pay:do"));
+  provider_.reverse("by hand", saga_ + ":Pay:do");
+  EXPECT_TRUE(settle(saga_ + ":Pay:do", std::nullopt));
+  EXPECT_EQ(count("Paid"), 1U);
+  EXPECT_EQ(provider_.balance(), 500);
+}
+
+TEST_F(FailingCallers, ADiscardedMessageLeavesItsChargeListed) {
+  problem_ = Disposition::park;
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "ticket", 1900);
+    send_receipt(step);
+  };
+  order();
+  EXPECT_TRUE(acts().discard(stuck().message_id));
+  EXPECT_THAT(unknown(), ::testing::Contains(::testing::Field(&CallRecord::request, "ticket of a")));
+}
+
+}  // namespace
+}  // namespace patterns
