@@ -133,7 +133,8 @@ class EffectsTrial {
 
   void ask(const std::string& participant, const std::string& step, const std::string& id) {
     if (model().find_participant(participant)->find_step(step) == nullptr) return;
-    const auto via = static_cast<Stage::Via>(random_() % 3);
+    // A Confirm that its caller rolls back can lose against the timer. Its charge then needs an operator.
+    const auto via = static_cast<Stage::Via>(random_() % (step == "Confirm" ? 2 : 3));
     const auto key = id + "." + std::to_string(++commands_);
     // Only its caller can repeat a submitted command.
     unanswered_.push_back({{participant, step, nullptr, key, via}, via != Stage::Via::submit && random_() % 4 == 0});

@@ -103,7 +103,7 @@ class MemoryStage final : public Stage {
 TEST(RandomEffects, HappenOnceAndAreReversedInCancelledSagas) {
   const char* wanted = std::getenv("QUADRILLE_DESIGNS");
   std::set<std::string> features;
-  for (std::uint32_t seed = 1; seed <= (wanted == nullptr ? 50 : std::stoul(wanted)); ++seed) {
+  for (std::uint32_t seed = 1; seed <= (wanted == nullptr ? 100 : std::stoul(wanted)); ++seed) {
     MemoryStage stage(seed);
     auto run = run_effects(stage, seed);
     EXPECT_THAT(run.violations, ::testing::IsEmpty()) << "seed " << seed << run.outline;

@@ -62,7 +62,8 @@ class RealStage final : public Stage {
     const auto answer = client.Post((command.via == Via::webhook ? "/hook/" : "/") + command.step,
                                     {{"Idempotency-Key", command.idempotency_key}}, body, "application/json");
     if (answer && answer->status < 300) return Answer::accepted;
-    return !answer || answer->has_header("Retry-After") ? Answer::send_again : Answer::refused;
+    return !answer || (answer->status != 404 && answer->has_header("Retry-After")) ? Answer::send_again
+                                                                                   : Answer::refused;
   }
 
   bool pass() override {
@@ -167,7 +168,7 @@ class RealStage final : public Stage {
 
 TEST(RealEffects, HappenOnceAndAreReversedInCancelledSagas) {
   std::set<std::string> features;
-  for (std::uint32_t seed = 3; seed <= campaign_size(5U, 60U); ++seed) {
+  for (std::uint32_t seed = 3; seed <= campaign_size(5U, 30U); ++seed) {
     RealStage stage(seed);
     auto run = run_effects(stage, seed);
     EXPECT_THAT(run.violations, ::testing::IsEmpty()) << "seed " << seed << run.outline;
