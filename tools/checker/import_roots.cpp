@@ -36,8 +36,8 @@ class LayoutFinder {
       if (std::ranges::none_of(folders_, [&](const auto& given) { return is_within(given, excluded); }))
         std::erase_if(files_, [&](const auto& file) { return is_within(file, excluded); });
     for (const auto& file : files_) {
-      const auto declarations = ProtoSource(file).declarations();
-      for (const auto& name : declarations.dependency())
+      const ProtoSource source(file);
+      for (const auto& name : source.imports)
         if (!is_brought_along(name) && is_import_name(name)) importers_[name].insert(file.parent_path());
     }
     if (roots_.empty() && add_common_root()) return;

@@ -26,20 +26,27 @@ struct QuietTokenizer final : TextErrors {
   Tokenizer tokens;
 };
 
-std::optional<contract::Fault> token_fault(const std::string& name, std::string_view text) {
+/// Also collects the imports, which saves parsing the file for them.
+std::optional<contract::Fault> scan_tokens(const std::string& name, std::string_view text,
+                                           std::vector<std::string>& imports) {
   constexpr int max_depth = 100;  // the parser recurses without a limit
   constexpr int max_tokens = 500'000;
   if (text.starts_with(utf8_bom)) text.remove_prefix(utf8_bom.size());
   QuietTokenizer source(text);
   const auto& token = source.tokens.current();
   const auto here = [&] { return contract::Location{name, token.line + 1, token.column + 1}; };
+  std::optional<std::string> import_name;  // within an import statement
   for (int depth = 0, count = 0; source.tokens.Next(); ++count) {
     if (count == 0 && token.text == "edition" && source.tokens.Next() && source.tokens.Next())
       return contract::edition_fault(here(), to_text(token.text));
     if (count == max_tokens)
       return contract::Fault{here(), "the file has more than " + std::to_string(max_tokens) + " tokens",
                              "split the file"};
+    if (depth == 0 && token.text == "import") import_name.emplace();
+    if (import_name && token.type == Tokenizer::TYPE_STRING) Tokenizer::ParseStringAppend(token.text, &*import_name);
     if (token.type != Tokenizer::TYPE_SYMBOL) continue;
+    if (import_name && !import_name->empty()) imports.push_back(*import_name);
+    import_name.reset();
     const auto symbol = static_cast<unsigned char>(token.text.front());
     if (symbol >= 0x80)
       return contract::Fault{
@@ -69,7 +76,8 @@ ProtoSource::ProtoSource(const std::filesystem::path& file) {
              "lines end with CR alone, so protoc reads everything after the first // as a comment",
              "save the file with LF or CR LF line ends"};
   else
-    fault = token_fault(name, text);
+    fault = scan_tokens(name, text, imports);
+  if (fault) imports.clear();
 }
 
 google::protobuf::FileDescriptorProto ProtoSource::declarations() const {

@@ -14,6 +14,7 @@ struct ProtoSource {
   [[nodiscard]] google::protobuf::FileDescriptorProto declarations() const;
 
   std::string text;
+  std::vector<std::string> imports;      ///< empty if there is a fault
   std::optional<contract::Fault> fault;  ///< if set, the text must not be parsed
 };
 
