@@ -1,5 +1,7 @@
-// compare_asyncapi.mjs QUADRILLE FOLDER FIRST_SEED COUNT: compares the connections that Quadrille finds in generated
-// systems with those that follow from the reading of @asyncapi/parser. Exit code 1 if they differ.
+// compare_asyncapi.mjs QUADRILLE FOLDER FIRST_SEED COUNT [--schemas]: compares the connections that Quadrille finds in
+// generated systems with those that follow from the reading of @asyncapi/parser. Exit code 1 if they differ.
+// After changing the generator, add --schemas to check its documents against AsyncAPI's JSON Schemas. Compiling these
+// takes most of the parser's time and does not affect its reading.
 import {spawnSync} from 'node:child_process';
 import fs from 'node:fs';
 import {Parser} from '@asyncapi/parser';
@@ -8,8 +10,9 @@ import {generateSystem, protocols, segments} from './asyncapi_systems.mjs';
 
 /** @typedef {{service: string, step: string, sends: boolean, name: string, protocol: string, reach: string[]}} Use */
 
-const [quadrille, folder, firstSeed, count] = process.argv.slice(2);
-const parser = new Parser();
+const [quadrille, folder, firstSeed, count, option] = process.argv.slice(2);
+const withoutSchemas = {'asyncapi-document-resolved': 'off', 'asyncapi-document-unresolved': 'off'};
+const parser = new Parser({ruleset: {recommended: false, rules: option === '--schemas' ? {} : withoutSchemas}});
 
 /**
  * The addresses that a pattern covers, out of all those that generated documents can share.
