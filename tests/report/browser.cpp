@@ -5,6 +5,7 @@
 
 #include <httplib.h>
 
+#include <condition_variable>
 #include <fstream>
 #include <mutex>
 #include <sstream>
@@ -16,15 +17,20 @@ namespace {
 
 std::string harness(const std::string& script, int width) {
   return "<!doctype html><meta charset=utf-8><link rel=icon href='data:,'><iframe id=report style='border:0' width=" +
-         std::to_string(width) + R"( height=900></iframe><pre id=answer></pre><script>
+         std::to_string(width) + R"( height=900></iframe><pre id=answer></pre><img src=/until-answered hidden><script>
 const holder = document.getElementById('report');
 let frame;
 const settle = async () => {
-  do await new Promise((done) => setTimeout(done, 60));
+  do await new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
   while (frame?.document.querySelector('[aria-busy=true]'));
 };
 const page = () => frame.document;
-const go = async (hash) => { frame.location.hash = hash; await settle(); };
+const go = async (hash) => {
+  const before = frame.location.href;
+  frame.location.hash = hash;
+  if (frame.location.href !== before) await new Promise((done) => frame.addEventListener('hashchange', done, {once: true}));
+  await settle();
+};
 const press = async (key) => {
   const target = page().activeElement || page().body;
   target.dispatchEvent(new frame.KeyboardEvent('keydown', {key, bubbles: true, cancelable: true}));
@@ -42,6 +48,7 @@ holder.onload = async () => {
   try { answer = await (async () => {)" +
          script + R"(})(); } catch (error) { answer = {failed: String(error)}; }
   document.getElementById('answer').textContent = JSON.stringify(answer);
+  fetch('/answered');
 };
 holder.src = '/report.html';
 </script>)";
@@ -62,14 +69,26 @@ nlohmann::json answer_in(const std::string& output) {
   return nlohmann::json::parse(text);
 }
 
+/// httplib would compress a body with Brotli at its highest level, which takes seconds for each megabyte.
+void send_uncompressed(const std::string& html, httplib::Response& response) {
+  response.set_content_provider(html.size(), "text/html",
+                                [&html](std::size_t at, std::size_t size, httplib::DataSink& sink) {
+                                  return sink.write(html.data() + at, size);
+                                });
+}
+
+/// Chromium prints the harness once it has loaded. An image delays that until the script has answered, however long it
+/// takes.
 class Server {
  public:
   Server(std::string page, std::string harness_page) {
     server_.Get(".*", [this, page = std::move(page), harness_page = std::move(harness_page)](
                           const httplib::Request& request, httplib::Response& response) {
-      if (request.path == "/report.html") return response.set_content(page, "text/html");
-      if (request.path == "/harness.html") return response.set_content(harness_page, "text/html");
-      const std::lock_guard lock(mutex_);
+      if (request.path == "/report.html") return send_uncompressed(page, response);
+      if (request.path == "/harness.html") return send_uncompressed(harness_page, response);
+      if (request.path == "/answered") return release();
+      std::unique_lock lock(mutex_);
+      if (request.path == "/until-answered") return released_.wait(lock, [this] { return answered_; });
       requests_.insert(request.path);
       response.status = 404;
     });
@@ -77,6 +96,7 @@ class Server {
     thread_ = std::thread([this] { server_.listen_after_bind(); });
   }
   ~Server() {
+    release();
     server_.stop();
     thread_.join();
   }
@@ -87,9 +107,17 @@ class Server {
   }
 
  private:
+  void release() {
+    const std::lock_guard lock(mutex_);
+    answered_ = true;
+    released_.notify_all();
+  }
+
   httplib::Server server_;
   int port_ = 0;
   std::mutex mutex_;
+  std::condition_variable released_;
+  bool answered_ = false;
   std::set<std::string> requests_;
   std::thread thread_;
 };
@@ -105,8 +133,7 @@ Look look_at(const std::string& page, const std::string& script, int width) {
   embedded::ChildProcess browser(
       {.arguments = {chromium.string(), "--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
                      "--disable-background-networking", "--user-data-dir=" + (folder.path() / "profile").string(),
-                     "--window-size=1400,1000", "--enable-logging=stderr", "--virtual-time-budget=20000", "--dump-dom",
-                     server.url()},
+                     "--window-size=1400,1000", "--enable-logging=stderr", "--dump-dom", server.url()},
        .environment = {{"TMPDIR", folder.path().string()}},  // it leaves folders there
        .output = output});
   if (browser.wait(std::chrono::minutes(6)).value_or(-1) != 0)

@@ -98,7 +98,6 @@ TEST(ReportSize, ServicesOfOneOwnerAndFolderAreGroupedByName) {
 
 TEST(ReportSize, GoesThroughALargeMatrixAndAroundAHub) {
   const auto look = look_at(report_of(hub_system(80)), R"(
-    const began = performance.now();
     await go('#/matrix');
     const cells = page().querySelectorAll('td').length;
     const pages = page().querySelector('.pager').textContent;
@@ -108,7 +107,7 @@ TEST(ReportSize, GoesThroughALargeMatrixAndAroundAHub) {
     await go('#/event/service0.v1.Event0x0/downstream');
     const listed = page().querySelectorAll('.reached a').length;
     await go('#/saga/large');
-    return {cells, pages, rows, listed, saga: page().getElementById('main').textContent, took: performance.now() - began};
+    return {cells, pages, rows, listed, saga: page().getElementById('main').textContent};
   )");
   EXPECT_TRUE(look.console.empty()) << look.console;
   EXPECT_LE(look.answer["cells"], 25 * 12);
