@@ -109,6 +109,8 @@ void Network::grow(Drawing& drawing, std::vector<Branch>& branches, const Focus&
   for (const auto& [next, size] : sizes)
     if ((total += size) <= max_tree_side) deepest = next;
 
+  drawing.nodes.reserve(drawing.nodes.size() + std::min(hops.size(), max_tree_side));
+  drawing.edges.reserve(drawing.nodes.capacity());
   std::vector<std::size_t> shown_as(hops.size());  // the hop's own node, or the nearest shown one that leads to it
   std::map<std::size_t, std::size_t> hidden;
   for (std::size_t i = 1; i < hops.size(); ++i) {

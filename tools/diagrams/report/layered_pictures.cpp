@@ -9,7 +9,7 @@
 namespace quadrille::report {
 namespace {
 
-constexpr std::size_t drawings_per_batch = 32;
+constexpr std::size_t drawings_per_batch = 64;
 
 }  // namespace
 
@@ -48,11 +48,11 @@ void LayeredPictures::start() {
     }));
 }
 
-void LayeredPictures::finish(PictureStore& store, nlohmann::ordered_json& model) {
+void LayeredPictures::finish(PictureStore& store, nlohmann::json& model) {
   std::size_t next = 0;
   for (auto& worker : workers_)
     for (const auto& layout : worker.get()) {
-      auto& number = model[nlohmann::ordered_json::json_pointer(requests_[next].place)];
+      auto& number = model[nlohmann::json::json_pointer(requests_[next].place)];
       if (layout) number = store.add(drawings_[next], *layout);
       ++next;
     }

@@ -16,7 +16,7 @@ class LayeredPictures {
   /// Call it once, after the last add().
   void start();
   /// Throws std::runtime_error if Graphviz failed on a required picture.
-  void finish(PictureStore& store, nlohmann::ordered_json& model);
+  void finish(PictureStore& store, nlohmann::json& model);
 
  private:
   struct Request {

@@ -40,7 +40,7 @@ std::size_t PictureStore::add(const graph::Drawing& drawing, const graph::Layout
   return previous_number_;
 }
 
-nlohmann::ordered_json PictureStore::finish() const {
+nlohmann::json PictureStore::finish() const {
   std::string markup;
   for (const auto& piece : pieces_.markup()) markup.append(piece).push_back('\0');
   return {{"pieces", packed(markup)}, {"lists", packed(lists_)}};

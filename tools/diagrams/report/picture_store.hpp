@@ -17,7 +17,7 @@ class PictureStore {
   /// {pieces, lists}, both as Base64 of zlib. `pieces` is the markup, each piece followed by NUL. `lists` consists of
   /// zigzag varints, as in Protobuf: for each picture the number of its pieces, then the index, x and y of each. A
   /// picture's number is its offset there.
-  [[nodiscard]] nlohmann::ordered_json finish() const;
+  [[nodiscard]] nlohmann::json finish() const;
 
  private:
   graph::Pieces pieces_;

@@ -33,8 +33,8 @@ std::string allowed(std::string_view text) {
 }
 
 /// JSON inside a script element: no name can end it.
-std::string embeddable(const nlohmann::ordered_json& json) {
-  const auto plain = json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+std::string embeddable(const nlohmann::json& model) {
+  const auto plain = model.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
   std::string text;
   std::size_t at = 0;
   for (auto open = plain.find('<'); open != std::string::npos; at = open + 1, open = plain.find('<', at))

@@ -13,7 +13,7 @@ namespace quadrille::report {
 namespace {
 
 using checker::Graph;
-using nlohmann::ordered_json;
+using nlohmann::json;
 
 std::string place(const contract::Location& location) {
   if (location.line == 0) return location.file;
@@ -36,51 +36,50 @@ struct Places {
   std::map<Graph::Node, int> of;
 };
 
-ordered_json step_json(const Graph& graph, const Places& places, Graph::Node node) {
+json step_json(const Graph& graph, const Places& places, Graph::Node node) {
   const auto& step = graph.step(node);
   const auto indices = [&](const std::vector<std::string>& names) {
-    auto list = ordered_json::array();
+    auto list = json::array();
     for (const auto& name : names) list.push_back(places.of.at(graph.event_node(name)));
     return list;
   };
   static constexpr const char* starts[] = {"event", "all of", "any of", "timer", "command"};
-  auto outcomes = ordered_json::array();
+  auto outcomes = json::array();
   for (const auto& group : step.outcomes)
     outcomes.push_back(
         {{"exclusive", group.exclusive}, {"nothing", group.may_be_nothing}, {"events", indices(group.events)}});
-  ordered_json json{
-      {"name", graph.label(node)},
-      {"participant", step.participant},
-      {"kind", step.kind == v1::STEP_KIND_UNSPECIFIED ? "operation" : lower_case(v1::StepKind_Name(step.kind))},
-      {"start", starts[static_cast<std::size_t>(step.start)]},
-      {"input", step.input},
-      {"triggers", indices(step.triggers)},
-      {"outcomes", outcomes},
-      {"arms", places.among(graph, graph.next(node), true)},
-      {"place", place(step.location)}};
-  if (!step.compensated_by.empty()) json["compensated_by"] = step.compensated_by;
+  json entry{{"name", graph.label(node)},
+             {"participant", step.participant},
+             {"kind", step.kind == v1::STEP_KIND_UNSPECIFIED ? "operation" : lower_case(v1::StepKind_Name(step.kind))},
+             {"start", starts[static_cast<std::size_t>(step.start)]},
+             {"input", step.input},
+             {"triggers", indices(step.triggers)},
+             {"outcomes", std::move(outcomes)},
+             {"arms", places.among(graph, graph.next(node), true)},
+             {"place", place(step.location)}};
+  if (!step.compensated_by.empty()) entry["compensated_by"] = step.compensated_by;
   if (graph.by_person(node))
-    json["by_person"] = true;
+    entry["by_person"] = true;
   else if (step.timeout)
-    json["timeout"] = {{"armed_by", step.timeout->armed_by}, {"after", duration_text(step.timeout->after)}};
-  if (step.bound) json["bound"] = {{"loop", step.bound->loop}, {"max", step.bound->max}, {"exit", step.bound->exit}};
-  if (step.null_safe) json["null_safe"] = true;
+    entry["timeout"] = {{"armed_by", step.timeout->armed_by}, {"after", duration_text(step.timeout->after)}};
+  if (step.bound) entry["bound"] = {{"loop", step.bound->loop}, {"max", step.bound->max}, {"exit", step.bound->exit}};
+  if (step.null_safe) entry["null_safe"] = true;
   for (const auto& [name, list] : {std::pair{"settles", &step.settles}, std::pair{"sagas", &step.sagas},
                                    std::pair{"holds", &step.holds}, std::pair{"releases", &step.releases}})
-    if (!list->empty()) json[name] = *list;
-  return json;
+    if (!list->empty()) entry[name] = *list;
+  return entry;
 }
 
-ordered_json event_json(const Report& input, const Places& places, Graph::Node node) {
+json event_json(const Report& input, const Places& places, Graph::Node node) {
   const auto& graph = input.graph;
   const auto comment = [&](const std::string& name) {
     return input.comments.contains(name) ? input.comments.at(name) : "";
   };
   const auto& event = graph.event(node);
-  auto roles = ordered_json::array();
+  auto roles = json::array();
   for (const auto& role : event.roles)
     roles.push_back({{"saga", role.saga()}, {"role", lower_case(v1::SagaRole::Role_Name(role.role()))}});
-  auto fields = ordered_json::array();
+  auto fields = json::array();
   for (const auto& field : event.fields)
     fields.push_back({{"name", field.name}, {"type", field.type}, {"comment", comment(event.name + "." + field.name)}});
   return {{"name", event.name},
@@ -92,8 +91,8 @@ ordered_json event_json(const Report& input, const Places& places, Graph::Node n
           {"failure", event.failure},
           {"public", event.is_public},
           {"deprecated", event.deprecated},
-          {"roles", roles},
-          {"fields", fields},
+          {"roles", std::move(roles)},
+          {"fields", std::move(fields)},
           {"comment", comment(event.name)},
           {"personal", event.personal_fields},
           {"by", places.among(graph, graph.before(node), true)},
@@ -101,8 +100,8 @@ ordered_json event_json(const Report& input, const Places& places, Graph::Node n
           {"place", place(event.location)}};
 }
 
-ordered_json participants_json(const contract::Model& model) {
-  auto list = ordered_json::array();
+json participants_json(const contract::Model& model) {
+  auto list = json::array();
   for (const auto& participant : model.participants)
     list.push_back({{"name", participant.name},
                     {"owner", participant.owner},
@@ -113,23 +112,23 @@ ordered_json participants_json(const contract::Model& model) {
   return list;
 }
 
-ordered_json saga_json(const Graph& graph, const Saga& saga) {
-  auto scenarios = ordered_json::array();
+json saga_json(const Graph& graph, const Saga& saga) {
+  auto scenarios = json::array();
   for (const auto& scenario : saga.scenarios) {
-    auto lit = ordered_json::array();
+    auto lit = json::array();
     for (const auto node : scenario.nodes) lit.push_back(graph.label(node));
     const bool timed = std::ranges::count(scenario.beats, graph::Beat::Kind::timer, &graph::Beat::kind) > 0;
-    scenarios.push_back({{"name", scenario.name}, {"lit", lit}, {"timed", timed}});
+    scenarios.push_back({{"name", scenario.name}, {"lit", std::move(lit)}, {"timed", timed}});
   }
 
   const auto* declared = graph.model().find_saga(saga.view.name);
   return {{"name", saga.view.name},
           {"deadline", declared == nullptr ? "" : duration_text(declared->deadline)},
-          {"scenarios", scenarios}};
+          {"scenarios", std::move(scenarios)}};
 }
 
-ordered_json finding_json(const checker::Finding& finding) {
-  auto witness = ordered_json::array();
+json finding_json(const checker::Finding& finding) {
+  auto witness = json::array();
   for (const auto& station : finding.witness)
     witness.push_back({{"label", station.label}, {"place", place(station.location)}});
   return {{"code", finding.code},
@@ -139,25 +138,25 @@ ordered_json finding_json(const checker::Finding& finding) {
           {"place", place(finding.location)},
           {"saga", finding.saga},
           {"suppressed", finding.suppressed},
-          {"witness", witness}};
+          {"witness", std::move(witness)}};
 }
 
 }  // namespace
 
-ordered_json model_of(const Report& input) {
+json model_of(const Report& input) {
   const auto& graph = input.graph;
   const Places places(graph);
-  ordered_json model{{"participants", participants_json(graph.model())}};
-  auto& steps = model["steps"] = ordered_json::array();
+  json model{{"participants", participants_json(graph.model())}};
+  auto& steps = model["steps"] = json::array();
   for (const auto node : graph.all_steps()) steps.push_back(step_json(graph, places, node));
-  auto& events = model["events"] = ordered_json::array();
+  auto& events = model["events"] = json::array();
   for (const auto node : graph.all_events()) events.push_back(event_json(input, places, node));
-  auto& sagas = model["sagas"] = ordered_json::array();
+  auto& sagas = model["sagas"] = json::array();
   for (const auto& saga : input.sagas) sagas.push_back(saga_json(graph, saga));
   model["asyncapi"] = input.views.asyncapi;
-  auto& findings = model["findings"] = ordered_json::array();
+  auto& findings = model["findings"] = json::array();
   for (const auto& finding : input.findings) findings.push_back(finding_json(finding));
-  auto& rules = model["rules"] = ordered_json::array();
+  auto& rules = model["rules"] = json::array();
   for (const auto& rule : checker::rule_book())
     rules.push_back({{"code", rule.code}, {"title", rule.title}, {"why", rule.why}, {"repair", rule.repair}});
   return model;

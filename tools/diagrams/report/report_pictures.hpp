@@ -7,6 +7,6 @@
 namespace quadrille::report {
 
 /// Draws every view. Adds the pictures to the result of model_of(), and their numbers to its entries.
-void add_pictures(const Report& input, nlohmann::ordered_json& model);
+void add_pictures(const Report& input, nlohmann::json& model);
 
 }  // namespace quadrille::report

@@ -46,7 +46,7 @@ function neighbourhoodView(name, wanted) {
           element('p', {class: 'lead'}, element('code', {}, event.name), ' of ',
                   participantByName.has(event.context) ? link(hrefOfParticipant(event.context), event.context) : event.context,
                   event.failure ? ', a failure' : '', event.public ? ', public' : ''),
-          variants('Depth', Object.keys(event.pictures).map((key) =>
+          variants('Depth', ['1', '2', '3', '4', 'upstream', 'downstream'].filter((key) => Object.hasOwn(event.pictures, key)).map((key) =>
               [direction[key] ? 'Everything ' + key : 'Depth ' + key, path('event', event.name, key), key === shown])),
           picture(event.pictures[shown], heading),
           direction[shown] ? reachedServices(event, shown === 'upstream') : null,
