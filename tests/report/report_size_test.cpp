@@ -55,13 +55,14 @@ std::string report_of(const contract::Model& model) {
 }
 
 /// Measures the first view, and collects the services that its links and those of its groups lead to.
-void expect_readable_at_first_sight(const std::string& report, int services, bool grouped) {
+void expect_readable_at_first_sight(const std::string& report, int services, bool grouped, bool asyncapi) {
   const auto look = look_at(report, R"(
     await settle();
     const box = page().querySelector('.picture');
     const svg = box.querySelector('svg');
     const sizes = [...svg.querySelectorAll('text')].map((one) => parseFloat(frame.getComputedStyle(one).fontSize) * one.getScreenCTM().a);
-    const seen = {overflow: Math.max(box.scrollWidth - box.clientWidth, page().documentElement.scrollWidth - 1440), smallest: Math.min(...sizes)};
+    const seen = {overflow: Math.max(box.scrollWidth - box.clientWidth, page().documentElement.scrollWidth - 1440), smallest: Math.min(...sizes),
+                  sagas: /participant|saga/i.test(page().body.innerText)};
     const links = (view) => [...page().querySelectorAll('.picture a')].map((one) => one.getAttribute('href')).filter((href) => href.startsWith(view));
     const reached = new Set(links('#/services/'));
     const groups = links('#/group/');
@@ -78,6 +79,7 @@ void expect_readable_at_first_sight(const std::string& report, int services, boo
   EXPECT_LE(look.answer["overflow"], 0);
   EXPECT_GE(look.answer["smallest"], 12);
   EXPECT_EQ(look.answer["groups"] > 1, grouped);
+  EXPECT_EQ(look.answer["sagas"], !asyncapi);
   EXPECT_EQ(look.answer["reached"], services);
   EXPECT_EQ(look.answer["focus"], 1);
 }
@@ -88,12 +90,12 @@ TEST(ReportSize, FirstViewFitsAScreenAndEveryServiceIsTwoClicksAway) {
     const embedded::TemporaryFolder folder;
     estate::generate_asyncapi(1, static_cast<std::size_t>(services)).write(folder.path() / "system");
     ASSERT_EQ(tool({"graph", folder.path() / "system", "-o", folder.path() / "report.html"}).exit_code, 0);
-    expect_readable_at_first_sight(content(folder.path() / "report.html"), services, services > 5);
+    expect_readable_at_first_sight(content(folder.path() / "report.html"), services, services > 5, true);
   }
 }
 
 TEST(ReportSize, ServicesOfOneOwnerAndFolderAreGroupedByName) {
-  expect_readable_at_first_sight(report_of(hub_system(30)), 30, true);
+  expect_readable_at_first_sight(report_of(hub_system(30)), 30, true, false);
 }
 
 TEST(ReportSize, GoesThroughALargeMatrixAndAroundAHub) {

@@ -10,6 +10,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
+#include <map>
 #include <stdexcept>
 
 namespace quadrille::graph {
@@ -87,26 +89,61 @@ void place_layers(const Drawing& drawing, const std::string& json, Layout& layou
   if (layout.downwards && (lanes.empty() ? start > limit : lanes.front().box.x > lanes.back().box.x)) mirror(layout);
 }
 
+double width_of_labels(const Layout& layout) {
+  double sum = 1;
+  for (const auto& edge : layout.edges) sum += edge.label.width;
+  return sum;
+}
+
+/// The least width of a top-down layout if its layers were columns.
+double width_sideways(const Layout& downwards) {
+  constexpr double gap = 40;
+  std::map<long, double> widest;  // by layer
+  for (const auto& node : downwards.nodes) {
+    auto& width = widest[std::lround(node.box.middle_y())];
+    width = std::max(width, node.box.width);
+  }
+  double sum = -gap;
+  for (const auto& [layer, width] : widest) sum += width + gap;
+  return sum;
+}
+
+/// Whether a drawing whose first layout, with names and top-down, was too wide has a chance to fit in another way.
+/// The estimates are optimistic. They spare Graphviz most of its runs on a large system.
+bool may_fit(const Layout& first, const Layout& sizes) {
+  if (!sizes.downwards) return width_sideways(first) <= screen_width;
+  return first.width * width_of_labels(sizes) / width_of_labels(first) <= screen_width;
+}
+
 /// Lays out the drawings with the indexes in `pending` in layers. Returns those that must fit a screen and do not.
+/// These keep their first layout.
 std::vector<std::size_t> try_layers(std::span<const Drawing> drawings, const std::vector<std::size_t>& pending,
                                     Labels labels, bool downwards, std::vector<Layout>& layouts) {
-  if (pending.empty()) return {};
+  std::vector<std::size_t> too_wide;
+  std::vector<std::pair<std::size_t, Layout>> attempts;
   std::vector<std::string> sources;
   for (const auto i : pending) {
-    layouts[i] = measure(drawings[i], labels);
-    layouts[i].downwards = downwards;
-    if (drawings[i].swimlanes) assign_lanes(drawings[i], layouts[i]);
-    sources.push_back(layout_source(drawings[i], layouts[i]));
-  }
-  const auto placed = run_graphviz(sources);
-  std::vector<std::size_t> too_wide;
-  for (std::size_t k = 0; k < pending.size(); ++k) {
-    const auto i = pending[k];
-    place_layers(drawings[i], placed[k], layouts[i]);
-    if (drawings[i].fit && layouts[i].width > screen_width)
+    auto sizes = measure(drawings[i], labels);
+    sizes.downwards = downwards;
+    if (drawings[i].swimlanes) assign_lanes(drawings[i], sizes);
+    if (!layouts[i].nodes.empty() && !may_fit(layouts[i], sizes)) {
       too_wide.push_back(i);
+      continue;
+    }
+    sources.push_back(layout_source(drawings[i], sizes));
+    attempts.emplace_back(i, std::move(sizes));
+  }
+  if (sources.empty()) return too_wide;
+  const auto placed = run_graphviz(sources);
+  for (std::size_t k = 0; k < attempts.size(); ++k) {
+    auto& [i, layout] = attempts[k];
+    place_layers(drawings[i], placed[k], layout);
+    const bool fits = !drawings[i].fit || layout.width <= screen_width;
+    if (fits)
+      adjust_labels(layout);
     else
-      adjust_labels(layouts[i]);
+      too_wide.push_back(i);
+    if (fits || layouts[i].nodes.empty()) layouts[i] = std::move(layout);
   }
   return too_wide;
 }
@@ -133,6 +170,7 @@ std::vector<Layout> lay_out_all(std::span<const Drawing> drawings) {
   }
   for (const auto labels : {Labels::names, Labels::counts})
     for (const bool downwards : {true, false}) pending = try_layers(drawings, pending, labels, downwards, layouts);
+  pending = try_layers(drawings, pending, Labels::none, true, layouts);
   for (const auto i : pending) layouts[i] = lay_out_ring(drawings[i]);
   return layouts;
 }

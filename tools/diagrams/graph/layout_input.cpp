@@ -14,10 +14,14 @@ namespace {
 constexpr std::size_t max_label_characters = 44;
 constexpr double points_per_inch = 72;
 
+bool shows_services(const Drawing& drawing) {
+  const auto first = drawing.nodes.front().kind;
+  return first == Kind::participant || first == Kind::group;
+}
+
 /// A step's id is PARTICIPANT.STEP. An end joins the lane of a step that leads to it.
 std::string lane_name(const Drawing& drawing, const Node& node) {
-  const auto first = drawing.nodes.front().kind;
-  if (first == Kind::participant || first == Kind::group) return {};
+  if (shows_services(drawing)) return {};
   auto id = node.id;
   const auto incoming = std::ranges::find(drawing.edges, id, &Edge::to);
   const bool is_step = node.kind != Kind::message && id.find('.') != std::string::npos;
@@ -156,8 +160,10 @@ std::string layout_source(const Drawing& drawing, const Layout& sizes) {
   std::ostringstream dot;
   dot << R"(digraph{nodesep=0.22;ranksep=0.35;node[fixedsize=true,label=""];)"
       << (sizes.downwards ? "\n" : "rankdir=LR;\n");
-  // Labels keep the layers apart, so a drawing without them needs a larger gap.
-  if (std::ranges::all_of(sizes.edges, [](const auto& edge) { return edge.lines.empty(); })) dot << "ranksep=0.6;\n";
+  // Labels keep the layers apart, so a drawing without them needs a larger gap. So do the long edges between services,
+  // which would otherwise bend sharply around the labels.
+  if (shows_services(drawing) || std::ranges::all_of(sizes.edges, [](const auto& edge) { return edge.lines.empty(); }))
+    dot << "ranksep=0.6;\n";
   // Do not add nslimit: it stops the search for x positions early, and long edges then zigzag.
   if (drawing.edges.size() > 60) dot << "mclimit=0.3;\n";
   for (std::size_t i = 0; i < sizes.nodes.size(); ++i) {

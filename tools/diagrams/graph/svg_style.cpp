@@ -44,7 +44,7 @@ constexpr const char* geometry_rules =
 .drawing .several .line{stroke-width:2.6}
 .drawing .many .line{stroke-width:4.2}
 .drawing .dense .line{stroke-opacity:.4}
-.drawing .dense .several .line{stroke-opacity:.6}
+.drawing .dense .several .line,.drawing .dense .cycle .line{stroke-opacity:.65}
 .drawing .dense .many .line,.drawing .dense .loop .line{stroke-opacity:.85}
 .drawing .focus .border,.drawing .cyclic .border{stroke-width:3}
 .drawing .repeat path{opacity:.4}
@@ -75,7 +75,7 @@ constexpr const char* colour_rules = R"(.drawing .paper{fill:$paper}
 .drawing .outside .border{fill:none;stroke:none}
 .drawing .edge .line{stroke:$line}
 .drawing .edge .head{fill:$line}
-.drawing .cycle .line,.drawing .loop .line,.drawing .halo,.drawing .cyclic .border{stroke:$cycle}
+.drawing .cycle .line,.drawing .loop .line,.drawing .halo,.drawing .cyclic .border,.drawing .cyclic .inner{stroke:$cycle}
 .drawing .cycle .head,.drawing .loop .head{fill:$cycle}
 .drawing .failure .line,.drawing .undeclared .line{stroke:$bad}
 .drawing .failure .head,.drawing .failure text,.drawing .undeclared .head,.drawing .undeclared text{fill:$bad}

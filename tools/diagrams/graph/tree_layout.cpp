@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cmath>
 #include <map>
 
 namespace quadrille::graph {
@@ -50,10 +49,9 @@ class TreePlacer {
   [[nodiscard]] double across(const Box& box) const { return layout_.downwards ? box.width : box.height; }
   [[nodiscard]] double bend() const { return layout_.downwards ? 44 : 60; }
 
-  /// How far a label reaches from its edge. A horizontal edge runs between the label's lines.
+  /// How far a label reaches from its edge. It stands above a horizontal edge.
   [[nodiscard]] double reach(const PlacedEdge& edge) const {
-    return layout_.downwards ? edge.label.width
-                             : std::ceil(static_cast<double>(edge.lines.size()) / 2) * line_height + 1;
+    return layout_.downwards ? edge.label.width : edge.label.height + 1;
   }
 
   double place_levels() {

@@ -1,5 +1,6 @@
 #include "diagrams/graph/views.hpp"
 
+#include "checker/rule_book.hpp"
 #include "diagrams/graph/orchestrated.hpp"
 #include "diagrams/graph/shape.hpp"
 
@@ -14,6 +15,14 @@ constexpr std::size_t max_ungrouped_services = 20;
 
 Node group_node(const Group& group, std::size_t services) {
   return {"group:" + group.name, group.name, counted(services, "service"), Kind::group};
+}
+
+std::string finding_title(const std::string& code, bool asyncapi) {
+  constexpr std::string_view word = "participant";
+  const auto rule = checker::find_rule(code);
+  auto title = rule ? code + ": " + std::string(rule->title) : code;
+  if (const auto at = title.find(word); asyncapi && at != std::string::npos) title.replace(at, word.size(), "service");
+  return title;
 }
 
 }  // namespace
@@ -141,9 +150,10 @@ Drawing Views::saga(const checker::SagaView& saga, Messages messages) const {
 }
 
 Drawing Views::finding(const checker::Finding& finding, bool fit, Messages messages) const {
-  if (auto steps = draw_finding(graph_, finding); !steps.nodes.empty()) return finish_steps(std::move(steps), messages);
+  auto drawing = draw_finding(graph_, finding);
+  drawing.title = finding_title(finding.code, asyncapi_);
+  if (!drawing.nodes.empty()) return finish_steps(std::move(drawing), messages);
   const std::set<std::string> members(finding.about.begin(), finding.about.end());
-  Drawing drawing{finding.code, {}, {}};
   for (const auto& node : connections_.nodes)
     if (members.contains(node.id)) drawing.nodes.push_back(node);
   for (const auto& edge : connections_.edges)

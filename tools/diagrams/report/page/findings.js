@@ -46,9 +46,10 @@ const counts = (severity) => model.findings.filter((one) => one.severity === sev
 function summary() {
   const number = (count, word, href) => element('li', {}, element('a', {href}, element('strong', {}, String(count)), ' ',
                                                                  word + (count === 1 ? '' : 's')));
+  const [service, step, event] = model.asyncapi ? ['service', 'operation', 'message'] : ['participant', 'step', 'event'];
   return element('ul', {class: 'numbers', 'aria-label': 'In numbers'},
-                 number(model.participants.length, 'participant', '#/participant'), number(model.steps.length, 'step', '#/participant'),
-                 number(model.events.length, 'event', '#/matrix'), number(model.sagas.length, 'saga', '#/saga'),
+                 number(model.participants.length, service, '#/participant'), number(model.steps.length, step, '#/participant'),
+                 number(model.events.length, event, '#/matrix'), !model.asyncapi && number(model.sagas.length, 'saga', '#/saga'),
                  Object.keys(severities).map((one) => number(counts(one), one, path('findings', one))));
 }
 

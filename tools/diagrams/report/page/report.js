@@ -4,7 +4,7 @@ const views = [
   ['services', 'Services', servicesView], ['findings', 'Findings', findingsView], ['saga', 'Sagas', sagaView],
   ['event', 'Events', neighbourhoodView], ['matrix', 'Matrix', matrixView], ['participant', 'Contracts', participantView],
   ['rule', 'Rules', ruleView],
-];
+].filter(([tab]) => tab !== 'saga' || !model.asyncapi);
 // A fourth entry is the address of a view that belongs to another view's tab.
 const withoutTab = [
   ['search', 'Search', searchView], ['services', 'Services', groupView, 'group'],
