@@ -123,9 +123,21 @@ TEST_F(GraphViews, CyclesAreMarkedAndOtherEdgesAreNot) {
   for (const auto* edge : {R"(forward loop" data-from="a" data-to="b")", R"(forward cycle" data-from="c" data-to="d")",
                            R"(forward" data-from="b" data-to="c")", ">message loop<", ">dependency cycle<"})
     EXPECT_THAT(services, HasSubstr(edge));
-  EXPECT_EQ(occurrences(svg({"--view", "finding:QDR140"}), "loop\" data-from"), 2);
+  const auto finding = svg({"--view", "finding:QDR140"});
+  EXPECT_EQ(occurrences(finding, "loop\" data-from"), 2);
+  EXPECT_THAT(finding, HasSubstr(">QDR140: a cycle without a bound<"));
+  EXPECT_THAT(svg({"--view", "finding:QDR142"}), HasSubstr(">QDR142: a cyclic dependency between services<"));
   EXPECT_THAT(svg({"--view", "overview"}), HasSubstr("2 services, with a loop"));
   EXPECT_THAT(svg({"--view", "downstream:Ping"}), HasSubstr("b (shown elsewhere)"));
+}
+
+TEST_F(GraphViews, TrafficPictureMarksTheEdgesOfALoop) {
+  expect_answer(
+      tool({"conform", "tests/checker/retry", "--file", write("none.ndjson", ""), "--graph", at("traffic.svg")}), 0);
+  const auto picture = content(at("traffic.svg"));
+  EXPECT_THAT(picture, HasSubstr(R"(loop" data-from="bank.Try" data-to="desk.Again")"));
+  EXPECT_THAT(picture, HasSubstr(R"(loop" data-from="desk.Again" data-to="bank.Try")"));
+  EXPECT_EQ(occurrences(picture, "loop\" data-from"), 2);
 }
 
 TEST_F(GraphViews, LargeTreeCountsEveryServiceThatItLeavesOut) {
@@ -137,6 +149,16 @@ TEST_F(GraphViews, LargeTreeCountsEveryServiceThatItLeavesOut) {
   EXPECT_EQ(occurrences(picture, "class=\"node participant"), 25);
   EXPECT_THAT(picture, HasSubstr("s0 (and 75 more downstream)"));
   EXPECT_EQ(rows({"--view", "downstream:Level0"}).size(), 100U);
+}
+
+TEST_F(GraphViews, FirstViewKeepsItsLayersIfOnlyTheLabelsDoNotFit) {
+  const auto message = [](int i) { return "MessageWithAnUncommonlyWideNameOfNumber" + std::to_string(i); };
+  service("hub", {}, {message(0)});
+  for (int i = 1; i <= 8; ++i)
+    service("service-with-a-long-name-" + std::to_string(i), {message(0), message(i)}, {message(i + 1)});
+  const auto picture = svg({});
+  EXPECT_THAT(picture, HasSubstr("from top to bottom"));
+  EXPECT_THAT(picture, Not(HasSubstr(">" + message(0) + "</text>")));
 }
 
 TEST_F(GraphViews, TooManyServicesForOnePictureBecomeAnOverview) {

@@ -55,17 +55,22 @@ TEST_F(PictureFiles, EveryKindLooksTheSameInLibrsvgAndChromium) {
       {"group", {at("50"), "--view", "group:billing"}},
       {"service", {at("50"), "--view", "service:billing-api:2"}}};
   nlohmann::json pictures;
-  for (const auto& [name, arguments] : kinds)
-    for (const std::string format : {"svg", "png"}) {
-      std::vector<std::string> command{"graph", "-o", at("picture." + format)};
-      command.insert(command.end(), arguments.begin(), arguments.end());
-      expect_answer(tool(command), 0);
-      pictures[name][format] = traffic::to_base64(content(at("picture." + format)));
-    }
-  const auto readme = root() / "framework/docs/images/purchase.svg";
-  expect_answer(run({"rsvg-convert", "--zoom", "2", "-o", at("readme.png"), readme}), 0);
-  pictures["readme"] = {{"svg", traffic::to_base64(content(readme))},
-                        {"png", traffic::to_base64(content(at("readme.png")))}};
+  const auto add = [&](const std::string& name, const std::string& svg) {
+    pictures[name] = {{"svg", traffic::to_base64(content(svg))},
+                      {"png", traffic::to_base64(content(at("picture.png")))}};
+  };
+  const auto convert_and_add = [&](const std::string& name, const std::string& svg) {
+    expect_answer(run({"rsvg-convert", "-o", at("picture.png"), svg}), 0);
+    add(name, svg);
+  };
+  for (auto [name, arguments] : kinds) {
+    arguments.insert(arguments.begin(), {"graph", "-o", at(name + ".svg")});
+    expect_answer(tool(arguments), 0);
+    convert_and_add(name, at(name + ".svg"));
+  }
+  convert_and_add("readme", root() / "framework/docs/images/purchase.svg");
+  expect_answer(tool({"graph", "contracts/shop", "-o", at("picture.png")}), 0);
+  add("the tool's own PNG", at("saga.svg"));
 
   const auto shares =
       look_at("<!doctype html>", "const pictures = " + pictures.dump() + ";" + compare_renderings).answer;

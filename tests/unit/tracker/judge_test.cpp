@@ -36,6 +36,18 @@ TEST_F(Judge, PathHighlightsOnlyStepsThatRecordedAnEvent) {
   EXPECT_THAT(visited, ElementsAre("order.Place", "order.GiveUp"));
 }
 
+TEST_F(Judge, TrafficAndPathMarkTheEdgesOfALoop) {
+  const Choreography retry(checker::Contracts({root() / "tests/checker/retry"}, {}));
+  saga_.say("order", "OrderPlaced", -1);
+  for (const auto& drawing : {draw_traffic(retry, retry.sagas.front(), {}, {}, {}),
+                              draw_path(retry, retry.sagas.front(), ShopSagas::trail_of(saga_.events), {})}) {
+    std::vector<std::string> marked;
+    for (const auto& edge : drawing.edges)
+      if (edge.cycle == graph::Cycle::loop) marked.push_back(edge.from + " to " + edge.to);
+    EXPECT_THAT(marked, ElementsAre("bank.Try to desk.Again", "desk.Again to bank.Try"));
+  }
+}
+
 TEST_F(Judge, NamesTheStepThatEverySagaWaitsFor) {
   const std::vector<std::pair<const char*, const char*>> way{
       {"order OrderPlaced", "payment.Authorize"},        {"payment PaymentAuthorized", "inventory.Reserve"},
