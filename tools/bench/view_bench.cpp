@@ -6,9 +6,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include <cmath>
 #include <iomanip>
 #include <iostream>
 #include <sstream>
+#include <sys/resource.h>
 
 namespace quadrille::bench {
 namespace {
@@ -35,6 +37,8 @@ std::vector<TimedView> views_to_time(const ViewSubjects& subjects) {
           {"group", "out.svg", {"--view", "group:" + subjects.group}},
           {"service, depth 3", "out.svg", {"--view", "service:" + subjects.service + ":3"}},
           {"service, messages", "out.svg", {"--view", "service:" + subjects.service, "--messages"}},
+          {"cycle", "out.svg", {"--view", "finding:QDR142"}},
+          {"event", "out.svg", {"--view", "event:" + subjects.event}},
           {"upstream", "out.svg", {"--view", "upstream:" + subjects.event}},
           {"downstream", "out.svg", {"--view", "downstream:" + subjects.event}},
           {"whole report", "out.html", {}}};
@@ -52,6 +56,24 @@ std::string run_graph(const std::filesystem::path& folder, std::vector<std::stri
   return output;
 }
 
+/// The processor time of the tool and of the programs that it starts. Waiting for a busy machine does not count.
+double time_graph(const std::filesystem::path& folder, const std::vector<std::string>& arguments) {
+  const auto used = [] {
+    rusage usage{};
+    getrusage(RUSAGE_CHILDREN, &usage);
+    return static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
+           static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
+  };
+  constexpr int runs = 3;
+  double best = HUGE_VAL;
+  for (int run = 0; run < runs; ++run) {
+    const double before = used();
+    run_graph(folder, arguments);
+    best = std::min(best, used() - before);
+  }
+  return best;
+}
+
 /// The first group of the overview, and the first message between services with its sender.
 ViewSubjects find_subjects(const std::filesystem::path& folder) {
   ViewSubjects subjects;
@@ -66,22 +88,44 @@ ViewSubjects find_subjects(const std::filesystem::path& folder) {
   return subjects;
 }
 
+/// Times `views`, or all of them if it is empty.
 void time_views(const std::string& input, std::size_t services, const estate::Estate& system,
-                nlohmann::ordered_json& rows) {
+                nlohmann::ordered_json& rows, std::vector<TimedView> views = {}) {
   std::cerr << "drawing " << services << " services from " << input << " ...\n";
   const embedded::TemporaryFolder folder;
   system.write(folder.path() / "system");
-  for (auto& view : views_to_time(find_subjects(folder.path()))) {
+  if (views.empty()) views = views_to_time(find_subjects(folder.path()));
+  for (auto& view : views) {
     view.arguments.insert(view.arguments.end(), {"-o", view.file});
-    const auto start = std::chrono::steady_clock::now();
-    run_graph(folder.path(), view.arguments);
-    const std::chrono::duration<double> time = std::chrono::steady_clock::now() - start;
+    const double seconds = time_graph(folder.path(), view.arguments);
     rows.push_back({{"input", input},
                     {"services", services},
                     {"view", view.name},
-                    {"seconds", time.count()},
+                    {"seconds", seconds},
                     {"kb", std::filesystem::file_size(folder.path() / view.file) / 1000}});
   }
+}
+
+/// A sender and a receiver with `operations` between them, which are spread over `messages`.
+estate::Estate two_services(std::size_t operations, std::size_t messages) {
+  estate::Estate system;
+  for (const std::string action : {"send", "receive"}) {
+    std::ostringstream text;
+    text << "asyncapi: 3.0.0\ninfo: {title: " << action << ", version: 1.0.0}\nchannels:\n";
+    for (std::size_t i = 0; i < messages; ++i)
+      text << "  c" << i << ": {address: topic." << i << ", messages: {Message" << i << ": {}}}\n";
+    text << "operations:\n";
+    for (std::size_t i = 0; i < operations / 2; ++i)
+      text << "  op" << i << ": {action: " << action << ", channel: {$ref: '#/channels/c" << i % messages << "'}}\n";
+    system.files[action + ".yaml"] = text.str();
+  }
+  return system;
+}
+
+void time_operations(std::size_t operations, nlohmann::ordered_json& rows) {
+  const auto name = std::to_string(operations) + " operations";
+  time_views("AsyncAPI", 2, two_services(operations, operations / 2), rows, {{name, "out.svg", {}}});
+  time_views("AsyncAPI", 2, two_services(operations, 1), rows, {{name + ", one message", "out.svg", {}}});
 }
 
 }  // namespace
@@ -93,14 +137,16 @@ std::string measure_views(bool quick, bool as_json) {
     time_views("AsyncAPI", services, estate::generate_asyncapi(1, services), rows);
     if (services > 5) time_views("Protobuf", services, estate::generate(1, {services, services * 3 / 5, 1}), rows);
   }
+  time_operations(quick ? 200 : 2'000, rows);
+  time_operations(quick ? 2'000 : 20'000, rows);
   if (as_json) return nlohmann::ordered_json{{"views", rows}}.dump(2) + "\n";
   std::ostringstream table;
   const auto line = [&](const auto& input, const auto& services, const auto& view, const auto& time, const auto& size) {
-    table << std::setw(8) << input << std::setw(10) << services << std::setw(20) << view << std::setw(9) << time
+    table << std::setw(8) << input << std::setw(10) << services << std::setw(31) << view << std::setw(9) << time
           << std::setw(8) << size << "\n";
   };
   table << std::fixed << std::setprecision(2);
-  line("input", "services", "view", "seconds", "kB");
+  line("input", "services", "view", "CPU s", "kB");
   for (const auto& row : rows)
     line(row["input"].get<std::string>(), row["services"].get<int>(), row["view"].get<std::string>(),
          row["seconds"].get<double>(), row["kb"].get<int>());
