@@ -13,12 +13,7 @@ using google::protobuf::ServiceDescriptor;
 /// The ways through a saga that its declaration leaves open.
 class Ways {
  public:
-  explicit Ways(const Orchestration& saga) : saga_(saga) {
-    for (const auto& step : saga.steps) {
-      if (step.kind == v1::COMPENSATION) continue;
-      if (groups_.empty() || step.group.empty() || groups_.back().front()->group != step.group) groups_.emplace_back();
-      groups_.back().push_back(&step);
-    }
+  explicit Ways(const Orchestration& saga) : saga_(saga), groups_(groups_of(saga)) {
     for (std::size_t g = 0; g < groups_.size(); ++g)
       for (const auto* step : groups_[g]) {
         group_of_[step->name] = g;
@@ -38,10 +33,10 @@ class Ways {
     if (next < groups_.size()) return commands(next);
     return {saga_.completed};
   }
-  /// What may be said once it says no: nothing but a repetition from the pivot on.
+  /// What may be said once it says no: nothing but a repetition after the pivot.
   [[nodiscard]] std::vector<std::string> after_no(const OrchestratedStep& step) const {
     const auto group = group_of_.at(step.name);
-    if (!goes_back(step)) return {};
+    if (group > pivot_) return {};
     std::vector<std::string> said;
     for (const auto* other : groups_[group])
       if (other != &step) add_undo(*other, said);
@@ -216,6 +211,25 @@ class Steps {
 };
 
 }  // namespace
+
+std::vector<std::vector<const OrchestratedStep*>> groups_of(const Orchestration& saga) {
+  std::vector<std::vector<const OrchestratedStep*>> groups;
+  for (const auto& step : saga.steps) {
+    if (step.kind == v1::COMPENSATION) continue;
+    if (groups.empty() || step.group.empty() || groups.back().front()->group != step.group) groups.emplace_back();
+    groups.back().push_back(&step);
+  }
+  for (auto group = groups.begin(); group != groups.end(); ++group) {
+    const auto found = std::ranges::find(*group, v1::PIVOT, &OrchestratedStep::kind);
+    if (found == group->end()) continue;
+    if (const auto* pivot = *found; !pivot->no.empty() && group->size() > 1) {
+      group->erase(found);
+      groups.emplace(group, 1, pivot);
+    }
+    break;
+  }
+  return groups;
+}
 
 std::vector<Step> steps_of(const Orchestration& saga, const ServiceDescriptor& service, const std::string& participant,
                            const OrchestrationReader& reader) {

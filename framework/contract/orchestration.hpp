@@ -34,6 +34,10 @@ struct OrchestrationReader {
 [[nodiscard]] std::vector<Step> steps_of(const Orchestration& saga, const google::protobuf::ServiceDescriptor& service,
                                          const std::string& participant, const OrchestrationReader& reader);
 
+/// The steps without their compensations, in the order in which they are commanded; those of one group run in parallel.
+/// A pivot that can refuse runs before the others of its group, because they could not be undone after a refusal.
+[[nodiscard]] std::vector<std::vector<const OrchestratedStep*>> groups_of(const Orchestration& saga);
+
 /// The names of the steps that the clock and a person run.
 inline constexpr const char* time_out_step = "TimeOut";
 inline constexpr const char* continue_step = "Continue";

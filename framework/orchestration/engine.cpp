@@ -1,5 +1,6 @@
 #include "orchestration/engine.hpp"
 
+#include "contract/orchestration.hpp"
 #include "core/backoff.hpp"
 #include "core/timestamp.hpp"
 
@@ -87,9 +88,12 @@ class Advance {
 
   bool no(const std::string& step) {
     auto* entry = entry_of(step, Entry::COMMANDED);
-    if (entry == nullptr || entry->overdue()) return false;
+    if (entry == nullptr) return false;
+    const auto& planned = *plan_.find(step);
+    const bool ends = may_go_back(planned) || decides_alone(planned);
+    if (!ends && entry->overdue()) return false;
     transition_.move.set_step(step);
-    if (may_go_back(*plan_.find(step))) {
+    if (ends) {
       settle(*entry, Entry::REFUSED);
       go_back();
     } else {
@@ -203,10 +207,22 @@ class Advance {
     return planned.group < plan_.pivot && !past_the_pivot();
   }
 
-  /// The pivot, or what comes after it, is commanded.
+  /// The step is the pivot, and nothing else that cannot be undone is begun: its refusal leaves no effect behind.
+  [[nodiscard]] bool decides_alone(const PlannedStep& planned) const {
+    return std::ranges::none_of(plan_.steps,
+                                [&](const PlannedStep& other) {
+                                  return &other != &planned &&
+                                         (other.group == plan_.pivot || (other.group > plan_.pivot && begun(other)));
+                                }) &&
+           planned.group == plan_.pivot;
+  }
+
+  /// The pivot, or what comes after it, is commanded and has not refused.
   [[nodiscard]] bool past_the_pivot() const {
-    return std::ranges::any_of(
-        plan_.steps, [&](const PlannedStep& planned) { return planned.group >= plan_.pivot && begun(planned); });
+    return std::ranges::any_of(transition_.move.progress().step(), [&](const Entry& entry) {
+      const auto* planned = plan_.find(entry.name());
+      return planned != nullptr && planned->group >= plan_.pivot && entry.status() != Entry::REFUSED;
+    });
   }
 
   /// Commands the first group of which something is not begun. A saga that began by an older plan goes on like this
@@ -258,20 +274,17 @@ const PlannedStep* Plan::find(std::string_view step) const {
 
 Plan plan_of(const contract::Orchestration& saga) {
   Plan plan;
-  std::size_t next_group = 0;
-  std::string open;
-  for (const auto& step : saga.steps) {
-    if (step.kind == v1::COMPENSATION) continue;
-    if (plan.steps.empty() || step.group.empty() || step.group != open) ++next_group;
-    open = step.group;
-    PlannedStep planned{step.name, step.compensated_by, next_group - 1, step.timeout, step.patience, {}, {}};
-    if (const auto* undo = saga.find_step(step.compensated_by)) {
-      planned.undo_timeout = undo->timeout;
-      planned.undo_patience = undo->patience;
+  const auto groups = contract::groups_of(saga);
+  for (std::size_t group = 0; group < groups.size(); ++group)
+    for (const auto* step : groups[group]) {
+      PlannedStep planned{step->name, step->compensated_by, group, step->timeout, step->patience, {}, {}};
+      if (const auto* undo = saga.find_step(step->compensated_by)) {
+        planned.undo_timeout = undo->timeout;
+        planned.undo_patience = undo->patience;
+      }
+      if (step->kind == v1::PIVOT) plan.pivot = group;
+      plan.steps.push_back(std::move(planned));
     }
-    if (step.kind == v1::PIVOT) plan.pivot = planned.group;
-    plan.steps.push_back(std::move(planned));
-  }
   return plan;
 }
 

@@ -93,6 +93,17 @@ struct Orchestrator::Conduct {
                         "has started it has ended (`quadrille diff` names such steps)",
                     ReasonClass::contract);
   }
+  /// A pivot that was commanded twice must not refuse the one command and obey the other.
+  void check_consistent(const v1::SagaProgress& progress, const orchestrator::Heard& reply) const {
+    if (reply.cause != v1::SagaMove::OK || saga.find_step(reply.rpc)->kind != v1::PIVOT) return;
+    for (const auto& begun : progress.step())
+      if (begun.name() == reply.rpc && begun.status() == v1::SagaProgress::Step::REFUSED)
+        throw Error(Disposition::park,
+                    "pivot " + reply.rpc + " of saga " + progress.saga_id() +
+                        " has succeeded after it had refused, and the saga is compensated: reverse its effect by hand, "
+                        "discard this message, and let the step give a repeated command its first answer",
+                    ReasonClass::contract);
+  }
   void check_size(const Message& context, const v1::SagaMove& move) const {
     const auto bytes = context.ByteSizeLong();
     if (bytes <= saga.context_limit) return;
@@ -129,6 +140,7 @@ std::unique_ptr<Message> Orchestrator::handle(int step_index, const Message& tri
   if (begins && progress.saga_id().empty()) progress.set_saga_id(step.saga_id());
   const auto now = std::chrono::time_point_cast<TimePoint::duration>(step.now());
   own.check_known(progress);
+  if (progress.saga_id() == step.saga_id()) own.check_consistent(progress, heard);
   auto next =
       progress.saga_id() == step.saga_id() ? orchestrator::advance(own.plan, progress, heard, now) : std::nullopt;
   if (!next) {

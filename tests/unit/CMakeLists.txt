@@ -51,10 +51,11 @@ quadrille_tests(beside_tests IN conducted_beside_test
   SOURCES services/conducted_beside_test.cpp
   DEPS quadrille::beside_checkout quadrille::orchestrated_shop quadrille::testing)
 
-# The checkout's pivot is to have the stock reserved, which may be refused for as long as there is none.
+# The checkout's pivot is the authorization, so the reservation after it is retried for as long as it is refused.
 quadrille_checkout_variant(scarce_checkout
   "kind: PIVOT" "kind: RETRIABLE"
-  "kind: COMPENSATABLE, compensated_by: \"Release\", timeout: . after: . seconds: 900 . ." "kind: PIVOT")
+  "kind: COMPENSATABLE, compensated_by: \"Release\", timeout: . after: . seconds: 900 . ." "kind: RETRIABLE"
+  "kind: COMPENSATABLE, compensated_by: \"Void\", timeout: . after: . seconds: 900 . ." "kind: PIVOT")
 quadrille_tests(pivot_tests IN conducted_pivot_test
   SOURCES services/conducted_pivot_test.cpp
   DEPS quadrille::scarce_checkout quadrille::orchestrated_shop quadrille::testing)

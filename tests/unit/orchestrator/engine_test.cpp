@@ -124,7 +124,9 @@ const Row rows[] = {
     {"AReplyOfTheOtherDirectionChangesNothing", "start;ok a;no b;ok a;no a;undone -b;undone -a", "a b -a = = = .",
      "CANCELLED"},
     {"ACompensationIsRepeated", "start;ok a;no b;time;time;undone -a;undone -a", "a b -a -a -a . =", "CANCELLED"},
-    {"ANoAtThePivotIsTriedAgain", TO_PIVOT ";no p;time;ok p", SAID_TO_PIVOT " . p f+g", "RUNNING"},
+    {"ANoAtThePivotUndoesEverything", TO_PIVOT ";no p;no p;undone -e;undone -d;undone -b;undone -a",
+     SAID_TO_PIVOT " -e = -d -b -a .", "CANCELLED"},
+    {"ANoAtAStuckPivotUndoesToo", TO_PIVOT ";time;time;time;time;no p", SAID_TO_PIVOT " p p p . -e", "COMPENSATING"},
     {"SilenceAtThePivotIsTriedAgain", TO_PIVOT ";time;ok p;ok p", SAID_TO_PIVOT " p f+g =", "RUNNING"},
     {"ANoAfterThePivotIsTriedAgain", TO_PIVOT ";ok p;no f;ok g;time;ok f;ok h", SAID_TO_PIVOT " f+g . . f h .",
      "COMPLETED"},
@@ -245,6 +247,23 @@ TEST(AnotherPlan, UndoesNothingOnceThePivotIsPassed) {
     saga.tell(bad);
     EXPECT_EQ(saga.state(), "RUNNING") << bad;
   }
+}
+
+TEST(APivotThatCanRefuse, RunsBeforeTheOthersOfItsGroup) {
+  contract::Orchestration declared;
+  for (const auto* name : {"mail", "pay"}) {
+    auto& step = declared.steps.emplace_back();
+    step.name = name;
+    step.kind = v1::RETRIABLE;
+    step.group = "both";
+  }
+  declared.steps.back().kind = v1::PIVOT;
+  EXPECT_EQ(Saga(plan_of(declared)).tell("start"), "mail+pay");
+  declared.steps.back().no = {"Declined"};
+  EXPECT_EQ(Saga(plan_of(declared)).tell("start;ok pay"), "pay mail");
+  Saga refused(plan_of(declared));
+  EXPECT_EQ(refused.tell("start;no pay"), "pay .");
+  EXPECT_EQ(refused.state(), "CANCELLED");
 }
 
 TEST(CommandKey, IsTheSameForEachRepetitionAndNamesTheDirection) {

@@ -1,4 +1,4 @@
-// A conducted saga whose pivot is refused again and again: the answer may be no for days, and still become a yes.
+// An orchestrated step after the pivot that is refused again and again: the answer may be no for days, and then yes.
 #include "orchestrated/checkout.hpp"
 #include "orchestrated/parcels.hpp"
 #include "orchestrated/shelf.hpp"
@@ -38,7 +38,7 @@ class HopefulShelf final : public shelf::v1::ShelfSteps<shelf::Pick> {
   shelf::ShelfService decided_;
 };
 
-TEST(ConductedPivot, IsAskedForAsLongAsTheAnswerIsNo) {
+TEST(AStepAfterThePivot, IsAskedForAsLongAsTheAnswerIsNo) {
   Choreography shop;
   shop.add<checkout::CheckoutService>().add<till::TillService>().add<HopefulShelf>().add<parcels::ParcelsService>();
   shop.resource("till", "account/alice", 1000);
