@@ -43,6 +43,14 @@ class SagaReader {
   Orchestration read() {
     const auto limit = service_.options().GetExtension(v1::orchestration).context_limit();
     saga_.context_limit = limit == 0 ? usual_context_limit : limit;
+    if (is_short_form(*service_.file()) && service_.FindMethodByName(time_out_step) == nullptr &&
+        service_.FindMethodByName(continue_step) == nullptr) {
+      fault_at_service("the progress events of orchestrator " + std::string(service_.name()) + " cannot be generated",
+                       "add one rpc without options that takes the first command and returns the saga's data, as in "
+                       "`rpc Start(StartOrder) returns (OrderData);`; if the file has several sagas, name one of them "
+                       "like this participant");
+      return std::move(saga_);
+    }
     for (int i = 0; i < service_.method_count(); ++i) method(*service_.method(i));
     if (says_ != nullptr) own_events();
     if (saga_.start.empty())

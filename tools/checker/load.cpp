@@ -3,6 +3,7 @@
 #include "checker/proto_files.hpp"
 #include "checker/protobuf_callbacks.hpp"
 #include "checker/source_importer.hpp"
+#include "contract/progress_events.hpp"
 #include "contract/unsupported.hpp"
 #include "core/text_file.hpp"
 #include "core/utf8.hpp"
@@ -10,6 +11,7 @@
 #include <google/protobuf/descriptor.pb.h>
 
 #include <algorithm>
+#include <optional>
 #include <stdexcept>
 
 namespace quadrille::checker {
@@ -35,6 +37,7 @@ void refuse_unsupported(const google::protobuf::FileDescriptorSet& set, const st
 struct Contracts::Sources {
   std::unique_ptr<SourceImporter> importer;  ///< null for a descriptor set
   google::protobuf::DescriptorPool of_set;
+  std::optional<contract::WithProgressEvents> complete;
 };
 
 Contracts::Contracts(const std::vector<fs::path>& paths, const std::vector<fs::path>& import_roots)
@@ -82,7 +85,7 @@ void Contracts::read_descriptor_set(const google::protobuf::FileDescriptorSet& s
     }
     if (!is_brought_along(one.name())) descriptors.push_back(descriptor);
   }
-  reading_ = contract::read(descriptors);
+  reading_ = contract::read(sources_->complete.emplace(descriptors).files());
 }
 
 void Contracts::read_sources(const std::vector<fs::path>& paths, const std::vector<fs::path>& import_roots) {
@@ -90,7 +93,7 @@ void Contracts::read_sources(const std::vector<fs::path>& paths, const std::vect
   const auto descriptors = sources_->importer->import_inputs();
   reading_.faults = sources_->importer->faults();
   if (!reading_.faults.empty()) return;
-  reading_ = contract::read(descriptors);
+  reading_ = contract::read(sources_->complete.emplace(descriptors).files());
   name_files();
 }
 
@@ -99,6 +102,7 @@ Contracts::Contracts(Contracts&&) noexcept = default;
 Contracts& Contracts::operator=(Contracts&&) noexcept = default;
 
 const google::protobuf::DescriptorPool& Contracts::pool() const {
+  if (sources_->complete && !sources_->complete->files().empty()) return *sources_->complete->files().front()->pool();
   return sources_->importer ? sources_->importer->pool() : sources_->of_set;
 }
 

@@ -4,16 +4,17 @@
 #include "contract/declared.hpp"
 #include "contract/fingerprint.hpp"
 #include "contract/model.hpp"
+#include "contract/progress_events.hpp"
 #include "contract/short_form.hpp"
 #include "cpp_name_check.hpp"
 #include "cpp_text.hpp"
 #include "step_function.hpp"
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/io/printer.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <memory>
 #include <set>
@@ -184,6 +185,12 @@ void write_saga(Printer& out, const ServiceDescriptor& service, const contract::
       "};\n\n");
 }
 
+void add_with_imports(const FileDescriptor& file, google::protobuf::FileDescriptorSet& set) {
+  if (std::ranges::any_of(set.file(), [&](const auto& known) { return known.name() == file.name(); })) return;
+  for (int i = 0; i < file.dependency_count(); ++i) add_with_imports(*file.dependency(i), set);
+  file.CopyTo(set.add_file());
+}
+
 }  // namespace
 
 std::string fault_text(const std::vector<contract::Fault>& faults) {
@@ -196,10 +203,18 @@ std::string fault_text(const std::vector<contract::Fault>& faults) {
   return text.str();
 }
 
-bool StepsGenerator::Generate(const FileDescriptor* file, const std::string&,
+bool StepsGenerator::Generate(const FileDescriptor* source, const std::string& parameter,
                               google::protobuf::compiler::GeneratorContext* context, std::string* error) const {
-  const std::array<const FileDescriptor*, 1> files{file};
-  const auto reading = contract::read(files);
+  const contract::WithProgressEvents complete({source});
+  const auto* file = complete.files().front();
+  const std::string base = std::string(file->name()).substr(0, file->name().rfind(".proto"));
+  if (parameter == "descriptors") {
+    google::protobuf::FileDescriptorSet set;
+    add_with_imports(*file, set);
+    const std::unique_ptr<google::protobuf::io::ZeroCopyOutputStream> output(context->Open(base + ".binpb"));
+    return set.SerializeToZeroCopyStream(output.get());
+  }
+  const auto reading = contract::read(complete.files());
   if (!reading.faults.empty()) {
     *error = fault_text(reading.faults);
     return false;
@@ -218,7 +233,6 @@ bool StepsGenerator::Generate(const FileDescriptor* file, const std::string&,
     *error = contract::cpp_literal(file->name()) + ": C++ cannot include a file of that name; rename it";
     return false;
   }
-  const std::string base = std::string(file->name()).substr(0, file->name().rfind(".proto"));
   const std::unique_ptr<google::protobuf::io::ZeroCopyOutputStream> output(context->Open(base + ".quadrille.hpp"));
   Printer out(output.get(), '$');
   const bool conducts = std::ranges::any_of(

@@ -60,6 +60,40 @@ function(quadrille_protoc written proto)
   set(${written} ${outputs} PARENT_SCOPE)
 endfunction()
 
+# Whether a file is in the short form and has an orchestrator. The answer can change with each edit of such a file.
+function(quadrille_is_short_orchestrator result proto)
+  set(${result} FALSE PARENT_SCOPE)
+  get_filename_component(proto ${proto} ABSOLUTE)
+  get_source_file_property(generated ${proto} GENERATED)
+  if(generated OR NOT EXISTS ${proto} OR proto MATCHES "_events\\.proto$")
+    return()
+  endif()
+  file(READ ${proto} text)
+  if(NOT text MATCHES "v1\\.participant *\\)")
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${proto})
+    if(text MATCHES "v1\\.orchestration *\\)")
+      set(${result} TRUE PARENT_SCOPE)
+    endif()
+  endif()
+endfunction()
+
+# The classes of such a file. The plugin adds the orchestrator's progress events to its descriptor, and protoc compiles that.
+function(quadrille_orchestrator_classes written proto import_dir)
+  set(out ${CMAKE_CURRENT_BINARY_DIR}/generated)
+  quadrille_protoc(descriptors ${proto} IMPORT_DIR ${import_dir} ENDINGS .binpb
+    OPTIONS --plugin=protoc-gen-quadrille=$<TARGET_FILE:quadrille::protoc-gen-quadrille> --quadrille_out=descriptors:${out}
+    DEPENDS quadrille::protoc-gen-quadrille)
+  file(RELATIVE_PATH stem ${out} ${descriptors})
+  string(REGEX REPLACE "\\.binpb$" "" stem ${stem})
+  add_custom_command(
+    OUTPUT ${out}/${stem}.pb.cc ${out}/${stem}.pb.h
+    COMMAND protobuf::protoc --descriptor_set_in=${descriptors} --cpp_out=${out} ${stem}.proto
+    DEPENDS ${descriptors} protobuf::protoc
+    COMMENT "${stem}.pb.cc"
+    VERBATIM)
+  set(${written} ${out}/${stem}.pb.cc ${out}/${stem}.pb.h PARENT_SCOPE)
+endfunction()
+
 # The C++ classes of .proto files, without the steps.
 function(quadrille_messages target)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "IMPORT_DIR" "PROTOS;DEPS")
@@ -80,7 +114,12 @@ function(quadrille_messages target)
   target_link_libraries(${target} PUBLIC protobuf::libprotobuf ${arg_DEPS})
   target_include_directories(${target} SYSTEM PUBLIC $<BUILD_INTERFACE:${out}>)
   foreach(proto ${arg_PROTOS})
-    quadrille_protoc(classes ${proto} IMPORT_DIR ${arg_IMPORT_DIR} ENDINGS .pb.cc .pb.h OPTIONS --cpp_out=${out})
+    quadrille_is_short_orchestrator(orchestrates ${proto})
+    if(orchestrates)
+      quadrille_orchestrator_classes(classes ${proto} ${arg_IMPORT_DIR})
+    else()
+      quadrille_protoc(classes ${proto} IMPORT_DIR ${arg_IMPORT_DIR} ENDINGS .pb.cc .pb.h OPTIONS --cpp_out=${out})
+    endif()
     target_sources(${target} PRIVATE ${classes})
   endforeach()
 endfunction()
