@@ -34,14 +34,55 @@ TEST_F(FirstUse, DemoRunsThenDrawsThenReplays) {
 TEST_F(FirstUse, ExampleTakesTheProjectNameAndHasNoFinding) {
   const auto output = bash(R"sh(
     quadrille new project bakery --example
-    quadrille check bakery/contracts
-    if grep -rE 'webshop|@[a-z]+@' bakery; then false; fi
-    quadrille dev run --project bakery || true
+    quadrille new project dairy --example --long
+    for project in bakery dairy; do
+      quadrille check $project/contracts
+      if grep -rE 'webshop|@[a-z]+@' $project; then false; fi
+      quadrille dev run --project $project || true
+    done
     quadrille new project payment --example || test ! -e payment)sh");
   EXPECT_THAT(output, testing::HasSubstr("0 errors, 0 warnings"));
   EXPECT_THAT(output, testing::Not(testing::HasSubstr("QDR")));
-  EXPECT_THAT(output, testing::HasSubstr("build/bin/order; build it first"));
+  EXPECT_THAT(output, testing::HasSubstr("bakery/build/bin/bakery; build it first"));
+  EXPECT_THAT(output, testing::HasSubstr("dairy/build/bin/order; build it first"));
   EXPECT_THAT(output, testing::HasSubstr("choose another name"));
+}
+
+TEST_F(FirstUse, ScaffoldingGuardsAStepUnlessItsAggregateIsShared) {
+  bash(R"sh(
+    for form in '' --long; do
+      rm -rf bank && quadrille new project bank $form && cd bank
+      quadrille check contracts | grep '0 errors, 0 warnings'
+      quadrille new participant account
+      sed -i 's/^service Account {/& option (quadrille.v1.service_stream).shared = true;/
+              s/context: "account"/&, shared: true/' $(find contracts -name '*.proto')
+      quadrille new step account.Debit --on desk.DeskOpened --emits Debited --key account_id
+      grep -riE 'debited' services
+      grep -riE 'desk_?opened.*already_recorded' services
+      if grep -riE 'debited.*already_recorded|DebitedOnce' services; then false; fi
+      cd ..
+    done)sh");
+}
+
+TEST_F(FirstUse, ScaffoldingExtendsAHandWrittenShortProjectOrChangesNothing) {
+  const auto output = bash(R"sh(
+    quadrille new project --example && cd webshop
+    quadrille new participant mail
+    sed -i '/^service Mail {/{N;s|.*|service Mail {}  // service Old { }|}' contracts/purchase.proto
+    sed -i '/^struct Mail /{N;s|.*|struct Sent { const char* end = "}"; };\nstruct Mail : MailSteps<Sent> {};|}' services/steps.hpp
+    quadrille new step mail.Tell --on order.OrderCompleted --on OrderCancelled --emits Told --public --kind observer
+    quadrille new step mail.Again --after 1h --armed-by Tell --kind observer
+    grep -A1 'end = "}";$' services/steps.hpp | grep 'void apply(const Told&)'
+    quadrille graph contracts | grep mail.Again
+    before=$(find . -type f | sort | xargs cat | md5sum)
+    for wrong in 'step mail.Tell --on Told --emits Twice' 'step post.Send --on Told --emits Sent' 'participant mail' \
+        'step mail.Send --on Lost --emits Sent' 'step mail.Send --after 1h --armed-by Write --emits Sent' \
+        'step mail.Send --command Send --field size:int --emits Sent' 'event mail.Told' 'project test'; do
+      quadrille new $wrong && exit 1
+    done
+    test "$before" = "$(find . -type f | sort | xargs cat | md5sum)")sh");
+  EXPECT_THAT(output, testing::ContainsRegex("step Tell already.*no participant 'post'.*Mail already exists.*no event "
+                                             "Lost.*no step Write.*no type int.*declares Told already.*another name"));
 }
 
 TEST_F(FirstUse, EachExampleFileFitsOnAScreen) {
@@ -56,10 +97,10 @@ TEST_F(FirstUse, DevKeepsItsAddressesInAPrivateHomeAndCommandsUseThem) {
     mkdir -m 700 tmp "ada's home" "ada's home/data"
     export TMPDIR=$PWD/tmp QUADRILLE_CLUSTER_TEMPLATE=
     data="$PWD/ada's home/data"
-    start_example "$data" $BIN/webshop-
+    start_example "$data" $BIN/webshop-{}
     before=$(grep ^export "$data/dev.log")
     stop_dev
-    start_example "$data" $BIN/webshop-
+    start_example "$data" $BIN/webshop-{}
     test "$before" = "$(cat "$data/env")"
     test "$(stat -c %a "ada's home" "$data/env" | xargs)" = '700 600'
     saga=$(place_order 1 ada book 300)

@@ -126,6 +126,9 @@ TEST_F(Installed, IsEnoughToFollowTheTutorial) {
       start(terminal = script);
       continue;
     }
+    if (script.starts_with("cmake")) {  // so that the one build also compiles the skeletons of the short form
+      all += shell("touch none.tsv && quadrille new tests --record none.tsv").output;
+    }
     const bool looks_at_ends = script.starts_with("quadrille saga list");
     ASSERT_TRUE(!looks_at_ends || await_ends(2)) << shell("quadrille saga list || true").output;
     const auto answer = shell(script);
@@ -134,11 +137,12 @@ TEST_F(Installed, IsEnoughToFollowTheTutorial) {
   }
   EXPECT_THAT(all, HasSubstr("compensated_by names 'Refuse', which is not a step"));
   EXPECT_THAT(all, HasSubstr("0 errors, 0 warnings"));
+  EXPECT_THAT(all, testing::ContainsRegex("steps_test.cpp: [1-9] tests"));
   EXPECT_THAT(all, HasSubstr("100% tests passed"));
   EXPECT_THAT(all, testing::ContainsRegex("booking +[0-9a-f-]+ +COMPLETED"));
   EXPECT_THAT(all, testing::ContainsRegex("booking +[0-9a-f-]+ +CANCELLED"));
   EXPECT_THAT(all, HasSubstr("TicketIssued"));
-  EXPECT_THAT(all, HasSubstr("TicketRefused"));
+  EXPECT_THAT(all, testing::ContainsRegex("issued.*refused"));
   EXPECT_THAT(all, HasSubstr("board: 1 same"));
   stop();
   start(terminal);
@@ -147,8 +151,9 @@ TEST_F(Installed, IsEnoughToFollowTheTutorial) {
 
   // Whoever builds without CMake.
   const auto linked = shell(
-      "$CXX $LDFLAGS -Iservices -Ibuild/contracts/generated services/desk/main.cpp build/services/libdesk_steps.a "
-      "build/contracts/libcinema_contracts.a $(pkg-config --cflags --libs quadrille) -o by-hand && ./by-hand --help");
+      "$CXX -E -Ibuild/contracts/generated $(pkg-config --cflags quadrille) services/main.cpp > /dev/null && "
+      "$CXX $LDFLAGS build/services/CMakeFiles/cinema.dir/main.cpp.o build/contracts/libcinema_contracts.a "
+      "$(pkg-config --libs quadrille) -o by-hand && ./by-hand --participant desk --help");
   EXPECT_EQ(linked.exit_code, 0) << linked.output;
   EXPECT_THAT(linked.output, HasSubstr("--nats-url"));
 }
@@ -217,7 +222,8 @@ TEST_F(Installed, ExplainsRulesAndMigratesByItsOwnFiles) {
 
 TEST_F(Installed, BeginsAProjectWhoseTestsPassAndRefusesToGarbleOne) {
   const auto made = shell(
-      "quadrille new project bakery --participant oven && cd bakery && quadrille check contracts && touch taken.tsv "
+      "quadrille new project bakery --long --participant oven && cd bakery && quadrille check contracts && touch "
+      "taken.tsv "
       "&& quadrille new step oven.Watch --on OvenClosed --says OvenWatched --or-fails OvenLost --kind observer "
       "&& quadrille new step oven.Note --on OvenClosed --says OvenNoted --kind observer "
       "&& quadrille new step oven.Hear --on OvenClosed --kind observer "

@@ -24,7 +24,7 @@ target_include_directories(purchase-split PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/sp
 
 quadrille_contract(errand_contract PROTOS errand.proto)
 quadrille_tests(short_tests IN system_test
-  SOURCES contract_test.cpp steps_test.cpp
+  SOURCES contract_test.cpp steps_test.cpp ${short}/steps_test.cpp
   DEPS errand_contract purchase_contract quadrille::embedded quadrille::orchestrator quadrille::testing)
 target_include_directories(short_tests PRIVATE ${short})
 add_dependencies(system_test purchase purchase-split)

@@ -94,6 +94,8 @@ void Edits::insert_sorted(const fs::path& path, const std::string& mark, const s
   all += line + "\n";
 }
 
+void Edits::set(const fs::path& path, std::string text) { content(path) = std::move(text); }
+
 void Edits::append(const fs::path& path, const std::string& lines) { content(path) += lines; }
 
 void Edits::replace(const fs::path& path, const std::string& old_text, const std::string& new_text) {

@@ -23,6 +23,7 @@ class Edits {
   void insert_at_end_of_block(const std::filesystem::path& path, const std::string& opening, const std::string& lines);
   /// `line` among those that begin as `mark` does, in their order; nothing where it is there already.
   void insert_sorted(const std::filesystem::path& path, const std::string& mark, const std::string& line);
+  void set(const std::filesystem::path& path, std::string text);
   void append(const std::filesystem::path& path, const std::string& lines);
   void replace(const std::filesystem::path& path, const std::string& old_text, const std::string& new_text);
 

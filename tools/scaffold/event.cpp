@@ -1,3 +1,4 @@
+#include "scaffold/short_project.hpp"
 #include "scaffold/step.hpp"
 #include "scaffold/words.hpp"
 
@@ -19,7 +20,7 @@ void check_type(const std::string& field, std::string type, const std::string& c
     if (contract.find("\n" + declares + type + " {") != std::string::npos) return;
   throw std::runtime_error("field '" + field + "': there is no type " + type +
                            "; use string, bool, int32, uint64, double or another scalar type, or a message or enum "
-                           "that the participant's events file declares");
+                           "that is declared in the same file as the participant's events");
 }
 
 /// `seat:string` -> {seat, string}
@@ -63,6 +64,7 @@ std::string field_lines(const std::vector<std::string>& fields, int number, cons
 
 void add_event(Edits& edits, const Project& project, const NewEvent& event) {
   project.need_participant(event.participant);
+  if (project.form() == Form::short_form) return short_project::add_event(edits, project, event);
   check_upper_name(event.name, "event");
   const auto file = project.events_file(event.participant);
   if (edits.text(file).find("message " + event.name + " {") != std::string::npos)

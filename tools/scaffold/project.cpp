@@ -1,5 +1,7 @@
 #include "scaffold/project.hpp"
 
+#include "scaffold/short_contract.hpp"
+#include "scaffold/short_project.hpp"
 #include "scaffold/words.hpp"
 #include "support/data/data_folder.hpp"
 
@@ -32,19 +34,13 @@ constexpr const char* in_containers = R"(  @participant@-database:
     command: ["sh", "-c", "createdb @participant@; exec quadrille migrate --participant @participant@"]
   @participant@:
     <<: *program
-    command: ["@participant@"]
-    environment: {<<: *environment, QUADRILLE_DATABASE_URL: dbname=@participant@}
+    command: ["@program@"]
+    environment: {<<: *environment, QUADRILLE_PARTICIPANT: @participant@, QUADRILLE_DATABASE_URL: dbname=@participant@}
     depends_on:
       @participant@-database: {condition: service_completed_successfully}
     ports: ["127.0.0.1::8080"]
 
 )";
-
-void add_containers(Edits& edits, const std::string& participant) {
-  const fs::path containers = "compose/compose.yaml";
-  if (edits.exists(containers))
-    edits.insert_before(containers, "volumes: {", filled(in_containers, {{"participant", participant}}));
-}
 
 std::vector<std::string> folders_in(const fs::path& folder) {
   std::vector<std::string> names;
@@ -59,27 +55,47 @@ std::vector<std::string> folders_in(const fs::path& folder) {
 
 Project Project::find(const fs::path& folder) {
   for (auto root = fs::absolute(folder).lexically_normal();; root = root.parent_path()) {
+    if (fs::is_directory(root / "contracts") && fs::exists(root / "CMakeLists.txt") &&
+        (fs::exists(root / short_project::main_file) || fs::exists(root / short_project::code_file))) {
+      const auto name = first_match(Edits(root).text("CMakeLists.txt"), R"(\bproject\(\s*([\w-]+))");
+      if (!name.empty()) return {root, name, Form::short_form};
+    }
     const auto names = folders_in(root / "contracts");
-    if (names.size() == 1 && fs::is_directory(root / "services")) return {root, names.front()};
+    if (names.size() == 1 && fs::is_directory(root / "services")) return {root, names.front(), Form::long_form};
     if (root == root.root_path()) break;
   }
-  throw std::runtime_error(
-      fs::absolute(folder).string() +
-      " is not in a project (a folder with contracts/NAME and services/); create one with `quadrille "
-      "new project NAME`, or name it with --project");
+  throw std::runtime_error(fs::absolute(folder).string() +
+                           " is not in a project (a folder with contracts/ and services/); create one with `quadrille "
+                           "new project NAME`, or name it with --project");
 }
 
-Project Project::make(const fs::path& folder, const std::string& name, std::map<std::string, std::string> words) {
+Project Project::make(const fs::path& folder, const std::string& name, Form form,
+                      std::map<std::string, std::string> words) {
   check_project(name);
-  Project project(folder / name, name);
+  if (form == Form::short_form) check_program(name);
+  Project project(folder / name, name, form);
   if (fs::exists(project.root_))
     throw std::runtime_error(project.root_.string() + " already exists; choose another name");
   Edits edits(project.root_);
   words["project"] = name;
   project.fill(edits, "project", words);
+  project.fill(edits, form == Form::short_form ? "short" : "long", words);
   static_cast<void>(edits.write());
-  fs::create_directories(project.root_ / "contracts" / name);
+  if (form == Form::long_form) fs::create_directories(project.root_ / "contracts" / name);
   return project;
+}
+
+fs::path Project::program(const std::string& participant) const {
+  if (form_ == Form::short_form) return root_ / "build" / "bin" / name_;
+  return fs::exists(root_ / "services" / participant / "main.cpp") ? root_ / "build" / "bin" / participant : fs::path();
+}
+
+void Project::add_containers(Edits& edits, const std::string& participant) const {
+  const fs::path containers = "compose/compose.yaml";
+  const auto program = form_ == Form::short_form ? name_ : participant;
+  if (edits.exists(containers))
+    edits.insert_before(containers, "volumes: {",
+                        filled(in_containers, {{"participant", participant}, {"program", program}}));
 }
 
 fs::path Project::steps_file(const std::string& participant) const {
@@ -94,7 +110,13 @@ fs::path Project::service_file(const std::string& participant, const std::string
   return fs::path("services") / participant / (participant + ending);
 }
 
-std::vector<std::string> Project::participants() const { return folders_in(root_ / "services"); }
+std::vector<std::string> Project::participants() const {
+  if (form_ == Form::long_form) return folders_in(root_ / "services");
+  Edits files(root_);
+  std::vector<std::string> names;
+  for (const auto& service : declared_services(files, root_)) names.push_back(service.participant);
+  return names;
+}
 
 void Project::need_participant(const std::string& participant) const {
   const auto all = participants();
@@ -107,10 +129,15 @@ void Project::need_participant(const std::string& participant) const {
 
 void Project::add_participant(Edits& edits, const std::string& participant) const {
   check_participant(participant, name_);
-  fill(edits, "participant",
-       {{"project", name_}, {"participant", participant}, {"Participant", camel_case(participant)}});
+  if (form_ == Form::short_form)
+    short_project::add_participant(edits, *this, participant);
+  else
+    fill(edits, "participant",
+         {{"project", name_}, {"participant", participant}, {"Participant", camel_case(participant)}});
   add_containers(edits, participant);
 }
+
+void Project::add_empty_files(Edits& edits) const { fill(edits, "empty", {{"project", name_}}); }
 
 void Project::add_example(Edits& edits) const {
   const auto example = data::folder("example");
@@ -118,7 +145,16 @@ void Project::add_example(Edits& edits) const {
     return std::regex_replace(text, std::regex(example_name), name_);
   };
   Edits originals(example);
-  for (const auto* part : {"contracts", "services", "migrations"})
+  std::vector<std::string> parts{"migrations"};
+  if (form_ == Form::long_form) {
+    parts.insert(parts.end(), {"contracts", "services"});
+  } else {
+    Edits files(data::folder("short"));
+    edits.create("contracts/purchase.proto", files.text("purchase.proto"));
+    for (const fs::path file : {short_project::code_file, short_project::tests_file, short_project::main_file})
+      edits.create(file, files.text(file.filename()));
+  }
+  for (const auto& part : parts)
     for (const auto& entry : fs::recursive_directory_iterator(example / part)) {
       const auto path = entry.path().lexically_relative(example);
       if (entry.is_regular_file()) edits.create(renamed(path.string()), renamed(originals.text(path)));
@@ -126,9 +162,10 @@ void Project::add_example(Edits& edits) const {
   for (const auto* participant : example_participants) add_containers(edits, participant);
 }
 
-std::string Project::default_key() const {
-  const std::regex key_field(R"(string (\w+) = \d+ \[\(quadrille\.v1\.field\)\.key)");
+std::string Project::default_key(const std::string& owner) const {
   Edits files(root_);
+  if (form_ == Form::short_form) return ShortContract(files, *this, owner).saga_key();
+  const std::regex key_field(R"(string (\w+) = \d+ \[\(quadrille\.v1\.field\)\.key)");
   std::set<std::string> keys;
   for (const auto& participant : participants()) {
     if (!files.exists(events_file(participant))) continue;

@@ -10,7 +10,11 @@
 
 namespace quadrille::scaffold {
 
-/// The name and the participants of the example in tools/scaffold/example.
+/// The short form has one contract file and one program. The long form has two files and a program per participant.
+enum class Form { short_form, long_form };
+
+/// The default name and the participants of the example, which tools/scaffold/short and tools/scaffold/example hold in
+/// the two forms.
 inline constexpr const char* example_name = "webshop";
 inline constexpr std::array example_participants{"order", "payment", "shipping"};
 
@@ -21,13 +25,16 @@ class Project {
   [[nodiscard]] static Project find(const std::filesystem::path& folder);
   /// Makes the files of a new one in `folder`/`name`, without a participant. `words` stand for the other @marks@ in its
   /// templates: `request`, `version`, and the `debian` that packages of this version are built on.
-  static Project make(const std::filesystem::path& folder, const std::string& name,
+  static Project make(const std::filesystem::path& folder, const std::string& name, Form form,
                       std::map<std::string, std::string> words);
 
   [[nodiscard]] const std::filesystem::path& root() const { return root_; }
   [[nodiscard]] const std::string& name() const { return name_; }
+  [[nodiscard]] Form form() const { return form_; }
+  /// The built program of a participant; empty for a folder of the long form that has no main.cpp.
+  [[nodiscard]] std::filesystem::path program(const std::string& participant) const;
 
-  /// Files of a participant, relative to the project.
+  /// Files of a participant in the long form, relative to the project.
   [[nodiscard]] std::filesystem::path steps_file(const std::string& participant) const;
   [[nodiscard]] std::filesystem::path events_file(const std::string& participant) const;
   [[nodiscard]] static std::filesystem::path service_file(const std::string& participant, const std::string& ending);
@@ -36,17 +43,22 @@ class Project {
   [[nodiscard]] std::vector<std::string> participants() const;
 
   void add_participant(Edits& edits, const std::string& participant) const;
+  /// Gives a new project of the short form its files, without a participant.
+  void add_empty_files(Edits& edits) const;
   /// Copies the three-step example into a project without participants.
   void add_example(Edits& edits) const;
-  /// The key field that all existing events share, or else PROJECT_id.
-  [[nodiscard]] std::string default_key() const;
+  /// The saga's key in the short form. In the long form, the key that all existing events share, or else PROJECT_id.
+  [[nodiscard]] std::string default_key(const std::string& owner) const;
 
  private:
-  Project(std::filesystem::path root, std::string name) : root_(std::move(root)), name_(std::move(name)) {}
+  Project(std::filesystem::path root, std::string name, Form form)
+      : root_(std::move(root)), name_(std::move(name)), form_(form) {}
+  void add_containers(Edits& edits, const std::string& participant) const;
   void fill(Edits& edits, const std::string& part, const std::map<std::string, std::string>& words) const;
 
   std::filesystem::path root_;
   std::string name_;
+  Form form_;
 };
 
 }  // namespace quadrille::scaffold

@@ -1,6 +1,7 @@
 #include "scaffold/step.hpp"
 
 #include "contract/cpp_names.hpp"
+#include "scaffold/short_project.hpp"
 #include "scaffold/words.hpp"
 
 #include <regex>
@@ -57,7 +58,7 @@ std::string cpp_name(const Plan& plan, const Heard& heard) {
   return (heard.participant == plan.step.participant ? "" : heard.participant + "::") + "v1::" + heard.name;
 }
 
-Plan plan_of(Edits& edits, const Project& project, const NewStep& step) {
+void check_request(const Project& project, const NewStep& step) {
   project.need_participant(step.participant);
   check_upper_name(step.name, "step");
   if (step.says.empty() && step.failures.empty() && step.kind != v1::OBSERVER)
@@ -67,6 +68,9 @@ Plan plan_of(Edits& edits, const Project& project, const NewStep& step) {
     throw std::runtime_error(
         "a step is started by events (--on), by a command (--command), or by a timer (--after with "
         "--armed-by): exactly one of the three");
+}
+
+Plan plan_of(Edits& edits, const Project& project, const NewStep& step) {
   const auto& steps = edits.text(project.steps_file(step.participant));
   const auto is_declared = [&](const std::string& name) {
     return steps.find("rpc " + name + "(") != std::string::npos;
@@ -143,16 +147,6 @@ std::string messages_of(const Plan& plan, const std::string& events) {
     text += std::string(choice ? "    " : "  ") + event + " " + snake_case(event) + " = " + std::to_string(++number) +
             ";\n";
   return text + (choice ? "  }\n" : "") + "}\n\n";
-}
-
-std::string option_of(const NewStep& step) {
-  std::string option = "kind: " + v1::StepKind_Name(step.kind);
-  if (!step.undone_by.empty()) option += ", compensated_by: \"" + step.undone_by + "\"";
-  if (step.kind == v1::COMPENSATION) option += ", null_safe: true";
-  if (!step.armed_by.empty())
-    option += ", timeout: { armed_by: \"" + step.armed_by +
-              "\", after: { seconds: " + std::to_string(step.after.count()) + " } }";
-  return option;
 }
 
 void edit_contract(Edits& edits, const Plan& plan) {
@@ -261,7 +255,19 @@ void edit_test(Edits& edits, const Plan& plan) {
 
 }  // namespace
 
+std::string option_of(const NewStep& step) {
+  std::string option = "kind: " + v1::StepKind_Name(step.kind);
+  if (!step.undone_by.empty()) option += ", compensated_by: \"" + step.undone_by + "\"";
+  if (step.kind == v1::COMPENSATION) option += ", null_safe: true";
+  if (!step.armed_by.empty())
+    option += ", timeout: { armed_by: \"" + step.armed_by +
+              "\", after: { seconds: " + std::to_string(step.after.count()) + " } }";
+  return option;
+}
+
 void add_step(Edits& edits, const Project& project, const NewStep& step) {
+  check_request(project, step);
+  if (project.form() == Form::short_form) return short_project::add_step(edits, project, step);
   const auto plan = plan_of(edits, project, step);
   add_events(edits, plan);
   edit_contract(edits, plan);

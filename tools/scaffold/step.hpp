@@ -45,6 +45,9 @@ struct NewStep {
 /// std::runtime_error for a type that neither protobuf has nor `contract` declares.
 [[nodiscard]] std::string field_lines(const std::vector<std::string>& fields, int number, const std::string& contract);
 
+/// The content of a step's option in its contract.
+[[nodiscard]] std::string option_of(const NewStep& step);
+
 /// Declares it, and lets the participant's state take it in.
 void add_event(Edits& edits, const Project& project, const NewEvent& event);
 

@@ -19,14 +19,17 @@ bool is_taken_in_cpp(const std::string& name) {
   return contract::is_keyword(name) || others.contains(name);
 }
 
+bool is_cmake_target(const std::string& name) {
+  static const std::set<std::string> targets{
+      "all",     "clean",          "edit_cache", "help", "install", "list_install_components",
+      "package", "package_source", "preinstall", "test", "codegen", "rebuild_cache"};
+  return targets.contains(name);
+}
+
 /// By CMake, by variables beside that of a participant, and by what is in the project's containers.
 bool is_taken_in_project(const std::string& name) {
-  static const std::set<std::string> others{
-      "all",     "clean",          "edit_cache", "help", "install", "list_install_components",
-      "package", "package_source", "preinstall", "test", "codegen", "rebuild_cache",
-      "key",     "outcome",        "step",       "view", "trigger", "nats",
-      "postgres"};
-  return others.contains(name) || name.ends_with("_steps") || name.ends_with("_test");
+  static const std::set<std::string> others{"key", "outcome", "step", "view", "trigger", "nats", "postgres"};
+  return is_cmake_target(name) || others.contains(name) || name.ends_with("_steps") || name.ends_with("_test");
 }
 
 void refuse(const std::string& name, const std::string& what) {
@@ -55,6 +58,10 @@ void check_lower_name(const std::string& name, const std::string& what) {
 void check_project(const std::string& name) {
   check_lower_name(name, "project");
   if (is_taken_in_cpp(name)) refuse(name, "project");
+}
+
+void check_program(const std::string& name) {
+  if (is_cmake_target(name)) refuse(name, "project");
 }
 
 void check_participant(const std::string& name, const std::string& project) {

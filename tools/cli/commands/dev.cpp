@@ -45,8 +45,8 @@ DevOptions with_project(DevOptions options) {
   if (options.project.empty()) return options;
   const auto project = scaffold::Project::find(options.project);
   for (const auto& name : project.participants())
-    if (std::filesystem::exists(project.root() / "services" / name / "main.cpp"))
-      options.services.push_back(name + "=" + (project.root() / "build" / "bin" / name).string());
+    if (const auto program = project.program(name); !program.empty())
+      options.services.push_back(name + "=" + program.string());
   if (options.services.empty())
     throw std::runtime_error("the project has no participant; add one with `quadrille new participant NAME`");
   options.project = std::filesystem::absolute(project.root());

@@ -1,6 +1,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/new_tests.hpp"
 #include "core/time_text.hpp"
+#include "scaffold/short_project.hpp"
 #include "scaffold/step.hpp"
 #include "scaffold/words.hpp"
 
@@ -23,6 +24,7 @@ struct ProjectOptions {
   fs::path folder = ".";
   bool empty = false;
   bool example = false;
+  bool long_form = false;
 };
 
 /// One participant that begins a saga when it is asked and ends it by itself: to be renamed, and grown.
@@ -53,7 +55,7 @@ void new_project(const ProjectOptions& options) {
   const auto participant = options.participant.empty() ? "desk" : options.participant;
   auto variable = participant;
   for (char& letter : variable) letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
-  auto request = "$" + variable + "_URL/" + participant + " -d '{}'";
+  auto request = "$" + variable + "_URL/" + (options.long_form ? participant : "open") + " -d '{}'";
   if (options.example) {
     for (const auto* one : scaffold::example_participants) scaffold::check_participant(one, name);
     request = R"($ORDER_URL/orders -d '{"account": "ada", "item": "book", "cents": 1200}')";
@@ -61,16 +63,20 @@ void new_project(const ProjectOptions& options) {
     scaffold::check_participant(participant, name);
   }
   auto project = scaffold::Project::make(
-      options.folder, name, {{"request", request}, {"version", QUADRILLE_VERSION}, {"debian", QUADRILLE_DEBIAN}});
+      options.folder, name, options.long_form ? scaffold::Form::long_form : scaffold::Form::short_form,
+      {{"request", request}, {"version", QUADRILLE_VERSION}, {"debian", QUADRILLE_DEBIAN}});
   const auto where = project.root().lexically_normal().string();
   std::cout << where << "\n";
-  if (options.example) {
-    scaffold::Edits edits(project.root());
+  scaffold::Edits edits(project.root());
+  if (options.example)
     project.add_example(edits);
-    tell(project.root(), edits.write());
-  } else if (!options.empty) {
+  else if (!options.long_form)
+    project.add_empty_files(edits);
+  const auto written = edits.write();
+  if (options.example || options.empty)
+    tell(project.root(), written);
+  else
     begin(project, participant);
-  }
   std::cout << "\nNext steps, also in the project's README.md:\n  cd " << where << "\n";
   if (options.empty)
     std::cout << "  quadrille new participant " << participant << "\n";
@@ -84,7 +90,8 @@ void add_new_project(CLI::App& parent) {
   auto* command = parent.add_subcommand(
       "project",
       "Create a project.\n\n"
-      "Writes contracts, services, tests and build files, with one participant and a working saga.\n\n"
+      "Writes contracts, services, tests and build files, with one participant and a working saga.\n"
+      "The project has one contract file in the short form, and one program for all participants.\n\n"
       "  quadrille new project --example\n"
       "  quadrille new project cinema --participant desk\n"
       "  quadrille new project cinema --empty");
@@ -92,6 +99,7 @@ void add_new_project(CLI::App& parent) {
   command->add_option("--participant", options->participant, "Name of the first participant; default: desk");
   command->add_option("--folder", options->folder, "Parent folder of the new project")->check(CLI::ExistingDirectory);
   command->add_flag("--empty", options->empty, "Create no participant");
+  command->add_flag("--long", options->long_form, "Use the long form, with a folder and a program per participant");
   command
       ->add_flag("--example", options->example,
                  "Copy the three-step example: place, charge, ship; default name: webshop")
@@ -111,7 +119,7 @@ void add_new_participant(CLI::App& parent) {
   auto folder = std::make_shared<fs::path>(".");
   auto* command =
       parent.add_subcommand("participant",
-                            "Add a participant without steps: contract, state, service, program and tests.\n\n"
+                            "Add a participant without steps to the contracts, the code and the containers.\n\n"
                             "  quadrille new participant hall");
   command->add_option("name", *name, "Lower-case letters, digits and underscores")->required();
   add_place(*command, folder);
@@ -153,7 +161,7 @@ void new_step(StepOptions options) {
   auto& step = options.step;
   std::tie(step.participant, step.name) = parts_of(options.name, "Step");
   step.kind = kind_of(options.kind);
-  if (step.key.empty()) step.key = project.default_key();
+  if (step.key.empty()) step.key = project.default_key(step.participant);
   if (!options.after.empty()) {
     const auto after = duration_from(options.after);
     if (!after) throw std::runtime_error("--after: '" + options.after + "' is not a time such as 30s, 15m or 2h");
@@ -162,8 +170,10 @@ void new_step(StepOptions options) {
   scaffold::Edits edits(project.root());
   scaffold::add_step(edits, project, step);
   tell(project.root(), edits.write());
-  std::cout << "\nImplement the step in services/" << step.participant << "/" << step.participant
-            << "_service.cpp, and check the design:\n  quadrille check contracts\n";
+  const auto code = project.form() == scaffold::Form::short_form
+                        ? fs::path(scaffold::short_project::code_file)
+                        : scaffold::Project::service_file(step.participant, "_service.cpp");
+  std::cout << "\nImplement the step in " << code.string() << ", and check the design:\n  quadrille check contracts\n";
 }
 
 void add_new_step(CLI::App& parent) {
@@ -204,7 +214,7 @@ void add_new_step(CLI::App& parent) {
   command->add_option("--cancels", step.cancels,
                       "Saga that the step's failure event cancels, or its emitted event if it has no failure event");
   command->add_option("--key", step.key,
-                      "Aggregate key field of the new events; default: the key of all existing events, or PROJECT_id");
+                      "Aggregate key field of the new events; default: the key that the project uses, or PROJECT_id");
   add_place(*command, options->folder);
   command->callback([options] { new_step(*options); });
 }
@@ -218,7 +228,7 @@ void add_new_event(CLI::App& parent) {
   };
   auto options = std::make_shared<Options>();
   auto* command = parent.add_subcommand("event",
-                                        "Declare an event and add its apply function to the participant's state.\n\n"
+                                        "Declare an event with its fields, for a step to emit.\n\n"
                                         "  quadrille new event hall.SeatTaken --field seat:string --field row:uint32");
   command->add_option("name", options->name, "PARTICIPANT.Event")->required();
   command->add_option("--field", options->event.fields, "NAME:TYPE, with a protobuf type; may be repeated");
@@ -227,13 +237,13 @@ void add_new_event(CLI::App& parent) {
                     "Make the event public, so that it needs no subscriber in this project");
   command->add_option("--starts", options->starts, "Saga that the event starts");
   command->add_option("--key", options->event.key,
-                      "Aggregate key field; default: the key of all existing events, or PROJECT_id");
+                      "Aggregate key field; default: the key that the project uses, or PROJECT_id");
   add_place(*command, options->folder);
   command->callback([options] {
     const auto project = scaffold::Project::find(*options->folder);
     auto event = options->event;
     std::tie(event.participant, event.name) = parts_of(options->name, "Event");
-    if (event.key.empty()) event.key = project.default_key();
+    if (event.key.empty()) event.key = project.default_key(event.participant);
     if (!options->starts.empty()) {
       event.saga = options->starts;
       event.role = v1::SagaRole::START;

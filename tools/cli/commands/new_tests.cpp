@@ -4,6 +4,7 @@
 #include "scaffold/coverage/record.hpp"
 #include "scaffold/coverage/skeleton.hpp"
 #include "scaffold/project.hpp"
+#include "scaffold/short_project.hpp"
 
 #include <iostream>
 #include <map>
@@ -28,8 +29,14 @@ void run(const NewTestsOptions& options) {
   static_cast<void>(coverage::count_taken(options.records, branches));
   scaffold::Edits edits(project.root());
   std::map<std::string, std::size_t> begun;
-  for (const auto& skeleton : coverage::skeletons(model, branches)) {
-    const auto file = scaffold::Project::service_file(skeleton.participant, "_test.cpp");
+  const bool is_short = project.form() == scaffold::Form::short_form;
+  const auto class_of = [&](const std::string& name) {
+    return scaffold::short_project::class_of(edits, project, name);
+  };
+  for (const auto& skeleton :
+       is_short ? coverage::skeletons(model, branches, class_of) : coverage::skeletons(model, branches)) {
+    const auto file = is_short ? fs::path(scaffold::short_project::tests_file)
+                               : scaffold::Project::service_file(skeleton.participant, "_test.cpp");
     if (skeleton.is_in(edits.text(file))) continue;
     edits.insert_before(file, "}  // namespace", skeleton.text);
     ++begun[file.string()];

@@ -60,15 +60,15 @@ bool Skeleton::is_in(const std::string& source) const {
   return source.find(opening) != std::string::npos;
 }
 
-std::vector<Skeleton> skeletons(const contract::Model& model, std::span<const Branch> branches) {
+std::vector<Skeleton> skeletons(const contract::Model& model, std::span<const Branch> branches,
+                                const std::function<std::string(const std::string&)>& class_of) {
   std::vector<Skeleton> all;
   for (const auto& branch : branches) {
     if (branch.times > 0) continue;
     const auto* participant = model.find_participant(branch.participant);
     const auto* step = participant == nullptr ? nullptr : participant->find_step(branch.step);
     if (step == nullptr) throw std::logic_error(text_of(branch) + " is not a branch of these contracts");
-    const auto service =
-        scaffold::camel_case(branch.participant) + "Service";  // as `quadrille new participant` calls it
+    const auto service = class_of ? class_of(branch.participant) : scaffold::camel_case(branch.participant) + "Service";
     const auto opening = "TEST(" + service + ", " + test_name(branch) + ") {";
     all.push_back({branch.participant, opening,
                    opening + "\n  GTEST_SKIP() << \"no test covers this " + std::string(name_of(branch.kind)) +

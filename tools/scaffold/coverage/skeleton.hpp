@@ -2,6 +2,7 @@
 
 #include "scaffold/coverage/branches.hpp"
 
+#include <functional>
 #include <span>
 #include <string>
 #include <vector>
@@ -19,7 +20,8 @@ struct Skeleton {
   [[nodiscard]] bool is_in(const std::string& source) const;
 };
 
-/// For each branch that no test takes.
-[[nodiscard]] std::vector<Skeleton> skeletons(const contract::Model& model, std::span<const Branch> branches);
+/// For each branch that no test takes. `class_of` names a participant's C++ class; default: as the long form does.
+[[nodiscard]] std::vector<Skeleton> skeletons(const contract::Model& model, std::span<const Branch> branches,
+                                              const std::function<std::string(const std::string&)>& class_of = nullptr);
 
 }  // namespace quadrille::coverage

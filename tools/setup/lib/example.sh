@@ -33,14 +33,17 @@ stop_dev() {
   wait "$pid"
 }
 
-# start_example FOLDER PROGRAM_PREFIX [OPTION...]: starts the three services and exports their addresses.
+# start_example FOLDER PROGRAM [OPTION...]: starts the three services and exports their addresses. {} in PROGRAM stands
+# for the participant's name.
 start_example() {
   start_dev "$1/dev.log" quadrille dev run --folder "$1" --migrations "$example/migrations" "${@:3}" \
-    --service "order=${2}order" --service "payment=${2}payment" --service "shipping=${2}shipping" || return
+    --service "order=${2/\{\}/order}" --service "payment=${2/\{\}/payment}" --service "shipping=${2/\{\}/shipping}" || return
   # shellcheck source=/dev/null
   . "$1/env"
 }
-example=$(realpath -m "$(dirname "${BASH_SOURCE[0]}")/../../scaffold/example")
+example=$(realpath -m "$(dirname "${BASH_SOURCE[0]}")/../../scaffold/example") # the long form, and the migrations
+# shellcheck disable=SC2034
+short_example=$(realpath -m "$example/../short")
 
 # place_order ID ACCOUNT ITEM CENTS: prints the saga id.
 place_order() {

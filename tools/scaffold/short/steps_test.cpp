@@ -1,0 +1,60 @@
+#include "steps.hpp"
+
+#include "quadrille/testing.hpp"
+#include "quadrille/testing/choreography.hpp"
+#include "quadrille/testing/message.hpp"
+
+#include <gtest/gtest.h>
+
+namespace purchase {
+namespace {
+
+using namespace quadrille::testing;
+using namespace std::chrono_literals;
+
+TEST(Payment, RefundRestoresTheBalance) {
+  Scenario<Payment> scenario;
+  scenario.resource("balance/ada", 500);
+  scenario.when(message<OrderPlaced>("order_id: '1' account: 'ada' cents: 300"))
+      .then(message<PaymentCharged>("account: 'ada' cents: 300"));
+  scenario.when(message<ShipmentRefused>("order_id: '1'")).then(message<PaymentRefunded>("cents: 300"));
+  EXPECT_EQ(scenario.free("balance/ada"), 500);
+}
+
+TEST(Payment, EarlyRefundPreventsTheCharge) {
+  Scenario<Payment> scenario;
+  scenario.resource("balance/ada", 500).given(message<PaymentRefunded>("order_id: '1'"));
+  scenario.when(message<OrderPlaced>("order_id: '1' account: 'ada' cents: 300")).then();
+}
+
+struct Purchase : ::testing::Test {
+  Purchase() {
+    system.add<Order>().add<Payment>().add<Shipping>();
+    system.resource("payment", "balance/ada", 500).resource("shipping", "stock/book", 1);
+  }
+  std::string buy(const std::string& item) {
+    return system.when(message<PlaceOrder>("order_id: '1' account: 'ada' cents: 300 item: '" + item + "'"));
+  }
+  Choreography system;
+};
+
+TEST_F(Purchase, Completes) {
+  system.expect_state(buy("book"), SagaState::completed);
+  EXPECT_EQ(system.free("payment", "balance/ada"), 200);
+}
+
+TEST_F(Purchase, IsRefundedWhenOutOfStock) {
+  system.expect_state(buy("lamp"), SagaState::cancelled);
+  EXPECT_EQ(system.free("payment", "balance/ada"), 500);
+}
+
+TEST_F(Purchase, TimesOutWhilePaymentIsDown) {
+  system.away("payment");
+  const auto saga = buy("book");
+  system.advance(16min).back("payment").advance(1min);
+  system.expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(system.free("payment", "balance/ada"), 500);
+}
+
+}  // namespace
+}  // namespace purchase

@@ -1,0 +1,15 @@
+# One program holds all participants. The files that end in _test.cpp are its tests.
+file(GLOB sources CONFIGURE_DEPENDS *.cpp)
+file(GLOB tests CONFIGURE_DEPENDS *_test.cpp)
+list(FILTER sources EXCLUDE REGEX "/(main|[^/]*_test)\\.cpp$")
+
+if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
+  add_executable(@project@ main.cpp ${sources})
+  target_link_libraries(@project@ PRIVATE @project@_contracts quadrille::framework)
+endif()
+
+if(tests)
+  add_executable(@project@_test ${tests} ${sources})
+  target_link_libraries(@project@_test PRIVATE @project@_contracts quadrille::orchestrator quadrille::testing_postgres GTest::gtest_main)
+  gtest_discover_tests(@project@_test WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} DISCOVERY_TIMEOUT 60)
+endif()
