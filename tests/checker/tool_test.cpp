@@ -355,7 +355,7 @@ TEST(Docs, ThePageOfRulesIsWhatTheToolSays) {
 TEST(Docs, TheCommandsOfTheAdoptionPageDoWhatTheyAreShownFor) {
   const embedded::TemporaryFolder folder;
   fs::create_directory_symlink(root() / "contracts", folder.path() / "contracts");
-  std::istringstream page(content(root() / "framework" / "docs" / "adopting.md"));
+  std::istringstream page(content(root() / "framework" / "docs" / "checker.md"));
   int commands = 0;
   for (std::string line; std::getline(page, line);) {
     if (!line.starts_with("$ quadrille ")) continue;

@@ -75,7 +75,8 @@ bool has_anchor(const fs::path& page, const std::string& anchor) {
 
 TEST(Pages, LinkToWhatIsThere) {
   const std::regex link(R"(\]\(([^)#:]*)(?:#([^)]+))?\))");
-  std::vector<fs::path> files{source / "README.md", source / "CHANGELOG.md", source / ".github/CONTRIBUTING.md"};
+  std::vector<fs::path> files{source / "README.md", source / "CHANGELOG.md", source / ".github/CONTRIBUTING.md",
+                              pages() / "reference/api.md", pages() / "reference/formats.md"};
   for (const auto& entry : fs::directory_iterator(pages()))
     if (entry.path().extension() == ".md") files.push_back(entry.path());
   for (const auto& file : files) {

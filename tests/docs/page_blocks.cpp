@@ -55,10 +55,9 @@ std::vector<Block> blocks() {
   std::set<fs::path> files;
   for (const auto& entry : fs::directory_iterator(pages()))
     if (entry.path().extension() == ".md") files.insert(entry.path());
-  // tests/packaging, tests/walkthrough and tests/checker run these pages.
-  for (const auto* name : {"quickstart.md", "insert-a-step.md", "tutorial.md", "debugging.md", "adopting.md"})
-    files.erase(pages() / name);
-  files.insert(root() / "README.md");
+  // tests/packaging and tests/walkthrough run these pages.
+  for (const auto* name : {"quickstart.md", "tutorial.md", "debugging.md"}) files.erase(pages() / name);
+  files.insert({root() / "README.md", pages() / "reference" / "formats.md"});
   for (const auto& page : files) {
     std::ifstream stream(page);
     std::string file;

@@ -46,6 +46,25 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
   }
 }
 
+TEST(ShortForm, GeneratesTheProgressEventsOfAnOrchestrator) {
+  const embedded::TemporaryFolder folder;
+  const auto file = folder.path() / "holiday.proto";
+  const auto tool = [&](const std::string& command, const std::string& text) {
+    std::ofstream(file) << text;
+    return run({(binaries() / "quadrille").string(), command, file.string()}).output;
+  };
+  auto text = content(root() / "tests/docs/examples/holiday.proto");
+  const std::string listener =
+      "message AgencyCompleted {}\n"
+      "service Mail { rpc Tell(AgencyCompleted) returns (quadrille.v1.Nothing); }\n";
+  EXPECT_THAT(tool("check", text + listener), testing::HasSubstr("0 errors, 0 warnings"));
+  EXPECT_THAT(tool("expand", text + listener),
+              testing::ContainsRegex("rpc Continue..holiday.AgencyMoved. returns ..holiday.AgencyProgress"));
+  const std::string start = "rpc Start(BookTrip) returns (Trip);";
+  EXPECT_THAT(tool("check", text.erase(text.find(start), start.size())),
+              testing::ContainsRegex("holiday.proto:[1-9].*cannot be generated.*returns the saga's data"));
+}
+
 TEST(ShortForm, ExampleHasAtMost130Lines) {
   int count = 0;
   for (const auto* name : {"purchase.proto", "steps.hpp", "main.cpp"}) {

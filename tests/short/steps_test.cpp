@@ -1,5 +1,6 @@
 #include "steps.hpp"
 
+#include "card.hpp"
 #include "errand.quadrille.hpp"
 #include "quadrille/from.hpp"
 #include "quadrille/history.hpp"
@@ -7,25 +8,17 @@
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "quadrille/testing/message.hpp"
+#include "quadrille/testing/provider.hpp"
 
 #include <gmock/gmock.h>
 
 namespace purchase {
 namespace {
 
-using namespace std::chrono_literals;
 using quadrille::testing::Choreography;
 using quadrille::testing::message;
 using quadrille::testing::SagaState;
 using quadrille::testing::Scenario;
-
-TEST(ShortSteps, TimeoutBeforeTheChargeCancelsAndTakesNoMoney) {
-  Choreography system;
-  system.add<Order>().add<Payment>().add<Shipping>().resource("payment", "balance/ada", 500).away("payment");
-  const auto saga = system.when(message<PlaceOrder>("order_id: '1' account: 'ada' item: 'book' cents: 300"));
-  system.advance(16min).back("payment").advance(1min).expect_state(saga, SagaState::cancelled);
-  EXPECT_EQ(system.free("payment", "balance/ada"), 500);
-}
 
 TEST(ShortSteps, StepsWithoutCodeCopyFieldsAndStartAndEndOnce) {
   const auto command = message<PlaceOrder>("order_id: '1' item: 'book'");
@@ -53,6 +46,19 @@ TEST(ShortSteps, OnlyCommandsWithoutARouteGetTheDefaultOne) {
   ASSERT_EQ(edge.commands().size(), 2U);
   EXPECT_EQ(edge.commands()[0].path, "/orders");
   EXPECT_EQ(edge.commands()[1].path, "/start");
+}
+
+TEST(ShortSteps, CardIsChargedOnceAndRefundedUnderEveryFault) {
+  const auto found =
+      quadrille::testing::explore_calls([](Choreography& system, quadrille::testing::FakeProvider& fake) {
+        auto payment = std::make_unique<CardPayment>();
+        payment->provider = {std::bind_front(&quadrille::testing::FakeProvider::charge, &fake),
+                             std::bind_front(&quadrille::testing::FakeProvider::reverse, &fake)};
+        system.add<Order>().add(std::move(payment)).add<Shipping>();
+        system.when(message<PlaceOrder>("order_id: '1' item: 'lamp' cents: 300"));
+      });
+  EXPECT_GT(found.runs, 5U);
+  EXPECT_THAT(found.violations, ::testing::IsEmpty());
 }
 
 struct Runner : errand::RunnerSteps<> {

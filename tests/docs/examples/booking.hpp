@@ -1,0 +1,43 @@
+#pragma once
+
+#include "booking.quadrille.hpp"
+
+#include <openssl/crypto.h>
+
+#include <cstdlib>
+#include <cstring>
+
+namespace booking {
+
+struct Hall : HallSteps<> {
+  HoldResult hold(const BookingRequested& booking, const State&, Step& step) override {
+    if (booking.seats() > 0 && step.hold("seats", booking.seats())) return SeatsHeld{};
+    return SoldOut{};
+  }
+  SeatsSold sell(const Paid&, const State&, Step& step) override {
+    step.settle("seats");
+    return {};
+  }
+  SeatsFreed free(const PaymentExpired&, const State&, Step& step) override {
+    step.release("seats");
+    return {};
+  }
+  WatchResult watch(const quadrille::v1::Timer&, const State&, Step&) override { return {}; }
+};
+
+/// Compares the header X-Token with a secret that the provider also has.
+inline bool has_token(const quadrille::Webhook::Request& request) {
+  const char* const secret = std::getenv("WEBHOOK_TOKEN");
+  const auto sent = request.headers.find("x-token");
+  if (secret == nullptr || *secret == '\0' || sent == request.headers.end()) return false;
+  const auto& token = sent->second;
+  return token.size() == std::strlen(secret) && CRYPTO_memcmp(token.data(), secret, token.size()) == 0;
+}
+
+struct Checkout : CheckoutSteps<> {
+  void routes(quadrille::Edge& edge) const override {
+    edge.webhook<ConfirmPayment>("/paid", "Confirm", {.id = "id", .data = "data", .verify = has_token});
+  }
+};
+
+}  // namespace booking

@@ -1,0 +1,50 @@
+#pragma once
+
+#include "transfer.quadrille.hpp"
+
+namespace transfer {
+
+using quadrille::from;
+
+struct Transfers : TransfersSteps<> {};
+
+struct Account {
+  bool is_open = false;
+  std::int64_t cents = 0;
+
+  void apply(const AccountOpened& event) {
+    is_open = true;
+    cents = event.cents();
+  }
+  void apply(const Debited& event) { cents -= event.cents(); }
+  void apply(const Credited& event) { cents += event.cents(); }
+  void apply(const Refunded& event) { cents += event.cents(); }
+  void apply(const DebitRefused&) {}
+  void apply(const CreditRefused&) {}
+};
+
+struct Accounts : AccountsSteps<Account> {
+  AccountOpened open(const OpenAccount& command, const Account& account, Step& step) override {
+    if (account.is_open) return step.already_recorded();
+    return from<AccountOpened>(command);
+  }
+  DebitResult debit(const TransferRequested& transfer, const Account& source, Step&) override {
+    if (source.cents < transfer.cents()) return from<DebitRefused>(transfer);
+    return from<Debited>(transfer);
+  }
+  CreditResult credit(const Debited& transfer, const Account& target, Step&) override {
+    if (!target.is_open) return from<CreditRefused>(transfer);
+    return from<Credited>(transfer);
+  }
+  Refunded refund(const CreditRefused& transfer, const Account&, Step&) override { return from<Refunded>(transfer); }
+
+  void routes(quadrille::Edge& edge) const override {
+    edge.view<Folded>("/accounts", [](const std::string&, const Account& account) {
+      AccountView view;
+      view.set_cents(account.cents);
+      return view;
+    });
+  }
+};
+
+}  // namespace transfer

@@ -1,0 +1,145 @@
+// The complete examples of patterns.md and orchestration.md do what the pages say.
+#include "examples/booking.hpp"
+#include "examples/cart.hpp"
+#include "examples/holiday.hpp"
+#include "examples/invoice.hpp"
+#include "examples/lending.hpp"
+#include "examples/offer.hpp"
+#include "examples/transfer.hpp"
+#include "page_blocks.hpp"
+#include "quadrille/testing.hpp"
+#include "quadrille/testing/choreography.hpp"
+#include "quadrille/testing/message.hpp"
+
+#include <gmock/gmock.h>
+
+namespace manual_examples {
+namespace {
+
+using namespace std::chrono_literals;
+using quadrille::testing::Choreography;
+using quadrille::testing::message;
+using quadrille::testing::SagaState;
+using quadrille::testing::Scenario;
+
+TEST(ManualExamples, HaveNoFinding) {
+  const auto answer = quadrille::docs::shell("for file in tests/docs/examples/*.proto; do quadrille check $file; done");
+  EXPECT_EQ(answer.exit_code, 0);
+  EXPECT_THAT(answer.output, testing::Not(testing::ContainsRegex("(warning|error) QDR")));
+}
+
+TEST(ManualExamples, TransferIsRefundedWhenTheTargetIsUnknown) {
+  using namespace transfer;
+  Choreography bank;
+  bank.add<Transfers>().add<Accounts>();
+  bank.when(message<OpenAccount>("account: 'ada' cents: 500"));
+  bank.when(message<OpenAccount>("account: 'bob'"));
+  const auto send = [&](const std::string& fields) { return bank.when(message<RequestTransfer>(fields)); };
+  bank.expect_said(send("transfer_id: '1' source: 'ada' target: 'eve' cents: 500"),
+                   {"transfers.TransferRequested", "accounts.Debited", "accounts.CreditRefused", "accounts.Refunded",
+                    "transfers.TransferFailed"});
+  bank.expect_state(send("transfer_id: '2' source: 'ada' target: 'bob' cents: 500"), SagaState::completed);
+  bank.expect_state(send("transfer_id: '3' source: 'ada' target: 'bob' cents: 1"), SagaState::cancelled);
+  bank.expect_state(send("transfer_id: '4' source: 'bob' target: 'ada' cents: 500"), SagaState::completed);
+}
+
+TEST(ManualExamples, BookingIsPaidOrExpires) {
+  using namespace booking;
+  Choreography cinema;
+  cinema.add<Hall>().add<Checkout>().resource("hall", "seats", 5);
+  const auto paid = cinema.when(message<RequestBooking>("booking_id: '1' seats: 2"));
+  const auto unpaid = cinema.when(message<RequestBooking>("booking_id: '2' seats: 3"));
+  cinema.expect_state(cinema.when(message<RequestBooking>("booking_id: '3' seats: 1")), SagaState::cancelled);
+  cinema.when(message<ConfirmPayment>("booking_id: '1' receipt: 'r1'"));
+  cinema.advance(31min);
+  cinema.expect_state(paid, SagaState::completed);
+  cinema.expect_state(unpaid, SagaState::cancelled);
+  EXPECT_EQ(cinema.free("hall", "seats"), 3);
+}
+
+TEST(ManualExamples, WebhookNeedsItsToken) {
+  const auto accepts = [](const std::string& token) { return booking::has_token({{{"x-token", token}}, ""}); };
+  EXPECT_FALSE(accepts(""));
+  setenv("WEBHOOK_TOKEN", "secret", 1);
+  EXPECT_TRUE(accepts("secret"));
+  EXPECT_FALSE(accepts("secreT"));
+  unsetenv("WEBHOOK_TOKEN");
+}
+
+TEST(ManualExamples, CartTakesAllItemsOrNone) {
+  using namespace cart;
+  Choreography shop;
+  shop.add<Carts>().add<Stock>().resource("stock", "pen", 2);
+  shop.expect_state(shop.when(message<PlaceCart>("cart_id: '1' skus: ['pen', 'ink']")), SagaState::cancelled);
+  shop.expect_state(shop.when(message<PlaceCart>("cart_id: '2' skus: ['pen', 'pen']")), SagaState::completed);
+  EXPECT_EQ(shop.free("stock", "pen"), 0);
+}
+
+TEST(ManualExamples, QuoteWaitsForBothOffers) {
+  using namespace offer;
+  Scenario<Quotes> scenario;
+  scenario.when(message<FlightFound>("trip_id: '1' cents: 300")).then();
+  scenario.when(message<HotelFound>("trip_id: '1' cents: 40")).then(message<Quoted>("cents: 340"));
+}
+
+TEST(ManualExamples, InvoiceIsChargedThreeTimesAtMost) {
+  using namespace invoice;
+  Choreography billing;
+  billing.add<Invoices>();
+  const auto late = billing.when(message<IssueInvoice>("invoice_id: '1' account: 'ada' cents: 300"));
+  const auto never = billing.when(message<IssueInvoice>("invoice_id: '2' account: 'bob' cents: 300"));
+  billing.advance(90min).resource("invoices", "balance/ada", 300).advance(5h);
+  billing.expect_state(late, SagaState::completed);
+  billing.expect_state(never, SagaState::cancelled);
+  EXPECT_THAT(billing.said(never), testing::Contains("invoices.Declined").Times(3));
+}
+
+TEST(ManualExamples, RenewalMovesOneTimerAndCancelsTheOther) {
+  using namespace lending;
+  Choreography library;
+  const auto saga = library.add<Loans>().when(message<LendBook>("loan_id: '1'"));
+  library.advance(30min).when(message<RenewLoan>("loan_id: '1'"));
+  library.advance(110min).expect_said(saga, {"loans.Lent", "loans.Renewed"});
+  library.advance(20min).expect_state(saga, SagaState::cancelled);
+}
+
+TEST(ManualExamples, OrchestratorCompensatesWhenItsPivotRefuses) {
+  using namespace holiday;
+  Choreography travel;
+  travel.add<Agency>().add<Hotel>().add<Airline>().resource("hotel", "rome", 2).resource("airline", "rome", 1);
+  travel.expect_state(travel.when(message<BookTrip>("trip_id: '1' city: 'rome'")), SagaState::completed);
+  travel.expect_state(travel.when(message<BookTrip>("trip_id: '2' city: 'rome'")), SagaState::cancelled);
+  EXPECT_EQ(travel.free("hotel", "rome"), 1);
+}
+
+TEST(ManualExamples, OrchestratorOnlyRepeatsASilentPivot) {
+  using namespace holiday;
+  Choreography travel;
+  travel.add<Agency>().add<Hotel>().add<Airline>().resource("hotel", "rome", 1).away("airline");
+  const auto saga = travel.when(message<BookTrip>("trip_id: '1' city: 'rome'"));
+  travel.advance(3h).expect_state(saga, SagaState::stuck);
+  EXPECT_EQ(travel.free("hotel", "rome"), 0);
+  travel.back("airline").advance(1min).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(travel.free("hotel", "rome"), 1);
+}
+
+/// Refuses the first command and obeys its repetition.
+struct FickleAirline : holiday::AirlineSteps<> {
+  BookResult book(const holiday::BookFlight&, const State& flight, Step& step) override {
+    if (flight.empty()) return holiday::FlightRefused{};
+    if (flight.has<holiday::FlightBooked>()) return step.already_recorded();
+    return holiday::FlightBooked{};
+  }
+};
+
+TEST(ManualExamples, OrchestratorReportsAPivotThatSucceedsAfterItsRefusal) {
+  using namespace holiday;
+  Choreography travel;
+  travel.add<Agency>().add<Hotel>().add<FickleAirline>().resource("hotel", "rome", 1).away("airline");
+  travel.when(message<BookTrip>("trip_id: '1' city: 'rome'"));
+  travel.advance(2min).back("airline").advance(1min);
+  EXPECT_THAT(travel.stuck("agency"), testing::ElementsAre(testing::HasSubstr("succeeded after it had refused")));
+}
+
+}  // namespace
+}  // namespace manual_examples
