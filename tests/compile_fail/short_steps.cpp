@@ -1,4 +1,5 @@
-// Mistakes in the short C++ form: an undeclared event, another participant's event, and code for a step without a kind.
+// Mistakes in the short C++ form: an undeclared event, another participant's event, code for a step without a kind,
+// and a missing step.
 #include "purchase.quadrille.hpp"
 
 namespace purchase {
@@ -10,5 +11,8 @@ bool foreign(const PaymentSteps<>::State& state) { return state.has<OrderPlaced>
 struct Order : OrderSteps<> {
   OrderCompleted complete(const ParcelShipped&, const State&, Step&) override { return {}; }
 };
+
+struct Shipping : ShippingSteps<> {};
+Shipping incomplete;
 
 }  // namespace purchase

@@ -73,7 +73,7 @@ TEST_F(FirstUse, ScaffoldingExtendsAHandWrittenShortProjectOrChangesNothing) {
     quadrille new step mail.Tell --on order.OrderCompleted --on OrderCancelled --emits Told --public --kind observer
     quadrille new step mail.Again --after 1h --armed-by Tell --kind observer
     grep -A1 'end = "}";$' services/steps.hpp | grep 'void apply(const Told&)'
-    quadrille graph contracts | grep mail.Again
+    quadrille expand contracts | grep 'rpc Again'
     before=$(find . -type f | sort | xargs cat | md5sum)
     for wrong in 'step mail.Tell --on Told --emits Twice' 'step post.Send --on Told --emits Sent' 'participant mail' \
         'step mail.Send --on Lost --emits Sent' 'step mail.Send --after 1h --armed-by Write --emits Sent' \

@@ -55,7 +55,7 @@ TEST(ShortForm, GeneratesTheProgressEventsOfAnOrchestrator) {
   };
   auto text = content(root() / "tests/docs/examples/holiday.proto");
   const std::string listener =
-      "message AgencyCompleted {}\n"
+      "message AgencyCompleted {}\n// Confirms trips.\n"
       "service Mail { rpc Tell(AgencyCompleted) returns (quadrille.v1.Nothing); }\n";
   EXPECT_THAT(tool("check", text + listener), testing::HasSubstr("0 errors, 0 warnings"));
   EXPECT_THAT(tool("expand", text + listener),

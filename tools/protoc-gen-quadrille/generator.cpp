@@ -11,7 +11,6 @@
 #include "step_function.hpp"
 
 #include <google/protobuf/descriptor.h>
-#include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/io/printer.h>
 
 #include <algorithm>
@@ -185,12 +184,6 @@ void write_saga(Printer& out, const ServiceDescriptor& service, const contract::
       "};\n\n");
 }
 
-void add_with_imports(const FileDescriptor& file, google::protobuf::FileDescriptorSet& set) {
-  if (std::ranges::any_of(set.file(), [&](const auto& known) { return known.name() == file.name(); })) return;
-  for (int i = 0; i < file.dependency_count(); ++i) add_with_imports(*file.dependency(i), set);
-  file.CopyTo(set.add_file());
-}
-
 }  // namespace
 
 std::string fault_text(const std::vector<contract::Fault>& faults) {
@@ -208,11 +201,11 @@ bool StepsGenerator::Generate(const FileDescriptor* source, const std::string& p
   const contract::WithProgressEvents complete({source});
   const auto* file = complete.files().front();
   const std::string base = std::string(file->name()).substr(0, file->name().rfind(".proto"));
-  if (parameter == "descriptors") {
-    google::protobuf::FileDescriptorSet set;
-    add_with_imports(*file, set);
-    const std::unique_ptr<google::protobuf::io::ZeroCopyOutputStream> output(context->Open(base + ".binpb"));
-    return set.SerializeToZeroCopyStream(output.get());
+  if (parameter == "complete") {
+    const std::unique_ptr<google::protobuf::io::ZeroCopyOutputStream> output(
+        context->Open(base + ".complete/" + std::string(file->name())));
+    Printer(output.get(), '$').PrintRaw(file->DebugString());
+    return true;
   }
   const auto reading = contract::read(complete.files());
   if (!reading.faults.empty()) {

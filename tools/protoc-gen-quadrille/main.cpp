@@ -22,9 +22,9 @@ int tell_about_itself(int argc, char** argv) {
       "protoc runs this plugin for --quadrille_out and passes it the parsed files. For each file that\n"
       "declares a participant, it writes FILE.quadrille.hpp: an abstract class with one function per step.\n\n"
       "  protoc --quadrille_out=OUT -I contracts contracts/shop/payment/v1/payment.proto\n\n"
-      "With --quadrille_out=descriptors:OUT it writes FILE.binpb instead, a descriptor set that also has the\n"
-      "progress events of an orchestrator in the short form. Generate the messages of such a file from it:\n\n"
-      "  protoc --descriptor_set_in=OUT/FILE.binpb --cpp_out=OUT FILE.proto\n\n"
+      "With --quadrille_out=complete:OUT it writes a copy of the file that also has the progress events of an\n"
+      "orchestrator in the short form. Generate the messages of such a file from that copy:\n\n"
+      "  protoc --cpp_out=OUT -I OUT/FILE.complete -I contracts FILE.proto\n\n"
       "Exit code: 0 success, 1 invalid contract (protoc prints the cause).",
       "protoc-gen-quadrille");
   app.set_version_flag("--version", "protoc-gen-quadrille " QUADRILLE_VERSION);

@@ -65,15 +65,20 @@ void write_step(google::protobuf::io::Printer& out, const MethodDescriptor& meth
   }
   const auto head =
       "  virtual " + result + " " + contract::step_function(rpc) + "(const " + cpp_type(*method.input_type());
+  const auto place =
+      std::string(method.file()->name()) + ":" + std::to_string(participant.find_step(rpc)->location.line);
+  // The compiler quotes this line to an author who has left the function out.
   if (!contract::step_option(method).passes_on())
-    return out.Print("$head$& trigger, const State& state, ::quadrille::Step& step) = 0;\n", "head", head);
+    return out.Print("$head$& trigger, const State& state, ::quadrille::Step& step) = 0;$hint$\n", "head", head, "hint",
+                     contract::participant_option(*method.service()).short_code()
+                         ? "  // override this in your class: step " + rpc + " is declared in " + place
+                         : std::string());
   // The compiler quotes this line to an author who overrides the function.
   out.Print(
       "$head$& trigger, [[maybe_unused]] const State& state, [[maybe_unused]] ::quadrille::Step& step) final {"
-      "  // to write this step in C++, $repair$ in $file$:$line$\n",
+      "  // to write this step in C++, $repair$ in $place$\n",
       "head", head, "repair",
-      method.options().GetExtension(v1::step).passes_on() ? "remove passes_on" : "declare its kind", "file",
-      std::string(method.file()->name()), "line", std::to_string(participant.find_step(rpc)->location.line));
+      method.options().GetExtension(v1::step).passes_on() ? "remove passes_on" : "declare its kind", "place", place);
   std::vector<std::string> decisions;
   for (const auto& name : preceding_decisions(model, participant, *participant.find_step(rpc)))
     decisions.push_back(cpp_type(*method.file()->pool()->FindMessageTypeByName(name)));

@@ -13,8 +13,8 @@ using ::testing::HasSubstr;
 /// What the events file of `desk` says of each event that a step of it makes.
 std::string declared(NewStep step) {
   const embedded::TemporaryFolder folder;
-  const auto project =
-      Project::make(folder.path(), "cinema", {{"participant", "desk"}, {"version", "1.0.0"}, {"debian", "13"}});
+  const auto project = Project::make(folder.path(), "cinema", Form::long_form,
+                                     {{"participant", "desk"}, {"version", "1.0.0"}, {"debian", "13"}});
   Edits edits(project.root());
   project.add_participant(edits, "desk");
   static_cast<void>(edits.write());
@@ -48,7 +48,7 @@ TEST(NewStep, CancelsASagaByItsNoWhereItHasOne) {
 TEST(NewStep, GuardsAgainstRepetitionUnlessTheAggregateIsShared) {
   for (const bool shared : {false, true}) {
     const embedded::TemporaryFolder folder;
-    const auto project = Project::make(folder.path(), "cinema", {});
+    const auto project = Project::make(folder.path(), "cinema", Form::long_form, {});
     Edits edits(project.root());
     project.add_participant(edits, "hall");
     if (shared) edits.replace(project.events_file("hall"), "context:", "shared: true, context:");

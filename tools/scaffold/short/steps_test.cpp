@@ -12,7 +12,7 @@ namespace {
 using namespace quadrille::testing;
 using namespace std::chrono_literals;
 
-TEST(Payment, RefundRestoresTheBalance) {
+TEST(PaymentStep, RefundRestoresTheBalance) {
   Scenario<Payment> scenario;
   scenario.resource("balance/ada", 500);
   scenario.when(message<OrderPlaced>("order_id: '1' account: 'ada' cents: 300"))
@@ -21,14 +21,14 @@ TEST(Payment, RefundRestoresTheBalance) {
   EXPECT_EQ(scenario.free("balance/ada"), 500);
 }
 
-TEST(Payment, EarlyRefundPreventsTheCharge) {
+TEST(PaymentStep, EarlyRefundPreventsTheCharge) {
   Scenario<Payment> scenario;
   scenario.resource("balance/ada", 500).given(message<PaymentRefunded>("order_id: '1'"));
   scenario.when(message<OrderPlaced>("order_id: '1' account: 'ada' cents: 300")).then();
 }
 
-struct Purchase : ::testing::Test {
-  Purchase() {
+struct PurchaseSaga : ::testing::Test {
+  PurchaseSaga() {
     system.add<Order>().add<Payment>().add<Shipping>();
     system.resource("payment", "balance/ada", 500).resource("shipping", "stock/book", 1);
   }
@@ -38,17 +38,17 @@ struct Purchase : ::testing::Test {
   Choreography system;
 };
 
-TEST_F(Purchase, Completes) {
+TEST_F(PurchaseSaga, Completes) {
   system.expect_state(buy("book"), SagaState::completed);
   EXPECT_EQ(system.free("payment", "balance/ada"), 200);
 }
 
-TEST_F(Purchase, IsRefundedWhenOutOfStock) {
+TEST_F(PurchaseSaga, IsRefundedWhenOutOfStock) {
   system.expect_state(buy("lamp"), SagaState::cancelled);
   EXPECT_EQ(system.free("payment", "balance/ada"), 500);
 }
 
-TEST_F(Purchase, TimesOutWhilePaymentIsDown) {
+TEST_F(PurchaseSaga, TimesOutWhilePaymentIsDown) {
   system.away("payment");
   const auto saga = buy("book");
   system.advance(16min).back("payment").advance(1min);

@@ -77,18 +77,20 @@ function(quadrille_is_short_orchestrator result proto)
   endif()
 endfunction()
 
-# The classes of such a file. The plugin adds the orchestrator's progress events to its descriptor, and protoc compiles that.
+# The classes of such a file. The plugin writes a copy with the orchestrator's progress events, and protoc compiles that.
 function(quadrille_orchestrator_classes written proto import_dir)
   set(out ${CMAKE_CURRENT_BINARY_DIR}/generated)
-  quadrille_protoc(descriptors ${proto} IMPORT_DIR ${import_dir} ENDINGS .binpb
-    OPTIONS --plugin=protoc-gen-quadrille=$<TARGET_FILE:quadrille::protoc-gen-quadrille> --quadrille_out=descriptors:${out}
+  get_filename_component(proto ${proto} ABSOLUTE)
+  get_filename_component(import_dir ${import_dir} ABSOLUTE)
+  file(RELATIVE_PATH name ${import_dir} ${proto})
+  string(REGEX REPLACE "\\.proto$" "" stem ${name})
+  quadrille_protoc(copy ${proto} IMPORT_DIR ${import_dir} ENDINGS .complete/${name}
+    OPTIONS --plugin=protoc-gen-quadrille=$<TARGET_FILE:quadrille::protoc-gen-quadrille> --quadrille_out=complete:${out}
     DEPENDS quadrille::protoc-gen-quadrille)
-  file(RELATIVE_PATH stem ${out} ${descriptors})
-  string(REGEX REPLACE "\\.binpb$" "" stem ${stem})
   add_custom_command(
     OUTPUT ${out}/${stem}.pb.cc ${out}/${stem}.pb.h
-    COMMAND protobuf::protoc --descriptor_set_in=${descriptors} --cpp_out=${out} ${stem}.proto
-    DEPENDS ${descriptors} protobuf::protoc
+    COMMAND protobuf::protoc --cpp_out=${out} -I ${out}/${stem}.complete -I ${import_dir} -I ${QUADRILLE_CONTRACTS_DIR} ${copy}
+    DEPENDS ${copy} protobuf::protoc
     COMMENT "${stem}.pb.cc"
     VERBATIM)
   set(${written} ${out}/${stem}.pb.cc ${out}/${stem}.pb.h PARENT_SCOPE)
