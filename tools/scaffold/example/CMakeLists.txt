@@ -1,5 +1,5 @@
-# Builds the example for tools/demo and the tests. A copy made by `quadrille new project --example` gets its build files
-# from ../templates/project instead.
+# Builds the long form of the example for the tests. A copy made by `quadrille new project --example --long` gets its
+# build files from ../templates instead.
 file(GLOB_RECURSE protos CONFIGURE_DEPENDS contracts/*.proto)
 quadrille_contract(webshop_contracts PROTOS ${protos} IMPORT_DIR contracts)
 quadrille_library(webshop
