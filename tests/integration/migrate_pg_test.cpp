@@ -49,6 +49,25 @@ class Migrate : public ::testing::Test {
   std::string url_;
 };
 
+TEST_F(Migrate, GivesWayWhileABackupHoldsItsTable) {
+  write("payment/0001_notes.sql", "CREATE TABLE notes (x integer);");
+  apply();
+  write("payment/0002_more.sql", "ALTER TABLE notes ADD y integer;");
+  pqxx::connection backup(url_);
+  pqxx::work dump(backup);
+  dump.exec("LOCK TABLE notes IN ACCESS SHARE MODE");
+  std::vector<std::string> lines;
+  const auto while_it_waits = [&](const std::string& line) {
+    lines.push_back(line);
+    pqxx::connection service(url_);
+    pqxx::nontransaction(service).exec("INSERT INTO notes VALUES (1)");
+    dump.commit();
+  };
+  EXPECT_EQ(migrate::apply(url_, find(folder_.path(), "payment"), false, false, while_it_waits).size(), 1U);
+  ASSERT_EQ(lines.size(), 1U);
+  EXPECT_TRUE(lines[0].starts_with("payment/0002_more.sql waits for a lock")) << lines[0];
+}
+
 TEST_F(Migrate, AppliesWhatIsMissingOnceAndInOrder) {
   write("payment/0001_notes.sql", "CREATE TABLE notes (x integer);");
   const auto first = apply();

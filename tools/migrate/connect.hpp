@@ -9,6 +9,11 @@ namespace quadrille::migrate {
 /// Throws Error(stop) that names the URL without its password.
 [[nodiscard]] pqxx::connection connect(const std::string& database_url);
 
+/// A lock timeout or a deadlock.
+[[nodiscard]] inline bool is_lock_conflict(const pqxx::sql_error& error) {
+  return error.sqlstate() == "55P03" || error.sqlstate() == "40P01";
+}
+
 /// Starts every transaction. All of it is local, so nothing stays behind in a pooler's server session. The search path
 /// keeps objects of less privileged users from shadowing PostgreSQL's own. Timeouts apply only if the client set them.
 inline constexpr const char* transaction_setup =

@@ -1,6 +1,7 @@
 #include "migrate/dependents.hpp"
 
 #include "quadrille/error.hpp"
+#include "migrate/connect.hpp"
 
 #include <map>
 #include <utility>
@@ -142,6 +143,7 @@ void Dependents::run(const std::string& statement, const std::string& object) {
   try {
     work_.exec(statement);
   } catch (const pqxx::sql_error& error) {
+    if (is_lock_conflict(error)) throw;
     throw Error(Disposition::stop, "migration " + migration_ + " was rolled back, because it has to recreate " +
                                        object +
                                        " and cannot; migrate as a superuser, or drop that object and create it again "

@@ -15,7 +15,10 @@
 #include <fstream>
 #include <map>
 #include <memory>
+#include <optional>
 #include <sstream>
+#include <thread>
+#include <utility>
 
 namespace quadrille::migrate {
 namespace {
@@ -57,9 +60,30 @@ void check_history(const std::map<std::string, std::string>& applied,
   }
 }
 
-std::vector<std::string> apply_one(pqxx::work& work, const std::string& name, const std::string& content) {
+/// A statement that waits for a lock blocks all later ones on that table, so it must not wait long.
+constexpr const char* short_lock_waits =
+    "SELECT set_config(name, '500ms', true) FROM pg_settings WHERE name = 'lock_timeout' AND source <> 'client'";
+
+bool gave_way(pqxx::connection& connection, const pqxx::sql_error& error) {
+  if (!is_lock_conflict(error)) return false;
+  pqxx::nontransaction work(connection);
+  return work.exec("SELECT FROM pg_catalog.pg_settings WHERE name = 'lock_timeout' AND source = 'client'").empty();
+}
+
+std::string oldest_transaction(pqxx::connection& connection) {
+  pqxx::nontransaction work(connection);
+  const auto rows = work.exec(
+      "SELECT pid FROM pg_catalog.pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid() AND "
+      "xact_start IS NOT NULL ORDER BY xact_start LIMIT 1");
+  return rows.empty() ? "" : std::string("; the oldest transaction is that of process ") + rows[0][0].c_str();
+}
+
+/// Empty, and rolled back, if the migration could not get a lock.
+std::optional<std::vector<std::string>> apply_one(pqxx::connection& connection, pqxx::work& work,
+                                                  const std::string& name, const std::string& content) {
   std::vector<std::string> recreated;
   try {
+    work.exec(short_lock_waits);
     Dependents dependents(work, name);
     // A participant's own tables are where its owner looks for them.
     if (!name.starts_with("framework/")) work.exec("SET LOCAL search_path TO DEFAULT");
@@ -68,6 +92,8 @@ std::vector<std::string> apply_one(pqxx::work& work, const std::string& name, co
     // A plain SET in the file must not outlive it in a pooler's server session.
     work.exec("RESET ALL; SET LOCAL search_path TO pg_catalog");
   } catch (const pqxx::sql_error& error) {
+    work.abort();
+    if (gave_way(connection, error)) return std::nullopt;
     throw Error(Disposition::stop, "migration " + name + " failed and was rolled back: " + error.what());
   }
   work.exec("INSERT INTO quadrille.migrations (name, sha256) VALUES (" + work.quote(name) + ", " +
@@ -132,6 +158,7 @@ std::vector<std::string> apply(const std::string& database_url, const std::vecto
   for (const auto& migration : migrations) contents[migration.name] = content_of(migration.file);
   auto connection = connect(database_url);
   std::vector<std::string> names;
+  std::string blocked;
   for (;;) {
     pqxx::work work(connection);
     work.exec(transaction_setup);
@@ -149,9 +176,16 @@ std::vector<std::string> apply(const std::string& database_url, const std::vecto
     if (dry_run) return pending;
     if (pending.empty()) return names;
     if (applied.empty()) work.exec(bookkeeping);
-    const auto recreated = apply_one(work, pending.front(), contents.at(pending.front()));
+    const auto recreated = apply_one(connection, work, pending.front(), contents.at(pending.front()));
+    if (!recreated) {
+      constexpr std::chrono::seconds for_other_work{3};
+      if (report && std::exchange(blocked, pending.front()) != pending.front())
+        report(blocked + " waits for a lock and keeps trying" + oldest_transaction(connection));
+      std::this_thread::sleep_for(for_other_work);
+      continue;
+    }
     work.commit();
-    if (report) std::ranges::for_each(recreated, report);
+    if (report) std::ranges::for_each(*recreated, report);
     names.push_back(pending.front());
   }
 }

@@ -24,7 +24,8 @@ struct Migration {
 /// may run this at once. Returns the names of what was (or, dry, would be) applied. Throws Error(stop) when an applied
 /// file has changed or is gone, and when a statement fails (its migration is then rolled back).
 /// With `framework_only`, applied migrations of a participant need not be among `migrations`. `report` gets a line
-/// for each object of a user that a migration had to recreate.
+/// for each object of a user that a migration had to recreate, and for a migration that cannot get a lock. Such a
+/// migration is rolled back and tried again, unless the connection has its own lock_timeout.
 std::vector<std::string> apply(const std::string& database_url, const std::vector<Migration>& migrations, bool dry_run,
                                bool framework_only = false, const std::function<void(const std::string&)>& report = {});
 

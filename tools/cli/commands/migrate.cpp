@@ -40,7 +40,8 @@ void run(const MigrateOptions& options) {
               << " (--migrations)\n";
   if (!options.participant.empty()) migrate::check_owner(options.database_url, options.participant, false);
   const auto names = migrate::apply(options.database_url, migrations, options.dry_run, options.participant.empty(),
-                                    [](const std::string& line) { std::cout << line << "\n"; });
+                                    [](const std::string& line) { std::cout << line << "\n"
+                                                                            << std::flush; });
   for (const auto& name : names) std::cout << (options.dry_run ? "would apply " : "applied ") << name << "\n";
   if (names.empty()) std::cout << "up to date\n";
   if (options.dry_run) return;
