@@ -1,5 +1,6 @@
 #include "cli/commands/read_model.hpp"
 
+#include "jetstream/stream_admin.hpp"
 #include "operations/admin/survey.hpp"
 #include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"
@@ -34,6 +35,17 @@ std::optional<std::uint64_t> left(Broker& broker, const std::vector<std::string>
   });
 }
 
+/// Names the first stream that no longer has its first message.
+std::optional<std::string> missing_history(const NatsArguments& nats, const Layout& layout) {
+  const jetstream::StreamAdmin admin(nats.settings());
+  Topology topology;
+  topology.layout = layout;
+  for (std::uint32_t shard = 0; shard < layout.streams; ++shard)
+    if (const auto stream = admin.stream(topology, layout.stream_of(shard)); stream && stream->first > 1)
+      return "stream " + stream->name + " no longer has its first " + std::to_string(stream->first - 1) + " messages";
+  return std::nullopt;
+}
+
 }  // namespace
 
 int follow_read_model(const NatsArguments& nats, const std::string& participant) {
@@ -66,7 +78,12 @@ int follow_read_model(const NatsArguments& nats, const std::string& participant)
             << terminal::age_text(std::chrono::duration_cast<std::chrono::microseconds>(Steady::now() - start)) << "\n";
   const auto all = admin::survey(*broker, {member});
   const auto health = std::ranges::find(all, participant, &admin::Health::participant);
-  if (health == all.end() || health->stuck == 0) return 0;
+  const auto missing = missing_history(nats, broker->layout());
+  if (missing)
+    std::cerr << "quadrille: history is missing: " << *missing << ". If " << participant
+              << " started after they were removed, its tables lack those events; fill them from the old tables before "
+                 "you switch readers\n";
+  if (health == all.end() || health->stuck == 0) return missing ? 1 : 0;
   std::cout << health->stuck << " of them are stuck: quadrille parked list --participant " << participant << "\n";
   return 1;
 }
