@@ -170,6 +170,7 @@ class Inbox {
     std::string reason{};  ///< text in it
     std::optional<ReasonClass> reason_class{};
     bool stuck = false;
+    std::pair<TimePoint, std::string> after{};  ///< first_failed_at and id of the last message of the previous page
   };
   /// The oldest failure first. Waits for nobody and locks nothing.
   [[nodiscard]] virtual std::vector<WaitingMessage> look(std::string_view consumer, const Filter& filter,

@@ -14,7 +14,8 @@ bool is_hidden(const WaitingMessage& message, std::span<const std::string> react
 bool meets(const WaitingMessage& message, const Inbox::Filter& filter) {
   const auto& ids = filter.message_ids;
   const auto saga = message.message.headers.find("ce-sagaid");
-  return (ids.empty() || std::ranges::find(ids, message.message_id) != ids.end()) &&
+  return (filter.after.second.empty() || std::pair(message.first_failed_at, message.message_id) > filter.after) &&
+         (ids.empty() || std::ranges::find(ids, message.message_id) != ids.end()) &&
          (filter.saga_id.empty() || (saga != message.message.headers.end() && saga->second == filter.saga_id)) &&
          message.reason.find(filter.reason) != std::string::npos &&
          filter.reason_class.value_or(message.reason_class) == message.reason_class && (!filter.stuck || message.stuck);

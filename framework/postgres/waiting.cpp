@@ -87,7 +87,9 @@ constexpr Statement look_around{
     "AND ($3::text = '' OR position('ce-sagaid'::bytea || '\\x00'::bytea || convert_to($3::text, 'UTF8') || "
     "'\\x00'::bytea IN w.headers) > 0) "
     "AND strpos(w.reason, $4::text) > 0 AND ($5::smallint = 0 OR w.reason_class = $5::smallint) "
-    "AND (w.stuck OR NOT $6::boolean) ORDER BY w.first_failed_at, w.message_id LIMIT $7::bigint"};
+    "AND (w.stuck OR NOT $6::boolean) "
+    "AND ($9::text = '' OR (w.first_failed_at, w.message_id) > (to_timestamp($8::bigint / 1000000.0), $9::text)) "
+    "ORDER BY w.first_failed_at, w.message_id LIMIT $7::bigint"};
 
 constexpr Statement find_one{"find in the pending messages",
                              "SELECT " WAITING_COLUMNS
@@ -230,8 +232,9 @@ void PostgresInbox::remove_waiting(std::string_view consumer, std::span<const st
 std::vector<WaitingMessage> PostgresInbox::look(std::string_view consumer, const Filter& filter, std::size_t limit) {
   const auto reason_class = filter.reason_class ? static_cast<int>(*filter.reason_class) : 0;
   return to_waiting(session_.run(
-      look_around, {std::string(consumer), array_of(filter.message_ids), filter.saga_id, filter.reason,
-                    std::to_string(reason_class), filter.stuck ? "true" : "false", std::to_string(limit)}));
+      look_around,
+      {std::string(consumer), array_of(filter.message_ids), filter.saga_id, filter.reason, std::to_string(reason_class),
+       filter.stuck ? "true" : "false", std::to_string(limit), micros(filter.after.first), filter.after.second}));
 }
 
 std::optional<WaitingMessage> PostgresInbox::find_waiting(std::string_view consumer, std::string_view message_id) {

@@ -161,7 +161,16 @@ Response Acts::retry_all(const std::string& participant, const ActBody& body, As
   ask.mutable_retry_all()->set_reason_class(static_cast<v1::ReasonClass>(reason_class));
   if (body.has("reason")) ask.mutable_retry_all()->set_reason(body.needed("reason"));
   ask.mutable_retry_all()->set_dry_run(body.flag("dry_run"));
-  return told(participant, control_.act(participant, ask), About::messages);
+  constexpr std::uint32_t page = 200;  // few enough for one request's time limit
+  ask.mutable_retry_all()->set_limit(page);
+  auto answer = control_.act(participant, ask);
+  while (answer && answer->done().has_next() && answer->done().ended_by().empty()) {
+    *ask.mutable_retry_all()->mutable_after() = answer->done().next();
+    const auto earlier = answer->done().message_id();
+    answer = control_.act(participant, ask);
+    if (answer && answer->has_done()) answer->mutable_done()->mutable_message_id()->MergeFrom(earlier);
+  }
+  return told(participant, answer, About::messages);
 }
 
 Response Acts::rebuild(const ActBody& body, const Ask& ask) {

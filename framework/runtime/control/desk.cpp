@@ -102,10 +102,16 @@ void Desk::retry_all(const Ask& ask, control::v1::ActDone& done) const {
   control::v1::ListStuck which;
   which.set_reason(asked.reason());
   which.set_reason_class(asked.reason_class());
-  which.set_limit(most_at_once);
+  which.set_limit(asked.limit() == 0 ? most_at_once : asked.limit());
+  *which.mutable_after() = asked.after();
   done.set_dry_run(asked.dry_run());
   const auto listed = questions_.list(which);
   done.set_more(listed.more());
+  if (listed.more()) {
+    const auto& last = *listed.message().rbegin();
+    *done.mutable_next()->mutable_first_failed_at() = last.first_failed_at();
+    done.mutable_next()->set_message_id(last.message_id());
+  }
   if (asked.dry_run()) {
     for (const auto& message : listed.message()) done.add_message_id(message.message_id());
     return;

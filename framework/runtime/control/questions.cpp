@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -49,7 +50,8 @@ std::vector<WaitingMessage> Questions::look(Transaction& transaction, const Inbo
   std::vector<WaitingMessage> found;
   for (const auto& queue : queues_of(participant_))
     std::ranges::move(transaction.inbox().look(queue, filter, limit), std::back_inserter(found));
-  std::ranges::stable_sort(found, {}, &WaitingMessage::first_failed_at);
+  std::ranges::sort(found, {},
+                    [](const auto& message) { return std::tie(message.first_failed_at, message.message_id); });
   found.resize(std::min(found.size(), limit));
   return found;
 }
@@ -69,6 +71,8 @@ control::v1::StuckMessages Questions::list(const control::v1::ListStuck& asked) 
   Inbox::Filter filter{.saga_id = asked.saga_id(), .reason = asked.reason(), .stuck = true};
   if (asked.reason_class() != v1::REASON_CLASS_UNSPECIFIED)
     filter.reason_class = static_cast<ReasonClass>(asked.reason_class());
+  check_text(asked.after().message_id(), "after");
+  filter.after = {to_time(asked.after().first_failed_at()), asked.after().message_id()};
   const auto limit = asked.limit() == 0 ? usual_list : std::min<std::size_t>(asked.limit(), longest_list);
   const auto found = look(*store_.begin(), filter, limit + 1);
   control::v1::StuckMessages listed;

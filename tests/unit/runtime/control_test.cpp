@@ -281,6 +281,15 @@ TEST_F(ControlTest, RetriesAllOfAKindOrOnlyListsThem) {
   EXPECT_TRUE(dry.dry_run());
   EXPECT_EQ(dry.message_id_size(), 2);
   EXPECT_TRUE(audit().empty());
+  auto paged = ask;
+  paged.mutable_retry_all()->set_limit(1);
+  for (const auto& id : dry.message_id()) {
+    const auto page = told(paged).done();
+    ASSERT_EQ(page.message_id_size(), 1);
+    EXPECT_EQ(page.message_id(0), id);
+    EXPECT_EQ(page.more(), id == dry.message_id(0));
+    *paged.mutable_retry_all()->mutable_after() = page.next();
+  }
   mended_ = true;
   ask.mutable_retry_all()->set_dry_run(false);
   EXPECT_EQ(told(ask).done().message_id_size(), 2);

@@ -20,6 +20,7 @@
 #include <iterator>
 #include <memory>
 #include <optional>
+#include <thread>
 
 namespace quadrille::tool {
 namespace {
@@ -40,6 +41,7 @@ struct ParkedOptions : ParticipantArguments {
   std::string contracts;
   bool all = false;
   bool dry_run = false;
+  std::uint32_t rate = 0;
 };
 
 int report(const Answer& answer) { return report_failure(answer, "`quadrille parked list` shows what is stuck"); }
@@ -121,17 +123,30 @@ int act(const ParkedOptions& options, Ask asked, const std::string& done) {
   if (!options.dry_run) options.person.check();
   asked.set_who(options.person.name());
   asked.set_why(options.person.why);
-  const auto answer = options.ask(asked);
-  if (answer.has_failure()) return report(answer);
-  for (const auto& id : answer.done().message_id()) std::cout << done << ": " << id << "\n";
-  if (answer.done().message_id_size() > 1) std::cerr << answer.done().message_id_size() << " messages\n";
-  if (!answer.done().ended_by().empty()) {
-    std::cerr << "quadrille: only some messages were processed; the next one failed: " << answer.done().ended_by()
-              << "\n";
-    return 2;
+  std::uint64_t count = 0;
+  const auto began = std::chrono::steady_clock::now();
+  for (;;) {
+    const auto answer = options.ask(asked);
+    if (answer.has_failure()) return report(answer);
+    const auto& page = answer.done();
+    for (const auto& id : page.message_id()) std::cout << done << ": " << id << "\n";
+    count += page.message_id_size();
+    if (count > 1) std::cerr << count << (page.more() ? " messages so far\n" : " messages\n");
+    if (!page.ended_by().empty()) {
+      std::cerr << "quadrille: only some messages were processed; the next one failed: " << page.ended_by() << "\n";
+      return 2;
+    }
+    if (!page.more()) break;
+    if (!page.has_next()) {
+      std::cerr << "quadrille: more messages match, and this participant's release takes 1,000 at most; repeat the "
+                   "command when these are handled\n";
+      return 2;
+    }
+    *asked.mutable_retry_all()->mutable_after() = page.next();
+    if (options.rate > 0 && !options.dry_run)
+      std::this_thread::sleep_until(began + std::chrono::milliseconds(1000 * count / options.rate));
   }
-  if (answer.done().more()) std::cerr << "more messages match: repeat the command\n";
-  if (answer.done().message_id_size() > 0) return 0;
+  if (count > 0) return 0;
   std::cerr << "quadrille: nothing that matches is stuck at " << options.participant << "\n";
   return 1;
 }
@@ -159,6 +174,8 @@ int retry(const ParkedOptions& options) {
   asked.mutable_retry_all()->set_reason(options.reason);
   asked.mutable_retry_all()->set_reason_class(reason_class(options.reason_class));
   asked.mutable_retry_all()->set_dry_run(options.dry_run);
+  constexpr std::uint32_t page = 200;  // few enough for one request's time limit
+  asked.mutable_retry_all()->set_limit(options.rate > 0 ? std::min(options.rate, page) : page);
   return act(options, asked, options.dry_run ? "would be retried" : "retried");
 }
 
@@ -225,6 +242,9 @@ void add_parked(CLI::App& app, int& exit_code) {
       ->needs(one);
   retrying->add_flag("--all", options->all, "Retry all messages that match --class and --reason")->excludes(one);
   retrying->add_flag("--dry-run", options->dry_run, "List the messages without retrying them")->excludes(one);
+  retrying->add_option("--rate", options->rate, "With --all: retry at most this many messages per second")
+      ->check(CLI::PositiveNumber)
+      ->excludes(one);
   add_filter(*retrying, *options);
   for (const auto* filter : {"--class", "--reason"}) one->excludes(retrying->get_option(filter));
   auto* discarding = add(*parked, options, exit_code, "discard",
