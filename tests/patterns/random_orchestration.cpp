@@ -74,7 +74,7 @@ class OrchestrationBuilder {
     auto option = "kind: " + kind;
     std::string undo;
     add_command("Do" + number, name);
-    if (kind == "COMPENSATABLE") {
+    if (kind != "RETRIABLE") {
       events += event("Failed" + number, "failure: true");
       messages = "message Do" + number + "Out { oneof result { Passed" + number + " f1 = 1; Failed" + number +
                  " f2 = 2; } }\n";

@@ -5,6 +5,7 @@
 #include "quadrille/step_hooks.hpp"
 
 #include <chrono>
+#include <concepts>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -16,6 +17,16 @@
 #include <vector>
 
 namespace quadrille {
+
+namespace detail {
+template <class Rep, class Period>
+constexpr std::chrono::milliseconds bounded_delay(std::chrono::duration<Rep, Period> delay) {
+  constexpr std::chrono::milliseconds longest = std::chrono::days(36'500);
+  const std::chrono::duration<double, std::milli> exact = delay;
+  if (exact > longest || exact < -longest) return exact > longest ? longest : -longest;
+  return std::chrono::duration_cast<std::chrono::milliseconds>(delay);
+}
+}  // namespace detail
 
 /// What a step returns that has nothing new to say: see Step::already_recorded().
 struct AlreadyRecorded {
@@ -87,6 +98,12 @@ class Step : public detail::StepHooks {
   /// Sets when a timer step that this step arms will run, instead of after the time its contract says. Error(park) when
   /// this step does not arm it.
   virtual void deadline(std::string_view timer_step, std::chrono::milliseconds after) = 0;
+  /// A delay is at most 100 years, so the largest value of any unit means "never".
+  template <std::integral Rep, class Period>
+  requires std::ratio_greater_v<Period, std::milli>
+  void deadline(std::string_view timer_step, std::chrono::duration<Rep, Period> after) {
+    deadline(timer_step, detail::bounded_delay(after));
+  }
 
   /// A statement of the service's own (read models, tables of its domain), with parameters $1.. ; never splice values
   /// into the text. Rows of texts, absent for NULL.
@@ -112,6 +129,11 @@ class Step : public detail::StepHooks {
   /// Makes this saga's armed timers of that step on this aggregate due `after` now. A step that arms the timer replaces
   /// them with its new one. A command outside of all sagas changes the aggregate's timers of any saga.
   void move_timer(std::string_view timer_step, std::chrono::milliseconds after) { change_timer(timer_step, after); }
+  template <std::integral Rep, class Period>
+  requires std::ratio_greater_v<Period, std::milli>
+  void move_timer(std::string_view timer_step, std::chrono::duration<Rep, Period> after) {
+    move_timer(timer_step, detail::bounded_delay(after));
+  }
   /// Removes the same timers. A step that would arm the timer does not.
   void cancel_timer(std::string_view timer_step) { change_timer(timer_step, std::nullopt); }
 

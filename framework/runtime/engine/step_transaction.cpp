@@ -1,6 +1,7 @@
 #include "runtime/engine/step_transaction.hpp"
 
 #include "core/key.hpp"
+#include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/step_recorder.hpp"
 
 #include <algorithm>
@@ -62,6 +63,7 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
     journal.check_none_is_left(environment.part);
   } catch (...) {
     failure = current_failure(unit.running_step());
+    failure->reason = unit.shown(std::move(failure->reason));
   }
   auto exit = session.leave();
   exit.usage.failed = failure.has_value();
@@ -183,7 +185,11 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
       for (const auto& change : state.decision->rows.timers.changes)  // a later job of this batch may be that timer
         change.apply_to_all(rows.timers);
   }
-  if (admitted && state.failure && state.failure->run) rows.tally.runs.push_back(state.failure->run);
+  if (admitted && state.failure && state.failure->run) {
+    auto& reason = state.failure->reason;
+    reason = without_personal(reason, environment_.part, rows.transaction, job->about.aggregates);
+    rows.tally.runs.push_back(state.failure->run);
+  }
   if (admitted && state.failure) close_attempt(state.calls.records, false, rows.now);
   if (!state.cancelled) job->record(rows, admitted);
   if (admitted && state.failure) rows.transaction.calls().put(state.calls.records);

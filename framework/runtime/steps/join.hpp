@@ -16,6 +16,8 @@ class Join {
   [[nodiscard]] const google::protobuf::Message* arrive(const google::protobuf::Message& trigger, Cause& cause);
   /// Removes the stored events after the step, so that no transaction is open while the step calls another system.
   void finish();
+  /// The step's input if it has several events, or else null.
+  [[nodiscard]] MessagePtr take_whole() { return std::move(whole_); }
 
  private:
   const PlannedStep& step_;

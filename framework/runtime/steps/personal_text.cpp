@@ -84,7 +84,40 @@ void hide(std::string& text, const std::string& personal) {
   }
 }
 
+bool has_personal_field(const google::protobuf::Descriptor& type, std::set<const google::protobuf::Descriptor*>& seen) {
+  if (!seen.insert(&type).second) return false;
+  for (int i = 0; i < type.field_count(); ++i)
+    if (const auto& field = *type.field(i);
+        contract::is_personal(field) ||
+        (field.message_type() != nullptr && has_personal_field(*field.message_type(), seen)))
+      return true;
+  return false;
+}
+
+bool records_personal_data(const Part& part) {
+  std::set<const google::protobuf::Descriptor*> seen;
+  const auto& pool = *part.participant().contract().file()->pool();
+  return std::ranges::any_of(part.model().events, [&](const auto& event) {
+    const auto* type = event.second.context == part.name() ? pool.FindMessageTypeByName(event.first) : nullptr;
+    return type != nullptr && has_personal_field(*type, seen);
+  });
+}
+
 }  // namespace
+
+std::string without_personal(std::string text, const Part& part, Transaction& transaction,
+                             const std::set<std::string>& keys) {
+  if (keys.empty() || !records_personal_data(part)) return text;
+  std::vector<StreamName> streams;
+  for (const auto& key : keys) streams.push_back(part.stream_of(key));
+  for (const auto& [stream, events] : transaction.events().load(streams))
+    for (const auto& event : events) try {
+        for (const auto& message : part.read(event.type, event.payload)) text = without_personal(text, *message);
+      } catch (...) {
+        break;  // no step has seen a state with this event
+      }
+  return text;
+}
 
 std::string without_personal(std::string text, const google::protobuf::Message& message) {
   std::vector<std::string> texts;

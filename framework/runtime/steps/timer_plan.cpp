@@ -58,13 +58,13 @@ TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& ca
          .causation_id = recorded.back().id,
          .hops = step.arms_what_it_chooses ? hops_before_commands(part, cause, recorded) : cause.hops + 1,
          .traceparent = next_traceparent(cause.traceparent),
-         .due_at = now + (chosen == requests.delays.end() ? timer.after : chosen->second)});
+         .due_at = now + detail::bounded_delay(chosen == requests.delays.end() ? timer.after : chosen->second)});
   }
   const auto item = Scope::of(cause.traceparent).item_text();
   for (const auto& timer : over) plan.changes.push_back({timer, cause.key, cause.saga_id, item, std::nullopt});
   for (const auto& [timer, after] : requests.changes)
     plan.changes.push_back({timer, cause.key, step.outside_sagas ? "" : cause.saga_id, item,
-                            after ? std::optional(now + *after) : std::nullopt});
+                            after ? std::optional(now + detail::bounded_delay(*after)) : std::nullopt});
   return plan;
 }
 

@@ -9,6 +9,7 @@
 #include "runtime/steps/exports.hpp"
 #include "runtime/steps/join.hpp"
 #include "runtime/steps/patience.hpp"
+#include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/rounds.hpp"
 #include "runtime/steps/step_context.hpp"
 #include "runtime/steps/step_recorder.hpp"
@@ -191,6 +192,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
       outcome = part_.participant().handle(step.index, *input, aggregate, recorder);
     } catch (...) {
       calls.step_threw(recorder.last_effect_threw());
+      failed_join_ = join.take_whole();
       throw;
     }
     calls.step_returned();
@@ -203,6 +205,10 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   recorder.finish(result, events_, rows_.timers.armed);
   running_step_.clear();
   return result;
+}
+
+std::string UnitOfWork::shown(std::string error) const {
+  return failed_join_ ? without_personal(std::move(error), *failed_join_) : error;
 }
 
 std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step, google::protobuf::Message& outcome, Cause cause,

@@ -85,6 +85,8 @@ class UnitOfWork {
   [[nodiscard]] const std::map<std::string, std::vector<Event>>& said() const { return events_; }
   /// The step that runs or has thrown; empty between steps.
   [[nodiscard]] const std::string& running_step() const { return running_step_; }
+  /// The error of a step without the personal data of the earlier events that it joins.
+  [[nodiscard]] std::string shown(std::string error) const;
   /// What to report once the transaction is committed.
   [[nodiscard]] Tally& tally() { return tally_; }
   /// Its aggregates as they are now, by key: to be remembered once the transaction is committed.
@@ -115,6 +117,7 @@ class UnitOfWork {
   SideRows rows_;
   CallJournal journal_;
   std::string running_step_;
+  MessagePtr failed_join_;  ///< the input of the step that has thrown
   std::map<std::string, std::uint64_t> based_on_;
   Tally tally_;
 };
