@@ -11,7 +11,16 @@ class MemoryCalls final : public Calls {
   MemoryCalls(Tables& tables, TimePoint now) : tables_(tables), now_(now) {}
 
   [[nodiscard]] CallRecord start(const CallRecord& record, bool may_repeat) override {
-    return upsert(record, [&](const CallRecord& old) { return old.job != record.job || may_repeat; });
+    using Status = CallRecord::Status;
+    auto next = record;
+    for (const auto& old : of_saga(record.saga_id, record.step, "")) {
+      if (old.name != record.name || old.pending || old.handed_over) continue;
+      if (old.status == Status::answered || old.status == Status::unknown) next.status = Status::unknown;
+      if (old.status != Status::confirmed) continue;
+      next.status = old.status;
+      next.answer = old.answer;
+    }
+    return upsert(next, [&](const CallRecord& old) { return old.job != record.job || may_repeat; });
   }
   void put(std::span<const CallRecord> records) override {
     for (const auto& record : records) upsert(record, [&](const CallRecord&) { return !record.pending; });
@@ -35,7 +44,8 @@ class MemoryCalls final : public Calls {
     auto found = select([&](const CallRecord& call) {
       using Status = CallRecord::Status;
       const bool orphaned =
-          call.status == Status::answered && call.pending && !tables_.deadlines->contains(call.job) &&
+          (call.status == Status::answered || (call.status == Status::failed && call.rejections > 0)) && call.pending &&
+          !tables_.deadlines->contains(call.job) &&
           std::ranges::none_of(*tables_.waiting, [&](auto& row) { return row.first.second == call.job; });
       return !call.handed_over && (call.status == Status::unknown ||
                                    ((call.status == Status::started || orphaned) && call.started_at < overdue));

@@ -14,7 +14,7 @@ namespace {
   "status, rejections, pending, handed_over, command_hash, command"
 #define CALL_COLUMNS CALL_FIELDS ", (extract(epoch FROM started_at) * 1000000)::bigint"
 // Sorted, so that transactions lock their rows in one order.
-#define UPSERT_CALLS                                                                                              \
+#define UPSERT_CALLS(RESULT)                                                                                      \
   "INSERT INTO quadrille.calls AS c (" CALL_FIELDS ", started_at, expires_at) SELECT " CALL_FIELDS                \
   ", to_timestamp(started / 1000000.0), to_timestamp(expires / 1000000.0) FROM unnest($1::text[], $2::text[], "   \
   "$3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::bigint[], $10::integer[], "        \
@@ -22,14 +22,21 @@ namespace {
   "$18::text[], $19::bytea[], $20::bigint[], $21::bigint[]) AS g (" CALL_FIELDS                                   \
   ", started, expires) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET "               \
   "job = excluded.job, cause_id = excluded.cause_id, version = excluded.version, position = excluded.position, "  \
-  "request = excluded.request, answer = excluded.answer, status = excluded.status, "                              \
+  "request = excluded.request, " RESULT                                                                           \
+  ", "                                                                                                            \
   "rejections = excluded.rejections, pending = excluded.pending, handed_over = excluded.handed_over, "            \
   "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "          \
   "expires_at = excluded.expires_at WHERE c.identity = excluded.identity AND "
 
-constexpr Statement start_calls{"start calls",
-                                UPSERT_CALLS "(c.pending OR c.job <> excluded.job OR c.job = ANY ($22::text[]))"};
-constexpr Statement put_calls{"store calls", UPSERT_CALLS "(c.pending OR NOT excluded.pending)"};
+#define TAKEN_UP "NOT c.pending AND NOT c.handed_over"
+
+constexpr Statement start_calls{
+    "start calls", UPSERT_CALLS("answer = CASE WHEN " TAKEN_UP " AND c.status = 6 THEN c.answer ELSE excluded.answer END, "
+                                "status = CASE WHEN " TAKEN_UP " AND c.status IN (2, 3) THEN 3 WHEN " TAKEN_UP
+                                " AND c.status = 6 THEN 6 ELSE excluded.status END") "(c.pending OR c.job <> excluded.job OR c.job = ANY ($22::text[]))"};
+constexpr Statement put_calls{
+    "store calls",
+    UPSERT_CALLS("answer = excluded.answer, status = excluded.status") "(c.pending OR NOT excluded.pending)"};
 constexpr Statement read_named_calls{
     "read calls",
     "SELECT c.* FROM unnest($1::text[], $2::text[]) WITH ORDINALITY AS g (saga, call, place) CROSS JOIN LATERAL "
@@ -54,10 +61,10 @@ constexpr Statement read_unknown_calls{
     "read unknown calls",
     "SELECT " CALL_COLUMNS
     " FROM quadrille.calls WHERE (pending OR (status = 3 AND NOT handed_over)) AND NOT handed_over AND (status = 3 OR "
-    "(started_at < to_timestamp($1::bigint / 1000000.0) AND (status = 1 OR (status = 2 AND NOT EXISTS (SELECT FROM "
+    "(started_at < to_timestamp($1::bigint / 1000000.0) AND (status = 1 OR "
+    "((status = 2 OR (status = 4 AND rejections > 0)) AND NOT EXISTS (SELECT FROM "
     "quadrille.waiting WHERE consumer = (SELECT participant FROM quadrille.identity) AND message_id = job OFFSET 0) "
-    "AND "
-    "NOT EXISTS (SELECT FROM quadrille.deadlines AS d WHERE d.id = CASE WHEN job ~ "
+    "AND NOT EXISTS (SELECT FROM quadrille.deadlines AS d WHERE d.id = CASE WHEN job ~ "
     "'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN job::uuid END OFFSET 0))))) ORDER BY sequence LIMIT $2::bigint",
     Statement::Effect::reads};
 constexpr Statement shorten_calls{

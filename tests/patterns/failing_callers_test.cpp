@@ -127,5 +127,92 @@ TEST_F(FailingCallers, ADiscardedMessageLeavesItsChargeListed) {
   EXPECT_THAT(unknown(), ::testing::Contains(::testing::Field(&CallRecord::request, "ticket of a")));
 }
 
+TEST_F(FailingCallers, ADismissedCallDoesNotPushItsSuccessorOntoAnotherKey) {
+  std::int64_t cents = 100;  // a price that a new deployment corrects
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "ticket for " + std::to_string(cents), cents);
+    service_.ask(step, "charge", "fee", 30);
+    if (cents == 100) throw Error(Disposition::park, "wrong total");
+  };
+  order();
+  cents = 500;
+  provider_.reverse("by hand", saga_ + ":Pay:do");
+  EXPECT_TRUE(settle(saga_ + ":Pay:do", std::nullopt));
+  EXPECT_EQ(count("Paid"), 1U);
+  EXPECT_EQ(provider_.balance(), 530);
+}
+
+TEST_F(FailingCallers, AResentCommandGetsTheAnswerOfTheOperator) {
+  order();
+  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
+  EXPECT_EQ(confirm(), 503);
+  const auto key = unknown().at(0).key();
+  provider_.reverse("by hand", key);
+  EXPECT_TRUE(settle(key, "0"));
+  service_.after_confirm = [](Step&) {};
+  EXPECT_EQ(confirm(), 201);
+  EXPECT_EQ(count("Confirmed"), 0U) << "the deposit was given back";
+}
+
+TEST_F(FailingCallers, ATimerWaitsForAPivotThatAnOperatorHasAnswered) {
+  order();
+  unanswered_ = "deposit";
+  problem_ = Disposition::retry;
+  service_.after_confirm = [&](Step& step) { send_receipt(step); };
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(20min);
+  EXPECT_TRUE(settle(unknown().at(0).key(), "1"));
+  problem_.reset();
+  world_.advance(24h);
+  EXPECT_EQ(count("Expired"), 0U);
+  EXPECT_EQ(count("Confirmed"), 1U);
+}
+
+TEST_F(FailingCallers, ATimerWithAnOpenCallWaitsForThePivot) {
+  order();
+  unanswered_ = "reminder";
+  world_.advance(901s);
+  provider_.inject([](const std::string&, const std::string& request) {
+    return request.starts_with("deposit") ? FakeProvider::Fault::lose_answer : FakeProvider::Fault::none;
+  });
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(10min);
+  provider_.inject({});
+  world_.advance(24h);
+  EXPECT_EQ(count("Expired"), 0U);
+}
+
+TEST_F(FailingCallers, ADiscardAfterAnOperatorsAnswerLeavesTheChargeListed) {
+  unanswered_ = "ticket";
+  problem_ = Disposition::park;
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "ticket", 1900);
+    send_receipt(step);
+  };
+  order();
+  EXPECT_TRUE(settle(unknown().at(0).key(), "1"));
+  EXPECT_TRUE(acts().discard(stuck().message_id));
+  world_.advance(1h);
+  EXPECT_THAT(unknown(), ::testing::Contains(::testing::Field(&CallRecord::request, "ticket of a")));
+}
+
+TEST_F(FailingCallers, ACommandThatGaveUpKeepsItsChargeListedAfterAResendThatIsNotAccepted) {
+  order();
+  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
+  EXPECT_EQ(confirm(), 503);
+  provider_.inject(
+      [](const std::string&, const std::string&) -> FakeProvider::Fault { throw Error(Disposition::retry, "429"); });
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(1h);
+  EXPECT_THAT(unknown(), SizeIs(1));
+}
+
+TEST_F(FailingCallers, ACommandThatDeclinesWithAnErrorListsNothing) {
+  order();
+  service_.after_confirm = [](Step&) { throw Error(Disposition::park, "the card was declined"); };
+  EXPECT_EQ(confirm(), 422);
+  EXPECT_THAT(unknown(), IsEmpty());
+}
+
 }  // namespace
 }  // namespace patterns

@@ -150,6 +150,43 @@ TEST_F(RealCalls, SubmitInASnapshotNeitherOvertakesNorRepeatsACall) {
             2);
 }
 
+TEST_F(RealCalls, EveryCallOfASubmitThatDidNotCommitIsListed) {
+  prepare({"fair"});
+  std::atomic<bool> busy = false;
+  fair::Fair service;
+  service.provider = [&](const auto&, const auto&, const std::string& request, auto) {
+    if (busy && request.starts_with("registration")) throw Error(Disposition::retry, "429");
+    return true;
+  };
+  Runtime runtime(service, {{"nats-url", system_->nats_url("fair")}, {"database-url", system_->service_url("fair")}});
+  runtime.start();
+  pqxx::connection connection(system_->service_url("fair"));
+  const auto submit = [&](const std::string& id, bool commits, int seats = 0) {
+    pqxx::work work(connection);
+    runtime.submit(in_transaction(work), "Order",
+                   make<fair::OrderTickets>("id: '" + id + "' seats: " + std::to_string(seats)), id);
+    if (commits) work.commit();
+  };
+  submit("busy", false);
+  busy = true;
+  EXPECT_THROW(submit("busy", false), Error);
+  busy = false;
+  submit("changed", false, 1);
+  submit("changed", true, 2);
+  submit("committed", false);
+  submit("committed", true);
+  const auto listed = [&](const std::string& id) {
+    EXPECT_TRUE(eventually(
+        [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
+    return sql("fair", "SELECT count(*) FROM quadrille.calls WHERE status = 3 AND aggregate = '" + id + "'");
+  };
+  EXPECT_EQ(listed("busy"), 1);
+  EXPECT_EQ(listed("changed"), 1);
+  EXPECT_EQ(listed("committed"), 0);
+  submit("busy", false);
+  EXPECT_EQ(listed("busy"), 1);
+}
+
 TEST_F(RealCalls, ARejectedCopyBlocksNothingElseAndALostOneIsRecovered) {
   prepare({"billing"});
   store_ = std::make_unique<jetstream::ServerApi>(store_login());

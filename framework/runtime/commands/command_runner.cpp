@@ -93,7 +93,8 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
   job.state.calls.command.clear();
   auto& journal = unit.journal();
   journal.calls = job.state.calls;
-  job.state.calls.timer.reset();  // it is armed and removed outside the caller's transaction
+  // It is armed and removed outside the caller's transaction.
+  const auto timer = std::exchange(job.state.calls.timer, std::nullopt);
   try {
     job.decide(unit);
     journal.check_none_is_left(context.part);
@@ -107,11 +108,12 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
   }
   auto& decision = job.state.decision.emplace(unit.take_decision());
   if (!decision.rows.calls.empty()) {
-    commit_calls(
-        context.store, context.part,
-        {.ended_sagas = std::exchange(decision.rows.ended_sagas, {}), .calls = std::exchange(decision.rows.calls, {})},
-        now);
-    rows.new_responses[proof_of_commit(job.call_job())] = {.status = 200};
+    for (const auto& [name, call] : decision.rows.calls)
+      if (call.job == job.call_job()) rows.new_responses[proof_of_commit(call)] = {.status = 200};
+    SideRows outside{.ended_sagas = std::exchange(decision.rows.ended_sagas, {}),
+                     .calls = std::exchange(decision.rows.calls, {})};
+    if (timer) outside.timers.armed.push_back(*timer);
+    commit_calls(context.store, context.part, outside, now);
   }
   unit.adopt(decision);
   unit.flush_last();

@@ -1,16 +1,20 @@
 #include "runtime/commands/submitted_calls.hpp"
 
+#include "core/sha256.hpp"
 #include "runtime/steps/calls/call_journal.hpp"
 
 namespace quadrille::runtime {
 
-IdempotencyKeys::Name proof_of_commit(const std::string& call_job) { return {":submitted", call_job}; }
+IdempotencyKeys::Name proof_of_commit(const CallRecord& call) {
+  return {":submitted", sha256(call.job + "\n" + call.saga_id + "\n" + call.command_hash)};
+}
 
 void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, TimePoint now) {
-  if (!transaction.idempotency().find(std::vector{proof_of_commit(timer.id)}).empty()) return;
-  auto calls = transaction.calls().of_saga(timer.saga_id, "", "");
+  auto calls = transaction.calls().of_jobs({}, std::span(&timer.id, 1));
   std::erase_if(calls, [&](const CallRecord& call) {
-    return call.job != timer.id || call.pending || call.handed_over || call.status != CallRecord::Status::answered;
+    const bool has_answer = call.status == CallRecord::Status::answered || call.status == CallRecord::Status::confirmed;
+    return call.pending || call.handed_over || !has_answer ||
+           !transaction.idempotency().find(std::vector{proof_of_commit(call)}).empty();
   });
   for (auto& call : calls) call.status = CallRecord::Status::unknown;
   close_attempt(calls, true, now);

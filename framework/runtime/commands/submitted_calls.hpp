@@ -7,7 +7,7 @@
 namespace quadrille::runtime {
 
 /// The name of that row among the stored responses.
-[[nodiscard]] IdempotencyKeys::Name proof_of_commit(const std::string& call_job);
+[[nodiscard]] IdempotencyKeys::Name proof_of_commit(const CallRecord& call);
 
 /// Makes the command's answered calls unknown if the row is missing, so that an operator sees them.
 void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, TimePoint now);

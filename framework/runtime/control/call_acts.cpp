@@ -46,6 +46,10 @@ bool Acts::settle_call(const std::string& key, const std::optional<std::string>&
   call.status = answer ? CallRecord::Status::confirmed : CallRecord::Status::dismissed;
   call.answer = answer;
   call.rejections = 0;
+  const auto job = transaction->calls().of_jobs({}, std::span(&call.job, 1));
+  // Only its caller runs a submitted command again, so nothing may wait for it.
+  if (!call.command_hash.empty() && std::ranges::all_of(job, [](const CallRecord& one) { return one.command.empty(); }))
+    call.pending = false;
   call.expires_at = now + call_retention_without_end;
   transaction->calls().put(std::span(&call, 1));
   if (auto message = transaction->inbox().find_waiting(speaker_.participant, call.job); message && call.pending) {
@@ -71,7 +75,7 @@ void Acts::abandon_calls(Transaction& transaction, const WaitingMessage& message
   auto calls = transaction.calls().of_saga(stuck->cause.saga_id, "", "");
   std::erase_if(calls, [&](const CallRecord& call) { return !call.pending || call.job != message.message_id; });
   for (auto& call : calls)  // no event will record them
-    if (call.status == CallRecord::Status::answered) call.status = CallRecord::Status::unknown;
+    if (call.is_open()) call.status = CallRecord::Status::unknown;
   close_attempt(calls, true, clock_.now());
   transaction.calls().put(calls);
 }

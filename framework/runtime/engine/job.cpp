@@ -7,11 +7,7 @@ void Job::load_calls(std::span<const CallRecord> stored) {
   const auto results = std::exchange(records, {});
   state.calls.job = call_job();
   for (const auto& call : stored) {
-    if (call.job != call_job()) continue;
-    if (!call.pending) {
-      if (call.is_unknown() && !call.handed_over) state.calls.abandoned.insert(call.name);
-      continue;
-    }
+    if (call.job != call_job() || !call.pending) continue;
     const auto result = std::ranges::find_if(
         results, [&](const CallRecord& own) { return own.saga_id == call.saga_id && own.name == call.name; });
     // Before another run, others may have changed the record. Only an answer is news then.

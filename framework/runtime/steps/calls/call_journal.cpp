@@ -16,6 +16,12 @@ v1::StepKind kind_of_caller(const Part& part, const CallRecord& call) {
   return step == nullptr ? v1::COMPENSATABLE : step->kind;
 }
 
+/// Of an open call. Nothing can reverse the call of a pivot, so that also decides when it is answered.
+bool decides_saga(const Part& part, const CallRecord& call) {
+  const auto kind = kind_of_caller(part, call);
+  return kind == v1::PIVOT || (kind == v1::COMPENSATABLE && call.is_unknown());
+}
+
 }  // namespace
 
 void CallJournal::check_none_is_left(const Part& part) const {
@@ -62,20 +68,21 @@ AwaitsCall::AwaitsCall(const CallRecord& call, TimePoint now)
 const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> calls, const std::string& job,
                                   const std::string& saga_id, const std::set<std::string>& aggregates,
                                   const std::set<std::string>& steps, TimePoint now) {
+  const auto is_own_and_open = [&](const CallRecord& call) { return call.is_open() && call.job == job; };
+  // Two jobs with open calls must not wait for each other.
+  const bool has_open_call = std::ranges::any_of(calls, is_own_and_open);
+  if (std::ranges::any_of(calls, [&](const auto& call) { return is_own_and_open(call) && decides_saga(part, call); }))
+    return nullptr;
   const CallRecord* found = nullptr;
   for (const auto& call : calls) {
-    if (!call.is_open()) continue;
-    if (call.job == job) return nullptr;  // two jobs with open calls would wait for each other
+    if (!call.is_open() || call.job == job) continue;
     if (std::ranges::none_of(aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; })) continue;
-    const auto kind = kind_of_caller(part, call);
     // Its compensation may cancel it by its key, or wait for it in Step::calls().
     const auto* caller = part.declared().find_step(call.step);
     const bool reverses_it = caller != nullptr && steps.contains(caller->compensated_by);
-    // Nothing can reverse the call of a pivot, so it also decides its saga when it is answered.
-    const bool decides_saga = call.saga_id == saga_id && !reverses_it &&
-                              (kind == v1::PIVOT ? call.status != CallRecord::Status::confirmed
-                                                 : kind == v1::COMPENSATABLE && call.is_unknown());
-    if (decides_saga || (kind != v1::QUERY && now < call.started_at + open_call_patience)) found = &call;
+    const bool is_recent = kind_of_caller(part, call) != v1::QUERY && now < call.started_at + open_call_patience;
+    if ((call.saga_id == saga_id && !reverses_it && decides_saga(part, call)) || (is_recent && !has_open_call))
+      found = &call;
   }
   return found;
 }

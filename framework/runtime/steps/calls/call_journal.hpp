@@ -16,7 +16,6 @@ struct JobCalls {
   bool may_repeat = true;
   bool interrupted_without_journal = false;  ///< in a release that kept no call records
   bool edited = false;                       ///< an operator has changed the message
-  std::set<std::string> abandoned{};         ///< the names of unknown calls that the job had given up
   std::string command_hash{};
   std::string command{};
   std::optional<Deadline> timer{};  ///< see CallStart

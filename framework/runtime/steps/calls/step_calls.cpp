@@ -15,7 +15,7 @@ namespace {
 /// number. From this many failures on the provider is asked again, under the same key.
 constexpr std::uint32_t max_rejections = 3;
 
-enum class Thrown : std::uint8_t { unknown, refusal, retry, unexpected };
+enum class Thrown : std::uint8_t { unknown, not_yet, refusal, retry, unexpected };
 
 Thrown classify_thrown() {
   try {
@@ -23,7 +23,7 @@ Thrown classify_thrown() {
   } catch (const Unknown&) {
     return Thrown::unknown;
   } catch (const NotYet&) {
-    return Thrown::refusal;
+    return Thrown::not_yet;
   } catch (const Error& error) {
     return error.disposition() == Disposition::retry ? Thrown::retry : Thrown::refusal;
   } catch (...) {
@@ -102,12 +102,14 @@ std::optional<std::size_t> StepCalls::match(const std::optional<std::string>& re
   std::optional<std::size_t> found;
   for (std::size_t i = 0; i < records_.size(); ++i) {
     if (!is_own(records_[i]) || run_.journal.reached.contains(i)) continue;
-    // The provider may remember the key of a dismissed call.
-    if (records_[i].status == Status::dismissed && describes_another(records_[i], request)) continue;
     if (!found || (records_[i].request == request && records_[*found].request != request)) found = i;
   }
   if (!found) return std::nullopt;
   const auto& record = records_[*found];
+  if (record.status == Status::dismissed && describes_another(record, request)) {
+    run_.journal.reached.insert(*found);  // a new call takes its place, because the provider may remember its key
+    return std::nullopt;
+  }
   if (describes_another(record, request) && run_.journal.calls.edited && (record.is_open() || is_rejected(record)))
     throw Error(Disposition::park,
                 "the edit changes the call " + record.key() +
@@ -154,8 +156,7 @@ std::size_t StepCalls::begin_new(const std::string& request) {
     record.name += CallRecord::further + record.identity;
     if (!commit_start(record)) throw std::logic_error("two outside calls have the key " + record.key());
   }
-  before_ = position <= record.shared || run_.journal.calls.abandoned.contains(record.name) ? Status::unknown
-                                                                                            : Status::failed;
+  before_ = position <= record.shared || record.status != Status::started ? Status::unknown : Status::failed;
   records_.push_back(std::move(record));
   reach(records_.size() - 1);
   return records_.size() - 1;
@@ -228,7 +229,7 @@ bool StepCalls::first_key_is_used(const std::string& name) {
   return used;
 }
 
-bool StepCalls::commit_start(const CallRecord& record) {
+bool StepCalls::commit_start(CallRecord& record) {
   const auto& job_calls = run_.journal.calls;
   CallStart start{.record = record, .may_repeat = job_calls.may_repeat, .timer = job_calls.timer};
   // The previous answer commits now, so that a crash in this call does not repeat that one.
@@ -241,6 +242,8 @@ bool StepCalls::commit_start(const CallRecord& record) {
   const auto stored = run_.database.start_call(start);
   if (stored.identity != record.identity) return false;
   if (!stored.pending) throw Error(Disposition::retry, "another instance has committed step " + record.step);
+  record.status = stored.status;
+  record.answer = stored.answer;
   return true;
 }
 
@@ -256,11 +259,14 @@ void StepCalls::step_threw(bool by_effect) {
     record.status = thrown == Thrown::unknown ? Status::unknown : before_;
     return;
   }
-  const auto reject = [this](CallRecord& call) {
+  // An error is how a command declines, and a query leaves nothing to undo.
+  const bool settled =
+      run_.step.kind == v1::QUERY || (thrown == Thrown::refusal && run_.step.start == contract::Start::command);
+  const auto reject = [settled](CallRecord& call) {
     call.status = Status::failed;
-    if (run_.step.kind == v1::QUERY) call.rejections = 0;  // it leaves nothing to undo
+    if (settled) call.rejections = 0;
   };
-  if (thrown == Thrown::refusal) {
+  if (thrown == Thrown::refusal || thrown == Thrown::not_yet) {
     // The next attempt comes after a change, or after an operator. An earlier answer, such as a token, may be stale
     // then.
     for (const auto index : run_.journal.reached) {

@@ -56,8 +56,9 @@ class StepCalls {
   [[nodiscard]] bool reverses_listed_call(const std::string& request) const;
   [[nodiscard]] std::uint32_t shared_positions();
   [[nodiscard]] bool first_key_is_used(const std::string& name);
-  /// False if another call has the record's name.
-  [[nodiscard]] bool commit_start(const CallRecord& record);
+  /// False if another call has the record's name. A call that an earlier job has given up passes on what is known of
+  /// it.
+  [[nodiscard]] bool commit_start(CallRecord& record);
   void reach(std::size_t index);
   [[nodiscard]] std::vector<CallRecord> read(std::string_view step);
   [[nodiscard]] bool compensates(const std::string& step) const;
