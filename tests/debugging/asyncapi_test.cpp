@@ -11,7 +11,7 @@ constexpr const char* samples = "tests/debugging/asyncapi";
 
 TEST_F(AsyncApi, ConnectsVersions2And3AcrossFiles) {
   expect_answer(tool({"graph", samples}), 0, {"orders   billing  OrderPlaced", "billing  orders   PaymentRefused"});
-  expect_answer(tool({"check", samples}), 0, {"QDR142", "0 errors, 0 warnings"});
+  expect_answer(tool({"check", samples}), 0, {"QDR303", "0 errors, 0 warnings, 1 note\n"});
   expect_answer(tool({"graph", samples, "--format", "html"}), 0,
                 {"A customer has ordered.", "string (uuid)", "Chosen by the shop."});
   expect_answer(tool({"graph", samples, "-o", at("services.svg")}), 0);
@@ -51,14 +51,63 @@ TEST_F(AsyncApi, FindingsHavePositionsAndUseItsTerms) {
   for (const auto* place : {"orders.yaml:11:13", "billing.json:5:63"}) {
     const std::string file(place, std::string_view(place).find(':'));
     expect_answer(tool({"check", std::string(samples) + "/" + file, "--strict"}), 0,
-                  {std::string(place) + ": note QDR101", "ok  1 services"});
+                  {std::string(place) + ": note QDR101", "ok  1 service, "});
   }
   std::filesystem::copy(root() / samples, at(""));
   write("orders.yaml", replaced(content(at("orders.yaml")), {{"PaymentTaken", "PaymentTook"}}) +
                            "x-quadrille-steps: [{name: Again, receives: [PaymentRefused], sends: [OrderPlaced]}]\n");
   const auto findings = tool({"check", at("")});
-  expect_answer(findings, 1, {"orders.yaml:11:13: error QDR101", "QDR102", "QDR140", "QDR142"});
+  expect_answer(findings, 1, {"orders.yaml:11:13: error QDR101", "QDR102", "QDR140", "2 errors, 1 warning, "});
   for (const auto* word : {"saga", "participant", "step", "emit"}) EXPECT_THAT(findings.output, Not(HasSubstr(word)));
+}
+
+TEST_F(AsyncApi, UnknownKeysAreWarningsThatNameTheNearestKey) {
+  const std::string version_2 = R"(asyncapi: 2.6.0
+info: {title: a}
+x-team: red
+channels:
+  x:
+    x-note: 1
+    publish:
+      message: {name: M}
+)";
+  const std::string version_3 = R"(asyncapi: 3.0.0
+info: {title: a}
+channels:
+  x:
+    address: x
+operations:
+  ask:
+    action: send
+    channel: {$ref: '#/channels/x'}
+    reply:
+      address: {location: '$message.header#/to'}
+)";
+  for (const auto& document : {version_2, version_3})
+    expect_answer(tool({"check", write("a.yaml", document), "--strict"}), 0);
+  struct Typo {
+    std::string document, right, wrong, place;
+  };
+  for (const auto& [document, right, wrong, place] : std::vector<Typo>{{version_2, "channels", "chanels", "4:1"},
+                                                                       {version_2, "publish", "publsh", "7:5"},
+                                                                       {version_2, "message", "messages", "8:7"},
+                                                                       {version_3, "operations", "operation", "6:1"},
+                                                                       {version_3, "address", "Address", "5:5"},
+                                                                       {version_3, "address", "Address", "11:7"},
+                                                                       {version_3, "reply", "repyl", "10:5"}}) {
+    const auto file = write("a.yaml", replaced(document, {{right + ":", wrong + ":"}}));
+    expect_answer(tool({"graph", file}), 0, {"a.yaml:" + place + ": warning QDR301", "did you mean `" + right + "`?"});
+  }
+  expect_answer(tool({"check", write("a.yaml", version_3 + "tags: []\n")}), 0,
+                {"`tags` is not a key of a document in AsyncAPI 3", "start the key with x-"});
+}
+
+TEST_F(AsyncApi, ManualExampleShowsAnOutsideSenderAndExplainsItsSeverity) {
+  expect_answer(tool({"graph", "tests/docs/asyncapi"}), 0,
+                {"warning QDR101", "(an error in `quadrille check`)",
+                 "orders            billing  OrderPlaced\n(unknown sender)  billing  RateChanged"});
+  expect_answer(tool({"check", "tests/docs/asyncapi"}), 1, {"error QDR101", "1 error, 0 warnings"});
+  expect_answer(tool({"explain", "QDR101"}), 0, {"In AsyncAPI documents"});
 }
 
 TEST_F(AsyncApi, PayloadProblemsAreWarnings) {

@@ -48,7 +48,7 @@ Contracts::Contracts(const std::vector<fs::path>& paths, const std::vector<fs::p
         "a descriptor set is read by itself: make one of all files with protoc --include_imports "
         "--include_source_info");
   const auto& file = paths.front();
-  if (!fs::exists(file)) throw std::runtime_error("there is no " + file.string());
+  if (!fs::exists(file)) throw std::runtime_error(file.string() + ": no such file");
   constexpr std::size_t max_mib = 128;
   const auto bytes = read_file_bytes(file, max_mib);
   google::protobuf::FileDescriptorSet set;

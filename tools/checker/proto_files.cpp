@@ -22,7 +22,7 @@ bool is_proto_source(const fs::directory_entry& entry) {
 std::vector<fs::path> proto_files(const std::vector<fs::path>& paths) {
   std::set<fs::path> files;
   for (const auto& path : paths) {
-    if (!fs::exists(path)) throw std::runtime_error("there is no " + path.string());
+    if (!fs::exists(path)) throw std::runtime_error(path.string() + ": no such file or folder");
     if (!fs::is_directory(path)) {
       if (path.extension() != ".proto")
         throw std::runtime_error(path.string() +

@@ -1,5 +1,7 @@
 #include "checker/asyncapi/application.hpp"
 
+#include "checker/asyncapi/known_keys.hpp"
+
 #include <algorithm>
 
 namespace quadrille::asyncapi {
@@ -18,6 +20,7 @@ class OperationReader {
 
   std::vector<Operation> read() {
     reject_other_version();
+    check_keys(root_, ObjectKind::document);
     if (version_2_)
       for (const auto& channel : documents_.resolve(root_["channels"]).children()) add_version_2(channel);
     else
@@ -31,6 +34,11 @@ class OperationReader {
   }
 
  private:
+  void check_keys(const Value& object, ObjectKind kind) {
+    if (object.exists() && checked_.insert(object.node).second)
+      report_unknown_keys(documents_, object, kind, version_2_, service_);
+  }
+
   /// Read by the wrong version's rules, a document would seem to have no operations.
   void reject_other_version() {
     const auto reject = [&](const Value& field, const char* version, const char* example) {
@@ -41,18 +49,22 @@ class OperationReader {
     if (version_2_) reject(root_["operations"], "3", "3.0.0");
     const auto channels = documents_.resolve_or_skip(root_["channels"]);
     if (version_2_ || channels.size() == 0) return;
-    for (const auto& channel : documents_.entries_or_skip(channels))
+    for (const auto& channel : documents_.entries_or_skip(channels)) {
       for (const auto* field : {"publish", "subscribe"}) reject(channel[field], "2", "2.6.0");
+      check_keys(channel, ObjectKind::channel);
+    }
   }
 
   /// Version 2 takes the client's view: others `publish` what the application receives.
   void add_version_2(const Value& entry) {
     const auto channel = documents_.resolve(entry);
+    check_keys(channel, ObjectKind::channel);
     const std::string address(entry.key);
     for (const bool sends : {false, true}) {
       const auto declared = channel[sends ? "subscribe" : "publish"];
       if (!declared.exists()) continue;
       const auto source = documents_.resolve(declared);
+      check_keys(source, ObjectKind::operation);
       const WithTraits operation(documents_, source, true);
       const auto use = use_of(channel, address, &operation, sends);
       std::vector<Value> choices;
@@ -76,6 +88,7 @@ class OperationReader {
   void add_version_3(const Value& entry) {
     const std::string name(entry.key);
     const auto source = documents_.resolve(entry);
+    check_keys(source, ObjectKind::operation);
     const auto action = source["action"].text();
     if (action != "send" && action != "receive")
       source["action"].fail("operation " + name + ": expected send or receive as its action, not '" + action + "'");
@@ -93,6 +106,7 @@ class OperationReader {
 
   MessageIds add_replies(const Value& reply, const std::string& operation, bool sends) {
     if (reply.size() == 0) return {};
+    check_keys(reply, ObjectKind::reply);
     const auto channel = documents_.resolve(reply["channel"]);
     auto use = use_of(channel, channel.exists() ? std::string(channel.key) : "reply to " + operation, nullptr, sends);
     use.reply = true;
@@ -115,6 +129,7 @@ class OperationReader {
 
   /// What the messages of an operation have in common.
   Message use_of(const Value& channel, const std::string& key, const WithTraits* operation, bool sends) {
+    check_keys(channel, ObjectKind::channel);
     auto read = channels_.read(channel, key, operation, sends);
     auto& shared = known_channels_[read.identity + key];
     if (!shared) shared = std::make_shared<const Channel>(std::move(read));
@@ -175,6 +190,7 @@ class OperationReader {
   std::vector<Operation> operations_;
   std::map<std::string, std::shared_ptr<const Channel>> known_channels_;
   std::map<std::tuple<std::string, std::string, bool, bool, std::size_t>, std::size_t> known_messages_;
+  std::set<const Node*> checked_;
   std::size_t messages_ = 0;
 };
 

@@ -14,6 +14,8 @@ struct Channel {
 
   /// The address, or the key if there is none.
   [[nodiscard]] const std::string& label() const { return address.empty() ? key : address; }
+  /// Separated by commas; empty if they are unknown.
+  [[nodiscard]] std::string protocol_names() const;
   /// For findings: "at orders (kafka)".
   [[nodiscard]] std::string describe() const;
 };

@@ -35,6 +35,7 @@ class DesignBuilder {
   Design build() {
     add_sent_events();
     add_unsent_events();
+    mark_requests();
     choose_labels();
     for (const auto& [receiver, sender] : connections_.assumed)
       add_notice(system_.messages[sender], system_.messages[receiver]);
@@ -80,6 +81,30 @@ class DesignBuilder {
     }
   }
 
+  /// A request is a command: its sender depends on the service that replies, and not the other way round. A message is
+  /// a request if its sender declares a reply, or if each receiver declares one that reaches the sender.
+  void mark_requests() {
+    std::set<std::size_t> awaiting_reply;
+    std::set<std::pair<std::size_t, std::string>> answered;  // a received message, and a service that gets its reply
+    for (const auto& exchange : system_.exchanges) {
+      std::set<std::string> reached;
+      for (const auto reply : exchange.replies)
+        for (const auto receiver : connections_.receivers[reply]) reached.insert(system_.messages[receiver].service);
+      for (const auto request : exchange.requests) {
+        if (system_.messages[request].sent) awaiting_reply.insert(request);
+        for (const auto& service : reached) answered.emplace(request, service);
+      }
+    }
+    for (std::size_t id = 0; id < system_.messages.size(); ++id) {
+      const auto& receivers = connections_.receivers[id];
+      const auto answers = [&](std::size_t receiver) {
+        return answered.contains({receiver, system_.messages[id].service});
+      };
+      if (!receivers.empty() && (awaiting_reply.contains(id) || std::ranges::all_of(receivers, answers)))
+        design_.model.events.at(events_[id].front()).command_to = system_.messages[receivers.front()].service;
+    }
+  }
+
   std::string add_event(const Message& message) {
     auto& events = design_.model.events;
     const auto& address = message.channel->label();
@@ -92,6 +117,7 @@ class DesignBuilder {
     event.fields = message.payload.fields;
     event.location = message.location;
     design_.origins[name].description = describe_message(message);
+    design_.protocols[name] = message.channel->protocol_names();
     design_.comments[name] = message.description;
     const auto prefix = name + ".";
     for (const auto& [field, text] : message.payload.descriptions) design_.comments[prefix + field] = text;

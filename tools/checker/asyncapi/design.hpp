@@ -17,10 +17,11 @@ struct Design {
   };
 
   contract::Model model;
-  std::map<std::string, std::string> comments;  ///< by event name, or EVENT.FIELD
-  std::map<std::string, std::string> domains;   ///< by service
-  std::map<std::string, Origin> origins;        ///< by event name
-  std::vector<checker::Finding> notices;        ///< what was skipped or assumed
+  std::map<std::string, std::string> comments;   ///< by event name, or EVENT.FIELD
+  std::map<std::string, std::string> domains;    ///< by service
+  std::map<std::string, std::string> protocols;  ///< by event name
+  std::map<std::string, Origin> origins;         ///< by event name
+  std::vector<checker::Finding> notices;         ///< what was skipped or assumed
 };
 
 /// Reads YAML and JSON files, and folders without Quadrille contracts. Empty if the paths contain no AsyncAPI document.

@@ -60,7 +60,7 @@ void reword_cycle(checker::Finding& finding) {
         service_list({finding.about.begin(), finding.about.end()}) + " send messages to each other in a cycle";
     finding.hint =
         "acceptable if they are released and understood together. To see the messages between them: quadrille graph "
-        "DOCUMENTS --view finding:QDR142 --format svg";
+        "DOCUMENTS --view finding:QDR142 -o cycle.svg";
     return;
   }
   finding.message = "messages can circle forever through " + std::to_string(finding.about.size()) +
@@ -90,7 +90,10 @@ std::vector<checker::Finding> gaps_in_design(const Design& design) {
   std::erase_if(findings, [](const checker::Finding& finding) {
     return finding.severity == Severity::note || (finding.code != "QDR101" && !finding.code.starts_with("QDR3"));
   });
-  for (auto& finding : findings) finding.severity = Severity::warning;
+  for (auto& finding : findings) {
+    if (finding.severity == Severity::error) finding.message += " (an error in `quadrille check`)";
+    finding.severity = Severity::warning;
+  }
   return findings;
 }
 
