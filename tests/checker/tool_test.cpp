@@ -32,7 +32,7 @@ TEST(Tool, SaysGoodFaultyAndImpossibleByItsExitCode) {
   EXPECT_EQ(tool({"check", "tests/checker/cases/QDR172_key/faulty"}).exit_code, 1) << "nobody hides a key";
   const auto nowhere = tool({"check", "no/such/folder"});
   EXPECT_EQ(nowhere.exit_code, 2);
-  EXPECT_EQ(nowhere.output, "quadrille: there is no no/such/folder\n");
+  EXPECT_EQ(nowhere.output, "quadrille: no/such/folder: no such file or folder\n");
   EXPECT_EQ(tool({"check"}).exit_code, 2);
   EXPECT_EQ(tool({"no-such-command"}).exit_code, 2);
   EXPECT_EQ(tool({"--help"}).exit_code, 0);
@@ -325,10 +325,12 @@ TEST(Tool, DrawsSvgWithoutAnyOtherProgram) {
 }
 
 TEST(Tool, OffersTheViewsThereAre) {
-  const auto answer = tool({"graph", "contracts/shop", "--view", "saga:return"});
+  EXPECT_EQ(tool({"graph", "contracts/shop", "--view", "saga:chekout"}).output,
+            "quadrille: --view saga:chekout: no such saga; did you mean 'saga:checkout'?\n");
+  const auto answer = tool({"graph", "contracts/shop", "--view", "return"});
   EXPECT_EQ(answer.exit_code, 2);
   EXPECT_EQ(answer.output,
-            "quadrille: --view saga:return: choose one of saga:checkout services overview group:NAME service:NAME "
+            "quadrille: --view return: choose one of saga:checkout services overview group:NAME service:NAME "
             "event:TYPE upstream:TYPE downstream:TYPE finding:ID\n");
   EXPECT_EQ(tool({"graph", "contracts/shop", "contracts/orchestrated"}).output,
             "quadrille: 2 sagas are declared; add --view with one of saga:checkout saga:orchestrated_checkout\n");

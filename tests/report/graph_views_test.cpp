@@ -80,6 +80,89 @@ TEST_F(GraphViews, GroupShowsItsServicesAndNeighbouringGroups) {
               UnorderedElementsAre("group:sales till Ordered", "group:sales till Priced", "till mail Paid"));
 }
 
+TEST_F(GraphViews, GroupIsFoundUnderAnyGroupingAndSharedDomainsComeFirst) {
+  write_chain();
+  EXPECT_THAT(rows({"--view", "group:back"}), UnorderedElementsAre("group:front mail Paid"));
+  EXPECT_THAT(rows({"--view", "group:red"}), testing::Contains("web group:blue Clicked"));
+  service("back/log", {"Paid"}, {}, "tags: [{name: audit}]");
+  EXPECT_THAT(svg({"--view", "overview"}), HasSubstr(">5 services by domain<"));
+  EXPECT_THAT(svg({"--view", "overview", "--group-by", "name"}),
+              testing::AllOf(HasSubstr(">5 services in alphabetical groups<"), HasSubstr(">names cart to mail<")));
+}
+
+TEST_F(GraphViews, GroupNamesItsNeighboursUnlessItsPictureIsCrowded) {
+  Names all;
+  for (int i = 0; i < 7; ++i) {
+    const auto name = "far" + std::to_string(i);
+    all.push_back("From" + name);
+    service(name, {}, {all.back()}, "tags: [{name: " + name + "}]");
+  }
+  const Names view{"--view", "group:core", "--group-by", "domain"};
+  service("core0", all, {}, "tags: [{name: core}]");
+  EXPECT_THAT(svg(view),
+              testing::AllOf(HasSubstr(">far6</text>"), HasSubstr(">Fromfar6</text>"), Not(HasSubstr("to fit"))));
+  for (int i = 1; i < 9; ++i) service("core" + std::to_string(i), all, {}, "tags: [{name: core}]");
+  EXPECT_THAT(svg(view),
+              testing::AllOf(HasSubstr(">senders in other groups<"), HasSubstr("The other groups are merged")));
+  EXPECT_THAT(rows(view), testing::Contains("group:far6 core8 Fromfar6"));
+}
+
+TEST_F(GraphViews, DenseOverviewCountsMessagesAndALargeCycleShowsAShortestOne) {
+  constexpr int count = 14;
+  const auto message = [](int i) { return "M" + std::to_string(i % count); };
+  for (int i = 0; i < count; ++i)
+    service("s" + std::to_string(i), {message(i + 1), message(i + 2), message(i + 3), message(i + 4), message(i + 5)},
+            {message(i)}, "tags: [{name: d" + std::to_string(i) + "}]");
+  const auto overview = svg({"--view", "overview", "--group-by", "domain"});
+  EXPECT_EQ(occurrences(overview, ">1</text>"), 5 * count);
+  EXPECT_THAT(overview, testing::AllOf(HasSubstr("are not coloured"), Not(HasSubstr("cycle\" data-from"))));
+  const auto cycle = svg({"--view", "finding:QDR142"});
+  EXPECT_EQ(occurrences(cycle, "class=\"node participant"), 3);
+  EXPECT_EQ(occurrences(cycle, "cycle\" data-from"), 3);
+  EXPECT_THAT(cycle, testing::AllOf(HasSubstr(">M0</text>"), HasSubstr("one shortest cycle among 14 services")));
+  EXPECT_EQ(rows({"--view", "finding:QDR142"}).size(), 5U * count);
+}
+
+TEST_F(GraphViews, RequestWithItsReplyIsNotACycle) {
+  const auto party = [&](const std::string& name, const std::string& action, const std::string& more) {
+    write("system/" + name + ".yaml",
+          "asyncapi: 3.0.0\ninfo: {title: " + name +
+              "}\nchannels: {q: {address: q, messages: {Ask: {}}}, "
+              "r: {address: r, messages: {Answer: {}}}, n: {address: n, messages: {News: {}}}}\noperations:\n  a: "
+              "{action: " +
+              action + ", channel: {$ref: '#/channels/q'}, reply: {channel: {$ref: '#/channels/r'}}}\n" +
+              (more.empty() ? "" : "  b: {action: " + more + ", channel: {$ref: '#/channels/n'}}\n"));
+  };
+  const auto expect_cycle = [&](const std::string& client, const std::string& server, bool cycle) {
+    party("client", "send", client);
+    party("server", "receive", server);
+    EXPECT_EQ(occurrences(tool({"check", at("system")}).output, "note QDR142"), cycle ? 1 : 0) << client;
+    EXPECT_EQ(occurrences(svg({}), ">dependency cycle<"), cycle ? 1 : 0) << client;
+  };
+  expect_cycle("", "", false);
+  expect_cycle("receive", "send", false);
+  expect_cycle("send", "receive", true);
+  expect_answer(tool({"check", at("system")}), 0, {"finding:QDR142 -o cycle.svg"});
+}
+
+TEST_F(GraphViews, NamesMatchInAnyCaseAndSharedNamesAreReported) {
+  write_chain();
+  for (const auto& [typed, exact] :
+       {std::pair{"service:CART:2", "service:cart:2"}, std::pair{"event:paid", "event:Paid"},
+        std::pair{"group:Money", "group:money"}, std::pair{"finding:qdr101", "finding:QDR101"}})
+    EXPECT_EQ(rows({"--view", typed}), rows({"--view", exact}));
+  write("system/other.yaml",
+        "asyncapi: 2.6.0\ninfo: {title: Cart}\nchannels: {bank: {publish: {message: {name: Paid}}}}");
+  expect_answer(graph({"--view", "service:CART"}), 2, {"is ambiguous", "'Cart', 'cart'"});
+  expect_answer(graph({"--view", "event:Paid"}), 0, {"is ambiguous; drawing 'Paid on Paid'", "'Paid on bank'"});
+  EXPECT_THAT(rows({"--view", "event:Paid on bank"}), testing::Contains("message:Paid on bank Cart"));
+}
+
+TEST_F(GraphViews, MissingSenderIsDrawnAtItsService) {
+  write_chain();
+  EXPECT_THAT(rows({"--view", "finding:QDR101"}), UnorderedElementsAre("(unknown sender) cart Imported"));
+}
+
 TEST_F(GraphViews, NeighbourhoodFollowsItsDepthAndDirection) {
   write_chain();
   EXPECT_THAT(rows({"--view", "service:mail"}), UnorderedElementsAre("till mail Paid"));
@@ -158,6 +241,7 @@ TEST_F(GraphViews, FirstViewKeepsItsLayersIfOnlyTheLabelsDoNotFit) {
     service("service-with-a-long-name-" + std::to_string(i), {message(0), message(i)}, {message(i + 1)});
   const auto picture = svg({});
   EXPECT_THAT(picture, HasSubstr("from top to bottom"));
+  EXPECT_THAT(picture, HasSubstr("Message names are left out"));
   EXPECT_THAT(picture, Not(HasSubstr(">" + message(0) + "</text>")));
 }
 
@@ -180,7 +264,12 @@ TEST_F(GraphViews, OrchestratedSagaShowsCommandedStepsAndCompensations) {
 
 TEST_F(GraphViews, BadRequestsNameTheChoices) {
   write_chain();
-  expect_answer(graph({"--view", "group:red"}), 2, {"no such group by domain", "'money', 'sales'"});
+  expect_answer(graph({"--view", "group:red", "--group-by", "domain"}), 2,
+                {"no such group with --group-by domain", "'money', 'sales'"});
+  expect_answer(graph({"--view", "group:mony"}), 2, {"no domain, owner, folder or", "did you mean 'money'?"});
+  expect_answer(graph({"--view", "service:cort"}), 2, {"did you mean 'cart'?"});
+  expect_answer(graph({"--view", "event:Orderd"}), 2, {"did you mean 'Ordered'?"});
+  expect_answer(graph({"--view", "service:cart", "-o", at("report.html")}), 0, {"--view is ignored"});
   expect_answer(graph({"--view", "service:shop"}), 2, {"no such service", "'cart'"});
   expect_answer(graph({"--view", "service:cart:0"}), 2, {"the depth is a number from 1"});
   expect_answer(graph({"--view", "upstream:Lost"}), 2, {"no contract declares such an event"});

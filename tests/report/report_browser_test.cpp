@@ -262,6 +262,17 @@ TEST(Report, KeepsHostileNamesAsText) {
   EXPECT_EQ(answer["texts"], 11);
 }
 
+TEST(Report, NamesTheChannelAndProtocolOfAnAsyncApiMessage) {
+  const embedded::TemporaryFolder folder;
+  std::ofstream(folder.path() / "a.yaml") << "asyncapi: 2.6.0\ninfo: {title: a}\nservers: {s: {protocol: kafka}}\n"
+                                             "channels: {rides: {subscribe: {message: {name: Ended}}}}\n";
+  const auto answer = look(report_of(folder.path().string()), R"(
+    await go('#/event/Ended');
+    return {text: page().querySelector('.card dl').textContent};
+  )");
+  EXPECT_THAT(answer["text"].get<std::string>(), HasSubstr("channelridesprotocolkafka"));
+}
+
 TEST(Report, RunsNothingThatItDoesNotBring) {
   const auto look = look_at(report_of("contracts/shop"), R"(
     const script = page().createElement('script');

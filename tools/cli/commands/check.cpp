@@ -9,6 +9,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/output_format.hpp"
+#include "diagrams/graph/shape.hpp"
 #include "jetstream/tool_settings.hpp"
 #include "operations/inspect/inspect.hpp"
 #include "support/terminal/table.hpp"
@@ -111,17 +112,19 @@ std::string metrics_text(const contract::Model& model) {
 std::string size_text(const contract::Model& model, bool from_asyncapi) {
   std::size_t steps = 0;
   for (const auto& participant : model.participants) steps += participant.steps.size();
-  return std::to_string(model.participants.size()) + (from_asyncapi ? " services, " : " participants, ") +
-         std::to_string(steps) + (from_asyncapi ? " operations, " : " steps, ") + std::to_string(model.events.size()) +
-         (from_asyncapi ? " messages" : " events");
+  return graph::counted(model.participants.size(), from_asyncapi ? "service" : "participant") + ", " +
+         graph::counted(steps, from_asyncapi ? "operation" : "step") + ", " +
+         graph::counted(model.events.size(), from_asyncapi ? "message" : "event");
 }
 
 std::string summary(const std::string& size, const std::vector<checker::Finding>& findings, bool failed) {
   const auto suppressed =
       std::ranges::count_if(findings, [](const checker::Finding& finding) { return !finding.suppressed.empty(); });
-  return (failed ? "FAILED  " : "ok  ") + size + ": " + std::to_string(count(findings, checker::Severity::error)) +
-         " errors, " + std::to_string(count(findings, checker::Severity::warning)) + " warnings, " +
-         std::to_string(count(findings, checker::Severity::note)) + " notes" +
+  const auto of = [&](checker::Severity severity) {
+    return graph::counted(static_cast<std::size_t>(count(findings, severity)), checker::name_of(severity));
+  };
+  return (failed ? "FAILED  " : "ok  ") + size + ": " + of(checker::Severity::error) + ", " +
+         of(checker::Severity::warning) + ", " + of(checker::Severity::note) +
          (suppressed > 0 ? ", " + std::to_string(suppressed) + " waived or known" : "") + "\n";
 }
 
@@ -189,6 +192,8 @@ void add_check(CLI::App& app, int& exit_code) {
       "               owner: \"...\" expires: \"2027-03-31\" }\n\n"
       "Exit code: 0 passed, 1 errors (or warnings with --strict), 2 contracts not found.");
   options->contracts.add_to(*command);
+  auto* inputs = command->get_option("contracts");
+  inputs->description(inputs->get_description() + "; or AsyncAPI files (.yaml, .json) and folders of them");
   command->add_option("--format", options->format, "text, json, sarif (2.1.0, for code scanning) or junit")
       ->check(CLI::IsMember({"text", "json", "sarif", "junit"}))
       ->capture_default_str();

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <sstream>
 
@@ -40,6 +41,26 @@ void print_page() {
               << rule.why << "\n\nRepair: " << rule.repair << "\n";
 }
 
+/// The rule book speaks of Protobuf contracts. These rules also apply to AsyncAPI documents.
+void print_asyncapi_meaning(const std::string& code) {
+  static const std::map<std::string, const char*> meanings{
+      {"QDR101",
+       "A service receives a message that no document sends. Add the sender's document, or make the addresses, "
+       "protocols and message names agree. If an outside system sends it, waive the finding with `check --policy`."},
+      {"QDR102",
+       "A service sends a message that no document receives. Add the receiver's document, or remove the operation."},
+      {"QDR103", "Several services send the same message. Let one own it, or waive the finding if it is a command."},
+      {"QDR109",
+       "A service is the only receiver of its own message. List in each operation only the messages of its direction."},
+      {"QDR140",
+       "According to `reply` and x-quadrille-steps, messages cause each other forever. Break the loop, or waive the "
+       "finding if the code limits the rounds."},
+      {"QDR142",
+       "Services send messages to each other in a cycle. A request and its declared `reply` are not a cycle."}};
+  if (const auto found = meanings.find(code); found != meanings.end())
+    std::cout << "\nIn AsyncAPI documents\n  " << found->second << "\n";
+}
+
 int explain(const std::string& code) {
   const auto rule = checker::find_rule(code);
   if (!rule) {
@@ -48,6 +69,7 @@ int explain(const std::string& code) {
   }
   std::cout << rule->code << ": " << rule->title << "\n\nWhy it matters\n  " << rule->why << "\n\nRepair\n  "
             << rule->repair << "\n";
+  print_asyncapi_meaning(code);
   const auto examples = data::folder("rules") / code;
   print_example(examples / "faulty", "With the fault");
   print_example(examples / "repaired", "Repaired");

@@ -34,6 +34,7 @@ struct GraphInput {
   CheckFunction check;
   std::map<std::string, std::string> comments;
   graph::ViewOptions views;
+  std::map<std::string, std::string> protocols = {};
 };
 
 bool is_binary_format(const std::string& format) { return format == "png" || format == "pdf"; }
@@ -61,7 +62,7 @@ std::string tell_scenarios(const GraphOptions& options, const checker::Graph& gr
 /// Whatever the view: the report has them all.
 std::string everything(const checker::Graph& graph, const std::vector<checker::SagaView>& sagas,
                        const GraphInput& source) {
-  report::Report input{graph, {}, source.check(graph), source.comments, source.views};
+  report::Report input{graph, {}, source.check(graph), source.comments, source.views, source.protocols};
   for (const auto& saga : sagas) input.sagas.push_back({saga, graph::scenarios(graph, saga)});
   return report::as_html(input);
 }
@@ -84,7 +85,12 @@ std::string default_view(const GraphOptions& options, std::size_t sagas, bool as
 std::string picture(const GraphOptions& options, const checker::Graph& graph, const GraphInput& source) {
   const auto sagas = checker::sagas(graph);
   const auto& format = options.format;
-  if (format == "html") return everything(graph, sagas, source);
+  if (format == "html") {
+    if (!options.request.view.empty())
+      std::cerr << "warning: --view is ignored, because a report has its own views and opens on the services; for one "
+                   "view, write .svg, .png or .pdf\n";
+    return everything(graph, sagas, source);
+  }
   auto request = options.request;
   request.for_picture = is_picture_format(format);
   if (request.view.empty()) request.view = default_view(options, sagas.size(), source.views.asyncapi);
@@ -96,7 +102,7 @@ std::string picture(const GraphOptions& options, const checker::Graph& graph, co
                                request.view);
     return tell_scenarios(options, graph, choose_saga(sagas, request.view));
   }
-  const auto drawing = draw_view(request, graph, graph::Views(graph, source.views), sagas, source.check);
+  const auto drawing = draw_view(request, graph, source.views, sagas, source.check);
   if (format == "text") return connections_text(drawing);
   if (format == "dot") return graph::as_dot(drawing);
   if (format == "graphml") return graph::as_graphml(drawing);
@@ -153,7 +159,8 @@ int run(const GraphOptions& options) {
                                ": AsyncAPI documents declare no sagas; use --view services or --view event:NAME");
     std::cerr << checker::as_text(asyncapi::gaps_in_design(*design), false);
     const auto check = [&](const checker::Graph&) { return asyncapi::check_design(*design); };
-    write_picture(options, design->model, {check, design->comments, {true, design->domains, options.group_by}});
+    write_picture(options, design->model,
+                  {check, design->comments, {true, design->domains, options.group_by}, design->protocols});
     return 0;
   }
   const auto contracts = options.contracts.load();
@@ -188,6 +195,8 @@ void add_graph(CLI::App& app, int& exit_code) {
       "                                                                   happy path, each failure, each timeout\n"
       "  quadrille graph contracts/shop --format plantuml --scenario 'happy path'");
   options->contracts.add_to(*command);
+  auto* inputs = command->get_option("contracts");
+  inputs->description(inputs->get_description() + "; or AsyncAPI files (.yaml, .json) and folders of them");
   command->add_option(
       "--view", options->request.view,
       "saga[:NAME], services, overview, group:NAME, service:NAME[:DEPTH], event:TYPE[:DEPTH], "
@@ -196,8 +205,8 @@ void add_graph(CLI::App& app, int& exit_code) {
       "in a picture of more than 20");
   command
       ->add_option("--group-by", options->group_by,
-                   "How the overview groups services; default: the first of domain, owner and folder that divides "
-                   "them, or else name")
+                   "How the overview groups services; default: the first of domain, owner and folder that most "
+                   "services share with another, or else name, which makes alphabetical groups")
       ->check(CLI::IsMember({"domain", "owner", "folder", "name"}));
   command->add_flag_callback(
       "--messages", [options] { options->request.messages = graph::Messages::as_nodes; },

@@ -1,27 +1,22 @@
 #include "cli/commands/graph_views.hpp"
 
+#include "cli/commands/view_names.hpp"
+#include "core/lower_case.hpp"
 #include "diagrams/graph/layout.hpp"
+#include "support/terminal/table.hpp"
 
 #include <algorithm>
 #include <charconv>
 #include <iostream>
+#include <map>
 
 namespace quadrille::tool {
 namespace {
 
-/// The first few names, for an error message.
-std::string view_choices(const std::vector<std::string>& names) {
-  constexpr std::size_t max_listed = 30;
-  std::string text;
-  for (std::size_t i = 0; i < std::min(names.size(), max_listed); ++i) text += (i == 0 ? "'" : ", '") + names[i] + "'";
-  return names.size() <= max_listed ? text : text + " and " + std::to_string(names.size() - max_listed) + " more";
-}
-
 /// Removes :DEPTH from the end of `name`, unless the colon belongs to the name.
-int take_depth(const std::string& view, std::string& name, int usual,
-               const std::function<bool(const std::string&)>& exists) {
+int take_depth(const std::string& view, std::string& name, int usual, const std::vector<ViewName>& names) {
   const auto colon = name.rfind(':');
-  if (colon == std::string::npos || exists(name)) return usual;
+  if (colon == std::string::npos || !find_view_names(names, name).empty()) return usual;
   int depth = 0;
   const auto [end, error] = std::from_chars(name.data() + colon + 1, name.data() + name.size(), depth);
   if (error != std::errc() || end != name.data() + name.size() || depth < 1)
@@ -30,14 +25,37 @@ int take_depth(const std::string& view, std::string& name, int usual,
   return depth;
 }
 
-/// By full name, or else by short name.
-std::vector<checker::Graph::Node> events_named(const checker::Graph& graph, const std::string& name) {
-  std::vector<checker::Graph::Node> matches;
+/// Parallel to all_events(). AsyncAPI messages of one name are told apart by " on ADDRESS", which may be omitted.
+std::vector<ViewName> event_view_names(const checker::Graph& graph) {
+  std::map<std::string, int> uses;
+  for (const auto node : graph.all_events()) ++uses[graph.event(node).short_name];
+  std::vector<ViewName> names;
   for (const auto node : graph.all_events()) {
-    if (graph.event(node).name == name) return {node};
-    if (graph.event(node).short_name == name) matches.push_back(node);
+    const auto& event = graph.event(node);
+    auto& added = names.emplace_back(ViewName{uses[event.short_name] == 1 ? event.short_name : event.name});
+    const auto address = " on " + event.subject;
+    for (const auto& name : {event.name, event.short_name}) {
+      added.aliases.push_back(name);
+      if (name.ends_with(address)) added.aliases.push_back(name.substr(0, name.size() - address.size()));
+    }
   }
-  return matches;
+  return names;
+}
+
+/// A full name always selects its event, with a warning if others answer to it too.
+checker::Graph::Node choose_event(const std::string& view, const checker::Graph& graph,
+                                  const std::vector<ViewName>& names, const std::string& name) {
+  const auto& events = graph.all_events();
+  const auto places = find_view_names(names, name);
+  for (const auto place : places) {
+    if (graph.event(events[place]).name != name) continue;
+    if (places.size() > 1)
+      std::cerr << terminal::printable("warning: --view " + view + " is ambiguous; drawing '" + names[place].name +
+                                       "'. The exact names are " + list_view_names(names, places))
+                << "\n";
+    return events[place];
+  }
+  return events[choose_view_name(view, names, name, "no contract declares such an event")];
 }
 
 graph::Drawing draw_reach(const ViewRequest& request, const graph::Network& network, const graph::Focus& focus,
@@ -51,45 +69,51 @@ graph::Drawing draw_reach(const ViewRequest& request, const graph::Network& netw
 /// `kind` is event, upstream or downstream.
 graph::Drawing draw_event_view(const ViewRequest& request, const checker::Graph& graph, const graph::Views& views,
                                const std::string& kind, std::string name) {
-  const int depth = take_depth(request.view, name, kind == "event" ? 2 : graph::Reach::all,
-                               [&](const std::string& text) { return !events_named(graph, text).empty(); });
-  const auto matches = events_named(graph, name);
-  if (matches.empty()) throw std::runtime_error("--view " + kind + ":" + name + ": no contract declares such an event");
-  if (matches.size() > 1) {
-    std::string names;
-    for (const auto node : matches) names += " " + graph.event(node).name;
-    throw std::runtime_error("--view " + kind + ":" + name + " is ambiguous; choose one of" + names);
-  }
-  return draw_reach(request, views.event_network(request.messages, request.presentation),
-                    views.event_focus(matches.front()),
+  const auto names = event_view_names(graph);
+  const int depth = take_depth(request.view, name, kind == "event" ? 2 : graph::Reach::all, names);
+  const auto event = choose_event(request.view, graph, names, name);
+  return draw_reach(request, views.event_network(request.messages, request.presentation), views.event_focus(event),
                     {kind == "downstream" ? 0 : depth, kind == "upstream" ? 0 : depth});
 }
 
 graph::Drawing draw_service_view(const ViewRequest& request, const contract::Model& model, const graph::Views& views,
                                  std::string name) {
-  const auto exists = [&](const std::string& text) { return model.find_participant(text) != nullptr; };
-  const int depth = take_depth(request.view, name, 1, exists);
-  if (exists(name))
-    return draw_reach(request, views.service_network(request.messages), graph::Views::service_focus(name),
-                      {depth, depth});
-  std::vector<std::string> names;
-  for (const auto& service : model.participants) names.push_back(service.name);
-  throw std::runtime_error("--view " + request.view + ": no such service; choose one of " + view_choices(names));
+  std::vector<ViewName> names(model.participants.size());
+  std::ranges::transform(model.participants, names.begin(), [](const auto& service) { return ViewName{service.name}; });
+  const int depth = take_depth(request.view, name, 1, names);
+  const auto& service = names[choose_view_name(request.view, names, name, "no such service")];
+  return draw_reach(request, views.service_network(request.messages), graph::Views::service_focus(service.name),
+                    {depth, depth});
 }
 
-const graph::Group& choose_group(const graph::Grouping& grouping, const std::string& name) {
-  for (const auto* groups : {&grouping.shown, &grouping.declared})
-    if (const auto found = std::ranges::find(*groups, name, &graph::Group::name); found != groups->end()) return *found;
-  std::vector<std::string> names;
-  for (const auto& group : grouping.shown) names.push_back(group.name);
-  throw std::runtime_error("--view group:" + name + ": no such group by " + grouping.by +
-                           "; change --group-by, or choose one of " + view_choices(names));
+/// Without --group-by, the grouping of the overview comes first, and the others follow.
+graph::Drawing draw_group_view(const ViewRequest& request, const checker::Graph& graph, graph::ViewOptions options,
+                               const std::string& name) {
+  std::vector groupings{graph::group_services(graph.model(), options.domains, options.group_by)};
+  if (options.group_by.empty())
+    for (auto& grouping : graph::all_groupings(graph.model(), options.domains))
+      if (grouping.by != groupings.front().by) groupings.push_back(std::move(grouping));
+  std::vector<ViewName> names;
+  std::vector<std::pair<const graph::Grouping*, const graph::Group*>> groups;
+  for (const auto& grouping : groupings)
+    for (const auto* list : {&grouping.shown, &grouping.declared})
+      for (const auto& group : *list) {
+        if (std::ranges::count(names, group.name, &ViewName::name) > 0) continue;
+        names.push_back({group.name});
+        groups.emplace_back(&grouping, &group);
+      }
+  const auto missing = options.group_by.empty() ? "no domain, owner, folder or alphabetical group has this name"
+                                                : "no such group with --group-by " + options.group_by;
+  const auto [grouping, group] = groups[choose_view_name(request.view, names, name, missing)];
+  options.group_by = grouping->by;
+  return graph::Views(graph, options).group(*group, request.for_picture, request.messages);
 }
 
 graph::Drawing draw_finding_view(const ViewRequest& request, const graph::Views& views,
                                  std::vector<checker::Finding> findings, const std::string& id) {
   std::erase_if(findings, [&](const checker::Finding& finding) {
-    return finding.code != id && (id.size() < 6 || !checker::fingerprint(finding).starts_with(id));
+    return lower_case(finding.code) != lower_case(id) &&
+           (id.size() < 6 || !checker::fingerprint(finding).starts_with(lower_case(id)));
   });
   if (findings.empty())
     throw std::runtime_error(
@@ -117,11 +141,14 @@ graph::Drawing draw_services_view(const ViewRequest& request, const graph::Views
 }  // namespace
 
 const checker::SagaView& choose_saga(const std::vector<checker::SagaView>& sagas, const std::string& view) {
+  if (view == "saga" && sagas.size() == 1) return sagas.front();
   std::string names;
+  std::vector<ViewName> views;
   for (const auto& saga : sagas) {
-    if (view == "saga:" + saga.name || (view == "saga" && sagas.size() == 1)) return saga;
     names += " saga:" + saga.name;
+    views.push_back({"saga:" + saga.name});
   }
+  if (view.starts_with("saga:")) return sagas[choose_view_name(view, views, view, "no such saga")];
   if (view == "saga" && sagas.empty())
     throw std::runtime_error(
         "no saga is declared: no event has a role START. --view services draws the events between services");
@@ -132,16 +159,17 @@ const checker::SagaView& choose_saga(const std::vector<checker::SagaView>& sagas
       " services overview group:NAME service:NAME event:TYPE upstream:TYPE downstream:TYPE finding:ID");
 }
 
-graph::Drawing draw_view(const ViewRequest& request, const checker::Graph& graph, const graph::Views& views,
+graph::Drawing draw_view(const ViewRequest& request, const checker::Graph& graph, const graph::ViewOptions& options,
                          const std::vector<checker::SagaView>& sagas, const CheckFunction& check) {
   const auto& view = request.view;
   const auto colon = view.find(':');
   const auto kind = colon == std::string::npos ? "" : view.substr(0, colon);
   const auto name = view.substr(colon + 1);
+  if (kind == "group") return draw_group_view(request, graph, options, name);
+  const graph::Views views(graph, options);
   if (view.empty()) return views.opening(request.messages);
   if (view == "overview") return views.overview();
   if (view == "services") return draw_services_view(request, views);
-  if (kind == "group") return views.group(choose_group(views.grouping(), name), request.messages);
   if (kind == "service") return draw_service_view(request, graph.model(), views, name);
   if (kind == "event" || kind == "upstream" || kind == "downstream")
     return draw_event_view(request, graph, views, kind, name);

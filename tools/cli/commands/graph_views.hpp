@@ -20,7 +20,7 @@ using CheckFunction = std::function<std::vector<checker::Finding>(const checker:
 [[nodiscard]] const checker::SagaView& choose_saga(const std::vector<checker::SagaView>& sagas,
                                                    const std::string& view);
 [[nodiscard]] graph::Drawing draw_view(const ViewRequest& request, const checker::Graph& graph,
-                                       const graph::Views& views, const std::vector<checker::SagaView>& sagas,
+                                       const graph::ViewOptions& options, const std::vector<checker::SagaView>& sagas,
                                        const CheckFunction& check);
 
 }  // namespace quadrille::tool

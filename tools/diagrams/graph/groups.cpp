@@ -66,8 +66,9 @@ std::vector<std::vector<Item>> even_parts(const std::vector<Item>& items, std::s
   return parts;
 }
 
-std::string range_name(const std::string& first, const std::string& last) {
-  return first == last ? first : first + " to " + last;
+/// "names billing to stock", "owners blue to red"
+std::string range_name(const std::string& by, const std::string& first, const std::string& last) {
+  return first == last ? first : by + "s " + first + " to " + last;
 }
 
 std::vector<Group> split_large(const std::vector<Group>& groups, std::size_t max_services) {
@@ -82,44 +83,59 @@ std::vector<Group> split_large(const std::vector<Group>& groups, std::size_t max
   return result;
 }
 
-std::vector<Group> merge_surplus(const std::vector<Group>& groups) {
+std::vector<Group> merge_surplus(const std::vector<Group>& groups, const std::string& by) {
   if (groups.size() <= max_groups) return groups;
   std::vector<Group> result;
   for (const auto& part : even_parts(groups, (groups.size() + max_groups - 1) / max_groups)) {
-    auto& merged = result.emplace_back(Group{range_name(part.front().name, part.back().name), {}});
+    auto& merged = result.emplace_back(Group{range_name(by, part.front().name, part.back().name), {}});
     for (const auto& group : part)
       merged.services.insert(merged.services.end(), group.services.begin(), group.services.end());
   }
   return result;
 }
 
-}  // namespace
-
-Grouping group_services(const contract::Model& model, const std::map<std::string, std::string>& domains,
-                        const std::string& by) {
+Grouping group_by_name(const contract::Model& model) {
   const auto count = model.participants.size();
-  std::map<std::string, std::map<std::string, std::string>> keys{{"domain", domains}, {"folder", folders_of(model)}};
-  for (const auto& service : model.participants) keys["owner"][service.name] = service.owner;
-  for (const std::string candidate : {"domain", "owner", "folder"}) {
-    if (!by.empty() && by != candidate) continue;
-    const auto known = static_cast<std::size_t>(
-        std::ranges::count_if(keys[candidate], [](const auto& entry) { return !entry.second.empty(); }));
-    if (known == 0 && by == "domain")
-      throw std::runtime_error(
-          "--group-by domain: no service has one. It is the first of info.tags in an AsyncAPI document");
-    if (known == 0 && by == "owner") throw std::runtime_error("--group-by owner: no service declares an owner");
-    auto groups = groups_by(model, keys[candidate], candidate);
-    const bool divides = groups.size() > 1 && 2 * groups.size() <= count && 2 * known > count;
-    if (by.empty() && !divides) continue;
-    auto shown = merge_surplus(split_large(groups, std::max<std::size_t>(40, count / 12)));
-    return {candidate, std::move(groups), std::move(shown)};
-  }
   std::vector<Group> ranges;
   const auto root = static_cast<std::size_t>(std::ceil(std::sqrt(static_cast<double>(count))));
   for (const auto& all : groups_by(model, {}, "name"))
     for (auto& part : even_parts(all.services, std::max(root, (count + max_groups - 1) / max_groups)))
-      ranges.push_back({range_name(part.front(), part.back()), part});
+      ranges.push_back({range_name("name", part.front(), part.back()), part});
   return {"name", ranges, ranges};
+}
+
+bool divides_well(const Grouping& grouping, std::size_t services) {
+  std::size_t sharing = 0;
+  for (const auto& group : grouping.declared)
+    if (group.services.size() > 1 && group.name != "no " + grouping.by) sharing += group.services.size();
+  return grouping.declared.size() > 1 && 2 * sharing > services;
+}
+
+}  // namespace
+
+std::vector<Grouping> all_groupings(const contract::Model& model, const std::map<std::string, std::string>& domains) {
+  std::map<std::string, std::map<std::string, std::string>> keys{{"domain", domains}, {"folder", folders_of(model)}};
+  for (const auto& service : model.participants) keys["owner"][service.name] = service.owner;
+  std::vector<Grouping> all;
+  for (const std::string by : {"domain", "owner", "folder"}) {
+    if (by != "folder" && std::ranges::all_of(keys[by], [](const auto& entry) { return entry.second.empty(); }))
+      continue;
+    auto groups = groups_by(model, keys[by], by);
+    auto shown = merge_surplus(split_large(groups, std::max<std::size_t>(40, model.participants.size() / 12)), by);
+    all.push_back({by, std::move(groups), std::move(shown)});
+  }
+  all.push_back(group_by_name(model));
+  return all;
+}
+
+Grouping group_services(const contract::Model& model, const std::map<std::string, std::string>& domains,
+                        const std::string& by) {
+  for (auto& grouping : all_groupings(model, domains))
+    if (by.empty() ? grouping.by == "name" || divides_well(grouping, model.participants.size()) : grouping.by == by)
+      return std::move(grouping);
+  throw std::runtime_error(
+      by == "domain" ? "--group-by domain: no service has one. It is the first of info.tags in an AsyncAPI document"
+                     : "--group-by owner: no service declares an owner");
 }
 
 }  // namespace quadrille::graph

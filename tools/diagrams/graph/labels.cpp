@@ -128,4 +128,31 @@ void adjust_labels(Layout& layout) {
       if (!layout.edges[edge].lines.empty()) adjust_label(layout, lines, edge);
 }
 
+void place_labels_on_edges(Layout& layout) {
+  constexpr double clearance = 12;
+  if (std::ranges::all_of(layout.edges, [](const PlacedEdge& edge) { return edge.lines.empty(); })) return;
+  std::vector<Polyline> lines(layout.edges.size());
+  std::ranges::transform(layout.edges, lines.begin(), sample_curve);
+  for (std::size_t edge = 0; edge < lines.size(); ++edge) {
+    auto& label = layout.edges[edge].label;
+    const auto& points = lines[edge].points;
+    double best = -HUGE_VAL;
+    for (std::size_t i = 0; i < points.size(); ++i) {
+      const Box candidate{points[i].x - label.width / 2, points[i].y - label.height / 2, label.width, label.height};
+      double room = clearance;
+      for (std::size_t other = 0; other < lines.size() && room > best; ++other) {
+        if (other != edge) room = gap_to(candidate, lines[other], room);
+        if (other < edge && boxes_overlap(candidate, layout.edges[other].label)) room = -100;
+      }
+      // Among equal places, the middle of the edge wins.
+      room -= std::abs(static_cast<double>(i) / static_cast<double>(points.size()) - 0.5);
+      if (std::ranges::any_of(layout.nodes, [&](const auto& node) { return boxes_overlap(candidate, node.box); }))
+        room -= 100;
+      if (room <= best) continue;
+      best = room;
+      label = candidate;
+    }
+  }
+}
+
 }  // namespace quadrille::graph

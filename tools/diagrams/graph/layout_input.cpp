@@ -29,11 +29,13 @@ std::string lane_name(const Drawing& drawing, const Node& node) {
   return id.substr(0, id.find('.'));
 }
 
-PlacedEdge measure_edge(const Edge& edge, Labels labels) {
+PlacedEdge measure_edge(const Edge& edge, Labels labels, bool numbered) {
   constexpr std::size_t max_lines = 4;
   PlacedEdge placed;
-  if (labels == Labels::none) return placed;
-  for (const auto& label : edge.labels) placed.lines.push_back(shortened(label, max_label_characters));
+  if (labels != Labels::none)
+    for (const auto& label : edge.labels) placed.lines.push_back(shortened(label, max_label_characters));
+  else if (numbered)
+    placed.lines = {std::to_string(edge.events.size())};
   if (labels == Labels::counts && placed.lines.size() > 1) placed.lines = {counted(edge.labels.size(), "message")};
   if (placed.lines.size() > max_lines) {
     placed.lines.resize(max_lines - 1);
@@ -120,15 +122,19 @@ void stack_parts(std::ostream& dot, std::size_t nodes, const EdgeEnds& ends) {
 
 }  // namespace
 
+bool is_overview(const Drawing& drawing) { return !drawing.nodes.empty() && drawing.nodes.front().kind == Kind::group; }
+
 Layout measure(const Drawing& drawing, Labels labels) {
+  constexpr std::size_t max_numbered_edges = 100;
+  const bool numbered = is_overview(drawing) && drawing.edges.size() <= max_numbered_edges;
   Layout sizes;
-  sizes.weighted = labels != Labels::names || (!drawing.nodes.empty() && drawing.nodes.front().kind == Kind::group);
+  sizes.weighted = labels != Labels::names || is_overview(drawing);
   sizes.nodes.reserve(drawing.nodes.size());
   sizes.edges.reserve(drawing.edges.size());
   for (const auto& node : drawing.nodes)
     sizes.nodes.push_back(
         {size_of(node), shortened(node.title, max_label_characters), shortened(node.subtitle, max_label_characters)});
-  for (const auto& edge : drawing.edges) sizes.edges.push_back(measure_edge(edge, labels));
+  for (const auto& edge : drawing.edges) sizes.edges.push_back(measure_edge(edge, labels, numbered));
   if (!drawing.tree)
     for (const auto i : happy_path(drawing)) sizes.edges[i].happy = true;
   return sizes;

@@ -4,8 +4,12 @@
 
 namespace quadrille::graph {
 
-/// What stands beside an edge with several messages.
+/// What stands beside an edge with several messages. With `none`, an overview keeps bare numbers unless it is too
+/// dense.
 enum class Labels { names, counts, none };
+
+/// Whether the drawing shows groups, and the number of messages on each edge.
+[[nodiscard]] bool is_overview(const Drawing& drawing);
 
 /// A layout with texts and sizes, but without positions.
 [[nodiscard]] Layout measure(const Drawing& drawing, Labels labels);

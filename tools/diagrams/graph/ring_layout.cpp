@@ -1,5 +1,6 @@
 #include "diagrams/graph/ring_layout.hpp"
 
+#include "diagrams/graph/labels.hpp"
 #include "diagrams/graph/layout_input.hpp"
 
 #include <algorithm>
@@ -87,6 +88,7 @@ Layout lay_out_ring(const Drawing& drawing) {
   }
   for (std::size_t i = 0; i < ends.size(); ++i)
     route_on_ring(layout.nodes[ends[i].first].box, layout.nodes[ends[i].second].box, centre, layout.edges[i]);
+  place_labels_on_edges(layout);
   return layout;
 }
 

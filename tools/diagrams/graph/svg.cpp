@@ -2,9 +2,11 @@
 
 #include "checker/xml_text.hpp"
 #include "core/utf8.hpp"
+#include "diagrams/graph/layout_input.hpp"
 
 #include <algorithm>
 #include <cmath>
+#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -119,12 +121,17 @@ PlacedPiece paint_arrow(const PlacedEdge& edge, bool halo, Pieces& pieces) {
   return {pieces.get(draw, halo ? "arrow with halo" : "arrow", shape), x, y};
 }
 
+bool is_bare_count(const PlacedEdge& edge) {
+  return edge.lines.size() == 1 && edge.lines.front().find_first_not_of("0123456789") == std::string::npos;
+}
+
 /// Closes the edge's group.
 PlacedPiece paint_label(const PlacedEdge& edge, Pieces& pieces) {
   const auto draw = [&] {
     std::string text;
     for (std::size_t i = 0; i < edge.lines.size(); ++i)
-      text += text_at(0, 11 + line_height * static_cast<double>(i), edge.lines[i], "small");
+      text += text_at(0, 11 + line_height * static_cast<double>(i), edge.lines[i],
+                      is_bare_count(edge) ? "small count" : "small");
     return text + "</g>\n";
   };
   return {pieces.get(draw, "label", edge.lines), tenths(edge.label.middle_x()), tenths(edge.label.y)};
@@ -132,6 +139,18 @@ PlacedPiece paint_label(const PlacedEdge& edge, Pieces& pieces) {
 
 PlacedPiece paint_markup(const std::string& markup, Pieces& pieces, double y = 0) {
   return {pieces.get([&] { return markup; }, "markup", markup), 0, tenths(y)};
+}
+
+/// Says what the layout has shortened or left out. Null if the labels are complete.
+const char* note_on_labels(const Drawing& drawing, const Layout& layout) {
+  for (std::size_t i = 0; layout.weighted && i < drawing.edges.size(); ++i) {
+    const auto& placed = layout.edges[i];
+    if (placed.lines.size() < drawing.edges[i].labels.size())
+      return is_overview(drawing) ? "Message counts are left out to fit the screen. The text format lists them."
+                                  : "Message names are left out to fit the screen. The text format lists them.";
+    if (is_overview(drawing) && is_bare_count(placed)) return "The number on a line counts its messages.";
+  }
+  return nullptr;
 }
 
 struct Legend {
@@ -169,7 +188,11 @@ Legend draw_legend(const Drawing& drawing, const Layout& layout) {
   if (std::ranges::count(drawing.edges, Cycle::loop, &Edge::cycle) > 0) add_line("forward loop", "message loop");
   if (layout.weighted && std::ranges::any_of(drawing.edges, [](const Edge& edge) { return *weight_class(edge) != 0; }))
     add_note("Wider lines carry more messages.");
-  if (!drawing.note.empty()) add_note(drawing.note);
+  if (const auto* note = note_on_labels(drawing, layout)) add_note(note);
+  if (!drawing.note.empty()) {
+    std::istringstream notes(drawing.note);
+    for (std::string note; std::getline(notes, note);) add_note(note);
+  }
   legend.content = "<g class=\"legend\">" + legend.content + "</g>\n";
   return legend;
 }

@@ -28,6 +28,7 @@ constexpr const char* geometry_rules =
 .drawing .small{font-size:12px}
 .drawing .start{text-anchor:start}
 .drawing .edge text{paint-order:stroke;stroke-width:3px;stroke-linejoin:round}
+.drawing .edge .count{stroke-width:7px}
 .drawing .band{fill-opacity:.06;stroke-opacity:.3}
 .drawing .border{stroke-width:1.2;stroke-linejoin:round}
 .drawing .inner{fill:none;stroke-width:1.2}

@@ -3,6 +3,7 @@
 #include "checker/rule_book.hpp"
 #include "diagrams/graph/orchestrated.hpp"
 #include "diagrams/graph/shape.hpp"
+#include "diagrams/graph/shortest_cycle.hpp"
 
 #include <algorithm>
 #include <set>
@@ -12,6 +13,8 @@ namespace {
 
 /// More services than this are hard to read in one picture.
 constexpr std::size_t max_ungrouped_services = 20;
+
+constexpr const char* with_cycle = ", with a cycle";
 
 Node group_node(const Group& group, std::size_t services) {
   return {"group:" + group.name, group.name, counted(services, "service"), Kind::group};
@@ -23,6 +26,19 @@ std::string finding_title(const std::string& code, bool asyncapi) {
   auto title = rule ? code + ": " + std::string(rule->title) : code;
   if (const auto at = title.find(word); asyncapi && at != std::string::npos) title.replace(at, word.size(), "service");
   return title;
+}
+
+/// A colour that most edges of a large drawing share tells nothing, and hides the message loops.
+void unmark_common_cycles(Drawing& drawing) {
+  constexpr std::size_t max_marked = 12;
+  const auto marked = static_cast<std::size_t>(std::ranges::count(drawing.edges, Cycle::dependency, &Edge::cycle));
+  if (marked <= max_marked || 2 * marked <= drawing.edges.size()) return;
+  for (auto& edge : drawing.edges)
+    if (edge.cycle == Cycle::dependency) edge.cycle = Cycle::none;
+  for (auto& node : drawing.nodes)
+    if (node.subtitle.ends_with(with_cycle)) node.state.clear();
+  drawing.note += drawing.note.empty() ? "" : "\n";
+  drawing.note += "Most lines are part of a dependency cycle and are not coloured. See the finding QDR142.";
 }
 
 }  // namespace
@@ -80,7 +96,8 @@ Drawing Views::opening(Messages messages) const {
 
 Drawing Views::services(Messages messages) const { return finish_services(connections(messages), messages); }
 
-Drawing Views::in_groups(Drawing connections) const {
+Drawing Views::overview() const {
+  auto connections = this->connections(Messages::on_edges);
   std::map<std::string, std::size_t> sizes;
   for (const auto& node : connections.nodes) ++sizes[group_of_.at(node.id)];
   std::map<std::string, Cycle> inside;
@@ -97,38 +114,43 @@ Drawing Views::in_groups(Drawing connections) const {
     auto& node = connections.nodes.emplace_back(group_node(group, sizes.at(id)));
     if (inside[id] == Cycle::none) continue;
     node.state = "cyclic";
-    node.subtitle += inside[id] == Cycle::loop ? ", with a loop" : ", with a cycle";
+    node.subtitle += inside[id] == Cycle::loop ? ", with a loop" : with_cycle;
   }
   auto drawing = bundled(std::move(connections));
   for (auto& edge : drawing.edges) edge.labels = {counted(edge.events.size(), "message")};
   drawing.fit = true;
+  drawing.title = counted(connections_.nodes.size(), "service") +
+                  (grouping_.by == "name" ? " in alphabetical groups" : " by " + grouping_.by);
+  unmark_common_cycles(drawing);
   return drawing;
 }
 
-Drawing Views::overview() const {
-  auto drawing = in_groups(connections(Messages::on_edges));
-  drawing.title = counted(connections_.nodes.size(), "service") + " by " + grouping_.by;
+Drawing Views::group(const Group& group, bool fit, Messages messages) const {
+  constexpr std::size_t max_drawn_in_full = 60;
+  constexpr std::ptrdiff_t max_crowded_neighbours = 5;
+  auto drawing = around_group(group, false, messages);
+  const bool crowded = fit && std::max(drawing.nodes.size(), drawing.edges.size()) > max_drawn_in_full;
+  if (crowded && std::ranges::count(drawing.nodes, Kind::group, &Node::kind) > max_crowded_neighbours) {
+    drawing = around_group(group, true, messages);
+    drawing.note = "The other groups are merged to fit the screen. The text format names them.";
+  }
+  drawing.fit = crowded;
+  unmark_common_cycles(drawing);
   return drawing;
 }
 
-Drawing Views::group(const Group& group, Messages messages) const {
-  constexpr std::size_t max_neighbours = 5;
+Drawing Views::around_group(const Group& group, bool merge_neighbours, Messages messages) const {
   const std::set<std::string> members(group.services.begin(), group.services.end());
   Drawing drawing{group.name, {}, {}};
   for (const auto& node : connections_.nodes)
     if (members.contains(node.id)) drawing.nodes.push_back(node);
   const auto is_foreign = [&](const std::string& id) { return group_of_.contains(id) && !members.contains(id); };
-  std::set<std::string> neighbours;
-  for (auto& edge : connections(messages).edges) {
-    if (!members.contains(edge.from) && !members.contains(edge.to)) continue;
-    for (const auto& end : {edge.from, edge.to})
-      if (is_foreign(end)) neighbours.insert(group_of_.at(end));
-    drawing.edges.push_back(std::move(edge));
-  }
+  for (auto& edge : connections(messages).edges)
+    if (members.contains(edge.from) || members.contains(edge.to)) drawing.edges.push_back(std::move(edge));
   std::map<std::string, std::set<std::string>> foreign;  // the services that each node stands for
   const auto collapse = [&](std::string& end, const char* rest) {
     if (!is_foreign(end)) return;
-    const auto id = neighbours.size() > max_neighbours ? rest : group_of_.at(end);
+    const auto id = merge_neighbours ? rest : group_of_.at(end);
     foreign[id].insert(end);
     end = id;
   };
@@ -139,7 +161,6 @@ Drawing Views::group(const Group& group, Messages messages) const {
   for (const auto& [id, services] : foreign)
     drawing.nodes.push_back(
         {id, id.substr(id.find(':') + 1), counted(services.size(), "connected service"), Kind::group});
-  drawing.fit = true;
   return finish_services(std::move(drawing), messages);
 }
 
@@ -149,18 +170,49 @@ Drawing Views::saga(const checker::SagaView& saga, Messages messages) const {
   return finish_steps(draw_saga(graph_, saga), messages);
 }
 
-Drawing Views::finding(const checker::Finding& finding, bool fit, Messages messages) const {
-  auto drawing = draw_finding(graph_, finding);
-  drawing.title = finding_title(finding.code, asyncapi_);
-  if (!drawing.nodes.empty()) return finish_steps(std::move(drawing), messages);
-  const std::set<std::string> members(finding.about.begin(), finding.about.end());
+Drawing Views::among_services(const std::vector<std::string>& services) const {
+  const std::set<std::string> members(services.begin(), services.end());
+  Drawing drawing;
   for (const auto& node : connections_.nodes)
     if (members.contains(node.id)) drawing.nodes.push_back(node);
   for (const auto& edge : connections_.edges)
     if (members.contains(edge.to) && (members.contains(edge.from) || edge.from == unknown_sender))
       drawing.edges.push_back(edge);
-  if (fit && drawing.nodes.size() > 2 * max_ungrouped_services) return in_groups(std::move(drawing));
-  return finish_services(std::move(drawing), messages);
+  return drawing;
+}
+
+Drawing Views::of_messages(const std::vector<std::string>& events) const {
+  Drawing drawing;
+  std::set<std::string> ends;
+  for (const auto& edge : connections_.edges) {
+    if (std::ranges::find(events, graph_.event(edge.events.front()).name) == events.end()) continue;
+    drawing.edges.push_back(edge);
+    ends.insert({edge.from, edge.to});
+  }
+  for (const auto& node : connections_.nodes)
+    if (ends.contains(node.id)) drawing.nodes.push_back(node);
+  return drawing;
+}
+
+Drawing Views::finding(const checker::Finding& finding, bool fit, Messages messages) const {
+  constexpr std::size_t max_services_of_cycle = 12;
+  const bool dependency_cycle = finding.code == "QDR142";
+  // In AsyncAPI, only a message loop is about operations.
+  const bool of_steps = !dependency_cycle && (!asyncapi_ || finding.code == "QDR140");
+  Drawing drawing;
+  if (!dependency_cycle) drawing = of_steps ? draw_finding(graph_, finding) : of_messages(finding.about);
+  const bool has_steps = of_steps && !drawing.nodes.empty();
+  if (drawing.nodes.empty()) drawing = among_services(finding.about);
+  if (const auto services = drawing.nodes.size(); dependency_cycle && fit && services > max_services_of_cycle) {
+    std::erase_if(drawing.edges, [&](const Edge& edge) {
+      return edge.cycle == Cycle::none || !graph_.event(edge.events.front()).command_to.empty();
+    });
+    drawing = shortest_cycle(drawing);
+    drawing.note = "This is one shortest cycle among " + counted(services, "service") +
+                   " that depend on each other.\nThe text format lists all their messages.";
+  }
+  drawing.title = finding_title(finding.code, asyncapi_);
+  return has_steps ? finish_steps(std::move(drawing), messages) : finish_services(std::move(drawing), messages);
 }
 
 Network Views::service_network(Messages messages) const {

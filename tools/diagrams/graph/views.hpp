@@ -31,10 +31,12 @@ class Views {
   [[nodiscard]] Drawing services(Messages messages = Messages::on_edges) const;
   /// The groups, and the number of messages between them.
   [[nodiscard]] Drawing overview() const;
-  /// The services of a group, and the groups that they exchange messages with.
-  [[nodiscard]] Drawing group(const Group& group, Messages messages = Messages::on_edges) const;
+  /// The services of a group, and the groups that they exchange messages with. With `fit`, a crowded drawing merges
+  /// those groups.
+  [[nodiscard]] Drawing group(const Group& group, bool fit, Messages messages = Messages::on_edges) const;
   [[nodiscard]] Drawing saga(const checker::SagaView& saga, Messages messages = Messages::on_edges) const;
-  /// Empty if the finding is about no step, event or service. With `fit`, many services are drawn as their groups.
+  /// Empty if the finding is about no step, event or service. With `fit`, a large dependency cycle is reduced to a
+  /// shortest one.
   [[nodiscard]] Drawing finding(const checker::Finding& finding, bool fit,
                                 Messages messages = Messages::on_edges) const;
 
@@ -49,7 +51,9 @@ class Views {
   [[nodiscard]] Drawing connections(Messages messages) const;
   [[nodiscard]] Drawing finish_services(Drawing connections, Messages messages) const;
   [[nodiscard]] Drawing finish_steps(Drawing steps, Messages messages) const;
-  [[nodiscard]] Drawing in_groups(Drawing connections) const;
+  [[nodiscard]] Drawing around_group(const Group& group, bool merge_neighbours, Messages messages) const;
+  [[nodiscard]] Drawing among_services(const std::vector<std::string>& services) const;
+  [[nodiscard]] Drawing of_messages(const std::vector<std::string>& events) const;
 
   const checker::Graph& graph_;
   bool asyncapi_;

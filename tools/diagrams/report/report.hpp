@@ -22,6 +22,7 @@ struct Report {
   std::vector<checker::Finding> findings;
   std::map<std::string, std::string> comments = {};  ///< by full name of an event, or EVENT.FIELD
   graph::ViewOptions views = {};
+  std::map<std::string, std::string> protocols = {};  ///< by full name of an event, for AsyncAPI
 };
 
 /// The comments in the contracts on events and their fields.

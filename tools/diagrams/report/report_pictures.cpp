@@ -42,7 +42,8 @@ json system_json(const graph::Views& views, LayeredPictures& layered) {
     return system;
   }
   for (const auto& group : views.grouping().shown) {
-    layered.add("/system/groups/" + std::to_string(system["groups"].size()) + "/picture", views.group(group), true);
+    layered.add("/system/groups/" + std::to_string(system["groups"].size()) + "/picture", views.group(group, true),
+                true);
     system["groups"].push_back({{"name", group.name}, {"services", group.services}});
   }
   return system;
