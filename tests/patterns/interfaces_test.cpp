@@ -76,7 +76,8 @@ TEST_F(Interfaces, LibrarySubmitsInsideTheCallersTransaction) {
   quadrille::Runtime runtime(orders, {{"nats-url", nats_url}, {"database-url", database_url}});
   runtime.start();
 
-  post("customers", "/Enrol", {{"customer_id", "c"}, {"limit", 100}});
+  const auto enrolled = post("customers", "/Enrol", {{"customer_id", "c"}, {"limit", 100}}, {{"Prefer", "wait=30"}});
+  EXPECT_FALSE(enrolled.has_header("Preference-Applied")) << "it starts no saga";
   {
     pqxx::work undone(connection);
     EXPECT_THROW(runtime.submit(in_transaction(undone), "Open", credit::OpenOrder(), "invalid"), Error);

@@ -256,7 +256,7 @@ const std::vector<RuleText>& rule_book() {
       {"QDR301", "a part of an AsyncAPI document that is not read",
        "Without a payload schema, the report lacks its fields. Without a trait, binding or server, connections can be "
        "wrong.",
-       "Correct the $ref, or refer to a local file."},
+       "Correct the key or the $ref, or refer to a local file."},
       {"QDR302", "a file that is not an AsyncAPI document",
        "If the file was meant to describe a service, that service is missing from the graph.",
        "Correct the file, or pass only the AsyncAPI documents."},

@@ -91,7 +91,7 @@ class AggregateOf final : public Aggregate {
     static_assert(Applies<State, Event>,
                   "the state needs `void apply(const Event&)` for every event its participant records");
     if (event.GetDescriptor() != Event::descriptor()) return false;
-    state_.apply(static_cast<const Event&>(event));
+    if constexpr (Applies<State, Event>) state_.apply(static_cast<const Event&>(event));  // one error, not two
     return true;
   }
 

@@ -199,7 +199,9 @@ void CommandJob::store_response(JobRows& rows, const Decision& decision) {
     return;
   } else if (run.already_recorded && !request_.webhook) {
     stored_ = {request_.hash, 409,
-               http::problem(409, "Already exists", "'" + about.key + "' exists; no event was recorded.").body};
+               http::problem(409, "Already exists",
+                             "Step " + step_name() + " has nothing new to record for '" + about.key + "'.")
+                   .body};
   } else {
     stored_ = {request_.hash, 200, std::move(body)};
   }
@@ -239,7 +241,9 @@ std::string CommandJob::shown(std::string error) const { return without_personal
 
 http::Response CommandJob::unchanged() const {
   if (request_.webhook) return {200, http::json_object({{"key", about.key}}), "application/json", {}};
-  return http::problem(409, "Already exists", "'" + about.key + "' exists; nothing was changed.");
+  return http::problem(
+      409, "Already exists",
+      "Step " + step_name() + " has nothing new to record for '" + about.key + "'; nothing was changed.");
 }
 
 http::Response CommandJob::response() const {

@@ -60,7 +60,7 @@ std::variant<CommandRequest, http::Response> parse_webhook(const std::string& pa
                                                            const http::Request& request,
                                                            google::protobuf::Message& command) {
   if (!webhook.verify({request.headers, request.body}))
-    return http::problem(401, "Invalid signature", "The request's signature does not match its body.");
+    return http::problem(401, "Invalid signature", "The request's signature or token was not accepted.");
   try {
     const auto body = contract::parse_external_json(request.body);
     const auto id = contract::value_at(webhook.id, body, request.headers);

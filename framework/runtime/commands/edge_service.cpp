@@ -107,7 +107,7 @@ void EdgeService::complete(Response& response, const Edge::CommandRoute& route, 
   response.headers["Location"] =
       (has_view ? route.path + "/" : sagas_path + ("/" + percent_encode(saga_id, reserved)) + "?key=") +
       percent_encode(key, reserved);
-  if (preferred_wait(request.header("prefer")).count() == 0) return;
+  if (preferred_wait(request.header("prefer")).count() == 0 || part_.step(route.step).outside_sagas) return;
   try {
     auto result = saga(key, saga_id, request);
     if (result.status != 200) return;

@@ -6,7 +6,19 @@ namespace transfer {
 
 using quadrille::from;
 
-struct Transfers : TransfersSteps<> {};
+inline bool is_account(const std::string& name) {
+  constexpr const char* allowed = "abcdefghijklmnopqrstuvwxyz0123456789";
+  return !name.empty() && name.size() <= 64 && name.find_first_not_of(allowed) == std::string::npos;
+}
+
+struct Transfers : TransfersSteps<> {
+  void routes(quadrille::Edge& edge) const override {
+    edge.command<RequestTransfer>("/request", "Request", [](const auto& transfer) -> std::optional<std::string> {
+      if (is_account(transfer.source()) && is_account(transfer.target())) return std::nullopt;
+      return "source and target consist of lower-case letters and digits";
+    });
+  }
+};
 
 struct Account {
   bool is_open = false;
@@ -36,7 +48,6 @@ struct Accounts : AccountsSteps<Account> {
     if (!target.is_open) return from<CreditRefused>(transfer);
     return from<Credited>(transfer);
   }
-  Refunded refund(const CreditRefused& transfer, const Account&, Step&) override { return from<Refunded>(transfer); }
 
   void routes(quadrille::Edge& edge) const override {
     edge.view<Folded>("/accounts", [](const std::string&, const Account& account) {

@@ -56,6 +56,7 @@ void new_project(const ProjectOptions& options) {
   auto variable = participant;
   for (char& letter : variable) letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
   auto request = "$" + variable + "_URL/" + (options.long_form ? participant : "open") + " -d '{}'";
+  if (options.empty) request = "$PARTICIPANT_URL/step_name -d '{}'";
   if (options.example) {
     for (const auto* one : scaffold::example_participants) scaffold::check_participant(one, name);
     request = R"($ORDER_URL/orders -d '{"account": "ada", "item": "book", "cents": 1200}')";
