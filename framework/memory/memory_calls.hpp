@@ -20,7 +20,10 @@ class MemoryCalls final : public Calls {
       next.status = old.status;
       next.answer = old.answer;
     }
-    return upsert(next, [&](const CallRecord& old) { return old.job != record.job || may_repeat; });
+    return upsert(next, [&](const CallRecord& old) {
+      const bool is_another = old.status == Status::dismissed && !old.request.empty() && old.request != record.request;
+      return (old.job != record.job || may_repeat) && !is_another;
+    });
   }
   void put(std::span<const CallRecord> records) override {
     for (const auto& record : records) upsert(record, [&](const CallRecord&) { return !record.pending; });
@@ -44,8 +47,9 @@ class MemoryCalls final : public Calls {
     auto found = select([&](const CallRecord& call) {
       using Status = CallRecord::Status;
       const bool orphaned =
-          (call.status == Status::answered || (call.status == Status::failed && call.rejections > 0)) && call.pending &&
-          !tables_.deadlines->contains(call.job) &&
+          (call.status == Status::answered || call.status == Status::confirmed ||
+           (call.status == Status::failed && call.rejections > 0)) &&
+          call.pending && !tables_.deadlines->contains(call.job) &&
           std::ranges::none_of(*tables_.waiting, [&](auto& row) { return row.first.second == call.job; });
       return !call.handed_over && (call.status == Status::unknown ||
                                    ((call.status == Status::started || orphaned) && call.started_at < overdue));

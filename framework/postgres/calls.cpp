@@ -33,7 +33,7 @@ namespace {
 constexpr Statement start_calls{
     "start calls", UPSERT_CALLS("answer = CASE WHEN " TAKEN_UP " AND c.status = 6 THEN c.answer ELSE excluded.answer END, "
                                 "status = CASE WHEN " TAKEN_UP " AND c.status IN (2, 3) THEN 3 WHEN " TAKEN_UP
-                                " AND c.status = 6 THEN 6 ELSE excluded.status END") "(c.pending OR c.job <> excluded.job OR c.job = ANY ($22::text[]))"};
+                                " AND c.status = 6 THEN 6 ELSE excluded.status END") "(c.pending OR ((c.job <> excluded.job OR c.job = ANY ($22::text[])) AND (c.status <> 5 OR c.request IN ('', excluded.request))))"};
 constexpr Statement put_calls{
     "store calls",
     UPSERT_CALLS("answer = excluded.answer, status = excluded.status") "(c.pending OR NOT excluded.pending)"};
@@ -62,7 +62,7 @@ constexpr Statement read_unknown_calls{
     "SELECT " CALL_COLUMNS
     " FROM quadrille.calls WHERE (pending OR (status = 3 AND NOT handed_over)) AND NOT handed_over AND (status = 3 OR "
     "(started_at < to_timestamp($1::bigint / 1000000.0) AND (status = 1 OR "
-    "((status = 2 OR (status = 4 AND rejections > 0)) AND NOT EXISTS (SELECT FROM "
+    "((status IN (2, 6) OR (status = 4 AND rejections > 0)) AND NOT EXISTS (SELECT FROM "
     "quadrille.waiting WHERE consumer = (SELECT participant FROM quadrille.identity) AND message_id = job OFFSET 0) "
     "AND NOT EXISTS (SELECT FROM quadrille.deadlines AS d WHERE d.id = CASE WHEN job ~ "
     "'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN job::uuid END OFFSET 0))))) ORDER BY sequence LIMIT $2::bigint",

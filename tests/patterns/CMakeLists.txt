@@ -27,7 +27,8 @@ quadrille_tests(patterns_tests IN unit_test
   DEPS patterns_contract quadrille::random_designs quadrille::checker quadrille::conform quadrille::evolution quadrille::runtime quadrille::testing
        quadrille::traffic nlohmann_json::nlohmann_json)
 quadrille_tests(patterns_server_tests IN system_test
-  SOURCES designs_test.cpp interfaces_test.cpp real_calls_test.cpp real_effects_test.cpp restored_calls_test.cpp tools_test.cpp
+  SOURCES designs_test.cpp interfaces_test.cpp real_calls_test.cpp real_effects_test.cpp restored_calls_test.cpp
+          submitted_calls_test.cpp tools_test.cpp
   DEPS patterns_contract quadrille::postgres quadrille::random_designs quadrille::dev quadrille::framework quadrille::jetstream quadrille::testing OpenSSL::Crypto QuadrilleDep::httplib
        QuadrilleDep::pqxx nlohmann_json::nlohmann_json)
 target_include_directories(patterns_contract INTERFACE ${PROJECT_SOURCE_DIR}/tests)

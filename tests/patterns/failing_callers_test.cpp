@@ -214,5 +214,22 @@ TEST_F(FailingCallers, ACommandThatDeclinesWithAnErrorListsNothing) {
   EXPECT_THAT(unknown(), IsEmpty());
 }
 
+TEST_F(FailingCallers, ADifferentRequestAfterADismissalGetsANewKey) {
+  order();
+  std::int64_t cents = 100;
+  service_.after_confirm = [&](Step& step) {
+    service_.ask(step, "charge", "fee " + std::to_string(cents), cents);
+    if (cents == 100) throw NotYet("the capture is pending");
+  };
+  EXPECT_EQ(confirm(), 503);
+  const auto key = keys_["fee 100 of a"].at(0);
+  provider_.reverse("by hand", key);
+  EXPECT_TRUE(settle(key, std::nullopt));
+  cents = 500;
+  EXPECT_EQ(confirm(), 201);
+  EXPECT_NE(keys_["fee 500 of a"].at(0), key);
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents + 500) << unknown().size() << " listed";
+}
+
 }  // namespace
 }  // namespace patterns

@@ -3,6 +3,8 @@
 #include "core/sha256.hpp"
 #include "runtime/steps/calls/call_journal.hpp"
 
+#include <algorithm>
+
 namespace quadrille::runtime {
 
 IdempotencyKeys::Name proof_of_commit(const CallRecord& call) {
@@ -11,6 +13,11 @@ IdempotencyKeys::Name proof_of_commit(const CallRecord& call) {
 
 void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, TimePoint now) {
   auto calls = transaction.calls().of_jobs({}, std::span(&timer.id, 1));
+  for (auto& older : transaction.calls().of_saga(timer.saga_id, "", ""))
+    if (older.job == timer.id && std::ranges::none_of(calls, [&](const auto& call) {
+          return call.saga_id == older.saga_id && call.name == older.name;
+        }))
+      calls.push_back(std::move(older));
   std::erase_if(calls, [&](const CallRecord& call) {
     const bool has_answer = call.status == CallRecord::Status::answered || call.status == CallRecord::Status::confirmed;
     return call.pending || call.handed_over || !has_answer ||

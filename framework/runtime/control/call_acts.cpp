@@ -46,10 +46,6 @@ bool Acts::settle_call(const std::string& key, const std::optional<std::string>&
   call.status = answer ? CallRecord::Status::confirmed : CallRecord::Status::dismissed;
   call.answer = answer;
   call.rejections = 0;
-  const auto job = transaction->calls().of_jobs({}, std::span(&call.job, 1));
-  // Only its caller runs a submitted command again, so nothing may wait for it.
-  if (!call.command_hash.empty() && std::ranges::all_of(job, [](const CallRecord& one) { return one.command.empty(); }))
-    call.pending = false;
   call.expires_at = now + call_retention_without_end;
   transaction->calls().put(std::span(&call, 1));
   if (auto message = transaction->inbox().find_waiting(speaker_.participant, call.job); message && call.pending) {

@@ -154,7 +154,10 @@ std::size_t StepCalls::begin_new(const std::string& request) {
                     .expires_at = run_.now + call_retention_without_end};
   if (position > 1 || reverses_listed_call(request) || first_key_is_used(name) || !commit_start(record)) {
     record.name += CallRecord::further + record.identity;
-    if (!commit_start(record)) throw std::logic_error("two outside calls have the key " + record.key());
+    while (!commit_start(record)) {  // a dismissed call with another request has this key
+      record.identity = sha256(record.identity).substr(0, record.identity.size());
+      record.name = name + CallRecord::further + record.identity;
+    }
   }
   before_ = position <= record.shared || record.status != Status::started ? Status::unknown : Status::failed;
   records_.push_back(std::move(record));
@@ -240,7 +243,9 @@ bool StepCalls::commit_start(CallRecord& record) {
       start.earlier.back().expires_at = record.expires_at;
     }
   const auto stored = run_.database.start_call(start);
-  if (stored.identity != record.identity) return false;
+  if (stored.identity != record.identity ||
+      (stored.status == Status::dismissed && describes_another(stored, record.request)))
+    return false;
   if (!stored.pending) throw Error(Disposition::retry, "another instance has committed step " + record.step);
   record.status = stored.status;
   record.answer = stored.answer;

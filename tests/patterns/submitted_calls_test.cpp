@@ -1,0 +1,86 @@
+// Calls of a command that runs in its caller's transaction.
+#include "patterns/make.hpp"
+#include "patterns/real_calls.hpp"
+#include "quadrille/pqxx.hpp"
+
+namespace patterns {
+namespace {
+
+/// The command charges and then sends a mail. Its first attempt has failed between the two, more than a day ago.
+class SubmittedCalls : public RealCalls {
+ protected:
+  struct Service : fair::Fair {
+    std::atomic<bool> busy = true;
+    fair::Ordered order(const fair::OrderTickets&, const fair::Visit&, Step& step) override {
+      ask(step, "charge", "own charge", 100);
+      if (busy)
+        static_cast<void>(
+            step.outside("own mail of a", [](const auto&) -> bool { throw Error(Disposition::retry, "429"); }));
+      ask(step, "send", "own mail");
+      return {};
+    }
+  };
+
+  void SetUp() override {
+    prepare({"fair"});
+    service_.provider = [real = fair::provider_of(provider_)](const auto& action, const auto& key,
+                                                              const std::string& request, auto cents) {
+      return !request.starts_with("own") || real(action, key, request, cents);
+    };
+    runtime_ = std::make_unique<Runtime>(
+        service_, std::multimap<std::string, std::string>{{"nats-url", system_->nats_url("fair")},
+                                                          {"database-url", system_->service_url("fair")}});
+    runtime_->start();
+    EXPECT_THROW(submit(true), Error);
+    service_.busy = false;
+    await_timer();
+    sql("fair", "UPDATE quadrille.calls SET started_at = started_at - interval '25 hours'");
+    key_ = provider_.ledger().at(0).key;
+    EXPECT_TRUE(is_listed());
+  }
+  void TearDown() override {
+    runtime_.reset();
+    RealCalls::TearDown();
+  }
+  void submit(bool commits) {
+    pqxx::connection connection(system_->service_url("fair"));
+    pqxx::work work(connection);
+    runtime_->submit(in_transaction(work), "Order", make<fair::OrderTickets>("id: 'a'"), "a");
+    if (commits) work.commit();
+  }
+  void await_timer() {
+    ASSERT_TRUE(eventually(
+        [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
+  }
+  bool is_listed() {
+    return eventually([&] {
+      return operate({"calls", "list", "--participant", "fair", "--format", "json"}).output.find(key_ + '"') !=
+             std::string::npos;
+    });
+  }
+
+  Service service_;
+  std::unique_ptr<Runtime> runtime_;
+  std::string key_;
+};
+
+TEST_F(SubmittedCalls, KeepTheirKeysAfterAnOperatorsAnswer) {
+  ASSERT_TRUE(eventually([&] {
+    return operate(
+               {"calls", "settle", "--participant", "fair", "--key", key_, "--answer", "1", "--why", "looked it up"})
+               .exit_code == 0;
+  }));
+  EXPECT_TRUE(is_listed()) << "until the caller submits it again";
+  submit(true);
+  EXPECT_EQ(provider_.balance(), 100);
+  EXPECT_EQ(provider_.ledger().size(), 2U);
+}
+
+TEST_F(SubmittedCalls, StayListedAfterALateRollback) {
+  submit(false);
+  await_timer();
+  EXPECT_TRUE(is_listed());
+}
+
+}  // namespace
+}  // namespace patterns
