@@ -1,7 +1,7 @@
 #include "migrate/dependents.hpp"
 
-#include "quadrille/error.hpp"
 #include "migrate/connect.hpp"
+#include "quadrille/error.hpp"
 
 #include <map>
 #include <utility>
