@@ -1,5 +1,6 @@
 #include "diagrams/graph/orchestrated.hpp"
 
+#include "contract/orchestration.hpp"
 #include "core/lower_case.hpp"
 #include "core/time_text.hpp"
 
@@ -14,13 +15,7 @@ using contract::OrchestratedStep;
 class OrchestratedDrawer {
  public:
   OrchestratedDrawer(const checker::Graph& graph, const contract::Orchestration& saga, std::string orchestrator)
-      : graph_(graph), saga_(saga), orchestrator_(std::move(orchestrator)) {
-    for (const auto& step : saga.steps) {
-      if (step.kind == v1::COMPENSATION) continue;
-      if (stages_.empty() || step.group.empty() || stages_.back().front()->group != step.group) stages_.emplace_back();
-      stages_.back().push_back(&step);
-    }
-  }
+      : graph_(graph), saga_(saga), orchestrator_(std::move(orchestrator)), stages_(contract::groups_of(saga)) {}
 
   Drawing draw(const std::string& title) {
     const auto start = orchestrator_ + "." + saga_.start;
@@ -35,10 +30,13 @@ class OrchestratedDrawer {
       }
     bool can_go_back = true;
     for (std::size_t stage = 0; stage < stages_.size(); ++stage) {
-      can_go_back = can_go_back && std::ranges::count(stages_[stage], v1::PIVOT, &OrchestratedStep::kind) == 0;
+      const bool decides = can_go_back && std::ranges::count(stages_[stage], v1::PIVOT, &OrchestratedStep::kind) > 0;
+      can_go_back = can_go_back && !decides;
       for (const auto* step : stages_[stage]) add_success(*step, stage);
       if (can_go_back)
         add_compensations(stage);
+      else if (decides && stages_[stage].size() == 1)
+        add_refusal(*stages_[stage].front());
       else
         add_retries(stage);
     }
@@ -99,6 +97,11 @@ class OrchestratedDrawer {
       connect(ids_.at(step), chain.back(), {}, Line::timer).labels = {"after " + duration_text(step->timeout)};
     }
     last_compensation_ = chain.back();
+  }
+
+  /// A pivot without a reply is only retried, so it has no timeout edge.
+  void add_refusal(const OrchestratedStep& pivot) {
+    if (!pivot.no.empty()) connect(ids_.at(&pivot), last_compensation_, pivot.no, Line::failure);
   }
 
   void add_retries(std::size_t stage) {
