@@ -231,5 +231,58 @@ TEST_F(FailingCallers, ADifferentRequestAfterADismissalGetsANewKey) {
   EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents + 500) << unknown().size() << " listed";
 }
 
+TEST_F(FailingCallers, ACommandDeclinesOnAnOperatorsAnswer) {
+  order();
+  bool pending = true;
+  service_.after_confirm = [&](Step& step) {
+    if (!service_.ask(step, "charge", "fee", 100)) throw Error(Disposition::park, "the card was declined");
+    if (pending) throw NotYet("the capture is pending");
+  };
+  const auto ask = [&] { return send("Confirm", make<fair::ConfirmVisit>("id: 'a' comes: false"), "no").status; };
+  EXPECT_EQ(ask(), 503);
+  const auto key = unknown().at(0).key();
+  provider_.reverse("by hand", key);
+  EXPECT_TRUE(settle(key, "0"));
+  pending = false;
+  EXPECT_EQ(ask(), 422);
+  world_.advance(24h);
+  EXPECT_EQ(count("Expired"), 1U) << unknown().size() << " listed";
+}
+
+TEST_F(FailingCallers, AReplacementOfADismissedCallKeepsItsKeyInAResend) {
+  order();
+  std::int64_t cents = 100;
+  bool pending = true;
+  unanswered_ = "fee 100";
+  service_.after_confirm = [&](Step& step) {
+    service_.ask(step, "charge", "fee " + std::to_string(cents), cents);
+    if (pending) throw NotYet("the capture is pending");
+  };
+  EXPECT_EQ(confirm(), 503);
+  const auto key = keys_["fee 100 of a"].at(0);
+  provider_.reverse("by hand", key);
+  cents = 500;
+  EXPECT_TRUE(settle(key, std::nullopt));
+  pending = false;
+  EXPECT_EQ(confirm(), 201);
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents + 500) << unknown().size() << " listed";
+}
+
+TEST_F(FailingCallers, AResendWithOtherCallsDoesNotChargeAgain) {
+  order();
+  bool first = true;
+  service_.after_confirm = [&](Step& step) {
+    if (!first) service_.ask(step, "send", "notice");  // stands for a state that has changed
+    service_.ask(step, "charge", "fee", 100);
+    if (first) throw NotYet("the capture is pending");
+  };
+  EXPECT_EQ(confirm(), 503);
+  first = false;
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(1h);
+  EXPECT_EQ(count("StepStuck"), 1U);
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents + 100) << unknown().size() << " listed";
+}
+
 }  // namespace
 }  // namespace patterns

@@ -82,5 +82,68 @@ TEST_F(SubmittedCalls, StayListedAfterALateRollback) {
   EXPECT_TRUE(is_listed());
 }
 
+/// The command checks the buyer, takes the last seat and charges.
+class ResubmittedCalls : public RealCalls {
+ protected:
+  struct Service : fair::Fair {
+    std::atomic<bool> checks = true;
+    fair::Ordered order(const fair::OrderTickets&, const fair::Visit&, Step& step) override {
+      if (checks) ask(step, "send", "own check");
+      if (std::get<0>(step.query<std::int64_t>("SELECT count(*) FROM public.sold").at(0)) == 0)
+        ask(step, "charge", "own charge", 100);
+      return {};
+    }
+  };
+  void SetUp() override {
+    prepare({"fair"});
+    sql("fair", "CREATE TABLE public.sold (id int)");
+    sql("fair", "GRANT ALL ON public.sold TO PUBLIC");
+    service_.provider = [real = fair::provider_of(provider_)](const auto& action, const auto& key,
+                                                              const std::string& request, auto cents) {
+      return !request.starts_with("own") || real(action, key, request, cents);
+    };
+    runtime_ = std::make_unique<Runtime>(
+        service_, std::multimap<std::string, std::string>{{"nats-url", system_->nats_url("fair")},
+                                                          {"database-url", system_->service_url("fair")}});
+    runtime_->start();
+  }
+  void TearDown() override {
+    runtime_.reset();
+    RealCalls::TearDown();
+  }
+  void submit(bool commits) {
+    pqxx::connection connection(system_->service_url("fair"));
+    pqxx::work work(connection);
+    runtime_->submit(in_transaction(work), "Order", make<fair::OrderTickets>("id: 'a'"), "a");
+    if (commits) work.commit();
+  }
+  void roll_back_and_sell_out() {
+    submit(false);
+    sql("fair", "INSERT INTO public.sold VALUES (1)");
+  }
+  void expect_listed() {
+    ASSERT_TRUE(eventually(
+        [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
+    EXPECT_EQ(provider_.balance(), 100);
+    EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE step = 'Order' AND (pending OR status = 3)"), 1)
+        << operate({"calls", "list", "--participant", "fair", "--format", "json"}).output;
+  }
+  Service service_;
+  std::unique_ptr<Runtime> runtime_;
+};
+
+TEST_F(ResubmittedCalls, AChargeThatTheSecondSubmitLeavesOutIsListed) {
+  roll_back_and_sell_out();
+  submit(true);
+  expect_listed();
+}
+
+TEST_F(ResubmittedCalls, AChargeThatAPlainSubmitLeavesOutIsListed) {
+  service_.checks = false;
+  roll_back_and_sell_out();
+  runtime_->submit("Order", make<fair::OrderTickets>("id: 'a'"), "a");
+  expect_listed();
+}
+
 }  // namespace
 }  // namespace patterns

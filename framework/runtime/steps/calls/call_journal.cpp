@@ -52,8 +52,9 @@ void close_attempt(std::span<CallRecord> records, bool for_good, TimePoint now) 
     if (call.status == CallRecord::Status::started || (for_good && is_rejected(call)))
       call.status = CallRecord::Status::unknown;
     call.expires_at = now + (call.handed_over ? call_retention : call_retention_without_end);
-    call.pending = !for_good;
-    if (for_good) call.command.clear();
+    if (!for_good) continue;
+    call.pending = false;
+    call.command.clear();
   }
 }
 

@@ -116,7 +116,8 @@ std::optional<std::size_t> StepCalls::match(const std::optional<std::string>& re
                     ", which the provider may have applied; reverse it there if necessary, and run `quadrille calls "
                     "settle --dismiss`",
                 ReasonClass::business);
-  if (describes_another(record, request) && record.is_open()) displaced_.insert(record.request);
+  if (describes_another(record, request) && (record.is_open() || record.is_unknown()))
+    displaced_.insert(record.request);
   before_ = record.is_unknown() ? Status::unknown : record.status;
   reach(*found);
   return found;
@@ -171,8 +172,12 @@ void StepCalls::begin_again(std::size_t index) {
   record.status = Status::started;
   record.version = run_.version;
   record.expires_at = run_.now + call_retention_without_end;
-  // The stored record of an unknown call says all that a crash would need.
-  if (records_[index].status != Status::unknown) static_cast<void>(commit_start(record));
+  if (!std::exchange(record.pending, true)) {
+    record.command_hash = run_.journal.calls.command_hash;
+    record.command = run_.journal.calls.command;
+  }
+  // The stored record of an open, unknown call says all that a crash would need.
+  if (records_[index].status != Status::unknown || !records_[index].pending) static_cast<void>(commit_start(record));
   records_[index] = std::move(record);
 }
 
@@ -265,8 +270,8 @@ void StepCalls::step_threw(bool by_effect) {
     return;
   }
   // An error is how a command declines, and a query leaves nothing to undo.
-  const bool settled =
-      run_.step.kind == v1::QUERY || (thrown == Thrown::refusal && run_.step.start == contract::Start::command);
+  const bool declines = thrown == Thrown::refusal && run_.step.start == contract::Start::command;
+  const bool settled = declines || run_.step.kind == v1::QUERY;
   const auto reject = [settled](CallRecord& call) {
     call.status = Status::failed;
     if (settled) call.rejections = 0;
@@ -276,6 +281,7 @@ void StepCalls::step_threw(bool by_effect) {
     // then.
     for (const auto index : run_.journal.reached) {
       auto& earlier = records_[index];
+      if (declines && !by_effect && earlier.status == Status::confirmed) earlier.pending = false;
       if (!is_own(earlier) || earlier.status != Status::answered) continue;
       earlier.rejections = max_rejections;
       if (!by_effect) reject(earlier);  // the step has seen all answers and refuses
