@@ -45,7 +45,59 @@ bool is_a_choice(const Model& model, const Step& step, const EventType& end) {
   });
 }
 
+/// After a failure or a cancellation, the timer may be the only step that frees a hold.
+bool cleans_up(const Step& timer) { return timer.kind == v1::COMPENSATION || !timer.releases.empty(); }
+
+/// The participant's own steps lead from the event to an end or back to `arming`, whichever outcomes they choose.
+bool surely_goes_on(const Model& model, const Participant& participant, const Step& arming, const std::string& event) {
+  std::set<std::string> sure;
+  const auto is_sure = [&](const std::string& name) { return sure.contains(name) || model.events.at(name).is_end(); };
+  const auto goes_on = [&](const Step& step) {
+    return &step == &arming || std::ranges::any_of(step.outcomes, [&](const OutcomeGroup& group) {
+      return !group.may_be_nothing && !group.repeated && std::ranges::all_of(group.events, is_sure);
+    });
+  };
+  for (auto known = sure.size() + 1; known != sure.size();) {
+    known = sure.size();
+    for (const auto& step : participant.steps) {
+      if (step.start == Start::all_of || !goes_on(step)) continue;
+      const auto* earlier = step.timeout ? participant.find_step(step.timeout->armed_by) : nullptr;
+      if (earlier == &arming) continue;
+      for (const auto& name : earlier != nullptr ? earlier->emits() : step.triggers)
+        if (earlier == nullptr || name != earlier->loop_exit()) sure.insert(name);
+    }
+  }
+  return sure.contains(event);
+}
+
+/// The event is a failure of the step that arms the timer, and the timer limits a wait that only another outcome opens.
+bool limits_other_outcome(const Model& model, const Step& timer, const Step& step, const EventType& event) {
+  if (!event.failure || !timer.timeout || timer.timeout->armed_by != step.name || timer.service != step.service ||
+      cleans_up(timer) || !is_timeout(model, timer))
+    return false;
+  const auto* participant = model.find_participant(timer.participant);
+  if (participant == nullptr || participant->orchestration) return false;
+  bool limits = false;
+  for (const auto& rival : participant->steps) {
+    if (!rival.is_rival_of(timer)) continue;
+    for (const auto& group : step.outcomes) {
+      if (std::ranges::find_first_of(group.events, rival.continues) == group.events.end()) continue;
+      if (std::ranges::count(group.events, event.name) == 0 || std::ranges::count(rival.continues, event.name) > 0)
+        return false;
+      limits = true;
+    }
+  }
+  return limits;
+}
+
 }  // namespace
+
+bool replaces_timer(const Model& model, const Step& timer, const Step& step) {
+  return step.start != Start::command && std::ranges::any_of(step.emits(), [&](const auto& name) {
+           const auto& event = model.events.at(name);
+           return limits_other_outcome(model, timer, step, event) && !ends_wait(model, timer, step, event);
+         });
+}
 
 bool ends_wait(const Model& model, const Step& timer, const Step& step, const EventType& event) {
   const auto* participant = model.find_participant(timer.participant);
@@ -56,12 +108,12 @@ bool ends_wait(const Model& model, const Step& timer, const Step& step, const Ev
   const bool arms = arming->name == step.name;
   const bool exits = event.name == step.loop_exit();
   if (arms && exits) return is_timeout(model, timer);
+  if (limits_other_outcome(model, timer, step, event) && surely_goes_on(model, *participant, *arming, event.name))
+    return true;
   if (!arms && step.is_rival_of(timer) && (!step.bound || exits) && std::ranges::count(step.continues, event.name) == 0)
     return true;
   if (!event.is_end() || !is_timeout(model, timer) || (arms && !is_a_choice(model, step, event))) return false;
-  // After a cancellation, the timer may be the only step that frees a hold.
-  const bool cleans_up = timer.kind == v1::COMPENSATION || !timer.releases.empty();
-  return (arms || !cleans_up || event.has_role(v1::SagaRole::END_DONE)) &&
+  return (arms || !cleans_up(timer) || event.has_role(v1::SagaRole::END_DONE)) &&
          ends_its_saga(model, *participant, timer, *arming, event);
 }
 

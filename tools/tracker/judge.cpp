@@ -161,13 +161,28 @@ class Judgement {
     return instance_.latest;
   }
 
+  /// In a loop, each round arms a timer of its own. Those of items and of an orchestrator are not told apart.
+  [[nodiscard]] bool has_fired(Graph::Node timer, const Happening& arming) const {
+    if (graph_.conducts(timer) || graph_.is_per_item(timer)) return has_happened(timer);
+    return std::ranges::any_of(instance_.happened, [&](const Happening& one) {
+      if (one.step != timer) return false;
+      if (one.cause < 0) return one.recorded_at >= arming.recorded_at;
+      const auto& cause = instance_.happened[static_cast<std::size_t>(one.cause)];
+      return cause.cause == arming.cause && cause.recorded_at == arming.recorded_at;
+    });
+  }
+
   [[nodiscard]] std::vector<ArmedTimer> timers() const {
     std::vector<ArmedTimer> armed;
     for (const auto& happening : instance_.happened) {
       if (happening.step < 0) continue;
       for (const auto step : graph_.next(happening.step)) {
-        if (!graph_.is_step(step) || has_happened(step) || !graph_.step(step).timeout) continue;
+        if (!graph_.is_step(step) || !graph_.step(step).timeout || has_fired(step, happening)) continue;
+        const bool replaced = contract::replaces_timer(graph_.model(), graph_.step(step), graph_.step(happening.step));
         const auto cancels = [&](const Happening& later) {
+          if (replaced && later.step == happening.step && later.number > happening.number &&
+              later.cause != happening.cause)
+            return true;
           return later.step >= 0 && later.recorded_at >= happening.recorded_at &&
                  contract::ends_wait(graph_.model(), graph_.step(step), graph_.step(later.step),
                                      graph_.event(later.event));

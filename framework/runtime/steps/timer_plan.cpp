@@ -1,5 +1,6 @@
 #include "runtime/steps/timer_plan.hpp"
 
+#include "contract/timers.hpp"
 #include "core/scope.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
@@ -43,6 +44,10 @@ TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& ca
       over.insert(timer);
   for (const auto& timer : step.timers) {
     if (recorded.empty() || over.contains(timer.step)) continue;
+    // The plan writes its changes first, so this cancels only the timers of earlier runs.
+    if (!requests.changes.contains(timer.step) &&
+        contract::replaces_timer(part.model(), *part.declared().find_step(timer.step), *step.declared))
+      over.insert(timer.step);
     if (const auto change = requests.changes.find(timer.step); change != requests.changes.end()) {
       const auto after = std::exchange(change->second, std::nullopt);  // the new timer replaces the old ones
       if (!after) continue;

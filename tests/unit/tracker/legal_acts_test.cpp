@@ -36,6 +36,31 @@ TEST_F(LegalActs, ASagaCanBeCancelledWhileItsPivotHasNotDecided) {
   EXPECT_THAT(cancel.reason, HasSubstr("pivot has decided"));
 }
 
+TEST(LegalActsInALoop, EachRoundHasItsOwnTimer) {
+  const auto folder = root() / "tests/patterns";
+  const Choreography rides(checker::Contracts({folder / "ride"}, {folder}));
+  Trail trail("s");
+  int count = 0;
+  const auto timers_after = [&](const std::string& source, const std::string& type) {
+    Event event;
+    event.causation_id = count == 0 ? "" : std::to_string(count);
+    event.id = std::to_string(++count);
+    event.type = "ride." + type;
+    event.source = source;
+    event.saga_id = "s";
+    event.recorded_at = TimePoint(std::chrono::seconds(count));
+    trail.add({event, 0});
+    return judge(trail, &rides, event.recorded_at).front().timers.size();
+  };
+  EXPECT_EQ(timers_after("rides", "Asked"), 0);
+  EXPECT_EQ(timers_after("dispatch", "NobodyNear"), 1);
+  EXPECT_EQ(timers_after("rides", "AskedAgain"), 1);
+  EXPECT_EQ(timers_after("dispatch", "Offered"), 1) << "it replaces the timer of the failure";
+  EXPECT_EQ(timers_after("dispatch", "Lapsed"), 0);
+  EXPECT_EQ(timers_after("rides", "AskedAgain"), 0);
+  EXPECT_EQ(timers_after("dispatch", "Offered"), 1);
+}
+
 TEST_F(LegalActs, WhatIsBeingUndoneOrOverIsNotCancelled) {
   const int placed = saga_.say("order", "OrderPlaced", -1);
   const int declined = saga_.say("payment", "PaymentDeclined", placed);
