@@ -1,5 +1,6 @@
 #include "runtime/steps/waits.hpp"
 
+#include "contract/waits.hpp"
 #include "core/envelope.hpp"
 #include "core/key.hpp"
 #include "core/scope.hpp"
@@ -11,34 +12,13 @@ namespace {
 
 bool is_correlation_value(const std::string& value) { return is_key(value) && value.size() <= longest_header; }
 
-/// Whether the participant's own steps and timers lead from an event to one that the step waits for.
-bool leads_to_wait(const Part& part, const contract::Step& step, const std::string& event,
-                   std::set<std::string>& seen) {
-  if (std::ranges::count(step.continues, event) > 0) return true;
-  if (part.event_type(event).is_end() || !seen.insert(event).second) return false;
-  return std::ranges::any_of(part.declared().steps, [&](const contract::Step& next) {
-    const auto* arming = next.timeout ? part.declared().find_step(next.timeout->armed_by) : nullptr;
-    return std::ranges::count(arming != nullptr ? arming->emits() : next.triggers, event) > 0 &&
-           std::ranges::any_of(next.emits(), [&](const auto& name) { return leads_to_wait(part, step, name, seen); });
-  });
-}
+using WaitEffect = contract::WaitRules::Effect;
 
-bool begins_a_round(const Part& part, const contract::Step& step, const contract::Step& rival,
-                    const std::string& event) {
-  std::set<std::string> seen;
-  return !part.event_type(event).is_end() && event != rival.loop_exit() &&
-         (rival.bound || rival.perpetual || leads_to_wait(part, step, event, seen));
-}
-
-/// What the events of the step and of its rivals do to an open wait.
-std::map<std::string, Wait::State> wait_endings(const Part& part, const contract::Step& step) {
-  std::map<std::string, Wait::State> endings;
-  for (const auto& name : step.emits()) endings[name] = Wait::State::answered;
-  for (const auto& other : part.declared().steps)
-    for (const auto& name : other.emits())
-      if (&other != &step && (other.is_rival_of(step) || part.event_type(name).is_end()))
-        endings[name] = begins_a_round(part, step, other, name) ? Wait::State::paused : Wait::State::over;
-  return endings;
+Wait::State state_after(Wait::State state, WaitEffect effect, bool can_resume) {
+  // After a pause, the step can only have run for the correlation value of a later round.
+  if (effect == WaitEffect::answers) return state == Wait::State::paused ? Wait::State::over : Wait::State::answered;
+  const bool pauses = effect == WaitEffect::pauses || (effect == WaitEffect::hands_over && can_resume);
+  return pauses ? Wait::State::paused : Wait::State::over;
 }
 
 }  // namespace
@@ -52,7 +32,7 @@ std::optional<std::string> waiting_aggregate(const PlannedStep& step, Transactio
 Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transaction, const std::string& key,
                const std::string& value) {
   const auto& declared = *step.declared;
-  const auto endings = wait_endings(part, declared);
+  const auto rules = contract::wait_rules(part.model(), part.declared(), declared);
   const auto emitted = declared.emits();
   const auto stream = part.stream_of(key);
   auto histories = transaction.events().load(std::span(&stream, 1));
@@ -61,6 +41,8 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
       step.correlation.empty() && !declared.wait_is_inferred && declared.start == contract::Start::command;
   Wait wait;
   std::map<std::string, std::set<std::string>> runs;  // by saga: the causes of the step's events
+  std::set<std::string> resumed;                      // the sagas that have recorded an event of `resumed_by`
+  bool can_resume = false;
   for (const auto& event : histories[stream])
     for (const auto& message : part.read(event.type, event.payload)) {
       const std::string type(message->GetTypeName());
@@ -68,14 +50,19 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
       const auto* known = by_key ? part.model().find_event(type) : nullptr;
       const Cause cause{key, event.saga_id, event.id, event.hops, event.traceparent};
       const bool pending = wait.state == Wait::State::open || wait.state == Wait::State::paused;
+      const bool concerns_wait =
+          pending && event.saga_id == wait.cause.saga_id &&
+          wait.cause.traceparent.find(Scope::of(event.traceparent).item_text()) != std::string::npos;
+      const bool resumes = rules.resumed_by.contains(type);
+      if (resumes) resumed.insert(event.saga_id);
       if (std::ranges::count(declared.continues, type) > 0 &&
           (step.correlation.empty() || string_field(*message, step.correlation) == value)) {
         wait = {Wait::State::open, cause, ""};
-      } else if (pending && event.saga_id == wait.cause.saga_id && endings.contains(type) &&
-                 wait.cause.traceparent.find(Scope::of(event.traceparent).item_text()) != std::string::npos) {
-        // After a pause, the step can only have run for the correlation value of a later round.
-        const bool superseded = wait.state == Wait::State::paused && endings.at(type) == Wait::State::answered;
-        wait.state = superseded ? Wait::State::over : endings.at(type);
+        can_resume = !rules.resumed_by.empty() && !resumed.contains(event.saga_id);
+      } else if (concerns_wait && resumes && can_resume) {
+        wait.state = Wait::State::open;
+      } else if (concerns_wait && rules.effects.contains(type)) {
+        wait.state = state_after(wait.state, rules.effects.at(type), can_resume);
         wait.ended_by = message->GetDescriptor()->name();
       } else if (known != nullptr && known->has_role(v1::SagaRole::START)) {
         if (!pending && event.saga_id != wait.cause.saga_id) wait = {};

@@ -1,0 +1,92 @@
+#include "contract/waits.hpp"
+
+#include "contract/timers.hpp"
+
+#include <algorithm>
+
+namespace quadrille::contract {
+namespace {
+
+bool opens_wait(const Step& opener, const Step& waiting) {
+  return std::ranges::any_of(opener.emits(),
+                             [&](const auto& name) { return std::ranges::count(waiting.continues, name) > 0; });
+}
+
+/// Whether the participant's own steps and timers lead from an event to one that the step waits for.
+bool leads_to_wait(const Model& model, const Participant& participant, const Step& step, const std::string& event) {
+  std::set<std::string> seen{event};
+  for (std::vector<std::string> open{event}; !open.empty();) {
+    const auto name = std::move(open.back());
+    open.pop_back();
+    if (std::ranges::count(step.continues, name) > 0) return true;
+    if (model.events.at(name).is_end()) continue;
+    for (const auto& next : participant.steps) {
+      const auto* arming = next.timeout ? participant.find_step(next.timeout->armed_by) : nullptr;
+      if (std::ranges::count(arming != nullptr ? arming->emits() : next.triggers, name) == 0) continue;
+      for (const auto& emitted : next.emits())
+        if (seen.insert(emitted).second) open.push_back(emitted);
+    }
+  }
+  return false;
+}
+
+/// The step that opens the wait has the shape of a loop's head: of its alternative triggers, one comes from another
+/// participant in the course of the saga.
+bool others_may_reopen(const Model& model, const Participant& participant, const Step& step) {
+  const auto comes_back = [&](const std::string& name) {
+    const auto& event = model.events.at(name);
+    return event.context != participant.name && !event.has_role(v1::SagaRole::START);
+  };
+  return std::ranges::any_of(participant.steps, [&](const Step& opener) {
+    return opener.start == Start::any_of && opener.triggers.size() > 1 && opens_wait(opener, step) &&
+           std::ranges::any_of(opener.triggers, comes_back);
+  });
+}
+
+std::set<std::string> resuming_events(const Model& model, const Participant& participant, const Step& step) {
+  std::set<std::string> events;
+  bool has_own_timeout = false;
+  for (const auto& timer : participant.steps) {
+    const auto* arming = timer.timeout ? participant.find_step(timer.timeout->armed_by) : nullptr;
+    if (arming == nullptr || arming == &step || !timer.is_rival_of(step)) continue;
+    if (opens_wait(*arming, step)) {
+      has_own_timeout = true;
+      continue;
+    }
+    for (const auto& name : arming->emits())
+      if (const auto& event = model.events.at(name);
+          !event.failure && !event.is_end() && !ends_wait(model, timer, *arming, event))
+        events.insert(name);
+  }
+  // A single timer that is armed elsewhere limits the same wait, and not a later one.
+  if (!has_own_timeout) events.clear();
+  return events;
+}
+
+WaitRules::Effect effect_of_rival(const Model& model, const Participant& participant, const Step& step,
+                                  const Step& rival, const EventType& event) {
+  using Effect = WaitRules::Effect;
+  if (event.is_end() || event.name == rival.loop_exit()) return Effect::closes;
+  if (rival.bound || rival.perpetual || leads_to_wait(model, participant, step, event.name)) return Effect::pauses;
+  if (rival.kind == v1::COMPENSATION || (rival.kind == v1::PIVOT && !event.failure)) return Effect::closes;
+  if (others_may_reopen(model, participant, step)) return Effect::pauses;
+  return rival.timeout && !event.failure ? Effect::hands_over : Effect::closes;
+}
+
+}  // namespace
+
+WaitRules wait_rules(const Model& model, const Participant& participant, const Step& step) {
+  WaitRules rules{.effects = {}, .resumed_by = resuming_events(model, participant, step)};
+  for (const auto& name : step.emits()) rules.effects[name] = WaitRules::Effect::answers;
+  for (const auto& other : participant.steps)
+    for (const auto& name : other.emits()) {
+      const auto& event = model.events.at(name);
+      if (other.name == step.name || (!other.is_rival_of(step) && !event.is_end())) continue;
+      // A stored event does not name its step, so of two steps that emit it, the one that leaves more open counts.
+      auto& effect = rules.effects[name];
+      effect = std::max(effect, effect_of_rival(model, participant, step, other, event));
+    }
+  return rules;
+}
+
+}  // namespace quadrille::contract

@@ -1,0 +1,27 @@
+#pragma once
+
+#include "contract/model.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+
+namespace quadrille::contract {
+
+/// What the participant's events do to the wait of a step with `continues`, after one of those events has opened it.
+/// It follows from the participant's own contract, because a running participant knows no other.
+struct WaitRules {
+  enum class Effect {
+    answers,     ///< the step has run
+    closes,      ///< a rival has decided, or the saga has ended
+    hands_over,  ///< a rival timer has run; pauses the wait if `resumed_by` is still to come, and closes it otherwise
+    pauses,      ///< a rival has begun another round, which can open the wait again
+  };
+  std::map<std::string, Effect> effects;  ///< by event
+  /// Events that arm a further timer that the step settles. They resume a paused wait, unless they preceded it.
+  std::set<std::string> resumed_by;
+};
+
+[[nodiscard]] WaitRules wait_rules(const Model& model, const Participant& participant, const Step& step);
+
+}  // namespace quadrille::contract
