@@ -168,6 +168,10 @@ const std::vector<RuleText>& rule_book() {
       {"QDR166", "a timer that can undo a completed saga",
        "Nothing cancels the timer, so it starts a compensation after the saga has completed.",
        "Let the timer's participant consume the success, and name the timer in that step's `settles`."},
+      {"QDR167", "a command that is accepted too late",
+       "Nothing closes the command's wait, so it can still cause an effect after the pivot or the saga's end. Nothing "
+       "undoes or settles that effect.",
+       "Name the command in the `settles` of the step that decides."},
       {"QDR170", "an event without a key", "It has no stream, and therefore no ordering or version check.",
        "Mark the string field that names its aggregate with [(quadrille.v1.field).key = true]."},
       {"QDR171", "a key that changes on the way",
@@ -205,12 +209,17 @@ const std::vector<RuleText>& rule_book() {
        "Steps of the same name in two participants give their first outside call the same key. A provider that both "
        "call drops the second call.",
        "If both call one provider, rename one of the steps."},
+      {"QDR183", "a compensation on another aggregate",
+       "The step and its compensation take their keys from different fields, so the wrong aggregate is changed back.",
+       "Give the compensation the same `key` as the step."},
       {"QDR190", "a short duplicate window",
        "The relay republishes unacknowledged events. After the window, the broker stores them twice.",
        "Set duplicate_window to two minutes or more."},
       {"QDR191", "events that expire before the saga ends",
        "A participant that was down finds its trigger gone: the saga hangs, or is repaired without its history.",
-       "Keep events longer than the longest saga."},
+       "Keep events longer than the longest saga. For the framework's stream, raise `max_age` on the server and "
+       "declare "
+       "it in a `broker_stream` option with the name EVT."},
       {"QDR192", "messages dropped after the last delivery",
        "After the last delivery the message is dropped, and the saga is STUCK without an error.",
        "Redeliver without a limit, or park (dead-letter) the message."},

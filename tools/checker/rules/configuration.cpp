@@ -17,6 +17,7 @@ void tell(const Context& context, const char* code, Severity severity, const Bro
 }
 
 bool keeps(const BrokerStream& stream, const contract::EventType& event) {
+  if (stream.name == Topology{}.stream) return event.subject.empty();
   return std::ranges::any_of(stream.subjects,
                              [&](const auto& subject) { return covers(subject, event.subject_pattern()); });
 }
@@ -46,8 +47,9 @@ void events_that_vanish_too_soon(const Context& context, const BrokerStream& str
   }
 }
 
-/// QDR191 for the framework's own stream.
+/// QDR191 for the framework's own stream, unless a contract declares its retention.
 void saga_longer_than_events_are_kept(const Context& context) {
+  if (std::ranges::count(context.graph.model().streams, Topology{}.stream, &BrokerStream::name) > 0) return;
   for (const auto& saga : context.sagas) {
     const auto* declared = saga.saga().declared;
     const Topology usual;
@@ -58,7 +60,9 @@ void saga_longer_than_events_are_kept(const Context& context) {
     context.add("QDR191", Severity::error, {saga.saga().starts.front()},
                 "stream " + usual.stream + " retains events for " + duration_text(usual.max_age) + ", but saga " +
                     saga.saga().name + " may take " + duration_text(declared->deadline),
-                "shorten the deadline, or cut the saga into sagas that start each other", {}, saga.saga().name);
+                "raise the stream's max_age on the server, and declare it with option (quadrille.v1.broker_stream) = "
+                "{ name: \"EVT\", subject: \"evt.>\", max_age: { seconds: ... } }; or shorten the deadline",
+                {}, saga.saga().name);
   }
 }
 

@@ -11,7 +11,11 @@ void no_end_reachable(const Context& context) {
   for (const auto& saga : context.sagas) {
     std::vector<Graph::Node> ends = saga.saga().done;
     ends.insert(ends.end(), saga.saga().undone.begin(), saga.saga().undone.end());
-    const auto leads_to_end = graph.lead_to(ends);
+    // An orchestrator goes on after the last reply of a group, but the graph continues from only one of them.
+    auto goals = ends;
+    for (const auto step : saga.steps())
+      if (!ends.empty() && graph.conducts(step) && !graph.step(step).triggers.empty()) goals.push_back(step);
+    const auto leads_to_end = graph.lead_to(goals);
     for (const auto node : saga.events()) {
       if (leads_to_end.contains(node)) continue;
       // Where nobody listens, QDR102 has said so; PUBLIC events and what is only observed may lead nowhere.

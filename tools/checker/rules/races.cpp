@@ -34,6 +34,20 @@ std::string settles_hint(const Graph& graph, Graph::Node pivot, Graph::Node riva
          " if only the first of the two takes effect";
 }
 
+/// The orchestrator that commands the pivot also waits for this step, or is this step's participant.
+bool has_same_orchestrator(const Graph& graph, Graph::Node step, Graph::Node pivot) {
+  return std::ranges::any_of(graph.model().participants, [&](const contract::Participant& participant) {
+    const auto is_commanded = [&](Graph::Node node) {
+      return std::ranges::any_of(participant.orchestration->steps, [&](const contract::OrchestratedStep& one) {
+        return one.participant == graph.step(node).participant && one.kind == graph.step(node).kind &&
+               std::ranges::count(graph.step(node).triggers, one.command) > 0;
+      });
+    };
+    return participant.orchestration && is_commanded(pivot) &&
+           (graph.step(step).participant == participant.name || is_commanded(step));
+  });
+}
+
 /// QDR133
 void failure_beside_the_pivot(const Context& context, const SagaFlow& saga, Graph::Node pivot) {
   const auto& graph = context.graph;
@@ -46,6 +60,7 @@ void failure_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
     if (step.kind == v1::COMPENSATION || step.kind == v1::RETRIABLE || step.start == contract::Start::timer ||
         graph.is_awaited(node) || (!can_fail(graph, node) && std::ranges::find(cancelling, node) == cancelling.end()))
       continue;
+    if (has_same_orchestrator(graph, node, pivot)) continue;  // QDR135 to QDR137 judge the order of its steps
     context.add("QDR133", Severity::error, {node, pivot},
                 graph.label(node) + " can fail while pivot " + graph.label(pivot) + " succeeds: both may win",
                 step.service == graph.step(pivot).service
