@@ -27,6 +27,22 @@ std::string slot_of(const contract::Step& step, const google::protobuf::Message&
                              : "field " + std::to_string(field.number());
 }
 
+/// Results under different keys would never meet, so the first event of a gather binds the fan-out to its aggregate.
+void bind_gather(const contract::Step& step, StepDatabase& database, const Cause& cause, const std::string& fan_out) {
+  const auto name = "gather " + step.name;
+  const auto value = sha256(cause.saga_id + "\n" + fan_out);
+  const auto bound = database.query([&](Transaction& transaction) {
+    if (transaction.sagas().correlate(name, value, cause.key)) return cause.key;
+    return transaction.sagas().correlated_key(name, value).value_or("");
+  });
+  if (bound != cause.key)
+    throw Error(Disposition::park,
+                "step " + step.name + " gathers this fan-out under the key '" + bound + "', but this event has '" +
+                    cause.key + "'; give all results the same value in " +
+                    (step.key.empty() ? "their key field" : "the field " + step.key),
+                ReasonClass::contract);
+}
+
 }  // namespace
 
 const google::protobuf::Message* Join::arrive(const google::protobuf::Message& trigger, Cause& cause) {
@@ -36,18 +52,22 @@ const google::protobuf::Message* Join::arrive(const google::protobuf::Message& t
   auto scope = Scope::of(cause.traceparent);
   const auto item = scope.item();
   const auto expected = step.triggers.size() - step.gathers.size() + (gathers && item ? item->count : 0);
-  id_ = step.name + "/" +
-        sha256(cause.saga_id + "\n" + cause.key + "\n" + (gathers ? scope.leave_item() : scope.item_text()));
+  const auto joined = gathers ? scope.leave_item() : scope.item_text();
+  id_ = step.name + "/" + sha256(cause.saga_id + "\n" + cause.key + "\n" + joined);
   const SagaRecords::Arrival arrival{slot_of(step, trigger, item), cause.saga_id, scope.into(cause.traceparent),
                                      trigger.SerializeAsString()};
 
   bool complete = false;
+  bool first = false;
   std::vector<SagaRecords::Arrival> all;
   database_.read([&](Transaction& transaction) {
-    complete = transaction.sagas().count_others(id_, arrival.slot) + 1 >= expected;
+    const auto others = transaction.sagas().count_others(id_, arrival.slot);
+    first = others == 0;
+    complete = others + 1 >= expected;
     if (complete) all = transaction.sagas().arrivals(id_);
   });
   if (!complete) {
+    if (gathers && first) bind_gather(step, database_, cause, joined);
     database_.use([&](Transaction& transaction) { transaction.sagas().add_arrival(id_, arrival); });
     return nullptr;
   }

@@ -298,7 +298,8 @@ void Conformance::judge_loops(const Instance& instance, const std::string& saga)
     const bool anew = happening.step >= 0 && graph_.begins_anew(happening.step);
     if (!anew && happening.cause >= 0 && static_cast<std::size_t>(happening.cause) < i)
       hops[i] = hops[static_cast<std::size_t>(happening.cause)] + 1;
-    if (hops[i] > limit) {
+    // The limit counts the steps up to an end, and observers may follow that.
+    if (hops[i] > limit && (happening.step < 0 || graph_.step(happening.step).kind != v1::OBSERVER)) {
       tally("QDR208", Severity::error,
             "saga " + saga + " took more steps one after another than the " + std::to_string(limit) + " it declares",
             "find the step that runs more often than declared", {happening.event}, instance.saga_id, saga);

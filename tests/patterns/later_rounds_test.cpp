@@ -1,0 +1,184 @@
+// Timers, waits and gathers of sagas whose course is decided by more than one participant.
+#include "checker/check.hpp"
+#include "checker/load.hpp"
+#include "checker/report.hpp"
+#include "contract/timers.hpp"
+#include "meal/meal.quadrille.hpp"
+#include "patterns/make.hpp"
+#include "plan/plan.quadrille.hpp"
+#include "quadrille/testing/choreography.hpp"
+#include "recordings/conform/conformance.hpp"
+#include "ride/ride.quadrille.hpp"
+#include "support/places.hpp"
+
+#include <gmock/gmock.h>
+
+namespace patterns::later_rounds {
+namespace {
+
+using namespace std::chrono_literals;
+using quadrille::Step;
+using quadrille::testing::Choreography;
+using quadrille::testing::SagaState;
+using ::testing::HasSubstr;
+
+/// For the ride "patient", only a lapsed offer begins another round.
+struct Rides : ride::RidesSteps<> {
+  AgainResult again(const ride::Miss& miss, const State&, Step& step) override {
+    if (step.key() == "patient" && miss.has_nobody_near()) return step.already_recorded();
+    if (step.round().last) return ride::Dropped{};
+    return ride::AskedAgain{};
+  }
+  ride::Matched match(const ride::Taken&, const State&, Step&) override { return {}; }
+};
+
+/// In the first round, a driver is near only the ride "near".
+struct Dispatch : ride::DispatchSteps<> {
+  OfferResult offer(const ride::Wanted& wanted, const State&, Step& step) override {
+    if (wanted.has_asked() && step.key() != "near") return ride::NobodyNear{};
+    return ride::Offered{};
+  }
+  ride::Taken take(const ride::TakeOffer&, const State&, Step&) override { return {}; }
+};
+
+struct Plans : plan::PlansSteps<> {
+  plan::PeriodPaid note(const plan::Charged&, const State&, Step&) override { return {}; }
+  RenewResult renew(const quadrille::v1::Timer&, const State&, Step& step) override {
+    if (step.round().last) return plan::RanOut{};
+    return plan::PeriodBegun{};
+  }
+  plan::Cancelled cancel(const plan::CancelPlan&, const State&, Step&) override { return {}; }
+};
+
+struct Cards : plan::CardsSteps<> {
+  plan::Charged charge(const plan::PeriodBegun&, const State&, Step&) override { return {}; }
+};
+
+struct Counter : meal::CounterSteps<> {
+  OrderResult order(const meal::OrderMeal& command, const State&, Step& step) override {
+    std::vector<meal::Wanted> dishes;
+    for (const auto& dish : command.dishes()) dishes.emplace_back().set_dish(dish);
+    return {make<meal::Ordered>("order: '" + step.key() + "'"), dishes};
+  }
+  meal::Served serve(const meal::Dishes&, const State&, Step&) override { return {}; }
+};
+
+struct Kitchen : meal::KitchenSteps<> {
+  meal::Cooked cook(const meal::Wanted& wanted, const State&, Step& step) override {
+    return make<meal::Cooked>("order: '" + (wanted.dish() == "typo" ? "another" : step.key()) + "'");
+  }
+};
+
+std::string answer_to(Choreography& system, const google::protobuf::Message& command) {
+  try {
+    return system.when(command);
+  } catch (const std::runtime_error& error) {
+    return error.what();
+  }
+}
+
+quadrille::contract::Model design(const std::string& name) {
+  const auto folder = quadrille::root() / "tests/patterns";
+  return quadrille::checker::Contracts({folder / name}, {folder}).reading().model;
+}
+
+TEST(TimerAfterAFailure, IsReplacedByTheNextRound) {
+  Choreography system;
+  const auto saga = system.add<Rides>().add<Dispatch>().when(make<ride::AskRide>("id: 'far'"));
+  system.advance(9h).expect_said(
+      saga, {"rides.Asked", "dispatch.NobodyNear", "rides.AskedAgain", "dispatch.Offered", "dispatch.Lapsed",
+             "rides.AskedAgain", "dispatch.Offered", "dispatch.Lapsed", "rides.Dropped"});
+}
+
+TEST(TimerAfterAFailure, RunsIfNothingElseCarriesTheSagaOn) {
+  Choreography system;
+  const auto saga = system.add<Rides>().add<Dispatch>().when(make<ride::AskRide>("id: 'patient'"));
+  system.advance(61min).when(make<ride::TakeOffer>("id: 'patient'"));
+  system.expect_state(saga, SagaState::completed);
+}
+
+TEST(TimerAfterAFailure, IsNotArmedIfItsParticipantSurelyGoesOn) {
+  auto model = design("ride");
+  auto& steps = model.participants.at(0).steps;
+  const auto armed = [&] {
+    return !quadrille::contract::ends_wait(model, steps.at(2), steps.at(0), model.events.at("ride.NobodyNear"));
+  };
+  EXPECT_TRUE(armed());
+  auto again = *model.participants.at(1).find_step("Again");
+  again.participant = steps.at(0).participant;
+  again.service = steps.at(0).service;
+  steps.push_back(again);
+  EXPECT_FALSE(armed());
+  steps.back().outcomes.at(0).may_be_nothing = true;
+  EXPECT_TRUE(armed()) << "the step may ignore the failure";
+  steps.back() = again;
+  steps.at(1).continues.emplace_back("ride.NobodyNear");
+  EXPECT_TRUE(armed()) << "the failure opens the wait as well";
+}
+
+TEST(WaitInALaterRound, IsPausedWhileAnotherParticipantDecidesOnTheNextRound) {
+  Choreography system;
+  system.add<Rides>().add<Dispatch>().delay<ride::AskedAgain>(10min);
+  const auto saga = system.when(make<ride::AskRide>("id: 'near'"));
+  const auto take = make<ride::TakeOffer>("id: 'near'");
+  EXPECT_THAT(answer_to(system.advance(61min), take), HasSubstr("No saga waits"));
+  EXPECT_EQ(answer_to(system.advance(20min), take), saga);
+}
+
+TEST(WaitInALaterRound, IsOpenWhileAFurtherTimerThatTheCommandSettlesIsArmed) {
+  const auto cancel = make<plan::CancelPlan>();
+  for (const auto later : {30min, 90min, 150min, 300min}) {
+    Choreography system;
+    const auto saga = system.add<Plans>().add<Cards>().when(make<plan::Subscribe>());
+    const bool in_time = later < 4h;
+    EXPECT_THAT(answer_to(system.advance(later), cancel), HasSubstr(in_time ? saga : "ended with RanOut"));
+    system.advance(9h).expect_state(saga, in_time ? SagaState::cancelled : SagaState::completed);
+  }
+  Choreography system;
+  system.add<Plans>().add<Cards>().away("cards").when(make<plan::Subscribe>());
+  EXPECT_THAT(answer_to(system.advance(61min), cancel), HasSubstr("No saga waits")) << "a charge is under way";
+}
+
+TEST(GatherKey, AResultUnderAnotherKeyIsParked) {
+  Choreography system;
+  system.add<Counter>().add<Kitchen>();
+  system.expect_state(system.when(make<meal::OrderMeal>("id: '1' dishes: ['soup', 'pie']")), SagaState::completed);
+  system.expect_state(system.when(make<meal::OrderMeal>("id: '2' dishes: ['soup', 'typo']")), SagaState::stuck);
+  EXPECT_THAT(system.stuck("counter"), ::testing::ElementsAre(HasSubstr("this event has 'another'")));
+}
+
+TEST(ObserverOfAnEnd, DoesNotCountTowardsTheLongestWay) {
+  auto model = design("plan");
+  const quadrille::checker::Graph graph(model);
+  const auto views = quadrille::checker::sagas(graph);
+  quadrille::conform::Conformance conformance(graph, views, {});
+  int count = 0;
+  const auto emit = [&](const std::string& source, const std::string& type) {
+    const auto cause = count == 0 ? "" : std::to_string(count);
+    conformance.take({.id = std::to_string(++count),
+                      .type = "plan." + type,
+                      .source = source,
+                      .saga_id = "s",
+                      .causation_id = cause});
+  };
+  emit("plans", "TrialBegun");
+  for (int period = 0; period < 3; ++period) {
+    emit("plans", "PeriodBegun");
+    emit("cards", "Charged");
+    emit("plans", "PeriodPaid");
+  }
+  emit("plans", "RanOut");
+  emit("mails", "Mailed");
+  for (const auto& finding : conformance.finish({}).findings)
+    EXPECT_THAT(finding.code, ::testing::AnyOf("QDR201", "QDR203")) << finding.message;  // these events have no subject
+}
+
+TEST(OrchestratedGroup, IsAcceptedBeforeThePivot) {
+  const auto folder = quadrille::root() / "tests/patterns";
+  for (const auto& finding :
+       quadrille::checker::check(quadrille::checker::Contracts({folder / "tour"}, {folder}).reading()))
+    EXPECT_EQ(finding.severity, quadrille::checker::Severity::note) << finding.message;
+}
+
+}  // namespace
+}  // namespace patterns::later_rounds
