@@ -163,9 +163,6 @@ struct StepReader {
             "field " + std::string(field.name()) + " of the outcome of step " + step.name + " is not an event",
             "give it the type of one event, or quadrille.v1.Nothing");
     } else {
-      if (field.is_repeated() && !step.fan_out().empty())
-        fault(locate(field, *field.file()), "the outcome of step " + step.name + " has two repeated fields",
-              "fan out over one event type per step");
       group.repeated = field.is_repeated();
       event(*type);
       group.fields.push_back(std::string(field.name()));

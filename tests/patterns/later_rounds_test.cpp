@@ -58,12 +58,15 @@ struct Counter : meal::CounterSteps<> {
   OrderResult order(const meal::OrderMeal& command, const State&, Step& step) override {
     std::vector<meal::Wanted> dishes;
     for (const auto& dish : command.dishes()) dishes.emplace_back().set_dish(dish);
-    return {make<meal::Ordered>("order: '" + step.key() + "'"), dishes};
+    return {make<meal::Ordered>("order: '" + step.key() + "'"), dishes, std::vector<meal::Thirsty>(command.drinks())};
   }
   meal::Served serve(const meal::Dishes&, const State&, Step&) override { return {}; }
 };
 
 struct Kitchen : meal::KitchenSteps<> {
+  meal::Poured pour(const meal::Thirsty&, const State&, Step& step) override {
+    return make<meal::Poured>("order: '" + step.key() + "'");
+  }
   meal::Cooked cook(const meal::Wanted& wanted, const State&, Step& step) override {
     return make<meal::Cooked>("order: '" + (wanted.dish() == "typo" ? "another" : step.key()) + "'");
   }
@@ -137,6 +140,16 @@ TEST(WaitInALaterRound, IsOpenWhileAFurtherTimerThatTheCommandSettlesIsArmed) {
   Choreography system;
   system.add<Plans>().add<Cards>().away("cards").when(make<plan::Subscribe>());
   EXPECT_THAT(answer_to(system.advance(61min), cancel), HasSubstr("No saga waits")) << "a charge is under way";
+}
+
+TEST(TwoKindsOfItems, AreGatheredByOneJoin) {
+  Choreography system;
+  const auto saga = system.add<Counter>().add<Kitchen>().delay<meal::Poured>(10s).when(
+      make<meal::OrderMeal>("id: '1' dishes: ['soup'] drinks: 2"));
+  system.expect_state(saga, SagaState::running);
+  system.advance(1min).expect_state(saga, SagaState::completed);
+  EXPECT_EQ(std::ranges::count(system.said(saga), "counter.Served"), 1);
+  system.expect_state(system.when(make<meal::OrderMeal>("id: '2'")), SagaState::completed);
 }
 
 TEST(GatherKey, AResultUnderAnotherKeyIsParked) {

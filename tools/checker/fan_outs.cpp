@@ -1,4 +1,5 @@
 #include "checker/graph.hpp"
+#include "contract/items.hpp"
 
 #include <algorithm>
 
@@ -16,10 +17,11 @@ void Graph::trace_fan_outs() {
     if (is_step(node) && !step(node).gathers.empty() && !around.empty()) around.pop_back();
     auto& ways = fan_outs_[node];
     if (ways.size() == max_ways || !ways.insert(around).second || around.size() > max_fan_outs) continue;
-    const auto item = is_step(node) ? step(node).fan_out() : "";
+    const bool fans_out = is_step(node) && !step(node).fan_out().empty();
     for (const auto follower : next(node)) {
       auto& inner = open.emplace_back(follower, around).second;
-      if (!item.empty() && !is_step(follower)) inner.emplace_back(node, event(follower).name == item);
+      if (fans_out && !is_step(follower))
+        inner.emplace_back(node, contract::is_item_of(step(node), event(follower).name));
     }
   }
 }

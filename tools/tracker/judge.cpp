@@ -1,5 +1,6 @@
 // judge(): from a saga's events to where it stands.
 #include "checker/saga_flow.hpp"
+#include "contract/items.hpp"
 #include "contract/timers.hpp"
 #include "recordings/replay/timeline.hpp"
 #include "recordings/traffic/instances.hpp"
@@ -187,7 +188,7 @@ class Judgement {
                  contract::ends_wait(graph_.model(), graph_.step(step), graph_.step(later.step),
                                      graph_.event(later.event));
         };
-        if (graph_.event(happening.event).name == graph_.step(happening.step).fan_out() ||
+        if (contract::is_item_of(graph_.step(happening.step), graph_.event(happening.event).name) ||
             (!graph_.is_per_item(step) && std::ranges::any_of(instance_.happened, cancels)))
           continue;
         armed.push_back({graph_.full_name(step), happening.recorded_at + graph_.step(step).timeout->after});

@@ -1,5 +1,6 @@
 #include "runtime/steps/unit_of_work.hpp"
 
+#include "contract/items.hpp"
 #include "core/envelope.hpp"
 #include "core/key.hpp"
 #include "core/subject.hpp"
@@ -218,7 +219,8 @@ std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step, google::p
   if (!context.nothing_new()) events = part_.events_of(step, outcome);
   std::multiset<std::string> types;
   for (const auto* event : events) types.insert(std::string(event->GetTypeName()));
-  const auto items = static_cast<std::uint32_t>(types.count(step.fan_out));
+  const auto is_item = [&](const auto* event) { return contract::is_item_of(*step.declared, event->GetTypeName()); };
+  const auto items = step.fan_out.empty() ? 0U : static_cast<std::uint32_t>(std::ranges::count_if(events, is_item));
   if (items > max_items)
     throw Error(Disposition::park,
                 "step " + running_step_ + " fans out over " + std::to_string(items) + " items, and the limit is " +
@@ -234,7 +236,7 @@ std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step, google::p
     if (!step.fan_out.empty()) {
       auto inner = scope;
       inner.enter_item(part_.stream_of(cause.key).text() + "@" + std::to_string(version),
-                       {event->GetTypeName() == step.fan_out ? ++item : 0, items});
+                       {is_item(event) ? ++item : 0, items});
       cause.traceparent = inner.into(trace);
     }
     ids.push_back(record(step, *event, cause));

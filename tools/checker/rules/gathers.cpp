@@ -1,4 +1,5 @@
 #include "checker/rules.hpp"
+#include "contract/items.hpp"
 
 #include <algorithm>
 
@@ -58,10 +59,12 @@ void check_gather(const Context& context, Graph::Node gather) {
       source = around.back().first;
     }
   }
-  if (const auto item = graph.event_node(graph.step(source).fan_out()); !always_has_result(graph, item, gather))
-    cannot_complete(context, {gather, item},
-                    " waits for a result of each " + graph.label(item) + ", but an item can end without one",
-                    "add a repeated field for each outcome of an item, including its failures, and remove Nothing");
+  for (const auto item : graph.next(source))
+    if (!graph.is_step(item) && contract::is_item_of(graph.step(source), graph.event(item).name) &&
+        !always_has_result(graph, item, gather))
+      cannot_complete(context, {gather, item},
+                      " waits for a result of each " + graph.label(item) + ", but an item can end without one",
+                      "add a repeated field for each outcome of an item, including its failures, and remove Nothing");
 }
 
 /// A loop that bypasses the join and can emit the event in each round.
