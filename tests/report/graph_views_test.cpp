@@ -262,6 +262,29 @@ TEST_F(GraphViews, OrchestratedSagaShowsCommandedStepsAndCompensations) {
                 {"checkout.Reserve", "ReserveStock"});
 }
 
+TEST_F(GraphViews, OrchestratedPivotThatRefusesLeadsToTheCompensation) {
+  expect_answer(tool({"graph", "tests/docs/examples/holiday.proto", "--format", "dot"}), 0,
+                {R"("airline.Book" -> "hotel.Cancel")"});
+}
+
+TEST_F(GraphViews, StepThatAlsoObservesAnEndHasThatEdge) {
+  std::ofstream(at("mail.proto")) << R"(
+    syntax = "proto3";
+    import "quadrille/v1/options.proto";
+    option (quadrille.v1.saga) = { name: "s" key: "id" started_by: "Started" completed_by: "Done" };
+    message Go { string id = 1; }
+    message Started { string id = 1; }
+    message Done { string id = 1; }
+    message News { oneof news { Started started = 1; Done done = 2; } }
+    service Shop {
+      rpc Begin(Go) returns (Started);
+      rpc Finish(Started) returns (Done);
+    }
+    service Mail { rpc Write(News) returns (quadrille.v1.Nothing); })";
+  expect_answer(tool({"graph", at("mail.proto"), "--view", "saga:s", "--format", "dot"}), 0,
+                {R"("shop.Finish" -> "mail.Write")"});
+}
+
 TEST_F(GraphViews, BadRequestsNameTheChoices) {
   write_chain();
   expect_answer(graph({"--view", "group:red", "--group-by", "domain"}), 2,

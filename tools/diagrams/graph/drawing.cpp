@@ -24,7 +24,6 @@ std::string kind_text(const contract::Step& step) {
 std::vector<checker::Graph::Node> hearers(const checker::Graph& graph, const checker::SagaView& saga,
                                           checker::Graph::Node event) {
   std::vector<checker::Graph::Node> steps;
-  if (saga.is_end(event)) return steps;
   for (const auto step : graph.next(event))
     if (saga.nodes.contains(step)) steps.push_back(step);
   return steps;
