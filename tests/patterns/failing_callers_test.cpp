@@ -284,5 +284,23 @@ TEST_F(FailingCallers, AResendWithOtherCallsDoesNotChargeAgain) {
   EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents + 100) << unknown().size() << " listed";
 }
 
+TEST_F(FailingCallers, AnUnknownReplacementOfADismissedCallIsRepeated) {
+  order();
+  std::int64_t cents = 100;
+  service_.after_confirm = [&](Step& step) {
+    service_.ask(step, "charge", "fee " + std::to_string(cents), cents);
+    if (cents == 100) throw NotYet("the capture is pending");
+  };
+  const auto withdraw = [&] { return send("Confirm", make<fair::ConfirmVisit>("id: 'a'"), "no").status; };
+  EXPECT_EQ(withdraw(), 503);
+  EXPECT_TRUE(settle(unknown().at(0).key(), std::nullopt));
+  cents = 500;
+  unanswered_ = "fee 500";
+  EXPECT_EQ(withdraw(), 503);
+  unanswered_.clear();
+  world_.advance(1h);
+  EXPECT_EQ(count("Withdrawn"), 1U);
+}
+
 }  // namespace
 }  // namespace patterns

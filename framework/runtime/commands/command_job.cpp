@@ -214,6 +214,7 @@ void CommandJob::record_timer(JobRows& rows, bool admitted) {
     const auto armed = rows.timers.find(call_job_);
     if (!timer_ || armed == rows.timers.end() || armed->second.attempts != timer_->attempts) return;
     load_calls(rows.calls);
+    std::erase_if(state.calls.records, [](const CallRecord& call) { return !call.pending; });  // may have committed
     if (has_open_call() && stored_.status == 0)
       return put_off_timer(rows, retry_, *timer_,
                            {.kind = Failure::Kind::permanent,

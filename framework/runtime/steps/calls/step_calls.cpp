@@ -69,6 +69,7 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   const auto bare = std::exchange(bare_, std::nullopt);
   const auto earlier = bare ? bare : match(request);
   const auto index = earlier ? *earlier : begin_new(request);
+  if (!records_[index].pending && records_[index].status == Status::confirmed) begin_again(index);
   if (replayable && has_usable_answer(records_[index], request, run_.version)) return records_[index].answer;
   if (records_[index].request.empty() || before_ == Status::failed) records_[index].request = request;
   if (!request.empty() && std::exchange(records_[index].handed_over, false))
@@ -137,6 +138,8 @@ std::size_t StepCalls::begin_new(const std::string& request) {
   const auto position =
       static_cast<std::uint32_t>(std::ranges::count_if(records_, [this](const auto& call) { return is_own(call); })) +
       1;
+  const bool has_command =
+      std::ranges::any_of(records_, [this](const auto& call) { return is_own(call) && !call.command.empty(); });
   CallRecord record{.saga_id = cause.saga_id,
                     .name = name,
                     .identity = sha256(name + "\n" + trigger_of(request, position)).substr(0, 16),
@@ -150,7 +153,7 @@ std::size_t StepCalls::begin_new(const std::string& request) {
                     .shared = shared_positions(),
                     .request = request,
                     .command_hash = run_.journal.calls.command_hash,
-                    .command = position == 1 ? run_.journal.calls.command : "",
+                    .command = has_command ? "" : run_.journal.calls.command,
                     .started_at = run_.now,
                     .expires_at = run_.now + call_retention_without_end};
   if (position > 1 || reverses_listed_call(request) || first_key_is_used(name) || !commit_start(record)) {
@@ -173,6 +176,7 @@ void StepCalls::begin_again(std::size_t index) {
   record.version = run_.version;
   record.expires_at = run_.now + call_retention_without_end;
   if (!std::exchange(record.pending, true)) {
+    record.rejections = 0;
     record.command_hash = run_.journal.calls.command_hash;
     record.command = run_.journal.calls.command;
   }
