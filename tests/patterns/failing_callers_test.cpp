@@ -302,5 +302,16 @@ TEST_F(FailingCallers, AnUnknownReplacementOfADismissedCallIsRepeated) {
   EXPECT_EQ(count("Withdrawn"), 1U);
 }
 
+TEST_F(FailingCallers, AResendThatFailsAfterAnOperatorsAnswerIsNotForgotten) {
+  order();
+  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
+  EXPECT_EQ(confirm(), 503);
+  EXPECT_TRUE(settle(unknown().at(0).key(), "1"));
+  EXPECT_EQ(confirm(), 503);
+  service_.after_confirm = [](Step&) {};
+  world_.advance(24h);
+  EXPECT_EQ(count("Confirmed"), 1U);
+}
+
 }  // namespace
 }  // namespace patterns
