@@ -313,5 +313,22 @@ TEST_F(FailingCallers, AResendThatFailsAfterAnOperatorsAnswerIsNotForgotten) {
   EXPECT_EQ(count("Confirmed"), 1U);
 }
 
+TEST_F(FailingCallers, AResendWithOtherCallsDoesNotRepeatOneThatAnOperatorHasAnswered) {
+  order();
+  bool first = true;
+  service_.after_confirm = [&](Step& step) {
+    if (!first) service_.ask(step, "send", "notice");  // stands for a state that has changed
+    service_.ask(step, "charge", "fee", 100);
+    if (first) throw NotYet("the capture is pending");
+  };
+  EXPECT_EQ(confirm(), 503);
+  for (const auto& call : unknown()) EXPECT_TRUE(settle(call.key(), "1"));
+  first = false;
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(1h);
+  EXPECT_EQ(count("StepStuck"), 1U);
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents + 100);
+}
+
 }  // namespace
 }  // namespace patterns

@@ -117,7 +117,8 @@ std::optional<std::size_t> StepCalls::match(const std::optional<std::string>& re
                     ", which the provider may have applied; reverse it there if necessary, and run `quadrille calls "
                     "settle --dismiss`",
                 ReasonClass::business);
-  if (describes_another(record, request) && (record.is_open() || record.is_unknown()))
+  if (describes_another(record, request) &&
+      (record.is_open() || record.is_unknown() || record.status == Status::confirmed))
     displaced_.insert(record.request);
   before_ = record.is_unknown() ? Status::unknown : record.status;
   reach(*found);
