@@ -3,6 +3,7 @@
 #include "core/uuid.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "local_servers/embedded/nats_server.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "quadrille/error.hpp"
 
 #include <gtest/gtest.h>
@@ -18,12 +19,15 @@ namespace quadrille {
 
 class JetStream : public ::testing::Test {
  protected:
-  std::unique_ptr<Broker> connect(const std::string& url,
-                                  std::chrono::milliseconds timeout = std::chrono::seconds(10)) {
+  /// The limit for an answer that is sure to come.
+  static std::chrono::milliseconds answer_limit() { return std::chrono::seconds(10) * embedded::slowness; }
+
+  std::unique_ptr<Broker> connect(const std::string& url, std::chrono::milliseconds timeout = answer_limit(),
+                                  std::chrono::milliseconds publish_timeout = answer_limit()) {
     return jetstream::connect({.url = url,
                                .client_name = "tester",
                                .connect_timeout = timeout,
-                               .publish_timeout = std::chrono::milliseconds(700),
+                               .publish_timeout = publish_timeout,
                                .warn = [this](const std::string& text) {
                                  const std::scoped_lock lock(mutex_);
                                  warnings_ += text + "\n";

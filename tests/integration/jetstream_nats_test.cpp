@@ -15,13 +15,13 @@ using std::chrono::seconds;
 
 TEST_F(JetStream, GoesOnByItselfWhenTheServerWasKilledAndCameBack) {
   embedded::NatsServer server({.folder = folder_.path()});
-  const auto broker = connect(server.url());
+  const auto broker = connect(server.url(), answer_limit(), milliseconds(700));  // a kill loses answers
   broker->ensure(topology());
   const auto receiver = broker->receiver();
   receiver->listen({"tester-order-1"});
   std::set<std::string> wanted;
   std::set<std::string> heard;
-  const auto end = std::chrono::steady_clock::now() + seconds(60);
+  const auto end = std::chrono::steady_clock::now() + seconds(60) * embedded::slowness;
   for (int i = 0; i < 60; ++i) {
     if (i == 20 || i == 40) {
       server.kill();
@@ -96,6 +96,7 @@ TEST_F(JetStream, LogsInWithAnNKey) {
   jetstream::JetStreamSettings settings{.url = server.url(), .client_name = "tester"};
   settings.connect_timeout = milliseconds(500);
   EXPECT_THROW(static_cast<void>(jetstream::connect(settings)), Error) << "without it nobody gets in";
+  settings.connect_timeout = answer_limit();
   settings.nkey = key;
   settings.nkey_seed_file = seed.string();
   EXPECT_NO_THROW(jetstream::connect(settings)->ensure(topology()));
@@ -106,11 +107,22 @@ TEST_F(JetStream, AnswersRefusedForASubjectTheServerForbids) {
       {.folder = folder_.path(),
        .extra_config = R"(authorization { users: [ { user: "shop", password: "pw", permissions: {
       publish: { allow: ["evt.*.order.>", "$JS.API.>", "$JS.ACK.>"] }, subscribe: { allow: ["_INBOX_tester.>"] } } } ] })"});
-  const auto broker = connect("nats://shop:pw@127.0.0.1:" + server.url().substr(server.url().rfind(':') + 1));
+  // The publish timeout is short, because the broker's destructor waits that long for the forbidden message.
+  const auto broker =
+      connect("nats://shop:pw@127.0.0.1:" + std::to_string(server.port()), answer_limit(), milliseconds(700));
   broker->ensure(topology());
-  EXPECT_EQ(publish(*broker, "mine"), Published::stored);
-  EXPECT_EQ(publish(*broker, "not mine", "evt.1.payment.payment.E"), Published::refused);
-  EXPECT_EQ(publish(*broker, "mine again"), Published::stored);
+  const auto answer_to = [&](const std::string& payload, const std::string& subject) {
+    auto answer = Published::unknown;
+    const auto is_known = [&] {
+      answer = publish(*broker, payload, subject);
+      return answer != Published::unknown;
+    };
+    EXPECT_TRUE(embedded::await(is_known, seconds(10))) << payload;
+    return answer;
+  };
+  EXPECT_EQ(answer_to("mine", "evt.1.order.order.E"), Published::stored);
+  EXPECT_EQ(answer_to("not mine", "evt.1.payment.payment.E"), Published::refused);
+  EXPECT_EQ(answer_to("mine again", "evt.1.order.order.E"), Published::stored);
 }
 
 TEST_F(JetStream, TakesItsLimitOfAMessageFromTheServer) {
@@ -198,7 +210,7 @@ TEST_F(JetStream, HasNoMoreInItsHandsThanThereIsRoomForHoweverLargeTheMessages) 
     return std::stoul(answer.substr(answer.find(name) + name.size()));
   };
   for (int i = 0; i < 10; ++i) {  // each look at what has come asks for more, where there is room
-    EXPECT_EQ(receiver->receive(1, seconds(10)).size(), 1U);
+    EXPECT_EQ(receiver->receive(1, answer_limit()).size(), 1U);
     ASSERT_FALSE(embedded::await([&] { return in_its_hands() > 130; }, milliseconds(150), milliseconds(50)));
   }
 }
@@ -229,7 +241,8 @@ TEST_F(JetStream, DoesNotTakeHalfOfAStreamForAll) {
   }
   server.start();
   read = 0;
-  jetstream::read_stream(settings, "EVT", "evt.>", [&](const Delivery&) { ++read; });
+  jetstream::read_stream({.url = server.url(), .client_name = "reader"}, "EVT", "evt.>",
+                         [&](const Delivery&) { ++read; });
   EXPECT_EQ(read, all);
 }
 

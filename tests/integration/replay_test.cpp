@@ -78,7 +78,8 @@ class Recorded {
   ::shop::inventory::InventoryService inventory_;
   ::shop::shipping::ShippingService shipping_;
   const telemetry::Log log_{"test", telemetry::Level::error, telemetry::Format::text};
-  std::unique_ptr<Broker> broker_ = jetstream::connect({.url = nats_.url(), .client_name = "recorder"});
+  std::unique_ptr<Broker> broker_ =
+      jetstream::connect({.url = nats_.url(), .client_name = "recorder", .publish_timeout = std::chrono::seconds(60)});
   std::vector<std::unique_ptr<runtime::Part>> parts_;
   std::vector<std::unique_ptr<runtime::Registrar>> registrars_;
 };

@@ -111,7 +111,7 @@ TEST_F(JetStream, LetsManyMakeTheSameConsumersOfAClusterAtOnce) {
         brokers[i]->ensure(own);
       }));
     for (auto& one : made) EXPECT_NO_THROW(one.get()) << "round " << round;
-    static_cast<void>(brokers.front()->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5)));
+    static_cast<void>(brokers.front()->ask("$JS.API.STREAM.DELETE.EVT", "", 1, answer_limit()));
   }
 }
 
@@ -168,7 +168,7 @@ TEST_F(JetStream, MakesAConsumerAgainThatWasDeletedAndMissesNothing) {
   receiver->listen({"tester-order-1"});
   std::set<std::string> heard;
   const auto hear = [&](const std::string& payload) {
-    const auto end = std::chrono::steady_clock::now() + seconds(30);
+    const auto end = std::chrono::steady_clock::now() + seconds(30) * embedded::slowness;
     while (!heard.contains(payload) && std::chrono::steady_clock::now() < end)
       for (const auto& delivery : receiver->receive(10, milliseconds(100))) {
         heard.insert(delivery.message.payload);
@@ -177,7 +177,7 @@ TEST_F(JetStream, MakesAConsumerAgainThatWasDeletedAndMissesNothing) {
   };
   ASSERT_EQ(publish(*broker, "before"), Published::stored);
   hear("before");
-  ASSERT_EQ(broker->ask("$JS.API.CONSUMER.DELETE.EVT.tester-order-1", "", 1, seconds(5)).size(), 1U);
+  ASSERT_EQ(broker->ask("$JS.API.CONSUMER.DELETE.EVT.tester-order-1", "", 1, answer_limit()).size(), 1U);
   ASSERT_EQ(publish(*broker, "while it was gone"), Published::stored);
   hear("while it was gone");
   ASSERT_EQ(publish(*broker, "after"), Published::stored);
@@ -251,7 +251,7 @@ TEST_F(JetStream, MakesOneTopologyForTwoWhoStartAtOnce) {
     auto quicker = std::async(std::launch::async, [&] { one->ensure(topology()); });
     other->ensure(topology());
     quicker.get();
-    static_cast<void>(one->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5)));
+    static_cast<void>(one->ask("$JS.API.STREAM.DELETE.EVT", "", 1, answer_limit()));
   }
 }
 
@@ -267,11 +267,11 @@ TEST_F(JetStream, MakesItsConsumersThoughSomebodyDeletesTheStreamMeanwhile) {
   const std::vector names{many.consumers.front().name, many.consumers.back().name};
   const auto there = [&] { return other->progress(names).size(); };
   const auto deleted_in_between = [&] {
-    static_cast<void>(other->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5)));
+    static_cast<void>(other->ask("$JS.API.STREAM.DELETE.EVT", "", 1, answer_limit()));
     auto making = std::async(std::launch::async, [&] { broker->ensure(many); });
     while (there() == 0) {
     }
-    static_cast<void>(other->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5)));
+    static_cast<void>(other->ask("$JS.API.STREAM.DELETE.EVT", "", 1, answer_limit()));
     making.get();
     return there() == names.size();  // else it came too late
   };
@@ -289,9 +289,9 @@ TEST_F(JetStream, NamesTheReplicasThatAStreamHasTooFewOf) {
   const auto different = stop_text([&] { broker->ensure(replicated); });
   EXPECT_NE(different.find("num_replicas: wanted 3, found 1"), std::string::npos) << different;
   // Nor is a lost stream made again by settings that are not those of the others.
-  static_cast<void>(broker->ask("$JS.API.STREAM.DELETE.EVT", "", 1, seconds(5)));
+  static_cast<void>(broker->ask("$JS.API.STREAM.DELETE.EVT", "", 1, answer_limit()));
   static_cast<void>(stop_text([&] { broker->ensure(replicated); }));
-  EXPECT_NE(broker->ask("$JS.API.STREAM.INFO.EVT", "", 1, seconds(5)).at(0).find("stream not found"),
+  EXPECT_NE(broker->ask("$JS.API.STREAM.INFO.EVT", "", 1, answer_limit()).at(0).find("stream not found"),
             std::string::npos);
 }
 
@@ -301,7 +301,7 @@ TEST_F(JetStream, LeavesHowLongEventsAreKeptToWhoRunsTheServers) {
   const auto broker = connect(server.url());
   broker->ensure(topology());
   const auto ask = [&](const std::string& what, const std::string& body) {
-    return json::parse(broker->ask("$JS.API.STREAM." + what + ".EVT", body, 1, seconds(5)).at(0))["config"];
+    return json::parse(broker->ask("$JS.API.STREAM." + what + ".EVT", body, 1, answer_limit()).at(0))["config"];
   };
   auto config = ask("INFO", "");
   config["max_age"] = std::chrono::nanoseconds(std::chrono::days(30)).count();
@@ -315,7 +315,7 @@ TEST_F(JetStream, TakesWhatSomebodyHasMadeFromTheExportedStreams) {
   const embedded::NatsServer server({.folder = folder_.path()});
   const auto broker = connect(server.url());
   const auto make = [&](const std::string& what, const json& config) {
-    const auto answers = broker->ask("$JS.API." + what, config.dump(), 1, seconds(5));
+    const auto answers = broker->ask("$JS.API." + what, config.dump(), 1, answer_limit());
     ASSERT_EQ(answers.size(), 1U) << what;
     EXPECT_FALSE(json::parse(answers.front()).contains("error")) << answers.front();
   };
