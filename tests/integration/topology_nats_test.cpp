@@ -213,17 +213,20 @@ TEST_F(JetStream, LetsConsumersThatAreMadeWithTheirStreamBeginWithIt) {
     many.consumers.back().name = "further-order-" + std::to_string(i);
   }
   // The stream was lost, and its participants go on.
+  const auto other = connect(server.url());
   std::jthread participant([&](const std::stop_token& stopping) {
-    const auto other = connect(server.url());
     for (int i = 0; !stopping.stop_requested(); ++i) publish(*other, std::to_string(i));
   });
   broker->ensure(many);
   participant = {};
+  ASSERT_EQ(publish(*other, "last"), Published::stored);  // the thread may not have had a turn
   const auto last = many.consumers.back().name;
-  const auto progress = broker->progress(std::vector{many.consumers.front().name, last});
-  ASSERT_EQ(progress.size(), 2U);
-  EXPECT_GT(progress.back().pending, 0U);
-  EXPECT_EQ(progress.front().pending, progress.back().pending) << "the last one made hears what the first one hears";
+  // A consumer learns of a message a moment after the publisher has its answer.
+  const auto hear_the_same = [&] {
+    const auto progress = broker->progress(std::vector{many.consumers.front().name, last});
+    return progress.size() == 2 && progress.back().pending > 0 && progress.front().pending == progress.back().pending;
+  };
+  EXPECT_TRUE(embedded::await(hear_the_same, seconds(10))) << "the last one made hears what the first one hears";
 }
 
 TEST_F(JetStream, LetsConsumersThatAreDeployedBeginWithAYoungStream) {
