@@ -1,4 +1,5 @@
 #include "core/uuid.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "postgres/postgres_store.hpp"
 #include "postgres/translate.hpp"
 #include "quadrille/error.hpp"
@@ -172,9 +173,9 @@ TEST(Postgres, RingsFromOneProcessToAnotherAndCoalescesRings) {
   const auto reader = postgres::connect(settings);
   while (reader->await_ring(milliseconds(50))) continue;
   for (int i = 0; i < 10'000; ++i) writer->ring();
-  int heard = 0;
+  ASSERT_TRUE(embedded::await([&] { return reader->await_ring(milliseconds(300)); }, seconds(20)));
+  int heard = 1;
   while (reader->await_ring(milliseconds(300))) ++heard;
-  EXPECT_GE(heard, 1);
   EXPECT_LT(heard, 500) << "ten thousand commits must not be ten thousand notifications";
 }
 
