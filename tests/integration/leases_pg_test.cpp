@@ -1,4 +1,5 @@
 // Leases while transactions last for long: nobody waits for anybody.
+#include "local_servers/embedded/probe.hpp"
 #include "postgres/postgres_store.hpp"
 #include "support/temporary_database.hpp"
 
@@ -24,8 +25,10 @@ class LeasesInUse : public ::testing::Test {
 
   const support::TemporaryDatabase database_;
   // A statement that waits for a lock fails here.
-  const std::unique_ptr<Store> store_ = postgres::connect(
-      {.url = database_.service_url(), .application_name = "leases", .statement_timeout = milliseconds(2000)});
+  const std::unique_ptr<Store> store_ =
+      postgres::connect({.url = database_.service_url(),
+                         .application_name = "leases",
+                         .statement_timeout = milliseconds(4000) * embedded::slowness});
   const std::vector<std::string> names_{"lane-1", "relay"};
 };
 

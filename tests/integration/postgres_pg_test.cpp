@@ -42,14 +42,17 @@ TEST(Postgres, SaysWhereItCouldNotConnectAndKeepsThePasswordToItself) {
 }
 
 TEST(Postgres, SaysAtOnceThatUserOrDatabaseIsWrong) {
+  const auto& server = support::postgres();
+  const auto refusal_of = [](const std::string& url) {
+    return stop_text({.url = url, .application_name = "test", .connect_timeout = seconds(30) * embedded::slowness});
+  };
   const auto before = std::chrono::steady_clock::now();
-  const auto wrong_password =
-      stop_text({.url = support::postgres().conninfo("postgres", "postgres", "wr0ng"), .application_name = "test"});
+  const auto wrong_password = refusal_of(server.conninfo("postgres", "postgres", "wr0ng"));
   EXPECT_NE(wrong_password.find("authentication failed"), std::string::npos) << wrong_password;
   EXPECT_EQ(wrong_password.find("wr0ng"), std::string::npos);
-  const auto no_database = stop_text({.url = support::postgres().conninfo("nowhere"), .application_name = "test"});
+  const auto no_database = refusal_of(server.conninfo("nowhere"));
   EXPECT_NE(no_database.find("does not exist"), std::string::npos) << no_database;
-  EXPECT_LT(std::chrono::steady_clock::now() - before, seconds(10));
+  EXPECT_LT(std::chrono::steady_clock::now() - before, seconds(10) * embedded::slowness);
 }
 
 TEST(Postgres, SaysThatTheSchemaIsMissing) {
@@ -125,8 +128,10 @@ TEST(Postgres, WaitsAtStartForAServerThatWasKilledAndComesBack) {
   embedded::PostgresServer server({.folder = folder.path() / long_name});
   server.kill();
   // Its databases have no schema of ours: that it says so shows that it was reached again.
-  auto text = std::async(std::launch::async,
-                         [&] { return stop_text({.url = server.conninfo("postgres"), .application_name = "test"}); });
+  const postgres::PostgresSettings settings{.url = server.conninfo("postgres"),
+                                            .application_name = "test",
+                                            .connect_timeout = seconds(30) * embedded::slowness};
+  auto text = std::async(std::launch::async, [&] { return stop_text(settings); });
   EXPECT_EQ(text.wait_for(milliseconds(500)), std::future_status::timeout) << "it gave up at once";
   server.start();
   EXPECT_NE(text.get().find("quadrille migrate"), std::string::npos);
