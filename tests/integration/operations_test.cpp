@@ -86,7 +86,9 @@ class Operations : public ::testing::Test {
     return subjects;
   }
   std::string metrics(const std::string& participant) const {
-    const auto answer = httplib::Client("http://" + system_.http(participant)).Get("/metrics");
+    httplib::Client client("http://" + system_.http(participant));
+    client.set_read_timeout(60);
+    const auto answer = client.Get("/metrics");
     return answer && answer->status == 200 ? answer->body : "";
   }
 
@@ -218,9 +220,13 @@ TEST_F(Operations, ScrapeEveryService) {
     EXPECT_EQ(content(findings), "") << service.participant;
   }
   const auto ends = shop::ends(system_);
-  const auto order = metrics("order");
+  std::string order;
   const auto expect_line = [&](const std::string& line) {
-    EXPECT_NE(order.find("\n" + line + "\n"), std::string::npos) << line << " in\n" << order;
+    const auto is_counted = [&] {  // a step is counted after its commit
+      order = metrics("order");
+      return order.find("\n" + line + "\n") != std::string::npos;
+    };
+    EXPECT_TRUE(embedded::await(is_counted, std::chrono::seconds(10))) << line << " in\n" << order;
   };
   expect_line("saga_started_total{participant=\"order\",saga=\"checkout\"} 40");
   expect_line("saga_finished_total{participant=\"order\",saga=\"checkout\",state=\"completed\"} " +
@@ -311,9 +317,12 @@ TEST(NatsClosedAllConnections, AndEverybodyIsBackOnceItTakesOthers) {
         return ended && nlohmann::json::parse(ended->body)["count"] == 3;
       },
       std::chrono::seconds(60)));
-  const auto told = tracker.Get("/api/instances");
-  ASSERT_TRUE(told);
-  EXPECT_NE(told->body.find(R"("participant":"payment")"), std::string::npos) << told->body;
+  std::string told;
+  const auto lists_payment = [&] {
+    if (const auto answer = tracker.Get("/api/instances")) told = answer->body;
+    return told.find(R"("participant":"payment")") != std::string::npos;
+  };
+  EXPECT_TRUE(embedded::await(lists_payment, std::chrono::seconds(30))) << told;
 }
 
 }  // namespace
