@@ -256,8 +256,10 @@ TEST_F(Operations, SeeTheLogThatASlotKeepsThoughNobodyReadsIt) {
 
 TEST_F(Operations, ScrapeAServiceWithoutAnEdgeOnAPortOfItsOwn) {
   const auto log = folder_.path() / "lone.log";
+  // Its second renewal would take its share of the lanes, so that comes only after the test.
   embedded::ChildProcess lone({.arguments = {(binaries() / "shop-shipping").string(), "--instance", "lone"},
                                .environment = {{"QUADRILLE_NATS_URL", system_.nats().url()},
+                                               {"QUADRILLE_LEASE_TIME", "10m"},
                                                {"QUADRILLE_DATABASE_URL", system_.service_url("shipping")}},
                                .output = log});
   std::smatch match;
@@ -270,6 +272,7 @@ TEST_F(Operations, ScrapeAServiceWithoutAnEdgeOnAPortOfItsOwn) {
       std::chrono::seconds(20)))
       << text;
   httplib::Client client("127.0.0.1", std::stoi(match[1].str()));
+  client.set_read_timeout(60);
   const auto answer = client.Get("/metrics");
   ASSERT_TRUE(answer);
   EXPECT_NE(answer->body.find("lanes_held{participant=\"shipping\"} 0"), std::string::npos)
