@@ -8,6 +8,7 @@
 #include "local_servers/shop/load.hpp"
 #include "operations/asking/asker.hpp"
 #include "operations/deploy/permissions.hpp"
+#include "operations/deploy/registry.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
@@ -110,13 +111,24 @@ TEST_F(ControlPlane, FindsWhatIsStuckAndMendsItWithoutAnyDatabase) {
   EXPECT_EQ(stuck["step"], "Authorize");
   EXPECT_THAT(stuck["reason"].get<std::string>(), HasSubstr("the card network is away"));
 
-  const auto status = tool("tracker", {"status", "--format", "json"});
+  Answer status;
+  const auto payment_responds = [&] {  // the command waits only briefly for each instance
+    status = tool("tracker", {"status", "--format", "json"});
+    return status.output.find("payment has 1 stuck") != std::string::npos;
+  };
+  ASSERT_TRUE(embedded::await(payment_responds, std::chrono::seconds(30))) << status.output;
   EXPECT_EQ(status.exit_code, 1) << status.output;
   EXPECT_THAT(status.parsed()["problems"].dump(), HasSubstr("payment has 1 stuck"));
   EXPECT_THAT(tool("tracker", {"status", "--format", "table"}).output, HasSubstr("PARTICIPANT"));
 
-  const auto where = tool("tracker", {"where", message, "--format", "json"});
-  EXPECT_EQ(where.exit_code, 0) << where.output;
+  // Order clears its outbox, and payment acknowledges, independently of the commit that parks the message.
+  ASSERT_TRUE(embedded::await([&] { return shop::outbox_size(system_, "order") == 0; }, std::chrono::seconds(30)));
+  Answer where;
+  const auto is_acknowledged = [&] {
+    where = tool("tracker", {"where", message, "--format", "json"});
+    return where.exit_code == 0 && where.output.find("\"acknowledged\"") != std::string::npos;
+  };
+  ASSERT_TRUE(embedded::await(is_acknowledged, std::chrono::seconds(30))) << where.output;
   const auto told = where.parsed();
   std::map<std::string, json> at;
   for (const auto& participant : told["participants"]) at[participant["participant"]] = participant;
@@ -206,15 +218,23 @@ TEST_F(ControlPlane, SaysWhatItHasDoneWhereItFailsInTheMiddle) {
 
 TEST_F(ControlPlane, MissesWhoIsDownForLongUntilItIsRetired) {
   const auto problems = [&] { return tool("operator", {"status", "--format", "json"}).parsed()["problems"].dump(); };
+  const jetstream::JetStreamSettings deployer{.url = system_.nats_url("deployer"), .client_name = "deployer"};
+  const jetstream::ServerApi server(deployer);
+  // An instance can be ready before it has registered its contract or asked for messages.
+  ASSERT_TRUE(embedded::await([&] { return deploy::read_registry(deployer).size() == 4; }, std::chrono::seconds(30)));
   system_.process("shipping").stop();
-  const jetstream::ServerApi server({.url = system_.nats_url("deployer"), .client_name = "deployer"});
   // As the server does an hour after it was last said.
   const auto gone = server.request(
       {"$JS.API.STREAM.PURGE.KV_quadrille_contracts", {}, R"({"filter": "$KV.quadrille_contracts.shipping.>"})"},
-      std::chrono::seconds(5));
+      std::chrono::seconds(60));
   ASSERT_THAT(gone.value_or("nothing"), HasSubstr("\"purged\":1"));
   EXPECT_THAT(problems(), HasSubstr("shipping is SILENT"));
 
+  const auto payment_reads = [&] {
+    const auto info = server.request({"$JS.API.CONSUMER.INFO.EVT.payment-order-3", {}, ""}, std::chrono::seconds(60));
+    return json::parse(info.value_or("{}")).value("num_waiting", 0) > 0;
+  };
+  ASSERT_TRUE(embedded::await(payment_reads, std::chrono::seconds(30)));
   const auto runs = tool("deployer", {"retire", "payment"});
   EXPECT_EQ(runs.exit_code, 2);
   EXPECT_THAT(runs.output, HasSubstr("payment still reads"));
