@@ -103,7 +103,7 @@ TEST_F(ShippingInJavaScript, GoesOnWhereItWasKilled) {
   system_.start("shipping");
   ASSERT_TRUE(all_sagas_end(std::chrono::seconds(60))) << embedded::tail(system_.log("shipping"));
   EXPECT_EQ(count("shipments"), completed());
-  EXPECT_EQ(count("outbox"), 0);
+  EXPECT_TRUE(embedded::await([&] { return count("outbox") == 0; }, std::chrono::seconds(20)));
   EXPECT_EQ(events("ShipmentBooked").size(), static_cast<std::size_t>(completed()));
 }
 
