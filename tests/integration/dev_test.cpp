@@ -62,6 +62,7 @@ TEST_F(Dev, RunsTheShopTakesAnOrderAndLeavesNothingBehind) {
   const auto data = find("Logs and data in ([^ ]+)");
   ASSERT_TRUE(fs::exists(data));
   httplib::Client client(order);
+  client.set_read_timeout(60);
   const auto accepted =
       client.Post("/orders", {{"Idempotency-Key", "1"}},
                   R"({"order_id": "o-1", "customer_id": "ada", "item": "clock", "quantity": 1, "amount_cents": 2500})",
@@ -83,6 +84,7 @@ TEST_F(Dev, RunsTheShopThatIsConducted) {
   auto process = start({"dev", "run", "--orchestrated"});
   ASSERT_TRUE(await("Ctrl-C stops everything")) << output();
   httplib::Client client(find("curl -i (http://[0-9.:]+)/checkouts"));
+  client.set_read_timeout(60);
   const auto accepted =
       client.Post("/checkouts", {{"Idempotency-Key", "1"}},
                   R"({"order_id": "o-1", "customer_id": "ada", "item": "clock", "quantity": 1, "amount_cents": 2500})",
@@ -103,6 +105,7 @@ TEST_F(Dev, TellsWhatRunsWhatHappenedAndWhatMayBeDeployed) {
   ASSERT_TRUE(await("Ctrl-C stops everything")) << output();
   const auto nats = "nats://" + find("NATS +nats://([0-9.:]+)");
   httplib::Client client(find("HTTP +(http://[0-9.:]+)  \\(order\\)"));
+  client.set_read_timeout(60);
   const auto place = [&](const std::string& id) {
     const auto answer = client.Post(
         "/orders", {{"Idempotency-Key", id}},

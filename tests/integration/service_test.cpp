@@ -123,6 +123,7 @@ TEST_F(ShopProgram, TakesItsSettingsFromAFileTheEnvironmentAndFlagsInThatOrder) 
                                   .environment = {{"QUADRILLE_NATS_URL", system_.nats().url()}},
                                   .output = log});
   httplib::Client client("http://" + http);
+  client.set_read_timeout(60);
   EXPECT_TRUE(embedded::await(
       [&] {
         const auto answer = client.Get("/ready");
@@ -142,6 +143,7 @@ TEST_F(ShopProgram, LetsOneAddressMakeAsManyRequestsASecondAsItIsTold) {
                                   .environment = settings,
                                   .output = folder_.path() / "payment.log"});
   httplib::Client client("http://" + settings["QUADRILLE_HTTP"]);
+  client.set_read_timeout(60);
   const auto status_is = [&](int status) {
     const auto answer = client.Get("/live");
     return answer && answer->status == status;
@@ -191,6 +193,7 @@ TEST_F(ShopProgram, IsReadyOnlyWhileTheBrokerIsThere) {
   system_.start("payment");
   system_.await_ready("payment");
   httplib::Client client("http://" + system_.http("payment"));
+  client.set_read_timeout(60);
   system_.nats().kill();
   EXPECT_TRUE(embedded::await(
       [&] {
@@ -290,6 +293,7 @@ TEST_F(ShopProgram, CarriesSagaEventAndTraceInItsLinesAndTheTraceOfTheRequest) {
   system_.start("order");
   system_.await_ready("order");
   httplib::Client client("http://" + system_.http("order"));
+  client.set_read_timeout(60);
   const auto answer = client.Post(
       "/orders", {{"Idempotency-Key", "1"}, {"traceparent", "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"}},
       R"({"customer_id": "ada", "item": "clock", "quantity": 1, "amount_cents": 100})", "application/json");

@@ -40,6 +40,7 @@ class Trace : public ::testing::Test {
   /// Places an order and waits until it is confirmed.
   void buy(const std::string& order, const std::string& traceparent) {
     httplib::Client client("http://" + system_.http("order"));
+    client.set_read_timeout(60);
     httplib::Headers headers{{"Idempotency-Key", order}};
     if (!traceparent.empty()) headers.emplace("traceparent", traceparent);
     const auto answer =

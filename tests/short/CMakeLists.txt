@@ -31,4 +31,4 @@ add_dependencies(system_test purchase purchase-split)
 
 add_test(NAME ShortForm.RunsAloneAndAgainstTheLongForm COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/both_forms ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set_tests_properties(ShortForm.RunsAloneAndAgainstTheLongForm PROPERTIES LABELS integration TIMEOUT 900
-  ENVIRONMENT "QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
+  ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
