@@ -144,7 +144,7 @@ TEST_F(Patience, OfACompensationIsToldAndItIsTriedUntilItSucceeds) {
 }
 
 /// What is there for choreographed sagas is there for these.
-class Tools : public Patience {
+class Tools : public Patient {
  protected:
   /// Runs a tool, or a participant's program, and expects that it finds nothing wrong.
   std::string run(std::vector<std::string> arguments, const std::string& program = "quadrille") const {
@@ -157,6 +157,7 @@ class Tools : public Patience {
 TEST_F(Tools, TellConductedSagasAndRunThemAgain) {
   insist({{.id = "sold"}, {.id = "none", .item = "nothing"}});
   ASSERT_TRUE(await([&] { return events("checkout", ends) == 2; }, long_enough));
+  ASSERT_TRUE(await([&] { return number("checkout", "SELECT count(*) FROM quadrille.outbox") == 0; }, long_enough));
   const std::vector<std::string> nats{"--nats-url", system_.nats_url("operator")};
   const auto with_nats = [&](std::vector<std::string> arguments) {
     arguments.insert(arguments.end(), nats.begin(), nats.end());
@@ -165,22 +166,31 @@ TEST_F(Tools, TellConductedSagasAndRunThemAgain) {
   const auto conform = run(with_nats({"conform", (quadrille::root() / "contracts/orchestrated").string()}));
   EXPECT_THAT(conform, HasSubstr("fitness 1.000"));
   EXPECT_THAT(conform, HasSubstr("1 completed"));
-  const auto metrics = httplib::Client("http://" + system_.http("checkout")).Get("/metrics");
-  ASSERT_TRUE(metrics);
+  std::string metrics;
+  const auto counts = [&](const char* line) {
+    if (const auto answer = httplib::Client("http://" + system_.http("checkout")).Get("/metrics"))
+      metrics = answer->body;
+    return metrics.find(line) != std::string::npos;
+  };
   for (const auto* line :
        {"saga_started_total{participant=\"checkout\",saga=\"orchestrated_checkout\"} 2",
         "saga_finished_total{participant=\"checkout\",saga=\"orchestrated_checkout\",state=\"completed\"} 1",
         "saga_finished_total{participant=\"checkout\",saga=\"orchestrated_checkout\",state=\"cancelled\"} 1"})
-    EXPECT_THAT(metrics->body, HasSubstr(line));
+    EXPECT_TRUE(await([&] { return counts(line); }, long_enough)) << line << " is not in\n" << metrics;
   for (const std::string key : {"sold", "none"}) {
     const std::string saga =
         query("checkout", "SELECT saga_id FROM quadrille.events WHERE key = '" + key + "'")[0][0].c_str();
     EXPECT_THAT(run(with_nats({"replay", "--saga", saga})), HasSubstr("AuthorizePayment"));
-    EXPECT_THAT(run({"saga", "show", saga, "--tracker", "http://" + system_.http("tracker")}),
-                HasSubstr(key == "sold" ? "COMPLETED" : "CANCELLED"));
+    Answer shown;
+    const auto shows_end = [&] {
+      shown = tool({"saga", "show", saga, "--tracker", "http://" + system_.http("tracker")});
+      return shown.exit_code == 0 && shown.output.find(key == "sold" ? "COMPLETED" : "CANCELLED") != std::string::npos;
+    };
+    EXPECT_TRUE(await(shows_end, long_enough)) << shown.output;
     const auto file = (folder_.path() / (key + ".case")).string();
     run(with_nats({"case", "export", "--saga", saga, "--output", file}));
-    for (const auto* program : {"hasty-checkout", "orchestrated-till", "orchestrated-shelf", "orchestrated-parcels"})
+    for (const auto* program :
+         {"orchestrated-checkout", "orchestrated-till", "orchestrated-shelf", "orchestrated-parcels"})
       run({"case", "run", file}, program);
   }
 }
