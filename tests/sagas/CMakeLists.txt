@@ -6,9 +6,9 @@ quadrille_tests(sagas_tests IN system_test
   DEPS quadrille::checker quadrille::deploy quadrille::jetstream quadrille::shop_load quadrille::tracker
        nlohmann_json::nlohmann_json)
 
-# The conducted shop. Its checkout in a hurry, so that a test sees what its time limits lead to. Each leads to the same however
-# slow the machine is: a step that is not answered is undone after four seconds, far more than an answer takes; one from the pivot
-# on is stuck at its first time-out, as it has no patience to speak of.
+# The conducted shop. Its checkout in a hurry, so that a test sees what its time limits lead to. A step that is not answered is
+# undone after four seconds; tests suspend that limit for the orders that must get past it. A step from the pivot on is stuck at
+# its first time-out, as it has no patience to speak of.
 quadrille_checkout_variant(hasty_checkout
   "seconds: 900" "seconds: 4"
   "kind: (PIVOT|RETRIABLE|COMPENSATION) }" "kind: \\1, timeout: { after: { nanos: 300000000 } }, patience: { nanos: 1000000 } }")

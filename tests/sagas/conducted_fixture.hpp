@@ -74,6 +74,19 @@ class ConductedFixture : public ::testing::Test {
         "UPDATE quadrille.waiting SET due_at = now() WHERE (consumer, message_id) IN (SELECT consumer, message_id FROM "
         "quadrille.waiting WHERE due_at > now() FOR UPDATE SKIP LOCKED)");
   }
+  /// For orders that meet the condition on `NEW.key`, no time limit runs out before the pivot or a compensation is
+  /// commanded. The trigger runs at the commit, when the transition's commands are recorded.
+  void suspend_early_time_limits(const std::string& condition = "true") const {
+    sql("checkout",
+        "CREATE FUNCTION public.suspend() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN "
+        "UPDATE quadrille.deadlines SET due_at = now() + interval '2 hours' "
+        "WHERE id = NEW.id AND due_at < now() + interval '1 hour' AND NOT EXISTS (SELECT FROM quadrille.events "
+        "WHERE saga_id = NEW.saga_id AND (type LIKE '%.CapturePayment' OR type LIKE '%.VoidPayment')); "
+        "RETURN NULL; END $$;"
+        "CREATE CONSTRAINT TRIGGER suspend AFTER INSERT OR UPDATE ON quadrille.deadlines DEFERRABLE INITIALLY DEFERRED "
+        "FOR EACH ROW WHEN (" +
+            condition + ") EXECUTE FUNCTION public.suspend()");
+  }
 
   /// One try to place it; whether it was taken.
   [[nodiscard]] bool place(const Order& order) const {

@@ -132,6 +132,7 @@ TEST_F(Kills, AtEveryBoundaryOfEveryTransitionLoseAndDoubleNothing) {
 class KillsByTheClock : public Kills {
  protected:
   KillsByTheClock() : Kills({.conductor = "hasty-checkout"}) {
+    suspend_early_time_limits("NEW.key NOT LIKE 'mute-%'");
     sql("till",
         "CREATE FUNCTION public.refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'not now'; END "
         "$$;"

@@ -89,6 +89,7 @@ TEST_F(Patient, SagaIsCancelledByAPersonWhileItWaits) {
 TEST_F(Patience, SpentAfterThePivotIsAlertedAndAPersonContinuesTheSaga) {
   const quadrille::support::Prometheus prometheus(folder_.path() / "prometheus",
                                                   {system_.http("tracker"), system_.http("checkout")});
+  suspend_early_time_limits();
   sql("parcels",
       "CREATE FUNCTION public.strike() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'the carrier is on "
       "strike'; END $$; CREATE TRIGGER strike BEFORE INSERT ON quadrille.events FOR EACH ROW WHEN (NEW.type LIKE "
@@ -123,6 +124,7 @@ TEST_F(Patience, SpentAfterThePivotIsAlertedAndAPersonContinuesTheSaga) {
 
 TEST_F(Patience, OfACompensationIsToldAndItIsTriedUntilItSucceeds) {
   constexpr int failures = 50;
+  suspend_early_time_limits();
   sql("till",
       "CREATE SEQUENCE public.tries; GRANT USAGE ON SEQUENCE public.tries TO PUBLIC;"
       "CREATE FUNCTION public.fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF nextval('public.tries') <= " +
