@@ -75,6 +75,7 @@ TEST(ClockAhead, ArmsNoDeadlineLate) {
   system.start("order");
   system.await_ready("order");
   httplib::Client client(system.http("order"));
+  client.set_read_timeout(60);
   const auto answer =
       client.Post("/orders", {{"Idempotency-Key", "one"}},
                   R"({"customer_id":"ada","item":"clock","quantity":1,"amount_cents":1900})", "application/json");

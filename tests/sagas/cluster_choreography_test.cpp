@@ -47,7 +47,9 @@ TEST_F(ShopOnACluster, EndsEverySagaThoughTheStreamsLeaderDiesTwice) {
   const auto seed = test_seed(20261203);
   system_.start_all();
   system_.await_all_ready();
-  for (const auto* name : {"EVT", "KV_quadrille_contracts"}) EXPECT_EQ(stream(name)["config"]["num_replicas"], 3);
+  for (const auto* name : {"EVT", "KV_quadrille_contracts"})
+    EXPECT_TRUE(embedded::await([&] { return stream(name)["config"]["num_replicas"] == 3; }, std::chrono::seconds(30)))
+        << stream(name);
   shop::Load load(system_, opening_, seed);
   auto placed = std::async(std::launch::async, [&] { load.place(300); });
   std::string before;

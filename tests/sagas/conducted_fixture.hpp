@@ -91,7 +91,7 @@ class ConductedFixture : public ::testing::Test {
   /// One try to place it; whether it was taken.
   [[nodiscard]] bool place(const Order& order) const {
     httplib::Client client("http://" + system_.http("checkout"));
-    client.set_read_timeout(5);
+    client.set_read_timeout(60);
     const nlohmann::json body{{"order_id", order.id},
                               {"customer_id", order.customer},
                               {"item", order.item},

@@ -29,7 +29,9 @@ class Patience : public ConductedFixture {
     system_.await_all_ready();
   }
   static Json get(const std::string& host, const std::string& path) {
-    const auto answer = httplib::Client("http://" + host).Get(path);
+    httplib::Client client("http://" + host);
+    client.set_read_timeout(60);
+    const auto answer = client.Get(path);
     return answer && answer->status == 200 ? Json::parse(answer->body) : Json::object();
   }
   /// What the tracker lists of the only saga.

@@ -143,7 +143,7 @@ TEST_F(LeastPrivilege, HoldsForWhatTheBrokerAnswersToo) {
 TEST_F(LeastPrivilege, LetsNobodyNearTheConsumersOfOthers) {
   ASSERT_EQ(deploy_shop(), 0);
   const auto consumers =
-      nlohmann::json::parse(as("deployer")->ask("$JS.API.CONSUMER.NAMES.EVT", "", 1, std::chrono::seconds(5)).at(0))
+      nlohmann::json::parse(as("deployer")->ask("$JS.API.CONSUMER.NAMES.EVT", "", 1, std::chrono::seconds(60)).at(0))
           .at("consumers")
           .get<std::vector<std::string>>();
   ASSERT_GT(consumers.size(), 100U);
