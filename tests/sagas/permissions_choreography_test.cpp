@@ -50,9 +50,16 @@ class LeastPrivilege : public ::testing::Test {
     return jetstream::connect(
         {.url = system_.nats_url(user), .client_name = user, .publish_timeout = std::chrono::milliseconds(700)});
   }
+  /// Sends the same message again while the server's answer is late.
   static Published publish(Broker& broker, const std::string& subject) {
     const Message message{subject, {{"Nats-Msg-Id", new_uuid()}}, "x"};
-    return broker.publish(std::span(&message, 1)).front();
+    auto result = Published::unknown;
+    const auto answered = [&] {
+      result = broker.publish(std::span(&message, 1)).front();
+      return result != Published::unknown;
+    };
+    EXPECT_TRUE(embedded::await(answered, std::chrono::seconds(30))) << subject;
+    return result;
   }
   /// Somebody with a user's password and none of our programs.
   support::RawClient raw(const std::string& user) {
