@@ -52,13 +52,16 @@ class FaultPoints : public ShopFixture {
         << "some lanes are nobody's";
   }
   /// What the victim is handed meanwhile has to wait in its waiting room.
-  void fill_waiting_room(const std::string& victim) {
+  void refuse_events(const std::string& victim) {
     sql(victim,
         "CREATE FUNCTION public.refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'not now'; END "
         "$$;"
         "CREATE TRIGGER refuse BEFORE INSERT ON quadrille.events FOR EACH ROW EXECUTE FUNCTION public.refuse()");
-    EXPECT_TRUE(embedded::await([&] { return count(victim, "waiting") > 0; }, std::chrono::seconds(20)))
-        << "nothing waits";
+  }
+  /// A message that waited from an earlier round may take the victim to its point first.
+  void accept_events_once_some_wait(const std::string& victim) {
+    const auto some_wait = [&] { return count(victim, "waiting") > 0 || !system_.process(victim).running(); };
+    EXPECT_TRUE(embedded::await(some_wait, std::chrono::seconds(20))) << "nothing waits";
     sql(victim, "DROP TRIGGER refuse ON quadrille.events; DROP FUNCTION public.refuse()");
   }
 };
@@ -73,9 +76,11 @@ TEST_F(FaultPoints, AreEachReachedAndSurvived) {
     const bool needs_timeout = std::string_view(point).starts_with("timer");
     if (needs_timeout) system_.process("payment").kill();
     system_.process(victim).kill();
+    const bool needs_waiting = std::string_view(point).starts_with("waiting");
+    if (needs_waiting) refuse_events(victim);
     start_to_die(victim, point);
     auto placed = std::async(std::launch::async, [&] { load.place(sagas_a_point); });
-    if (std::string_view(point).starts_with("waiting")) fill_waiting_room(victim);
+    if (needs_waiting) accept_events_once_some_wait(victim);
     if (point == std::string_view("leases_surplus")) {
       await_all_lanes(victim);
       system_.start(victim, 1);
