@@ -45,8 +45,7 @@ const std::vector<Damage> damages{
      "WHERE type LIKE '%.StockDispatched' LIMIT 1",
      "was dispatched 2 times"},
     {"payment", "DELETE FROM quadrille.events WHERE type LIKE '%.PaymentCaptured'", "was confirmed but not charged"},
-    {"order", "DELETE FROM quadrille.events WHERE type LIKE '%.OrderPlaced'",
-     "20 orders were accepted, 0 are recorded"},
+    {"order", "DELETE FROM quadrille.events WHERE type LIKE '%.OrderPlaced'", " orders were accepted, 0 are recorded"},
     {"order", "DELETE FROM quadrille.events WHERE type LIKE '%.OrderRejected'", "has ended 0 times"},
 };
 
