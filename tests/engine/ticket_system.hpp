@@ -45,13 +45,19 @@ class TicketSystem : public ::testing::Test {
     int status = 0;
     std::string retry_after;
   };
+  /// Sends the command again if it has spent its 10 s in the queue. Any other 503 is returned.
   Reply post(const std::string& step, const std::string& ticket, const std::string& key = new_uuid(),
              int instance = 0) {
     httplib::Client client("http://" + system_->http(step == "Open" ? "till" : "desk", instance));
     client.set_read_timeout(100);
-    const auto answer =
-        client.Post("/" + step, {{"Idempotency-Key", key}}, R"({"ticket": ")" + ticket + "\"}", "application/json");
-    return answer ? Reply{answer->status, answer->get_header_value("Retry-After")} : Reply{};
+    Reply reply;
+    eventually([&] {
+      const auto answer =
+          client.Post("/" + step, {{"Idempotency-Key", key}}, R"({"ticket": ")" + ticket + "\"}", "application/json");
+      reply = answer ? Reply{answer->status, answer->get_header_value("Retry-After")} : Reply{};
+      return reply.status != 503 || answer->body.find("waited too long") == std::string::npos;
+    });
+    return reply;
   }
   void send(const std::string& step, const std::string& ticket) { ASSERT_EQ(post(step, ticket).status, 201); }
   void order(int count, const std::string& script = "plain") {
