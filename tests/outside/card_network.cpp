@@ -1,6 +1,5 @@
 #include "card_network.hpp"
 
-#include <chrono>
 #include <numeric>
 
 namespace shop::outside {
@@ -18,38 +17,39 @@ CardNetwork::CardNetwork() {
 }
 
 CardNetwork::~CardNetwork() {
-  answer_late(false);
-  hold_up(false);
   server_.stop();
   thread_.join();
 }
 
 void CardNetwork::charge(const httplib::Request& request, httplib::Response& response) {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return !held_; });
-  const auto [entry, is_new] =
-      cents_by_key_.try_emplace(request.matches[1], std::stoll(request.get_param_value("cents")));
-  if (is_new) ++charges_;
-  response.set_content(std::to_string(entry->second), "text/plain");
-  changed_.notify_all();
-  changed_.wait(lock, [this] { return !late_; });
+  const std::scoped_lock lock(mutex_);
+  const std::string key = request.matches[1];
+  const std::int64_t cents = std::stoll(request.get_param_value("cents"));
+  if (held_)
+    on_their_way_.try_emplace(key, cents);
+  else
+    take(key, cents);
+  if (held_ || late_)
+    response.status = 504;
+  else
+    response.set_content(std::to_string(cents_by_key_.at(key)), "text/plain");
+}
+
+void CardNetwork::take(const std::string& key, std::int64_t cents) {
+  if (cents_by_key_.try_emplace(key, cents).second) ++charges_;
 }
 
 void CardNetwork::answer_late(bool late) {
   const std::scoped_lock lock(mutex_);
   late_ = late;
-  changed_.notify_all();
 }
 
 void CardNetwork::hold_up(bool held) {
-  std::unique_lock lock(mutex_);
+  const std::scoped_lock lock(mutex_);
   held_ = held;
-  changed_.notify_all();
-}
-
-void CardNetwork::await_charges(int number) {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [&] { return charges_ >= number; });
+  if (held) return;
+  for (const auto& [key, cents] : on_their_way_) take(key, cents);
+  on_their_way_.clear();
 }
 
 std::int64_t CardNetwork::charged() const {

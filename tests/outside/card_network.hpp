@@ -2,7 +2,6 @@
 
 #include <httplib.h>
 
-#include <condition_variable>
 #include <cstdint>
 #include <map>
 #include <mutex>
@@ -15,6 +14,8 @@ namespace shop::outside {
 ///
 ///   POST /charges/KEY?cents=N   charges, and answers how much was charged by this key
 ///   DELETE /charges/KEY         gives back what was charged by it, if anything
+///
+/// A charge that is late or held up gets a status 504 at once, as from a gateway that has given up on it.
 class CardNetwork {
  public:
   CardNetwork();
@@ -26,18 +27,16 @@ class CardNetwork {
   /// From now on charges are on their way for as long as this: they arrive when it ends.
   void hold_up(bool held);
 
-  /// Until so many charges have taken money.
-  void await_charges(int number);
-
   [[nodiscard]] std::int64_t charged() const;
   [[nodiscard]] int charges() const;  ///< that took money
 
  private:
   void charge(const httplib::Request& request, httplib::Response& response);
+  void take(const std::string& key, std::int64_t cents);
 
   mutable std::mutex mutex_;
-  std::condition_variable changed_;
   std::map<std::string, std::int64_t> cents_by_key_;
+  std::map<std::string, std::int64_t> on_their_way_;
   int charges_ = 0;
   bool late_ = false;
   bool held_ = false;

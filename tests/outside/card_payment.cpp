@@ -7,19 +7,21 @@ namespace {
 
 httplib::Client card_network(int port) {
   httplib::Client client("127.0.0.1", port);
-  client.set_read_timeout(0, 200'000);  // microseconds
+  client.set_read_timeout(60);
   return client;
 }
+
+bool is_answered(const httplib::Result& result) { return result && result->status == 200; }
 
 }  // namespace
 
 void CardPayment::charge(const std::string& key, std::uint64_t cents) const {
-  if (!card_network(port_).Post("/charges/" + key + "?cents=" + std::to_string(cents)))
+  if (!is_answered(card_network(port_).Post("/charges/" + key + "?cents=" + std::to_string(cents))))
     throw quadrille::Unknown("the charge " + key);
 }
 
 void CardPayment::give_back(const std::string& key) const {
-  if (!card_network(port_).Delete("/charges/" + key)) throw quadrille::Unknown("the refund of " + key);
+  if (!is_answered(card_network(port_).Delete("/charges/" + key))) throw quadrille::Unknown("the refund of " + key);
 }
 
 payment::v1::AuthorizeOutcome CardPayment::authorize(const order::v1::OrderPlaced& placed, const Payment& payment,

@@ -72,8 +72,7 @@ TEST_F(OutsideCall, ThatComesThroughAfterTheSagaWasUndoneIsUndoneToo) {
   shop.away("payment").advance(16min).fail("payment", "Authorize", 1).back("payment");
   shop.expect_state(saga, SagaState::cancelled);
   EXPECT_EQ(cards.charged(), 0);
-  cards.hold_up(false);
-  cards.await_charges(1);  // a late success
+  cards.hold_up(false);  // a late success
   EXPECT_EQ(cards.charged(), 300);
   shop.advance(1h);
   EXPECT_EQ(cards.charged(), 0) << "the step whose call was unknown asks once more, and gives it back";
