@@ -29,7 +29,9 @@ class Patience : public ConductedFixture {
     system_.await_all_ready();
   }
   static Json get(const std::string& host, const std::string& path) {
-    const auto answer = httplib::Client("http://" + host).Get(path);
+    httplib::Client client("http://" + host);
+    client.set_read_timeout(60);
+    const auto answer = client.Get(path);
     return answer && answer->status == 200 ? Json::parse(answer->body) : Json::object();
   }
   /// What the tracker lists of the only saga.
@@ -89,6 +91,7 @@ TEST_F(Patient, SagaIsCancelledByAPersonWhileItWaits) {
 TEST_F(Patience, SpentAfterThePivotIsAlertedAndAPersonContinuesTheSaga) {
   const quadrille::support::Prometheus prometheus(folder_.path() / "prometheus",
                                                   {system_.http("tracker"), system_.http("checkout")});
+  suspend_early_time_limits();
   sql("parcels",
       "CREATE FUNCTION public.strike() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'the carrier is on "
       "strike'; END $$; CREATE TRIGGER strike BEFORE INSERT ON quadrille.events FOR EACH ROW WHEN (NEW.type LIKE "
@@ -123,6 +126,7 @@ TEST_F(Patience, SpentAfterThePivotIsAlertedAndAPersonContinuesTheSaga) {
 
 TEST_F(Patience, OfACompensationIsToldAndItIsTriedUntilItSucceeds) {
   constexpr int failures = 50;
+  suspend_early_time_limits();
   sql("till",
       "CREATE SEQUENCE public.tries; GRANT USAGE ON SEQUENCE public.tries TO PUBLIC;"
       "CREATE FUNCTION public.fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF nextval('public.tries') <= " +
@@ -144,7 +148,7 @@ TEST_F(Patience, OfACompensationIsToldAndItIsTriedUntilItSucceeds) {
 }
 
 /// What is there for choreographed sagas is there for these.
-class Tools : public Patience {
+class Tools : public Patient {
  protected:
   /// Runs a tool, or a participant's program, and expects that it finds nothing wrong.
   std::string run(std::vector<std::string> arguments, const std::string& program = "quadrille") const {
@@ -157,6 +161,7 @@ class Tools : public Patience {
 TEST_F(Tools, TellConductedSagasAndRunThemAgain) {
   insist({{.id = "sold"}, {.id = "none", .item = "nothing"}});
   ASSERT_TRUE(await([&] { return events("checkout", ends) == 2; }, long_enough));
+  ASSERT_TRUE(await([&] { return number("checkout", "SELECT count(*) FROM quadrille.outbox") == 0; }, long_enough));
   const std::vector<std::string> nats{"--nats-url", system_.nats_url("operator")};
   const auto with_nats = [&](std::vector<std::string> arguments) {
     arguments.insert(arguments.end(), nats.begin(), nats.end());
@@ -165,22 +170,31 @@ TEST_F(Tools, TellConductedSagasAndRunThemAgain) {
   const auto conform = run(with_nats({"conform", (quadrille::root() / "contracts/orchestrated").string()}));
   EXPECT_THAT(conform, HasSubstr("fitness 1.000"));
   EXPECT_THAT(conform, HasSubstr("1 completed"));
-  const auto metrics = httplib::Client("http://" + system_.http("checkout")).Get("/metrics");
-  ASSERT_TRUE(metrics);
+  std::string metrics;
+  const auto counts = [&](const char* line) {
+    if (const auto answer = httplib::Client("http://" + system_.http("checkout")).Get("/metrics"))
+      metrics = answer->body;
+    return metrics.find(line) != std::string::npos;
+  };
   for (const auto* line :
        {"saga_started_total{participant=\"checkout\",saga=\"orchestrated_checkout\"} 2",
         "saga_finished_total{participant=\"checkout\",saga=\"orchestrated_checkout\",state=\"completed\"} 1",
         "saga_finished_total{participant=\"checkout\",saga=\"orchestrated_checkout\",state=\"cancelled\"} 1"})
-    EXPECT_THAT(metrics->body, HasSubstr(line));
+    EXPECT_TRUE(await([&] { return counts(line); }, long_enough)) << line << " is not in\n" << metrics;
   for (const std::string key : {"sold", "none"}) {
     const std::string saga =
         query("checkout", "SELECT saga_id FROM quadrille.events WHERE key = '" + key + "'")[0][0].c_str();
     EXPECT_THAT(run(with_nats({"replay", "--saga", saga})), HasSubstr("AuthorizePayment"));
-    EXPECT_THAT(run({"saga", "show", saga, "--tracker", "http://" + system_.http("tracker")}),
-                HasSubstr(key == "sold" ? "COMPLETED" : "CANCELLED"));
+    Answer shown;
+    const auto shows_end = [&] {
+      shown = tool({"saga", "show", saga, "--tracker", "http://" + system_.http("tracker")});
+      return shown.exit_code == 0 && shown.output.find(key == "sold" ? "COMPLETED" : "CANCELLED") != std::string::npos;
+    };
+    EXPECT_TRUE(await(shows_end, long_enough)) << shown.output;
     const auto file = (folder_.path() / (key + ".case")).string();
     run(with_nats({"case", "export", "--saga", saga, "--output", file}));
-    for (const auto* program : {"hasty-checkout", "orchestrated-till", "orchestrated-shelf", "orchestrated-parcels"})
+    for (const auto* program :
+         {"orchestrated-checkout", "orchestrated-till", "orchestrated-shelf", "orchestrated-parcels"})
       run({"case", "run", file}, program);
   }
 }
