@@ -3,6 +3,7 @@
 #include "core/uuid.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "local_servers/embedded/nats_server.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "memory/memory_broker.hpp"
 
 #include <gtest/gtest.h>
@@ -48,14 +49,17 @@ struct Kind {
 
 class BrokerContract : public ::testing::TestWithParam<Kind> {
  protected:
+  static constexpr std::chrono::seconds patience{60};
+
   [[nodiscard]] Broker& broker() { return under_test_->broker(); }
 
-  static ConsumerSpec consumer(const std::string& name, const std::string& filter) {
+  static ConsumerSpec consumer(const std::string& name, const std::string& filter,
+                               std::chrono::milliseconds ack_wait = std::chrono::minutes(10)) {
     ConsumerSpec spec;
     spec.name = name;
     spec.filter = filter;
     spec.from_beginning = true;
-    spec.ack_wait = std::chrono::milliseconds(300);
+    spec.ack_wait = ack_wait;
     return spec;
   }
   void ensure(std::vector<ConsumerSpec> consumers) {
@@ -70,10 +74,10 @@ class BrokerContract : public ::testing::TestWithParam<Kind> {
   void publish(const std::vector<Message>& messages) {
     for (const auto answer : broker().publish(messages)) EXPECT_EQ(answer, Published::stored);
   }
-  /// Receives until there are that many, at most ten seconds.
+  /// Receives until there are that many, or until its patience ends.
   static std::vector<Delivery> receive(Receiver& receiver, std::size_t count) {
     std::vector<Delivery> all;
-    const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    const auto end = std::chrono::steady_clock::now() + patience;
     while (all.size() < count && std::chrono::steady_clock::now() < end)
       std::ranges::move(receiver.receive(count - all.size(), std::chrono::milliseconds(200)), std::back_inserter(all));
     return all;
@@ -87,6 +91,10 @@ class BrokerContract : public ::testing::TestWithParam<Kind> {
     auto receiver = broker().receiver();
     receiver->listen(std::move(consumers));
     return receiver;
+  }
+  /// How many deliveries of the consumer the broker waits to have acknowledged.
+  std::uint64_t unacknowledged(const std::string& name) {
+    return broker().progress(std::span(&name, 1)).at(0).unacknowledged;
   }
 
  private:

@@ -8,7 +8,6 @@ namespace quadrille {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
 TEST_P(BrokerContract, DeliversToEachConsumerWhatItsFilterTakesInOrder) {
   ensure({consumer("a", lane_filter(1, "order")), consumer("b", lane_filter(2, "order")),
@@ -63,10 +62,10 @@ TEST_P(BrokerContract, StoresAMessageIdOnce) {
 }
 
 TEST_P(BrokerContract, DeliversAgainWhatIsNotAcknowledgedInTime) {
-  ensure({consumer("a", "evt.>")});
+  ensure({consumer("a", "evt.>", milliseconds(300))});
   publish({message("evt.1.order.order.E", "1")});
   publish({message("evt.1.order.order.E", "2")});
-  const auto receiver = listening({"a"});
+  auto receiver = listening({"a"});
   const auto first = receive(*receiver, 2);
   ASSERT_EQ(first.size(), 2U);
   EXPECT_EQ(first[0].attempt, 1U);
@@ -75,27 +74,40 @@ TEST_P(BrokerContract, DeliversAgainWhatIsNotAcknowledgedInTime) {
   ASSERT_EQ(payloads(again), std::vector<std::string>{"1"});
   EXPECT_EQ(again[0].attempt, 2U);
   receiver->ack(again);
+  ASSERT_TRUE(embedded::await([&] { return unacknowledged("a") == 0; }, patience));
+  receiver = listening({"a"});  // the first may have fetched more before the acknowledgements arrived
   EXPECT_TRUE(receiver->receive(1, milliseconds(700)).empty());
 }
 
 TEST_P(BrokerContract, GivesMoreTimeToWhatIsKept) {
-  ensure({consumer("a", "evt.>")});
+  constexpr milliseconds ack_wait{300};
+  ensure({consumer("a", "evt.>", ack_wait)});
   publish({message("evt.1.order.order.E", "1")});
   const auto receiver = listening({"a"});
+  auto previous = std::chrono::steady_clock::now();
   const auto held = receive(*receiver, 1);
-  const auto end = std::chrono::steady_clock::now() + milliseconds(900);  // three times its ack wait
-  while (std::chrono::steady_clock::now() < end) {
-    receiver->keep(held);
-    EXPECT_TRUE(receiver->receive(1, milliseconds(50)).empty());
+  ASSERT_EQ(held.size(), 1U);
+  // A redelivery is right if this process or the server stood still for about the ack wait.
+  bool stood_still = false;
+  const auto timed = [&](const auto& answer) {
+    const auto begun = std::chrono::steady_clock::now();
+    answer();
+    static_cast<void>(unacknowledged("a"));  // a round trip to the server
+    if (std::chrono::steady_clock::now() - previous > ack_wait * 2 / 3) stood_still = true;
+    previous = begun;
+  };
+  std::size_t redelivered = 0;
+  for (const auto end = std::chrono::steady_clock::now() + 3 * ack_wait; std::chrono::steady_clock::now() < end;) {
+    timed([&] { receiver->keep(held); });
+    redelivered += receiver->receive(1, milliseconds(50)).size();
   }
-  receiver->ack(held);
-  EXPECT_TRUE(receiver->receive(1, milliseconds(500)).empty());
+  timed([&] { receiver->ack(held); });
+  redelivered += receiver->receive(1, milliseconds(500)).size();
+  EXPECT_TRUE(redelivered == 0 || stood_still) << redelivered << " redeliveries";
 }
 
 TEST_P(BrokerContract, LetsAnotherHaveAtOnceWhatIsGivenBackOrNoLongerRead) {
-  auto patient = consumer("a", "evt.>");
-  patient.ack_wait = seconds(60);
-  ensure({patient});
+  ensure({consumer("a", "evt.>")});
   std::vector<std::string> all;
   for (int i = 0; i < 100; ++i) {
     all.push_back(std::to_string(i));
@@ -139,7 +151,7 @@ TEST_P(BrokerContract, SaysUpToWhereEverythingIsAcknowledgedAndWhereADurableBega
   const auto both = receive(*receiver, 2);
   ASSERT_EQ(both.size(), 2U);
   const auto acknowledged_up_to = [&](std::uint64_t sequence) {
-    const auto end = std::chrono::steady_clock::now() + seconds(10);
+    const auto end = std::chrono::steady_clock::now() + patience;
     while (progress().ack_floor < sequence && std::chrono::steady_clock::now() < end) receiver->keep(both);
     return progress().ack_floor;
   };

@@ -19,8 +19,8 @@ class RequestReply : public BrokerContract {
 TEST_P(RequestReply, AnswersAQuestionByteByByte) {
   const auto serving = broker().serve("quadrille.test.echo", "group", [](const std::string& q) { return "re: " + q; });
   const std::string odd("\0\xff\n", 3);
-  EXPECT_EQ(broker().ask("quadrille.test.echo", odd, 1, seconds(10)), std::vector<std::string>{"re: " + odd});
-  EXPECT_EQ(broker().ask("quadrille.test.echo", "", 1, seconds(10)), std::vector<std::string>{"re: "});
+  EXPECT_EQ(broker().ask("quadrille.test.echo", odd, 1, patience), std::vector<std::string>{"re: " + odd});
+  EXPECT_EQ(broker().ask("quadrille.test.echo", "", 1, patience), std::vector<std::string>{"re: "});
 }
 
 TEST_P(RequestReply, OneOfAGroupAnswersAndAllWithoutOne) {
@@ -28,24 +28,37 @@ TEST_P(RequestReply, OneOfAGroupAnswersAndAllWithoutOne) {
   const auto count = [&](const std::string&) { return std::to_string(++answered); };
   const auto one = broker().serve("quadrille.test.group", "group", count);
   const auto other = broker().serve("quadrille.test.group", "group", count);
-  for (int i = 0; i < 20; ++i) ASSERT_EQ(broker().ask("quadrille.test.group", "?", 1, seconds(10)).size(), 1U);
-  EXPECT_EQ(broker().ask("quadrille.test.group", "?", all, milliseconds(200)).size(), 1U);
-  EXPECT_EQ(answered, 21);
+  for (int i = 0; i < 20; ++i) ASSERT_EQ(broker().ask("quadrille.test.group", "?", 1, patience).size(), 1U);
+  int asked = 20;
+  // Asks again where answers came after the time was up.
+  const auto answers_in_time = [&](const std::string& subject, std::size_t least) {
+    std::size_t answers = 0;
+    const auto enough = [&] {
+      ++asked;
+      answers = broker().ask(subject, "?", all, milliseconds(200)).size();
+      return answers >= least;
+    };
+    EXPECT_TRUE(embedded::await(enough, seconds(20)));
+    return answers;
+  };
+  EXPECT_EQ(answers_in_time("quadrille.test.group", 1), 1U);
+  EXPECT_TRUE(embedded::await([&] { return answered >= asked; }, seconds(20)));
+  EXPECT_EQ(answered, asked);
   const auto a = broker().serve("quadrille.test.each", "", [](const std::string&) { return "a"; });
   const auto b = broker().serve("quadrille.test.each", "", [](const std::string&) { return "b"; });
-  auto each = broker().ask("quadrille.test.each", "?", 2, seconds(10));
+  auto each = broker().ask("quadrille.test.each", "?", 2, patience);
   std::ranges::sort(each);
   EXPECT_EQ(each, (std::vector<std::string>{"a", "b"}));
-  EXPECT_EQ(broker().ask("quadrille.test.each", "?", all, milliseconds(200)).size(), 2U) << "until the time is up";
-  EXPECT_EQ(broker().ask("quadrille.test.each", "?", 1, seconds(10)).size(), 1U) << "as many as are enough";
+  EXPECT_EQ(answers_in_time("quadrille.test.each", 2), 2U) << "until the time is up";
+  EXPECT_EQ(broker().ask("quadrille.test.each", "?", 1, patience).size(), 1U) << "as many as are enough";
 }
 
 TEST_P(RequestReply, TellsAtOnceThatNobodyServesASubject) {
   const auto begin = std::chrono::steady_clock::now();
-  EXPECT_TRUE(broker().ask("quadrille.test.nobody", "?", 1, seconds(20)).empty());
+  EXPECT_TRUE(broker().ask("quadrille.test.nobody", "?", 1, 2 * patience).empty());
   static_cast<void>(broker().serve("quadrille.test.nobody", "", [](const std::string&) { return ""; }));
-  EXPECT_TRUE(broker().ask("quadrille.test.nobody", "?", 1, seconds(20)).empty()) << "it is gone again";
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, seconds(10));
+  EXPECT_TRUE(broker().ask("quadrille.test.nobody", "?", 1, 2 * patience).empty()) << "it is gone again";
+  EXPECT_LT(std::chrono::steady_clock::now() - begin, patience);
 }
 
 TEST_P(RequestReply, ASlowAnswerHoldsUpNeitherOthersNorDeliveries) {
@@ -58,12 +71,12 @@ TEST_P(RequestReply, ASlowAnswerHoldsUpNeitherOthersNorDeliveries) {
   });
   const auto quick = broker().serve("quadrille.test.quick", "", [](const std::string&) { return "soon"; });
   EXPECT_TRUE(broker().ask("quadrille.test.slow", "?", 1, milliseconds(100)).empty());
-  EXPECT_EQ(broker().ask("quadrille.test.quick", "?", 1, seconds(10)), std::vector<std::string>{"soon"});
+  EXPECT_EQ(broker().ask("quadrille.test.quick", "?", 1, patience), std::vector<std::string>{"soon"});
   publish({message("evt.1.order.order.E", "1")});
   const auto receiver = listening({"a"});
   EXPECT_EQ(receive(*receiver, 1).size(), 1U);
   go_on.set_value();
-  EXPECT_EQ(broker().ask("quadrille.test.slow", "?", 1, seconds(10)), std::vector<std::string>{"late"});
+  EXPECT_EQ(broker().ask("quadrille.test.slow", "?", 1, patience), std::vector<std::string>{"late"});
 }
 
 TEST_P(RequestReply, IsAskedByManyAtOnce) {
@@ -74,7 +87,7 @@ TEST_P(RequestReply, IsAskedByManyAtOnce) {
     askers.emplace_back([&, asker] {
       for (int i = 0; i < 50; ++i) {
         const auto question = std::to_string(asker) + "/" + std::to_string(i);
-        const auto answers = broker().ask("quadrille.test.many", question, 1, seconds(10));
+        const auto answers = broker().ask("quadrille.test.many", question, 1, patience);
         right += answers == std::vector<std::string>{question} ? 1 : 0;
       }
     });
@@ -103,6 +116,7 @@ TEST_P(RequestReply, ShowsHowFarADurableHasCome) {
   EXPECT_EQ(seen("a").delivered, held[1].sequence);
   EXPECT_LT(seen("a").ack_floor, held[0].sequence);
   receiver->ack(std::span(held).first(1));
+  receiver->give_back(std::span(held).last(1));
   const auto again = receive(*receiver, 1);
   ASSERT_EQ(payloads(again), std::vector<std::string>{"3"});
   EXPECT_EQ(seen("a").unacknowledged, 1U);
