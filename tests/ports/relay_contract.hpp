@@ -14,6 +14,7 @@
 #include <gtest/gtest.h>
 #include <pqxx/pqxx>
 
+#include <condition_variable>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -21,6 +22,7 @@
 #include <ostream>
 #include <set>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace quadrille {
@@ -34,6 +36,8 @@ inline void PrintTo(RelayUnderTest kind, std::ostream* out) {
 class RelayBench : public ::testing::Test, public runtime::Stopper {
  protected:
   static constexpr std::chrono::seconds patience{60};
+  /// Longer than any pause: a relay whose lease has run out publishes again what it had not removed.
+  static constexpr std::chrono::minutes lease_time{3};
 
   void SetUp() override { migrate::prepare_log_tailing(database_.owner_url(), support::TemporaryDatabase::role); }
   /// Slots are the server's, and it has few of them. Its sender notices the end of a relay a moment later.
@@ -56,13 +60,23 @@ class RelayBench : public ::testing::Test, public runtime::Stopper {
     Instance(RelayBench& test, RelayUnderTest kind, const std::string& owner, Broker& broker)
         : store(postgres::connect(test.database_settings())),
           source(test.make_source(kind, *store)),
-          leases(*store, test.log_, owner, {runtime::Relay::lease_name}, std::chrono::seconds(2)),
+          leases(*store, test.log_, owner, {runtime::Relay::lease_name}, lease_time),
+          renewing([this](const std::stop_token& stopping) { renew_often(stopping); }),
           relay(*store, *source, broker, leases, system_clock(), test.log_, test,
                 {.slow_poll = test.polls_, .backoff = {std::chrono::milliseconds(5), std::chrono::milliseconds(100)}}) {
+    }
+    /// The keeper alone would notice a free lease only after a third of the lease time.
+    void renew_often(const std::stop_token& stopping) {
+      std::mutex mutex;
+      std::condition_variable_any bell;
+      std::unique_lock lock(mutex);
+      while (!bell.wait_for(lock, stopping, std::chrono::milliseconds(700), [&] { return stopping.stop_requested(); }))
+        if (leases.current()) static_cast<void>(leases.step());  // not beside the keeper's first round
     }
     std::unique_ptr<Store> store;
     std::unique_ptr<OutboxSource> source;
     runtime::LeaseKeeper leases;
+    std::jthread renewing;
     runtime::Relay relay;
   };
   std::unique_ptr<Instance> start(RelayUnderTest kind, const std::string& owner = "one") {
@@ -170,6 +184,8 @@ class RelayContract : public RelayBench, public ::testing::WithParamInterface<Re
   /// A relay that is at work; one that tails does so by the log.
   std::unique_ptr<Instance> working(const std::string& owner = "one") {
     auto instance = start(GetParam(), owner);
+    EXPECT_TRUE(
+        embedded::await([&] { return instance->leases.held(runtime::Relay::lease_name).has_value(); }, patience));
     EXPECT_TRUE(GetParam() == RelayUnderTest::polling || await_tailing());
     return instance;
   }

@@ -81,7 +81,7 @@ TEST_P(RelayContract, PublishesAgainWhatADeadOneHadNotRemoved) {
       const std::string name = runtime::Relay::lease_name;
       const auto transaction = store_->begin();
       transaction->leases().release("one");
-      static_cast<void>(transaction->leases().acquire(std::span(&name, 1), "two", std::chrono::seconds(2)));
+      static_cast<void>(transaction->leases().acquire(std::span(&name, 1), "two", lease_time));
       transaction->commit();
     }
     return Published::stored;
@@ -153,7 +153,7 @@ TEST_P(RelayContract, TakesATransactionOfManyThousandEvents) {
 TEST_P(RelayContract, LeavesNothingBehindWhenItStops) {
   auto relay = working();
   for (int i = 0; i < 20; ++i) record("a", 10);
-  EXPECT_TRUE(relay->relay.drain(std::chrono::seconds(20)));
+  EXPECT_TRUE(relay->relay.drain(patience));
   EXPECT_EQ(left(), 0U);
   EXPECT_EQ(expect_sound(), 0U);
   relay.reset();

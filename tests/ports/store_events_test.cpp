@@ -130,7 +130,7 @@ TEST_P(StoreContract, RemovesWhatIsPublishedOnlyForWhoeverHoldsTheLease) {
   const std::vector<std::string> names{"relay"};
   std::vector<Lease> leases;
   commit(
-      [&](Transaction& transaction) { leases = transaction.leases().acquire(names, "one", std::chrono::seconds(10)); });
+      [&](Transaction& transaction) { leases = transaction.leases().acquire(names, "one", std::chrono::minutes(10)); });
   ASSERT_EQ(leases.size(), 1U);
   std::vector<std::uint64_t> positions;
   const auto left = [&] {

@@ -40,7 +40,7 @@ TEST_P(StoreContract, AnswersTogetherWhatABatchHasToKnow) {
   const std::vector<std::string> names{"lane-1", "lane-2"};
   const std::vector<Inbox::Key> heard_before{key("heard")};
   commit([&](Transaction& transaction) {
-    leases = transaction.leases().acquire(names, "one", std::chrono::seconds(10));
+    leases = transaction.leases().acquire(names, "one", std::chrono::minutes(10));
     static_cast<void>(transaction.inbox().claim(consumer, heard_before));
     transaction.inbox().set_applied(consumer, {{stream_b, 2}});
     transaction.inbox().put_waiting(consumer, std::span(&waits, 1));
