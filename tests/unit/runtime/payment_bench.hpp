@@ -4,6 +4,7 @@
 #include "core/short_name.hpp"
 #include "core/subject.hpp"
 #include "core/uuid.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
 #include "payment/payment.hpp"
@@ -176,11 +177,8 @@ class PaymentBench : public ::testing::Test, public runtime::Stopper {
 
   template <class Condition>
   static ::testing::AssertionResult eventually(const Condition& condition) {
-    const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-    while (!condition()) {
-      if (std::chrono::steady_clock::now() > end) return ::testing::AssertionFailure() << "it never came";
-      std::this_thread::sleep_for(std::chrono::milliseconds(2));
-    }
+    if (!embedded::await(condition, std::chrono::seconds(20), std::chrono::milliseconds(2)))
+      return ::testing::AssertionFailure() << "it never came";
     return ::testing::AssertionSuccess();
   }
 

@@ -4,6 +4,7 @@
 #include "payment_bench.hpp"
 #include "telemetry/heartbeats.hpp"
 
+#include <gmock/gmock.h>
 #include <httplib.h>
 #include <nlohmann/json.hpp>
 
@@ -15,7 +16,9 @@ using std::chrono::seconds;
 class VitalsTest : public PaymentBench {
  protected:
   std::string metrics() {
-    const auto answer = httplib::Client("127.0.0.1", service().metrics_port()).Get("/metrics");
+    httplib::Client client("127.0.0.1", service().metrics_port());
+    client.set_read_timeout(60);
+    const auto answer = client.Get("/metrics");
     return answer && answer->status == 200 ? answer->body : "";
   }
   /// The value of one series of this participant; -1 where there is none.
@@ -38,6 +41,7 @@ TEST_F(VitalsTest, CountWhatWasDoneOnceItIsCommitted) {
     if (key == "slow" && ++*tries < 3) throw std::runtime_error("again");
     if (key == "bad") throw Error(Disposition::park, "never");
   };
+  settings_.lease_time = std::chrono::minutes(10);  // leases that run out are counted as taken again
   start();
   const auto order = placed("a", 1);
   publish(order);
@@ -53,21 +57,25 @@ TEST_F(VitalsTest, CountWhatWasDoneOnceItIsCommitted) {
     return value("step_done_total", R"(event="PaymentAuthorized",step="Authorize")") == 2 &&
            value("inbox_stale_total") == 1 && value("inbox_duplicates_total") >= 3;
   })) << metrics();
-  EXPECT_EQ(value("step_duration_seconds_count", R"(step="Authorize")"), 2);
-  EXPECT_EQ(value("step_latency_seconds_count", R"(step="Authorize")"), 2);
-  EXPECT_EQ(value("step_retries_total", R"(reason="technical")"), 2);
-  EXPECT_EQ(value("messages_parked_total", R"(reason="business")"), 1);
+  // Other threads count after their commits, and gauges are sampled.
+  const auto comes_to = [&](double wanted, const std::string& name, const std::string& labels = "") {
+    return eventually([&] { return value(name, labels) == wanted; }) << ": it is " << value(name, labels);
+  };
+  EXPECT_TRUE(comes_to(2, "step_duration_seconds_count", R"(step="Authorize")"));
+  EXPECT_TRUE(comes_to(2, "step_latency_seconds_count", R"(step="Authorize")"));
+  EXPECT_TRUE(comes_to(2, "step_retries_total", R"(reason="technical")"));
+  EXPECT_TRUE(comes_to(1, "messages_parked_total", R"(reason="business")"));
   EXPECT_EQ(value("messages_parked_total", R"(reason="overload")"), 0) << "there from the start";
   EXPECT_GE(value("batch_messages_count"), 1);
   EXPECT_GE(value("transaction_duration_seconds_count", R"(work="batch")"), 1);
-  EXPECT_GE(value("outbox_published_total"), 3) << "two authorizations, one StepStuck";
+  EXPECT_TRUE(eventually([&] { return value("outbox_published_total") >= 3; })) << "two authorizations, one StepStuck";
   EXPECT_EQ(value("lanes_held"), lane_count);
   EXPECT_EQ(value("relay_leader"), 1);
   EXPECT_EQ(value("lease_changes_total", R"(change="taken")"), lane_count + 1);
-  ASSERT_TRUE(eventually([&] { return value("waiting_messages", R"(state="parked")") == 1; }));
-  EXPECT_EQ(value("stuck_messages", R"(reason="business")"), 1);
-  EXPECT_EQ(value("outbox_pending"), 0);
-  EXPECT_EQ(value("consumer_pending_messages", R"(context="order")"), 0);
+  ASSERT_TRUE(comes_to(1, "waiting_messages", R"(state="parked")"));
+  EXPECT_TRUE(comes_to(1, "stuck_messages", R"(reason="business")"));
+  EXPECT_TRUE(comes_to(0, "outbox_pending"));
+  EXPECT_TRUE(comes_to(0, "consumer_pending_messages", R"(context="order")"));
   EXPECT_EQ(value("broker_connected"), 1);
   EXPECT_EQ(value("leases_current"), 1);
   EXPECT_EQ(value("relay_slot_lag_bytes"), 0);
@@ -77,8 +85,10 @@ TEST_F(VitalsTest, CountWhatWasDoneOnceItIsCommitted) {
 }
 
 TEST_F(VitalsTest, SaysThatItIsLiveAndReadyWithReasons) {
+  settings_.lease_time = std::chrono::minutes(10);
   start();
   httplib::Client client("127.0.0.1", service().metrics_port());
+  client.set_read_timeout(60);
   ASSERT_TRUE(eventually([&] { return client.Get("/ready")->status == 200; }));
   const auto ready = nlohmann::json::parse(client.Get("/ready")->body);
   for (const auto* what : {"database", "broker", "topology", "leases"}) EXPECT_EQ(ready[what], "ok") << what;
@@ -105,10 +115,7 @@ TEST(Vitals, WhoHangsLeavesItsLeasesToOthers) {
   telemetry::Instruments instruments("payment");
   constexpr std::chrono::milliseconds time_to_live{300};
   const auto has_it = [](const runtime::LeaseKeeper& keeper) {
-    const auto end = std::chrono::steady_clock::now() + seconds(20);
-    while (!keeper.held("relay") && std::chrono::steady_clock::now() < end)
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    return keeper.held("relay").has_value();
+    return embedded::await([&] { return keeper.held("relay").has_value(); }, seconds(20));
   };
   const runtime::LeaseKeeper hanging(store, log, "hanging", {"relay"}, time_to_live, &instruments);
   ASSERT_TRUE(has_it(hanging));
@@ -130,11 +137,12 @@ TEST(Vitals, AnswersWith503AndTheReasonWhenALoopHangsOrLeasesAreLost) {
   http::HttpServer server;
   vitals.serve(server);
   httplib::Client client("127.0.0.1", server.start("127.0.0.1:0", "metrics_listen"));
+  client.set_read_timeout(60);
   instruments.heartbeats.beat(telemetry::Loop::sweeper, std::chrono::steady_clock::now() - std::chrono::hours(1));
   const auto live = client.Get("/live");
   ASSERT_TRUE(live);
   EXPECT_EQ(live->status, 503);
-  EXPECT_NE(live->body.find("the timer worker has made no progress for 3600 s"), std::string::npos) << live->body;
+  EXPECT_THAT(live->body, testing::ContainsRegex("the timer worker has made no progress for 36[0-9][0-9] s"));
   const auto end = std::chrono::steady_clock::now() + seconds(20);
   httplib::Result ready = client.Get("/ready");
   while (ready->status == 200 && std::chrono::steady_clock::now() < end) ready = client.Get("/ready");
