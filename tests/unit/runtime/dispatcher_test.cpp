@@ -287,7 +287,9 @@ TEST_F(Delivering, WhatCameBySomebodyElsesSubjectIsParkedAndMovesNothing) {
   ASSERT_TRUE(eventually([&] { return recorded("good") == Names{"PaymentAuthorized"}; }));
   EXPECT_TRUE(recorded("a").empty());
   for (const auto& id : {forged.id, unknown.id}) {
-    const auto waiting = store_.begin()->inbox().find_waiting("payment", id);
+    const auto find = [&] { return store_.begin()->inbox().find_waiting("payment", id); };
+    ASSERT_TRUE(eventually([&] { return find().has_value(); }));
+    const auto waiting = find();
     ASSERT_TRUE(waiting);
     EXPECT_NE(waiting->reason.find("arrived on " + elsewhere), std::string::npos) << waiting->reason;
   }

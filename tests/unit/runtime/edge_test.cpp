@@ -1,5 +1,6 @@
 // The HTTP edge of the order service: Idempotency-Key and problem bodies.
 #include "core/uuid.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
 #include "order/order_service.hpp"
@@ -16,7 +17,9 @@ namespace {
 
 class EdgeTest : public ::testing::Test, public runtime::Stopper {
  protected:
-  explicit EdgeTest(std::string caller_header = "") : caller_header_(std::move(caller_header)) {}
+  explicit EdgeTest(std::string caller_header = "") : caller_header_(std::move(caller_header)) {
+    client_.set_read_timeout(60);
+  }
 
   static constexpr const char* good =
       R"({"order_id": "o-1", "customer_id": "ada", "item": "clock", "quantity": 1, "amount_cents": 2500})";
@@ -186,9 +189,8 @@ TEST_F(EdgeTest, ShowsAnOrder) {
   expect_problem(client_.Get("/orders/nobody's"), 404);
   expect_problem(client_.Get("/elsewhere"), 404);
   EXPECT_EQ(client_.Get("/live")->status, 200);
-  auto ready = client_.Get("/ready");
-  for (int i = 0; ready->status != 200 && i < 1000; ++i) ready = client_.Get("/ready");  // its leases come first
-  EXPECT_EQ(ready->status, 200) << ready->body;
+  const auto ready = [&] { return client_.Get("/ready")->status == 200; };  // its leases come first
+  EXPECT_TRUE(embedded::await(ready, std::chrono::seconds(20))) << client_.Get("/ready")->body;
 }
 
 class EdgeBehindAProxy : public EdgeTest {

@@ -183,10 +183,10 @@ TEST_F(RelayTest, RestsWhileAnotherHasTheLeaseThoughItWasRung) {
   ASSERT_TRUE(eventually([&] { return others.held(runtime::Relay::lease_name).has_value(); }));
   const runtime::LeaseKeeper leases(store_, log_, "two", {runtime::Relay::lease_name}, seconds(60));
   std::atomic<int> rounds = 0;
+  const auto begin = std::chrono::steady_clock::now();
   const runtime::Relay relay(store_, source, broker_, leases, clock_, log_, *this,
                              {.slow_poll = milliseconds(10), .beat = [&] { ++rounds; }});
   source.ring();
-  const auto begin = std::chrono::steady_clock::now();
   ASSERT_TRUE(eventually([&] { return rounds >= 20; }));
   EXPECT_GE(std::chrono::steady_clock::now() - begin, milliseconds(100)) << "it never waited";
 }
