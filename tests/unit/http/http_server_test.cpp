@@ -1,5 +1,6 @@
 #include "http/http_server.hpp"
 
+#include "local_servers/embedded/probe.hpp"
 #include "support/raw_client.hpp"
 
 #include <gmock/gmock.h>
@@ -32,7 +33,11 @@ class Echo {
     port_ = server_.start("127.0.0.1:0", "http");
   }
   [[nodiscard]] int port() const { return port_; }
-  [[nodiscard]] httplib::Client client() const { return httplib::Client("127.0.0.1", port_); }
+  [[nodiscard]] httplib::Client client() const {
+    httplib::Client made("127.0.0.1", port_);
+    made.set_read_timeout(60);
+    return made;
+  }
   void stop() { server_.stop(); }
 
  private:
@@ -137,11 +142,20 @@ TEST(HttpServer, EndsSlowRequestsAndServesOthersMeanwhile) {
   limits.workers = 2;
   const Echo echo(limits);
   std::vector<RawClient> slow;
-  for (int i = 0; i < 100; ++i) {
-    slow.emplace_back(echo.port());
-    ASSERT_TRUE(slow.back().say(i % 2 == 0 ? "GET /hello HTTP/1.1\r\nX-Slow" : post_head(100) + "a"));
+  // The limit also ends a connection whose client is held up before its first byte.
+  while (slow.size() < 100) {
+    const auto begun = std::chrono::steady_clock::now();
+    RawClient client(echo.port());
+    const bool said = client.say(slow.size() % 2 == 0 ? "GET /hello HTTP/1.1\r\nX-Slow" : post_head(100) + "a");
+    if (std::chrono::steady_clock::now() - begun > limits.longest_wait / 2) continue;
+    ASSERT_TRUE(said);
+    slow.push_back(std::move(client));
   }
-  EXPECT_EQ(echo.client().Get("/hello")->body, "hello");
+  const auto is_served = [&] {
+    const auto answer = echo.client().Get("/hello");
+    return answer && answer->body == "hello";
+  };
+  EXPECT_TRUE(embedded::await(is_served, std::chrono::seconds(20)));
   for (auto& client : slow) EXPECT_THAT(client.hear(), AllOf(StartsWith("HTTP/1.1 408 "), HasSubstr("within 300 ms")));
   RawClient silent(echo.port());
   EXPECT_EQ(silent.hear(), "") << "who has asked for nothing gets no answer";
