@@ -53,6 +53,12 @@ class Incident : public ::testing::Test {
     shop::open_shop(system_, opening_);
     system_.start_all();
     system_.await_all_ready();
+    // A service can be ready before it has registered its contract.
+    const auto knows_all_contracts = [&] {
+      const auto contracts = tracker().get("/api/contracts");
+      return std::ranges::count(contracts, false, [](const Json& one) { return one["external"].get<bool>(); }) == 4;
+    };
+    ASSERT_TRUE(embedded::await(knows_all_contracts, std::chrono::seconds(60)));
   }
   [[nodiscard]] saga::TrackerClient tracker() const {
     std::string token;
@@ -110,10 +116,13 @@ TEST_F(Incident, NamesEverySagaThatWaitsForAServiceThatIsAwayAndRaisesTheAlarm) 
   }
   EXPECT_EQ(ids.size(), waiting);
   EXPECT_THAT(said({"where", *ids.begin()}), testing::ContainsRegex("shipping +pending step Book, for"));
-  const auto status = Json::parse(said({"status"}))["participants"];
-  const auto at = std::ranges::find_if(status, [](const Json& one) { return one["participant"] == "tracker"; });
-  ASSERT_NE(at, status.end()) << status.dump(2);
-  EXPECT_EQ((*at)["lag"], 0) << "it keeps up";
+  Json status;
+  const auto keeps_up = [&] {
+    status = Json::parse(said({"status"}))["participants"];
+    return std::ranges::any_of(status,
+                               [](const Json& one) { return one["participant"] == "tracker" && one["lag"] == 0; });
+  };
+  EXPECT_TRUE(embedded::await(keeps_up, std::chrono::seconds(30))) << status.dump(2);
   EXPECT_TRUE(prometheus.await_firing("ParticipantSilent{shipping}")) << testing::PrintToString(prometheus.firing());
 
   system_.process("shipping").signal(SIGCONT);

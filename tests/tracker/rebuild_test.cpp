@@ -46,7 +46,7 @@ class Rebuild : public ::testing::Test {
   void forget_before(std::uint64_t sequence) const {
     const jetstream::ServerApi api({.url = server_.url(), .client_name = "tester"});
     const auto answer = api.request({"$JS.API.STREAM.PURGE.EVT", {}, R"({"seq": )" + std::to_string(sequence) + "}"},
-                                    std::chrono::seconds(5));
+                                    std::chrono::seconds(60));
     ASSERT_TRUE(answer && answer->find("\"purged\"") != std::string::npos) << answer.value_or("nothing");
   }
 

@@ -65,8 +65,24 @@ class TrackerTest : public ::testing::Test {
   }
   /// The tracker has read everything and knows no saga that runs.
   [[nodiscard]] bool await_all_over(std::size_t sagas) const {
+    const auto all_over = [&] {
+      try {
+        return in_state("COMPLETED") + in_state("CANCELLED") == static_cast<std::int64_t>(sagas);
+      } catch (const std::runtime_error&) {
+        return false;  // 503 while it has connections to a database that was killed
+      }
+    };
+    return embedded::await(all_over, std::chrono::seconds(60));
+  }
+  /// The shop has nothing more to publish, and the tracker has read the last event.
+  [[nodiscard]] bool await_last_event(std::size_t sagas) const {
+    if (!shop::await_quiet(system_, sagas, std::chrono::seconds(60))) return false;
+    const jetstream::ServerApi api({.url = system_.nats_url("deployer")});
+    const auto stream =
+        Json::parse(api.request({"$JS.API.STREAM.INFO.EVT", {}, ""}, std::chrono::seconds(60)).value_or("{}"));
+    const auto last = stream.at("state").at("last_seq").get<std::uint64_t>();
     return embedded::await(
-        [&] { return in_state("COMPLETED") + in_state("CANCELLED") == static_cast<std::int64_t>(sagas); },
+        [&] { return tracker().get("/api/overview")["tracker"]["sequence"].get<std::uint64_t>() >= last; },
         std::chrono::seconds(60));
   }
   void in_database_of(const std::string& participant, const std::string& statement) const {
@@ -76,7 +92,7 @@ class TrackerTest : public ::testing::Test {
   }
   void publish(const Message& message) const {
     const auto answer =
-        jetstream::ServerApi({.url = system_.nats_url("payment")}).request(message, std::chrono::seconds(5));
+        jetstream::ServerApi({.url = system_.nats_url("payment")}).request(message, std::chrono::seconds(60));
     ASSERT_TRUE(answer && answer->find("\"seq\"") != std::string::npos) << answer.value_or("nothing");
   }
   /// Authorize fails until the trigger is dropped.
@@ -104,7 +120,10 @@ class TrackerTest : public ::testing::Test {
 
 TEST_F(TrackerTest, KilledAndRebuiltUnderLoadItEndsInTheSameTable) {
   shop::Load load(system_, opening_, 11);
-  load.place(40);
+  load.place(20);
+  // The rebuild from the middle needs a saga that was completed in the first half of the stream.
+  ASSERT_TRUE(embedded::await([&] { return in_state("COMPLETED") > 0; }, std::chrono::seconds(60)));
+  load.place(20);
   system_.process("tracker").kill();
   load.place(40);
   system_.start("tracker");
@@ -115,6 +134,7 @@ TEST_F(TrackerTest, KilledAndRebuiltUnderLoadItEndsInTheSameTable) {
   ASSERT_TRUE(await_all_over(150));
   ASSERT_TRUE(embedded::await([&] { return tracker().get("/api/overview")["tracker"]["generation"] != 1; },
                               std::chrono::seconds(60)));
+  ASSERT_TRUE(await_last_event(150));
   const auto first = whole_list();
   static_cast<void>(tracker().post("/api/acts", rebuilding));
   ASSERT_TRUE(embedded::await([&] { return tracker().get("/api/overview")["tracker"]["generation"] == 3; },
@@ -226,13 +246,17 @@ TEST_F(TrackerTest, TellsPrometheusWhatWaitsWhatIsStuckAndWhoIsSilent) {
     const auto answer = client.Get("/metrics");
     return answer && answer->status == 200 ? answer->body : std::string();
   };
-  EXPECT_TRUE(embedded::await(
-      [&] { return scraped().find(R"(participant_silent{participant="shipping"} 1)") != std::string::npos; },
-      std::chrono::seconds(30)));
-  const auto text = scraped();
-  EXPECT_THAT(text, ::testing::HasSubstr(R"(participant_silent{participant="order"} 0)"));
-  EXPECT_THAT(text, ::testing::HasSubstr(R"(saga_waiting{step="shipping.Book"})"));
-  EXPECT_THAT(text, ::testing::HasSubstr("saga_oldest_running_age_seconds{saga=\"checkout\"}"));
+  // Whoever needs more than a second to answer is silent too, until the next question.
+  const auto complete = ::testing::AllOf(::testing::HasSubstr(R"(participant_silent{participant="shipping"} 1)"),
+                                         ::testing::HasSubstr(R"(participant_silent{participant="order"} 0)"),
+                                         ::testing::HasSubstr(R"(saga_waiting{step="shipping.Book"})"),
+                                         ::testing::HasSubstr("saga_oldest_running_age_seconds{saga=\"checkout\"}"));
+  std::string text;
+  const auto tells_all = [&] {
+    text = scraped();
+    return ::testing::Value(text, complete);
+  };
+  EXPECT_TRUE(embedded::await(tells_all, std::chrono::seconds(30))) << text;
   ::kill(system_.nats().pid(), SIGSTOP);
   EXPECT_TRUE(embedded::await(
       [&] {
@@ -301,9 +325,14 @@ TEST_F(TrackerTest, NamesLongerThanAnIndexTakesStopNeitherItNorAnyParticipant) {
   shop::Load load(system_, opening_, 7);
   load.place(5);
   EXPECT_TRUE(await_all_over(5));
-  const auto parked = tracker().get("/api/parked").dump();
-  EXPECT_THAT(parked, ::testing::HasSubstr("header ce-stream has 9006 bytes, more than 1000"));
-  EXPECT_THAT(parked, ::testing::HasSubstr("header ce-sagaid has 9006 bytes, more than 1000"));
+  for (const std::string header : {"ce-stream", "ce-sagaid"}) {
+    std::string parked;
+    const auto listed = [&] {
+      parked = tracker().get("/api/parked").dump();
+      return parked.find("header " + header + " has 9006 bytes, more than 1000") != std::string::npos;
+    };
+    EXPECT_TRUE(embedded::await(listed, std::chrono::seconds(30))) << header << " in " << parked;
+  }
 }
 
 TEST_F(TrackerTest, RefusesToActWithoutTheTokenAndToListNonsense) {
@@ -316,6 +345,7 @@ TEST_F(TrackerTest, RefusesToActWithoutTheTokenAndToListNonsense) {
   EXPECT_THROW(static_cast<void>(tracker().get("/api/overview", {{"saga", "checkout"}})), std::runtime_error);
   for (const auto* bad : {"a%00b", "%ff%fe"}) {
     httplib::Client client("http://" + system_.http("tracker"));
+    client.set_read_timeout(60);
     const auto answer = client.Get(std::string("/api/sagas/") + bad);
     ASSERT_TRUE(answer);
     EXPECT_EQ(answer->status, 400) << bad;
