@@ -21,18 +21,18 @@ class ConsoleActs : public ::testing::Test {
  protected:
   void open(const std::string& hash) {
     browser_.open(system_.url());
+    browser_.await("document.getElementById('main').dataset.ready === 'yes'");
     browser_.evaluate("sessionStorage.clear()");
     go(hash);
   }
   void go(const std::string& hash) {
-    browser_.evaluate("location.hash = " + nlohmann::json(hash).dump());
+    browser_.go(hash);
     browser_.await("document.getElementById('main').dataset.ready === 'yes'");
   }
   void click(const std::string& within, const std::string& text) {
     const auto find = "[...document.querySelectorAll('" + within + " button')].find((one) => one.textContent === '" +
                       text + "' && !one.disabled)";
-    browser_.await(find);
-    browser_.evaluate(find + ".click()");
+    browser_.click(find);
   }
   void fill(const std::string& name, const std::string& text) {
     const auto field = "document.querySelector('dialog [name=" + name + "]')";
@@ -264,12 +264,16 @@ TEST_F(ConsoleActs, AsksThePivotsOwnerToCancel) {
   open("#/participants");
   browser_.await("document.getElementById('main').innerText.includes('SILENT')");
   EXPECT_THAT(main_text(), HasSubstr("but no instance responds"));
-  EXPECT_THAT(main_text(), HasSubstr("✔ ready"));
+  browser_.await("document.getElementById('main').innerText.includes('✔ ready')");
   go("#/saga/" + id);
   click("main", "Ask to cancel");
   browser_.await("document.querySelector('dialog.token')");
   decide("the customer has called", "Ask to cancel");
   browser_.await("document.getElementById('main').innerText.includes('the customer has called')");
+  // The timer records nothing if the saga has ended before it runs.
+  ASSERT_TRUE(embedded::await(
+      [&] { return system_.get("/api/sagas/" + id)["timeline"].dump().find("TimedOut") != std::string::npos; },
+      std::chrono::seconds(60)));
   system_.system().start("inventory");
   system_.system().await_ready("inventory");
   EXPECT_TRUE(embedded::await(

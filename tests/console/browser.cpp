@@ -132,6 +132,16 @@ void Browser::open(const std::string& url) {
   await("document.readyState === 'complete'");
 }
 
+void Browser::go(const std::string& hash) {
+  evaluate(
+      "new Promise((done) => { const before = location.href; location.hash = " + json(hash).dump() +
+      "; if (location.href === before) done(); else addEventListener('hashchange', () => done(), {once: true}); })");
+}
+
+void Browser::click(const std::string& expression) {
+  await("((one) => one && (one.click(), true))(" + expression + ")");
+}
+
 void Browser::press(const std::string& key) {
   static const std::map<std::string, std::pair<int, std::string>> named{
       {"Tab", {9, ""}},  {"Enter", {13, "\r"}}, {"Escape", {27, ""}},  {"PageUp", {33, ""}},    {"PageDown", {34, ""}},

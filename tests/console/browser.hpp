@@ -23,6 +23,10 @@ class Browser {
   Browser& operator=(const Browser&) = delete;
 
   void open(const std::string& url);
+  /// Changes the fragment of the address, and returns once the page has been told.
+  void go(const std::string& hash);
+  /// Waits until the expression gives an element, and clicks it before the page can replace it.
+  void click(const std::string& expression);
   /// The value of an expression, awaited where it is a promise. Throws std::runtime_error with what it threw.
   nlohmann::json evaluate(const std::string& expression);
   /// Waits until the expression is true. Throws std::runtime_error that names it, and what the page shows, after 20 s.

@@ -23,7 +23,7 @@ class Console : public ::testing::Test {
     browser_.await("document.getElementById('main').dataset.ready === 'yes'");
   }
   void go(const std::string& hash) {
-    browser_.evaluate("location.hash = " + nlohmann::json(hash).dump());
+    browser_.go(hash);
     browser_.await("document.getElementById('main').dataset.ready === 'yes'");
   }
   std::string main_text() { return browser_.evaluate("document.getElementById('main').innerText"); }

@@ -24,15 +24,14 @@ class OnCall : public ::testing::Test {
   void click(const std::string& text) {
     const auto find =
         "[...document.querySelectorAll('button, label')].find((one) => one.textContent === '" + text + "')";
-    browser_.await(find);
-    browser_.evaluate(find + ".click()");
+    browser_.click(find);
   }
   void fill(const std::string& selector, const std::string& text) {
     browser_.await(select(selector));
     browser_.evaluate(select(selector) + ".focus(), " + select(selector) + ".select()");
     browser_.type(text);
   }
-  void go(const std::string& hash) { browser_.evaluate("location.hash = '" + hash + "'"); }
+  void go(const std::string& hash) { browser_.go(hash); }
   void screenshot(const std::string& name) {
     if (const char* folder = std::getenv("QUADRILLE_SCREENSHOTS"))
       browser_.screenshot(std::string(folder) + "/" + name + ".png");
