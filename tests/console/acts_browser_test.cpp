@@ -62,9 +62,8 @@ class ConsoleActs : public ::testing::Test {
   }
   std::string main_text() { return browser_.evaluate("document.getElementById('main').innerText"); }
   httplib::Result post(const nlohmann::json& body) const {
-    return httplib::Client("127.0.0.1", system_.port())
-        .Post("/api/acts", {{"Authorization", std::string("Bearer ") + ConsoleSystem::token}}, body.dump(),
-              "application/json");
+    return system_.client().Post("/api/acts", {{"Authorization", std::string("Bearer ") + ConsoleSystem::token}},
+                                 body.dump(), "application/json");
   }
 
   ConsoleSystem system_;
@@ -123,7 +122,7 @@ TEST_F(ConsoleActs, RetriesDiscardsAndEditsWhatIsParked) {
   // One with another payload: the order is paid as it was corrected.
   go("#/parked");
   browser_.await("document.querySelectorAll('main article').length === 4");
-  const auto edited = system_.get("/api/parked")["messages"][0];
+  const auto edited = system_.parked()[0];
   click("main article", "Retry edited");
   browser_.await("document.querySelector('dialog textarea')?.value.includes('2500')");
   browser_.evaluate(
@@ -138,7 +137,7 @@ TEST_F(ConsoleActs, RetriesDiscardsAndEditsWhatIsParked) {
 
   // One is discarded.
   browser_.await("document.querySelectorAll('main article').length === 3");
-  const auto dropped = system_.get("/api/parked")["messages"][0];
+  const auto dropped = system_.parked()[0];
   click("main article", "Discard");
   decide("a test order of the network team", "Discard");
   browser_.await("document.querySelectorAll('main article').length === 2");
@@ -152,7 +151,7 @@ TEST_F(ConsoleActs, RetriesDiscardsAndEditsWhatIsParked) {
   click("main", "Retry all");
   decide("counting them", "Count them");
   browser_.await("document.querySelector('dialog.act button.first')?.textContent === 'Retry 2 messages'");
-  EXPECT_EQ(system_.get("/api/parked")["messages"].size(), 2) << "counting does nothing";
+  EXPECT_EQ(system_.parked().size(), 2) << "counting does nothing";
   decide("the network is back", "Retry 2 messages");
   browser_.await("document.getElementById('main').innerText.includes('Nothing is parked')");
   EXPECT_TRUE(system_.await_sagas("COMPLETED", 4));
@@ -240,7 +239,7 @@ TEST_F(ConsoleActs, RefusesWhatMakesNoSense) {
                 testing::AllOf(HasSubstr("404"), HasSubstr("known: ")))
         << nobody;
   EXPECT_THAT(status({{"act", "cancel"}, {"saga_id", std::string("a\0b", 3)}}), HasSubstr("saga_id has to be UTF-8"));
-  httplib::Client client("127.0.0.1", system_.port());
+  auto client = system_.client();
   const httplib::Headers right{{"Authorization", std::string("Bearer ") + ConsoleSystem::token}};
   EXPECT_EQ(client.Post("/api/acts", right, "act=rebuild", "application/x-www-form-urlencoded")->status, 415);
   EXPECT_EQ(client.Post("/api/acts", right, R"({"act": "rebuild"})", "text/plain")->status, 415);

@@ -1,12 +1,14 @@
 #include "console_system.hpp"
 
 #include "local_servers/embedded/probe.hpp"
+#include "operations/deploy/registry.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
 
 #include <httplib.h>
 #include <pqxx/pqxx>
 
+#include <algorithm>
 #include <fstream>
 #include <regex>
 #include <sstream>
@@ -40,6 +42,12 @@ ConsoleSystem::ConsoleSystem()
   sql(system_.postgres().conninfo("postgres"), "CREATE DATABASE tracker");
   system_.start_all();
   system_.await_all_ready();
+  // A service can be ready before it has registered its contract.
+  const auto registered = [&] {
+    return deploy::read_registry({.url = system_.nats_url("tracker"), .client_name = "tester"}).size() >=
+           system_.services().size();
+  };
+  if (!embedded::await(registered, std::chrono::seconds(30))) throw std::runtime_error("a contract is not registered");
 }
 
 embedded::Command ConsoleSystem::command(std::vector<std::string> arguments) const {
@@ -54,6 +62,7 @@ embedded::Command ConsoleSystem::command(std::vector<std::string> arguments) con
 void ConsoleSystem::start_tracker(const std::string& http, std::vector<std::string> arguments) {
   tracker_.reset();
   ++starts_;
+  const bool open_to_all = arguments.empty();
   arguments.insert(arguments.begin(), {"--http", http});
   const auto started = command(std::move(arguments));
   tracker_.emplace(started);
@@ -73,6 +82,14 @@ void ConsoleSystem::start_tracker(const std::string& http, std::vector<std::stri
                                       },
                                       std::chrono::seconds(30)))
     throw std::runtime_error("the tracker does not become ready: " + content(started.output));
+  const auto knows_all_contracts = [&] {
+    const auto contracts = get("/api/contracts");
+    return std::ranges::count(contracts, false, [](const nlohmann::json& one) {
+             return one["external"].get<bool>();
+           }) == std::ssize(system_.services());
+  };
+  if (open_to_all && !embedded::await(knows_all_contracts, std::chrono::seconds(30)))
+    throw std::runtime_error("the tracker does not learn all contracts: " + content(started.output));
 }
 
 std::pair<int, std::string> ConsoleSystem::run_tracker(std::vector<std::string> arguments) {
@@ -88,17 +105,35 @@ void ConsoleSystem::place(int orders, const std::string& order_id) {
   for (int i = 0; i < orders; ++i) {
     nlohmann::json order{{"customer_id", "ada"}, {"item", "clock"}, {"quantity", 1}, {"amount_cents", 2500}};
     order["order_id"] = i == 0 && !order_id.empty() ? order_id : "o-" + std::to_string(placed_);
-    const auto answer =
-        edge.Post("/orders", {{"Idempotency-Key", std::to_string(placed_++)}}, order.dump(), "application/json");
-    if (!answer || answer->status != 201)
-      throw std::runtime_error("an order was refused: " + (answer ? answer->body : "no answer"));
+    const httplib::Headers headers{{"Idempotency-Key", std::to_string(placed_++)}};
+    std::string last;
+    const auto accepted = [&] {
+      const auto answer = edge.Post("/orders", headers, order.dump(), "application/json");
+      last = answer ? answer->body : "no answer";
+      return answer && answer->status == 201;
+    };
+    if (!embedded::await(accepted, std::chrono::seconds(30))) throw std::runtime_error("an order was refused: " + last);
   }
 }
 
+httplib::Client ConsoleSystem::client() const {
+  httplib::Client made("127.0.0.1", port_);
+  made.set_read_timeout(60);
+  return made;
+}
+
+nlohmann::json ConsoleSystem::parked() const {
+  nlohmann::json answer;
+  const auto complete = [&] {
+    answer = get("/api/parked");
+    return answer["silent"].empty();
+  };
+  if (!embedded::await(complete, std::chrono::seconds(30))) throw std::runtime_error("silent: " + answer.dump());
+  return answer["messages"];
+}
+
 nlohmann::json ConsoleSystem::get(const std::string& path) const {
-  httplib::Client client("127.0.0.1", port_);
-  client.set_read_timeout(30);
-  const auto answer = client.Get(path);
+  const auto answer = client().Get(path);
   if (!answer || answer->status != 200)
     throw std::runtime_error(path + ": " +
                              (answer ? std::to_string(answer->status) + " " + answer->body : "no answer"));

@@ -3,6 +3,7 @@
 #include "local_servers/dev/system.hpp"
 #include "local_servers/shop/load.hpp"
 
+#include <httplib.h>
 #include <nlohmann/json.hpp>
 
 #include <filesystem>
@@ -28,7 +29,11 @@ class ConsoleSystem {
   [[nodiscard]] std::string url() const { return "http://127.0.0.1:" + std::to_string(port_) + "/"; }
   [[nodiscard]] int port() const { return port_; }
 
+  /// A client of the tracker that outwaits a busy machine.
+  [[nodiscard]] httplib::Client client() const;
   [[nodiscard]] nlohmann::json get(const std::string& path) const;
+  /// The parked messages, from an answer in which no participant is silent.
+  [[nodiscard]] nlohmann::json parked() const;
   /// Places orders that could all be paid and delivered; `order_id` is of the first, where it is given.
   void place(int orders, const std::string& order_id = "");
   /// Waits until the overview shows that many sagas in the state.

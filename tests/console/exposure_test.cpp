@@ -51,7 +51,7 @@ TEST(Exposure, MasksPersonalDataUnlessItIsAskedForWithTheToken) {
   system.place(1);
   ASSERT_TRUE(system.await_sagas("COMPLETED", 1));
   const std::string path = "/api/sagas/" + system.get("/api/sagas")["sagas"][0]["saga_id"].get<std::string>();
-  httplib::Client client("127.0.0.1", system.port());
+  auto client = system.client();
   const auto masked = client.Get(path);
   EXPECT_THAT(masked->body, HasSubstr(R"x("customer_id":"(personal)")x"));
   EXPECT_EQ(client.Get(path + "?personal=1")->status, 401);
@@ -94,12 +94,12 @@ TEST(Exposure, MasksWhatIsParkedAndWhatPagesAndToolsShow) {
   system.break_the_card_network("the card network is away");
   system.place(1);
   ASSERT_TRUE(system.await_sagas("STUCK", 1));
-  const auto parked = system.get("/api/parked")["messages"][0];
+  const auto parked = system.parked()[0];
   const std::string id = parked["message_id"];
   const std::string saga = parked["saga_id"];
   const auto path = "/api/parked/" + id + "?participant=payment";
   EXPECT_EQ(system.get(path)["payload"]["customer_id"], "(personal)");
-  httplib::Client client("127.0.0.1", system.port());
+  auto client = system.client();
   EXPECT_EQ(client.Get(path + "&personal=1")->status, 401);
   const httplib::Headers right{{"Authorization", std::string("Bearer ") + ConsoleSystem::token}};
   EXPECT_THAT(client.Get(path + "&personal=1", right)->body, HasSubstr(R"x("customer_id":"ada")x"));
@@ -158,6 +158,7 @@ TEST(Exposure, AnswersOthersByTlsAndWithATokenOnly) {
   httplib::SSLClient client("127.0.0.1", system.port());
   client.set_ca_cert_path((system.folder() / "ours.pem").c_str());
   client.enable_server_certificate_verification(true);
+  client.set_read_timeout(60);
   const auto page = client.Get("/");
   ASSERT_TRUE(page) << to_string(page.error());
   EXPECT_EQ(page->status, 200) << "the page itself tells nothing; without it nobody could type the token";
@@ -190,7 +191,7 @@ TEST(Exposure, StaysWithinReachWhileManyPagesKeepTheirConnections) {
 TEST(Exposure, LetsNoOtherPageIn) {
   ConsoleSystem system;
   system.start_tracker();
-  httplib::Client client("127.0.0.1", system.port());
+  auto client = system.client();
   const auto page = client.Get("/");
   ASSERT_TRUE(page);
   const auto policy = page->get_header_value("Content-Security-Policy");
