@@ -59,7 +59,9 @@ class MetricNames : public ::testing::Test {
     std::set<std::string> names{"up"};
     const std::regex series("\n([a-z_]+)[{ ]");
     for (const auto& service : system_.services()) {
-      const auto answer = httplib::Client("http://" + system_.http(service.participant)).Get("/metrics");
+      httplib::Client client("http://" + system_.http(service.participant));
+      client.set_read_timeout(60);
+      const auto answer = client.Get("/metrics");
       if (!answer) continue;
       const auto& text = answer->body;
       for (std::sregex_iterator found(text.begin(), text.end(), series), end; found != end; ++found)

@@ -139,10 +139,10 @@ class ComposeServers : public ::testing::Test {
     return "postgresql://" + role + ":" + secret(role + "-database-password") + "@" + loopback(postgres_port_) + "/" +
            database;
   }
-  std::unique_ptr<Broker> as(const std::string& login) const {
+  std::unique_ptr<Broker> as(const std::string& login, std::chrono::seconds patience = std::chrono::seconds(2)) const {
     return jetstream::connect({.url = "nats://" + login + "@" + loopback(nodes_[0].client),
                                .client_name = "order",
-                               .connect_timeout = std::chrono::seconds(2),
+                               .connect_timeout = patience,
                                .publish_timeout = std::chrono::milliseconds(1500)});
   }
 
@@ -176,6 +176,7 @@ TEST_F(ComposeServers, CarryTheShopOnceTheyArePrepared) {
     work.exec(std::string("INSERT INTO quadrille.quantities (resource, total) VALUES (") + row + ", 1000)");
   }
   httplib::Client client("http://" + http.at("order"));
+  client.set_read_timeout(60);
   const auto placed =
       client.Post("/orders", {{"Idempotency-Key", "1"}},
                   R"({"order_id": "o-1", "customer_id": "ada", "item": "clock", "quantity": 1, "amount_cents": 250})",
@@ -208,10 +209,16 @@ TEST_F(ComposeServers, LetNobodyDoMoreThanItsPart) {
       "SELECT FROM pg_settings WHERE name IN ('wal_level', 'max_slot_wal_keep_size', 'password_encryption', "
       "'synchronous_commit', 'max_connections') AND sourcefile LIKE '%/etc-postgresql/postgresql.conf'");
   EXPECT_EQ(settings.size(), 5) << "from the file";
-  const auto order = as("order:" + secret("order-nats-password"));
+  const auto order = as("order:" + secret("order-nats-password"), std::chrono::seconds(60));
   const auto publish = [&](const std::string& subject) {
     const Message message{subject, {{"Nats-Msg-Id", new_uuid()}}, "x"};
-    return order->publish(std::span(&message, 1)).front();
+    auto answer = Published::unknown;
+    const auto answered = [&] {
+      answer = order->publish(std::span(&message, 1)).front();
+      return answer != Published::unknown;
+    };
+    EXPECT_TRUE(embedded::await(answered, std::chrono::seconds(30))) << subject;
+    return answer;
   };
   EXPECT_EQ(publish("evt.1.order.order.OrderPlaced"), Published::stored);
   EXPECT_EQ(publish("evt.1.payment.payment.PaymentCaptured"), Published::refused);

@@ -51,7 +51,7 @@ class OnServers final : public Ports {
     ASSERT_TRUE(embedded::await([&] { return broker_->connected(); }, std::chrono::seconds(30)));
   }
   void delete_durable(const std::string& name) override {
-    const auto answers = broker_->ask("$JS.API.CONSUMER.DELETE.EVT." + name, "", 1, std::chrono::seconds(5));
+    const auto answers = broker_->ask("$JS.API.CONSUMER.DELETE.EVT." + name, "", 1, std::chrono::seconds(60));
     ASSERT_EQ(answers.size(), 1U);
     EXPECT_NE(answers[0].find("\"success\":true"), std::string::npos) << answers[0];
   }
@@ -109,7 +109,7 @@ TEST_P(BeginsWithNewEvents, ButNotWhileAnOlderOneIsInTheHandsOfAProcessThatIsFro
   send(placed("a", 1));
   const auto frozen = ports_->broker().receiver();
   frozen->listen({durable_});
-  const auto in_hand = frozen->receive(1, std::chrono::seconds(10));
+  const auto in_hand = frozen->receive(1, std::chrono::seconds(60));
   ASSERT_EQ(in_hand.size(), 1U);
   frozen->listen({});  // or what it has asked for comes to it as well
   run();

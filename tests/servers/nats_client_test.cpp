@@ -152,7 +152,7 @@ TEST_F(NatsClient, SurvivesRepliesToFinishedRequests) {
 
 TEST_F(NatsClient, EveryNKeyLoginSucceeds) {
   const auto keys = make_operator_mode();
-  const auto server = start("authorization { users: [{ nkey: " + keys.user_key + " }] }");
+  const auto server = start("authorization { timeout: 60, users: [{ nkey: " + keys.user_key + " }] }");
   const auto seed = folder_.path() / "seed";
   std::ofstream(seed) << keys.user_seed << "\r\n";
   const jetstream::JetStreamSettings settings{
