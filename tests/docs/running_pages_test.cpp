@@ -134,7 +134,9 @@ TEST(Pages, HaveCommandsThatDoAndSayInARunningShopWhatTheyTell) {
     const auto shown = has_output ? all[at + 1].text : "";
     std::string wrong;
     const auto right = [&] { return (wrong = complaint(shop, block, shown)).empty(); };
-    const bool patient = block.is("await") || block.text.find("$OTHER_SAGA") != std::string::npos;
+    // These only read, and show what is published, acknowledged and answered at that moment.
+    const bool glances = block.text.starts_with("quadrille status") || block.text.starts_with("quadrille parked list");
+    const bool patient = glances || block.is("await") || block.text.find("$OTHER_SAGA") != std::string::npos;
     EXPECT_TRUE(patient ? embedded::await(right, std::chrono::seconds(30)) : right()) << block.page << "\n"
                                                                                       << block.text << wrong;
     ++count;
