@@ -356,11 +356,7 @@ TEST_F(ControlTest, WhatAPersonDeclaresIsRecorded) {
 }
 
 TEST_F(ControlTest, EveryFaultOfAQuestionIsAnAnswer) {
-  std::atomic<bool> commits_fail{false};  // all of them: the next one may be a lease renewal
-  store_.on_moment([&](memory::MemoryStore::Moment moment) {
-    if (commits_fail && moment == memory::MemoryStore::Moment::before_commit)
-      throw Error(Disposition::retry, "commit failed");
-  });
+  allow_failing_commits();
   start();
   const auto ask_at = [&](const std::string& subject, const std::string& bytes) {
     const auto answers = broker_.ask(subject, bytes, 1, std::chrono::seconds(60));
@@ -381,13 +377,12 @@ TEST_F(ControlTest, EveryFaultOfAQuestionIsAnAnswer) {
   EXPECT_EQ(ask_at(control_subject("payment"), "\xff\xff").kind(), Failure::REFUSED);
   EXPECT_EQ(ask_at(control_subject("payment"), "").kind(), Failure::REFUSED);
   question.mutable_list_stuck()->set_limit(1);
-  commits_fail = true;
+  commits_fail_ = true;
   EXPECT_EQ(told(note("saga-a", "resolve:LOST")).failure().kind(), Failure::UNAVAILABLE);
-  commits_fail = false;
+  commits_fail_ = false;
   EXPECT_TRUE(acts_taken().empty());
   EXPECT_TRUE(audit().empty());
   stop();
-  store_.on_moment({});
   EXPECT_THROW(static_cast<void>(told(note("saga-a", "resolve:LOST"))), asking::Silent);
 }
 

@@ -8,6 +8,7 @@
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
 #include "payment/payment.hpp"
+#include "quadrille/error.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
 #include "shop/payment/v1/payment.quadrille.hpp"
@@ -139,6 +140,14 @@ class PaymentBench : public ::testing::Test, public runtime::Stopper {
     transaction->commit();
   }
 
+  /// Every commit fails while `commits_fail_` is set: the next one alone may be a lease renewal. Before start().
+  void allow_failing_commits() {
+    store_.on_moment([this](memory::MemoryStore::Moment moment) {
+      if (commits_fail_ && moment == memory::MemoryStore::Moment::before_commit)
+        throw Error(Disposition::retry, "commit failed");
+    });
+  }
+
   void publish(const Event& event) { publish(to_message(event)); }
   void publish(const Message& message) {
     for (const auto answer : broker_.publish(std::span(&message, 1))) ASSERT_EQ(answer, Published::stored);
@@ -185,6 +194,7 @@ class PaymentBench : public ::testing::Test, public runtime::Stopper {
   using Names = std::vector<std::string>;
   ScriptedPayment payment_;
   BenchClock clock_;
+  std::atomic<bool> commits_fail_{false};
   memory::MemoryStore store_{clock_};
   runtime::PollingSource source_{store_};
   memory::MemoryBroker broker_;
