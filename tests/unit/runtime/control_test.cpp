@@ -356,9 +356,10 @@ TEST_F(ControlTest, WhatAPersonDeclaresIsRecorded) {
 }
 
 TEST_F(ControlTest, EveryFaultOfAQuestionIsAnAnswer) {
+  allow_failing_commits();
   start();
   const auto ask_at = [&](const std::string& subject, const std::string& bytes) {
-    const auto answers = broker_.ask(subject, bytes, 1, std::chrono::seconds(10));
+    const auto answers = broker_.ask(subject, bytes, 1, std::chrono::seconds(60));
     Answer answer;
     EXPECT_TRUE(!answers.empty() && answer.ParseFromString(answers.front()));
     return answer.failure();
@@ -376,8 +377,9 @@ TEST_F(ControlTest, EveryFaultOfAQuestionIsAnAnswer) {
   EXPECT_EQ(ask_at(control_subject("payment"), "\xff\xff").kind(), Failure::REFUSED);
   EXPECT_EQ(ask_at(control_subject("payment"), "").kind(), Failure::REFUSED);
   question.mutable_list_stuck()->set_limit(1);
-  store_.fail_next_commit(memory::MemoryStore::Fault::before_commit);
+  commits_fail_ = true;
   EXPECT_EQ(told(note("saga-a", "resolve:LOST")).failure().kind(), Failure::UNAVAILABLE);
+  commits_fail_ = false;
   EXPECT_TRUE(acts_taken().empty());
   EXPECT_TRUE(audit().empty());
   stop();

@@ -4,9 +4,11 @@
 #include "core/short_name.hpp"
 #include "core/subject.hpp"
 #include "core/uuid.hpp"
+#include "local_servers/embedded/probe.hpp"
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
 #include "payment/payment.hpp"
+#include "quadrille/error.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
 #include "shop/payment/v1/payment.quadrille.hpp"
@@ -138,6 +140,14 @@ class PaymentBench : public ::testing::Test, public runtime::Stopper {
     transaction->commit();
   }
 
+  /// Every commit fails while `commits_fail_` is set: the next one alone may be a lease renewal. Before start().
+  void allow_failing_commits() {
+    store_.on_moment([this](memory::MemoryStore::Moment moment) {
+      if (commits_fail_ && moment == memory::MemoryStore::Moment::before_commit)
+        throw Error(Disposition::retry, "commit failed");
+    });
+  }
+
   void publish(const Event& event) { publish(to_message(event)); }
   void publish(const Message& message) {
     for (const auto answer : broker_.publish(std::span(&message, 1))) ASSERT_EQ(answer, Published::stored);
@@ -176,17 +186,15 @@ class PaymentBench : public ::testing::Test, public runtime::Stopper {
 
   template <class Condition>
   static ::testing::AssertionResult eventually(const Condition& condition) {
-    const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-    while (!condition()) {
-      if (std::chrono::steady_clock::now() > end) return ::testing::AssertionFailure() << "it never came";
-      std::this_thread::sleep_for(std::chrono::milliseconds(2));
-    }
+    if (!embedded::await(condition, std::chrono::seconds(20), std::chrono::milliseconds(2)))
+      return ::testing::AssertionFailure() << "it never came";
     return ::testing::AssertionSuccess();
   }
 
   using Names = std::vector<std::string>;
   ScriptedPayment payment_;
   BenchClock clock_;
+  std::atomic<bool> commits_fail_{false};
   memory::MemoryStore store_{clock_};
   runtime::PollingSource source_{store_};
   memory::MemoryBroker broker_;
