@@ -110,7 +110,8 @@ TEST_F(RealDesigns, ExistingJsonService) {
       },
       1);
   ASSERT_TRUE(records("billing", "Billed", sagas));
-  ASSERT_TRUE(eventually([&] { return sql("billing", "SELECT count(*) FROM quadrille.outbox") == 0; }));
+  // A copy stays in this table until the stream has it.
+  ASSERT_TRUE(eventually([&] { return sql("billing", "SELECT count(*) FROM quadrille.waiting") == 0; }));
   quadrille::jetstream::read_stream(store_login(), "STORE", "store.pack", [&](const quadrille::Delivery& request) {
     store_publishes("parcel.packed", json::parse(request.message.payload).at("cents").get<int>());
   });
