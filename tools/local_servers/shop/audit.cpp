@@ -1,5 +1,6 @@
 #include "local_servers/shop/audit.hpp"
 
+#include "core/subject.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "shop/order/v1/order_events.pb.h"
@@ -89,21 +90,39 @@ std::vector<Rejection> rejections(const dev::System& system) {
   return result;
 }
 
+/// The newest version of each stream, by category and key.
+using Versions = std::map<std::pair<std::string, std::string>, std::int64_t>;
+
+void add_versions(Versions& versions, const pqxx::result& rows) {
+  for (const auto& row : rows) versions[{row[0].c_str(), row[1].c_str()}] = row[2].as<std::int64_t>();
+}
+
+Versions recorded_versions(const dev::System& system, Connections& connections) {
+  Versions versions;
+  for (const auto& service : participants(system))
+    add_versions(versions, connections.query(system.owner_url(service.participant),
+                                             "SELECT category, key, max(version) FROM quadrille.events GROUP BY 1, 2"));
+  return versions;
+}
+
 /// Where a participant has not applied the newest version of a stream it hears: one sentence each.
-std::vector<std::string> unheard(const dev::System& system, Connections& connections) {
-  std::map<std::string, std::int64_t> versions;
-  for (const auto& service : participants(system))
-    for (const auto& row :
-         connections.query(system.owner_url(service.participant),
-                           "SELECT category || '-' || key, max(version) FROM quadrille.events GROUP BY category, key"))
-      versions[row[0].c_str()] = row[1].as<std::int64_t>();
+std::vector<std::string> unheard(const dev::System& system, Connections& connections, Versions recorded) {
   std::vector<std::string> sentences;
-  for (const auto& service : participants(system))
-    for (const auto& row : connections.query(system.owner_url(service.participant),
-                                             "SELECT category || '-' || key, version FROM quadrille.applied"))
-      if (versions[row[0].c_str()] != row[1].as<std::int64_t>())
-        sentences.push_back(service.participant + " has applied version " + row[1].c_str() + " of " + row[0].c_str() +
-                            ", which is at " + std::to_string(versions[row[0].c_str()]));
+  for (const auto& service : participants(system)) {
+    const auto url = system.owner_url(service.participant);
+    Versions applied;
+    add_versions(applied, connections.query(url, "SELECT category, key, version FROM quadrille.applied"));
+    // A stream that the participant has not begun to consume has no row.
+    std::set<std::string> consumers;
+    for (const auto& row : connections.query(url, "SELECT durable FROM quadrille.beginnings"))
+      consumers.insert(row[0].c_str());
+    for (const auto& [stream, version] : recorded)
+      if (consumers.contains(consumer_name(service.participant, stream.first, 0))) applied.try_emplace(stream, 0);
+    for (const auto& [stream, version] : applied)
+      if (recorded[stream] != version)
+        sentences.push_back(service.participant + " has applied version " + std::to_string(version) + " of " +
+                            stream.first + "-" + stream.second + ", which is at " + std::to_string(recorded[stream]));
+  }
   return sentences;
 }
 
@@ -245,7 +264,7 @@ class Audit {
 
   void everything_heard() {
     Connections connections;
-    for (auto& what : unheard(system_, connections)) complain(std::move(what));
+    for (auto& what : unheard(system_, connections, recorded_versions(system_, connections))) complain(std::move(what));
   }
 
   const dev::System& system_;
@@ -282,6 +301,8 @@ bool await_quiet(const dev::System& system, std::size_t sagas, std::chrono::seco
     return connections.query(url, text)[0][0].as<std::int64_t>();
   };
   const auto quiet = [&] {
+    const auto recorded = recorded_versions(system, connections);
+    if (!unheard(system, connections, recorded).empty()) return false;
     for (const auto& service : participants(system))
       if (count(system.owner_url(service.participant),
                 "SELECT (SELECT count(*) FROM quadrille.outbox) + (SELECT count(*) FROM quadrille.holds) + (SELECT "
@@ -290,7 +311,8 @@ bool await_quiet(const dev::System& system, std::size_t sagas, std::chrono::seco
     const auto ended =
         count(system.owner_url("order"), std::string("SELECT count(*) FROM quadrille.events WHERE type IN ('") +
                                              confirmed_type + "', '" + rejected_type + "')");
-    return ended >= static_cast<std::int64_t>(sagas) && unheard(system, connections).empty();
+    // The databases are read one after another, so a step may have committed in between.
+    return ended >= static_cast<std::int64_t>(sagas) && recorded_versions(system, connections) == recorded;
   };
   return embedded::await(
       [&] {

@@ -21,8 +21,8 @@ struct Ends {
 };
 [[nodiscard]] Ends ends(const dev::System& system);
 
-/// Waits until no saga runs and no outbox, waiting room or hold has anything left, at most this long. Whether that
-/// came.
+/// Waits at most this long until no saga runs, every event is consumed, and no outbox, waiting room or hold has
+/// anything left. Returns whether that came.
 [[nodiscard]] bool await_quiet(const dev::System& system, std::size_t sagas, std::chrono::seconds longest);
 
 /// What must hold of a quiet shop, by reading every database: money and stock conserved, nobody charged twice or
