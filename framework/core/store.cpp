@@ -42,7 +42,7 @@ BatchStart Transaction::start_batch(const BatchStart::Question& question) {
 CallRecord CallStart::write(Calls& calls, Deadlines& deadlines) const {
   calls.put(earlier);
   if (timer) deadlines.arm(std::span(&*timer, 1));
-  return calls.start(record, may_repeat);
+  return calls.start(record, reopens);
 }
 
 CallRecord Store::start_call(const CallStart& start) {

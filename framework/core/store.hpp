@@ -329,7 +329,7 @@ struct BatchStart {
 /// What commits before a call is made.
 struct CallStart {
   CallRecord record;
-  bool may_repeat = false;            ///< see Calls::start()
+  bool reopens = false;               ///< see Calls::start()
   std::vector<CallRecord> earlier{};  ///< the results of the step's calls so far
   std::optional<Deadline> timer{};    ///< resumes a command that its client does not send again
 

@@ -10,30 +10,21 @@ class MemoryCalls final : public Calls {
  public:
   MemoryCalls(Tables& tables, TimePoint now) : tables_(tables), now_(now) {}
 
-  [[nodiscard]] CallRecord start(const CallRecord& record, bool may_repeat) override {
-    using Status = CallRecord::Status;
-    auto next = record;
-    for (const auto& old : of_saga(record.saga_id, record.step, "")) {
-      if (old.name != record.name || old.pending || old.handed_over) continue;
-      if (old.status == Status::answered || old.status == Status::unknown) next.status = Status::unknown;
-      if (old.status != Status::confirmed) continue;
-      next.status = old.status;
-      next.answer = old.answer;
-    }
-    return upsert(next, [&](const CallRecord& old) {
-      const bool is_another = old.status == Status::dismissed && !old.request.empty() && old.request != record.request;
-      return (old.job != record.job || may_repeat) && !is_another;
-    });
-  }
+  [[nodiscard]] CallRecord start(const CallRecord& record, bool reopens) override { return upsert(record, reopens); }
   void put(std::span<const CallRecord> records) override {
-    for (const auto& record : records) upsert(record, [&](const CallRecord&) { return !record.pending; });
+    for (const auto& record : records) upsert(record, !record.is_pending());
   }
   [[nodiscard]] std::vector<CallRecord> of_jobs(std::span<const std::string> aggregates,
                                                 std::span<const std::string> commands) override {
+    const auto live = select([&](const CallRecord& call) {
+      return !call.command_hash.empty() && std::ranges::count(commands, call.job) > 0 &&
+             (call.is_pending() || call.is_abandoned() || call.started_at > now_ - command_retention);
+    });
     return select([&](const CallRecord& call) {
-      return (call.pending && std::ranges::count(aggregates, call.aggregate) > 0) ||
-             (!call.command_hash.empty() && std::ranges::count(commands, call.job) > 0 &&
-              (call.pending || call.started_at > now_ - command_retention));
+      return (call.is_pending() && std::ranges::count(aggregates, call.aggregate) > 0) ||
+             std::ranges::any_of(live, [&](const CallRecord& other) {
+               return other.job == call.job && other.saga_id == call.saga_id && other.command_hash == call.command_hash;
+             });
     });
   }
   [[nodiscard]] std::vector<CallRecord> of_saga(const std::string& saga_id, const std::string& step,
@@ -47,11 +38,10 @@ class MemoryCalls final : public Calls {
     auto found = select([&](const CallRecord& call) {
       using Status = CallRecord::Status;
       const bool orphaned =
-          (call.status == Status::answered || call.status == Status::confirmed ||
-           (call.status == Status::failed && call.rejections > 0)) &&
-          call.pending && !tables_.deadlines->contains(call.job) &&
+          (call.has_answer() || (call.status == Status::failed && call.rejections > 0)) && call.is_pending() &&
+          !tables_.deadlines->contains(call.job) &&
           std::ranges::none_of(*tables_.waiting, [&](auto& row) { return row.first.second == call.job; });
-      return !call.handed_over && (call.status == Status::unknown ||
+      return !call.handed_over && (call.status == Status::unknown || call.is_abandoned() ||
                                    ((call.status == Status::started || orphaned) && call.started_at < overdue));
     });
     found.resize(std::min(found.size(), limit));
@@ -59,14 +49,14 @@ class MemoryCalls final : public Calls {
   }
   void shorten(std::span<const std::string> saga_ids, TimePoint expires_at) override {
     for (auto& row : tables_.calls.change())
-      if (!row->pending && row->expires_at > expires_at && std::ranges::count(saga_ids, row->saga_id) > 0)
+      if (!row->is_pending() && row->expires_at > expires_at && std::ranges::count(saga_ids, row->saga_id) > 0)
         row.change().expires_at = expires_at;
   }
 
   /// Erases the requests and answers that have expired.
   void expire() {
     for (auto& row : tables_.calls.change()) {
-      if (row->expires_at >= now_ || (row->is_unknown() && !row->handed_over)) continue;
+      if (row->expires_at >= now_ || (row->is_unknown() && !row->handed_over) || row->is_abandoned()) continue;
       auto& call = row.change();
       call.request = call.command = "";
       call.answer.reset();
@@ -75,14 +65,13 @@ class MemoryCalls final : public Calls {
   }
 
  private:
-  template <class Replaces>
-  const CallRecord& upsert(const CallRecord& record, const Replaces& replaces_concluded) {
+  const CallRecord& upsert(const CallRecord& record, bool at_any_stage) {
     auto& rows = tables_.calls.change();
     const auto row = std::ranges::find_if(
         rows, [&](const auto& other) { return other->saga_id == record.saga_id && other->name == record.name; });
     if (row == rows.end()) return rows.emplace_back().change() = record;
     const auto& old = **row;
-    return old.identity == record.identity && (old.pending || replaces_concluded(old)) ? row->change() = record : old;
+    return old.identity == record.identity && (old.is_pending() || at_any_stage) ? row->change() = record : old;
   }
   template <class Matches>
   [[nodiscard]] std::vector<CallRecord> select(const Matches& matches) const {

@@ -11,32 +11,25 @@ namespace {
 
 #define CALL_FIELDS                                                                                             \
   "saga_id, name, identity, step, aggregate, job, cause_id, item, version, position, shared, request, answer, " \
-  "status, rejections, pending, handed_over, command_hash, command"
+  "status, rejections, stage, handed_over, command_hash, command"
 #define CALL_COLUMNS CALL_FIELDS ", (extract(epoch FROM started_at) * 1000000)::bigint"
 // Sorted, so that transactions lock their rows in one order.
-#define UPSERT_CALLS(RESULT)                                                                                      \
-  "INSERT INTO quadrille.calls AS c (" CALL_FIELDS ", started_at, expires_at) SELECT " CALL_FIELDS                \
-  ", to_timestamp(started / 1000000.0), to_timestamp(expires / 1000000.0) FROM unnest($1::text[], $2::text[], "   \
-  "$3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::bigint[], $10::integer[], "        \
-  "$11::integer[], $12::bytea[], $13::bytea[], $14::smallint[], $15::integer[], $16::boolean[], $17::boolean[], " \
-  "$18::text[], $19::bytea[], $20::bigint[], $21::bigint[]) AS g (" CALL_FIELDS                                   \
-  ", started, expires) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET "               \
-  "job = excluded.job, cause_id = excluded.cause_id, version = excluded.version, position = excluded.position, "  \
-  "request = excluded.request, " RESULT                                                                           \
-  ", "                                                                                                            \
-  "rejections = excluded.rejections, pending = excluded.pending, handed_over = excluded.handed_over, "            \
-  "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "          \
+#define UPSERT_CALLS                                                                                               \
+  "INSERT INTO quadrille.calls AS c (" CALL_FIELDS ", started_at, expires_at) SELECT " CALL_FIELDS                 \
+  ", to_timestamp(started / 1000000.0), to_timestamp(expires / 1000000.0) FROM unnest($1::text[], $2::text[], "    \
+  "$3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::bigint[], $10::integer[], "         \
+  "$11::integer[], $12::bytea[], $13::bytea[], $14::smallint[], $15::integer[], $16::smallint[], $17::boolean[], " \
+  "$18::text[], $19::bytea[], $20::bigint[], $21::bigint[]) AS g (" CALL_FIELDS                                    \
+  ", started, expires) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET "                \
+  "job = excluded.job, cause_id = excluded.cause_id, version = excluded.version, position = excluded.position, "   \
+  "request = excluded.request, answer = excluded.answer, status = excluded.status, "                               \
+  "rejections = excluded.rejections, stage = excluded.stage, handed_over = excluded.handed_over, "                 \
+  "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "           \
   "expires_at = excluded.expires_at WHERE c.identity = excluded.identity AND "
 
-#define TAKEN_UP "NOT c.pending AND NOT c.handed_over"
-
-constexpr Statement start_calls{
-    "start calls", UPSERT_CALLS("answer = CASE WHEN " TAKEN_UP " AND c.status = 6 THEN c.answer ELSE excluded.answer END, "
-                                "status = CASE WHEN " TAKEN_UP " AND c.status IN (2, 3) THEN 3 WHEN " TAKEN_UP
-                                " AND c.status = 6 THEN 6 ELSE excluded.status END") "(c.pending OR ((c.job <> excluded.job OR c.job = ANY ($22::text[])) AND (c.status <> 5 OR c.request IN ('', excluded.request))))"};
-constexpr Statement put_calls{
-    "store calls",
-    UPSERT_CALLS("answer = excluded.answer, status = excluded.status") "(c.pending OR NOT excluded.pending)"};
+constexpr Statement start_calls{"start calls",
+                                UPSERT_CALLS "(c.stage = 1 OR c.saga_id || ':' || c.name = ANY ($22::text[]))"};
+constexpr Statement put_calls{"store calls", UPSERT_CALLS "(c.stage = 1 OR excluded.stage <> 1)"};
 constexpr Statement read_named_calls{
     "read calls",
     "SELECT c.* FROM unnest($1::text[], $2::text[]) WITH ORDINALITY AS g (saga, call, place) CROSS JOIN LATERAL "
@@ -47,10 +40,12 @@ constexpr Statement read_named_calls{
 constexpr Statement read_calls_of_jobs{
     "read pending calls",
     "SELECT c.* FROM unnest($1::text[]) AS g (key) CROSS JOIN LATERAL (SELECT " CALL_COLUMNS
-    ", sequence FROM quadrille.calls WHERE pending AND aggregate = g.key OFFSET 0) AS c UNION "
-    "SELECT c.* FROM unnest($2::text[]) AS g (id) CROSS JOIN LATERAL (SELECT " CALL_COLUMNS
-    ", sequence FROM quadrille.calls WHERE command_hash <> '' AND job = g.id AND "
-    "(pending OR started_at > now() - make_interval(hours => $3::integer)) OFFSET 0) AS c ORDER BY sequence",
+    ", sequence FROM quadrille.calls WHERE stage = 1 AND aggregate = g.key OFFSET 0) AS c UNION "
+    "SELECT " CALL_COLUMNS
+    ", sequence FROM unnest($2::text[]) AS g (id) CROSS JOIN LATERAL (SELECT *, "
+    "bool_or(stage = 1 OR (stage = 2 AND NOT handed_over) OR started_at > now() - make_interval(hours => $3::integer)) "
+    "OVER (PARTITION BY saga_id, command_hash) AS live FROM quadrille.calls WHERE command_hash <> '' AND job = g.id "
+    "OFFSET 0) AS c WHERE live ORDER BY sequence",
     Statement::Effect::reads};
 constexpr Statement read_calls_of_saga{"read the calls of a saga",
                                        "SELECT " CALL_COLUMNS
@@ -60,7 +55,8 @@ constexpr Statement read_calls_of_saga{"read the calls of a saga",
 constexpr Statement read_unknown_calls{
     "read unknown calls",
     "SELECT " CALL_COLUMNS
-    " FROM quadrille.calls WHERE (pending OR (status = 3 AND NOT handed_over)) AND NOT handed_over AND (status = 3 OR "
+    " FROM quadrille.calls WHERE (stage = 1 OR ((stage = 2 OR status = 3) AND NOT handed_over)) AND NOT handed_over "
+    "AND (stage = 2 OR status = 3 OR "
     "(started_at < to_timestamp($1::bigint / 1000000.0) AND (status = 1 OR "
     "((status IN (2, 6) OR (status = 4 AND rejections > 0)) AND NOT EXISTS (SELECT FROM "
     "quadrille.waiting WHERE consumer = (SELECT participant FROM quadrille.identity) AND message_id = job OFFSET 0) "
@@ -72,13 +68,14 @@ constexpr Statement shorten_calls{
     "UPDATE quadrille.calls SET expires_at = to_timestamp($2::bigint / 1000000.0) WHERE ctid = ANY (ARRAY(SELECT "
     "c.ctid "
     "FROM unnest($1::text[]) AS g (id) CROSS JOIN LATERAL (SELECT ctid FROM quadrille.calls WHERE saga_id = g.id AND "
-    "NOT pending AND expires_at > to_timestamp($2::bigint / 1000000.0) FOR UPDATE SKIP LOCKED) AS c))"};
-// An operator needs the request of an unknown call.
+    "stage <> 1 AND expires_at > to_timestamp($2::bigint / 1000000.0) FOR UPDATE SKIP LOCKED) AS c))"};
+// An operator needs the request of an unknown or abandoned call.
 constexpr Statement erase_expired_calls{
     "erase expired calls",
     "WITH erased AS (UPDATE quadrille.calls SET request = '', answer = NULL, command = '', expires_at = NULL WHERE "
     "ctid "
-    "= ANY (ARRAY(SELECT ctid FROM quadrille.calls WHERE expires_at < now() AND (handed_over OR status NOT IN (1, 3)) "
+    "= ANY (ARRAY(SELECT ctid FROM quadrille.calls WHERE expires_at < now() AND (handed_over OR (stage <> 2 AND status "
+    "NOT IN (1, 3))) "
     "LIMIT 5000 FOR UPDATE SKIP LOCKED)) RETURNING 1) SELECT count(*) FROM erased"};
 
 std::vector<std::string> columns_of_calls(std::span<const CallRecord> records) {
@@ -95,7 +92,7 @@ std::vector<std::string> columns_of_calls(std::span<const CallRecord> records) {
     call.answer ? column++->add_bytes(*call.answer) : column++->add_null();
     column++->add(static_cast<std::int64_t>(call.status));
     column++->add(call.rejections);
-    column++->add(call.pending ? "true" : "false");
+    column++->add(static_cast<std::int64_t>(call.stage));
     column++->add(call.handed_over ? "true" : "false");
     column++->add(call.command_hash);
     column++->add_bytes(call.command);
@@ -107,11 +104,13 @@ std::vector<std::string> columns_of_calls(std::span<const CallRecord> records) {
   return parameters;
 }
 
+std::string full_name(const CallRecord& call) { return call.saga_id + ":" + call.name; }
+
 /// Queues the starts, and returns the command that reads what they have led to.
-Command queue_starts(Session& session, std::span<const CallRecord> records, std::span<const std::string> repeating) {
+Command queue_starts(Session& session, std::span<const CallRecord> records, std::span<const std::string> reopened) {
   auto parameters = columns_of_calls(records);
   Command read{.statement = &read_named_calls, .parameters = {parameters[0], parameters[1]}};
-  parameters.push_back(array_of(repeating));
+  parameters.push_back(array_of(reopened));
   session.later(start_calls, std::move(parameters));
   return read;
 }
@@ -142,7 +141,7 @@ std::vector<CallRecord> read_calls(const Rows& rows) {
                      .answer = rows.is_null(i, 12) ? std::nullopt : std::optional(from_bytea(rows.view(i, 12))),
                      .status = static_cast<CallRecord::Status>(rows.number(i, 13)),
                      .rejections = static_cast<std::uint32_t>(rows.count(i, 14)),
-                     .pending = rows.truth(i, 15),
+                     .stage = static_cast<CallRecord::Stage>(rows.number(i, 15)),
                      .handed_over = rows.truth(i, 16),
                      .command_hash = rows.text(i, 17),
                      .command = from_bytea(rows.view(i, 18)),
@@ -150,8 +149,9 @@ std::vector<CallRecord> read_calls(const Rows& rows) {
   return calls;
 }
 
-CallRecord PostgresCalls::start(const CallRecord& record, bool may_repeat) {
-  return read_calls(session_.run(queue_starts(session_, {&record, 1}, {&record.job, may_repeat ? 1U : 0U}))).at(0);
+CallRecord PostgresCalls::start(const CallRecord& record, bool reopens) {
+  const auto name = full_name(record);
+  return read_calls(session_.run(queue_starts(session_, {&record, 1}, {&name, reopens ? 1U : 0U}))).at(0);
 }
 
 void PostgresCalls::put(std::span<const CallRecord> records) {
@@ -224,19 +224,19 @@ std::vector<CallStarter::Request*> CallStarter::take_group() {
 void CallStarter::commit(std::span<Request* const> group) {
   std::vector<CallRecord> records;
   std::vector<CallRecord> earlier;
-  std::vector<std::string> repeating;
+  std::vector<std::string> reopened;
   std::vector<Deadline> timers;
   for (const auto* request : group) {
     const auto& start = request->start;
     records.push_back(start.record);
     earlier.insert(earlier.end(), start.earlier.begin(), start.earlier.end());
-    if (start.may_repeat) repeating.push_back(start.record.job);
+    if (start.reopens) reopened.push_back(full_name(start.record));
     if (start.timer) timers.push_back(*start.timer);
   }
   Session session(pool_);
   PostgresCalls(session).put(earlier);
   if (!timers.empty()) PostgresDeadlines(session).arm(timers);
-  auto stored = read_calls(session.run_and_commit(queue_starts(session, records, repeating)));
+  auto stored = read_calls(session.run_and_commit(queue_starts(session, records, reopened)));
   for (std::size_t i = 0; i < group.size(); ++i) group[i]->stored = std::move(stored.at(i));
 }
 

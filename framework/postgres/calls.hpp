@@ -13,7 +13,7 @@ namespace quadrille::postgres {
 class PostgresCalls final : public Calls {
  public:
   explicit PostgresCalls(Session& session) : session_(session) {}
-  [[nodiscard]] CallRecord start(const CallRecord& record, bool may_repeat) override;
+  [[nodiscard]] CallRecord start(const CallRecord& record, bool reopens) override;
   void put(std::span<const CallRecord> records) override;
   [[nodiscard]] std::vector<CallRecord> of_jobs(std::span<const std::string> aggregates,
                                                 std::span<const std::string> commands) override;

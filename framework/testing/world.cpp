@@ -25,7 +25,7 @@ TimePoint next_job(const World::Instance& instance) {
 bool has_unknown_call(Store& store, const std::string& command_hash) {
   const auto calls = store.begin()->calls().unknown(TimePoint::max(), std::numeric_limits<std::size_t>::max());
   return std::ranges::any_of(calls,
-                             [&](const auto& call) { return call.pending && call.command_hash == command_hash; });
+                             [&](const auto& call) { return call.is_pending() && call.command_hash == command_hash; });
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ CREATE TABLE quadrille.calls (
   answer       bytea,
   status       smallint    NOT NULL,  -- 1 started, 2 answered, 3 unknown, 4 failed, 5 dismissed, 6 confirmed
   rejections   integer     NOT NULL,
-  pending      boolean     NOT NULL,  -- the step has not committed
+  stage        smallint    NOT NULL,  -- of its step: 1 pending, 2 abandoned, 3 concluded
   handed_over  boolean     NOT NULL,  -- to a compensation that has committed
   command_hash text        NOT NULL,
   command      bytea       NOT NULL,
@@ -25,7 +25,7 @@ CREATE TABLE quadrille.calls (
   sequence     bigint      GENERATED ALWAYS AS IDENTITY,
   PRIMARY KEY (saga_id, name)
 ) WITH (autovacuum_vacuum_scale_factor = 0.01, autovacuum_vacuum_threshold = 2000);
-CREATE INDEX calls_open ON quadrille.calls (aggregate) WHERE pending OR (status = 3 AND NOT handed_over);
+CREATE INDEX calls_open ON quadrille.calls (aggregate) WHERE stage = 1 OR ((stage = 2 OR status = 3) AND NOT handed_over);
 CREATE INDEX calls_of_commands ON quadrille.calls (job) WHERE command_hash <> '';
 CREATE INDEX calls_by_expiry ON quadrille.calls (expires_at) WHERE expires_at IS NOT NULL;
 

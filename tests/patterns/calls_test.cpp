@@ -117,7 +117,7 @@ TEST_F(OutsideCalls, ACallWhoseStepAnEarlierReleaseHasCommittedHoldsNothingUp) {
   order();
   auto call = store().begin()->calls().of_saga(saga_, "Pay", "").at(0);
   call.status = CallRecord::Status::started;
-  call.pending = true;
+  call.stage = CallRecord::Stage::pending;
   static_cast<void>(store().start_call({call, true}));
   world_.advance(1h);
   EXPECT_EQ(count("Refunded"), 1U);

@@ -66,7 +66,7 @@ TEST_F(RealCalls, TheLedgerMatchesTheSagasDespiteLostAnswersAndKills) {
       },
       0);
   ASSERT_TRUE(records("fair", "Confirmed|Refunded|Abandoned", sagas));
-  ASSERT_TRUE(eventually([&] { return sql("fair", "SELECT count(*) FROM quadrille.calls WHERE pending") == 0; }));
+  ASSERT_TRUE(eventually([&] { return sql("fair", "SELECT count(*) FROM quadrille.calls WHERE stage = 1") == 0; }));
 
   EXPECT_EQ(sql("fair", "SELECT count(DISTINCT saga_id) FROM quadrille.events"), sagas);
   EXPECT_GT(events("fair", "Refunded"), 0);

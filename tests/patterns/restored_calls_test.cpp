@@ -60,7 +60,7 @@ TEST_F(RestoredCalls, ACommandThatWasOpenInTheBackupDoesNotRunAgain) {
   ASSERT_TRUE(records("fair", "Invited", 1));
   restore("fair", "fair");
   EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'"), 0);
-  EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE pending"), 0);
+  EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE stage = 1"), 0);
   start({"fair"});
   EXPECT_TRUE(post("fair", "/Order", order).has_header("Idempotency-Replayed"));
   EXPECT_EQ(events("fair", "Ordered"), 1);

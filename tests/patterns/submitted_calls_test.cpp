@@ -125,7 +125,7 @@ class ResubmittedCalls : public RealCalls {
     ASSERT_TRUE(eventually(
         [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
     EXPECT_EQ(provider_.balance(), 100);
-    EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE step = 'Order' AND (pending OR status = 3)"), 1)
+    EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE step = 'Order' AND stage <> 3"), 1)
         << operate({"calls", "list", "--participant", "fair", "--format", "json"}).output;
   }
   Service service_;

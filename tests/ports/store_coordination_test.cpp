@@ -35,7 +35,7 @@ TEST_P(StoreContract, GivesACallsNameToOneIdentityAndKeepsItsStartThroughARollba
   EXPECT_EQ(pending()[0].request, call.request);
 
   auto done = call;
-  done.pending = false;
+  done.stage = CallRecord::Stage::concluded;
   done.status = CallRecord::Status::answered;
   done.answer = "";
   done.expires_at = now - hours(1);
@@ -44,7 +44,38 @@ TEST_P(StoreContract, GivesACallsNameToOneIdentityAndKeepsItsStartThroughARollba
   EXPECT_EQ(store().start_call({call}).answer, "") << "a frozen instance does not reopen it";
   store().maintain();
   EXPECT_EQ(store().start_call({call}).answer, std::nullopt);
-  EXPECT_TRUE(store().start_call({call, true}).pending);
+  EXPECT_TRUE(store().start_call({call, true}).is_pending());
+}
+
+TEST_P(StoreContract, KeepsAllCallsOfACommandWhileOneIsAbandoned) {
+  const CallRecord first{.saga_id = "saga",
+                         .name = "Pay:do",
+                         .job = "job",
+                         .answer = "1",
+                         .status = CallRecord::Status::confirmed,
+                         .stage = CallRecord::Stage::abandoned,
+                         .command_hash = "hash",
+                         .started_at = now - hours(100),
+                         .expires_at = now - hours(1)};
+  std::vector calls(3, first);
+  calls[1].name = "Pay:do:k2";
+  calls[2].saga_id = "earlier saga";
+  calls[1].stage = calls[2].stage = CallRecord::Stage::concluded;
+  const auto found = [&] {
+    commit([&](Transaction& transaction) { transaction.calls().put(calls); });
+    store().maintain();
+    return look(
+        [](Transaction& transaction) { return transaction.calls().of_jobs({}, std::vector<std::string>{"job"}); });
+  };
+  const auto listed = [&] {
+    return look([&](Transaction& transaction) { return transaction.calls().unknown({}, 9); });
+  };
+  EXPECT_EQ(found().size(), 2U);
+  ASSERT_EQ(listed().size(), 1U);
+  EXPECT_EQ(listed()[0].answer, "1");
+  calls[0].handed_over = true;
+  EXPECT_TRUE(found().empty());
+  EXPECT_TRUE(listed().empty());
 }
 
 TEST_P(StoreContract, HandsOutDeadlinesThatAreDueOldestFirst) {

@@ -116,7 +116,7 @@ bool CommandJob::join_earlier_attempt(const JobRows& rows) {
   for (const auto& call : rows.calls) {
     if (call.job != call_job_) continue;
     const bool same = call.command_hash == request_.hash;
-    if (!same && call.is_open()) {
+    if (!same && (call.is_open() || call.is_abandoned())) {
       refusal_ = key_in_use(false, context_.instruments.metrics);
       return false;
     }
@@ -135,6 +135,10 @@ bool CommandJob::join_earlier_attempt(const JobRows& rows) {
   }
   cause_.saga_id = earlier->saga_id;
   return true;
+}
+
+bool CommandJob::takes_up(const CallRecord& call) const {
+  return call.command_hash == request_.hash && call.saga_id == saga_id() && !call.handed_over;
 }
 
 void CommandJob::prepare_calls(TimePoint now) {
@@ -213,8 +217,9 @@ void CommandJob::record_timer(JobRows& rows, bool admitted) {
   if (!admitted) {
     const auto armed = rows.timers.find(call_job_);
     if (!timer_ || armed == rows.timers.end() || armed->second.attempts != timer_->attempts) return;
-    load_calls(rows.calls);
-    std::erase_if(state.calls.records, [](const CallRecord& call) { return !call.pending; });  // may have committed
+    load_calls(rows.calls, rows.now);
+    std::erase_if(state.calls.records,
+                  [](const CallRecord& call) { return !call.is_pending(); });  // may have committed
     if (has_open_call() && stored_.status == 0)
       return put_off_timer(rows, retry_, *timer_,
                            {.kind = Failure::Kind::permanent,

@@ -31,6 +31,7 @@ class CommandJob final : public Job {
   [[nodiscard]] const std::string& call_job() const override { return call_job_; }
   [[nodiscard]] const std::string& saga_id() const override { return cause_.saga_id; }
   void prepare_calls(TimePoint now) override;
+  [[nodiscard]] bool takes_up(const CallRecord& call) const override;
   void cancelled() override {
     if (state.has_attempt) answer();  // the caller does not wait for the database to come back
   }

@@ -87,7 +87,7 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
     return unavailable("The aggregate has changed since this transaction began. Submit the command in a new one.");
   latest.reset();
 
-  job.load_calls(rows.calls);
+  job.load_calls(rows.calls, now);
   job.prepare_calls(now);
   // Only the caller can run the command again, because it belongs to the caller's transaction.
   job.state.calls.command.clear();

@@ -14,7 +14,7 @@ inline constexpr const char* idempotency_policy_path = "/idempotency-policy";
           "A key belongs to one command and one caller. It expires 24 hours after the request succeeded.\n"
           "A retry of a successful request returns the stored response, with Idempotency-Replayed: true.\n"
           "A rejected request changes nothing and does not use up its key.\n"
-          "503: the request may still take effect. Retry it with the same key to learn the result.\n"
+          "503: the request may still take effect. Retry it with the same key and body to learn the result.\n"
           "400: the header is missing or malformed.\n"
           "409: the first request is still running. Retry later.\n"
           "422: the key was used with another body. Bodies are compared after parsing.\n",

@@ -19,12 +19,10 @@ void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, Tim
         }))
       calls.push_back(std::move(older));
   std::erase_if(calls, [&](const CallRecord& call) {
-    const bool has_answer = call.status == CallRecord::Status::answered || call.status == CallRecord::Status::confirmed;
-    return call.pending || call.handed_over || !has_answer ||
+    return call.stage != CallRecord::Stage::concluded || call.handed_over || !call.has_answer() ||
            !transaction.idempotency().find(std::vector{proof_of_commit(call)}).empty();
   });
-  for (auto& call : calls) call.status = CallRecord::Status::unknown;
-  close_attempt(calls, true, now);
+  for (auto& call : calls) abandon(call, now);
   transaction.calls().put(calls);
 }
 

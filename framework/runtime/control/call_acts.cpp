@@ -17,7 +17,8 @@ std::vector<CallRecord> unsettled_calls(Transaction& transaction, const std::str
   for (auto colon = key.find(':'); colon != std::string::npos && calls.empty(); colon = key.find(':', colon + 1))
     calls = transaction.calls().of_saga(key.substr(0, colon), "", "");
   std::erase_if(calls, [&](const CallRecord& call) {
-    return call.key() != key || call.handed_over || !(call.is_open() || call.is_unknown() || is_rejected(call));
+    return call.key() != key || call.handed_over ||
+           !(call.is_open() || call.is_abandoned() || call.is_unknown() || is_rejected(call));
   });
   return calls;
 }
@@ -44,16 +45,17 @@ bool Acts::settle_call(const std::string& key, const std::optional<std::string>&
 
   auto& call = calls.back();
   call.status = answer ? CallRecord::Status::confirmed : CallRecord::Status::dismissed;
+  if (!answer && call.is_abandoned()) call.stage = CallRecord::Stage::concluded;
   call.answer = answer;
   call.rejections = 0;
   call.expires_at = now + call_retention_without_end;
   transaction->calls().put(std::span(&call, 1));
-  if (auto message = transaction->inbox().find_waiting(speaker_.participant, call.job); message && call.pending) {
+  if (auto message = transaction->inbox().find_waiting(speaker_.participant, call.job); message && call.is_pending()) {
     message->state = Waiting::retry;
     message->attempts = 0;
     message->due_at = TimePoint{};
     transaction->inbox().put_waiting(speaker_.participant, std::span(&*message, 1));
-  } else if (call.pending) {
+  } else if (call.is_pending()) {
     transaction->deadlines().hurry(call.saga_id, call.command_hash.empty() ? call.step : resume_timer_of(call.step),
                                    now, 1);
   }
@@ -69,9 +71,9 @@ void Acts::abandon_calls(Transaction& transaction, const WaitingMessage& message
   const auto stuck = stuck_step(message);
   if (!stuck) return;
   auto calls = transaction.calls().of_saga(stuck->cause.saga_id, "", "");
-  std::erase_if(calls, [&](const CallRecord& call) { return !call.pending || call.job != message.message_id; });
-  for (auto& call : calls)  // no event will record them
-    if (call.is_open()) call.status = CallRecord::Status::unknown;
+  std::erase_if(calls, [&](const CallRecord& call) { return !call.is_pending() || call.job != message.message_id; });
+  for (auto& call : calls)
+    if (call.is_open()) abandon(call, clock_.now());
   close_attempt(calls, true, clock_.now());
   transaction.calls().put(calls);
 }

@@ -40,7 +40,7 @@ void describe_call(const CallRecord& call, control::v1::UnknownCall& shown) {
   shown.set_step(call.step);
   shown.set_aggregate(call.aggregate);
   *shown.mutable_started_at() = to_timestamp(call.started_at);
-  shown.set_pending(call.pending);
+  shown.set_pending(call.is_pending());
 }
 
 }  // namespace

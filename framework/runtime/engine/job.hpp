@@ -125,6 +125,8 @@ class Job {
   [[nodiscard]] virtual const std::string& saga_id() const { return about.log.saga; }
   /// Completes state.calls before a run that may call another system.
   virtual void prepare_calls(TimePoint /*now*/) { state.calls.may_repeat = false; }
+  /// Whether it continues a call of its own that is no longer pending, as a command does that is sent again.
+  [[nodiscard]] virtual bool takes_up(const CallRecord& /*call*/) const { return false; }
   /// An error text without the job's personal data.
   [[nodiscard]] virtual std::string shown(std::string error) const { return error; }
   /// The job will not run. It may stay in the engine until its attempt is removed.
@@ -141,8 +143,8 @@ class Job {
     return !state.decision && !state.failure && !state.cancelled && !state.not_admitted;
   }
 
-  /// Takes the job's pending records, and keeps the results of its run that they lack.
-  void load_calls(std::span<const CallRecord> stored);
+  /// Takes the job's records, and keeps the results of its run that they lack.
+  void load_calls(std::span<const CallRecord> stored, TimePoint now);
   [[nodiscard]] bool has_open_call() const { return std::ranges::any_of(state.calls.records, &CallRecord::is_open); }
 
   JobSource& source;

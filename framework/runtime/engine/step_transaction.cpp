@@ -40,8 +40,7 @@ void end_lost_calls(const Part& part, const Job& job, JobRows& rows) {
         std::ranges::count(rows.new_pending, call.job, &WaitingMessage::message_id) > 0 ||
         !has_lost_its_job(part, rows.transaction, call))
       continue;
-    call.status = CallRecord::Status::unknown;
-    close_attempt(std::span(&call, 1), true, rows.now);
+    abandon(call, rows.now);
     rows.transaction.calls().put(std::span(&call, 1));
   }
 }
@@ -160,7 +159,7 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
   state.not_admitted = !admitted;
   if (!admitted && state.provisional) return false;  // the step's own writes are in this transaction
   if (admitted) {
-    job->load_calls(rows.calls);
+    job->load_calls(rows.calls, rows.now);
     end_lost_calls(environment_.part, *job, rows);
     const auto* call = call_in_the_way(environment_.part, rows.calls, job->call_job(), job->saga_id(),
                                        job->about.aggregates, job->about.steps, rows.now);

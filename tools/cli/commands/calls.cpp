@@ -89,7 +89,8 @@ void add_calls(CLI::App& app, int& exit_code) {
       "List and settle outside calls whose result is unknown.\n\n"
       "A participant repeats such a call under its idempotency key until it is answered. If that cannot\n"
       "succeed, look the key up at the provider and settle the call. The action is written to the\n"
-      "participant's audit trail and recorded as ActTaken.\n\n"
+      "participant's audit trail and recorded as ActTaken. A call whose step has given up stays listed\n"
+      "with your answer until its command is sent again, a compensation gets it, or you dismiss it.\n\n"
       "  quadrille calls list\n"
       "  quadrille calls settle --participant payment --key 019b...:Charge:do --answer 1 --why \"ticket 41\"\n"
       "  quadrille calls settle --participant payment --key 019b...:Charge:do --dismiss --why \"never arrived\"");

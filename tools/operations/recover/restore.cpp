@@ -246,7 +246,7 @@ class Restoration {
       static_cast<void>(inbox.claim(participant_.name, std::span(&key, 1)));
       inbox.remove_waiting(participant_.name, std::span(&id, 1));
       query(*transaction_,
-            "WITH ended AS (UPDATE quadrille.calls SET pending = false, status = 2 WHERE pending AND job = $1) "
+            "WITH ended AS (UPDATE quadrille.calls SET stage = 3, status = 2 WHERE stage = 1 AND job = $1) "
             "DELETE FROM quadrille.attempts WHERE job = $1",
             {id});
     }

@@ -10,7 +10,8 @@ namespace quadrille::recover {
 
 void end_restored_calls(const contract::Step& step, const Event& event, Transaction& transaction) {
   auto calls = transaction.calls().of_saga(event.saga_id, step.name, index_key(event.stream.key));
-  std::erase_if(calls, [&](const CallRecord& call) { return !call.pending || call.cause_id != event.causation_id; });
+  std::erase_if(calls,
+                [&](const CallRecord& call) { return !call.is_pending() || call.cause_id != event.causation_id; });
   IdempotencyKeys::Entries responses;
   for (auto& call : calls) {
     call.status = CallRecord::Status::answered;
@@ -34,7 +35,7 @@ void reserve_first_key(const contract::Step& step, const Event& trigger, Transac
                                                .job = trigger.id,
                                                .cause_id = trigger.id,
                                                .status = CallRecord::Status::dismissed,
-                                               .pending = false,
+                                               .stage = CallRecord::Stage::concluded,
                                                .started_at = trigger.recorded_at,
                                                .expires_at = trigger.recorded_at},
                                               false));

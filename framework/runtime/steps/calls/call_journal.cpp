@@ -41,19 +41,29 @@ CallsByName CallJournal::conclude(TimePoint now) {
   auto all = std::exchange(handed_over, {});
   for (auto& [name, call] : all) call.expires_at = now + call_retention;
   close_attempt(calls.records, true, now);
-  for (auto& call : calls.records) all[{call.saga_id, call.name}] = call;
+  for (auto& call : calls.records) {
+    if (call.is_abandoned()) call.command_hash.clear();  // the command is over, so its idempotency key may expire
+    all[{call.saga_id, call.name}] = call;
+  }
   calls.records.clear();
   reached.clear();
   return all;
 }
 
+void abandon(CallRecord& call, TimePoint now) {
+  if (call.status != CallRecord::Status::confirmed) call.status = CallRecord::Status::unknown;
+  call.stage = CallRecord::Stage::abandoned;
+  call.command.clear();
+  call.expires_at = now + call_retention_without_end;
+}
+
 void close_attempt(std::span<CallRecord> records, bool for_good, TimePoint now) {
   for (auto& call : records) {
-    if (call.status == CallRecord::Status::started || (for_good && is_rejected(call)))
-      call.status = CallRecord::Status::unknown;
+    if (call.status == CallRecord::Status::started) call.status = CallRecord::Status::unknown;
     call.expires_at = now + (call.handed_over ? call_retention : call_retention_without_end);
     if (!for_good) continue;
-    call.pending = false;
+    if (is_rejected(call)) abandon(call, now);
+    if (call.is_pending()) call.stage = CallRecord::Stage::concluded;
     call.command.clear();
   }
 }

@@ -46,8 +46,11 @@ inline constexpr std::chrono::days call_retention_without_end{400};
   return call.status == CallRecord::Status::failed && call.rejections > 0 && !call.handed_over;
 }
 
-/// Prepares the records of a job that has ended its attempt, and with `for_good` will not run again. Nothing records
-/// the effect of a rejected call then, so it becomes unknown.
+/// Marks a call whose effect no step will record. A resend asks the provider again, unless an operator has answered.
+void abandon(CallRecord& call, TimePoint now);
+
+/// Prepares the records of a job that has ended its attempt, and with `for_good` will not run again. Its rejected calls
+/// are abandoned then, and its other pending calls concluded.
 void close_attempt(std::span<CallRecord> records, bool for_good, TimePoint now);
 
 /// Thrown by a step that cannot run before the result of another step's call is known. Not a failed attempt.

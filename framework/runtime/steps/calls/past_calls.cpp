@@ -87,7 +87,7 @@ void add_unrecorded(const Part& part, Transaction& transaction, const contract::
                        .item = scope.item_text(),
                        .position = 1,
                        .status = CallRecord::Status::answered,
-                       .pending = false,
+                       .stage = CallRecord::Stage::concluded,
                        .started_at = event.recorded_at});
   }
   calls.insert(calls.begin(), derived.begin(), derived.end());

@@ -43,6 +43,17 @@ bool describes_another(const CallRecord& call, const std::optional<std::string>&
   return request && !call.request.empty() && call.request != *request;
 }
 
+/// Passes on what is known of a call that is no longer pending to the attempt that makes it again.
+void take_up(const CallRecord& earlier, CallRecord& call) {
+  if (earlier.handed_over) return;
+  if (earlier.status == CallRecord::Status::confirmed) {
+    call.status = earlier.status;
+    call.answer = earlier.answer;
+  } else if (earlier.status == CallRecord::Status::answered || earlier.is_unknown()) {
+    call.status = CallRecord::Status::unknown;
+  }
+}
+
 }  // namespace
 
 const std::string& StepCalls::job() const {
@@ -69,7 +80,7 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   const auto bare = std::exchange(bare_, std::nullopt);
   const auto earlier = bare ? bare : match(request);
   const auto index = earlier ? *earlier : begin_new(request);
-  if (!records_[index].pending && records_[index].status == Status::confirmed) begin_again(index);
+  if (!records_[index].is_pending() && records_[index].status == Status::confirmed) begin_again(index);
   if (replayable && has_usable_answer(records_[index], request, run_.version)) return records_[index].answer;
   if (records_[index].request.empty() || before_ == Status::failed) records_[index].request = request;
   if (!request.empty() && std::exchange(records_[index].handed_over, false))
@@ -176,20 +187,22 @@ void StepCalls::begin_again(std::size_t index) {
   record.status = Status::started;
   record.version = run_.version;
   record.expires_at = run_.now + call_retention_without_end;
-  if (!std::exchange(record.pending, true)) {
+  if (std::exchange(record.stage, Stage::pending) != Stage::pending) {
     record.rejections = 0;
     record.command_hash = run_.journal.calls.command_hash;
     record.command = run_.journal.calls.command;
   }
   // The stored record of an open, unknown call says all that a crash would need.
-  if (records_[index].status != Status::unknown || !records_[index].pending) static_cast<void>(commit_start(record));
+  if (records_[index].status != Status::unknown || !records_[index].is_pending())
+    static_cast<void>(commit_start(record));
   records_[index] = std::move(record);
 }
 
 std::string StepCalls::trigger_of(const std::string& request, std::uint32_t position) {
   const auto& cause = run_.cause;
   if (run_.step.kind != v1::COMPENSATION) {
-    const auto& trigger = run_.step.start == contract::Start::command ? job() : cause.id;
+    const auto trigger =
+        run_.step.start == contract::Start::command ? job() + run_.journal.calls.command_hash : cause.id;
     return (cause.command_key.empty() ? trigger : cause.command_key) + "\n" + std::to_string(position);
   }
   // The list of calls can be shorter or longer after a restore, so the key must not depend on the position.
@@ -244,7 +257,7 @@ bool StepCalls::first_key_is_used(const std::string& name) {
 
 bool StepCalls::commit_start(CallRecord& record) {
   const auto& job_calls = run_.journal.calls;
-  CallStart start{.record = record, .may_repeat = job_calls.may_repeat, .timer = job_calls.timer};
+  CallStart start{.record = record, .timer = job_calls.timer};
   // The previous answer commits now, so that a crash in this call does not repeat that one.
   for (auto index = run_.journal.reached.rbegin(); index != run_.journal.reached.rend() && start.earlier.empty();
        ++index)
@@ -256,9 +269,11 @@ bool StepCalls::commit_start(CallRecord& record) {
   if (stored.identity != record.identity ||
       (stored.status == Status::dismissed && describes_another(stored, record.request)))
     return false;
-  if (!stored.pending) throw Error(Disposition::retry, "another instance has committed step " + record.step);
-  record.status = stored.status;
-  record.answer = stored.answer;
+  if (stored.is_pending()) return true;
+  if (stored.job == record.job && !job_calls.may_repeat)
+    throw Error(Disposition::retry, "another instance has committed step " + record.step);
+  take_up(stored, record);
+  static_cast<void>(run_.database.start_call({.record = record, .reopens = true}));
   return true;
 }
 
@@ -286,7 +301,7 @@ void StepCalls::step_threw(bool by_effect) {
     // then.
     for (const auto index : run_.journal.reached) {
       auto& earlier = records_[index];
-      if (declines && !by_effect && earlier.status == Status::confirmed) earlier.pending = false;
+      if (declines && !by_effect && earlier.status == Status::confirmed) earlier.stage = Stage::concluded;
       if (!is_own(earlier) || earlier.status != Status::answered) continue;
       earlier.rejections = max_rejections;
       if (!by_effect) reject(earlier);  // the step has seen all answers and refuses
@@ -312,7 +327,7 @@ std::vector<CallRecord> StepCalls::read(std::string_view step) {
     calls = past_calls(run_.part, transaction, *run_.part.declared().find_step(step), run_.cause);
   });
   const auto item = Scope::of(run_.cause.traceparent).item_text();
-  std::erase_if(calls, [this](const CallRecord& call) { return call.pending && call.job == job(); });
+  std::erase_if(calls, [this](const CallRecord& call) { return call.is_pending() && call.job == job(); });
   for (const auto& call : calls) {
     // The items of another fan-out each choose among all calls.
     if (compensates(call.step) && !call.handed_over && (item.empty() || item == call.item))
@@ -350,8 +365,8 @@ std::string StepCalls::key_of(std::string_view step) {
   for (auto& [name, call] : run_.journal.handed_over) {
     if (call.step != step || call.position <= std::max(call.shared, 1U) || call.status == Status::dismissed) continue;
     call.handed_over = false;
-    call.status = Status::unknown;
-    call.pending = false;
+    call.command_hash.clear();
+    abandon(call, run_.now);
   }
   return key;
 }

@@ -44,6 +44,7 @@ class StepCalls {
 
  private:
   using Status = CallRecord::Status;
+  using Stage = CallRecord::Stage;
 
   [[nodiscard]] const std::string& job() const;
   [[nodiscard]] bool is_own(const CallRecord& record) const;
