@@ -57,6 +57,7 @@ quadrille_library(runtime
     service/service.cpp
     service/store_clock.cpp
     steps/calls/call_journal.cpp
+    steps/calls/calls_to_reverse.cpp
     steps/calls/past_calls.cpp
     steps/calls/step_calls.cpp
     steps/edited_retry.cpp

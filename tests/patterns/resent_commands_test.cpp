@@ -40,7 +40,8 @@ class FailingCommand final : public OutsideCalls {
     for (int round = 0; round < 6 && !is_over(); ++round) {
       trouble_ = troubles.at(random() % troubles.size());
       story_ += "; " + trouble_;
-      if (const auto dice = random() % 6; dice < 4) operate(dice % 2 == 0 ? deposit : receipt, dice == 0);
+      if (const auto dice = random() % 6; dice < 4)
+        operate(dice % 2 == 0 ? deposit : receipt, dice == 0, random() % 2 == 0);
       if (random() % 4 != 0) story_ += ", " + std::to_string(send_command());
       const auto pause = pauses.at(random() % pauses.size());
       story_ += ", " + std::to_string(pause.count()) + " s";
@@ -75,9 +76,9 @@ class FailingCommand final : public OutsideCalls {
   }
 
   std::vector<CallRecord> calls() { return store().begin()->calls().of_jobs(std::vector<std::string>{"a"}, {}); }
-  std::vector<FakeProvider::Entry> applied(const std::string& request) {
+  std::vector<FakeProvider::Entry> standing(const std::string& request) {
     auto ledger = provider_.ledger();
-    std::erase_if(ledger, [&](const auto& entry) { return entry.request != request; });
+    std::erase_if(ledger, [&](const auto& entry) { return entry.request != request || entry.reversals > 0; });
     return ledger;
   }
   bool is_listed(const std::string& request) {
@@ -90,24 +91,27 @@ class FailingCommand final : public OutsideCalls {
   /// After that, its idempotency key expires.
   bool is_over() { return total("donations") > 0; }
 
-  /// Tells the truth about a listed call.
-  void operate(const std::string& request, bool reverses) {
+  /// Tells the truth about a listed call, as the manual says.
+  void operate(const std::string& request, bool reverses, bool dismisses) {
     if (!is_listed(request)) return;
     const auto listed = unknown();
-    const auto key = std::ranges::find(listed, request, &CallRecord::request)->key();
-    const bool arrived = !applied(request).empty();
-    if (arrived && reverses) provider_.reverse("by hand", key);
-    const bool stands = arrived && applied(request).front().reversals == 0;
-    story_ += ", " + request + (!arrived ? " dismissed" : stands ? " answered" : " reversed");
-    EXPECT_TRUE(acts().settle_call(key, arrived ? std::optional<std::string>(stands ? "1" : "0") : std::nullopt))
-        << story_;
+    const auto& call = *std::ranges::find(listed, request, &CallRecord::request);
+    const auto has_key = [&](const auto& entries) {
+      return std::ranges::count(entries, call.key(), &FakeProvider::Entry::key) > 0;
+    };
+    const bool arrived = has_key(provider_.ledger());
+    if (reverses && has_key(standing(request))) provider_.reverse("reversal of " + call.key(), call.key());
+    std::optional<std::string> answer = has_key(standing(request)) ? "1" : "0";
+    if (!arrived || (answer == "0" && dismisses && call.is_abandoned())) answer.reset();
+    story_ += ", " + request + " settled with " + answer.value_or("nothing");
+    EXPECT_TRUE(acts().settle_call(call.key(), answer)) << story_;
   }
 
   void judge() {
-    const auto charges = applied(deposit);
+    const auto charges = standing(deposit);
     ASSERT_LE(charges.size(), 1U) << story_;
-    EXPECT_LE(applied(receipt).size(), 1U) << story_;
-    const bool paid = !charges.empty() && charges.front().reversals == 0;
+    EXPECT_LE(standing(receipt).size(), 1U) << story_;
+    const bool paid = !charges.empty();
     EXPECT_EQ(count("Confirmed") + count("Refunded"), 1U) << "the saga ends once" << story_;
     if (count("Confirmed") == 1 || total("paid") == 1)
       EXPECT_TRUE(paid && !is_listed(deposit) && !is_listed(receipt)) << story_;
@@ -135,11 +139,13 @@ class AbandonedCalls : public OutsideCalls {
   void SetUp() override {
     OutsideCalls::SetUp();
     service_.on_give = [this](Step& step, std::int64_t cents) {
+      service_.ask(step, "send", "thanks");
       if (charges_) service_.ask(step, "charge", "gift of " + std::to_string(cents), cents);
       if (gives_up_) throw NotYet("the capture is pending");
     };
     ASSERT_EQ(give(5), 503);
-    key_ = unknown().at(0).key();
+    key_ = unknown().at(1).key();
+    ASSERT_TRUE(settle(unknown().at(0).key(), std::nullopt));
     gives_up_ = false;
   }
   int give(int cents) {

@@ -89,8 +89,12 @@ class ResubmittedCalls : public RealCalls {
     std::atomic<bool> checks = true;
     fair::Ordered order(const fair::OrderTickets&, const fair::Visit&, Step& step) override {
       if (checks) ask(step, "send", "own check");
-      if (std::get<0>(step.query<std::int64_t>("SELECT count(*) FROM public.sold").at(0)) == 0)
+      if (std::get<0>(step.query<std::int64_t>("SELECT count(*) FROM public.sold").at(0)) > 0) return {};
+      try {
         ask(step, "charge", "own charge", 100);
+      } catch (const Unknown&) {
+        return {};  // it goes on without the result
+      }
       return {};
     }
   };
@@ -135,6 +139,20 @@ class ResubmittedCalls : public RealCalls {
 TEST_F(ResubmittedCalls, AChargeThatTheSecondSubmitLeavesOutIsListed) {
   roll_back_and_sell_out();
   submit(true);
+  expect_listed();
+}
+
+TEST_F(ResubmittedCalls, ARolledBackChargeKeepsItsKeyFromAnotherBody) {
+  service_.checks = false;
+  submit(false);
+  EXPECT_THROW(runtime_->submit("Order", make<fair::OrderTickets>("id: 'a' seats: 1"), "a"), Error);
+  expect_listed();
+}
+
+TEST_F(ResubmittedCalls, ARolledBackChargeWithoutAResultIsAbandoned) {
+  service_.checks = false;
+  provider_.inject([](const std::string&, const std::string&) { return FakeProvider::Fault::lose_answer; });
+  submit(false);
   expect_listed();
 }
 

@@ -65,8 +65,10 @@ inline void copy_by_name(const google::protobuf::Message& source, google::protob
     copied.append(bytes, begin, input.CurrentPosition() - begin);
   }
   if (!target.MergeFromString(copied))
-    throw Error(Disposition::park, "cannot copy the fields of " + std::string(origin.full_name()) +
-                                       ": a string is not UTF-8, or a required field is missing");
+    throw Error(Disposition::park,
+                "cannot copy the fields of " + std::string(origin.full_name()) +
+                    ": a string is not UTF-8, or a required field is missing",
+                ReasonClass::contract);
 }
 
 }  // namespace detail

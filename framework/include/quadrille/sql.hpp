@@ -90,8 +90,8 @@ std::string parameter(const Value& value) {
   } else if constexpr (std::convertible_to<const Value&, std::string_view>) {
     const std::string_view text = value;
     if (text.find('\0') != std::string_view::npos)
-      throw Error(Disposition::park,
-                  "an SQL parameter contains a NUL byte; pass binary data as std::vector<std::byte>");
+      throw Error(Disposition::park, "an SQL parameter contains a NUL byte; pass binary data as std::vector<std::byte>",
+                  ReasonClass::technical);
     return std::string(text);
   } else {
     return parameter(SqlType<Value>::write(value));

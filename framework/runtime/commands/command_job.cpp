@@ -116,7 +116,7 @@ bool CommandJob::join_earlier_attempt(const JobRows& rows) {
   for (const auto& call : rows.calls) {
     if (call.job != call_job_) continue;
     const bool same = call.command_hash == request_.hash;
-    if (!same && (call.is_open() || call.is_abandoned())) {
+    if (!same && may_stand(call)) {
       refusal_ = key_in_use(false, context_.instruments.metrics);
       return false;
     }

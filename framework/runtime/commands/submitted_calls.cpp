@@ -19,7 +19,7 @@ void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, Tim
         }))
       calls.push_back(std::move(older));
   std::erase_if(calls, [&](const CallRecord& call) {
-    return call.stage != CallRecord::Stage::concluded || call.handed_over || !call.has_answer() ||
+    return call.stage != CallRecord::Stage::concluded || !may_stand(call) ||
            !transaction.idempotency().find(std::vector{proof_of_commit(call)}).empty();
   });
   for (auto& call : calls) abandon(call, now);

@@ -69,6 +69,7 @@ std::map<std::string, Folded> UnitOfWork::lend(const std::set<std::string>& keys
 }
 
 Decision UnitOfWork::take_decision() {
+  if (!events_.empty() || !journal_.reached.empty()) journal_.end_command();
   return {std::exchange(based_on_, {}), take_events(), take_rows(), std::exchange(tally_, {})};
 }
 

@@ -112,8 +112,8 @@ void add_calls(CLI::App& app, int& exit_code) {
           ->check(CLI::ExistingFile)
           ->excludes(answer);
   const std::string dismiss_help =
-      "Nothing remains of the call at the provider. A step that still wants to make it does so again, under the same "
-      "key. For a call that you have reversed, give the answer of a decline instead";
+      "Nothing remains of the call at the provider. A step that is still being tried makes it again under the same "
+      "key, so if you have reversed such a call, give the answer of a decline instead";
   auto* dismiss = settle->add_flag("--dismiss")->description(dismiss_help)->excludes(answer, file);
   options->person.add_to(*settle);
   settle->callback([=, &exit_code] {

@@ -10,11 +10,15 @@ namespace quadrille::recover {
 
 void end_restored_calls(const contract::Step& step, const Event& event, Transaction& transaction) {
   auto calls = transaction.calls().of_saga(event.saga_id, step.name, index_key(event.stream.key));
-  std::erase_if(calls,
-                [&](const CallRecord& call) { return !call.is_pending() || call.cause_id != event.causation_id; });
+  std::erase_if(calls, [&](const CallRecord& call) {
+    // Several commands may continue a saga, but only one starts it.
+    const bool resent = call.is_abandoned() && event.causation_id.empty();
+    return !(call.is_pending() || resent) || call.cause_id != event.causation_id;
+  });
   IdempotencyKeys::Entries responses;
   for (auto& call : calls) {
     call.status = CallRecord::Status::answered;
+    call.stage = CallRecord::Stage::concluded;
     control::v1::StoredCommand command;
     if (call.command.empty() || !command.ParseFromString(call.command)) continue;
     transaction.deadlines().remove(call.job);

@@ -37,14 +37,16 @@ void CallJournal::check_none_is_left(const Part& part) const {
   }
 }
 
+void CallJournal::end_command() {
+  for (auto& call : calls.records)
+    if (call.is_abandoned()) call.command_hash.clear();
+}
+
 CallsByName CallJournal::conclude(TimePoint now) {
   auto all = std::exchange(handed_over, {});
   for (auto& [name, call] : all) call.expires_at = now + call_retention;
   close_attempt(calls.records, true, now);
-  for (auto& call : calls.records) {
-    if (call.is_abandoned()) call.command_hash.clear();  // the command is over, so its idempotency key may expire
-    all[{call.saga_id, call.name}] = call;
-  }
+  for (auto& call : calls.records) all[{call.saga_id, call.name}] = call;
   calls.records.clear();
   reached.clear();
   return all;

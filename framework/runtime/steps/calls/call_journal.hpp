@@ -32,6 +32,8 @@ struct CallJournal {
 
   /// Throws Error(park) if an earlier attempt has made a call that this one has not reached.
   void check_none_is_left(const Part& part) const;
+  /// The command commits, so no resend takes up the abandoned calls that it has left out.
+  void end_command();
   /// Empties the journal. Returns the records as they commit with the job's steps.
   [[nodiscard]] CallsByName conclude(TimePoint now);
 };
@@ -44,6 +46,11 @@ inline constexpr std::chrono::days call_retention_without_end{400};
 /// The provider has answered, and the step has refused to go on with that answer. The call holds up no other step.
 [[nodiscard]] inline bool is_rejected(const CallRecord& call) {
   return call.status == CallRecord::Status::failed && call.rejections > 0 && !call.handed_over;
+}
+
+/// The provider has applied the call or may have, and nothing has reversed it.
+[[nodiscard]] inline bool may_stand(const CallRecord& call) {
+  return is_rejected(call) || (!call.handed_over && (call.has_answer() || call.is_unknown()));
 }
 
 /// Marks a call whose effect no step will record. A resend asks the provider again, unless an operator has answered.

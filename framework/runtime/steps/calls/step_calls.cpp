@@ -2,7 +2,6 @@
 
 #include "core/key.hpp"
 #include "core/sha256.hpp"
-#include "core/utf8.hpp"
 #include "quadrille/outside.hpp"
 #include "runtime/steps/calls/past_calls.hpp"
 
@@ -15,7 +14,7 @@ namespace {
 /// number. From this many failures on the provider is asked again, under the same key.
 constexpr std::uint32_t max_rejections = 3;
 
-enum class Thrown : std::uint8_t { unknown, not_yet, refusal, retry, unexpected };
+enum class Thrown : std::uint8_t { unknown, not_yet, refusal, fault, retry, unexpected };
 
 Thrown classify_thrown() {
   try {
@@ -25,7 +24,8 @@ Thrown classify_thrown() {
   } catch (const NotYet&) {
     return Thrown::not_yet;
   } catch (const Error& error) {
-    return error.disposition() == Disposition::retry ? Thrown::retry : Thrown::refusal;
+    if (error.disposition() == Disposition::retry) return Thrown::retry;
+    return error.reason_class() == ReasonClass::business ? Thrown::refusal : Thrown::fault;
   } catch (...) {
     return Thrown::unexpected;
   }
@@ -41,6 +41,18 @@ bool has_usable_answer(const CallRecord& call, const std::string& request, std::
 
 bool describes_another(const CallRecord& call, const std::optional<std::string>& request) {
   return request && !call.request.empty() && call.request != *request;
+}
+
+/// An operator may have reversed a dismissed call, and the provider would repeat its old answer. Only a step that is
+/// still being tried makes the same request under its key.
+bool is_spent(const CallRecord& call, const std::optional<std::string>& request) {
+  return call.status == CallRecord::Status::dismissed && (!call.is_pending() || describes_another(call, request));
+}
+
+/// The first idempotency key of the saga that a request names. Empty if there is none.
+std::string_view key_in(std::string_view request, const std::string& saga_id) {
+  request.remove_prefix(std::min(request.find(saga_id + ":"), request.size()));
+  return request.substr(0, request.find_first_of(" \t\n\"',;&/)]}", saga_id.size()));
 }
 
 /// Passes on what is known of a call that is no longer pending to the attempt that makes it again.
@@ -104,6 +116,24 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   }
 }
 
+std::optional<std::size_t> StepCalls::closest_record(const std::optional<std::string>& request) const {
+  const auto likeness = [&](const CallRecord& call) {
+    return request && call.request != *request ? 0 : is_spent(call, request) ? 1 : 2;
+  };
+  const auto& saga_id = run_.cause.saga_id;
+  std::optional<std::size_t> found;
+  for (std::size_t i = 0; i < records_.size(); ++i) {
+    const auto& record = records_[i];
+    if (!is_own(record) || run_.journal.reached.contains(i)) continue;
+    // The list of calls to reverse changes when an operator settles one, so a reversal has no fixed position.
+    if (run_.step.kind == v1::COMPENSATION && describes_another(record, request) &&
+        key_in(record.request, saga_id) != key_in(*request, saga_id))
+      continue;
+    if (!found || likeness(record) > likeness(records_[*found])) found = i;
+  }
+  return found;
+}
+
 std::optional<std::size_t> StepCalls::match(const std::optional<std::string>& request) {
   if (request && displaced_.contains(*request))
     throw Error(Disposition::park,
@@ -111,25 +141,26 @@ std::optional<std::size_t> StepCalls::match(const std::optional<std::string>& re
                     " makes its outside calls in another order than in its earlier attempt, so their keys do not fit; "
                     "check them at the provider, and make the step's calls depend on its trigger alone",
                 ReasonClass::technical);
-  std::optional<std::size_t> found;
-  for (std::size_t i = 0; i < records_.size(); ++i) {
-    if (!is_own(records_[i]) || run_.journal.reached.contains(i)) continue;
-    if (!found || (records_[i].request == request && records_[*found].request != request)) found = i;
-  }
+  const auto found = closest_record(request);
   if (!found) return std::nullopt;
   const auto& record = records_[*found];
-  if (record.status == Status::dismissed && describes_another(record, request)) {
-    run_.journal.reached.insert(*found);  // a new call takes its place, because the provider may remember its key
-    return std::nullopt;
-  }
-  if (describes_another(record, request) && run_.journal.calls.edited && (record.is_open() || is_rejected(record)))
+  const bool differs = describes_another(record, request);
+  // Under the same trigger and state, the request differs only in passing, as by a timestamp.
+  const bool edited = run_.journal.calls.edited;
+  const bool is_another_call = differs && (edited || record.version != run_.version);
+  const bool is_query = run_.step.kind == v1::QUERY;
+  if (is_another_call && !is_query && (record.is_open() || (edited && is_rejected(record))))
     throw Error(Disposition::park,
-                "the edit changes the call " + record.key() +
+                std::string(edited ? "the edit" : "the new state of the aggregate") + " changes the call " +
+                    record.key() +
                     ", which the provider may have applied; reverse it there if necessary, and run `quadrille calls "
                     "settle --dismiss`",
                 ReasonClass::business);
-  if (describes_another(record, request) &&
-      (record.is_open() || record.is_unknown() || record.status == Status::confirmed))
+  if (is_spent(record, request) || (is_another_call && (is_query || is_rejected(record) || !record.is_pending()))) {
+    run_.journal.reached.insert(*found);  // a new call takes its place, because the provider may remember its key
+    return std::nullopt;
+  }
+  if (differs && (record.is_open() || record.is_unknown() || record.status == Status::confirmed))
     displaced_.insert(record.request);
   before_ = record.is_unknown() ? Status::unknown : record.status;
   reach(*found);
@@ -170,7 +201,7 @@ std::size_t StepCalls::begin_new(const std::string& request) {
                     .expires_at = run_.now + call_retention_without_end};
   if (position > 1 || reverses_listed_call(request) || first_key_is_used(name) || !commit_start(record)) {
     record.name += CallRecord::further + record.identity;
-    while (!commit_start(record)) {  // a dismissed call with another request has this key
+    while (!commit_start(record)) {  // a dismissed call has this key
       record.identity = sha256(record.identity).substr(0, record.identity.size());
       record.name = name + CallRecord::further + record.identity;
     }
@@ -266,12 +297,11 @@ bool StepCalls::commit_start(CallRecord& record) {
       start.earlier.back().expires_at = record.expires_at;
     }
   const auto stored = run_.database.start_call(start);
-  if (stored.identity != record.identity ||
-      (stored.status == Status::dismissed && describes_another(stored, record.request)))
-    return false;
+  if (stored.identity != record.identity) return false;
   if (stored.is_pending()) return true;
   if (stored.job == record.job && !job_calls.may_repeat)
     throw Error(Disposition::retry, "another instance has committed step " + record.step);
+  if (is_spent(stored, record.request)) return false;
   take_up(stored, record);
   static_cast<void>(run_.database.start_call({.record = record, .reopens = true}));
   return true;
@@ -296,7 +326,7 @@ void StepCalls::step_threw(bool by_effect) {
     call.status = Status::failed;
     if (settled) call.rejections = 0;
   };
-  if (thrown == Thrown::refusal || thrown == Thrown::not_yet) {
+  if (thrown == Thrown::refusal || thrown == Thrown::fault || thrown == Thrown::not_yet) {
     // The next attempt comes after a change, or after an operator. An earlier answer, such as a token, may be stale
     // then.
     for (const auto index : run_.journal.reached) {
@@ -314,61 +344,6 @@ void StepCalls::step_threw(bool by_effect) {
     record.status = Status::unknown;
   else if (thrown == Thrown::retry && record.rejections >= max_rejections)
     reject(record);
-}
-
-bool StepCalls::compensates(const std::string& step) const {
-  return run_.part.declared().find_step(step)->compensated_by == run_.step.name;
-}
-
-std::vector<CallRecord> StepCalls::read(std::string_view step) {
-  run_.database.before_outside_call();  // a batch would not see the results of its own steps
-  std::vector<CallRecord> calls;
-  run_.database.read([&](Transaction& transaction) {
-    calls = past_calls(run_.part, transaction, *run_.part.declared().find_step(step), run_.cause);
-  });
-  const auto item = Scope::of(run_.cause.traceparent).item_text();
-  std::erase_if(calls, [this](const CallRecord& call) { return call.is_pending() && call.job == job(); });
-  for (const auto& call : calls) {
-    // The items of another fan-out each choose among all calls.
-    if (compensates(call.step) && !call.handed_over && (item.empty() || item == call.item))
-      (run_.journal.handed_over[{call.saga_id, call.name}] = call).handed_over = true;
-  }
-  return calls;
-}
-
-std::vector<RecordedCall> StepCalls::calls_of(std::string_view step) {
-  if (run_.part.declared().find_step(step) == nullptr)
-    throw Error(Disposition::park,
-                "step " + run_.step.name + " asks for the calls of '" + to_text(step) + "', which is not a step of " +
-                    run_.part.name() + "; use the name of its rpc",
-                ReasonClass::contract);
-  std::vector<RecordedCall> calls;
-  for (auto& call : read(step)) {
-    if (call.is_open() && call.is_unknown()) {
-      run_.journal.handed_over.clear();  // in case the step catches this
-      throw AwaitsCall(call, run_.now);
-    }
-    if (call.status != Status::dismissed && !(call.handed_over && compensates(call.step)) &&
-        std::ranges::count(calls, call.key(), &RecordedCall::key) == 0)
-      calls.push_back({listed_keys_.emplace_back(call.key()), std::move(call.request),
-                       call.is_unknown() || call.status == Status::failed ? std::nullopt : std::move(call.answer)});
-  }
-  return calls;
-}
-
-std::string StepCalls::key_of(std::string_view step) {
-  auto key = run_.cause.saga_id + ":" + std::string(step) + ":do";
-  if (run_.part.declared().find_step(step) == nullptr) return key;  // of another participant
-  for (const auto& call : read(step))
-    if (call.position == 1) key = call.key();
-  // The compensation does not learn the keys of the step's further calls. People are shown them instead.
-  for (auto& [name, call] : run_.journal.handed_over) {
-    if (call.step != step || call.position <= std::max(call.shared, 1U) || call.status == Status::dismissed) continue;
-    call.handed_over = false;
-    call.command_hash.clear();
-    abandon(call, run_.now);
-  }
-  return key;
 }
 
 }  // namespace quadrille::runtime
