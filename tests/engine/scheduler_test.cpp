@@ -102,6 +102,23 @@ TEST(StepProfiles, BatchAStepAfterItsTrialUntilItCallsOutside) {
   EXPECT_TRUE(profiles.isolates(*job));
 }
 
+TEST(StepProfiles, IsolateAStepThatIsSlowButNotOneThatWaitsOrIsInterrupted) {
+  const auto job = job_of(0, "a", "Ship");
+  const auto is_ever_isolated = [&](const StepUsage& usage, int every) {
+    StepProfiles profiles({}, 0);
+    bool isolated = false;
+    for (int run = 0; run < 100; ++run) {
+      profiles.observe(*job, run % every == 0 ? usage : StepUsage{});
+      isolated |= profiles.isolates(*job);
+    }
+    return isolated;
+  };
+  EXPECT_FALSE(is_ever_isolated({.database_time = 300ms}, 1));
+  EXPECT_FALSE(is_ever_isolated({.own_time = 20ms}, 10));
+  EXPECT_TRUE(is_ever_isolated({.own_time = 20ms}, 2));
+  EXPECT_TRUE(is_ever_isolated({.database_time = 70ms, .sql_time = 70ms}, 1));
+}
+
 TEST(StepLimitText, RefusesWhatItCannotRead) {
   StepLimits limits;
   for (const auto* text :

@@ -18,17 +18,20 @@ bool StepProfiles::isolates(const Job& job) {
 }
 
 void StepProfiles::observe(const Job& job, const StepUsage& usage) {
-  // A busy machine makes fast steps look slow now and then, so short delays are soon forgotten.
+  // A busy machine makes fast steps look slow now and then, so the average of recent runs decides.
+  constexpr int recent_runs = 16;
   constexpr std::uint32_t after_eviction = 1000;
   constexpr std::uint32_t after_trouble = 10;
   for (const auto& step : job.about.steps) {
     auto& profile = of(step);
     profile.always_isolated |= usage.called_outside;
+    const auto cost = std::min<std::chrono::nanoseconds>(usage.cost(), batch_patience);
+    profile.average_cost += (cost - profile.average_cost) / recent_runs;
     if (usage.own_time >= batch_patience)
       profile.trials = after_eviction;
-    else if (usage.slow() || usage.failed)
+    else if (profile.average_cost > StepUsage::max_cost || usage.failed)
       profile.trials = std::max(profile.trials, after_trouble);
-    else if (profile.trials > 0)
+    else if (profile.trials > 0 && !usage.slow())
       --profile.trials;
   }
 }

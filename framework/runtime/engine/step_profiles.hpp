@@ -9,14 +9,17 @@ namespace quadrille::runtime {
 struct StepUsage {
   std::chrono::nanoseconds own_time{};
   std::chrono::nanoseconds database_time{};
+  std::chrono::nanoseconds sql_time{};  ///< the part of database_time in the step's own statements
   bool called_outside = false;
   bool touched_database = false;
   bool database_failed = false;  ///< the step may have caught the error
   bool failed = false;
 
-  [[nodiscard]] bool slow() const {
-    return own_time > std::chrono::milliseconds(5) || database_time > std::chrono::milliseconds(50);
-  }
+  static constexpr std::chrono::milliseconds max_cost{5};
+  /// Quadrille's own statements do not count. They are slow only while they wait for a lock, such as that of a resource
+  /// which all sagas use, and a step outside a batch would wait longer.
+  [[nodiscard]] std::chrono::nanoseconds cost() const { return own_time + sql_time / 10; }
+  [[nodiscard]] bool slow() const { return cost() > max_cost; }
 };
 
 /// Decides which steps may run in a batch, and enforces the limits of the others. Not thread-safe.
@@ -39,6 +42,7 @@ class StepProfiles {
     StepLimit limit;
     bool always_isolated = false;
     std::uint32_t trials = 0;  ///< fast runs until it joins batches
+    std::chrono::nanoseconds average_cost{};
     std::uint32_t running = 0;
     Instant next_start{};
   };

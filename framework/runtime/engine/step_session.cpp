@@ -52,6 +52,12 @@ void StepSession::use(const std::function<void(Transaction&)>& operation) {
   run_statement(lock, [&] { operation(transaction()); });
 }
 
+void StepSession::use_for_sql(const std::function<void(Transaction&)>& operation) {
+  const auto before = usage_.database_time;  // only this thread writes it
+  use(operation);
+  usage_.sql_time += usage_.database_time - before;
+}
+
 CallRecord StepSession::start_call(const CallStart& start) {
   std::unique_lock lock(mutex_);
   check_not_revoked();

@@ -142,7 +142,9 @@ void StepContext::change_timer(std::string_view timer_step, std::optional<std::c
 }
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
-  return database_.query([&](Transaction& transaction) { return transaction.sql(statement, parameters); });
+  std::vector<Row> rows;
+  database_.use_for_sql([&](Transaction& transaction) { rows = transaction.sql(statement, parameters); });
+  return rows;
 }
 
 }  // namespace quadrille::runtime
