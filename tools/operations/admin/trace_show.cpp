@@ -117,6 +117,13 @@ void add_saga(const control::v1::SagaPart& part, TimePoint now, Rows& rows) {
   if (part.remaining_size() > 0) rows.push_back({"", name, "may still run " + joined(part.remaining())});
 }
 
+/// Only the tracker knows this.
+bool has_ended(const Trace& trace) {
+  return !trace.saga.empty() && std::ranges::all_of(trace.saga, [](const control::v1::SagaPart& part) {
+    return part.state() == "COMPLETED" || part.state() == "CANCELLED";
+  });
+}
+
 nlohmann::ordered_json saga_json(const control::v1::SagaPart& part) {
   nlohmann::ordered_json shown{
       {"saga", part.saga()}, {"state", part.state()}, {"owed", nlohmann::ordered_json::array()}};
@@ -153,9 +160,11 @@ std::string as_text(const Trace& trace, TimePoint now) {
                           terminal::age_text(std::chrono::seconds(seconds_since(call.started_at(), now))) +
                           (call.pending() ? "; its step is repeated" : "; nothing repeats it, see `quadrille calls`")});
     for (const auto& deadline : answer.located().deadline())
-      rows.push_back({"", answer.participant(),
-                      "timer step " + deadline.step() + " is armed, due " + to_rfc3339(to_time(deadline.due_at())) +
-                          "; it fires although the saga has ended, and its step decides whether to act"});
+      rows.push_back(
+          {"", answer.participant(),
+           "timer step " + deadline.step() + " is armed, due " + to_rfc3339(to_time(deadline.due_at())) +
+               (has_ended(trace) ? "; it fires although the saga has ended, and its step decides whether to act"
+                                 : "")});
   }
   return trace.id + "\n" + (rows.empty() ? "" : terminal::table(rows));
 }
