@@ -1,5 +1,6 @@
 #include "recordings/replay/stepper.hpp"
 
+#include "quadrille/v1/supervision_events.pb.h"
 #include "recordings/replay/mermaid.hpp"
 #include "shop/order/v1/order_events.pb.h"
 
@@ -69,6 +70,32 @@ TEST(Stepper, TellsStateBeforeAndAfterAndWhy) {
   EXPECT_NE(said.find("before {\"stage\":\"OrderPlaced\""), std::string::npos) << said;
   EXPECT_NE(said.find("because of OrderPlaced order-1@1"), std::string::npos) << said;
   EXPECT_NE(said.find("\"causation\": \"a\""), std::string::npos) << said;
+}
+
+TEST(Stepper, StopsAtAStuckStepAndShowsItsErrorWithoutAContractForIt) {
+  v1::StepStuck stuck;
+  stuck.set_step("Seat");
+  stuck.set_attempts(1);
+  stuck.set_last_error("map::at");
+  auto events = small_saga();
+  events[1].recorded_at += std::chrono::seconds(1);
+  auto failure = events[0];
+  failure.id = "c";
+  failure.causation_id = "a";
+  failure.type = stuck.GetTypeName();
+  failure.source = "usher";
+  failure.stream = {"supervision", "usher-a"};
+  failure.payload = stuck.SerializeAsString();
+  events.push_back(failure);
+  const google::protobuf::DescriptorPool no_contracts;
+  const contract::Model model;
+  std::istringstream input("break Seat\nclear\ncontinue\nevent\nwhy\n");
+  std::ostringstream output;
+  EXPECT_TRUE(Stepper(events, no_contracts, model, false).run(input, output, false));
+  const auto shown = output.str().substr(output.str().find("2/3"));
+  EXPECT_NE(shown.find("step Seat of usher is stuck after 1 attempt: map::at"), std::string::npos) << shown;
+  EXPECT_NE(shown.find(R"("last_error": "map::at")"), std::string::npos) << shown;
+  EXPECT_EQ(shown.find("declares"), std::string::npos) << shown;
 }
 
 TEST(Stepper, AnswersAWordItDoesNotKnowWithItsCommands) {

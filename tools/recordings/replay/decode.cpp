@@ -1,6 +1,7 @@
 #include "recordings/replay/decode.hpp"
 
 #include "contract/protobuf_compat.hpp"
+#include "quadrille/v1/supervision_events.pb.h"
 
 #include <google/protobuf/dynamic_message.h>
 #include <google/protobuf/util/json_util.h>
@@ -21,8 +22,15 @@ nlohmann::ordered_json undecoded(const Event& event, const std::string& why) {
 
 }  // namespace
 
+const google::protobuf::Descriptor* find_type(const std::string& name, const google::protobuf::DescriptorPool& pool) {
+  if (const auto* declared = pool.FindMessageTypeByName(name)) return declared;
+  const auto* supervision = v1::StepStuck::descriptor()->file();
+  const auto* own = supervision->pool()->FindMessageTypeByName(name);
+  return own != nullptr && own->file() == supervision ? own : nullptr;
+}
+
 nlohmann::ordered_json decode(const Event& event, const google::protobuf::DescriptorPool& pool) {
-  const auto* type = pool.FindMessageTypeByName(event.type);
+  const auto* type = find_type(event.type, pool);
   if (type == nullptr) return undecoded(event, "no contract given declares " + event.type);
   // Every event says at least its key, so it is never without bytes.
   if (event.payload.empty() && type->field_count() > 0) return {{"undecoded", "payload not recorded"}};

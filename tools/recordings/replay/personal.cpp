@@ -41,7 +41,7 @@ void hide(Json& object, const Descriptor& type, const Descriptor* today) {
 void hide_personal(Json& payload, const std::string& type, const google::protobuf::DescriptorPool& pool,
                    const google::protobuf::DescriptorPool* today) {
   if (payload.is_null()) return;
-  const auto* known = pool.FindMessageTypeByName(type);
+  const auto* known = find_type(type, pool);
   if (known == nullptr || payload.contains("undecoded"))
     payload = Json{{"undecoded", payload.value("undecoded", "no known contract declares " + type)}};
   else

@@ -2,10 +2,12 @@
 
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
+#include "quadrille/v1/supervision_events.pb.h"
 #include "recordings/replay/personal.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <sstream>
 #include <utility>
 
@@ -15,7 +17,7 @@ namespace {
 constexpr const char* help =
     "next, n          go to the next event (also an empty line)\n"
     "back, b          go to the previous event\n"
-    "continue, c      run to the next breakpoint, or the last event\n"
+    "continue, c      run to the next breakpoint or stuck step, or the last event\n"
     "break X          stop at an event type (PaymentVoided), a step (Void) or a field\n"
     "                 (reason=too late, contact.town=Ulm)\n"
     "clear            remove all breakpoints\n"
@@ -45,6 +47,37 @@ const nlohmann::ordered_json* find_field(const nlohmann::ordered_json& content, 
     found = &*field;
   }
   return found;
+}
+
+template <class Message>
+std::optional<Message> payload_as(const Event& event) {
+  Message message;
+  if (event.type != message.GetTypeName() || !message.ParseFromString(event.payload)) return std::nullopt;
+  return message;
+}
+
+/// What the framework itself says about a step.
+struct Supervision {
+  std::string step;
+  std::string sentence;
+};
+
+std::optional<Supervision> supervision_in(const Event& event) {
+  const auto subject = [&](const std::string& step) {
+    return step.empty() ? "a message for " + event.source : "step " + step + " of " + event.source;
+  };
+  if (const auto stuck = payload_as<v1::StepStuck>(event))
+    return Supervision{stuck->step(), subject(stuck->step()) + " is stuck after " + std::to_string(stuck->attempts()) +
+                                          (stuck->attempts() == 1 ? " attempt: " : " attempts: ") +
+                                          stuck->last_error()};
+  if (const auto resumed = payload_as<v1::StepResumed>(event))
+    return Supervision{resumed->step(), subject(resumed->step()) + (resumed->how() == v1::StepResumed::DISCARDED
+                                                                        ? " was discarded: " + resumed->because()
+                                                                        : " is no longer stuck")};
+  if (const auto action = payload_as<v1::ActTaken>(event))
+    return Supervision{action->step(),
+                       "action by " + action->who() + ": " + action->act() + " (" + action->why() + ")"};
+  return std::nullopt;
 }
 
 }  // namespace
@@ -143,7 +176,7 @@ bool Stepper::is_called(const Event& event, const std::string& name) const {
 void Stepper::go_on(std::ostream& output) {
   while (at_ + 1 < entries_.size()) {
     ++at_;
-    if (breaks_at(at_)) return stand(output);
+    if (breaks_at(at_) || payload_as<v1::StepStuck>(entries_[at_].event)) return stand(output);
   }
   output << "no breakpoint until the last event\n";
   stand(output);
@@ -153,6 +186,10 @@ void Stepper::stand(std::ostream& output) const {
   const auto& event = entries_[at_].event;
   output << at_ + 1 << "/" << entries_.size() << "  " << to_rfc3339(event.recorded_at).substr(11, 15) << "  "
          << event.source << (step_of(event).empty() ? "" : " " + step_of(event)) << "  " << label(event) << "\n";
+  if (const auto supervision = supervision_in(event)) {
+    output << "  " << supervision->sentence << "\n";
+    return;
+  }
   for (const auto& [field, change] : version_of(event).changed.items())
     output << (change["from"].is_null() ? "  + " + field + ": " + change["to"].dump()
                                         : "  ~ " + field + ": " + change["from"].dump() + " -> " + change["to"].dump())
@@ -162,9 +199,12 @@ void Stepper::stand(std::ostream& output) const {
 void Stepper::tell_why(std::ostream& output) const {
   const auto& event = entries_[at_].event;
   const auto step = step_of(event);
-  output << "  " << event.source << " emitted " << label(event)
-         << (step.empty() ? std::string(", which no step of its known contract declares") : " in its step " + step)
-         << "\n";
+  if (const auto supervision = supervision_in(event))
+    output << "  " << supervision->sentence << "\n";
+  else
+    output << "  " << event.source << " emitted " << label(event)
+           << (step.empty() ? std::string(", which no step of its known contract declares") : " in its step " + step)
+           << "\n";
   const auto* cause = cause_of(event);
   if (cause == nullptr)
     output << (event.causation_id.empty() ? "  a command from outside\n"
@@ -192,6 +232,7 @@ bool Stepper::meets(const Event& event, const std::string& breakpoint) const {
 }
 
 std::string Stepper::step_of(const Event& event) const {
+  if (const auto supervision = supervision_in(event)) return supervision->step;
   const auto participant = std::ranges::find(model_.participants, event.source, &contract::Participant::name);
   if (participant == model_.participants.end()) return {};
   const auto* cause = cause_of(event);
