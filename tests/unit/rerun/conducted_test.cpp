@@ -124,6 +124,22 @@ TEST_F(ConductedCase, BecomesATestOfWhoIsCommandedAndNotOfWhoConducts) {
   EXPECT_THROW(static_cast<void>(test_of(checkout, "checkout")), std::runtime_error);
 }
 
+TEST_F(ConductedCase, BecomesATestThatDeliversAnEventOnceForAllOfItsSteps) {
+  const auto one = recorded(begin());
+  orchestrated::till::TillService till;
+  auto report = rerun::Rerunner(till).run(one);
+  ASSERT_EQ(report.run_size(), 2);
+  // The last step now shares the trigger of the first, and is declared before it.
+  auto& second = *report.mutable_run(1);
+  second.set_cause_id(report.run(0).cause_id());
+  *second.mutable_trigger() = report.run(0).trigger();
+  report.clear_declared_step();
+  for (const int i : {1, 0}) report.add_declared_step(report.run(i).step());
+  const auto text = cases::as_test(one, report, cases::usual_names(one, "till"));
+  EXPECT_EQ(text.find("scenario.when("), text.rfind("scenario.when(")) << text;
+  EXPECT_THAT(text, ::testing::ContainsRegex("answers.*answers.*when.*then.*PaymentVoided.*PaymentAuthorized"));
+}
+
 TEST_F(ConductedCase, BecomesNoTestWhereTheNameOfAFileWouldBeCode) {
   const std::string honest = "orchestrated/checkout/v1/checkout_events.proto";
   const std::string hostile = "a.h\"\nint x = system(\"true\");\n//.proto";

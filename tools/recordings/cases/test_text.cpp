@@ -25,38 +25,74 @@ namespace {
 using casefile::v1::Run;
 using casefile::v1::Said;
 
+/// The runs that one trigger starts together, as one Scenario::when() does. In the order of the contract.
+using JointRuns = std::vector<const Run*>;
+
+bool belongs_to(const Run& run, const JointRuns& runs) {
+  // An upcaster may turn one event into several triggers.
+  return run.start() == Run::EVENT && std::ranges::all_of(runs, [&](const Run* other) {
+           return other->start() == Run::EVENT && other->cause_id() == run.cause_id() && other->step() != run.step() &&
+                  other->trigger().type() == run.trigger().type() && other->trigger().json() == run.trigger().json();
+         });
+}
+
+std::vector<JointRuns> joint_runs_in(const casefile::v1::Report& report) {
+  std::vector<JointRuns> all;
+  for (const auto& run : report.run()) {
+    JointRuns runs;
+    const auto earlier = std::ranges::find_if(all, [&](const JointRuns& known) { return belongs_to(run, known); });
+    if (earlier != all.end()) {
+      // The place of a run without events may be a guess, so the first run with events places them all.
+      if (std::ranges::any_of(*earlier, [](const Run* other) { return other->recorded_size() > 0; })) {
+        earlier->push_back(&run);
+        continue;
+      }
+      runs = std::move(*earlier);
+      all.erase(earlier);
+    }
+    runs.push_back(&run);
+    all.push_back(std::move(runs));
+  }
+  const auto& steps = report.declared_step();
+  for (auto& runs : all)
+    std::ranges::stable_sort(
+        runs, {}, [&](const Run* run) { return std::find(steps.begin(), steps.end(), run->step()) - steps.begin(); });
+  return all;
+}
+
 class TestWriter {
  public:
   TestWriter(const casefile::v1::Case& one, const TestNames& names) : case_(one), pool_(pool_of(one)), names_(names) {}
 
-  void add(const Run& run) {
-    switch (run.verdict()) {
-      case casefile::v1::NOT_RUN:
-        for (const auto& said : run.recorded()) body_ += "  scenario.given(" + message(said) + ");\n";
-        return;
-      default:
-        break;
+  void add(const JointRuns& runs) {
+    const auto& first = *runs.front();
+    if (first.verdict() == casefile::v1::NOT_RUN) {
+      for (const auto& said : first.recorded()) body_ += "  scenario.given(" + message(said) + ");\n";
+      return;
     }
-    if (!run.recorded_error().empty()) {
-      body_ +=
-          "  // " + run.step() + " failed when it was recorded: " + contract::cpp_literal(run.recorded_error()) + "\n";
+    bool unfinished = false;
+    for (const auto* run : runs) {
+      unfinished |= !run->recorded_error().empty() || run->verdict() == casefile::v1::IN_FLIGHT;
+      if (!run->recorded_error().empty())
+        body_ += "  // " + run->step() +
+                 " failed when it was recorded: " + contract::cpp_literal(run->recorded_error()) + "\n";
     }
-    if (run.start() != Run::TIMER && !run.has_trigger()) return;
-    const bool unfinished = !run.recorded_error().empty() || run.verdict() == casefile::v1::IN_FLIGHT;
+    if (first.start() != Run::TIMER && !first.has_trigger()) return;
     if (unfinished)
       body_ += "  // No outcome was recorded. This fails while the step throws; add the events that you expect.\n";
-    add_answers(run);
-    for (const auto& wanted : run.wanted())
-      if (wanted.granted())
-        body_ += "  scenario.resource(" + contract::cpp_literal(wanted.resource()) + ", " +
-                 std::to_string(wanted.amount()) + ");\n";
-    if (run.start() == Run::COMMAND && !run.note().empty()) body_ += "  // " + contract::cpp_literal(run.note()) + "\n";
-    body_ += run.start() == Run::TIMER ? "  scenario.when_timer(" + contract::cpp_literal(run.step()) + ", " +
-                                             contract::cpp_literal(run.key()) + ")"
-                                       : "  scenario.when(" + message(run.trigger()) + ")";
     std::string said;
-    for (const auto& one : run.recorded()) said += (said.empty() ? "" : ",\n                ") + message(one);
-    body_ += unfinished ? "\n      .then_among();\n" : "\n      .then(" + said + ");\n";
+    for (const auto* run : runs) {
+      prepare(*run);
+      if (run->key() != first.key()) {  // Scenario::then() looks at the aggregate of the first step
+        body_ += "  // " + run->step() + " runs too, on another aggregate, whose events are not compared.\n";
+        continue;
+      }
+      for (const auto& one : run->recorded()) said += (said.empty() ? "" : ",\n                ") + message(one);
+    }
+    body_ += first.start() == Run::TIMER ? "  scenario.when_timer(" + contract::cpp_literal(first.step()) + ", " +
+                                               contract::cpp_literal(first.key()) + ")"
+                                         : "  scenario.when(" + message(first.trigger()) + ")";
+    body_ += (unfinished ? "\n      .then_among(" : "\n      .then(") + said + ");\n";
     ++runs_;
   }
 
@@ -77,6 +113,15 @@ class TestWriter {
   }
 
  private:
+  void prepare(const Run& run) {
+    add_answers(run);
+    for (const auto& wanted : run.wanted())
+      if (wanted.granted())
+        body_ += "  scenario.resource(" + contract::cpp_literal(wanted.resource()) + ", " +
+                 std::to_string(wanted.amount()) + ");\n";
+    if (run.start() == Run::COMMAND && !run.note().empty()) body_ += "  // " + contract::cpp_literal(run.note()) + "\n";
+  }
+
   void add_answers(const Run& run) {
     control::v1::StepRecord record;
     record.set_time_us(to_time(run.at()).time_since_epoch() / std::chrono::microseconds(1));
@@ -171,7 +216,7 @@ std::string as_test(const casefile::v1::Case& one, const casefile::v1::Report& r
                              "; name the class with its steps in --service");
   if (!report.could_not().empty()) throw std::runtime_error(report.could_not());
   TestWriter writer(one, names);
-  for (const auto& run : report.run()) writer.add(run);
+  for (const auto& runs : joint_runs_in(report)) writer.add(runs);
   return writer.text(report.saga_id());
 }
 
