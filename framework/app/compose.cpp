@@ -87,7 +87,7 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
   const runtime::Part part(participant, settings.timeouts);
   log.info("starting with contract " + part.fingerprint().substr(0, 12) + ", " + printable(settings));
   telemetry::Instruments instruments(part.name());
-  instruments.spans = runtime::make_span_exporter(settings, part.name(), log);
+  instruments.spans = runtime::start_tracing(settings, part.name(), log);
   auto connecting = host.connecting();
   const auto database = store_settings(settings, part.name(), log, instruments.metrics);
   const auto store = postgres::connect(database);

@@ -1,11 +1,18 @@
 #include "http/http_client.hpp"
 
+#include "core/lower_case.hpp"
+
 #include <algorithm>
 #include <boost/asio/connect.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ssl.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http.hpp>
+#include <boost/beast/zlib/deflate_stream.hpp>
+#include <boost/crc.hpp>
+#include <ctime>
+#include <iomanip>
+#include <sstream>
 #include <utility>
 
 namespace quadrille::http {
@@ -14,99 +21,190 @@ namespace {
 namespace asio = boost::asio;
 namespace wire = boost::beast::http;
 using asio::ip::tcp;
+using Post = wire::request<wire::string_body>;
+using Expired = std::function<bool()>;
 
-/// Runs asynchronous operations one after another, under one deadline.
-class TimedIo {
- public:
-  explicit TimedIo(std::chrono::milliseconds timeout) : deadline_(std::chrono::steady_clock::now() + timeout) {}
-
-  tcp::socket& socket() { return socket_; }
-
-  auto handler() {
-    return [this](const boost::system::error_code& error, const auto&...) { error_ = error; };
-  }
-
-  /// Waits for the operation that was started with handler().
-  void wait() {
-    context_.restart();
-    context_.run_until(deadline_);
-    if (!context_.stopped()) {
-      socket_.close();
-      context_.run();
-      throw std::runtime_error("the request timed out");
-    }
-    if (error_) throw std::runtime_error(error_.message());
-  }
-
- private:
-  std::chrono::steady_clock::time_point deadline_;
-  asio::io_context context_;
-  tcp::socket socket_{context_};
-  boost::system::error_code error_;
-};
-
-template <class Stream>
-unsigned round_trip(TimedIo& io, Stream& stream, const wire::request<wire::string_body>& request) {
-  wire::async_write(stream, request, io.handler());
-  io.wait();
-  boost::beast::flat_buffer buffer;
-  wire::response_parser<wire::string_body> response;
-  wire::async_read(stream, buffer, response, io.handler());
-  io.wait();
-  return response.get().result_int();
+bool is_number(const std::string& text, std::size_t max_digits) {
+  return !text.empty() && text.size() <= max_digits && text.find_first_not_of("0123456789") == std::string::npos;
 }
 
-asio::ssl::context verifying_context() {
-  asio::ssl::context context(asio::ssl::context::tls_client);
-  context.set_default_verify_paths();
-  context.set_verify_mode(asio::ssl::verify_peer);
-  return context;
+/// Retry-After is a number of seconds or a date.
+std::chrono::seconds delay_in(const std::string& retry_after) {
+  if (is_number(retry_after, 18)) return std::chrono::seconds(std::stoll(retry_after));
+  std::istringstream text(retry_after);
+  text.imbue(std::locale::classic());
+  std::tm date{};
+  if (!(text >> std::get_time(&date, "%a, %d %b %Y %H:%M:%S GMT"))) return {};
+  return std::chrono::seconds(std::max<std::time_t>(0, timegm(&date) - std::time(nullptr)));
 }
 
 }  // namespace
 
+struct Client::Tls {
+  explicit Tls(const TlsFiles& files) {
+    boost::system::error_code error;
+    const auto check = [&](const std::string& file) {
+      if (error) throw std::runtime_error("cannot load " + file + ": " + error.message());
+    };
+    context.set_verify_mode(asio::ssl::verify_peer);
+    context.set_password_callback([](auto, auto) { return std::string(); });  // never asks on the terminal
+    if (files.authorities.empty())
+      context.set_default_verify_paths();
+    else
+      context.load_verify_file(files.authorities, error);
+    check(files.authorities);
+    if (files.certificate.empty() != files.key.empty())
+      throw std::runtime_error("a client certificate and its key must be given together");
+    if (files.key.empty()) return;
+    context.use_certificate_chain_file(files.certificate, error);
+    check(files.certificate);
+    context.use_private_key_file(files.key, asio::ssl::context::pem, error);
+    check(files.key);
+  }
+
+  asio::ssl::context context{asio::ssl::context::tls_client};
+};
+
+/// Runs asynchronous operations one after another, so that each can be given up.
+class Client::Connection {
+ public:
+  Connection(const Url& url, Tls* tls, const Expired& expired) {
+    asio::async_connect(socket_, tcp::resolver(context_).resolve(url.host, url.port), Handler{error_});
+    wait(expired);
+    socket_.set_option(tcp::no_delay(true));
+    if (tls == nullptr) return;
+    auto& stream = tls_.emplace(socket_, tls->context);
+    SSL_set_tlsext_host_name(stream.native_handle(), url.host.c_str());
+    stream.set_verify_callback(asio::ssl::host_name_verification(url.host));
+    stream.async_handshake(asio::ssl::stream_base::client, Handler{error_});
+    wait(expired);
+  }
+
+  Reply exchange(const Post& request, const Expired& expired) {
+    return tls_ ? round_trip(*tls_, request, expired) : round_trip(socket_, request, expired);
+  }
+  [[nodiscard]] bool reusable() const { return reusable_; }
+
+ private:
+  struct Handler {
+    boost::system::error_code& result;
+    void operator()(const boost::system::error_code& error, const auto&...) const { result = error; }
+  };
+
+  template <class Stream>
+  Reply round_trip(Stream& stream, const Post& request, const Expired& expired) {
+    constexpr std::uint64_t max_body = 4U << 20U;
+    wire::async_write(stream, request, Handler{error_});
+    wait(expired);
+    for (boost::beast::flat_buffer buffer;;) {
+      wire::response_parser<wire::string_body> parser;
+      parser.body_limit(max_body);
+      wire::async_read_header(stream, buffer, parser, Handler{error_});
+      wait(expired, wire::error::body_limit);
+      if (!error_ && !parser.is_done()) {
+        wire::async_read(stream, buffer, parser, Handler{error_});
+        wait(expired, wire::error::body_limit);
+      }
+      auto& response = parser.get();
+      if (response.result_int() / 100 == 1 && !expired()) continue;  // an interim response
+      reusable_ = !error_ && parser.keep_alive();
+      return {response.result_int(), delay_in(std::string(response[wire::field::retry_after])),
+              error_ ? "" : std::move(response.body())};
+    }
+  }
+
+  /// Waits for the operation that was started with a Handler.
+  void wait(const Expired& expired, const boost::system::error_code& tolerated = {}) {
+    for (context_.restart(); !context_.stopped();) {
+      context_.run_for(std::chrono::milliseconds(50));
+      if (context_.stopped() || !expired()) continue;
+      socket_.close();
+      context_.run();
+      throw std::runtime_error("the request timed out");
+    }
+    if (error_ && error_ != tolerated) throw std::runtime_error(error_.message());
+  }
+
+  asio::io_context context_;
+  tcp::socket socket_{context_};
+  std::optional<asio::ssl::stream<tcp::socket&>> tls_;
+  boost::system::error_code error_;
+  bool reusable_ = false;
+};
+
 std::optional<Url> Url::parse(const std::string& text) {
-  Url url;
-  url.tls = text.starts_with("https://");
-  if ((!url.tls && !text.starts_with("http://")) || text.find_first_of("@?# \t\r\n") != std::string::npos)
+  const auto scheme_end = text.find("://");
+  const auto scheme = lower_case(text.substr(0, scheme_end));
+  if (scheme_end == std::string::npos || (scheme != "http" && scheme != "https") ||
+      std::ranges::any_of(text, [](unsigned char c) { return c <= ' ' || c == 0x7F; }))
     return std::nullopt;
-  const auto rest = text.substr(text.find("//") + 2);
+  Url url;
+  url.tls = scheme == "https";
+  auto rest = text.substr(0, text.find('#')).substr(scheme_end + 3);
+  if (const auto mark = rest.find('?'); mark != std::string::npos) {
+    url.query = rest.substr(mark);
+    rest.resize(mark);
+  }
   url.host = url.authority = rest.substr(0, rest.find('/'));
-  url.path = rest.substr(url.authority.size());
-  if (url.path.ends_with('/')) url.path.pop_back();
-  url.port = url.tls ? "443" : "80";
+  url.path = rest == url.authority ? "/" : rest.substr(url.authority.size());
   if (const auto colon = url.host.rfind(':'); colon != std::string::npos && !url.host.ends_with(']')) {
     url.port = url.host.substr(colon + 1);
     url.host.resize(colon);
   }
+  if (url.port.empty()) url.port = url.tls ? "443" : "80";
   if (url.host.starts_with('[') && url.host.ends_with(']')) url.host = url.host.substr(1, url.host.size() - 2);
-  const bool numeric =
-      !url.port.empty() && url.port.size() <= 5 && url.port.find_first_not_of("0123456789") == std::string::npos;
-  if (url.host.empty() || !numeric || std::stoi(url.port) > 65535) return std::nullopt;
+  if (url.host.empty() || url.authority.find('@') != std::string::npos || !is_number(url.port, 5) ||
+      std::stoi(url.port) > 65535)
+    return std::nullopt;
   return url;
 }
 
-unsigned post(const Url& url, const std::map<std::string, std::string>& headers, const std::string& body,
-              std::chrono::milliseconds timeout) {
+Client::Client(Url url, const TlsFiles& files)
+    : url_(std::move(url)), tls_(url_.tls ? std::make_unique<Tls>(files) : nullptr) {}
+
+Client::~Client() = default;
+
+Client::Reply Client::post(const std::map<std::string, std::string>& headers, const std::string& body,
+                           const Expired& expired) {
   constexpr unsigned http_1_1 = 11;
-  wire::request<wire::string_body> request(wire::verb::post, url.path.empty() ? "/" : url.path, http_1_1, body);
-  request.set(wire::field::host, url.authority);
+  Post request(wire::verb::post, url_.path + url_.query, http_1_1, body);
+  request.set(wire::field::host, url_.authority);
   for (const auto& [name, value] : headers) request.set(name, value);
-  request.keep_alive(false);
   request.prepare_payload();
+  const auto exchange_on = [&](std::unique_ptr<Connection> connection) {
+    auto reply = connection->exchange(request, expired);
+    if (connection->reusable()) connection_ = std::move(connection);
+    return reply;
+  };
+  try {
+    if (connection_) return exchange_on(std::move(connection_));
+  } catch (const std::runtime_error&) {
+    if (expired()) throw;  // otherwise the server has probably closed the idle connection
+  }
+  return exchange_on(std::make_unique<Connection>(url_, tls_.get(), expired));
+}
 
-  TimedIo io(timeout);
-  asio::async_connect(io.socket(), tcp::resolver(io.socket().get_executor()).resolve(url.host, url.port), io.handler());
-  io.wait();
-  if (!url.tls) return round_trip(io, io.socket(), request);
-
-  static auto context = verifying_context();
-  asio::ssl::stream<tcp::socket&> stream(io.socket(), context);
-  SSL_set_tlsext_host_name(stream.native_handle(), url.host.c_str());
-  stream.set_verify_callback(asio::ssl::host_name_verification(url.host));
-  stream.async_handshake(asio::ssl::stream_base::client, io.handler());
-  io.wait();
-  return round_trip(io, stream, request);
+// Beast's deflate keeps zlib out of the libraries that a participant links.
+std::string gzip(const std::string& bytes) {
+  namespace zlib = boost::beast::zlib;
+  // RFC 1952: the magic number, the method deflate, no flags, no time, and an unknown operating system.
+  std::string packed("\x1f\x8b\x08\0\0\0\0\0\0\xff", 10);
+  const auto header = packed.size();
+  packed.resize(header + zlib::deflate_upper_bound(bytes.size()));
+  zlib::z_params buffers;
+  buffers.next_in = bytes.data();
+  buffers.avail_in = bytes.size();
+  buffers.next_out = packed.data() + header;
+  buffers.avail_out = packed.size() - header;
+  boost::system::error_code error;
+  zlib::deflate_stream().write(buffers, zlib::Flush::finish, error);
+  if (error != zlib::error::end_of_stream) throw std::runtime_error("cannot compress the request");
+  packed.resize(header + buffers.total_out);
+  boost::crc_32_type checksum;
+  checksum.process_bytes(bytes.data(), bytes.size());
+  for (const auto word : {static_cast<std::uint32_t>(checksum.checksum()), static_cast<std::uint32_t>(bytes.size())})
+    for (unsigned shift = 0; shift < 32; shift += 8) packed += static_cast<char>((word >> shift) & 0xFFU);
+  return packed;
 }
 
 }  // namespace quadrille::http

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -12,15 +14,49 @@ struct Url {
   std::string authority;
   std::string host;
   std::string port;
-  std::string path;  ///< without a trailing slash
+  std::string path;   ///< begins with a slash
+  std::string query;  ///< empty, or begins with the question mark
 
-  /// Accepts http(s)://HOST[:PORT][/PATH].
+  /// Accepts http(s)://HOST[:PORT][/PATH][?QUERY][#FRAGMENT].
   [[nodiscard]] static std::optional<Url> parse(const std::string& text);
 };
 
-/// Sends one POST on a new connection and returns the status. Verifies an HTTPS server against the system's CA
-/// certificates. Throws std::runtime_error if the request fails or exceeds `timeout`.
-[[nodiscard]] unsigned post(const Url& url, const std::map<std::string, std::string>& headers, const std::string& body,
-                            std::chrono::milliseconds timeout);
+/// PEM files, each of which may be empty.
+struct TlsFiles {
+  std::string authorities;  ///< replaces the system's CA certificates
+  std::string certificate;  ///< the client's, with its chain
+  std::string key;
+};
+
+/// Posts to one URL, and keeps its connection open between requests. Used by one thread at a time.
+class Client {
+ public:
+  struct Reply {
+    unsigned status = 0;
+    std::chrono::seconds retry_after{0};
+    std::string body;  ///< empty if it exceeds 4 MiB
+  };
+
+  /// Does not connect yet. Throws std::runtime_error if an HTTPS URL has files that cannot be loaded.
+  Client(Url url, const TlsFiles& files);
+  ~Client();
+  Client(const Client&) = delete;
+  Client& operator=(const Client&) = delete;
+
+  /// Throws std::runtime_error if the request fails, or `expired` becomes true first.
+  [[nodiscard]] Reply post(const std::map<std::string, std::string>& headers, const std::string& body,
+                           const std::function<bool()>& expired);
+
+ private:
+  class Connection;
+  struct Tls;
+
+  Url url_;
+  std::unique_ptr<Tls> tls_;
+  std::unique_ptr<Connection> connection_;
+};
+
+/// The bytes for `Content-Encoding: gzip`.
+[[nodiscard]] std::string gzip(const std::string& bytes);
 
 }  // namespace quadrille::http

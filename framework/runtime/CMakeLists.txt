@@ -16,6 +16,7 @@ quadrille_library(runtime
     config/common_options.cpp
     config/configuration.cpp
     config/environment.cpp
+    config/otel_variables.cpp
     config/settings.cpp
     config/step_limit_text.cpp
     config/settings_file.cpp

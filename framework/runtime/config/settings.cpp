@@ -105,7 +105,8 @@ void add_connections(CLI::App& app, Settings& settings) {
 
 void add_diagnostics(CLI::App& app, Settings& settings) {
   app.add_option("--otlp-endpoint", settings.otlp_endpoint,
-                 "Export spans to this OTLP/HTTP collector, such as http://127.0.0.1:4318")
+                 "Export spans to this OTLP/HTTP collector, such as http://127.0.0.1:4318; overrides "
+                 "OTEL_EXPORTER_OTLP_ENDPOINT")
       ->envname("QUADRILLE_OTLP_ENDPOINT")
       ->type_name("URL");
   app.add_option("--otlp-headers-file", settings.otlp_headers_file,

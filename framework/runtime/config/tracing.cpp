@@ -1,45 +1,94 @@
 #include "runtime/config/tracing.hpp"
 
+#include "core/lower_case.hpp"
 #include "core/text_file.hpp"
-#include "http/http_client.hpp"
+#include "core/version.hpp"
 #include "quadrille/error.hpp"
 
+#include <cstdlib>
 #include <sstream>
 
 namespace quadrille::runtime {
 namespace {
 
-std::map<std::string, std::string> otlp_headers(const std::string& file) {
-  std::map<std::string, std::string> headers{{"Content-Type", "application/x-protobuf"}};
-  std::istringstream lines(file.empty() ? "" : read_text_file(file, 1));
+void read_otlp_headers(const std::string& file, std::map<std::string, std::string>& headers) {
+  std::istringstream lines(read_text_file(file, 1));
   for (std::string line; std::getline(lines >> std::ws, line);) {
     if (line.starts_with('#')) continue;
     const auto colon = line.find(':');
     if (colon == 0 || colon == std::string::npos || line.find_first_of(" \t=") < colon)
       throw Error(Disposition::stop, "setting otlp-headers-file: write each line of " + file + " as Name: value");
-    headers[line.substr(0, colon)] = line.substr(colon + 1);
+    headers[lower_case(line.substr(0, colon))] = line.substr(colon + 1);
   }
+}
+
+http::Url otlp_endpoint_setting(const std::string& text) {
+  auto url = http::Url::parse(text);
+  if (!url)
+    throw Error(Disposition::stop,
+                "setting otlp-endpoint: expected an OTLP/HTTP URL such as http://127.0.0.1:4318; put credentials into "
+                "otlp-headers-file");
+  if (url->path.ends_with("/v1/traces/")) url->path.pop_back();
+  return url->path.ends_with("/v1/traces") ? *url : traces_url(*url);
+}
+
+std::map<std::string, std::string> otlp_request_headers(const TraceSettings& settings) {
+  auto headers = settings.headers;
+  headers.try_emplace("user-agent", "Quadrille-OTLP-Exporter-Cpp/" + std::string(version()));
+  for (const auto* of_body : {"accept-encoding", "content-encoding", "content-length", "transfer-encoding"})
+    headers.erase(of_body);
+  headers["content-type"] = "application/x-protobuf";
+  if (settings.gzip) headers["content-encoding"] = "gzip";
   return headers;
 }
 
 }  // namespace
 
-std::shared_ptr<telemetry::SpanExporter> make_span_exporter(const Settings& settings, const std::string& participant,
-                                                            const telemetry::Log& log) {
-  if (settings.otlp_endpoint.empty()) return nullptr;
-  auto url = http::Url::parse(settings.otlp_endpoint);
-  if (!url)
-    throw Error(Disposition::stop,
-                "setting otlp-endpoint: expected an OTLP/HTTP URL such as http://127.0.0.1:4318; put credentials into "
-                "otlp-headers-file");
-  if (!url->path.ends_with("/v1/traces")) url->path += "/v1/traces";
-  const auto send = [target = *url, headers = otlp_headers(settings.otlp_headers_file)](const std::string& body) {
-    const auto status = http::post(target, headers, body, std::chrono::seconds(5));
-    if (status / 100 != 2)
-      throw std::runtime_error("the collector answered with HTTP status " + std::to_string(status));
+TraceSettings trace_settings(const Settings& settings, const std::string& participant, const VariableLookup& lookup) {
+  auto tracing = read_otel_variables(lookup, {{"service.name", participant},
+                                              {"service.instance.id", settings.instance},
+                                              {"telemetry.sdk.name", "quadrille"},
+                                              {"telemetry.sdk.language", "cpp"},
+                                              {"telemetry.sdk.version", std::string(version())}});
+  if (!settings.otlp_endpoint.empty()) tracing.endpoint = otlp_endpoint_setting(settings.otlp_endpoint);
+  if (tracing.endpoint && !settings.otlp_headers_file.empty())
+    read_otlp_headers(settings.otlp_headers_file, tracing.headers);
+  return tracing;
+}
+
+std::shared_ptr<telemetry::SpanExporter> make_span_exporter(const TraceSettings& settings,
+                                                            const telemetry::SpanExporter::Warn& warn) {
+  for (const auto& warning : settings.warnings) warn(warning);
+  if (settings.disabled || !settings.endpoint) return nullptr;
+  std::shared_ptr<http::Client> client;
+  try {
+    client = std::make_shared<http::Client>(*settings.endpoint, settings.tls);
+  } catch (const std::runtime_error& error) {
+    warn(std::string("spans are not exported: ") + error.what() +
+         "; check OTEL_EXPORTER_OTLP_CERTIFICATE, _CLIENT_CERTIFICATE and _CLIENT_KEY");
+    return nullptr;
+  }
+  const auto send = [client, headers = otlp_request_headers(settings), gzip = settings.gzip](
+                        const std::string& request, const std::function<bool()>& expired) {
+    auto reply = client->post(headers, gzip ? http::gzip(request) : request, expired);
+    return telemetry::SpanExporter::Reply{reply.status, reply.retry_after, std::move(reply.body)};
   };
-  return std::make_shared<telemetry::SpanExporter>(
-      telemetry::Attributes{{"service.name", participant}, {"service.instance.id", settings.instance}}, send, log);
+  return std::make_shared<telemetry::SpanExporter>(settings.exporter, send, warn);
+}
+
+std::shared_ptr<telemetry::SpanExporter> start_tracing(const Settings& settings, const std::string& participant,
+                                                       const telemetry::Log& log) {
+  const auto tracing = trace_settings(settings, participant, [](const std::string& name) {
+    const auto* value = std::getenv(name.c_str());
+    return std::string(value == nullptr ? "" : value);
+  });
+  telemetry::set_sampler(tracing.sampler);
+  auto exporter = make_span_exporter(tracing, [&log](const std::string& text) { log.warn(text); });
+  if (const auto& url = tracing.endpoint; url && exporter)
+    log.info("exporting spans to " + url->authority + url->path);
+  else if (url && tracing.disabled)
+    log.info("spans are not exported, because OTEL_SDK_DISABLED or OTEL_TRACES_EXPORTER turns the export off");
+  return exporter;
 }
 
 }  // namespace quadrille::runtime
