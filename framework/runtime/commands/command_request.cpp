@@ -7,6 +7,7 @@
 #include "core/strict_json.hpp"
 #include "core/trace_context.hpp"
 #include "http/body.hpp"
+#include "telemetry/sampler.hpp"
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
@@ -69,7 +70,7 @@ std::variant<CommandRequest, http::Response> parse_webhook(const std::string& pa
     contract::read_external_json(body, webhook.data, command);
     return CommandRequest{.idempotency_key = "\nwebhook " + sha256(path + "\n" + id),
                           .hash = "webhook",
-                          .trace_context = next_traceparent(""),
+                          .trace_context = telemetry::sampler().next(""),
                           .webhook = true};
   } catch (const JsonError& error) {
     return http::problem(400, "The body is not a valid " + std::string(command.GetDescriptor()->name()), error.what());
@@ -83,7 +84,7 @@ CommandRequest library_request(const google::protobuf::Message& command, const s
     throw Error(Disposition::park, "submit needs an idempotency key that is unique to the request");
   return {.idempotency_key = "\nlibrary " + sha256(idempotency_key),
           .hash = sha256(deterministic_bytes(command)),
-          .trace_context = next_traceparent("")};
+          .trace_context = telemetry::sampler().next("")};
 }
 
 std::chrono::seconds preferred_wait(std::string_view header) {
@@ -141,7 +142,7 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
   return CommandRequest{.idempotency_key = scope + key,
                         .legacy_key = sent_key != key && is_short_ascii(sent_key) ? scope + sent_key : "",
                         .hash = sha256(route.path + "\n" + deterministic_bytes(command)),
-                        .trace_context = next_traceparent(
+                        .trace_context = telemetry::sampler().next(
                             join_trace_context(request.header("traceparent"), request.header("tracestate"))),
                         .caller_traceparent = request.header("traceparent")};
 }

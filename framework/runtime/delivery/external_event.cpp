@@ -8,6 +8,7 @@
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 #include "runtime/steps/waits.hpp"
+#include "telemetry/sampler.hpp"
 
 #include <algorithm>
 
@@ -52,7 +53,7 @@ Event imported(const Part& part, Transaction& transaction, const Message& messag
           .causation_id = cause.id,
           .hops = cause.hops + 1,
           .contract = part.fingerprint(),
-          .traceparent = next_traceparent(cause.traceparent),
+          .traceparent = telemetry::sampler().next(cause.traceparent),
           .payload = content.SerializeAsString()};
 }
 
