@@ -39,6 +39,7 @@ quadrille_library(runtime
     delivery/importer.cpp
     delivery/waiting_room.cpp
     engine/engine.cpp
+    engine/failed_attempt.cpp
     engine/gate.cpp
     engine/job.cpp
     engine/key_guard.cpp

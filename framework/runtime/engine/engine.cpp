@@ -1,6 +1,7 @@
 #include "runtime/engine/engine.hpp"
 
 #include "core/backoff.hpp"
+#include "runtime/engine/failed_attempt.hpp"
 #include "runtime/steps/step_spans.hpp"
 
 #include <algorithm>
@@ -181,6 +182,8 @@ void Engine::note_error(std::span<const JobPtr> jobs, bool at_commit) {
     if (job->source.traits.durable || others_may_be_at_fault || state.cancelled) continue;
     state.failure = failure;
     state.cancelled = true;
+    if (const auto& spans = context_.instruments.spans)  // no transaction will record this attempt
+      spans->add(step_spans({.runs = {failed_attempt(context_.part, *job, failure)}}));
   }
   const bool fatal = durable && failure.kind == Failure::Kind::fatal;
   if (fatal)

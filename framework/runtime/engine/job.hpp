@@ -123,6 +123,8 @@ class Job {
   /// CallRecord::job, and the saga whose steps it runs. The saga is valid after admit().
   [[nodiscard]] virtual const std::string& call_job() const { return about.id; }
   [[nodiscard]] virtual const std::string& saga_id() const { return about.log.saga; }
+  /// What starts its steps, as far as it is known without running them. Places a failed attempt in its trace.
+  [[nodiscard]] virtual Cause cause() const { return {}; }
   /// Completes state.calls before a run that may call another system.
   virtual void prepare_calls(TimePoint /*now*/) { state.calls.may_repeat = false; }
   /// Whether it continues a call of its own that is no longer pending, as a command does that is sent again.

@@ -1,6 +1,7 @@
 #include "runtime/engine/step_transaction.hpp"
 
 #include "core/key.hpp"
+#include "runtime/engine/failed_attempt.hpp"
 #include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/step_recorder.hpp"
 
@@ -75,7 +76,7 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   state.calls.records = journal.calls.records;
   if (failure) {
     if (failure->kind != Failure::Kind::waiting)
-      failure->run = failed_run(unit.tally(), job->shown(failure->reason), failure->reason_class);
+      failure->run = failed_run(unit.tally(), failure->step, job->shown(failure->reason));
     store_failure(state, std::move(*failure));
     return exit;
   }
@@ -184,10 +185,11 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
       for (const auto& change : state.decision->rows.timers.changes)  // a later job of this batch may be that timer
         change.apply_to_all(rows.timers);
   }
-  if (admitted && state.failure && state.failure->run) {
+  if (admitted && state.failure && state.failure->kind != Failure::Kind::waiting) {
     auto& reason = state.failure->reason;
-    reason = without_personal(reason, environment_.part, rows.transaction, job->about.aggregates);
-    rows.tally.runs.push_back(state.failure->run);
+    if (state.failure->run)
+      reason = without_personal(reason, environment_.part, rows.transaction, job->about.aggregates);
+    rows.tally.runs.push_back(failed_attempt(environment_.part, *job, *state.failure));
   }
   if (admitted && state.failure) close_attempt(state.calls.records, false, rows.now);
   if (!state.cancelled) job->record(rows, admitted);
@@ -232,7 +234,9 @@ bool StepTransaction::adopt(Job& job, UnitOfWork& unit, bool applied) {
     state.decision.reset();
     throw;
   } catch (...) {
-    store_failure(state, current_failure(job.step_name()));
+    auto failure = current_failure(job.step_name());
+    failure.run = failed_run(decision.tally, failure.step, job.shown(failure.reason));
+    store_failure(state, std::move(failure));
     return false;
   }
 }

@@ -25,7 +25,7 @@ struct Failure {
   std::string reason;
   ReasonClass reason_class = ReasonClass::technical;
   std::string step;                            ///< empty if no step had begun
-  std::shared_ptr<RecordedRun> run = nullptr;  ///< set if the step itself threw
+  std::shared_ptr<RecordedRun> run = nullptr;  ///< set if a step threw, or its result was refused
   std::chrono::milliseconds delay{};           ///< of a wait
 
   [[nodiscard]] bool hopeless() const { return kind == Kind::permanent || kind == Kind::crashed; }

@@ -1,7 +1,6 @@
 #include "runtime/steps/step_recorder.hpp"
 
 #include "core/history_store.hpp"
-#include "core/reason.hpp"
 #include "core/redact.hpp"
 #include "quadrille/outside.hpp"
 #include "runtime/steps/supervision.hpp"
@@ -96,13 +95,16 @@ void StepRecorder::finish(const StepResult& result, const std::map<std::string, 
     if (is_own(timer.causation_id)) run_.outputs.push_back({timer.step, timer.traceparent, {}, {}});
 }
 
-std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& error, ReasonClass reason) {
-  if (tally.runs.empty() || tally.runs.back()->ended != std::chrono::system_clock::time_point{}) return nullptr;
-  auto run = tally.runs.back();
+std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& step, const std::string& error) {
+  const auto blamed = std::find_if(tally.runs.rbegin(), tally.runs.rend(),
+                                   [&](const auto& run) { return step.empty() || run->record.step() == step; });
+  if (blamed == tally.runs.rend()) return nullptr;
+  auto run = std::make_shared<RecordedRun>(**blamed);
   run->ended = std::chrono::system_clock::now();
+  run->outputs.clear();
+  run->record.clear_event_id();
   run->record.set_error(error.empty() ? "an exception without a message" : shown_error(error));
   run->record.set_has_call_records(true);
-  run->error_class = name_of(reason);
   return run;
 }
 
@@ -112,7 +114,7 @@ void store_step_records(Transaction& transaction, const Tally& tally) {
   std::vector<HistoryStore::Record> records;
   for (const auto& run : tally.runs) {
     const bool has_saga = !run->cause.id.empty() || !run->record.event_id().empty();
-    if (has_saga) records.push_back({run->record.saga_id(), run->record.SerializeAsString()});
+    if (has_saga && run->effects_known) records.push_back({run->record.saga_id(), run->record.SerializeAsString()});
   }
   history->append(records);
 }

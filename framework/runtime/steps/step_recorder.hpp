@@ -14,13 +14,15 @@ struct RecordedRun {
     std::string subject;
   };
   control::v1::StepRecord record;
-  const contract::Step* step = nullptr;
+  const contract::Step* step = nullptr;  ///< null if a message failed before its step was known
   Cause cause;
   std::chrono::system_clock::time_point began;
   std::chrono::system_clock::time_point ended;
   std::vector<Output> outputs;
   std::string error_class;
+  std::string public_error;  ///< for its span: also without the personal data of its aggregates
   bool already_recorded = false;
+  bool effects_known = true;  ///< false: it has a span, but no step record that a rerun could compare with
 };
 
 /// Records the effects of one run of a step, and adds the run to a Tally.
@@ -54,8 +56,10 @@ class StepRecorder final : public EffectStep {
   mutable bool last_effect_threw_ = false;
 };
 
-/// The run that has just thrown, marked with its error. Null if no step had begun.
-[[nodiscard]] std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& error, ReasonClass reason);
+/// A copy of the run that is blamed for a failure: the last one of `step`, or the last of all if `step` is empty. It
+/// has recorded no event and armed no timer. Null if that step had not begun.
+[[nodiscard]] std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& step,
+                                                      const std::string& error);
 
 void store_step_records(Transaction& transaction, const Tally& tally);
 

@@ -2,6 +2,7 @@
 
 #include "core/trace_context.hpp"
 #include "runtime/steps/step_recorder.hpp"
+#include "telemetry/sampler.hpp"
 
 namespace quadrille::runtime {
 namespace {
@@ -36,16 +37,16 @@ Span span_of_step(const RecordedRun& run, const std::string& traceparent) {
   Span span{.trace_id = trace_id(traceparent),
             .span_id = span_id_in(traceparent),
             .parent_id = span_id_in(run.cause.traceparent),
-            .name = run.step->full_name(),
+            .name = run.step == nullptr ? record.participant() : run.step->full_name(),
             .began = run.began,
             .ended = run.ended,
             .attributes = {{"quadrille.saga.id", record.saga_id()}, {"quadrille.step", record.step()}},
-            .error = record.error()};
+            .error = run.public_error};
   if (!run.error_class.empty()) span.attributes.emplace_back("error.type", run.error_class);
-  if (run.step->start == contract::Start::command) {
+  if (run.step != nullptr && run.step->start == contract::Start::command) {
     span.kind = Span::Kind::server;
     span.parent_id = span_id_in(run.cause.caller_traceparent);
-  } else if (run.step->start != contract::Start::timer) {
+  } else if (run.step == nullptr ? !run.cause.subject.empty() : run.step->start != contract::Start::timer) {
     span.kind = Span::Kind::consumer;
     describe_message(span, "process", record.cause_id(), run);
     describe_destination(span, "process", run.cause.subject);
@@ -77,7 +78,7 @@ std::vector<telemetry::Span> step_spans(const Tally& tally) {
   std::vector<Span> spans;
   for (const auto& run : tally.runs) {
     const auto traceparent =
-        next_traceparent(run->outputs.empty() ? run->cause.traceparent : run->outputs.front().traceparent);
+        telemetry::sampler().next(run->outputs.empty() ? run->cause.traceparent : run->outputs.front().traceparent);
     if (!is_sampled(traceparent)) continue;
     auto step = span_of_step(*run, traceparent);
     for (const auto& output : run->outputs) spans.push_back(span_of_output(*run, output, step));
