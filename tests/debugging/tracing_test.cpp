@@ -1,5 +1,7 @@
 #include "debugging/live_shop.hpp"
+#include "engine/ticket_system.hpp"
 #include "support/certificates.hpp"
+#include "support/mock_collector.hpp"
 #include "support/validators.hpp"
 
 namespace quadrille {
@@ -60,7 +62,8 @@ TEST_F(Tracing, ExportsOneConnectedTraceThatTheOpenTelemetryDecoderReads) {
 
 TEST_F(Tracing, SagasFinishWhileTheCollectorHangs) {
   httplib::Server hanging;  // listens, but never accepts
-  start({{"QUADRILLE_OTLP_ENDPOINT", "http://127.0.0.1:" + std::to_string(hanging.bind_to_any_port("127.0.0.1"))}});
+  start({{"QUADRILLE_OTLP_ENDPOINT", "http://127.0.0.1:" + std::to_string(hanging.bind_to_any_port("127.0.0.1"))},
+         {"OTEL_BSP_EXPORT_TIMEOUT", "2000"}});
   for (int i = 0; i < 60; ++i) order("o-" + std::to_string(i), 100);
   await_finished(60);
   EXPECT_TRUE(
@@ -70,6 +73,30 @@ TEST_F(Tracing, SagasFinishWhileTheCollectorHangs) {
   expect_answer(run({program("payment"), "--database-url", system().service_url("payment"), "--nats-url",
                      system().nats_url("payment"), "--otlp-endpoint", "grpc://127.0.0.1"}),
                 2, {"expected an OTLP/HTTP URL"});
+}
+
+using FailedAttempts = TicketSystem;
+
+TEST_F(FailedAttempts, HaveAnErrorSpanEvenIfTheStepDidNotThrow) {
+  const support::MockCollector collector;
+  start({{"OTEL_EXPORTER_OTLP_ENDPOINT", collector.url()},
+         {"QUADRILLE_MAX_ATTEMPTS", "1"},
+         {"QUADRILLE_STEP_LIMIT", "Expire.timeout=1s"}});
+  sql("ALTER TABLE quadrille.events ADD CONSTRAINT no_charge CHECK (key <> 'refused Charge:write'), "
+      "ADD CONSTRAINT no_opening CHECK (key <> 'closed')");
+  send("Order", "refused Charge:write");
+  EXPECT_TRUE(collector.await("no_charge"));
+  EXPECT_EQ(count("step_records WHERE position('no_charge'::bytea IN record) > 0"), 1);
+  EXPECT_EQ(collector.count("tickets.Charged"), 0U) << "the refused event has no span";
+
+  EXPECT_GE(post("Open", "closed").status, 400);
+  EXPECT_TRUE(collector.await("no_opening"));
+
+  send("Open", "Expire:call Expire:wait");
+  fire_timers();
+  EXPECT_TRUE(collector.await("step Expire exceeded its timeout"));
+  release();
+  system_->stop_services();
 }
 
 }  // namespace

@@ -30,6 +30,7 @@ class CommandJob final : public Job {
   [[nodiscard]] std::string shown(std::string error) const override;
   [[nodiscard]] const std::string& call_job() const override { return call_job_; }
   [[nodiscard]] const std::string& saga_id() const override { return cause_.saga_id; }
+  [[nodiscard]] Cause cause() const override { return cause_; }
   void prepare_calls(TimePoint now) override;
   [[nodiscard]] bool takes_up(const CallRecord& call) const override;
   void cancelled() override {

@@ -16,6 +16,10 @@ class MessageJob : public Job {
   };
   [[nodiscard]] static Content read(const Part& part, const Message& message);
   [[nodiscard]] std::string shown(std::string error) const override;
+  [[nodiscard]] Cause cause() const override {
+    if (!content_.event) return {};
+    return {.id = event().id, .traceparent = event().traceparent, .subject = event().subject};
+  }
 
  protected:
   MessageJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Description description, Content content);

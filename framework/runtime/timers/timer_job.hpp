@@ -15,6 +15,7 @@ class TimerJob final : public Job {
   [[nodiscard]] bool admit(JobRows& rows) override;
   void decide(UnitOfWork& unit) const override;
   void record(JobRows& rows, bool admitted) override;
+  [[nodiscard]] Cause cause() const override { return {.id = timer_.causation_id, .traceparent = timer_.traceparent}; }
 
  private:
   const Engine::Context& context_;
