@@ -99,6 +99,17 @@ TEST_F(FailedAttempts, HaveAnErrorSpanEvenIfTheStepDidNotThrow) {
   system_->stop_services();
 }
 
+using Sampling = TicketSystem;
+
+TEST_F(Sampling, IsDecidedWhereATraceBeginsAndCarriedByItsEvents) {
+  start({{"OTEL_TRACES_SAMPLER", "parentbased_always_off"}});  // only till has it
+  send("Open", "own");
+  send("Order", "foreign");
+  ASSERT_TRUE(charged(1));
+  EXPECT_EQ(count("events WHERE key = 'own' AND traceparent LIKE '%-00'"), 1);
+  EXPECT_EQ(count("events WHERE key = 'foreign' AND traceparent LIKE '%-01'"), 1);
+}
+
 }  // namespace
 
 }  // namespace quadrille
