@@ -307,9 +307,9 @@ std::optional<TimePoint> MemoryStore::next_waiting() {
   return next;
 }
 
-bool MemoryStore::has_waiting_due(std::string_view consumer) {
+bool MemoryStore::has_waiting_due(std::string_view consumer, std::span<const std::string> reacts) {
   const std::scoped_lock alone(one_transaction_);
-  return !tables_->waiting->empty() && !MemoryInbox(*tables_).take_due(consumer, clock_.now(), 1, {}).empty();
+  return !tables_->waiting->empty() && !MemoryInbox(*tables_).take_due(consumer, clock_.now(), 1, reacts).empty();
 }
 
 void MemoryStore::ring() {

@@ -53,7 +53,7 @@ class MemoryStore final : public Store {
   /// When the next message of the waiting room is due that waits for no other.
   [[nodiscard]] std::optional<TimePoint> next_waiting();
   /// A message of the waiting room can be handled now.
-  [[nodiscard]] bool has_waiting_due(std::string_view consumer);
+  [[nodiscard]] bool has_waiting_due(std::string_view consumer, std::span<const std::string> reacts = {});
 
  private:
   friend class MemoryTransaction;

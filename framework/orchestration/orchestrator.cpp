@@ -1,6 +1,7 @@
 #include "quadrille/orchestrator.hpp"
 
 #include "contract/orchestration.hpp"
+#include "core/needs_other_version.hpp"
 #include "orchestration/engine.hpp"
 #include "quadrille/error.hpp"
 
@@ -87,11 +88,10 @@ struct Orchestrator::Conduct {
     for (const auto& begun : progress.step())
       if (plan.find(begun.name()) == nullptr && begun.status() != v1::SagaProgress::Step::UNDONE &&
           begun.status() != v1::SagaProgress::Step::REFUSED)
-        throw Error(Disposition::park,
-                    "saga " + progress.saga_id() + " has started step " + begun.name() +
-                        ", which the contract of this program does not have: keep the step until the last saga that "
-                        "has started it has ended (`quadrille diff` names such steps)",
-                    ReasonClass::contract);
+        throw NeedsOtherVersion(
+            "saga " + progress.saga_id() + " has started step " + begun.name() +
+            ", which the contract of this program does not have: keep the step until the last saga that "
+            "has started it has ended (`quadrille diff` names such steps)");
   }
   /// A pivot that was commanded twice must not refuse the one command and obey the other.
   void check_consistent(const v1::SagaProgress& progress, const orchestrator::Heard& reply) const {

@@ -52,7 +52,7 @@ constexpr Statement rest_behind{
     "WHERE w.consumer = behind.consumer AND w.message_id = behind.message_id"};
 
 constexpr Statement forget_left{"delete messages kept for a newer version",
-                                "DELETE FROM quadrille.waiting WHERE left_type <> '' AND since < now() - "
+                                "DELETE FROM quadrille.waiting WHERE left_type <> '' AND NOT stuck AND since < now() - "
                                 "make_interval(days => $1::integer)"};
 
 /// A wrong statement is the fault of its step, not of the whole set-up: the message waits, the others go on.

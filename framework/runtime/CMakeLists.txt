@@ -36,6 +36,7 @@ quadrille_library(runtime
     delivery/message_jobs.cpp
     delivery/external_event.cpp
     delivery/importer.cpp
+    delivery/left_to_newer.cpp
     delivery/waiting_room.cpp
     engine/engine.cpp
     engine/gate.cpp

@@ -22,6 +22,11 @@ TimePoint next_job(const World::Instance& instance) {
   return next ? VirtualClock::time_of(*next) : TimePoint::max();
 }
 
+std::span<const std::string> abilities(const World::Instance& instance) {
+  if (!instance.loops) return {};
+  return instance.loops->dispatcher().abilities();
+}
+
 bool has_unknown_call(Store& store, const std::string& command_hash) {
   const auto calls = store.begin()->calls().unknown(TimePoint::max(), std::numeric_limits<std::size_t>::max());
   return std::ranges::any_of(calls,
@@ -152,7 +157,8 @@ bool World::has_work(const Instance& instance, Loop loop) {
       return instance.due[0] <= clock_.now() &&
              (has_work(instance, Loop::dispatcher) || has_work(instance, Loop::relay));
     case Loop::dispatcher:
-      return next_job(instance) <= clock_.now() || actor.store.has_waiting_due(actor.role.part.name()) ||
+      return next_job(instance) <= clock_.now() ||
+             actor.store.has_waiting_due(actor.role.part.name(), abilities(instance)) ||
              broker_.has_delivery_for(actor.role.part.name() + "-");
     case Loop::sweeper:
       return actor.store.next_timer().value_or(TimePoint::max()) <= clock_.now();

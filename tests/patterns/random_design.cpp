@@ -40,13 +40,16 @@ class DesignBuilder {
       advance("Settle", "kind: RETRIABLE releases: '" + owner_ + "'");
     }
     owner_ = "p0";
-    step("Finish", {last_}, {event("Done", "role { saga: 's' role: END_DONE }")}, "kind: RETRIABLE key: 'id'");
+    auto& finish =
+        step("Finish", {last_}, {event("Done", "role { saga: 's' role: END_DONE }")}, "kind: RETRIABLE key: 'id'");
     if (for_calls_) {
       step("Notify", {steps_.front().outcomes.front(), last_}, {}, "kind: OBSERVER");
       step("Poke", {}, {}, "kind: OBSERVER");
     }
     if (options_.next_version)
       step("Announce", {}, {event("Announced", "audience: PUBLIC publish_to: 'ext.news'")}, "kind: QUERY");
+    if (options_.imports_news) import_news();
+    change(finish);
     if (!for_calls_ && random_() % 3 != 0)
       while (design_.mistake.empty()) make_mistake(steps_[random_() % steps_.size()]);
     write_files();
@@ -183,6 +186,45 @@ class DesignBuilder {
     advance("Receive", "kind: QUERY continues: '" + asked + "'");
   }
 
+  void import_news() {
+    owner_ = "xp0";
+    const auto news = event("News");
+    step("Tell", {}, {news}, "kind: QUERY");
+    owner_ = "p0";
+    step("Hear", {news}, {}, "kind: OBSERVER");
+  }
+
+  /// Comes last, so that all else has the same names in both versions.
+  void change(Rpc& finish) {
+    const auto wanted = [this](const char* name) { return options_.changes.contains(name); };
+    auto* end = &finish;
+    const auto done = finish.outcomes;
+    const auto detour = [&](const std::string& name, const std::string& option = "") {
+      return end->outcomes.front() = event(name, option);
+    };
+    if (wanted("event")) end = &step("Detour", {detour("Turned")}, done, "kind: RETRIABLE");
+    if (wanted("timer")) {
+      detour("Paused");
+      timer("Continue", end->name, done);
+      (end = &steps_.back())->option.set_kind(v1::RETRIABLE);
+    }
+    if (wanted("import")) {
+      const auto asked = detour("Asked", "publish_to: 'ext.ask.p0'");
+      owner_ = "xp0";
+      const auto reply = event("Reply", "type_name: 'reply'");
+      step("Answer", {asked}, {reply}, "kind: RETRIABLE");
+      owner_ = "p0";
+      step("Receive", {reply}, done, "kind: RETRIABLE continues: '" + asked + "'");
+    }
+    if (wanted("command")) step("Tag", {}, {event("Tagged", "audience: PUBLIC")}, "kind: OBSERVER");
+    while (wanted("step") && steps_.back().name != "Note") {
+      const auto& other = steps_[random_() % steps_.size()];
+      if (other.triggers.size() != 1 || other.owner.starts_with('x') || other.name == "Receive") continue;
+      owner_ = other.owner;
+      step("Note", other.triggers, {event("Noted", "audience: PUBLIC")}, "kind: OBSERVER");
+    }
+  }
+
   void make_mistake(Rpc& rpc) {
     const auto choice = random_() % 8;
     std::vector<const pb::FieldDescriptor*> options;
@@ -252,6 +294,7 @@ class DesignBuilder {
       stream.set_context(owner);
       stream.set_shared(shared_.contains(owner));
       if (owner.starts_with('x')) stream.set_subject("ext.reply." + owner.substr(1));
+      if (owner == "xp0") stream.mutable_format()->set_type("header:Type");
     }
     auto& first = *design_.files.front().mutable_options();
     *first.AddExtension(v1::saga) = make<v1::Saga>("name: 's' deadline { seconds: 86400 }");

@@ -168,6 +168,10 @@ bool CommandJob::join_saga(Transaction& transaction) {
     wait = find_wait(context_.part, step_, transaction, about.key, value);
   } catch (...) {
     const auto failure = current_failure(step_name());
+    if (failure.kind == Failure::Kind::left) {
+      state.failure = failure;
+      return true;
+    }
     if (failure.kind != Failure::Kind::permanent && failure.kind != Failure::Kind::unexpected) throw;
     refusal_ = response_to(failure, shown(failure.reason), context_.log);  // an unreadable event fails only this job
     return false;

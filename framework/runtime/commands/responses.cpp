@@ -17,6 +17,8 @@ http::Response response_to(const Failure& failure, const std::string& shown, con
     return http::problem(500, "Internal server error", "Nothing was done. See the service's log for details.");
   }
   log.warn("request not served: " + shown);
+  if (failure.kind == Failure::Kind::left)
+    return unavailable("Another version of this service has to serve this request. Send the same request again.");
   // After a commit in doubt, only the next request with the same key can tell the result.
   return unavailable(
       (failure.step.empty() ? "The database did not respond" : "Step " + failure.step + " could not finish") +

@@ -40,6 +40,7 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       receiver_(broker.receiver()) {
   for (auto& consumer : contract::external_consumers(part_.model(), part_.declared()))
     importers_.emplace_back(engine, broker, retry, std::move(consumer));
+  static_cast<void>(guarded(failures_, [this] { follow_versions(); }));  // before this instance records anything
   if (engine.settings().drive == Drive::steps) return;
   for (auto& importer : importers_)
     threads_.emplace_back(
@@ -112,6 +113,7 @@ void Dispatcher::receive() {
     return true;
   });
   if (deliveries.empty()) return;
+  look_for_newer(deliveries);
   show_pending(deliveries);
   submit(std::move(deliveries));
 }
@@ -120,10 +122,26 @@ void Dispatcher::follow_versions() {
   constexpr std::chrono::seconds now_and_then{10};
   if (clock_.steady() < next_versions_) return;
   const auto transaction = engine_.context().store.begin();
-  transaction->inbox().note_version(part_.name(), part_.fingerprint(), part_.heard_types());
+  transaction->inbox().note_version(part_.name(), part_.fingerprint(), abilities());
   engine_.handler().know_newer(transaction->inbox().newer_types(part_.name(), part_.fingerprint()));
   transaction->commit();
   next_versions_ = clock_.steady() + now_and_then;
+}
+
+void Dispatcher::look_for_newer(const std::vector<Delivery>& deliveries) try {
+  constexpr std::size_t max_remembered = 1000;
+  std::set<std::string> unseen;
+  for (const auto& delivery : deliveries)
+    if (const auto found = delivery.message.headers.find("ce-contract");
+        found != delivery.message.headers.end() && !contracts_seen_.contains(found->second))
+      unseen.insert(found->second);
+  if (unseen.empty()) return;
+  engine_.handler().know_newer(engine_.context().store.begin()->inbox().newer_types(part_.name(), part_.fingerprint()));
+  if (contracts_seen_.size() > max_remembered) contracts_seen_.clear();
+  contracts_seen_.merge(unseen);
+} catch (const Error&) {
+  receiver_->give_back(deliveries);
+  throw;
 }
 
 void Dispatcher::follow_leases() {
@@ -134,6 +152,7 @@ void Dispatcher::follow_leases() {
       lanes, lanes_, [](const Lease& a, const Lease& b) { return a.name == b.name && a.epoch == b.epoch; });
   if (same) return;
   lanes_ = std::move(lanes);
+  contracts_seen_.clear();
   std::vector<std::string> consumers;
   std::map<std::string, std::map<std::string, std::uint64_t>> pending;
   for (const auto& context : part_.declared().hears) {

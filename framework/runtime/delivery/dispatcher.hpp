@@ -29,6 +29,7 @@ class Dispatcher final : public JobSource {
   void finished(std::span<const JobPtr> jobs) override;
   /// Why messages of an external service are not imported; empty if they are. Thread-safe.
   [[nodiscard]] std::string import_failure() const;
+  [[nodiscard]] const std::vector<std::string>& abilities() const { return waiting_room_.abilities(); }
 
  private:
   /// Runs one round of a loop, and returns the pause as step() does.
@@ -42,6 +43,8 @@ class Dispatcher final : public JobSource {
   }
   /// Tells older versions of the participant what this one has steps for, and learns what newer ones have.
   void follow_versions();
+  /// Learns at once of a version that has started, before an event that it needs is passed over.
+  void look_for_newer(const std::vector<Delivery>& deliveries);
   /// Listens to the lanes whose leases are held now.
   void follow_leases();
   /// Shows how many messages wait at the broker.
@@ -71,6 +74,7 @@ class Dispatcher final : public JobSource {
   std::set<JobPtr> unanswered_;
   Instant next_extension_{};
   Instant next_versions_{};
+  std::set<std::string> contracts_seen_;  ///< of the events received since the partitions last changed
   std::uint32_t failures_ = 0;
   std::vector<std::jthread> threads_;
 };

@@ -58,7 +58,7 @@ Event imported(const Part& part, Transaction& transaction, const Message& messag
 
 }  // namespace
 
-void import_event(const Part& part, Transaction& transaction, const Message& message, const Limits& limits,
+bool import_event(const Part& part, Transaction& transaction, const Message& message, const Limits& limits,
                   TimePoint now) {
   for (const auto& [name, type] : part.model().events) {
     if (type.subject.empty() || part.started_by(name).empty()) continue;
@@ -67,15 +67,17 @@ void import_event(const Part& part, Transaction& transaction, const Message& mes
     if (!id) continue;
     auto event = imported(part, transaction, message, *content, id->empty() ? message.headers.at(import_header) : *id);
     const auto earlier = std::move(transaction.events().load(std::span(&event.stream, 1))[event.stream]);
-    if (std::ranges::find(earlier, event.id, &Event::id) != earlier.end()) return;
+    if (std::ranges::find(earlier, event.id, &Event::id) != earlier.end()) return true;
     event.version = earlier.size() + 1;
     event.recorded_at = now;
     if (wire_bytes(to_message(event)) > limits.max_message_bytes)
       throw Error(Disposition::park,
                   "external message " + type.short_name + " exceeds the broker's max_payload with its headers",
                   ReasonClass::contract);
-    return transaction.events().append({std::move(event)});
+    transaction.events().append({std::move(event)});
+    return true;
   }
+  return false;
 }
 
 void label_import(const Part& part, Transaction& transaction, Message& message) {

@@ -3,31 +3,41 @@
 #include "core/time_text.hpp"
 #include "core/uuid.hpp"
 #include "runtime/delivery/external_event.hpp"
+#include "runtime/delivery/left_to_newer.hpp"
 #include "runtime/steps/supervision.hpp"
 
 namespace quadrille::runtime {
 namespace {
 
-/// False if the message became pending instead.
-bool try_import(Engine& engine, const RetryPolicy& retry, Transaction& transaction, WaitingMessage message,
-                Tally& tally) {
+enum class ImportResult : std::uint8_t { done, pending, needs_other_version };
+
+ImportResult try_import(Engine& engine, const RetryPolicy& retry, Transaction& transaction, WaitingMessage message,
+                        Tally& tally) {
   const auto& context = engine.context();
   const auto now = context.clock.now();
   const Speaker speaker{context.part.name(), context.part.fingerprint()};
   try {
-    import_event(context.part, transaction, message.message, engine.settings().limits, now);
+    auto& inbox = transaction.inbox();
+    const bool consumed = import_event(context.part, transaction, message.message, engine.settings().limits, now);
+    if (const auto ability = consumed ? std::nullopt : newer_import(context.part, inbox, message.message)) {
+      inbox.remove_waiting(context.part.name(), std::span(&message.message_id, 1));  // a row keeps its left_type
+      inbox.put_waiting(context.part.name(), std::vector{left_to_newer(message, *ability, now)});
+      return ImportResult::pending;
+    }
     if (message.stuck) say_resumed(transaction, speaker, message, v1::StepResumed::HANDLED, "", now);
-    return true;
+    return ImportResult::done;
   } catch (const Error& error) {
     if (!is_fault_of_message(error)) throw;
-    const bool parked = retry.note_failure(message, current_failure(""), false, now);
+    const auto failure = current_failure("");
+    const bool stuck = retry.note_failure(message, failure, false, now);
+    const bool parked = message.state == Waiting::parked;
     label_import(context.part, transaction, message.message);
-    if (parked) say_stuck(transaction, speaker, message, now);
+    if (stuck) say_stuck(transaction, speaker, message, now);
     context.log.warn((parked ? "parked: " : "retrying later: ") + shown_error(message.reason),
                      {.event = message.message_id});
     ++(parked ? tally.parked : tally.retries)[message.reason_class];
     transaction.inbox().put_waiting(context.part.name(), std::span(&message, 1));
-    return false;
+    return failure.kind == Failure::Kind::left ? ImportResult::needs_other_version : ImportResult::pending;
   }
 }
 
@@ -89,16 +99,19 @@ void Importer::import_batch() {
   receiver_->ack(std::exchange(batch_, {}));
 }
 
-void retry_import(Engine& engine, const RetryPolicy& retry, const std::string& message_id) {
+bool retry_import(Engine& engine, const RetryPolicy& retry, const std::string& message_id) {
   const auto& context = engine.context();
   const auto transaction = context.store.begin();
   const auto message = transaction->inbox().find_waiting(context.part.name(), message_id);
-  if (!message || message->state == Waiting::parked || message->due_at > context.clock.now()) return;
+  if (!message || message->state == Waiting::parked) return false;
+  const bool is_left = !message->left_type.empty() && message->attempts == 0;
+  if (!is_left && message->due_at > context.clock.now()) return false;
   Tally tally;
-  if (try_import(engine, retry, *transaction, *message, tally))
-    transaction->inbox().remove_waiting(context.part.name(), std::span(&message_id, 1));
+  const auto result = try_import(engine, retry, *transaction, *message, tally);
+  if (result == ImportResult::done) transaction->inbox().remove_waiting(context.part.name(), std::span(&message_id, 1));
   context.publish(transaction->commit());
   tally.report(context.instruments.metrics);
+  return result == ImportResult::needs_other_version;
 }
 
 }  // namespace quadrille::runtime

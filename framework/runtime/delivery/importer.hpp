@@ -32,7 +32,7 @@ class Importer {
   std::string failure_;
 };
 
-/// Tries a pending external message again.
-void retry_import(Engine& engine, const RetryPolicy& retry, const std::string& message_id);
+/// Tries a pending external message again. True if it needs another version of the participant.
+[[nodiscard]] bool retry_import(Engine& engine, const RetryPolicy& retry, const std::string& message_id);
 
 }  // namespace quadrille::runtime

@@ -1,25 +1,46 @@
 #pragma once
 
 #include "core/store.hpp"
+#include "runtime/engine/engine.hpp"
+#include "runtime/steps/retry_policy.hpp"
 
-#include <chrono>
+#include <optional>
 #include <string>
+#include <vector>
 
+/// Work that starts only steps of a newer version of the participant. Each version notes its abilities in the store,
+/// and an instance takes only the work that it has the ability for.
 namespace quadrille::runtime {
 
-/// A message to which only a newer version of the participant reacts: it waits for an instance of that one, and holds
-/// back nobody else. Those take it at once; in the order of what is due it is the last, so that nobody goes through
-/// many of them again and again.
-[[nodiscard]] inline WaitingMessage left_to_newer(WaitingMessage message, const std::string& event_type,
-                                                  TimePoint now) {
-  constexpr std::chrono::days never{36'500};
-  message.left_type = event_type;
-  message.state = Waiting::retry;
-  message.reason = "waits for a newer version of this participant, which has a step for event type " + event_type;
-  message.reason_class = ReasonClass::contract;
-  message.attempts = 0;
-  message.due_at = now + never;
-  return message;
-}
+/// The event types that start steps, and a name for each imported type and each timer. Stored: never rename.
+[[nodiscard]] std::vector<std::string> abilities_of(const Part& part);
+
+/// The ability with which a newer version imports this external message, if there is one.
+[[nodiscard]] std::optional<std::string> newer_import(const Part& part, Inbox& inbox, const Message& message);
+
+/// The message waits for an instance with this ability, and holds back nobody else. Such an instance takes it at once.
+[[nodiscard]] WaitingMessage left_to_newer(WaitingMessage message, const std::string& ability, TimePoint now);
+
+/// Reports the messages and timers that no newer version has come for as stuck. They stay where they are, so such a
+/// version still takes them. Used by one thread.
+class UnclaimedWork {
+ public:
+  UnclaimedWork(Engine& engine, const RetryPolicy& retry);
+  /// Looks at one batch of each when it is time. Throws what the store throws.
+  void report();
+
+ private:
+  /// True if there may be more.
+  bool report_messages(TimePoint now);
+  bool report_timers(TimePoint now);
+  [[nodiscard]] bool is_needed(const WaitingMessage& message, Transaction& transaction) const;
+
+  Engine& engine_;
+  const Engine::Context& context_;
+  const RetryPolicy& retry_;
+  const Speaker speaker_;
+  TimePoint next_;
+  std::pair<TimePoint, std::string> seen_until_;
+};
 
 }  // namespace quadrille::runtime

@@ -67,7 +67,8 @@ void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure f
   const bool compensates = content_.event && engine_.handler().compensates(event());
   const bool calls_again = !failure.hopeless() && std::ranges::any_of(state.calls.records, &CallRecord::is_unknown);
   const bool stuck = retry_.note_failure(message, failure, compensates || calls_again, rows.now);
-  if (failure.kind == Failure::Kind::waiting) {
+  const bool left = failure.kind == Failure::Kind::left;
+  if (failure.kind == Failure::Kind::waiting || (left && !stuck)) {
     engine_.context().log.debug(failure.reason, about.log);
     return rows.new_pending.push_back(std::move(message));
   }
@@ -79,6 +80,8 @@ void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure f
   if (parked)
     log.error((message.attempts == 1 ? "parked: " : "parked after " + attempts + " attempts: ") + failure.reason,
               fields);
+  else if (left)
+    log.error("stuck: " + failure.reason, fields);
   else if (stuck)
     log.error((compensates ? "compensation is stuck after attempt " : "call is stuck after attempt ") + attempts +
                   ", retrying: " + failure.reason,
@@ -215,7 +218,7 @@ bool PendingJob::admit(JobRows& rows) {
   finding_ = Finding::changed;
   check_command(rows);
   const auto row = rows.transaction.inbox().find_waiting(rows.speaker.participant, about.id);
-  if (!row || row->state == Waiting::parked || row->attempts != message_.attempts ||
+  if (!row || row->state == Waiting::parked || row->attempts != message_.attempts || row->stuck != message_.stuck ||
       row->left_type != message_.left_type || row->message != message_.message)
     return false;
   if (is_ordered(message_)) {

@@ -12,8 +12,8 @@ bool WaitingRoom::poll() {
   const auto& name = context.part.name();
   const auto running = polled_.snapshot();
   if (running.size() >= PolledJobs::capacity) return false;
-  auto due = context.store.begin()->inbox().take_due(
-      name, context.clock.now(), running.size() + engine_.settings().batch, engine_.handler().heard_types());
+  auto due = context.store.begin()->inbox().take_due(name, polled_.due_by(context.clock.now()),
+                                                     running.size() + engine_.settings().batch, abilities_);
   std::erase_if(due, [&](const WaitingMessage& message) { return running.contains(message.message_id); });
   if (due.empty()) return false;
   std::vector<StreamName> streams;
@@ -21,15 +21,18 @@ bool WaitingRoom::poll() {
     if (PendingJob::is_ordered(message)) streams.push_back(message.stream);
   // A second transaction: batches lock these two tables in the opposite order.
   auto applied = context.store.begin()->inbox().applied(name, streams);
+  // A version that has only just started may have stored these.
+  engine_.handler().know_newer(context.store.begin()->inbox().newer_types(name, context.part.fingerprint()));
   std::vector<JobPtr> jobs;
   for (auto& message : due) {
     const auto newest = applied[message.stream];
-    if (is_import(message.message))
-      retry_import(engine_, retry_, message.message_id);
-    else if (!PendingJob::is_ordered(message) || message.version <= newest + 1)
+    if (is_import(message.message)) {
+      if (retry_import(engine_, retry_, message.message_id)) polled_.note_left();
+    } else if (!PendingJob::is_ordered(message) || message.version <= newest + 1) {
       jobs.push_back(std::make_shared<PendingJob>(*this, engine_, retry_, std::move(message), false));
-    else if (auto job = after_gap(message, newest == 0 && !context.part.declared().from_beginning))
+    } else if (auto job = after_gap(message, newest == 0 && !context.part.declared().from_beginning)) {
       jobs.push_back(std::move(job));
+    }
   }
   polled_.add(jobs);
   engine_.submit(std::move(jobs));

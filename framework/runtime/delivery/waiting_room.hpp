@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/delivery/beginning.hpp"
+#include "runtime/delivery/left_to_newer.hpp"
 #include "runtime/engine/engine.hpp"
 #include "runtime/engine/polled_jobs.hpp"
 #include "runtime/steps/retry_policy.hpp"
@@ -14,12 +15,14 @@ class WaitingRoom final : public JobSource {
       : JobSource({"waiting", FaultPoint::waiting_recorded, FaultPoint::waiting_over}),
         engine_(engine),
         beginning_(beginning),
-        retry_(retry) {}
+        retry_(retry),
+        abilities_(abilities_of(engine.context().part)) {}
 
   /// False if nothing new was due. Throws what the store throws.
   bool poll();
   void finished(std::span<const JobPtr> jobs) override { polled_.remove(jobs); }
   [[nodiscard]] PolledJobs& polled() { return polled_; }
+  [[nodiscard]] const std::vector<std::string>& abilities() const { return abilities_; }
 
  private:
   /// For a message whose predecessor is missing. Null while the wait goes on.
@@ -29,6 +32,7 @@ class WaitingRoom final : public JobSource {
   Engine& engine_;
   Beginning& beginning_;
   const RetryPolicy& retry_;
+  const std::vector<std::string> abilities_;
   PolledJobs polled_;
 };
 

@@ -1,8 +1,10 @@
 #pragma once
 
 #include "runtime/engine/job.hpp"
+#include "runtime/steps/retry_policy.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <mutex>
 #include <stop_token>
@@ -25,9 +27,21 @@ class PolledJobs {
   }
   void remove(std::span<const JobPtr> jobs) {
     const std::scoped_lock lock(mutex_);
-    for (const auto& job : jobs) jobs_.erase(job->call_job());
+    for (const auto& job : jobs) {
+      jobs_.erase(job->call_job());
+      if (job->state.failure && job->state.failure->kind == Failure::Kind::left) note_left();
+    }
     woken_ = true;
     wake_.notify_all();
+  }
+  /// A row was left to another version of the participant.
+  void note_left() { has_left_ = true; }
+  /// The time up to which a poll takes rows. While this instance leaves rows to another version, it lags a little, so
+  /// that an instance of that version finds them first.
+  [[nodiscard]] TimePoint due_by(TimePoint now) {
+    constexpr std::chrono::seconds head_start{2};
+    if (has_left_.exchange(false)) lags_until_ = now + 2 * RetryPolicy::version_interval;
+    return now < lags_until_ ? now - head_start : now;
   }
   /// More rows may be due.
   void wake() { remove({}); }
@@ -44,6 +58,8 @@ class PolledJobs {
   std::condition_variable_any wake_;
   std::map<std::string, std::string> jobs_;
   bool woken_ = false;
+  std::atomic<bool> has_left_ = false;
+  TimePoint lags_until_{};  ///< belongs to the thread that polls
 };
 
 }  // namespace quadrille::runtime

@@ -2,6 +2,7 @@
 
 #include "contract/declared.hpp"
 #include "core/key.hpp"
+#include "core/needs_other_version.hpp"
 #include "core/trace_context.hpp"
 #include "runtime/steps/personal_text.hpp"
 
@@ -42,6 +43,10 @@ EventHandler::Targets EventHandler::targets(const Event& event) const {
 }
 
 void EventHandler::handle(const Event& event, UnitOfWork& unit, std::uint32_t attempt) const {
+  for (const auto& call : unit.journal().calls.records)
+    if (call.is_open() && part_.declared().find_step(call.step) == nullptr)
+      throw NeedsOtherVersion("step " + call.step + ", which this program does not have, has the open call " +
+                              call.key());
   if (!may_start_something(event)) return;
   for (auto& message : part_.read(event.type, event.payload))
     for (const auto* step : part_.started_by(std::string(message->GetTypeName())))

@@ -1,5 +1,6 @@
 #include "runtime/steps/failure.hpp"
 
+#include "core/needs_other_version.hpp"
 #include "core/utf8.hpp"
 #include "runtime/steps/calls/call_journal.hpp"
 
@@ -20,6 +21,9 @@ Failure current_failure(const std::string& step) {
     throw;
   } catch (const AwaitsCall& wait) {
     return to_failure(wait, step);
+  } catch (const NeedsOtherVersion& error) {
+    return {Kind::left, "waits for another version of this participant: " + to_text(error.what()), error.reason_class(),
+            step};
   } catch (const Contention& error) {
     return {Kind::contention, to_text(error.what()), error.reason_class(), step};
   } catch (const VersionConflict& error) {

@@ -20,6 +20,7 @@ struct Failure {
     fatal,       ///< Error(stop)
     crashed,     ///< the process ended repeatedly while the step ran; only an operator retries it
     waiting,     ///< AwaitsCall; not counted as an attempt
+    left,        ///< NeedsOtherVersion; never parked
   };
   Kind kind = Kind::transient;
   std::string reason;

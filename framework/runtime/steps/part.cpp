@@ -5,6 +5,7 @@
 #include "contract/orchestration.hpp"
 #include "contract/origin.hpp"
 #include "contract/timers.hpp"
+#include "core/needs_other_version.hpp"
 #include "core/sha256.hpp"
 #include "quadrille/error.hpp"
 
@@ -161,9 +162,7 @@ const PlannedStep& Part::step(std::string_view name) const {
 
 MessagePtr Part::parse(const std::string& type, const std::string& payload) const {
   const auto* descriptor = linked(type);
-  if (descriptor == nullptr)
-    throw Error(Disposition::park, "event type " + type + " is not one this program was built with",
-                ReasonClass::contract);
+  if (descriptor == nullptr) throw NeedsOtherVersion("event type " + type + " is not one this program was built with");
   MessagePtr message(
       (dynamic_ ? dynamic_.get() : MessageFactory::generated_factory())->GetPrototype(descriptor)->New());
   if (!message->ParseFromString(payload))

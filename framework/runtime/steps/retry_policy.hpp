@@ -4,8 +4,10 @@
 #include "core/store.hpp"
 #include "runtime/steps/failure.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <utility>
 
 namespace quadrille::runtime {
 
@@ -16,14 +18,21 @@ struct RetryPolicy {
   /// How long a message waits for older versions of its stream. Longer than the broker's ack wait: what a dead instance
   /// held comes again only then.
   std::chrono::milliseconds gap_wait{60'000};
+  /// Work that waits this long for another version of the participant is stuck.
+  static constexpr std::chrono::minutes version_patience{5};
+  /// Until then and afterwards, it is offered to the instances at least this often.
+  static constexpr std::chrono::milliseconds version_interval{30'000};
 
   /// Notes one more failure. `never_give_up`: a compensation; only a person may end it, by mending what fails. True
-  /// when the message is stuck by this failure: parked, or a compensation whose patience is over.
+  /// when the message is stuck by this failure: parked, or out of patience as a compensation or as work for another
+  /// version.
   [[nodiscard]] bool note_failure(WaitingMessage& message, const Failure& failure, bool never_give_up,
                                   TimePoint now) const {
-    if (message.attempts == 0 && !message.stuck) message.first_failed_at = now;
+    const bool left = failure.kind == Failure::Kind::left;
+    const bool begins = message.attempts == 0 || (left && message.reason != failure.reason);
+    if (begins && !message.stuck) message.first_failed_at = now;
     const bool waits = failure.kind == Failure::Kind::waiting;
-    if (!waits || message.attempts == 0) ++message.attempts;
+    if ((!waits && !left) || message.attempts == 0) ++message.attempts;
     message.reason = failure.reason;
     message.reason_class = failure.reason_class;
     message.step = failure.step;
@@ -31,6 +40,12 @@ struct RetryPolicy {
       message.state = Waiting::retry;
       message.due_at = now + failure.delay;
       return false;
+    }
+    if (left) {
+      const auto waited = std::chrono::duration_cast<std::chrono::milliseconds>(now - message.first_failed_at);
+      message.state = Waiting::retry;
+      message.due_at = now + std::min(backoff.first + waited / 4, version_interval);
+      return waited >= version_patience && !std::exchange(message.stuck, true);
     }
     const bool told = message.stuck;  // and again after a person has had it tried, which counts anew
     const bool out_of_patience = failure.hopeless()

@@ -3,6 +3,7 @@
 #include "contract/items.hpp"
 #include "core/envelope.hpp"
 #include "core/key.hpp"
+#include "core/needs_other_version.hpp"
 #include "core/subject.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
@@ -48,6 +49,17 @@ std::uint64_t event_count(const Folded& folded) {
   auto count = folded.version;
   for (const auto& [category, version] : folded.commanded) count += version;
   return count;
+}
+
+/// A program may be linked with an event that only a step of another version emits. Its state refuses that event.
+void apply_stored(const Part& part, Aggregate& aggregate, const google::protobuf::Message& event) try {
+  aggregate.apply(event);
+} catch (const Error& error) {
+  const auto emits_it = [&](const contract::Step& step) {
+    return std::ranges::count(step.emits(), event.GetTypeName()) > 0;
+  };
+  if (error.reason_class() != ReasonClass::contract || std::ranges::any_of(part.declared().steps, emits_it)) throw;
+  throw NeedsOtherVersion(error.what());
 }
 
 }  // namespace
@@ -143,7 +155,7 @@ void UnitOfWork::take_in(const StreamRest& rest, const std::map<StreamName, Hist
     folded.version = folded.stored = snapshot.version;
   }
   for (const auto& event : events) {
-    for (const auto& message : part_.read(event.type, event.payload)) folded.aggregate->apply(*message);
+    for (const auto& message : part_.read(event.type, event.payload)) apply_stored(part_, *folded.aggregate, *message);
     folded.version = event.version;
   }
 }

@@ -30,6 +30,7 @@ Sweeper::Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings)
       retry_(retry),
       settings_(std::move(settings)),
       started_at_(clock_.now()),
+      unclaimed_(engine, retry),
       next_housekeeping_(clock_.steady()),
       next_sample_(next_housekeeping_) {
   if (engine.settings().drive == Drive::threads)
@@ -52,6 +53,7 @@ std::optional<std::chrono::milliseconds> Sweeper::step() {
       store_.rest_what_is_behind();
       sample();
     }
+    unclaimed_.report();
     if (sweep() > 0) return std::chrono::milliseconds(0);
     if (clock_.steady() >= next_housekeeping_) {
       next_housekeeping_ = clock_.steady() + settings_.housekeeping;
@@ -79,7 +81,7 @@ std::size_t Sweeper::sweep() {
     limit += count;
   }
   if (steps.empty()) return 0;
-  auto due = store_.begin()->deadlines().take_due(clock_.now(), limit, steps);
+  auto due = store_.begin()->deadlines().take_due(polled_.due_by(clock_.now()), limit, steps);
   std::vector<JobPtr> jobs;
   for (auto& timer : due) {
     if (running.contains(timer.id)) continue;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/delivery/left_to_newer.hpp"
 #include "runtime/engine/engine.hpp"
 #include "runtime/engine/polled_jobs.hpp"
 #include "runtime/steps/retry_policy.hpp"
@@ -45,6 +46,7 @@ class Sweeper final : public JobSource {
   const TimePoint started_at_;
   TimePoint reported_until_{};  ///< holds that expired until then have been logged
   PolledJobs polled_;
+  UnclaimedWork unclaimed_;
   std::chrono::steady_clock::time_point next_housekeeping_;
   std::chrono::steady_clock::time_point next_sample_;
   std::jthread thread_;

@@ -59,5 +59,25 @@ TEST_F(Versions, TheNewerOneHandlesWhatWasLeftToItBeforeWhatFollows) {
   EXPECT_EQ(events_of("a").front().causation_id, first.id);
 }
 
+/// The program is linked with the event, and none of its steps emits it.
+TEST_F(Versions, AnAggregateWithAnEventOfAnotherVersionParksNothing) {
+  {
+    const auto transaction = store_.begin();
+    auto newer = confirmed("a", 1);
+    newer.stream = {"payment", "a"};
+    newer.subject = event_subject("a", "payment", "payment", "OrderConfirmed");
+    transaction->events().append({newer});
+    transaction->commit();
+  }
+  start();
+  const auto event = placed("a");
+  publish(event);
+  const auto waiting = [&] { return store_.begin()->inbox().find_waiting("payment", event.id); };
+  ASSERT_TRUE(eventually([&] { return waiting().has_value(); }));
+  const auto message = waiting().value_or(WaitingMessage{});
+  EXPECT_EQ(message.state, Waiting::retry) << message.reason;
+  EXPECT_FALSE(message.stuck);
+}
+
 }  // namespace
 }  // namespace quadrille
