@@ -5,6 +5,7 @@
 #include "core/random.hpp"
 #include "patterns/random_design.hpp"
 #include "patterns/random_participant.hpp"
+#include "runtime/common/import_headers.hpp"
 #include "testing/world.hpp"
 
 #include <gmock/gmock.h>
@@ -47,8 +48,8 @@ class RollOut {
   RollOut(std::uint32_t seed, const std::set<std::string>& changes)
       : ids_(seed),
         random_(seed),
-        old_(random_design(seed, {.for_calls = true, .imports_news = true})),
-        new_(random_design(seed, {.for_calls = true, .imports_news = true, .changes = changes})) {}
+        old_(random_design(seed, {.for_calls = true, .for_changes = true})),
+        new_(random_design(seed, {.for_calls = true, .for_changes = true, .changes = changes})) {}
 
   [[nodiscard]] const std::string& outline() const { return new_.outline; }
 
@@ -129,7 +130,7 @@ class RollOut {
   void pass(int rounds) {
     for (; rounds > 0 && !unfinished().empty(); --rounds) {
       for (const auto& instance : world_.instances())
-        for (const auto loop : {World::Loop::leases, World::Loop::sweeper})
+        for (const auto loop : World::all_loops)
           if (instance->loops) world_.step(*instance, loop);
       for (const auto& message : world_.broker().messages())
         if (message.subject.starts_with("ext.ask.") && answered_.insert(message.subject + message.payload).second)
@@ -143,15 +144,17 @@ class RollOut {
   }
 
   void roll_back_for_a_while() {
-    pass(static_cast<int>(random_() % 12));
+    pass(random_() % 2 == 0 ? 0 : static_cast<int>(random_() % 12));
     for (auto* instance : added_) world_.stop(*instance, random_() % 2 == 0);
     pass(120);
     // An external message names no saga, so it is reported by itself.
-    const auto reported =
-        world_.actor("p0").store.begin()->inbox().look("p0", {.reason = "import", .stuck = true}, 100);
+    std::size_t reported = 0;
+    for (const auto& actor : world_.actors())
+      for (const auto& message : actor->store.begin()->inbox().look(actor->role.part.name(), {.stuck = true}, 100))
+        reported += runtime::is_import(message.message) ? 1 : 0;
     auto silent = unfinished();
     for (const auto& saga : sagas_with("quadrille.v1.StepStuck")) silent.erase(saga);
-    EXPECT_LE(silent.size(), reported.size()) << "sagas hang, and nothing says so";
+    EXPECT_LE(silent.size(), reported) << "sagas hang, and nothing says so";
     for (auto* instance : added_) world_.start(*instance);
   }
 
@@ -189,16 +192,16 @@ class RollOut {
 TEST(RandomChanges, OldAndNewInstancesEndEverySagaOnce) {
   const char* wanted = std::getenv("QUADRILLE_DESIGNS");
   std::size_t stuck = 0;
-  for (std::uint32_t seed = 1; seed <= (wanted == nullptr ? 45 : std::stoul(wanted)); ++seed) {
+  for (std::uint32_t seed = 1; seed <= (wanted == nullptr ? 36 : std::stoul(wanted)); ++seed) {
     // Each change meets each course, at first alone.
     std::mt19937 random(seed);
     std::set<std::string> changes{*std::next(all_changes.begin(), static_cast<int>(seed % all_changes.size()))};
     for (const auto& change : all_changes)
-      if (seed > 30 && random() % 2 == 0) changes.insert(change);
+      if (seed > 18 && random() % 2 == 0) changes.insert(change);
     RollOut roll_out(seed, changes);
     SCOPED_TRACE("seed " + std::to_string(seed) + " " + ::testing::PrintToString(changes) + roll_out.outline());
     ASSERT_EQ(roll_out.objections(), "");
-    stuck += roll_out.run(static_cast<RollOut::Course>(seed % 3));
+    stuck += roll_out.run(static_cast<RollOut::Course>(seed / all_changes.size() % 3));
   }
   EXPECT_GT(stuck, 0U);
 }

@@ -2,6 +2,7 @@
 
 #include "patterns/make.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <random>
@@ -22,6 +23,10 @@ class DesignBuilder {
     step("Begin", {}, {last_}, "kind: COMPENSATABLE compensated_by: 'Cancel'");
     undo_ = &step("Cancel", {}, {event("Cancelled", "role { saga: 's' role: END_UNDONE }")},
                   "kind: COMPENSATION key: 'id'");
+    if (options_.for_changes) {
+      next_participant();
+      external();
+    }
     const std::map<std::string, void (DesignBuilder::*)()> stages{
         {"shared", &DesignBuilder::shared},    {"command", &DesignBuilder::command},
         {"delay", &DesignBuilder::delay},      {"loop", &DesignBuilder::loop},
@@ -48,7 +53,7 @@ class DesignBuilder {
     }
     if (options_.next_version)
       step("Announce", {}, {event("Announced", "audience: PUBLIC publish_to: 'ext.news'")}, "kind: QUERY");
-    if (options_.imports_news) import_news();
+    if (options_.for_changes) import_news();
     change(finish);
     if (!for_calls_ && random_() % 3 != 0)
       while (design_.mistake.empty()) make_mistake(steps_[random_() % steps_.size()]);
@@ -215,6 +220,13 @@ class DesignBuilder {
       step("Answer", {asked}, {reply}, "kind: RETRIABLE");
       owner_ = "p0";
       step("Receive", {reply}, done, "kind: RETRIABLE continues: '" + asked + "'");
+    }
+    if (wanted("timeout")) {
+      const auto named = [this](const char* name) { return std::ranges::find(steps_, name, &Rpc::name); };
+      owner_ = "p1";
+      timer("GiveUp", "Ask", {named("Cancel")->triggers.emplace_back(event("Failed", "failure: true"))});
+      named("Receive")->option.add_settles("GiveUp");
+      owner_ = "p0";
     }
     if (wanted("command")) step("Tag", {}, {event("Tagged", "audience: PUBLIC")}, "kind: OBSERVER");
     while (wanted("step") && steps_.back().name != "Note") {

@@ -67,6 +67,7 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
     return busy;
   CallerDatabase database(transaction, context.store);
   UnitOfWork unit(context.part, database, engine_.settings().limits, now);
+  unit.know_newer(engine_.handler().newer());
   RowRequest wanted;
   job.request(wanted);
   JobRows rows{.transaction = transaction,

@@ -120,12 +120,16 @@ void Dispatcher::receive() {
 
 void Dispatcher::follow_versions() {
   constexpr std::chrono::seconds now_and_then{10};
+  constexpr std::chrono::milliseconds often{500};
   if (clock_.steady() < next_versions_) return;
-  const auto transaction = engine_.context().store.begin();
-  transaction->inbox().note_version(part_.name(), part_.fingerprint(), abilities());
-  engine_.handler().know_newer(transaction->inbox().newer_types(part_.name(), part_.fingerprint()));
-  transaction->commit();
-  next_versions_ = clock_.steady() + now_and_then;
+  if (clock_.steady() >= next_note_) {
+    const auto transaction = engine_.context().store.begin();
+    transaction->inbox().note_version(part_.name(), part_.fingerprint(), abilities());
+    transaction->commit();
+    next_note_ = clock_.steady() + now_and_then;
+  }
+  learn_of_newer(engine_);
+  next_versions_ = clock_.steady() + often;
 }
 
 void Dispatcher::look_for_newer(const std::vector<Delivery>& deliveries) try {
@@ -136,7 +140,7 @@ void Dispatcher::look_for_newer(const std::vector<Delivery>& deliveries) try {
         found != delivery.message.headers.end() && !contracts_seen_.contains(found->second))
       unseen.insert(found->second);
   if (unseen.empty()) return;
-  engine_.handler().know_newer(engine_.context().store.begin()->inbox().newer_types(part_.name(), part_.fingerprint()));
+  learn_of_newer(engine_);
   if (contracts_seen_.size() > max_remembered) contracts_seen_.clear();
   contracts_seen_.merge(unseen);
 } catch (const Error&) {
@@ -152,7 +156,6 @@ void Dispatcher::follow_leases() {
       lanes, lanes_, [](const Lease& a, const Lease& b) { return a.name == b.name && a.epoch == b.epoch; });
   if (same) return;
   lanes_ = std::move(lanes);
-  contracts_seen_.clear();
   std::vector<std::string> consumers;
   std::map<std::string, std::map<std::string, std::uint64_t>> pending;
   for (const auto& context : part_.declared().hears) {

@@ -74,7 +74,8 @@ class Dispatcher final : public JobSource {
   std::set<JobPtr> unanswered_;
   Instant next_extension_{};
   Instant next_versions_{};
-  std::set<std::string> contracts_seen_;  ///< of the events received since the partitions last changed
+  Instant next_note_{};
+  std::set<std::string> contracts_seen_;  ///< of the events received
   std::uint32_t failures_ = 0;
   std::vector<std::jthread> threads_;
 };

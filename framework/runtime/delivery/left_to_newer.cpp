@@ -3,6 +3,7 @@
 #include "contract/external.hpp"
 #include "contract/external_json.hpp"
 #include "runtime/common/import_headers.hpp"
+#include "runtime/steps/timer_plan.hpp"
 
 #include <google/protobuf/empty.pb.h>
 
@@ -41,10 +42,19 @@ std::vector<std::string> abilities_of(const Part& part) {
     if (!type.subject.empty() && !part.started_by(name).empty())
       all.push_back(std::string(import_ability) + type.subject_pattern() + "|" + type.format.type() + "|" +
                     type.type_name);
-  for (const auto& step : part.declared().steps)
+  for (const auto& step : part.declared().steps) {
+    for (const auto& [event, timer] : part.step(step.name).ends_waits)
+      all.push_back(cancel_ability(step.name, event) + timer);
     all.push_back(std::string(timer_ability) +
                   (step.start == contract::Start::command ? resume_timer_of(step.name) : step.name));
+  }
   return all;
+}
+
+void learn_of_newer(Engine& engine) {
+  const auto& context = engine.context();
+  engine.handler().know_newer(
+      context.store.begin()->inbox().newer_types(context.part.name(), context.part.fingerprint()));
 }
 
 std::optional<std::string> newer_import(const Part& part, Inbox& inbox, const Message& message) {

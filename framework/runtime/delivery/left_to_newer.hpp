@@ -12,8 +12,12 @@
 /// and an instance takes only the work that it has the ability for.
 namespace quadrille::runtime {
 
-/// The event types that start steps, and a name for each imported type and each timer. Stored: never rename.
+/// The event types that start steps, and a name for each imported type, each timer and each way to cancel a timer.
+/// Stored: never rename.
 [[nodiscard]] std::vector<std::string> abilities_of(const Part& part);
+
+/// Tells the engine the abilities of newer versions. Throws what the store throws.
+void learn_of_newer(Engine& engine);
 
 /// The ability with which a newer version imports this external message, if there is one.
 [[nodiscard]] std::optional<std::string> newer_import(const Part& part, Inbox& inbox, const Message& message);

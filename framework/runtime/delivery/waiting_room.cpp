@@ -21,8 +21,7 @@ bool WaitingRoom::poll() {
     if (PendingJob::is_ordered(message)) streams.push_back(message.stream);
   // A second transaction: batches lock these two tables in the opposite order.
   auto applied = context.store.begin()->inbox().applied(name, streams);
-  // A version that has only just started may have stored these.
-  engine_.handler().know_newer(context.store.begin()->inbox().newer_types(name, context.part.fingerprint()));
+  learn_of_newer(engine_);  // a version that has only just started may have stored these
   std::vector<JobPtr> jobs;
   for (auto& message : due) {
     const auto newest = applied[message.stream];

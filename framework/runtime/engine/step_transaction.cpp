@@ -51,6 +51,7 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
                             std::map<std::string, Folded>& aggregates, bool follows) {
   using Mode = StepSession::Mode;
   UnitOfWork unit(environment.part, session, environment.limits, environment.clock.now());
+  unit.know_newer(environment.handler.newer());
   unit.restore(std::exchange(aggregates, {}));
   auto& journal = unit.journal();
   journal.calls = job->state.calls;

@@ -6,6 +6,7 @@
 #include "telemetry/log.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <set>
 #include <string>
@@ -36,15 +37,20 @@ class EventHandler {
 
   /// To which types of events something here reacts.
   [[nodiscard]] const std::vector<std::string>& heard_types() const { return heard_types_; }
-  /// `types` of events for which newer versions of the participant have steps.
-  void know_newer(std::set<std::string> types) {
+  /// What newer versions of the participant can do: see abilities_of().
+  void know_newer(std::set<std::string> abilities) {
     const std::scoped_lock lock(mutex_);
-    newer_types_ = std::move(types);
+    newer_ = abilities.empty() ? nullptr : std::make_shared<const std::set<std::string>>(std::move(abilities));
+  }
+  /// Null if there is no newer version.
+  [[nodiscard]] std::shared_ptr<const std::set<std::string>> newer() const {
+    const std::scoped_lock lock(mutex_);
+    return newer_;
   }
   /// Nothing here reacts to the event, and a newer version does: it is kept for that one.
   [[nodiscard]] bool leaves(const Event& event) const {
     const std::scoped_lock lock(mutex_);
-    return newer_types_.contains(event.type) && !may_start_something(event);
+    return newer_ && newer_->contains(event.type) && !may_start_something(event);
   }
 
  private:
@@ -56,7 +62,7 @@ class EventHandler {
   const telemetry::Log& log_;
   const std::vector<std::string> heard_types_;
   mutable std::mutex mutex_;
-  std::set<std::string> newer_types_;
+  std::shared_ptr<const std::set<std::string>> newer_;
 };
 
 }  // namespace quadrille::runtime

@@ -18,6 +18,19 @@ std::uint32_t hops_before_commands(const Part& part, const Cause& cause, std::sp
   return commands ? cause.hops : cause.hops - std::min(cause.hops, command_and_answer);
 }
 
+/// The timers that only newer versions have, and whose wait these events end.
+std::set<std::string> newer_timers_ended(const Part& part, const PlannedStep& step, std::span<const Event> recorded,
+                                         const std::set<std::string>& abilities) {
+  std::set<std::string> timers;
+  for (const auto& event : recorded) {
+    const auto prefix = cancel_ability(step.declared->name, event.type);
+    for (auto found = abilities.lower_bound(prefix); found != abilities.end() && found->starts_with(prefix); ++found)
+      if (auto timer = found->substr(prefix.size()); part.declared().find_step(timer) == nullptr)
+        timers.insert(std::move(timer));
+  }
+  return timers;
+}
+
 }  // namespace
 
 void TimerPlan::add(const TimerPlan& later) {
@@ -36,9 +49,10 @@ void TimerPlan::write(Deadlines& deadlines) const {
 }
 
 TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& cause, std::span<const Event> recorded,
-                      TimerRequests requests, TimePoint now) {
+                      TimerRequests requests, TimePoint now, const std::set<std::string>* newer_abilities) {
   TimerPlan plan{.has_requested_changes = !requests.changes.empty()};
   std::set<std::string> over;
+  if (newer_abilities != nullptr) over = newer_timers_ended(part, step, recorded, *newer_abilities);
   for (const auto& [type, timer] : step.ends_waits)
     if (std::ranges::find(recorded, type, &Event::type) != recorded.end() && !requests.changes.contains(timer))
       over.insert(timer);

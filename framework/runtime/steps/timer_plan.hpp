@@ -25,6 +25,13 @@ struct TimerPlan {
 
 /// The timers that one run of a step arms, moves and cancels.
 [[nodiscard]] TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& cause,
-                                    std::span<const Event> recorded, TimerRequests requests, TimePoint now);
+                                    std::span<const Event> recorded, TimerRequests requests, TimePoint now,
+                                    const std::set<std::string>* newer_abilities);
+
+/// Begins the ability by which a version tells older ones to cancel a timer when `step` records `event`. The timer's
+/// name follows. Stored: never rename.
+[[nodiscard]] inline std::string cancel_ability(const std::string& step, const std::string& event) {
+  return "cancel " + step + " " + event + " ";
+}
 
 }  // namespace quadrille::runtime

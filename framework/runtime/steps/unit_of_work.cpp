@@ -255,7 +255,7 @@ std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step, google::p
   }
   cause.traceparent = trace;
   const auto recorded = ids.empty() ? std::span<Event>() : std::span(events_.at(cause.key)).last(ids.size());
-  rows_.timers.add(plan_timers(part_, step, cause, recorded, context.timer_requests(), now_));
+  rows_.timers.add(plan_timers(part_, step, cause, recorded, context.timer_requests(), now_, newer_.get()));
   return ids;
 }
 

@@ -49,6 +49,8 @@ class UnitOfWork {
   UnitOfWork(const Part& part, Transaction& transaction, Limits limits, TimePoint now);
   UnitOfWork(const Part& part, StepDatabase& database, Limits limits, TimePoint now);
 
+  /// What newer versions of the participant can do: their timers end with the steps of this one too.
+  void know_newer(std::shared_ptr<const std::set<std::string>> abilities) { newer_ = std::move(abilities); }
   /// Hands these aggregates to another unit, which takes them with restore().
   [[nodiscard]] std::map<std::string, Folded> lend(const std::set<std::string>& keys);
   void restore(std::map<std::string, Folded> aggregates) { loaded_.merge(aggregates); }
@@ -108,6 +110,7 @@ class UnitOfWork {
                                     StepContext& context);
 
   const Part& part_;
+  std::shared_ptr<const std::set<std::string>> newer_;
   std::unique_ptr<StepDatabase> open_;
   StepDatabase& database_;
   Limits limits_;
