@@ -147,13 +147,20 @@ class RollOut {
     pass(random_() % 2 == 0 ? 0 : static_cast<int>(random_() % 12));
     for (auto* instance : added_) world_.stop(*instance, random_() % 2 == 0);
     pass(120);
-    // An external message names no saga, so it is reported by itself.
-    std::size_t reported = 0;
-    for (const auto& actor : world_.actors())
-      for (const auto& message : actor->store.begin()->inbox().look(actor->role.part.name(), {.stuck = true}, 100))
-        reported += runtime::is_import(message.message) ? 1 : 0;
     auto silent = unfinished();
     for (const auto& saga : sagas_with("quadrille.v1.StepStuck")) silent.erase(saga);
+    std::size_t reported = 0;  // external messages, which name no saga
+    for (const auto& actor : world_.actors()) {
+      const auto pending = actor->store.begin()->inbox().look(actor->role.part.name(), {}, 1000);
+      for (const auto& head : pending) {
+        if (!head.stuck) continue;
+        if (runtime::is_import(head.message)) ++reported;
+        // In the stream of a shared aggregate, other sagas wait behind the one that is reported.
+        for (const auto& message : pending)
+          if (message.state == Waiting::behind && message.stream == head.stream)
+            silent.erase(message.message.headers.at("ce-sagaid"));
+      }
+    }
     EXPECT_LE(silent.size(), reported) << "sagas hang, and nothing says so";
     for (auto* instance : added_) world_.start(*instance);
   }
