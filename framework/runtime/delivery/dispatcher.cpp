@@ -40,6 +40,7 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       receiver_(broker.receiver()) {
   for (auto& consumer : contract::external_consumers(part_.model(), part_.declared()))
     importers_.emplace_back(engine, broker, retry, std::move(consumer));
+  static_cast<void>(guarded(failures_, [this] { follow_versions(); }));  // before this instance records anything
   if (engine.settings().drive == Drive::steps) return;
   for (auto& importer : importers_)
     threads_.emplace_back(
@@ -112,18 +113,39 @@ void Dispatcher::receive() {
     return true;
   });
   if (deliveries.empty()) return;
+  look_for_newer(deliveries);
   show_pending(deliveries);
   submit(std::move(deliveries));
 }
 
 void Dispatcher::follow_versions() {
   constexpr std::chrono::seconds now_and_then{10};
+  constexpr std::chrono::milliseconds often{500};
   if (clock_.steady() < next_versions_) return;
-  const auto transaction = engine_.context().store.begin();
-  transaction->inbox().note_version(part_.name(), part_.fingerprint(), part_.heard_types());
-  engine_.handler().know_newer(transaction->inbox().newer_types(part_.name(), part_.fingerprint()));
-  transaction->commit();
-  next_versions_ = clock_.steady() + now_and_then;
+  if (clock_.steady() >= next_note_) {
+    const auto transaction = engine_.context().store.begin();
+    transaction->inbox().note_version(part_.name(), part_.fingerprint(), abilities());
+    transaction->commit();
+    next_note_ = clock_.steady() + now_and_then;
+  }
+  learn_of_newer(engine_);
+  next_versions_ = clock_.steady() + often;
+}
+
+void Dispatcher::look_for_newer(const std::vector<Delivery>& deliveries) try {
+  constexpr std::size_t max_remembered = 1000;
+  std::set<std::string> unseen;
+  for (const auto& delivery : deliveries)
+    if (const auto found = delivery.message.headers.find("ce-contract");
+        found != delivery.message.headers.end() && !contracts_seen_.contains(found->second))
+      unseen.insert(found->second);
+  if (unseen.empty()) return;
+  learn_of_newer(engine_);
+  if (contracts_seen_.size() > max_remembered) contracts_seen_.clear();
+  contracts_seen_.merge(unseen);
+} catch (const Error&) {
+  receiver_->give_back(deliveries);
+  throw;
 }
 
 void Dispatcher::follow_leases() {
