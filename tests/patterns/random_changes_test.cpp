@@ -74,7 +74,8 @@ class RollOut {
     for (auto& [name, role] : new_.roles)
       if (role.part.fingerprint() != old_.roles.at(name).part.fingerprint())
         added_.push_back(&world_.add_version(role));
-    for (auto rounds = 1 + random_() % 3; rounds > 0; --rounds) {
+    pass(3);
+    for (auto rounds = 2 + random_() % 3; rounds > 0; --rounds) {
       begin_sagas();
       pass(1);
     }
@@ -126,18 +127,22 @@ class RollOut {
     }
   }
 
+  void answer_as_partners() {
+    for (const auto& message : world_.broker().messages())
+      if (message.subject.starts_with("ext.ask.") && answered_.insert(message.subject + message.payload).second)
+        static_cast<void>(world_.broker().publish(
+            std::vector{Message{"ext.reply." + message.subject.substr(message.subject.rfind('.') + 1),
+                                {{"Type", "reply"}, {"Nats-Msg-Id", message.subject + message.payload}},
+                                message.payload}}));
+  }
+
   /// Each round is ten seconds. The World runs a loop only for work that it can see, so the others run here.
   void pass(int rounds) {
     for (; rounds > 0 && !unfinished().empty(); --rounds) {
       for (const auto& instance : world_.instances())
         for (const auto loop : World::all_loops)
           if (instance->loops) world_.step(*instance, loop);
-      for (const auto& message : world_.broker().messages())
-        if (message.subject.starts_with("ext.ask.") && answered_.insert(message.subject + message.payload).second)
-          static_cast<void>(world_.broker().publish(
-              std::vector{Message{"ext.reply." + message.subject.substr(message.subject.rfind('.') + 1),
-                                  {{"Type", "reply"}, {"Nats-Msg-Id", message.subject + message.payload}},
-                                  message.payload}}));
+      if (++rounds_ % 4 == 0) answer_as_partners();  // late, so that waits outlast instances
       world_.advance(10s);
     }
     if (unfinished().empty()) world_.advance(2min);  // for observers
@@ -189,26 +194,27 @@ class RollOut {
   std::mt19937 random_;
   Release old_;
   Release new_;
-  World world_;
+  World world_{World::Settings{.lease_time = 30s}};  // longer than a round, so that the partitions stay shared
   std::vector<World::Instance*> added_;
   std::set<std::string> answered_;
   int commands_ = 0;
+  int rounds_ = 0;
 };
 
 /// QUADRILLE_DESIGNS=N tries more seeds.
 TEST(RandomChanges, OldAndNewInstancesEndEverySagaOnce) {
   const char* wanted = std::getenv("QUADRILLE_DESIGNS");
   std::size_t stuck = 0;
-  for (std::uint32_t seed = 1; seed <= (wanted == nullptr ? 36 : std::stoul(wanted)); ++seed) {
+  for (std::uint32_t seed = 1; seed <= (wanted == nullptr ? 47 : std::stoul(wanted)); ++seed) {
     // Each change meets each course, at first alone.
     std::mt19937 random(seed);
     std::set<std::string> changes{*std::next(all_changes.begin(), static_cast<int>(seed % all_changes.size()))};
     for (const auto& change : all_changes)
-      if (seed > 18 && random() % 2 == 0) changes.insert(change);
+      if (seed >= 24 && random() % 2 == 0) changes.insert(change);
     RollOut roll_out(seed, changes);
     SCOPED_TRACE("seed " + std::to_string(seed) + " " + ::testing::PrintToString(changes) + roll_out.outline());
     ASSERT_EQ(roll_out.objections(), "");
-    stuck += roll_out.run(static_cast<RollOut::Course>(seed / all_changes.size() % 3));
+    stuck += roll_out.run(static_cast<RollOut::Course>(std::min<std::size_t>(seed / all_changes.size() % 4, 2)));
   }
   EXPECT_GT(stuck, 0U);
 }

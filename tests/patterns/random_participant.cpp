@@ -117,7 +117,8 @@ class RandomParticipant final : public OfContract<Participant> {
     const auto preempts = [&](const contract::Step& other) {
       const bool undone = other.null_safe && (&other == &rpc || other.name == rpc.compensated_by);
       const bool answered = rpc.wait_is_inferred && (&other == &rpc || other.is_rival_of(rpc));
-      return (undone || answered) && std::ranges::any_of(other.emits(), seen);
+      const bool timed_out = rpc.start != contract::Start::command && other.timeout && other.is_rival_of(rpc);
+      return (undone || answered || timed_out) && std::ranges::any_of(other.emits(), seen);
     };
     return std::ranges::any_of(declared_.steps, preempts) ||
            (rpc.wait_is_inferred && std::ranges::none_of(rpc.continues, seen));
