@@ -51,13 +51,16 @@ TEST_F(SettledRefunds, AreMadeAfterAnEarlierChargeIsFoundDeclined) {
 class CallsAndState : public ::testing::Test {
  protected:
   struct Service : fair::Fair {
-    bool signs_up = false;
+    std::optional<std::uint32_t> signs_up_at;
+    std::int64_t per_seat = 100;
+    bool declines = false;
     bool gives_up = false;
     bool is_closed = false;
     fair::NoOutcome give(const fair::Donate&, const fair::Visit& visit, Step& step) override {
       if (is_closed) return step.already_recorded();
-      if (signs_up && visit.seats == 0) ask(step, "send", "sign-up");
-      const std::int64_t cents = 100 + 100 * static_cast<std::int64_t>(visit.seats);
+      if (declines) throw Error(Disposition::park, "the account is closed");
+      if (signs_up_at == visit.seats) ask(step, "send", "sign-up");
+      const std::int64_t cents = 100 + per_seat * visit.seats;
       const bool paid = ask(step, "charge", "gift of " + std::to_string(cents), cents);
       if (gives_up) throw NotYet("the capture is pending");
       if (paid) static_cast<void>(step.add("donations", cents));
@@ -122,7 +125,7 @@ TEST_F(CallsAndState, AnOperatorsAnswerIsNotGivenToAnotherRequest) {
 }
 
 TEST_F(CallsAndState, AChargeDoesNotTakeTheKeyOfACallThatTheRetryLeavesOut) {
-  service_.signs_up = true;
+  service_.signs_up_at = 0;
   provider_.inject([](const std::string&, const std::string&) { return FakeProvider::Fault::lose_answer; });
   EXPECT_EQ(give(), 503);
   world_.advance(6min);
@@ -158,6 +161,26 @@ TEST_F(CallsAndState, AChangedRequestKeepsItsNewKeyInAResend) {
   EXPECT_EQ(give(), 200);
   EXPECT_EQ(provider_.balance(), 500);
   EXPECT_TRUE(listed().empty());
+}
+
+TEST_F(CallsAndState, ANewFirstCallLeavesAnUnchangedChargeItsKey) {
+  service_.signs_up_at = 4;
+  service_.per_seat = 0;
+  give_up();
+  change_state();
+  EXPECT_EQ(give(), 200);
+  EXPECT_EQ(provider_.balance(), 100);
+  EXPECT_TRUE(listed().empty());
+}
+
+TEST_F(CallsAndState, AnAnsweredChargeStaysListedIfItsCommandDeclinesBeforeTheCall) {
+  provider_.inject([](const std::string&, const std::string&) { return FakeProvider::Fault::lose_answer; });
+  EXPECT_EQ(give(), 503);
+  service_.declines = true;
+  world_.advance(10min);
+  settle("1");
+  expect_books_to_match();
+  EXPECT_EQ(give(), 422);
 }
 
 TEST_F(OutsideCalls, AnErrorOfTheFrameworkAfterAChargeIsNotADecline) {

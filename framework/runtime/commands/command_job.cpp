@@ -120,7 +120,7 @@ bool CommandJob::join_earlier_attempt(const JobRows& rows) {
       refusal_ = key_in_use(false, context_.instruments.metrics);
       return false;
     }
-    if (same) earlier = &call;
+    if (same && (call.is_pending() || call.status != CallRecord::Status::dismissed)) earlier = &call;
     open |= call.is_open();
   }
   if (timer_) {

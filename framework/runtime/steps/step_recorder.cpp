@@ -65,7 +65,7 @@ void StepRecorder::perform(Effect& effect, const std::function<void()>& execute)
     exception = std::current_exception();
   }
   in_effect_ = false;
-  last_effect_threw_ = exception != nullptr;
+  last_error_ = exception;
   append(effect);
   if (exception) std::rethrow_exception(exception);
 }

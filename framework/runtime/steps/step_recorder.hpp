@@ -42,7 +42,8 @@ class StepRecorder final : public EffectStep {
     run_.already_recorded = true;
     return EffectStep::already_recorded();
   }
-  [[nodiscard]] bool last_effect_threw() const { return last_effect_threw_; }
+  /// Whether the exception being handled is the one that the last effect threw.
+  [[nodiscard]] bool last_effect_threw() const { return last_error_ == std::current_exception(); }
 
  private:
   void perform(Effect& effect, const std::function<void()>& execute) const override;
@@ -53,7 +54,7 @@ class StepRecorder final : public EffectStep {
   RecordedRun& run_;
   mutable std::size_t bytes_ = 0;
   mutable bool in_effect_ = false;
-  mutable bool last_effect_threw_ = false;
+  mutable std::exception_ptr last_error_;
 };
 
 /// A copy of the run that is blamed for a failure: the last one of `step`, or the last of all if `step` is empty. It

@@ -27,7 +27,7 @@ bool decides_saga(const Part& part, const CallRecord& call) {
 void CallJournal::check_none_is_left(const Part& part) const {
   for (std::size_t i = 0; i < calls.records.size(); ++i) {
     const auto& call = calls.records[i];
-    if (reached.contains(i) || !call.is_open() || kind_of_caller(part, call) == v1::QUERY) continue;
+    if (reached.contains(i) || !awaits_its_step(call) || kind_of_caller(part, call) == v1::QUERY) continue;
     throw Error(Disposition::park,
                 "step " + call.step + " no longer makes its call " + call.key() + ", which " +
                     (call.is_unknown() ? "may have been applied" : "was answered") +
@@ -38,13 +38,17 @@ void CallJournal::check_none_is_left(const Part& part) const {
 }
 
 void CallJournal::end_command() {
-  for (auto& call : calls.records)
-    if (call.is_abandoned()) call.command_hash.clear();
+  for (std::size_t i = 0; i < calls.records.size(); ++i)
+    if (auto& call = calls.records[i]; may_stand(call) && (!reached.contains(i) || is_rejected(call)))
+      call.command_hash.clear();
 }
 
 CallsByName CallJournal::conclude(TimePoint now) {
   auto all = std::exchange(handed_over, {});
   for (auto& [name, call] : all) call.expires_at = now + call_retention;
+  for (std::size_t i = 0; i < calls.records.size(); ++i)
+    if (auto& call = calls.records[i]; call.is_open() && !awaits_its_step(call) && !reached.contains(i))
+      abandon(call, now);
   close_attempt(calls.records, true, now);
   for (auto& call : calls.records) all[{call.saga_id, call.name}] = call;
   calls.records.clear();

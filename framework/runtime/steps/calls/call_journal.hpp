@@ -53,6 +53,11 @@ inline constexpr std::chrono::days call_retention_without_end{400};
   return is_rejected(call) || (!call.handed_over && (call.has_answer() || call.is_unknown()));
 }
 
+/// Its step must make the call again, or an operator must settle it, before the step can commit.
+[[nodiscard]] inline bool awaits_its_step(const CallRecord& call) {
+  return call.is_open() && call.status != CallRecord::Status::confirmed;
+}
+
 /// Marks a call whose effect no step will record. A resend asks the provider again, unless an operator has answered.
 void abandon(CallRecord& call, TimePoint now);
 

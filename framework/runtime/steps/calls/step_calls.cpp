@@ -31,20 +31,20 @@ Thrown classify_thrown() {
   }
 }
 
-bool has_usable_answer(const CallRecord& call, const std::string& request, std::uint64_t version) {
+bool has_usable_answer(const CallRecord& call, const std::string& request, std::uint64_t basis) {
   if (!call.answer || call.handed_over) return false;
   if (call.status == CallRecord::Status::confirmed) return true;
   // Without a description, only the same state shows that the step means the same call.
   return call.status == CallRecord::Status::answered && call.rejections < max_rejections && call.request == request &&
-         (!request.empty() || call.version == version);
+         (!request.empty() || call.version == basis);
 }
 
 bool describes_another(const CallRecord& call, const std::optional<std::string>& request) {
   return request && !call.request.empty() && call.request != *request;
 }
 
-/// An operator may have reversed a dismissed call, and the provider would repeat its old answer. Only a step that is
-/// still being tried makes the same request under its key.
+/// An operator or a declining command may have reversed a dismissed call, and the provider would repeat its old answer.
+/// Only a step that is still being tried makes the same request under its key.
 bool is_spent(const CallRecord& call, const std::optional<std::string>& request) {
   return call.status == CallRecord::Status::dismissed && (!call.is_pending() || describes_another(call, request));
 }
@@ -53,6 +53,13 @@ bool is_spent(const CallRecord& call, const std::optional<std::string>& request)
 std::string_view key_in(std::string_view request, const std::string& saga_id) {
   request.remove_prefix(std::min(request.find(saga_id + ":"), request.size()));
   return request.substr(0, request.find_first_of(" \t\n\"',;&/)]}", saga_id.size()));
+}
+
+/// A request that is too long ends with a hash, so that it still differs from others.
+std::string stored_request(std::string_view request) {
+  constexpr std::size_t digits = 16;
+  if (request.size() <= StepCalls::max_request_bytes) return std::string(request);
+  return std::string(request.substr(0, StepCalls::max_request_bytes - digits)) + sha256(request).substr(0, digits);
 }
 
 /// Passes on what is known of a call that is no longer pending to the attempt that makes it again.
@@ -88,12 +95,12 @@ std::string StepCalls::key() {
 
 std::optional<std::string> StepCalls::call(std::string_view full_request, const Function& function, bool replayable) {
   run_.database.before_outside_call();
-  const std::string request(full_request.substr(0, max_request_bytes));
+  const auto request = stored_request(full_request);
   const auto bare = std::exchange(bare_, std::nullopt);
   const auto earlier = bare ? bare : match(request);
   const auto index = earlier ? *earlier : begin_new(request);
   if (!records_[index].is_pending() && records_[index].status == Status::confirmed) begin_again(index);
-  if (replayable && has_usable_answer(records_[index], request, run_.version)) return records_[index].answer;
+  if (replayable && has_usable_answer(records_[index], request, basis_)) return learn(records_[index].answer);
   if (records_[index].request.empty() || before_ == Status::failed) records_[index].request = request;
   if (!request.empty() && std::exchange(records_[index].handed_over, false))
     records_[index].status = Status::failed;  // made again after its compensation, it is open work again
@@ -106,14 +113,21 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
     current_ = outer;
     records_[index].status = Status::answered;
     records_[index].answer = answer && answer->size() <= max_answer_bytes ? answer : std::nullopt;
-    return answer;
+    return learn(std::move(answer));
   } catch (...) {
     current_ = outer;
+    learn("\nthrown");
     const auto thrown = classify_thrown();
     // An error of this attempt says nothing about an earlier one.
     records_[index].status = thrown == Thrown::unknown || thrown == Thrown::unexpected ? Status::unknown : before;
     throw;
   }
+}
+
+std::optional<std::string> StepCalls::learn(std::optional<std::string> answer) {
+  constexpr std::size_t digits = 15;  // fits a bigint
+  basis_ = std::stoull(sha256(std::to_string(basis_) + "\n" + answer.value_or("")).substr(0, digits), nullptr, 16);
+  return answer;
 }
 
 std::optional<std::size_t> StepCalls::closest_record(const std::optional<std::string>& request) const {
@@ -125,6 +139,7 @@ std::optional<std::size_t> StepCalls::closest_record(const std::optional<std::st
   for (std::size_t i = 0; i < records_.size(); ++i) {
     const auto& record = records_[i];
     if (!is_own(record) || run_.journal.reached.contains(i)) continue;
+    if (replaced_.contains(i) && (record.request != request || is_spent(record, request))) continue;
     // The list of calls to reverse changes when an operator settles one, so a reversal has no fixed position.
     if (run_.step.kind == v1::COMPENSATION && describes_another(record, request) &&
         key_in(record.request, saga_id) != key_in(*request, saga_id))
@@ -145,19 +160,18 @@ std::optional<std::size_t> StepCalls::match(const std::optional<std::string>& re
   if (!found) return std::nullopt;
   const auto& record = records_[*found];
   const bool differs = describes_another(record, request);
-  // Under the same trigger and state, the request differs only in passing, as by a timestamp.
+  // Under the same trigger, state and earlier answers, the request differs only in passing, as by a timestamp.
   const bool edited = run_.journal.calls.edited;
-  const bool is_another_call = differs && (edited || record.version != run_.version);
+  const bool is_another_call = differs && (edited || record.version != basis_);
   const bool is_query = run_.step.kind == v1::QUERY;
-  if (is_another_call && !is_query && (record.is_open() || (edited && is_rejected(record))))
+  if (is_another_call && !is_query && (awaits_its_step(record) || (edited && may_stand(record))))
     throw Error(Disposition::park,
-                std::string(edited ? "the edit" : "the new state of the aggregate") + " changes the call " +
-                    record.key() +
+                std::string(edited ? "the edit" : "a new state or answer") + " changes the call " + record.key() +
                     ", which the provider may have applied; reverse it there if necessary, and run `quadrille calls "
                     "settle --dismiss`",
                 ReasonClass::business);
-  if (is_spent(record, request) || (is_another_call && (is_query || is_rejected(record) || !record.is_pending()))) {
-    run_.journal.reached.insert(*found);  // a new call takes its place, because the provider may remember its key
+  if (is_spent(record, request) || (is_another_call && (is_query || may_stand(record) || !record.is_pending()))) {
+    replaced_.insert(*found);  // a new call takes its place, because the provider may remember its key
     return std::nullopt;
   }
   if (differs && (record.is_open() || record.is_unknown() || record.status == Status::confirmed))
@@ -191,7 +205,7 @@ std::size_t StepCalls::begin_new(const std::string& request) {
                     .job = job(),
                     .cause_id = cause.id,
                     .item = scope.item_text(),
-                    .version = run_.version,
+                    .version = basis_,
                     .position = position,
                     .shared = shared_positions(),
                     .request = request,
@@ -216,7 +230,7 @@ void StepCalls::begin_again(std::size_t index) {
   auto record = records_[index];
   if (!record.is_open()) record.started_at = run_.now;
   record.status = Status::started;
-  record.version = run_.version;
+  record.version = basis_;
   record.expires_at = run_.now + call_retention_without_end;
   if (std::exchange(record.stage, Stage::pending) != Stage::pending) {
     record.rejections = 0;
@@ -311,27 +325,34 @@ void StepCalls::step_returned() {
   if (bare_ && records_[*bare_].is_unknown()) records_[*bare_].status = Status::answered;
 }
 
-void StepCalls::step_threw(bool by_effect) {
-  if (!last_) return;
-  auto& record = records_[*last_];
-  const auto thrown = classify_thrown();
-  if (bare_) {
-    record.status = thrown == Thrown::unknown ? Status::unknown : before_;
-    return;
+void StepCalls::decline() {
+  for (std::size_t i = 0; i < records_.size(); ++i) {
+    auto& record = records_[i];
+    if (!is_own(record) || !record.has_answer() || !record.is_pending()) continue;
+    if (run_.journal.reached.contains(i)) {
+      record.status = Status::dismissed;
+      record.rejections = 0;
+    } else {
+      abandon(record, run_.now);
+    }
   }
-  // An error is how a command declines, and a query leaves nothing to undo.
-  const bool declines = thrown == Thrown::refusal && run_.step.start == contract::Start::command;
-  const bool settled = declines || run_.step.kind == v1::QUERY;
-  const auto reject = [settled](CallRecord& call) {
+}
+
+void StepCalls::step_threw(bool by_effect) {
+  const auto thrown = classify_thrown();
+  if (bare_) records_[*bare_].status = thrown == Thrown::unknown ? Status::unknown : before_;
+  if (thrown == Thrown::refusal && !by_effect && run_.step.start == contract::Start::command) return decline();
+  if (!last_ || bare_) return;
+  auto& record = records_[*last_];
+  const auto reject = [this](CallRecord& call) {
     call.status = Status::failed;
-    if (settled) call.rejections = 0;
+    if (run_.step.kind == v1::QUERY) call.rejections = 0;  // it leaves nothing to undo
   };
   if (thrown == Thrown::refusal || thrown == Thrown::fault || thrown == Thrown::not_yet) {
     // The next attempt comes after a change, or after an operator. An earlier answer, such as a token, may be stale
     // then.
     for (const auto index : run_.journal.reached) {
       auto& earlier = records_[index];
-      if (declines && !by_effect && earlier.status == Status::confirmed) earlier.stage = Stage::concluded;
       if (!is_own(earlier) || earlier.status != Status::answered) continue;
       earlier.rejections = max_rejections;
       if (!by_effect) reject(earlier);  // the step has seen all answers and refuses

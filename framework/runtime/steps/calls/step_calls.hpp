@@ -26,7 +26,7 @@ class StepCalls {
   static constexpr std::size_t max_request_bytes = 1024;
   static constexpr std::size_t max_answer_bytes = 64U << 10U;
 
-  explicit StepCalls(const Run& run) : run_(run), records_(run.journal.calls.records) {}
+  explicit StepCalls(const Run& run) : run_(run), records_(run.journal.calls.records), basis_(run.version) {}
 
   /// The key of the call in progress, or else of the step's first call, which begins now if it has not yet.
   [[nodiscard]] std::string key();
@@ -63,11 +63,17 @@ class StepCalls {
   /// it.
   [[nodiscard]] bool commit_start(CallRecord& record);
   void reach(std::size_t index);
+  /// The step gets this answer, so its later calls may depend on it.
+  std::optional<std::string> learn(std::optional<std::string> answer);
+  /// The command has refused its request. It has left nothing of the calls whose answers it has seen.
+  void decline();
   [[nodiscard]] std::vector<CallRecord> read(std::string_view step);
   [[nodiscard]] bool compensates(const std::string& step) const;
 
   const Run run_;
   std::vector<CallRecord>& records_;
+  std::uint64_t basis_;             ///< of the next call
+  std::set<std::size_t> replaced_;  ///< records in whose position a new call was made
   std::optional<std::size_t> first_;
   std::optional<std::size_t> last_;
   std::optional<std::size_t> current_;  ///< whose function runs
