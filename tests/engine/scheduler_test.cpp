@@ -115,6 +115,7 @@ TEST(StepProfiles, IsolateAStepThatIsSlowButNotOneThatWaitsOrIsInterrupted) {
   };
   EXPECT_FALSE(is_ever_isolated({.database_time = 300ms}, 1));
   EXPECT_FALSE(is_ever_isolated({.own_time = 20ms}, 10));
+  EXPECT_TRUE(is_ever_isolated({.database_time = 2s}, 100));
   EXPECT_TRUE(is_ever_isolated({.own_time = 20ms}, 2));
   EXPECT_TRUE(is_ever_isolated({.database_time = 70ms, .sql_time = 70ms}, 1));
 }

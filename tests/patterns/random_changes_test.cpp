@@ -156,6 +156,9 @@ class RollOut {
     for (const auto& saga : sagas_with("quadrille.v1.StepStuck")) silent.erase(saga);
     std::size_t reported = 0;  // external messages, which name no saga
     for (const auto& actor : world_.actors()) {
+      // The saga's deadline is what shows a timer that only the newer version can run.
+      for (const auto& timer : actor->store.begin()->deadlines().take_due(world_.clock().now(), 1000))
+        silent.erase(timer.saga_id);
       const auto pending = actor->store.begin()->inbox().look(actor->role.part.name(), {}, 1000);
       for (const auto& head : pending) {
         if (!head.stuck) continue;

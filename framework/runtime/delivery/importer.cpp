@@ -19,7 +19,7 @@ ImportResult try_import(Engine& engine, const RetryPolicy& retry, Transaction& t
   try {
     auto& inbox = transaction.inbox();
     const bool consumed = import_event(context.part, transaction, message.message, engine.settings().limits, now);
-    if (const auto ability = consumed ? std::nullopt : newer_import(context.part, inbox, message.message)) {
+    if (const auto ability = consumed ? std::nullopt : newer_import(engine, message.message)) {
       inbox.remove_waiting(context.part.name(), std::span(&message.message_id, 1));  // a row keeps its left_type
       inbox.put_waiting(context.part.name(), std::vector{left_to_newer(message, *ability, now)});
       return ImportResult::pending;
@@ -82,6 +82,7 @@ void Importer::receive(bool active, std::chrono::milliseconds timeout) {
 void Importer::import_batch() {
   const auto& context = engine_.context();
   if (batch_.empty()) return;
+  learn_of_newer(engine_);
   Tally tally;
   const auto transaction = context.store.begin();
   for (const auto& delivery : batch_) {

@@ -14,7 +14,6 @@ namespace quadrille::runtime {
 namespace {
 
 constexpr std::string_view import_ability = "import ";
-constexpr std::string_view timer_ability = "timer ";
 constexpr const char* left_reason = "waits for a newer version of this participant, which has a step for ";
 
 /// An import ability is `import SUBJECT|PLACE|NAME`: enough to recognize a message without the contract of its type.
@@ -42,12 +41,9 @@ std::vector<std::string> abilities_of(const Part& part) {
     if (!type.subject.empty() && !part.started_by(name).empty())
       all.push_back(std::string(import_ability) + type.subject_pattern() + "|" + type.format.type() + "|" +
                     type.type_name);
-  for (const auto& step : part.declared().steps) {
+  for (const auto& step : part.declared().steps)
     for (const auto& [event, timer] : part.step(step.name).ends_waits)
       all.push_back(cancel_ability(step.name, event) + timer);
-    all.push_back(std::string(timer_ability) +
-                  (step.start == contract::Start::command ? resume_timer_of(step.name) : step.name));
-  }
   return all;
 }
 
@@ -57,10 +53,11 @@ void learn_of_newer(Engine& engine) {
       context.store.begin()->inbox().newer_types(context.part.name(), context.part.fingerprint()));
 }
 
-std::optional<std::string> newer_import(const Part& part, Inbox& inbox, const Message& message) {
-  auto newer = inbox.newer_types(part.name(), part.fingerprint());
-  if (newer.empty()) return std::nullopt;
-  for (const auto& own : abilities_of(part)) newer.erase(own);
+std::optional<std::string> newer_import(Engine& engine, const Message& message) {
+  const auto known = engine.handler().newer();
+  if (!known) return std::nullopt;
+  auto newer = *known;
+  for (const auto& own : abilities_of(engine.context().part)) newer.erase(own);
   for (const auto& ability : newer)
     if (ability.starts_with(import_ability) && is_imported_by(ability, message)) return ability;
   return std::nullopt;
@@ -78,10 +75,9 @@ WaitingMessage left_to_newer(WaitingMessage message, const std::string& ability,
   return message;
 }
 
-UnclaimedWork::UnclaimedWork(Engine& engine, const RetryPolicy& retry)
+UnclaimedWork::UnclaimedWork(Engine& engine)
     : engine_(engine),
       context_(engine.context()),
-      retry_(retry),
       speaker_{context_.part.name(), context_.part.fingerprint()},
       next_(context_.clock.now() + RetryPolicy::version_patience) {}  // after an outage, the others start too
 
@@ -90,8 +86,7 @@ void UnclaimedWork::report() {
   const auto now = context_.clock.now();
   if (now < next_) return;
   next_ = now + interval;
-  const bool more_messages = report_messages(now);
-  if (report_timers(now) || more_messages) next_ = now;
+  if (report_messages(now)) next_ = now;
 }
 
 /// A saga does not miss the new step for an event that this version lets pass, unless it has taken the new path.
@@ -125,33 +120,6 @@ bool UnclaimedWork::report_messages(TimePoint now) {
     seen_until_ = {seen.first_failed_at, seen.message_id};
   }
   return left.size() == limit;
-}
-
-bool UnclaimedWork::report_timers(TimePoint now) {
-  const auto transaction = context_.store.begin();
-  auto newer = transaction->inbox().newer_types(speaker_.participant, speaker_.contract);
-  for (const auto& own : abilities_of(context_.part)) newer.erase(own);
-  std::vector<std::string> steps;
-  for (const auto& ability : newer)
-    if (ability.starts_with(timer_ability)) steps.push_back(ability.substr(timer_ability.size()));
-  if (steps.empty()) return false;
-  auto& deadlines = transaction->deadlines();
-  auto due = deadlines.take_due(now - RetryPolicy::version_patience, engine_.settings().batch, steps);
-  for (auto& timer : due) {
-    if (timer.attempts < retry_.max_attempts) {
-      auto stuck = stuck_step(timer);
-      stuck.reason = left_reason + std::string(timer_ability) + timer.step;
-      stuck.reason_class = ReasonClass::contract;
-      say_stuck(*transaction, speaker_, stuck, now);
-      context_.log.error("stuck: " + stuck.reason, {.saga = timer.saga_id, .step = timer.step});
-    }
-    // It stays due, behind those that are not reported yet. The attempts mark it as stuck.
-    timer.due_at = now;
-    timer.attempts = std::max(timer.attempts + 1, retry_.max_attempts);
-    deadlines.put_off(timer);
-  }
-  if (!due.empty()) context_.publish(transaction->commit());
-  return due.size() == engine_.settings().batch;
 }
 
 }  // namespace quadrille::runtime

@@ -12,8 +12,9 @@ bool WaitingRoom::poll() {
   const auto& name = context.part.name();
   const auto running = polled_.snapshot();
   if (running.size() >= PolledJobs::capacity) return false;
-  auto due = context.store.begin()->inbox().take_due(name, polled_.due_by(context.clock.now()),
-                                                     running.size() + engine_.settings().batch, abilities_);
+  auto due = context.store.begin()->inbox().take_due(
+      name, polled_.due_by(context.clock.now(), engine_.handler().newer() != nullptr),
+      running.size() + engine_.settings().batch, abilities_);
   std::erase_if(due, [&](const WaitingMessage& message) { return running.contains(message.message_id); });
   if (due.empty()) return false;
   std::vector<StreamName> streams;
@@ -22,6 +23,7 @@ bool WaitingRoom::poll() {
   // A second transaction: batches lock these two tables in the opposite order.
   auto applied = context.store.begin()->inbox().applied(name, streams);
   learn_of_newer(engine_);  // a version that has only just started may have stored these
+  std::ranges::stable_sort(due, {}, [](const auto& row) { return is_import(row.message) ? row.sequence : 0; });
   std::vector<JobPtr> jobs;
   for (auto& message : due) {
     const auto newest = applied[message.stream];

@@ -36,12 +36,12 @@ class PolledJobs {
   }
   /// A row was left to another version of the participant.
   void note_left() { has_left_ = true; }
-  /// The time up to which a poll takes rows. While this instance leaves rows to another version, it lags a little, so
+  /// The time up to which a poll takes rows. While this instance leaves rows to a newer version, it lags a little, so
   /// that an instance of that version finds them first.
-  [[nodiscard]] TimePoint due_by(TimePoint now) {
+  [[nodiscard]] TimePoint due_by(TimePoint now, bool has_newer_version) {
     constexpr std::chrono::seconds head_start{2};
     if (has_left_.exchange(false)) lags_until_ = now + 2 * RetryPolicy::version_interval;
-    return now < lags_until_ ? now - head_start : now;
+    return has_newer_version && now < lags_until_ ? now - head_start : now;
   }
   /// More rows may be due.
   void wake() { remove({}); }

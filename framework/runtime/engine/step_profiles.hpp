@@ -16,9 +16,12 @@ struct StepUsage {
   bool failed = false;
 
   static constexpr std::chrono::milliseconds max_cost{5};
-  /// Quadrille's own statements do not count. They are slow only while they wait for a lock, such as that of a resource
-  /// which all sagas use, and a step outside a batch would wait longer.
-  [[nodiscard]] std::chrono::nanoseconds cost() const { return own_time + sql_time / 10; }
+  /// Quadrille's own statements are slow only while they wait for a lock. A wait for another batch's commit does not
+  /// count, because a step outside a batch would wait longer. A wait of over half a second would hold up the batch.
+  [[nodiscard]] std::chrono::nanoseconds cost() const {
+    const auto long_wait = database_time - sql_time - std::chrono::milliseconds(500);
+    return own_time + sql_time / 10 + std::max(long_wait, std::chrono::nanoseconds(0));
+  }
   [[nodiscard]] bool slow() const { return cost() > max_cost; }
 };
 

@@ -215,7 +215,8 @@ bool StepTransaction::run_inline(const JobPtr& job, UnitOfWork& unit, bool follo
   }
   // One long wait for a lock is not a slow step.
   if (usage.slow())
-    slow_time_ += std::min<std::chrono::nanoseconds>(usage.own_time + usage.sql_time, StepProfiles::batch_patience);
+    slow_time_ +=
+        std::min<std::chrono::nanoseconds>(usage.own_time + usage.database_time, StepProfiles::batch_patience);
   unit.restore(std::move(aggregates));
   return true;
 }

@@ -30,7 +30,7 @@ Sweeper::Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings)
       retry_(retry),
       settings_(std::move(settings)),
       started_at_(clock_.now()),
-      unclaimed_(engine, retry),
+      unclaimed_(engine),
       next_housekeeping_(clock_.steady()),
       next_sample_(next_housekeeping_) {
   if (engine.settings().drive == Drive::threads)
@@ -81,7 +81,8 @@ std::size_t Sweeper::sweep() {
     limit += count;
   }
   if (steps.empty()) return 0;
-  auto due = store_.begin()->deadlines().take_due(polled_.due_by(clock_.now()), limit, steps);
+  auto due = store_.begin()->deadlines().take_due(polled_.due_by(clock_.now(), engine_.handler().newer() != nullptr),
+                                                  limit, steps);
   std::vector<JobPtr> jobs;
   for (auto& timer : due) {
     if (running.contains(timer.id)) continue;
