@@ -174,9 +174,11 @@ TEST_F(AbandonedCalls, AreFoundByAResendAtAnyAge) {
   EXPECT_TRUE(unknown().empty());
 }
 
-TEST_F(AbandonedCalls, KeepTheIdempotencyKeyFromAnotherBody) {
-  EXPECT_EQ(give(6), 422);
-  EXPECT_EQ(provider_.balance(), 5);
+TEST_F(AbandonedCalls, StayListedIfAnotherBodyUsesTheIdempotencyKey) {
+  EXPECT_EQ(give(6), 200);
+  EXPECT_EQ(provider_.balance(), 11);
+  ASSERT_EQ(unknown().size(), 1U);
+  EXPECT_EQ(unknown().at(0).key(), key_);
 }
 
 TEST_F(AbandonedCalls, StayListedAndFreeTheKeyIfTheCommandCommitsWithoutThem) {

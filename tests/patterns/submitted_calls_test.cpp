@@ -125,10 +125,10 @@ class ResubmittedCalls : public RealCalls {
     submit(false);
     sql("fair", "INSERT INTO public.sold VALUES (1)");
   }
-  void expect_listed() {
+  void expect_listed(std::int64_t balance = 100) {
     ASSERT_TRUE(eventually(
         [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
-    EXPECT_EQ(provider_.balance(), 100);
+    EXPECT_EQ(provider_.balance(), balance);
     EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE step = 'Order' AND stage <> 3"), 1)
         << operate({"calls", "list", "--participant", "fair", "--format", "json"}).output;
   }
@@ -142,11 +142,11 @@ TEST_F(ResubmittedCalls, AChargeThatTheSecondSubmitLeavesOutIsListed) {
   expect_listed();
 }
 
-TEST_F(ResubmittedCalls, ARolledBackChargeKeepsItsKeyFromAnotherBody) {
+TEST_F(ResubmittedCalls, ARolledBackChargeIsListedIfAnotherBodyUsesItsKey) {
   service_.checks = false;
   submit(false);
-  EXPECT_THROW(runtime_->submit("Order", make<fair::OrderTickets>("id: 'a' seats: 1"), "a"), Error);
-  expect_listed();
+  runtime_->submit("Order", make<fair::OrderTickets>("id: 'a' seats: 1"), "a");
+  expect_listed(200);
 }
 
 TEST_F(ResubmittedCalls, ARolledBackChargeWithoutAResultIsAbandoned) {

@@ -116,7 +116,7 @@ bool CommandJob::join_earlier_attempt(const JobRows& rows) {
   for (const auto& call : rows.calls) {
     if (call.job != call_job_) continue;
     const bool same = call.command_hash == request_.hash;
-    if (!same && may_stand(call)) {
+    if (!same && call.is_open()) {
       refusal_ = key_in_use(false, context_.instruments.metrics);
       return false;
     }
@@ -195,7 +195,9 @@ bool CommandJob::join_saga(Transaction& transaction) {
 void CommandJob::record(JobRows& rows, bool admitted) {
   if (admitted && state.decision) store_response(rows, *state.decision);
   if (admitted && state.failure && !has_open_call()) close_attempt(state.calls.records, true, rows.now);
-  if (state.calls.timer || timer_) record_timer(rows, admitted);
+  if (!state.calls.timer && !timer_) return;
+  if (admitted) list_calls_of_other_bodies(rows, call_job_, request_.hash);
+  record_timer(rows, admitted);
 }
 
 void CommandJob::store_response(JobRows& rows, const Decision& decision) {

@@ -26,4 +26,14 @@ void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, Tim
   transaction.calls().put(calls);
 }
 
+void list_calls_of_other_bodies(JobRows& rows, const std::string& job, const std::string& command_hash) {
+  for (auto& call : rows.calls) {
+    if (call.job != job || call.command_hash == command_hash || call.stage != CallRecord::Stage::concluded ||
+        !may_stand(call))
+      continue;
+    abandon(call, rows.now);
+    rows.transaction.calls().put(std::span(&call, 1));
+  }
+}
+
 }  // namespace quadrille::runtime

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/store.hpp"
+#include "runtime/engine/job.hpp"
 
 /// The calls of a command that runs in its caller's transaction. Their records commit outside it, and the caller may
 /// still roll back. The command's timer therefore looks for a row that has committed with the command.
@@ -11,5 +11,9 @@ namespace quadrille::runtime {
 
 /// Makes the command's answered calls unknown if the row is missing, so that an operator sees them.
 void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, TimePoint now);
+
+/// A command that runs has no stored response, so an earlier one with its idempotency key and another body was rolled
+/// back. Lists that one's calls, because the two share the timer that would have done so.
+void list_calls_of_other_bodies(JobRows& rows, const std::string& job, const std::string& command_hash);
 
 }  // namespace quadrille::runtime
