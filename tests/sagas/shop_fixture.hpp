@@ -57,7 +57,9 @@ class ShopFixture : public ::testing::Test {
         patience);
     EXPECT_TRUE(quiet) << "sagas still run, or something is left over";
     for (const auto& violation : shop::audit(system_, opening_, load.orders())) ADD_FAILURE() << violation;
-    EXPECT_EQ(shop::unpublished(system_), 0U) << "events that were recorded are not in the broker's stream";
+    // In a cluster any replica serves a read, also one that lacks messages after its restart.
+    EXPECT_TRUE(embedded::await([&] { return shop::unpublished(system_) == 0; }, patience))
+        << "events that were recorded are not in the broker's stream";
     const auto ends = shop::ends(system_);
     std::cout << ends.completed << " completed, " << ends.cancelled() << " cancelled, " << ends.running << " running"
               << std::endl;
