@@ -4,6 +4,7 @@
 #include "core/sha256.hpp"
 #include "quadrille/outside.hpp"
 #include "runtime/steps/calls/past_calls.hpp"
+#include "runtime/steps/failure.hpp"
 
 #include <algorithm>
 
@@ -116,7 +117,7 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
     return learn(std::move(answer));
   } catch (...) {
     current_ = outer;
-    learn("\nthrown");
+    learn("\nthrown " + current_failure("").reason);
     const auto thrown = classify_thrown();
     // An error of this attempt says nothing about an earlier one.
     records_[index].status = thrown == Thrown::unknown || thrown == Thrown::unexpected ? Status::unknown : before;
@@ -132,7 +133,7 @@ std::optional<std::string> StepCalls::learn(std::optional<std::string> answer) {
 
 std::optional<std::size_t> StepCalls::closest_record(const std::optional<std::string>& request) const {
   const auto likeness = [&](const CallRecord& call) {
-    return request && call.request != *request ? 0 : is_spent(call, request) ? 1 : 2;
+    return is_spent(call, request) ? 0 : !request || call.request == *request ? 2 : call.version == basis_ ? 1 : 0;
   };
   const auto& saga_id = run_.cause.saga_id;
   std::optional<std::size_t> found;
@@ -149,6 +150,21 @@ std::optional<std::size_t> StepCalls::closest_record(const std::optional<std::st
   return found;
 }
 
+void StepCalls::check_replacement() const {
+  const bool edited = run_.journal.calls.edited;
+  for (std::size_t i = 0; i < records_.size(); ++i) {
+    const auto& call = records_[i];
+    if (!is_own(call) || !may_stand(call) || run_.journal.reached.contains(i) || replaced_.contains(i)) continue;
+    // An answer can differ in every attempt, so each attempt would add a call. A first call follows only the state.
+    if (edited || (call.status != Status::confirmed && (call.is_open() || last_)))
+      throw Error(Disposition::park,
+                  std::string(edited ? "the edit" : "a new state or answer") + " changes the call " + call.key() +
+                      ", which the provider may have applied; reverse it there if necessary, and run `quadrille calls "
+                      "settle`",
+                  ReasonClass::business);
+  }
+}
+
 std::optional<std::size_t> StepCalls::match(const std::optional<std::string>& request) {
   if (request && displaced_.contains(*request))
     throw Error(Disposition::park,
@@ -161,16 +177,10 @@ std::optional<std::size_t> StepCalls::match(const std::optional<std::string>& re
   const auto& record = records_[*found];
   const bool differs = describes_another(record, request);
   // Under the same trigger, state and earlier answers, the request differs only in passing, as by a timestamp.
-  const bool edited = run_.journal.calls.edited;
-  const bool is_another_call = differs && (edited || record.version != basis_);
+  const bool is_another_call = differs && (run_.journal.calls.edited || record.version != basis_);
   const bool is_query = run_.step.kind == v1::QUERY;
-  if (is_another_call && !is_query && (awaits_its_step(record) || (edited && may_stand(record))))
-    throw Error(Disposition::park,
-                std::string(edited ? "the edit" : "a new state or answer") + " changes the call " + record.key() +
-                    ", which the provider may have applied; reverse it there if necessary, and run `quadrille calls "
-                    "settle --dismiss`",
-                ReasonClass::business);
   if (is_spent(record, request) || (is_another_call && (is_query || may_stand(record) || !record.is_pending()))) {
+    if (!is_query) check_replacement();
     replaced_.insert(*found);  // a new call takes its place, because the provider may remember its key
     return std::nullopt;
   }
@@ -331,6 +341,7 @@ void StepCalls::decline() {
     if (!is_own(record) || !record.has_answer() || !record.is_pending()) continue;
     if (run_.journal.reached.contains(i)) {
       record.status = Status::dismissed;
+      record.stage = Stage::concluded;
       record.rejections = 0;
     } else {
       abandon(record, run_.now);
@@ -340,8 +351,15 @@ void StepCalls::decline() {
 
 void StepCalls::step_threw(bool by_effect) {
   const auto thrown = classify_thrown();
-  if (bare_) records_[*bare_].status = thrown == Thrown::unknown ? Status::unknown : before_;
-  if (thrown == Thrown::refusal && !by_effect && run_.step.start == contract::Start::command) return decline();
+  const bool declines = thrown == Thrown::refusal && !by_effect && run_.step.start == contract::Start::command;
+  if (bare_) {
+    // The step has made the call itself, so it may have been applied whatever the step has thrown.
+    auto& bare = records_[*bare_];
+    bare.status = thrown == Thrown::unknown ? Status::unknown : before_;
+    if (bare.status == Status::failed && declines) bare.status = Status::answered;
+    if (bare.status == Status::failed && run_.step.kind != v1::QUERY) bare.rejections = max_rejections;
+  }
+  if (declines) return decline();
   if (!last_ || bare_) return;
   auto& record = records_[*last_];
   const auto reject = [this](CallRecord& call) {

@@ -48,8 +48,11 @@ class StepCalls {
 
   [[nodiscard]] const std::string& job() const;
   [[nodiscard]] bool is_own(const CallRecord& record) const;
-  /// Among the records that this attempt has not reached: one with the same request, or else the first.
+  /// Among the records that this attempt has not reached: one with the same request, one with the same basis, or the
+  /// first.
   [[nodiscard]] std::optional<std::size_t> closest_record(const std::optional<std::string>& request) const;
+  /// Throws Error(park) if a call with a new key could repeat one that an earlier attempt has left at the provider.
+  void check_replacement() const;
   /// The record of an earlier attempt for the step's next call.
   [[nodiscard]] std::optional<std::size_t> match(const std::optional<std::string>& request);
   [[nodiscard]] std::size_t begin_new(const std::string& request);
