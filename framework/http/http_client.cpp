@@ -42,24 +42,24 @@ std::chrono::seconds delay_in(const std::string& retry_after) {
 
 struct Client::Tls {
   explicit Tls(const TlsFiles& files) {
-    boost::system::error_code error;
-    const auto check = [&](const std::string& file) {
-      if (error) throw std::runtime_error("cannot load " + file + ": " + error.message());
+    const auto load = [](const std::string& file, const auto& read) {
+      try {
+        read();
+      } catch (const boost::system::system_error& error) {
+        throw std::runtime_error("cannot load " + file + ": " + error.code().message());
+      }
     };
     context.set_verify_mode(asio::ssl::verify_peer);
     context.set_password_callback([](auto, auto) { return std::string(); });  // never asks on the terminal
     if (files.authorities.empty())
       context.set_default_verify_paths();
     else
-      context.load_verify_file(files.authorities, error);
-    check(files.authorities);
+      load(files.authorities, [&] { context.load_verify_file(files.authorities); });
     if (files.certificate.empty() != files.key.empty())
       throw std::runtime_error("a client certificate and its key must be given together");
     if (files.key.empty()) return;
-    context.use_certificate_chain_file(files.certificate, error);
-    check(files.certificate);
-    context.use_private_key_file(files.key, asio::ssl::context::pem, error);
-    check(files.key);
+    load(files.certificate, [&] { context.use_certificate_chain_file(files.certificate); });
+    load(files.key, [&] { context.use_private_key_file(files.key, asio::ssl::context::pem); });
   }
 
   asio::ssl::context context{asio::ssl::context::tls_client};

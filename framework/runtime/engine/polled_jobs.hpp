@@ -29,7 +29,7 @@ class PolledJobs {
     const std::scoped_lock lock(mutex_);
     for (const auto& job : jobs) {
       jobs_.erase(job->call_job());
-      if (job->state.failure && job->state.failure->kind == Failure::Kind::left) note_left();
+      if (const auto& failure = job->state.failure; failure && failure->kind == Failure::Kind::left) note_left();
     }
     woken_ = true;
     wake_.notify_all();

@@ -143,7 +143,7 @@ std::optional<std::size_t> StepCalls::closest_record(const std::optional<std::st
     if (replaced_.contains(i) && (record.request != request || is_spent(record, request))) continue;
     // The list of calls to reverse changes when an operator settles one, so a reversal has no fixed position.
     if (run_.step.kind == v1::COMPENSATION && describes_another(record, request) &&
-        key_in(record.request, saga_id) != key_in(*request, saga_id))
+        key_in(record.request, saga_id) != key_in(request.value_or(""), saga_id))
       continue;
     if (!found || likeness(record) > likeness(records_[*found])) found = i;
   }
