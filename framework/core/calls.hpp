@@ -39,7 +39,7 @@ struct CallRecord {
   std::string job{};        ///< the message, timer or command
   std::string cause_id{};
   std::string item{};          ///< Scope::item_text()
-  std::uint64_t version = 0;   ///< of the aggregate
+  std::uint64_t version = 0;   ///< of the aggregate; for a later call, hashed with the earlier answers
   std::uint32_t position = 0;  ///< among the calls of its step and job, from 1
   /// This many calls of the job were in flight in a release that gave them all the step's first key.
   std::uint32_t shared = 0;
