@@ -40,7 +40,7 @@ std::chrono::seconds delay_in(const std::string& retry_after) {
 
 }  // namespace
 
-struct Client::Tls {
+struct PostClient::Tls {
   explicit Tls(const TlsFiles& files) {
     const auto load = [](const std::string& file, const auto& read) {
       try {
@@ -66,7 +66,7 @@ struct Client::Tls {
 };
 
 /// Runs asynchronous operations one after another, so that each can be given up.
-class Client::Connection {
+class PostClient::Connection {
  public:
   Connection(const Url& url, Tls* tls, const Expired& expired) {
     asio::async_connect(socket_, tcp::resolver(context_).resolve(url.host, url.port), Handler{error_});
@@ -159,13 +159,13 @@ std::optional<Url> Url::parse(const std::string& text) {
   return url;
 }
 
-Client::Client(Url url, const TlsFiles& files)
+PostClient::PostClient(Url url, const TlsFiles& files)
     : url_(std::move(url)), tls_(url_.tls ? std::make_unique<Tls>(files) : nullptr) {}
 
-Client::~Client() = default;
+PostClient::~PostClient() = default;
 
-Client::Reply Client::post(const std::map<std::string, std::string>& headers, const std::string& body,
-                           const Expired& expired) {
+PostClient::Reply PostClient::post(const std::map<std::string, std::string>& headers, const std::string& body,
+                                   const Expired& expired) {
   constexpr unsigned http_1_1 = 11;
   Post request(wire::verb::post, url_.path + url_.query, http_1_1, body);
   request.set(wire::field::host, url_.authority);

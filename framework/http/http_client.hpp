@@ -29,7 +29,7 @@ struct TlsFiles {
 };
 
 /// Posts to one URL, and keeps its connection open between requests. Used by one thread at a time.
-class Client {
+class PostClient {
  public:
   struct Reply {
     unsigned status = 0;
@@ -38,10 +38,10 @@ class Client {
   };
 
   /// Does not connect yet. Throws std::runtime_error if an HTTPS URL has files that cannot be loaded.
-  Client(Url url, const TlsFiles& files);
-  ~Client();
-  Client(const Client&) = delete;
-  Client& operator=(const Client&) = delete;
+  PostClient(Url url, const TlsFiles& files);
+  ~PostClient();
+  PostClient(const PostClient&) = delete;
+  PostClient& operator=(const PostClient&) = delete;
 
   /// Throws std::runtime_error if the request fails, or `expired` becomes true first.
   [[nodiscard]] Reply post(const std::map<std::string, std::string>& headers, const std::string& body,

@@ -60,9 +60,9 @@ std::shared_ptr<telemetry::SpanExporter> make_span_exporter(const TraceSettings&
                                                             const telemetry::SpanExporter::Warn& warn) {
   for (const auto& warning : settings.warnings) warn(warning);
   if (settings.disabled || !settings.endpoint) return nullptr;
-  std::shared_ptr<http::Client> client;
+  std::shared_ptr<http::PostClient> client;
   try {
-    client = std::make_shared<http::Client>(*settings.endpoint, settings.tls);
+    client = std::make_shared<http::PostClient>(*settings.endpoint, settings.tls);
   } catch (const std::runtime_error& error) {
     warn(std::string("spans are not exported: ") + error.what() +
          "; check OTEL_EXPORTER_OTLP_CERTIFICATE, _CLIENT_CERTIFICATE and _CLIENT_KEY");

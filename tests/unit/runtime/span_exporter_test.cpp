@@ -180,8 +180,8 @@ TEST_F(SpanExport, SendsHeadersAndGzipWithAClientCertificate) {
   EXPECT_EQ(exporter_for(collector.url("https"), variables), nullptr);
   EXPECT_THAT(awaited_warnings(), ElementsAre(HasSubstr("spans are not exported: cannot load")));
 
-  http::Client distrustful(http::Url::parse(collector.url("https")).value_or(http::Url{}),
-                           {certificates.authority("other").certificate, client.certificate, client.key});
+  http::PostClient distrustful(http::Url::parse(collector.url("https")).value_or(http::Url{}),
+                               {certificates.authority("other").certificate, client.certificate, client.key});
   EXPECT_THROW(static_cast<void>(distrustful.post({}, "", [] { return false; })), std::runtime_error);
 }
 
