@@ -1,9 +1,9 @@
 // Who may ask what, without a server.
-#include "tracker/access.hpp"
+#include "tracker/access/access.hpp"
 
 #include "local_servers/embedded/child_process.hpp"
 #include "quadrille/error.hpp"
-#include "tracker/token.hpp"
+#include "tracker/access/token.hpp"
 
 #include <gtest/gtest.h>
 

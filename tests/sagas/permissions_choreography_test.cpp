@@ -11,7 +11,7 @@
 #include "support/places.hpp"
 #include "support/raw_client.hpp"
 #include "support/shared_postgres.hpp"
-#include "tracker/control_client.hpp"
+#include "tracker/api/control_client.hpp"
 
 #include <gmock/gmock.h>
 #include <nlohmann/json.hpp>

@@ -6,10 +6,10 @@
 #include "quadrille/v1/supervision_events.pb.h"
 #include "support/shop_traffic.hpp"
 #include "support/temporary_database.hpp"
-#include "tracker/contract_watch.hpp"
-#include "tracker/fold.hpp"
-#include "tracker/list.hpp"
-#include "tracker/schema.hpp"
+#include "tracker/projection/contract_watch.hpp"
+#include "tracker/projection/fold.hpp"
+#include "tracker/store/list.hpp"
+#include "tracker/store/schema.hpp"
 
 #include <gmock/gmock.h>
 #include <google/protobuf/descriptor.pb.h>

@@ -7,9 +7,9 @@
 #include "local_servers/embedded/probe.hpp"
 #include "postgres/session.hpp"
 #include "support/temporary_database.hpp"
-#include "tracker/engine.hpp"
-#include "tracker/fold.hpp"
-#include "tracker/schema.hpp"
+#include "tracker/projection/engine.hpp"
+#include "tracker/projection/fold.hpp"
+#include "tracker/store/schema.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,9 +2,9 @@
 #include "postgres/session.hpp"
 #include "support/shop_traffic.hpp"
 #include "support/temporary_database.hpp"
-#include "tracker/list.hpp"
-#include "tracker/projection.hpp"
-#include "tracker/schema.hpp"
+#include "tracker/projection/projection.hpp"
+#include "tracker/store/list.hpp"
+#include "tracker/store/schema.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -10,7 +10,7 @@ foreach(file IN LISTS SOURCES)
   string(APPEND entries "    {\"${name}\", {file_${number}, sizeof(file_${number})}},\n")
   math(EXPR number "${number} + 1")
 endforeach()
-file(WRITE ${OUTPUT} "#include \"tracker/console_files.hpp\"\n\nnamespace quadrille::tracker {\n${arrays}
+file(WRITE ${OUTPUT} "#include \"tracker/api/console_files.hpp\"\n\nnamespace quadrille::tracker {\n${arrays}
 std::span<const ConsoleFile> console_files() {
   static const ConsoleFile files[] = {\n${entries}  };
   return files;

@@ -2,11 +2,11 @@
 
 #include "core/stop_signals.hpp"
 #include "quadrille/exit_code.hpp"
-#include "tracker/answering.hpp"
-#include "tracker/engine.hpp"
-#include "tracker/server.hpp"
+#include "tracker/access/token.hpp"
+#include "tracker/api/answering.hpp"
+#include "tracker/api/server.hpp"
+#include "tracker/projection/engine.hpp"
 #include "tracker/settings.hpp"
-#include "tracker/token.hpp"
 
 #include <atomic>
 #include <mutex>

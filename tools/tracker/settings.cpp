@@ -4,7 +4,7 @@
 #include "quadrille/exit_code.hpp"
 #include "runtime/config/common_options.hpp"
 #include "runtime/config/configuration.hpp"
-#include "tracker/external_contracts.hpp"
+#include "tracker/projection/external_contracts.hpp"
 
 namespace quadrille::tracker {
 namespace {

@@ -3,7 +3,7 @@
 #include "http/http_server.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "telemetry/log.hpp"
-#include "tracker/engine.hpp"
+#include "tracker/projection/engine.hpp"
 
 #include <optional>
 #include <string>

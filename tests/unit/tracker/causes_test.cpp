@@ -1,4 +1,4 @@
-#include "tracker/causes.hpp"
+#include "tracker/verdict/causes.hpp"
 
 #include <gtest/gtest.h>
 

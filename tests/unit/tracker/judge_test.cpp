@@ -1,6 +1,6 @@
 // Where a saga stands, told from its events.
 #include "shop_sagas.hpp"
-#include "tracker/flow_drawing.hpp"
+#include "tracker/projection/flow_drawing.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // What a person may do about a saga, by the declared graph.
-#include "tracker/legal_acts.hpp"
+#include "tracker/verdict/legal_acts.hpp"
 
 #include "shop_sagas.hpp"
 

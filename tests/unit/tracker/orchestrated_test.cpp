@@ -2,8 +2,8 @@
 #include "shop_sagas.hpp"
 #include "support/conducted_shop.hpp"
 #include "support/places.hpp"
-#include "tracker/flow_drawing.hpp"
-#include "tracker/legal_acts.hpp"
+#include "tracker/projection/flow_drawing.hpp"
+#include "tracker/verdict/legal_acts.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

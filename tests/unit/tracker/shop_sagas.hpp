@@ -3,8 +3,8 @@
 #include "quadrille/v1/supervision_events.pb.h"
 #include "support/places.hpp"
 #include "support/shop_traffic.hpp"
-#include "tracker/row.hpp"
-#include "tracker/standing.hpp"
+#include "tracker/store/row.hpp"
+#include "tracker/verdict/standing.hpp"
 
 #include <map>
 #include <memory>

@@ -1,0 +1,116 @@
+#include "tracker/projection/contract_watch.hpp"
+
+#include "core/broker.hpp"
+#include "core/timestamp.hpp"
+#include "operations/deploy/registry.hpp"
+#include "operations/deploy/retire.hpp"
+#include "postgres/array_text.hpp"
+#include "postgres/session.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace quadrille::tracker {
+namespace {
+
+using postgres::Session;
+using postgres::Statement;
+
+constexpr Statement read_all{"read contracts", "SELECT registration, retired FROM tracker.contract"};
+constexpr Statement put{"store a contract",
+                        "INSERT INTO tracker.contract (participant, fingerprint, registration) VALUES ($1, $2, "
+                        "$3::bytea) ON CONFLICT (participant, fingerprint) DO UPDATE SET registration = "
+                        "excluded.registration, retired = false"};
+constexpr Statement put_retired{"store a retired participant",
+                                "UPDATE tracker.contract SET retired = true WHERE participant = $1"};
+
+}  // namespace
+
+void load_contracts(postgres::Pool& pool, Choreographies& choreographies) {
+  Session session(pool);
+  const auto rows = session.run(read_all);
+  std::vector<v1::Registration> registrations;
+  std::vector<v1::Registration> retired;
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    v1::Registration registration;
+    if (registration.ParseFromString(postgres::from_bytea(rows.text(i, 0))))
+      (rows.truth(i, 1) ? retired : registrations).push_back(std::move(registration));
+  }
+  for (const auto& registration : retired) {
+    const auto runs = [&](const auto& other) { return other.participant() == registration.participant(); };
+    if (std::ranges::none_of(registrations, runs)) static_cast<void>(choreographies.retire(registration.participant()));
+    choreographies.remember(registration);
+  }
+  // As they came: each was joined with what ran then.
+  std::ranges::sort(registrations, {}, [](const auto& one) { return to_time(one.renewed_at()); });
+  for (const auto& registration : registrations) {
+    try {
+      static_cast<void>(choreographies.learn(registration));
+    } catch (const std::exception&) {
+      continue;  // if it still runs it is renewed, and then told
+    }
+  }
+}
+
+ContractWatch::ContractWatch(const jetstream::JetStreamSettings& settings, postgres::Pool& pool,
+                             Choreographies& choreographies, const telemetry::Log& log)
+    : settings_(settings), pool_(pool), choreographies_(choreographies), log_(log) {
+  load_contracts(pool_, choreographies_);
+}
+
+bool ContractWatch::look() {
+  if (!follower_) {
+    const auto bucket = Topology{}.registry;
+    auto follower = std::make_unique<jetstream::StreamFollower>(settings_, "KV_" + bucket, bucket_subject(bucket, ">"));
+    try {
+      follower->start_at(1);
+    } catch (const Error&) {
+      return false;  // no participant has started yet
+    }
+    follower_ = std::move(follower);
+  }
+  bool changed = false;
+  for (const auto& delivery : follower_->receive(100, std::chrono::milliseconds(1))) {
+    if (const auto participant = deploy::retired_in(delivery)) {
+      changed = retire(*participant) || changed;
+      continue;
+    }
+    const auto registration = deploy::registration_in(delivery);
+    if (!registration) continue;
+    bool learned = false;
+    try {
+      learned = choreographies_.learn(*registration);
+    } catch (const std::exception& error) {
+      log_.warn("skipping contract " + registration->fingerprint().substr(0, 12) + " of " +
+                registration->participant() +
+                ", which cannot be combined with the other deployed contracts: " + error.what());
+    }
+    if (!learned) continue;
+    keep(*registration);
+    changed = true;
+  }
+  return changed;
+}
+
+bool ContractWatch::retire(const std::string& participant) {
+  if (!choreographies_.retire(participant)) {
+    if (choreographies_.newest_fingerprints().contains(participant))
+      log_.warn(participant +
+                " was retired and still counts as running: the other contracts cannot be combined without it");
+    return false;
+  }
+  log_.info(participant + " is retired");
+  Session session(pool_);
+  session.run(put_retired, {participant});
+  session.commit();
+  return true;
+}
+
+void ContractWatch::keep(const v1::Registration& registration) {
+  Session session(pool_);
+  session.run(put, {registration.participant(), registration.fingerprint(),
+                    postgres::to_bytea(registration.SerializeAsString())});
+  session.commit();
+}
+
+}  // namespace quadrille::tracker

@@ -1,0 +1,122 @@
+#include "tracker/projection/fold.hpp"
+
+#include "contract/origin.hpp"
+#include "core/envelope.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace quadrille::tracker {
+namespace {
+
+constexpr std::size_t batch = 2'000;
+/// An ordered consumer that its server has lost says nothing. Longer than any pause of a living one.
+constexpr std::chrono::seconds silence{5};
+constexpr std::chrono::minutes between_forgetting{10};
+
+}  // namespace
+
+Fold::Fold(const EngineSettings& settings, std::shared_ptr<Tables> tables, Choreographies& choreographies,
+           Census* census)
+    : keep_finished_(settings.keep_finished),
+      tables_(std::move(tables)),
+      choreographies_(choreographies),
+      projection_(*tables_, choreographies, census),
+      follower_(settings.nats, Topology{}.stream, "evt.>") {}
+
+/// Where the tables are, if the stream is still the one they were filled from.
+void Fold::start() {
+  const auto stream = follower_.look();
+  if (!stream) throw Error(Disposition::retry, "the broker does not respond");
+  stream_created_ = stream->created;
+  stream_first_ = stream->first;
+  const auto& position = projection_.position();
+  // A stream that was restored from a backup may be shorter than what was read of it.
+  const bool same = position.stream_created == stream->created && position.sequence <= stream->last;
+  if (!same && position.sequence > 0) rewind();
+  read_up_to_ = same ? position.sequence : 0;
+  follower_.resume_after(read_up_to_, position.published_at);
+  heard_at_ = std::chrono::steady_clock::now();
+  started_ = true;
+}
+
+/// The rows stay: the projection ignores events that it knows, and the stream may no longer have all of them.
+void Fold::rewind() {
+  rewound_ = projection_.take({}, {0, stream_created_}, TimePoint{});
+  started_ = false;
+}
+
+bool Fold::step(std::chrono::milliseconds longest, TimePoint now) {
+  if (!started_) start();
+  const auto deliveries = follower_.receive(batch, longest);
+  if (follower_.diverged()) {
+    rewind();
+    return false;
+  }
+  if (deliveries.empty()) return false;
+  heard_at_ = std::chrono::steady_clock::now();
+  std::vector<Recorded> events;
+  events.reserve(deliveries.size());
+  const auto declared = choreographies_.newest();
+  const contract::Model unknown;
+  const auto& model = declared ? declared->model() : unknown;
+  for (const auto& delivery : deliveries) {
+    try {
+      auto event = to_event(delivery.message);
+      if (auto wrong = contract::wrong_origin(model, event)) {
+        ++passed_over_;
+        latest_wrong_ = std::move(*wrong);
+        continue;
+      }
+      events.push_back({std::move(event), delivery.sequence});
+    } catch (const Error&) {
+      continue;  // not one of ours; its consumers have parked it
+    }
+  }
+  read_up_to_ = deliveries.back().sequence;
+  if (!projection_.take(events, {read_up_to_, stream_created_, deliveries.back().published_at}, now)) {
+    started_ = false;
+    return false;
+  }
+  if (!events.empty()) newest_recorded_ = events.back().event.recorded_at;
+  return true;
+}
+
+void Fold::tidy(TimePoint now) {
+  while (projection_.judge_again(now)) {
+  }
+  while (projection_.sweep(now)) {
+  }
+  if (now >= next_forgetting_) {
+    projection_.forget(now - keep_finished_);
+    next_forgetting_ = now + between_forgetting;
+  }
+}
+
+std::optional<std::uint64_t> Fold::look() {
+  const auto stream = follower_.look();
+  if (!stream) return std::nullopt;
+  stream_first_ = stream->first;
+  const bool lost = read_up_to_ < stream->last && std::chrono::steady_clock::now() - heard_at_ > silence;
+  if (stream->created != stream_created_ || stream->last < read_up_to_ || lost) started_ = false;
+  return stream->last;
+}
+
+std::string Fold::passed_over() {
+  if (passed_over_ == 0) return "";
+  return "skipped " + std::to_string(std::exchange(passed_over_, 0)) + " events, most recently: " + latest_wrong_;
+}
+
+bool Fold::has_caught_up_with(const Fold& other) const {
+  // What has expired since it began is not read any more.
+  const bool all_read = position().sequence >= other.position().sequence || stream_first_ > other.position().sequence;
+  return started_ && other.started_ && stream_created_ == other.stream_created_ && all_read;
+}
+
+std::chrono::milliseconds Fold::lag(TimePoint now) const {
+  if (follower_.drained() || newest_recorded_ == TimePoint{}) return std::chrono::milliseconds(0);
+  return std::max(std::chrono::milliseconds(0),
+                  std::chrono::duration_cast<std::chrono::milliseconds>(now - newest_recorded_));
+}
+
+}  // namespace quadrille::tracker

@@ -1,0 +1,120 @@
+#include "tracker/verdict/legal_acts.hpp"
+
+#include <algorithm>
+
+namespace quadrille::tracker {
+namespace {
+
+/// The node of a step by its full name; -1 where the saga has none.
+Graph::Node step_called(const Choreography& choreography, const checker::SagaView& saga, const std::string& name) {
+  for (const auto node : saga.nodes)
+    if (choreography.graph.is_step(node) && choreography.graph.full_name(node) == name) return node;
+  return -1;
+}
+
+/// The step asks the pivot's owner to give up: what it says leads to a step that settles the pivot's question, or
+/// straight to the saga's undone end, without the pivot itself.
+bool asks_to_give_up(const Choreography& choreography, const checker::SagaView& saga, Graph::Node step) {
+  const auto& graph = choreography.graph;
+  const auto is_pivot = [&](Graph::Node node) { return graph.is_step(node) && graph.step(node).kind == v1::PIVOT; };
+  const auto gives_up = [&](Graph::Node node) {
+    if (!graph.is_step(node)) return std::ranges::find(saga.undone, node) != saga.undone.end();
+    return std::ranges::any_of(saga.nodes, [&](Graph::Node other) {
+      return is_pivot(other) && traffic::settle_one_question(graph.step(node), graph.step(other));
+    });
+  };
+  return !graph.path({step}, gives_up, [&](Graph::Node node) { return is_pivot(node) || !saga.nodes.contains(node); })
+              .empty();
+}
+
+void add_cancel(const Standing& standing, const Choreography* choreography, std::vector<LegalAct>& acts) {
+  LegalAct fallback{"cancel", "", "", "", false, ""};
+  const int saga = choreography == nullptr ? -1 : choreography->declared.saga_of(standing.saga);
+  if (saga < 0)
+    fallback.reason = "the tracker has no contract for this saga";
+  else if (is_over(standing.state))
+    fallback.reason = "the saga has ended";
+  else if (standing.pivot == Pivot::passed)
+    fallback.reason = "its pivot has decided: from here it only goes forward";
+  else if (standing.pivot == Pivot::refused || standing.undoing)
+    fallback.reason = "it is already compensating";
+  else
+    fallback.reason = "it has no armed timeout that could cancel it";
+  if (saga >= 0 && !is_over(standing.state) && standing.pivot == Pivot::open && !standing.undoing) {
+    const auto& view = choreography->sagas[static_cast<std::size_t>(saga)];
+    for (const auto& timer : standing.timers) {
+      const auto node = step_called(*choreography, view, timer.step);
+      if (node < 0 || !asks_to_give_up(*choreography, view, node)) continue;
+      const auto& graph = choreography->graph;
+      const auto in_loop = graph.path(
+          graph.next(node), [&](Graph::Node other) { return other == node; },
+          [&](Graph::Node other) { return !view.nodes.contains(other); });
+      if (!in_loop.empty() && !graph.conducts(node)) {
+        fallback = {
+            "cancel",
+            graph.step(node).participant,
+            "",
+            graph.step(node).name,
+            true,
+            "runs " + timer.step + " now, which may only begin its loop's next round; repeat this until the loop exits"};
+        continue;
+      }
+      acts.push_back({"cancel", choreography->graph.step(node).participant, "", choreography->graph.step(node).name,
+                      true,
+                      "runs " + timer.step + " now: it asks the pivot's owner to cancel, which may still be refused"});
+      return;
+    }
+  }
+  acts.push_back(std::move(fallback));
+}
+
+void add_resolve(const Standing& standing, std::vector<LegalAct>& acts) {
+  LegalAct act{"resolve", "", "", "", false, ""};
+  const auto message =
+      std::ranges::find_if(standing.stuck, [](const auto& reason) { return !reason.message_id.empty(); });
+  if (standing.state != State::stuck)
+    act.reason = "it is " + std::string(name_of(standing.state)) + ", not STUCK";
+  else if (message != standing.stuck.end())
+    act.reason = "a message waits at " + message->participant + ": retry or discard that first";
+  else
+    act = {"resolve", "", "", "", true, "records how it ended outside; participants are not notified"};
+  acts.push_back(std::move(act));
+}
+
+/// Of a timer step, or of a compensation that an orchestrated saga commands again and again.
+LegalAct retry_without_message(const StuckReason& reason) {
+  if (!reason.timer.empty())
+    return {"retry", reason.participant, "", reason.timer, true, "runs timer step " + reason.step + " again now"};
+  std::string why = reason.step + " is retried automatically, at least once an hour; no message is pending";
+  if (reason.participant.empty()) why = "it has no message to retry";
+  if (reason.discarded) why = reason.step + " will not run: its message was discarded";
+  return {"retry", "", "", "", false, why};
+}
+
+}  // namespace
+
+std::vector<LegalAct> legal_acts(const Standing& standing, const Choreography* choreography) {
+  std::vector<LegalAct> acts;
+  for (const auto& reason : standing.stuck) {
+    if (reason.message_id.empty()) {
+      acts.push_back(retry_without_message(reason));
+      continue;
+    }
+    acts.push_back({"retry", reason.participant, reason.message_id, "", true,
+                    "tries " + reason.step + " again now; blocked messages then follow in order"});
+    if (reason.parked)
+      acts.push_back({"discard", reason.participant, reason.message_id, "", true,
+                      reason.step + " never runs for this message; blocked messages proceed"});
+  }
+  if (standing.stuck.empty()) {
+    std::string reason = "it has no parked message";
+    if (!standing.waiting.empty())
+      reason += ". A failing step is retried automatically; `quadrille where " + standing.saga_id + "` shows its error";
+    acts.push_back({"retry", "", "", "", false, reason});
+  }
+  add_cancel(standing, choreography, acts);
+  add_resolve(standing, acts);
+  return acts;
+}
+
+}  // namespace quadrille::tracker
