@@ -1,6 +1,6 @@
 #include "postgres/pool.hpp"
 
-#include "quadrille/error.hpp"
+#include "core/busy.hpp"
 
 #include <string>
 #include <utility>
@@ -8,35 +8,66 @@
 namespace quadrille::postgres {
 
 ConnectionPtr Pool::take() {
-  {
-    std::unique_lock lock(mutex_);
-    constexpr std::chrono::seconds patience{10};
-    if (!freed_.wait_for(lock, patience, [this] { return !idle_.empty() || open_ < settings_.connections; }))
-      throw Error(Disposition::retry,
-                  "all " + std::to_string(settings_.connections) +
-                      " database connections are in use (setting database-connections)",
-                  ReasonClass::overload);
-    if (!idle_.empty()) {
-      auto connection = std::move(idle_.back());
-      idle_.pop_back();
+  constexpr std::chrono::seconds patience{10};
+  constexpr std::chrono::seconds after_refusal{1};
+  const auto deadline = std::chrono::steady_clock::now() + patience;
+  for (;;) {
+    if (auto idle = await_turn(deadline)) return idle;
+    try {
+      auto connection = std::make_unique<Connection>(settings_);
+      {
+        const std::scoped_lock lock(mutex_);
+        --opening_;
+        ++open_;
+        refusal_.clear();
+      }
+      had_again();
       return connection;
+    } catch (const Error& error) {
+      const std::scoped_lock lock(mutex_);
+      --opening_;
+      freed_.notify_all();
+      lost_one_ |= open_ == 0;
+      if (error.disposition() != Disposition::retry) throw;
+      if (open_ == 0) throw Busy(error);
+      // The server has no more connections for this role. If it is down instead, the open ones are lost soon.
+      refusal_ = error.what();
+      if (std::chrono::steady_clock::now() >= deadline) throw Busy(refusal_);
+      open_again_at_ = std::chrono::steady_clock::now() + after_refusal;
     }
-    ++open_;
   }
-  try {
-    auto connection = std::make_unique<Connection>(settings_);
-    had_again();
-    return connection;
-  } catch (const Error&) {
-    lost();
-    throw;
+}
+
+ConnectionPtr Pool::await_turn(std::chrono::steady_clock::time_point deadline) {
+  std::unique_lock lock(mutex_);
+  const auto place = waiters_.insert(waiters_.end(), std::this_thread::get_id());
+  const auto has_turn = [&] {
+    const bool may_open =
+        open_ + opening_ < settings_.connections && (open_ == 0 || std::chrono::steady_clock::now() >= open_again_at_);
+    return place == waiters_.begin() && (!idle_.empty() || may_open);
+  };
+  constexpr std::chrono::milliseconds recheck{250};  // for open_again_at_
+  bool served = has_turn();
+  while (!served && std::chrono::steady_clock::now() < deadline) served = freed_.wait_for(lock, recheck, has_turn);
+  waiters_.erase(place);
+  freed_.notify_all();
+  if (!served && !refusal_.empty()) throw Busy(refusal_);
+  if (!served)
+    throw Busy("all " + std::to_string(settings_.connections) +
+               " database connections are in use (setting database-connections)");
+  if (idle_.empty()) {
+    ++opening_;
+    return nullptr;
   }
+  auto connection = std::move(idle_.back());
+  idle_.pop_back();
+  return connection;
 }
 
 void Pool::give_back(ConnectionPtr connection) {
   const std::scoped_lock lock(mutex_);
   idle_.push_back(std::move(connection));
-  freed_.notify_one();
+  freed_.notify_all();
 }
 
 void Pool::had_again() {

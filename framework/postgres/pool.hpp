@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <condition_variable>
+#include <list>
 #include <mutex>
 #include <vector>
 
@@ -14,20 +15,27 @@ class Pool {
  public:
   explicit Pool(PostgresSettings settings) : settings_(std::move(settings)) {}
 
-  /// An idle connection, or a new one. Waits while all are in use; Error(retry) when none comes free in time.
+  /// An idle connection, or a new one. Callers wait in turn while all are in use or the server refuses more.
+  /// Throws Busy when none comes free in time.
   [[nodiscard]] ConnectionPtr take();
   /// Gives one back; a broken one is not to be given back but to be dropped, and forgotten by lost().
   void give_back(ConnectionPtr connection);
   void lost();
 
  private:
+  /// Null: the caller may open one.
+  [[nodiscard]] ConnectionPtr await_turn(std::chrono::steady_clock::time_point deadline);
   void had_again();
 
   const PostgresSettings settings_;
   std::mutex mutex_;
   std::condition_variable freed_;
   std::vector<ConnectionPtr> idle_;
-  int open_ = 0;           ///< idle or in use
+  int open_ = 0;  ///< idle or in use
+  int opening_ = 0;
+  std::list<std::thread::id> waiters_;
+  std::string refusal_;  ///< why the last connection could not be opened
+  std::chrono::steady_clock::time_point open_again_at_;
   bool lost_one_ = false;  ///< and has had none since
 };
 
