@@ -7,6 +7,7 @@
 #include "core/idempotency_keys.hpp"
 #include "core/key_locks.hpp"
 #include "core/leases.hpp"
+#include "core/quantities.hpp"
 #include "core/saga_records.hpp"
 #include "core/stream_name.hpp"
 #include "core/timer_change.hpp"
@@ -126,7 +127,7 @@ struct WaitingMessage {
   std::uint32_t attempts = 0;
   TimePoint due_at{};
   ReasonClass reason_class = ReasonClass::technical;
-  std::string step;             ///< that failed; empty where none had begun
+  std::string step;             ///< that failed or has to run; empty if that is not known
   bool stuck = false;           ///< parked, or a compensation past its patience; stays until it is handled or discarded
   TimePoint first_failed_at{};  ///< or came to wait for others, while nothing was tried
   std::uint64_t sequence = 0;   ///< of the delivery
@@ -150,18 +151,27 @@ class Inbox {
   [[nodiscard]] virtual std::map<StreamName, std::uint64_t> applied(std::string_view consumer,
                                                                     std::span<const StreamName> streams) = 0;
   virtual void set_applied(std::string_view consumer, const std::map<StreamName, std::uint64_t>& versions) = 0;
-  /// Those of the streams that have messages in the waiting room. Of what was left to newer versions, the types to
-  /// which this one `reacts`.
-  [[nodiscard]] virtual std::set<StreamName> waiting_streams(std::string_view consumer,
-                                                             std::span<const StreamName> streams,
-                                                             std::span<const std::string> reacts = {}) = 0;
+  /// The lowest version in the waiting room, for those of the streams that have messages there. Of what was left to
+  /// newer versions, the types to which this one `reacts`.
+  [[nodiscard]] virtual std::map<StreamName, std::uint64_t> waiting_streams(
+      std::string_view consumer, std::span<const StreamName> streams, std::span<const std::string> reacts = {}) = 0;
   /// Adds, or replaces by message id.
   virtual void put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) = 0;
-  /// The heads of their streams that can be handled now: those that are due, then those next in version.
-  /// Locked; skips what others hold. `reacts`: as above.
+  /// What a poll does not want.
+  struct Skipped {
+    std::span<const std::string> steps;
+    std::span<const std::string> message_ids;
+  };
+  /// The heads of their streams that can be handled now: those that are due, then those next in version. The steps
+  /// take turns, each with its oldest first. Locked; skips what others hold. `reacts`: as above.
   [[nodiscard]] virtual std::vector<WaitingMessage> take_due(std::string_view consumer, TimePoint now,
                                                              std::size_t limit,
-                                                             std::span<const std::string> reacts = {}) = 0;
+                                                             std::span<const std::string> reacts = {},
+                                                             const Skipped& skipped = {}) = 0;
+  /// Up to `limit` messages after each of these versions of its stream, in version order. Locks nothing.
+  [[nodiscard]] virtual std::vector<WaitingMessage> following(std::string_view consumer,
+                                                              const std::map<StreamName, std::uint64_t>& versions,
+                                                              std::size_t limit) = 0;
   virtual void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) = 0;
   /// Which messages of the waiting room: those that meet everything that is set.
   struct Filter {
@@ -243,46 +253,6 @@ class Deadlines {
   [[nodiscard]] virtual Backlog backlog(std::uint64_t most) = 0;
 };
 
-/// Counted resources (`account/alice` in cents, `item/clock` in pieces) with semantic locks on parts of them.
-/// Always held <= total. Every change is one guarded, commutative statement.
-class Quantities {
- public:
-  virtual ~Quantities() = default;
-  struct Quantity {
-    std::int64_t total = 0;
-    std::int64_t held = 0;
-  };
-  [[nodiscard]] virtual std::optional<Quantity> find(std::string_view resource) = 0;
-  /// Adds to the total, creating the resource at zero. False (and nothing done) where total - held would be negative.
-  [[nodiscard]] virtual bool add(std::string_view resource, std::int64_t delta) = 0;
-  /// Holds `amount` for `holder` if that much is free; true also when this holder has it already. Error(park) where it
-  /// holds another amount of the resource.
-  [[nodiscard]] bool hold(std::string_view resource, std::string_view holder, std::int64_t amount,
-                          TimePoint expires_at);
-  struct Placed {
-    bool placed = false;
-    std::int64_t existing = 0;  ///< the holder's earlier hold, which prevents a new one
-  };
-  [[nodiscard]] virtual Placed place(std::string_view resource, std::string_view holder, std::int64_t amount,
-                                     TimePoint expires_at) = 0;
-  /// The holds of these holders expire no later than this.
-  virtual void shorten(std::span<const std::string> holders, TimePoint expires_at) = 0;
-  /// Gives back what the holder holds of the resource; the amount, 0 when it holds nothing.
-  virtual std::int64_t release(std::string_view resource, std::string_view holder) = 0;
-  /// Takes for good what the holder holds of the resource; the amount, 0 when it holds nothing.
-  virtual std::int64_t settle(std::string_view resource, std::string_view holder) = 0;
-  /// Holds past their time.
-  struct Hold {
-    std::string resource;
-    std::string holder;
-    std::int64_t amount = 0;
-    TimePoint expires_at{};
-  };
-  [[nodiscard]] virtual std::vector<Hold> expired(TimePoint now, std::size_t limit) = 0;
-  /// What hold() answers to a holder that has `held` of the resource already.
-  static bool repeats(std::string_view resource, std::int64_t held, std::int64_t amount);
-};
-
 /// What people did. Never changed or removed.
 class AuditTrail {
  public:
@@ -321,7 +291,7 @@ struct BatchStart {
   bool leases_held = false;  ///< false: the rest is of no use
   std::vector<bool> claimed{};
   std::map<StreamName, std::uint64_t> applied{};
-  std::set<StreamName> waiting{};  ///< of the streams heard
+  std::map<StreamName, std::uint64_t> waiting{};  ///< of the streams heard
   std::map<StreamName, History> histories{};
   std::vector<CallRecord> calls{};  ///< Calls::of_jobs()
 };
@@ -361,6 +331,9 @@ class Transaction {
   [[nodiscard]] virtual BatchStart start_batch(const BatchStart::Question& question);
   /// A statement of the service's own, with parameters, never spliced text. Error(stop) where the store has no SQL.
   virtual std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) = 0;
+  /// From now on, a statement that waits this long for a lock throws Busy. Zero removes the limit. A limit that the
+  /// service has set itself stays.
+  virtual void limit_lock_waits(std::chrono::milliseconds /*longest*/) {}
   /// Throws now what the commit would throw because of what was done so far: statements that failed, constraints that
   /// are looked at last, a connection that is gone.
   virtual void check() {}

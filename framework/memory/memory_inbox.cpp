@@ -45,13 +45,16 @@ void MemoryInbox::set_applied(std::string_view consumer, const std::map<StreamNa
   }
 }
 
-std::set<StreamName> MemoryInbox::waiting_streams(std::string_view consumer, std::span<const StreamName> streams,
-                                                  std::span<const std::string> reacts) {
-  std::set<StreamName> found;
+std::map<StreamName, std::uint64_t> MemoryInbox::waiting_streams(std::string_view consumer,
+                                                                 std::span<const StreamName> streams,
+                                                                 std::span<const std::string> reacts) {
+  std::map<StreamName, std::uint64_t> found;
   for (const auto& [place, message] : *tables_.waiting)
     if (place.first == consumer && !is_hidden(message, reacts) &&
-        std::ranges::find(streams, message.stream) != streams.end())
-      found.insert(message.stream);
+        std::ranges::find(streams, message.stream) != streams.end()) {
+      auto& oldest = found.try_emplace(message.stream, message.version).first->second;
+      oldest = std::min(oldest, message.version);
+    }
   return found;
 }
 
@@ -73,19 +76,40 @@ bool MemoryInbox::is_next(const std::string& consumer, const WaitingMessage& mes
 }
 
 std::vector<WaitingMessage> MemoryInbox::take_due(std::string_view consumer, TimePoint now, std::size_t limit,
-                                                  std::span<const std::string> reacts) {
+                                                  std::span<const std::string> reacts, const Skipped& skipped) {
   const std::string name(consumer);
   std::vector<WaitingMessage> due;
   for (const auto& [place, message] : *tables_.waiting) {
     if (place.first != name || message.state == Waiting::parked || is_hidden(message, reacts)) continue;
+    if (std::ranges::count(skipped.steps, message.step) > 0 ||
+        std::ranges::count(skipped.message_ids, message.message_id) > 0)
+      continue;
     if (!is_head(name, message, reacts)) continue;
     const bool is_left = !message.left_type.empty() && message.attempts == 0;
     if (is_left || message.due_at <= now || (message.state == Waiting::gap && is_next(name, message)))
       due.push_back(message);
   }
   std::ranges::stable_sort(due, {}, &WaitingMessage::due_at);
+  std::map<std::string, std::size_t> of_step;
+  std::map<std::string, std::size_t> turn;
+  for (const auto& message : due) turn[message.message_id] = of_step[message.step]++;
+  std::ranges::stable_sort(due, {}, [&](const WaitingMessage& message) { return turn.at(message.message_id); });
   if (due.size() > limit) due.resize(limit);
   return due;
+}
+
+std::vector<WaitingMessage> MemoryInbox::following(std::string_view consumer,
+                                                   const std::map<StreamName, std::uint64_t>& versions,
+                                                   std::size_t limit) {
+  std::vector<WaitingMessage> found;
+  for (const auto& [place, message] : *tables_.waiting)
+    if (const auto after = versions.find(message.stream); place.first == consumer && message.left_type.empty() &&
+                                                          after != versions.end() && message.version > after->second)
+      found.push_back(message);
+  std::ranges::stable_sort(found, {}, &WaitingMessage::version);
+  std::map<StreamName, std::size_t> counts;
+  std::erase_if(found, [&](const WaitingMessage& message) { return ++counts[message.stream] > limit; });
+  return found;
 }
 
 void MemoryInbox::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {

@@ -14,11 +14,16 @@ class MemoryInbox final : public Inbox {
   [[nodiscard]] std::map<StreamName, std::uint64_t> applied(std::string_view consumer,
                                                             std::span<const StreamName> streams) override;
   void set_applied(std::string_view consumer, const std::map<StreamName, std::uint64_t>& versions) override;
-  [[nodiscard]] std::set<StreamName> waiting_streams(std::string_view consumer, std::span<const StreamName> streams,
-                                                     std::span<const std::string> reacts) override;
+  [[nodiscard]] std::map<StreamName, std::uint64_t> waiting_streams(std::string_view consumer,
+                                                                    std::span<const StreamName> streams,
+                                                                    std::span<const std::string> reacts) override;
   void put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) override;
   [[nodiscard]] std::vector<WaitingMessage> take_due(std::string_view consumer, TimePoint now, std::size_t limit,
-                                                     std::span<const std::string> reacts) override;
+                                                     std::span<const std::string> reacts,
+                                                     const Skipped& skipped) override;
+  [[nodiscard]] std::vector<WaitingMessage> following(std::string_view consumer,
+                                                      const std::map<StreamName, std::uint64_t>& versions,
+                                                      std::size_t limit) override;
   void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) override;
   [[nodiscard]] std::vector<WaitingMessage> look(std::string_view consumer, const Filter& filter,
                                                  std::size_t limit) override;

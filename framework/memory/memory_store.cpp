@@ -5,6 +5,7 @@
 #include "memory/memory_inbox.hpp"
 #include "memory/memory_keys.hpp"
 #include "memory/memory_leases.hpp"
+#include "memory/memory_quantities.hpp"
 #include "memory/memory_sagas.hpp"
 #include "memory/tables.hpp"
 #include "quadrille/error.hpp"
@@ -122,67 +123,6 @@ class MemoryOutbox final : public Outbox {
   }
 
  private:
-  Tables& tables_;
-};
-
-class MemoryQuantities final : public Quantities {
- public:
-  explicit MemoryQuantities(Tables& tables) : tables_(tables) {}
-  [[nodiscard]] std::optional<Quantity> find(std::string_view resource) override {
-    const auto row = tables_.quantities->find(std::string(resource));
-    return row == tables_.quantities->end() ? std::nullopt : std::optional(row->second);
-  }
-  [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override {
-    const auto there = find(resource).value_or(Quantity{});
-    if (there.total - there.held + delta < 0) return false;
-    tables_.quantities.change()[std::string(resource)].total += delta;
-    return true;
-  }
-  [[nodiscard]] Placed place(std::string_view resource, std::string_view holder, std::int64_t amount,
-                             TimePoint expires_at) override {
-    const std::pair name{std::string(resource), std::string(holder)};
-    if (const auto mine = tables_.holds->find(name); mine != tables_.holds->end()) return {false, mine->second.amount};
-    const auto there = find(resource);
-    if (!there || there->total - there->held < amount) return {};
-    tables_.quantities.change()[name.first].held += amount;
-    tables_.holds.change()[name] = {name.first, name.second, amount, expires_at};
-    return {true, 0};
-  }
-
-  void shorten(std::span<const std::string> holders, TimePoint expires_at) override {
-    for (auto& [name, row] : tables_.holds.change())
-      if (std::ranges::find(holders, row.holder) != holders.end())
-        row.expires_at = std::min(row.expires_at, expires_at);
-  }
-
-  std::int64_t release(std::string_view resource, std::string_view holder) override {
-    return end_hold(resource, holder, false);
-  }
-  std::int64_t settle(std::string_view resource, std::string_view holder) override {
-    return end_hold(resource, holder, true);
-  }
-  [[nodiscard]] std::vector<Hold> expired(TimePoint now, std::size_t limit) override {
-    std::vector<Hold> holds;
-    for (const auto& [place, hold] : *tables_.holds)
-      if (hold.expires_at <= now) holds.push_back(hold);
-    std::ranges::stable_sort(holds, {}, &Hold::expires_at);
-    if (holds.size() > limit) holds.resize(limit);
-    return holds;
-  }
-
- private:
-  std::int64_t end_hold(std::string_view resource, std::string_view holder, bool take) {
-    const std::pair place{std::string(resource), std::string(holder)};
-    const auto hold = tables_.holds->find(place);
-    if (hold == tables_.holds->end()) return 0;
-    const auto amount = hold->second.amount;
-    auto& quantity = tables_.quantities.change().at(place.first);
-    quantity.held -= amount;
-    if (take) quantity.total -= amount;
-    tables_.holds.change().erase(place);
-    return amount;
-  }
-
   Tables& tables_;
 };
 
@@ -309,7 +249,7 @@ std::optional<TimePoint> MemoryStore::next_waiting() {
 
 bool MemoryStore::has_waiting_due(std::string_view consumer, std::span<const std::string> reacts) {
   const std::scoped_lock alone(one_transaction_);
-  return !tables_->waiting->empty() && !MemoryInbox(*tables_).take_due(consumer, clock_.now(), 1, reacts).empty();
+  return !tables_->waiting->empty() && !MemoryInbox(*tables_).take_due(consumer, clock_.now(), 1, reacts, {}).empty();
 }
 
 void MemoryStore::ring() {

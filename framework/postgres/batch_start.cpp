@@ -19,7 +19,7 @@ BatchStart start_batch(Session& session, const BatchStart::Question& question) {
   if (!question.keys.empty()) start.claimed = read_claims(*answer++, question.keys);
   if (!question.heard.empty()) {
     start.applied = read_applied(*answer++);
-    start.waiting = read_waiting_streams(*answer++);
+    start.waiting = read_applied(*answer++);
   }
   start.histories = read_histories(*answer++);
   start.calls = read_calls(*answer);

@@ -23,7 +23,6 @@ namespace quadrille::postgres {
 
 [[nodiscard]] Command ask_waiting_streams(std::string_view consumer, std::span<const StreamName> streams,
                                           std::span<const std::string> reacts);
-[[nodiscard]] std::set<StreamName> read_waiting_streams(const Rows& rows);
 
 [[nodiscard]] Command ask_histories(std::span<const StreamRest> streams, std::string_view shape);
 [[nodiscard]] std::map<StreamName, History> read_histories(const Rows& rows);

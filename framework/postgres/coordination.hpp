@@ -38,6 +38,9 @@ class PostgresQuantities final : public Quantities {
   std::int64_t release(std::string_view resource, std::string_view holder) override;
   std::int64_t settle(std::string_view resource, std::string_view holder) override;
   [[nodiscard]] std::vector<Hold> expired(TimePoint now, std::size_t limit) override;
+  [[nodiscard]] Balances read(std::span<const std::string> resources, std::span<const std::string> holders,
+                              bool lock) override;
+  void write(const Settlement& settlement) override;
 
  private:
   Session& session_;

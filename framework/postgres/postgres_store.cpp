@@ -23,7 +23,7 @@ namespace quadrille::postgres {
 namespace {
 
 /// The newest migration of framework/ this program relies on.
-constexpr const char* needed_migration = "framework/0021_calls.sql";
+constexpr const char* needed_migration = "framework/0022_settlement.sql";
 
 constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM quadrille.migrations WHERE name = $1"};
 constexpr Statement tell_time{"read the database time",
@@ -89,6 +89,7 @@ class PostgresTransaction final : public Transaction {
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); }, statement);
   }
+  void limit_lock_waits(std::chrono::milliseconds longest) override { session_.limit_lock_waits(longest); }
   void check() override {
     as_fault_of_step([this] {
       return session_.run_all({{.text = "SET CONSTRAINTS ALL IMMEDIATE"}, {.text = "SET CONSTRAINTS ALL DEFERRED"}});

@@ -1,6 +1,7 @@
 #include "postgres/array_text.hpp"
 #include "postgres/coordination.hpp"
 
+#include <array>
 #include <cstdint>
 
 namespace quadrille::postgres {
@@ -49,6 +50,27 @@ constexpr Statement expired_holds{
     "SELECT resource, holder, amount, (extract(epoch FROM expires_at) * 1000000)::bigint FROM quadrille.holds "
     "WHERE expires_at <= to_timestamp($1::bigint / 1000000.0) ORDER BY expires_at LIMIT $2::bigint"};
 
+constexpr Statement read_free{
+    "read balances", "SELECT resource, total - held FROM quadrille.quantities WHERE resource = ANY ($1::text[])",
+    Statement::Effect::reads};
+constexpr Statement lock_free{
+    "lock balances",
+    "SELECT resource, total - held FROM quadrille.quantities WHERE resource = ANY ($1::text[]) "
+    "ORDER BY resource FOR NO KEY UPDATE"};
+constexpr Statement read_holds{"read holds",
+                               "SELECT resource, holder, amount, (extract(epoch FROM expires_at) * 1000000)::bigint "
+                               "FROM quadrille.holds WHERE holder = ANY ($1::text[])",
+                               Statement::Effect::reads};
+constexpr Statement settle_resources{"settle resources",
+                                     "SELECT quadrille.settle_resources($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)"};
+
+std::vector<Quantities::Hold> to_holds(const Rows& rows) {
+  std::vector<Quantities::Hold> holds;
+  for (std::size_t i = 0; i < rows.size(); ++i)
+    holds.push_back({rows.text(i, 0), rows.text(i, 1), rows.number(i, 2), rows.time(i, 3)});
+  return holds;
+}
+
 }  // namespace
 
 std::optional<Quantities::Quantity> PostgresQuantities::find(std::string_view resource) {
@@ -83,11 +105,41 @@ std::int64_t PostgresQuantities::settle(std::string_view resource, std::string_v
 }
 
 std::vector<Quantities::Hold> PostgresQuantities::expired(TimePoint now, std::size_t limit) {
-  const auto rows = session_.run(expired_holds, {micros(now), std::to_string(limit)});
-  std::vector<Hold> holds;
-  for (std::size_t i = 0; i < rows.size(); ++i)
-    holds.push_back({rows.text(i, 0), rows.text(i, 1), rows.number(i, 2), rows.time(i, 3)});
-  return holds;
+  return to_holds(session_.run(expired_holds, {micros(now), std::to_string(limit)}));
+}
+
+Quantities::Balances PostgresQuantities::read(std::span<const std::string> resources,
+                                              std::span<const std::string> holders, bool lock) {
+  Balances balances;
+  if (!resources.empty()) {
+    for (const auto& resource : resources) balances.free[resource] = 0;
+    const auto rows = session_.run(lock ? lock_free : read_free, {array_of(resources)});
+    for (std::size_t i = 0; i < rows.size(); ++i) balances.free[rows.text(i, 0)] = rows.number(i, 1);
+  }
+  if (!holders.empty()) balances.holds = to_holds(session_.run(read_holds, {array_of(holders)}));
+  return balances;
+}
+
+void PostgresQuantities::write(const Settlement& settlement) {
+  std::array<ArrayText, 11> columns;
+  for (const auto& [resource, change] : settlement.resources) {
+    columns[0].add(resource);
+    columns[1].add(change.writes ? "true" : "false");
+    columns[2].add(change.total);
+    columns[3].add(change.held);
+    columns[4].add(change.lowest);
+    columns[5].add(change.highest);
+  }
+  for (const auto& [place, change] : settlement.holds) {
+    columns[6].add(place.first);
+    columns[7].add(place.second);
+    columns[8].add(change.before);
+    columns[9].add(change.after);
+    columns[10].add(change.expires_at.time_since_epoch().count());
+  }
+  std::vector<std::string> parameters;
+  append_to(parameters, columns);
+  session_.later(settle_resources, std::move(parameters));
 }
 
 }  // namespace quadrille::postgres

@@ -1,5 +1,7 @@
 #include "postgres/rows.hpp"
 
+#include "core/busy.hpp"
+#include "core/quantities.hpp"
 #include "postgres/translate.hpp"
 
 #include <libpq-fe.h>
@@ -10,6 +12,9 @@ namespace quadrille::postgres {
 namespace {
 
 constexpr const char* stream_has_moved = "QD001";  // as quadrille.append_or_fail says it
+constexpr const char* stale_balance = "QD002";     // these two: quadrille.settle_resources
+constexpr const char* resource_locked = "QD003";
+constexpr const char* lock_not_available = "55P03";
 constexpr const char* deadlock = "40P01";
 constexpr const char* not_serializable = "40001";
 
@@ -70,7 +75,12 @@ std::exception_ptr Rows::failure(const char* doing) const {
   const auto state = sqlstate();
   if (state == stream_has_moved)
     return std::make_exception_ptr(VersionConflict(PQresultErrorField(result_.get(), PG_DIAG_MESSAGE_PRIMARY)));
+  if (state == stale_balance) return std::make_exception_ptr(StaleBalance());
+  if (state == resource_locked)
+    return std::make_exception_ptr(Busy("another transaction keeps a counted resource locked",
+                                        PQresultErrorField(result_.get(), PG_DIAG_MESSAGE_PRIMARY)));
   const auto error = failure_of(doing, std::string(state), PQresultErrorMessage(result_.get()));
+  if (state == lock_not_available) return std::make_exception_ptr(Busy(error.what()));
   if (state == deadlock || state == not_serializable) return std::make_exception_ptr(Contention(error.what()));
   return std::make_exception_ptr(error);
 }

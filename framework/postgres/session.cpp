@@ -10,6 +10,10 @@ namespace quadrille::postgres {
 namespace {
 
 constexpr Statement commit_transaction{"commit", "COMMIT"};
+constexpr Statement limit_locks{"set the lock timeout",
+                                "SELECT set_config('lock_timeout', $1, true) WHERE "
+                                "current_setting('lock_timeout')::interval = $2::interval",
+                                Statement::Effect::reads};
 const Command roll_back_transaction{.text = "ROLLBACK"};
 
 /// Of a statement of the service nobody knows.
@@ -81,9 +85,16 @@ std::vector<Rows> Session::exchange(std::vector<Command> commands) {
     throw Error(Disposition::retry, "PostgreSQL: the transaction has no connection any more");
   std::vector<Command> all;
   if (!begun_) all = connection_->begin_commands();
+  const auto set_lock_timeout = [&](std::chrono::milliseconds timeout) {
+    const auto text = [](std::chrono::milliseconds time) { return std::to_string(time.count()) + "ms"; };
+    if (const auto before = std::exchange(server_lock_timeout_, timeout); before != timeout)
+      all.push_back({.statement = &limit_locks, .parameters = {text(timeout), text(before)}});
+  };
+  if (!waiting_.empty()) set_lock_timeout({});
   const auto first = all.size();
   auto waiting = std::exchange(waiting_, {});
   for (auto& later : waiting) all.push_back(std::move(later.command));
+  set_lock_timeout(lock_timeout_);
   std::ranges::move(commands, std::back_inserter(all));
   locked_ = locked_ || std::ranges::any_of(all, locks);
   auto answers = caller_ ? caller_->exchange(all) : send(all);

@@ -37,6 +37,8 @@ class Session {
   /// One whose answer nobody waits for: carried out with whatever comes next, the commit at the latest, which then
   /// throws what it would have thrown.
   void later(const Statement& statement, std::vector<std::string> parameters, Answered answered = {});
+  /// For the statements that are run from now on, but not for those of later(). See Transaction::limit_lock_waits().
+  void limit_lock_waits(std::chrono::milliseconds longest) { lock_timeout_ = longest; }
   void commit();
   /// A statement and the commit in one way there and back. Nothing may depend on its answer.
   Rows run_and_commit(Command command);
@@ -55,6 +57,8 @@ class Session {
     Answered answered;
   };
   std::vector<Later> waiting_;
+  std::chrono::milliseconds lock_timeout_{0};
+  std::chrono::milliseconds server_lock_timeout_{0};
   bool begun_ = false;   ///< the server has answered
   bool locked_ = false;  ///< somebody may have to wait until this is over
 };

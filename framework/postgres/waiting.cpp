@@ -3,6 +3,7 @@
 #include "postgres/batch_start.hpp"
 #include "postgres/inbox.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <utility>
@@ -10,13 +11,15 @@
 namespace quadrille::postgres {
 namespace {
 
-constexpr Statement find_streams{"find waiting streams",
-                                 "SELECT s.category, s.key FROM unnest($2::text[], $3::text[]) AS s (category, key) "
-                                 "WHERE EXISTS (SELECT FROM quadrille.waiting w WHERE w.consumer = $1 AND w.category = "
-                                 "s.category AND w.key = s.key OFFSET 0) OR EXISTS (SELECT FROM quadrille.waiting l "
-                                 "WHERE l.consumer = $1 AND l.left_type <> '' AND l.left_type = ANY ($4::text[]) AND "
-                                 "l.left_category = s.category AND l.left_key = s.key OFFSET 0)",
-                                 Statement::Effect::reads};
+constexpr Statement find_streams{
+    "find waiting streams",
+    "SELECT s.category, s.key, o.version FROM unnest($2::text[], $3::text[]) AS s (category, key) CROSS JOIN LATERAL "
+    "(SELECT least((SELECT w.version FROM quadrille.waiting w WHERE w.consumer = $1 AND w.category = s.category AND "
+    "w.key = s.key ORDER BY w.version LIMIT 1), (SELECT l.left_version FROM quadrille.waiting l "
+    "WHERE l.consumer = $1 AND l.left_type <> '' AND l.left_type = ANY ($4::text[]) AND "
+    "l.left_category = s.category AND l.left_key = s.key ORDER BY l.left_version LIMIT 1)) OFFSET 0) AS o (version) "
+    "WHERE o.version IS NOT NULL",
+    Statement::Effect::reads};
 
 constexpr Statement put{
     "store pending messages",
@@ -50,18 +53,37 @@ constexpr Statement put{
   "l.left_type = ANY ($4::text[]) AND l.left_category = w.category AND l.left_key = w.key AND "              \
   "l.left_version < w.version OFFSET 0) "
 
-constexpr Statement take{"take due pending messages",
-                         "SELECT " WAITING_COLUMNS
-                         "FROM quadrille.waiting w WHERE w.consumer = $1 AND w.state <> 4 AND w.left_type = '' AND "
-                         "w.due_at <= to_timestamp($2::bigint / 1000000.0) AND " IS_HEAD
-                         "ORDER BY w.due_at, w.category, w.key LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED"};
+#define IS_WANTED "w.step <> ALL ($5::text[]) AND w.message_id NOT IN (SELECT unnest($6::text[])) "
+
+// The recursion finds the distinct steps in the index, so the backlog of one step is not read to reach another.
+constexpr Statement take{
+    "take due pending messages",
+    "WITH RECURSIVE steps (name) AS (SELECT min(step) FROM quadrille.waiting WHERE consumer = $1 AND state <> 4 "
+    "UNION ALL SELECT (SELECT min(step) FROM quadrille.waiting WHERE consumer = $1 AND state <> 4 AND step > name) "
+    "FROM steps WHERE name IS NOT NULL) "
+    "SELECT " WAITING_COLUMNS
+    "FROM (SELECT name FROM steps WHERE name <> ALL ($5::text[]) OFFSET 0) AS s CROSS JOIN LATERAL "
+    "(SELECT * FROM quadrille.waiting w WHERE w.consumer = $1 AND w.step = s.name AND w.state <> 4 AND "
+    "w.left_type = '' AND w.due_at <= to_timestamp($2::bigint / 1000000.0) AND " IS_WANTED "AND " IS_HEAD
+    "ORDER BY w.due_at LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED) AS w "
+    "ORDER BY row_number() OVER (PARTITION BY w.step ORDER BY w.due_at, w.category, w.key), w.due_at, w.category, "
+    "w.key "
+    "LIMIT $3::bigint"};
+
+constexpr Statement find_following{
+    "find the next pending messages",
+    "SELECT " WAITING_COLUMNS
+    "FROM unnest($2::text[], $3::text[], $4::bigint[]) AS s (category, key, version) CROSS JOIN LATERAL "
+    "(SELECT * FROM quadrille.waiting w WHERE w.consumer = $1 AND w.category = s.category AND w.key = s.key AND "
+    "w.version > s.version ORDER BY w.version LIMIT $5::bigint) AS w ORDER BY w.version",
+    Statement::Effect::reads};
 
 constexpr Statement take_left{
     "take messages kept for this version",
     "SELECT " WAITING_COLUMNS
     "FROM quadrille.waiting w WHERE w.consumer = $1 AND w.left_type <> '' AND w.left_type = ANY ($4::text[]) AND "
-    "w.state <> 4 AND (w.attempts = 0 OR w.due_at <= to_timestamp($2::bigint / 1000000.0)) AND "
-    "NOT EXISTS (SELECT FROM quadrille.waiting l WHERE l.consumer = w.consumer AND l.left_type <> '' AND "
+    "w.state <> 4 AND (w.attempts = 0 OR w.due_at <= to_timestamp($2::bigint / 1000000.0)) AND " IS_WANTED
+    "AND NOT EXISTS (SELECT FROM quadrille.waiting l WHERE l.consumer = w.consumer AND l.left_type <> '' AND "
     "l.left_type = ANY ($4::text[]) AND l.left_category = w.left_category AND l.left_key = w.left_key AND "
     "l.left_version < w.left_version OFFSET 0) LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED"};
 
@@ -71,7 +93,7 @@ constexpr Statement take_gaps{"take pending messages whose gap has closed",
                               "FROM quadrille.waiting w WHERE w.consumer = $1 AND w.state = 2 AND "
                               "w.due_at > to_timestamp($2::bigint / 1000000.0) AND w.version = "
                               "coalesce((SELECT a.version FROM quadrille.applied a WHERE a.consumer = w.consumer "
-                              "AND a.category = w.category AND a.key = w.key), 0) + 1 AND " IS_HEAD
+                              "AND a.category = w.category AND a.key = w.key), 0) + 1 AND " IS_WANTED "AND " IS_HEAD
                               "ORDER BY w.category, w.key LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED"};
 
 // Whose deletion a trigger follows: what stood behind it is due.
@@ -173,16 +195,11 @@ Command ask_waiting_streams(std::string_view consumer, std::span<const StreamNam
   return {.statement = &find_streams, .parameters = std::move(parameters)};
 }
 
-std::set<StreamName> read_waiting_streams(const Rows& rows) {
-  std::set<StreamName> found;
-  for (std::size_t i = 0; i < rows.size(); ++i) found.insert({rows.text(i, 0), rows.text(i, 1)});
-  return found;
-}
-
-std::set<StreamName> PostgresInbox::waiting_streams(std::string_view consumer, std::span<const StreamName> streams,
-                                                    std::span<const std::string> reacts) {
+std::map<StreamName, std::uint64_t> PostgresInbox::waiting_streams(std::string_view consumer,
+                                                                   std::span<const StreamName> streams,
+                                                                   std::span<const std::string> reacts) {
   if (streams.empty()) return {};
-  return read_waiting_streams(session_.run(ask_waiting_streams(consumer, streams, reacts)));
+  return read_applied(session_.run(ask_waiting_streams(consumer, streams, reacts)));
 }
 
 void PostgresInbox::put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
@@ -213,16 +230,34 @@ void PostgresInbox::put_waiting(std::string_view consumer, std::span<const Waiti
 }
 
 std::vector<WaitingMessage> PostgresInbox::take_due(std::string_view consumer, TimePoint now, std::size_t limit,
-                                                    std::span<const std::string> reacts) {
-  const std::vector<std::string> parameters{std::string(consumer), micros(now), std::to_string(limit),
-                                            array_of(reacts)};
+                                                    std::span<const std::string> reacts, const Skipped& skipped) {
+  const std::vector<std::string> parameters{std::string(consumer),   micros(now),
+                                            std::to_string(limit),   array_of(reacts),
+                                            array_of(skipped.steps), array_of(skipped.message_ids)};
   std::vector<Command> commands;
   for (const auto* statement : {&take, &take_left, &take_gaps})
     commands.push_back({.statement = statement, .parameters = parameters});
+  const auto answers = session_.run_all(std::move(commands));
+  std::size_t later_rows = 0;
+  for (const auto& rows : answers) later_rows += rows.size();
   std::vector<WaitingMessage> due;
-  for (const auto& rows : session_.run_all(std::move(commands)))
-    for (std::size_t i = 0; i < rows.size() && due.size() < limit; ++i) due.push_back(to_waiting(rows, i));
+  for (const auto& rows : answers) {
+    later_rows -= rows.size();
+    const auto end = limit - std::min(later_rows, (limit - due.size()) / 2);  // leaves a share to the later kinds
+    for (std::size_t i = 0; i < rows.size() && due.size() < end; ++i) due.push_back(to_waiting(rows, i));
+  }
   return due;
+}
+
+std::vector<WaitingMessage> PostgresInbox::following(std::string_view consumer,
+                                                     const std::map<StreamName, std::uint64_t>& versions,
+                                                     std::size_t limit) {
+  std::array<ArrayText, 3> columns;
+  for (const auto& [stream, version] : versions) add_place(columns, {stream, version});
+  std::vector<std::string> parameters{std::string(consumer)};
+  append_to(parameters, columns);
+  parameters.push_back(std::to_string(limit));
+  return to_waiting(session_.run(find_following, std::move(parameters)));
 }
 
 void PostgresInbox::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {

@@ -38,7 +38,9 @@ quadrille_library(runtime
     delivery/external_event.cpp
     delivery/importer.cpp
     delivery/left_to_newer.cpp
+    delivery/upcast_guard.cpp
     delivery/waiting_room.cpp
+    engine/batch_resources.cpp
     engine/engine.cpp
     engine/failed_attempt.cpp
     engine/gate.cpp

@@ -79,9 +79,36 @@ TEST_F(Interruption, CrashingMessageIsParkedAndItsNeighboursAreNot) {
   order(10, "Charge:pause");
   order(1, "Charge:crash");
   order(10);
-  EXPECT_EQ(supervise([&] { return count("waiting WHERE state = 4 AND key LIKE '%crash'") == 1; }), 2);
+  EXPECT_EQ(supervise([&] { return count("waiting WHERE state = 4 AND key LIKE '%crash'") == 1; }) / 2, 1)
+      << "two counted crashes, after one in a batch at most";
   EXPECT_TRUE(charged(40));
   EXPECT_EQ(count("waiting"), 1);
+}
+
+TEST_F(Interruption, CrashesInUpcastersAndInApplyAreCountedToo) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"}, {"QUADRILLE_LEASE_TIME", "1s"}, {"TICKETS_UPCAST", "1"}});
+  send("Open", "apply:crash");
+  system_->process("till").kill();  // empties the cache of aggregates
+  std::ofstream(folder_.path() / "broken") << "yes";
+  for (const std::string ticket : {"upcast:crash", "apply:crash"}) {
+    send("Order", ticket);
+    supervise([&] { return count("waiting WHERE state = 4 AND key = '" + ticket + "'") == 1; });
+  }
+  release();
+  sql("UPDATE quadrille.waiting SET state = 1, attempts = 0, due_at = now()");
+  EXPECT_TRUE(charged(2));
+}
+
+TEST_F(Interruption, MessageThatWasHandedBackHasNotBeenStarted) {
+  start({{"QUADRILLE_STEP_LIMIT", "Charge.concurrency=1"}});
+  order(3, "Charge:call Charge:wait");
+  ASSERT_TRUE(eventually([&] { return calls().size() == 1 && metric("jobs_queued") == 3; }));
+  const auto first = sql("SELECT owner FROM quadrille.attempts");
+  EXPECT_EQ(system_->process("till").stop(std::chrono::seconds(60)), 0);
+  sql("UPDATE quadrille.waiting SET due_at = now() + interval '1 hour'");
+  system_->start("till");
+  ASSERT_TRUE(eventually([&] { return count("attempts WHERE starts > 0 AND owner <> '" + first + "'") > 0; }));
+  EXPECT_EQ(count("attempts WHERE starts > 1"), 0);
 }
 
 TEST_F(Interruption, CrashingTimerWaitsForAnOperator) {

@@ -78,6 +78,28 @@ TEST(Scheduler, StartsAStepAtItsRate) {
   EXPECT_EQ(started, 100U);
 }
 
+TEST(Scheduler, GivesEachStepItsShareOfABatch) {
+  StepProfiles profiles({}, 0);
+  Scheduler scheduler(profiles, 2);
+  for (int i = 0; i < 1000; ++i) scheduler.add(job_of(i, std::to_string(i), i < 980 ? "Flood" : "Rare"));
+  EXPECT_EQ(std::ranges::count(scheduler.take({30}, {}), "Rare", &Job::step_name), 15);
+  EXPECT_NE(scheduler.take({1}, {}).at(0)->step_name(), scheduler.take({1}, {}).at(0)->step_name());
+}
+
+TEST(Scheduler, KeepsABacklogForBatchesWhileItsStepIsOnTrial) {
+  StepProfiles profiles({}, 3);
+  Scheduler scheduler(profiles, 2);
+  for (int i = 0; i < 1000; ++i) scheduler.add(job_of(i, std::to_string(i), "Ship"));
+  const auto trials = scheduler.take({100}, {});
+  ASSERT_EQ(trials.size(), 16U);
+  profiles.end_trial(*trials[0]);
+  EXPECT_EQ(scheduler.take({100}, {}).size(), 1U) << "a trial run that takes long keeps no other waiting";
+  for (const auto& job : trials) profiles.observe(*job, {});
+  EXPECT_EQ(
+      std::ranges::count(scheduler.take({100}, {}), Job::Plan::run, [](const auto& job) { return job->state.plan; }),
+      100);
+}
+
 TEST(Scheduler, RunsCrashSuspectsOneAtATime) {
   StepProfiles profiles({}, 0);
   Scheduler scheduler(profiles, 2);
@@ -115,7 +137,7 @@ TEST(StepProfiles, IsolateAStepThatIsSlowButNotOneThatWaitsOrIsInterrupted) {
   };
   EXPECT_FALSE(is_ever_isolated({.database_time = 300ms}, 1));
   EXPECT_FALSE(is_ever_isolated({.own_time = 20ms}, 10));
-  EXPECT_TRUE(is_ever_isolated({.database_time = 2s}, 100));
+  EXPECT_FALSE(is_ever_isolated({.database_time = 2s}, 1));
   EXPECT_TRUE(is_ever_isolated({.own_time = 20ms}, 2));
   EXPECT_TRUE(is_ever_isolated({.database_time = 70ms, .sql_time = 70ms}, 1));
 }
@@ -123,7 +145,7 @@ TEST(StepProfiles, IsolateAStepThatIsSlowButNotOneThatWaitsOrIsInterrupted) {
 TEST(StepLimitText, RefusesWhatItCannotRead) {
   StepLimits limits;
   for (const auto* text :
-       {"", "Charge", "Charge=5s", ".rate=1/s", "Charge.rate=5", "Charge.rate=0/s", "Charge.speed=1",
+       {"", "Charge", "Charge=5s", ".rate=1/s", "Charge.rate=5", "Charge.rate=0/s", "Charge.speed=1", "*.rate=5/s",
         "Charge.timeout=0s", "Charge.concurrency=-1", "Charge.concurrency=99999999999", "Charge.concurrency=2x"})
     EXPECT_THROW(read_step_limit(text, limits), std::invalid_argument) << text;
 }

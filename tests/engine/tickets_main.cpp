@@ -15,9 +15,18 @@ namespace {
 
 using quadrille::Step;
 
+/// Ends the process if the ticket names this place, between the test's two signals.
+void crash_in(const std::string& place, const std::string& ticket) {
+  if (!ticket.ends_with(place + ":crash")) return;
+  const std::filesystem::path folder = std::getenv("TICKETS_FOLDER");
+  if (std::filesystem::exists(folder / "broken") && !std::filesystem::exists(folder / "released")) std::_Exit(139);
+}
+
 struct NoState {
   template <class Event>
-  void apply(const Event&) {}
+  void apply(const Event& event) {
+    if (std::is_same_v<Event, Opened>) crash_in("apply", event.ticket());
+  }
 };
 struct LibraryError {};
 
@@ -33,6 +42,8 @@ Event perform(const std::string& name, Step& step) {
     if (word == name + ":note") note("calls", step.key());  // a call that the framework cannot see
     if (word == name + ":call") note("calls", step.idempotency_key());
     if (word == name + ":write") static_cast<void>(step.add(step.key(), 1));
+    if (word.starts_with(name + ":take-")) static_cast<void>(step.add(word.substr(name.size() + 6), -1));
+    if (word == name + ":sleep") step.sql("SELECT pg_sleep(0.06)", std::vector<std::string>{});
     if (word == name + ":sql") step.sql("INSERT INTO public.sales VALUES ($1)", std::vector{step.key()});
     if (word == name + ":park" && !released()) throw quadrille::Error(quadrille::Disposition::park, "rejected");
     if (word == name + ":nothing") return step.already_recorded();
@@ -55,6 +66,13 @@ struct Till final : TillSteps<NoState> {
   Refunded refund(const Withdrawn&, const NoState&, Step& step) override { return perform<Refunded>("Refund", step); }
   Expired expire(const quadrille::v1::Timer&, const NoState&, Step& step) override {
     return perform<Expired>("Expire", step);
+  }
+  void upcasters(quadrille::Upcasters& all) const override {
+    if (std::getenv("TICKETS_UPCAST") == nullptr) return;
+    all.split<Ordered>([](const Ordered& old, quadrille::Today& today) {
+      crash_in("upcast", old.ticket());
+      today.add(old);
+    });
   }
 };
 

@@ -54,7 +54,8 @@ TEST_P(StoreContract, AnswersTogetherWhatABatchHasToKnow) {
   EXPECT_TRUE(start.leases_held);
   EXPECT_EQ(start.claimed, (std::vector{true, false, false}));
   EXPECT_EQ(start.applied, (std::map<StreamName, std::uint64_t>{{stream_b, 2}}));
-  EXPECT_EQ(start.waiting, std::set<StreamName>{stream_b});
+  EXPECT_EQ(start.waiting.size(), 1U);
+  EXPECT_TRUE(start.waiting.contains(stream_b));
   ASSERT_EQ(start.histories.size(), 1U);
   EXPECT_EQ(start.histories.at(stream_a).events.size(), 2U);
   EXPECT_FALSE(look([&](Transaction& transaction) {
@@ -128,6 +129,31 @@ TEST_P(StoreContract, RemembersWhenEachDurableWasMadeFirst) {
   EXPECT_EQ(note({{"one", "on Friday"}, {"three", "on Friday"}}), (Made{{"one", "on Monday"}, {"three", "on Friday"}}));
 }
 
+TEST_P(StoreContract, LetsTheStepsOfPendingMessagesTakeTurns) {
+  std::vector<WaitingMessage> messages;
+  for (int i = 0; i < 6; ++i) {
+    const auto id = std::to_string(i);
+    messages.push_back(waiting(id, {"order", id}, 1, Waiting::retry, now - std::chrono::hours(9 - i)));
+    messages.back().step = i < 5 ? "Mail" : "Charge";
+  }
+  for (const std::uint64_t version : {4, 2, 3})
+    messages.push_back(waiting("v" + std::to_string(version), {"order", "0"}, version, Waiting::behind, now));
+  commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, messages); });
+  using Texts = std::vector<std::string>;
+  const auto ids = [](const std::vector<WaitingMessage>& found) {
+    Texts all;
+    for (const auto& message : found) all.push_back(message.message_id);
+    return all;
+  };
+  const auto due = [&](const Texts& steps, const Texts& running) {
+    return ids(store().begin()->inbox().take_due(consumer, now, 3, {}, {steps, running}));
+  };
+  EXPECT_EQ(due({}, {}), (Texts{"0", "5", "1"}));
+  EXPECT_EQ(due({}, {"0", "5"}), (Texts{"1", "2", "3"}));
+  EXPECT_EQ(due({"Mail"}, {}), Texts{"5"});
+  EXPECT_EQ(ids(store().begin()->inbox().following(consumer, {{{"order", "0"}, 1}}, 2)), (Texts{"v2", "v3"}));
+}
+
 TEST_P(StoreContract, HandsOutOnlyTheHeadOfAStreamAndOnlyWhenItIsDue) {
   commit([&](Transaction& transaction) {
     const std::vector<WaitingMessage> messages{waiting("a1", stream_a, 1, Waiting::retry, now + std::chrono::hours(1)),
@@ -174,7 +200,7 @@ TEST_P(StoreContract, NeverHandsOutAParkedMessageNorWhatStandsBehindIt) {
                 return transaction.inbox().take_due(consumer, now + std::chrono::hours(99), 10);
               }).empty());
   EXPECT_EQ(look([&](Transaction& transaction) { return transaction.inbox().waiting_streams(consumer, both); }),
-            std::set<StreamName>{stream_a});
+            (std::map<StreamName, std::uint64_t>{{stream_a, 1}}));
 }
 
 TEST_P(StoreContract, KeepsThePlaceOfWhatIsLeftToNewerVersionsForThemOnly) {

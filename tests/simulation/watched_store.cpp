@@ -78,8 +78,9 @@ class WatchedInbox final : public Inbox {
   void set_applied(std::string_view consumer, const std::map<StreamName, std::uint64_t>& versions) override {
     inner_.set_applied(consumer, versions);
   }
-  [[nodiscard]] std::set<StreamName> waiting_streams(std::string_view consumer, std::span<const StreamName> streams,
-                                                     std::span<const std::string> reacts) override {
+  [[nodiscard]] std::map<StreamName, std::uint64_t> waiting_streams(std::string_view consumer,
+                                                                    std::span<const StreamName> streams,
+                                                                    std::span<const std::string> reacts) override {
     if (flaw_ == Flaw::no_fence) return {};
     return inner_.waiting_streams(consumer, streams, reacts);
   }
@@ -88,8 +89,14 @@ class WatchedInbox final : public Inbox {
     inner_.put_waiting(consumer, messages);
   }
   [[nodiscard]] std::vector<WaitingMessage> take_due(std::string_view consumer, TimePoint now, std::size_t limit,
-                                                     std::span<const std::string> reacts) override {
-    return inner_.take_due(consumer, now, limit, reacts);
+                                                     std::span<const std::string> reacts,
+                                                     const Skipped& skipped) override {
+    return inner_.take_due(consumer, now, limit, reacts, skipped);
+  }
+  [[nodiscard]] std::vector<WaitingMessage> following(std::string_view consumer,
+                                                      const std::map<StreamName, std::uint64_t>& versions,
+                                                      std::size_t limit) override {
+    return inner_.following(consumer, versions, limit);
   }
   void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) override {
     auto& done = ledger_.work.done_waiting;

@@ -97,6 +97,7 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
   // It is armed and removed outside the caller's transaction.
   const auto timer = std::exchange(job.state.calls.timer, std::nullopt);
   try {
+    const auto service = engine_.environment().lock_service();
     job.decide(unit);
     journal.check_none_is_left(context.part);
   } catch (...) {

@@ -14,6 +14,9 @@ struct StepLimit {
   std::chrono::milliseconds timeout = std::chrono::minutes(5);
 };
 
+/// In place of a step name: the concurrency of all steps together.
+inline constexpr const char* all_steps = "*";
+
 /// By step name. A step that is listed never runs in a batch.
 using StepLimits = std::map<std::string, StepLimit>;
 

@@ -35,6 +35,8 @@ void read_step_limit(const std::string& text, StepLimits& limits) {
   auto& limit = limits[entry.substr(0, dot)];
   const auto name = entry.substr(dot + 1, equals - dot - 1);
   const auto value = entry.substr(equals + 1);
+  require(name == "concurrency" || entry.substr(0, dot) != all_steps,
+          "only concurrency applies to all steps together, as in *.concurrency=1");
   if (name == "concurrency") {
     limit.concurrency = limit_count(value, 2048);
     require(limit.concurrency > 0, "concurrency is a whole number from 1 to 2048");

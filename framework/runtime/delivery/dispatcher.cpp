@@ -104,7 +104,9 @@ void Dispatcher::receive() {
   follow_versions();
   beginning_.note(layout_);
   follow_leases();
-  if (!engine_.await_room(poll_)) return;
+  const bool has_room = engine_.await_room(*this, poll_);
+  defer_held_up(has_room);
+  if (!has_room) return;
   auto deliveries = receiver_->receive(engine_.settings().batch, poll_);
   pass_over_strays(deliveries);
   std::erase_if(deliveries, [this](const Delivery& delivery) {
@@ -199,9 +201,18 @@ void Dispatcher::submit(std::vector<Delivery> deliveries) {
   // A redelivery may arrive after newer versions of its stream. Each stream's jobs are sorted within their places.
   std::map<StreamName, std::multimap<std::uint64_t, JobPtr>> streams;
   std::vector<std::multimap<std::uint64_t, JobPtr>*> places;
-  for (auto& delivery : deliveries) {
+  std::vector<MessageJob::Content> contents;
+  try {
+    for (const auto& delivery : deliveries)
+      contents.push_back(MessageJob::read(engine_, delivery.message, delivery.attempt > 1));
+  } catch (const Error&) {
+    receiver_->give_back(deliveries);
+    throw;
+  }
+  for (auto content = contents.begin(); auto& delivery : deliveries) {
     const auto& lease = lane_lease(partition_of_consumer(delivery.consumer));
-    const auto job = std::make_shared<DeliveryJob>(*this, engine_, retry_, std::move(delivery), lease);
+    const auto job =
+        std::make_shared<DeliveryJob>(*this, engine_, retry_, std::move(delivery), std::move(*content++), lease);
     places.emplace_back(&streams[job->stream()])->emplace(job->version(), job);
   }
   std::vector<JobPtr> jobs;
@@ -211,6 +222,58 @@ void Dispatcher::submit(std::vector<Delivery> deliveries) {
     unanswered_.insert(jobs.begin(), jobs.end());
   }
   engine_.submit(std::move(jobs));
+}
+
+void Dispatcher::defer_held_up(bool has_room) {
+  constexpr std::chrono::milliseconds interval{200};
+  if (clock_.steady() < next_deferral_) return;
+  next_deferral_ = clock_.steady() + interval;
+  const auto half_window = ConsumerSpec{}.max_ack_pending / 2;
+  std::map<std::string, std::int64_t> crowded;
+  {
+    const std::scoped_lock lock(mutex_);
+    for (const auto& job : unanswered_) ++crowded[static_cast<const DeliveryJob&>(*job).consumer()];
+  }
+  std::erase_if(crowded, [&](const auto& consumer) { return has_room && consumer.second < half_window; });
+  if (crowded.empty()) return;
+  const auto jobs = engine_.withdraw_held_up([&](const Job& job) {
+    if (&job.source != this || job.state.blocked_by == job.about.id) return false;  // another instance runs it
+    const auto& delivery = static_cast<const DeliveryJob&>(job);
+    return delivery.version() > 0 && crowded.contains(delivery.consumer());
+  });
+  if (jobs.empty()) return;
+  try {
+    store_as_pending(jobs);
+  } catch (const std::exception&) {
+    for (const auto& job : jobs) job->state.cancelled = true;  // the broker delivers them again
+    finished(jobs);
+    throw;
+  }
+  finished(jobs);
+}
+
+void Dispatcher::store_as_pending(std::span<const JobPtr> jobs) {
+  const auto& context = engine_.context();
+  RowRequest request;
+  for (const auto& job : jobs) {
+    job->state.plan = Job::Plan::record;
+    job->request(request);
+  }
+  const std::vector<StreamName> streams(request.streams.begin(), request.streams.end());
+  // No lease is needed: the claims exclude other instances, and no stream advances.
+  const auto transaction = context.store.begin();
+  auto start = transaction->start_batch(
+      {.consumer = part_.name(), .keys = request.claims, .heard = streams, .reacts = engine_.handler().heard_types()});
+  Tally tally;
+  JobRows rows{.transaction = *transaction,
+               .now = clock_.now(),
+               .tally = tally,
+               .gate = Gate(transaction->inbox(), part_.name(), std::move(start.applied), std::move(start.waiting)),
+               .claimed = std::move(start.claimed)};
+  for (const auto& job : jobs) static_cast<DeliveryJob&>(*job).defer(rows);
+  transaction->inbox().put_waiting(part_.name(), rows.new_pending);
+  transaction->commit();
+  tally.report(instruments_.metrics);
 }
 
 void Dispatcher::extend_ack_deadlines() {

@@ -53,6 +53,10 @@ class Dispatcher final : public JobSource {
   /// numbers of the old one, and so what another participant's are for.
   void pass_over_strays(std::vector<Delivery>& deliveries);
   void submit(std::vector<Delivery> deliveries);
+  /// Moves deliveries that are held up to the pending messages before they fill the broker's window or, unless it
+  /// `has_room`, the engine.
+  void defer_held_up(bool has_room);
+  void store_as_pending(std::span<const JobPtr> jobs);
   void extend_ack_deadlines();
 
   Engine& engine_;
@@ -73,6 +77,7 @@ class Dispatcher final : public JobSource {
   std::mutex mutex_;
   std::set<JobPtr> unanswered_;
   Instant next_extension_{};
+  Instant next_deferral_{};
   Instant next_versions_{};
   Instant next_note_{};
   std::set<std::string> contracts_seen_;  ///< of the events received

@@ -97,7 +97,8 @@ bool UnclaimedWork::is_needed(const WaitingMessage& message, Transaction& transa
     static_cast<void>(unit.state(message.stream.key));
     return false;
   } catch (...) {
-    if (current_failure("").kind == Failure::Kind::transient) throw;
+    if (const auto kind = current_failure("").kind; kind == Failure::Kind::transient || kind == Failure::Kind::busy)
+      throw;
     return true;
   }
 }

@@ -5,6 +5,7 @@
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
 #include "runtime/delivery/left_to_newer.hpp"
+#include "runtime/delivery/upcast_guard.hpp"
 #include "runtime/steps/edited_retry.hpp"
 
 namespace quadrille::runtime {
@@ -21,10 +22,11 @@ std::string inbox_id(const Delivery& delivery) {
   return "sequence-" + std::to_string(delivery.sequence);
 }
 
-Job::Description with_event(Job::Description about, const EventHandler& handler, const std::optional<Event>& event) {
+Job::Description with_event(Job::Description about, const EventHandler& handler, const MessageJob::Content& content) {
+  const auto& event = content.event;
   about.key = about.log.event = about.id;
   if (!event) return about;
-  auto targets = handler.targets(*event);
+  auto targets = content.crash ? EventHandler::Targets{} : handler.targets(*event);
   about.key = event->stream.key;
   about.steps = std::move(targets.steps);
   about.aggregates = std::move(targets.keys);
@@ -35,22 +37,26 @@ Job::Description with_event(Job::Description about, const EventHandler& handler,
 
 }  // namespace
 
-MessageJob::Content MessageJob::read(const Part& part, const Message& message) {
+MessageJob::Content MessageJob::read(Engine& engine, const Message& message, bool is_suspect) {
+  Event event;
   try {
-    auto event = to_event(message);
-    part.check_origin(event);
-    return {std::move(event), {}};
+    event = to_event(message);
+    engine.context().part.check_origin(event);
   } catch (const Error& error) {
     return {std::nullopt, error.what()};
   }
+  auto crash = is_suspect ? try_upcasters(engine, event) : std::nullopt;
+  return {std::move(event), {}, std::move(crash)};
 }
 
 MessageJob::MessageJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Description description,
                        Content content)
-    : Job(its_source, with_event(std::move(description), engine.handler(), content.event)),
+    : Job(its_source, with_event(std::move(description), engine.handler(), content)),
       engine_(engine),
       retry_(retry),
-      content_(std::move(content)) {}
+      content_(std::move(content)) {
+  state.failure = content_.crash;
+}
 
 const Event& MessageJob::event() const {
   if (!content_.event) throw Error(Disposition::park, content_.unreadable, ReasonClass::contract);
@@ -58,13 +64,13 @@ const Event& MessageJob::event() const {
 }
 
 std::string MessageJob::shown(std::string error) const {
-  if (!content_.event) return error;
+  if (!content_.event || content_.crash) return error;
   return engine_.handler().shown(std::move(error), event());
 }
 
 void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure failure) const {
   failure.reason = shown(std::move(failure.reason));
-  const bool compensates = content_.event && engine_.handler().compensates(event());
+  const bool compensates = content_.event && !content_.crash && engine_.handler().compensates(event());
   const bool calls_again = !failure.hopeless() && std::ranges::any_of(state.calls.records, &CallRecord::is_unknown);
   const bool stuck = retry_.note_failure(message, failure, compensates || calls_again, rows.now);
   const bool left = failure.kind == Failure::Kind::left;
@@ -114,13 +120,14 @@ void MessageJob::record_command(JobRows& rows) const {
 }
 
 DeliveryJob::DeliveryJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Delivery delivery,
-                         std::string lease)
+                         Content content, std::string lease)
     : MessageJob(its_source, engine, retry,
-                 {.id = inbox_id(delivery), .lease = std::move(lease), .bytes = 2 * delivery.message.payload.size()},
-                 read(engine.context().part, delivery.message)),
-      delivery_(std::move(delivery)) {
-  if (delivery_.attempt > 1) state.interruptions = 1;  // it may have crashed a batch
-}
+                 {.id = inbox_id(delivery),
+                  .lease = std::move(lease),
+                  .bytes = 2 * delivery.message.payload.size(),
+                  .isolate = delivery.attempt > 1},  // it may have crashed a batch
+                 std::move(content)),
+      delivery_(std::move(delivery)) {}
 
 Delivery DeliveryJob::receipt() const {
   return {.consumer = delivery_.consumer,
@@ -153,6 +160,7 @@ WaitingMessage DeliveryJob::as_pending(TimePoint now) {
           .stream = stream(),
           .version = version(),
           .due_at = now,
+          .step = step_name(),
           .first_failed_at = now,
           .sequence = delivery_.sequence,
           .message = delivery_.message};
@@ -169,7 +177,7 @@ void DeliveryJob::record(JobRows& rows, bool admitted) {
   if (const auto verdict = rows.gate.judge(event().stream, event().version); verdict != Gate::Verdict::next)
     return record_out_of_turn(rows, verdict);
   if (const auto& failure = state.failure; admitted && failure) {
-    rows.gate.hold_back(event().stream);
+    rows.gate.hold_back(event().stream, event().version);
     return record_failure(rows, as_pending(rows.now), *failure);
   }
   if (admitted)
@@ -177,6 +185,22 @@ void DeliveryJob::record(JobRows& rows, bool admitted) {
   else
     rows.new_pending.push_back(left_to_newer(as_pending(rows.now), event().type, rows.now));
   rows.gate.pass(event().stream, event().version);
+}
+
+void DeliveryJob::defer(JobRows& rows) {
+  const auto verdict = rows.gate.judge(stream(), version());
+  if (!rows.claimed[claim_] || verdict == Gate::Verdict::old || verdict == Gate::Verdict::behind)
+    return record(rows, false);
+  auto& message = rows.new_pending.emplace_back(as_pending(rows.now));
+  rows.gate.hold_back(message.stream, message.version);
+  if (verdict == Gate::Verdict::next) {
+    message.state = Waiting::behind;
+    message.reason = "waits for a step limit or for other work on its key";
+  } else {
+    message.state = Waiting::gap;
+    message.reason = deferred_gap_reason;
+    message.due_at += retry_.gap_wait;
+  }
 }
 
 void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict) {
@@ -191,7 +215,7 @@ void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict) {
     return;
   }
   ++rows.tally.gaps;
-  rows.gate.hold_back(message.stream);
+  rows.gate.hold_back(message.stream, message.version);
   message.state = Waiting::gap;
   message.reason = "version " + std::to_string(message.version) + " of stream " + message.stream.text() +
                    " came before an older one";
@@ -199,10 +223,10 @@ void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict) {
 }
 
 PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message,
-                       bool despite_gap)
+                       bool despite_gap, bool is_suspect)
     : MessageJob(its_source, engine, retry,
-                 {.id = message.message_id, .bytes = 2 * message.message.payload.size(), .isolate = true},
-                 read(engine.context().part, message.message)),
+                 {.id = message.message_id, .bytes = 2 * message.message.payload.size(), .isolate = is_suspect},
+                 read(engine, message.message, is_suspect)),
       message_(std::move(message)),
       despite_gap_(despite_gap) {
   state.calls.edited = message_.message.headers.contains(edited_header);
@@ -244,7 +268,10 @@ void PendingJob::decide(UnitOfWork& unit) const {
 
 void PendingJob::record(JobRows& rows, bool admitted) {
   if (finding_ == Finding::changed) return;
-  if (admitted && state.failure) return record_failure(rows, message_, *state.failure);
+  if (admitted && state.failure) {
+    if (is_ordered(message_)) rows.gate.hold_back(message_.stream, message_.version);
+    return record_failure(rows, message_, *state.failure);
+  }
   if (admitted) record_command(rows);
   rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
   if (finding_ == Finding::stale)

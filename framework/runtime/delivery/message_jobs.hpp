@@ -7,14 +7,19 @@
 
 namespace quadrille::runtime {
 
+/// Of a delivery that became pending while its predecessor was still running.
+inline constexpr const char* deferred_gap_reason = "an older message of its stream has not been handled yet";
+
 /// What deliveries and pending messages share: an event that starts steps, and the retry policy.
 class MessageJob : public Job {
  public:
   struct Content {
     std::optional<Event> event;
-    std::string unreadable;  ///< why there is no event
+    std::string unreadable;                       ///< why there is no event
+    std::optional<Failure> crash = std::nullopt;  ///< its upcasters must not run
   };
-  [[nodiscard]] static Content read(const Part& part, const Message& message);
+  /// `is_suspect`: the message may have ended a process. Throws what the store throws.
+  [[nodiscard]] static Content read(Engine& engine, const Message& message, bool is_suspect);
   [[nodiscard]] std::string shown(std::string error) const override;
   [[nodiscard]] Cause cause() const override {
     if (!content_.event) return {};
@@ -42,17 +47,22 @@ class MessageJob : public Job {
 /// A message from the broker. It is claimed in the inbox, then handled or stored as pending.
 class DeliveryJob final : public MessageJob {
  public:
-  DeliveryJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Delivery delivery, std::string lease);
+  DeliveryJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Delivery delivery, Content content,
+              std::string lease);
 
   void request(RowRequest& rows) override;
   [[nodiscard]] bool admit(JobRows& rows) override;
   void decide(UnitOfWork& unit) const override;
   void record(JobRows& rows, bool admitted) override;
 
+  /// In place of the engine: claims the message and stores it as pending. The transaction has read request()'s rows.
+  void defer(JobRows& rows);
+
   /// Enough of the delivery to answer the broker.
   [[nodiscard]] Delivery receipt() const;
   [[nodiscard]] StreamName stream() const { return content_.event ? content_.event->stream : StreamName{}; }
   [[nodiscard]] std::uint64_t version() const { return content_.event ? content_.event->version : 0; }
+  [[nodiscard]] const std::string& consumer() const { return delivery_.consumer; }
   [[nodiscard]] bool became_pending() const { return became_pending_; }
 
  private:
@@ -68,12 +78,15 @@ class DeliveryJob final : public MessageJob {
 class PendingJob final : public MessageJob {
  public:
   /// `despite_gap`: the wait for older versions is over. The stream begins here, or the job carries a failure.
-  PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message, bool despite_gap);
+  /// `is_suspect`: the message may have failed or ended a process before, so it does not run in a batch.
+  PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message, bool despite_gap,
+             bool is_suspect);
 
   void request(RowRequest& rows) override;
   [[nodiscard]] bool admit(JobRows& rows) override;
   void decide(UnitOfWork& unit) const override;
   void record(JobRows& rows, bool admitted) override;
+  [[nodiscard]] std::string polled_step() const override { return message_.step; }
 
   /// False for a message without a stream, and for one that its stream has passed.
   [[nodiscard]] static bool is_ordered(const WaitingMessage& message) {

@@ -11,11 +11,7 @@ bool WaitingRoom::poll() {
   const auto& context = engine_.context();
   const auto& name = context.part.name();
   const auto running = polled_.snapshot();
-  if (running.size() >= PolledJobs::capacity) return false;
-  auto due = context.store.begin()->inbox().take_due(
-      name, polled_.due_by(context.clock.now(), engine_.handler().newer() != nullptr),
-      running.size() + engine_.settings().batch, abilities_);
-  std::erase_if(due, [&](const WaitingMessage& message) { return running.contains(message.message_id); });
+  auto due = take_due(running);
   if (due.empty()) return false;
   std::vector<StreamName> streams;
   for (const auto& message : due)
@@ -25,19 +21,59 @@ bool WaitingRoom::poll() {
   learn_of_newer(engine_);  // a version that has only just started may have stored these
   std::ranges::stable_sort(due, {}, [](const auto& row) { return is_import(row.message) ? row.sequence : 0; });
   std::vector<JobPtr> jobs;
+  std::map<StreamName, std::uint64_t> moving;
   for (auto& message : due) {
     const auto newest = applied[message.stream];
     if (is_import(message.message)) {
       if (retry_import(engine_, retry_, message.message_id)) polled_.note_left();
     } else if (!PendingJob::is_ordered(message) || message.version <= newest + 1) {
-      jobs.push_back(std::make_shared<PendingJob>(*this, engine_, retry_, std::move(message), false));
+      if (PendingJob::is_ordered(message) && message.attempts == 0 && !message.stuck)
+        moving[message.stream] = message.version;
+      jobs.push_back(job_for(std::move(message)));
     } else if (auto job = after_gap(message, newest == 0 && !context.part.declared().from_beginning)) {
       jobs.push_back(std::move(job));
     }
   }
+  add_following(std::move(moving), running, jobs);
   polled_.add(jobs);
   engine_.submit(std::move(jobs));
   return true;
+}
+
+std::vector<WaitingMessage> WaitingRoom::take_due(const std::map<std::string, std::string>& running) {
+  const auto& context = engine_.context();
+  std::map<std::string, std::size_t> counts;
+  std::vector<std::string> full_steps;
+  std::vector<std::string> ids;
+  for (const auto& [id, step] : running) {
+    ids.push_back(id);
+    if (++counts[step] == PolledJobs::capacity) full_steps.push_back(step);
+  }
+  return context.store.begin()->inbox().take_due(
+      context.part.name(), polled_.due_by(context.clock.now(), engine_.handler().newer() != nullptr),
+      engine_.settings().batch, abilities_, {full_steps, ids});
+}
+
+void WaitingRoom::add_following(std::map<StreamName, std::uint64_t> versions,
+                                const std::map<std::string, std::string>& running, std::vector<JobPtr>& jobs) {
+  const auto& context = engine_.context();
+  const auto limit = versions.empty() ? 0 : engine_.settings().batch / versions.size() - 1;
+  if (limit == 0) return;
+  auto following = context.store.begin()->inbox().following(context.part.name(), versions, limit);
+  for (auto& message : following) {
+    auto& version = versions.at(message.stream);
+    if (message.version != version + 1 || message.attempts > 0 || message.stuck || running.contains(message.message_id))
+      continue;
+    version = message.version;
+    jobs.push_back(job_for(std::move(message)));
+  }
+}
+
+JobPtr WaitingRoom::job_for(WaitingMessage message) {
+  // A message that was stored before this process started may have crashed its predecessor.
+  const bool is_suspect = message.attempts > 0 || message.stuck || message.first_failed_at <= started_at_ ||
+                          !PendingJob::is_ordered(message);
+  return std::make_shared<PendingJob>(*this, engine_, retry_, std::move(message), false, is_suspect);
 }
 
 JobPtr WaitingRoom::after_gap(const WaitingMessage& message, bool may_begin) {
@@ -48,12 +84,14 @@ JobPtr WaitingRoom::after_gap(const WaitingMessage& message, bool may_begin) {
     put_off(message, end);
     return nullptr;
   }
-  auto job = std::make_shared<PendingJob>(*this, engine_, retry_, message, true);
+  auto job = std::make_shared<PendingJob>(*this, engine_, retry_, message, true, true);
   auto reason = "version " + std::to_string(message.version) + " of stream " + message.stream.text() +
                 " came before an older one and none came within " + std::to_string(gap_wait.count()) + " ms";
-  if (may_begin) switch (beginning_.ask(message)) {
+  // A step may run for longer than the wait, and the broker knows whether its message is still unacknowledged.
+  if (may_begin || message.reason == deferred_gap_reason) switch (beginning_.ask(message)) {
       case Beginning::Answer::here:
-        return job;
+        if (may_begin) return job;
+        break;
       case Beginning::Answer::not_yet:
         context.log.info("still waiting for an older version", job->about.log);
         put_off(message, context.clock.now() + gap_wait);

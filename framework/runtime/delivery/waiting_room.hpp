@@ -16,7 +16,8 @@ class WaitingRoom final : public JobSource {
         engine_(engine),
         beginning_(beginning),
         retry_(retry),
-        abilities_(abilities_of(engine.context().part)) {}
+        abilities_(abilities_of(engine.context().part)),
+        started_at_(engine.context().clock.now()) {}
 
   /// False if nothing new was due. Throws what the store throws.
   bool poll();
@@ -25,6 +26,11 @@ class WaitingRoom final : public JobSource {
   [[nodiscard]] const std::vector<std::string>& abilities() const { return abilities_; }
 
  private:
+  [[nodiscard]] std::vector<WaitingMessage> take_due(const std::map<std::string, std::string>& running);
+  /// Adds the messages after these versions, so that a stream's backlog is handled in batches.
+  void add_following(std::map<StreamName, std::uint64_t> versions, const std::map<std::string, std::string>& running,
+                     std::vector<JobPtr>& jobs);
+  [[nodiscard]] JobPtr job_for(WaitingMessage message);
   /// For a message whose predecessor is missing. Null while the wait goes on.
   [[nodiscard]] JobPtr after_gap(const WaitingMessage& message, bool may_begin);
   void put_off(const WaitingMessage& message, TimePoint due_at);
@@ -33,6 +39,7 @@ class WaitingRoom final : public JobSource {
   Beginning& beginning_;
   const RetryPolicy& retry_;
   const std::vector<std::string> abilities_;
+  const TimePoint started_at_;
   PolledJobs polled_;
 };
 

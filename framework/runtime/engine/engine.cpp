@@ -40,10 +40,11 @@ Engine::Engine(Context context, Settings settings)
                      profiles_.observe(job, usage);
                    }},
       connections_(std::max(1, settings_.database_connections - reserved_connections)),
-      profiles_(settings_.step_limits, settings_.trial_runs),
+      profiles_(settings_.step_limits, settings_.trial_runs,
+                std::max(1, (settings_.database_connections - reserved_connections) / 2)),
       scheduler_(profiles_, std::min(2U, environment_.max_crashes - 1)) {
   for (const auto& [name, limit] : settings_.step_limits) {
-    if (context_.part.declared().find_step(name) != nullptr) continue;
+    if (name == all_steps || context_.part.declared().find_step(name) != nullptr) continue;
     std::string names;
     for (const auto& step : context_.part.declared().steps) names += (names.empty() ? "" : ", ") + step.name;
     throw Error(Disposition::stop,
@@ -57,17 +58,24 @@ Engine::~Engine() = default;
 
 void Engine::submit(std::vector<JobPtr> jobs) {
   const std::scoped_lock lock(mutex_);
-  for (auto& job : jobs) scheduler_.add(std::move(job));
+  const auto now = context_.clock.steady();
+  for (auto& job : jobs) scheduler_.add(std::move(job), now);
   start_batch();
 }
 
-bool Engine::await_room(std::chrono::milliseconds timeout) {
+bool Engine::await_room(const JobSource& source, std::chrono::milliseconds timeout) {
   std::unique_lock lock(mutex_);
-  const auto has_room = [this] {
-    return scheduler_.size() < max_queued_jobs && scheduler_.bytes() < max_queued_bytes &&
-           (!saturated_ || scheduler_.size() < tasks_.size() + 2 * settings_.batch);
+  const auto has_room = [&] {
+    const auto [jobs, bytes] = scheduler_.load_of(source);
+    return jobs < max_queued_jobs && bytes < max_queued_bytes &&
+           (!saturating_.contains(&source) || jobs < tasks_.size() + 2 * settings_.batch);
   };
   return settings_.drive == Drive::steps || changed_.wait_for(lock, timeout, has_room);
+}
+
+std::vector<JobPtr> Engine::withdraw_held_up(const std::function<bool(const Job&)>& matches) {
+  const std::scoped_lock lock(mutex_);
+  return scheduler_.remove_held_up(context_.clock.steady() - std::chrono::seconds(1), matches);
 }
 
 void Engine::drain(const std::string& only_key) {
@@ -85,7 +93,7 @@ std::optional<Instant> Engine::next_start() const {
 
 Engine::TaskPtr Engine::next_batch(const std::string& only_key) {
   // Jobs that arrive during a commit form the next batch. A second batch starts only if the first is held up, because
-  // concurrent batches can deadlock on shared resources.
+  // concurrent batches would wait for each other's resources.
   constexpr std::chrono::milliseconds held_up{500};
   const auto now = context_.clock.steady();
   if (phase_ == Phase::aborting || batches_.size() > 1 ||
@@ -93,7 +101,9 @@ Engine::TaskPtr Engine::next_batch(const std::string& only_key) {
     return nullptr;
   auto jobs =
       scheduler_.take({settings_.batch, phase_ == Phase::running && tasks_.size() < max_step_threads, only_key}, now);
-  saturated_ = jobs.size() == settings_.batch;
+  saturating_.clear();
+  if (jobs.size() == settings_.batch)
+    for (const auto& job : jobs) saturating_.insert(&job->source);
   if (jobs.empty()) return nullptr;
   batches_.push_back(std::make_shared<Task>(*this, std::move(jobs), StepSession::Mode::batch));
   tasks_.insert(batches_.back());
@@ -166,7 +176,8 @@ void Engine::transact(StepSession& session, std::span<const JobPtr> jobs) {
 }
 
 void Engine::note_error(std::span<const JobPtr> jobs, bool at_commit) {
-  const auto failure = current_failure("");
+  auto failure = current_failure("");
+  if (failure.kind == Failure::Kind::busy) failure.kind = Failure::Kind::transient;
   const auto now = context_.clock.steady();
   const auto delay = after_error.delay(jobs.front()->state.delays + 1);
   auto shown = failure.reason;

@@ -43,8 +43,10 @@ class Engine {
   ~Engine();
 
   void submit(std::vector<JobPtr> jobs);
-  /// Waits until the queues have room for another batch. False after the timeout.
-  [[nodiscard]] bool await_room(std::chrono::milliseconds timeout);
+  /// Waits until the queues have room for another batch of the source's jobs. False after the timeout.
+  [[nodiscard]] bool await_room(const JobSource& source, std::chrono::milliseconds timeout);
+  /// Hands back matching jobs that have waited a second for a limit or for their key, and have not begun.
+  [[nodiscard]] std::vector<JobPtr> withdraw_held_up(const std::function<bool(const Job&)>& matches);
   /// With Drive::steps: runs everything that can run now, or only that of one key. Otherwise does nothing.
   void drain(const std::string& only_key = {});
   /// When drain() next has something to do.
@@ -63,6 +65,7 @@ class Engine {
   [[nodiscard]] const Context& context() const { return context_; }
   [[nodiscard]] const Settings& settings() const { return settings_; }
   [[nodiscard]] EventHandler& handler() { return handler_; }
+  [[nodiscard]] StepEnvironment& environment() { return environment_; }
 
  private:
   /// The work of one thread: a batch, or one isolated job.
@@ -108,7 +111,7 @@ class Engine {
   std::set<TaskPtr> tasks_;
   std::list<TaskPtr> batches_;  ///< those of the tasks that are batches, oldest first
   std::set<TaskPtr> abandoned_;
-  bool saturated_ = false;  ///< the last batch was full
+  std::set<const JobSource*> saturating_;  ///< had jobs in the last batch, which was full
   enum class Phase { running, stopping, aborting } phase_ = Phase::running;
   std::string hanging_;
   std::string last_error_;  ///< empty after a commit

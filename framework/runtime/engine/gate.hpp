@@ -4,8 +4,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
-#include <span>
 #include <string>
 
 namespace quadrille::runtime {
@@ -21,16 +19,13 @@ class Gate {
   };
 
   /// Of what was read of the streams, and locked, in this transaction.
-  Gate(Inbox& inbox, std::string consumer, std::map<StreamName, std::uint64_t> applied, std::set<StreamName> waiting);
-  /// Locks the streams' positions until the transaction ends. `reacts`: to which types of events this version does.
-  Gate(Inbox& inbox, std::string consumer, std::span<const StreamName> streams, std::span<const std::string> reacts);
+  Gate(Inbox& inbox, std::string consumer, std::map<StreamName, std::uint64_t> applied,
+       std::map<StreamName, std::uint64_t> waiting);
 
   [[nodiscard]] Verdict judge(const StreamName& stream, std::uint64_t version) const;
-  /// No version of the stream was ever applied.
-  [[nodiscard]] bool first_sight(const StreamName& stream) const { return !applied_.contains(stream); }
   void pass(const StreamName& stream, std::uint64_t version);
   /// A message of the stream waits from now on.
-  void hold_back(const StreamName& stream) { waiting_.insert(stream); }
+  void hold_back(const StreamName& stream, std::uint64_t version);
   /// The message that waits at the head of the stream is being judged itself.
   void release(const StreamName& stream) { waiting_.erase(stream); }
   /// Writes the positions that have moved.
@@ -40,7 +35,7 @@ class Gate {
   Inbox& inbox_;
   std::string consumer_;
   std::map<StreamName, std::uint64_t> applied_;
-  std::set<StreamName> waiting_;
+  std::map<StreamName, std::uint64_t> waiting_;  ///< the lowest version of each
   std::map<StreamName, std::uint64_t> moved_;
 };
 

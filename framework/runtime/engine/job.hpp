@@ -20,6 +20,13 @@ inline constexpr std::chrono::hours response_retention{24};
 /// How long an orchestrator's command is known to have succeeded.
 inline constexpr std::chrono::days executed_command_retention{30};
 
+/// A step that waits this long for a lock gives up its transaction and runs again later. The time grows with each run
+/// that ended so.
+inline constexpr std::chrono::milliseconds longest_lock_timeout{1600};
+[[nodiscard]] inline std::chrono::milliseconds lock_timeout_after(std::uint32_t busy_runs) {
+  return longest_lock_timeout / (1U << (4 - std::min(busy_runs, 4U)));
+}
+
 /// The rows that the jobs of a transaction need. They are read together.
 struct RowRequest {
   std::vector<Inbox::Key> claims;
@@ -102,6 +109,7 @@ class Job {
     bool has_attempt = false;         ///< possibly committed, so a transaction has to end it
     std::uint32_t interruptions = 0;  ///< earlier starts that never ended
     std::uint32_t contentions = 0;
+    std::uint32_t busy_runs = 0;  ///< that ended for lack of a lock or a connection
     std::uint32_t failed_commits = 0;
     std::uint32_t delays = 0;
     Instant not_before{};
@@ -135,6 +143,10 @@ class Job {
   virtual void cancelled() {}
 
   [[nodiscard]] std::string step_name() const { return about.steps.empty() ? "" : *about.steps.begin(); }
+  /// The step under which its row is polled.
+  [[nodiscard]] virtual std::string polled_step() const { return step_name(); }
+  /// It may have ended a process, so all code of the service runs for it under a committed attempt.
+  [[nodiscard]] bool runs_alone() const { return about.isolate || state.interruptions > 0; }
   /// Its key and the keys of its aggregates. No other job works on one of them at the same time.
   [[nodiscard]] std::vector<std::string_view> keys() const {
     std::vector<std::string_view> all(about.aggregates.begin(), about.aggregates.end());

@@ -14,6 +14,7 @@ namespace quadrille::runtime {
 /// The jobs that a source has read from a table and that are still in the engine. Thread-safe.
 class PolledJobs {
  public:
+  /// For each step.
   static constexpr std::size_t capacity = 1000;
 
   /// The step of each job, by the id of its row.
@@ -23,7 +24,7 @@ class PolledJobs {
   }
   void add(std::span<const JobPtr> jobs) {
     const std::scoped_lock lock(mutex_);
-    for (const auto& job : jobs) jobs_[job->call_job()] = job->step_name();
+    for (const auto& job : jobs) jobs_[job->call_job()] = job->polled_step();
   }
   void remove(std::span<const JobPtr> jobs) {
     const std::scoped_lock lock(mutex_);

@@ -4,44 +4,88 @@
 
 namespace quadrille::runtime {
 
-void Scheduler::add(JobPtr job) {
+void Scheduler::add(JobPtr job, Instant now) {
   auto& queue = queues_[job->about.key];
-  if (queue.entries.empty()) idle_.push_back(&queue);
+  auto& load = loads_[&job->source];
   ++size_;
-  bytes_ += job->about.bytes;
-  queue.entries.push_back({std::move(job)});
+  ++load.jobs;
+  load.bytes += job->about.bytes;
+  queue.entries.push_back({std::move(job), now});
+  if (queue.entries.size() == 1) make_idle(queue);
+}
+
+void Scheduler::make_idle(Queue& queue) {
+  const auto& job = *queue.entries.front().job;
+  const auto work = !job.needs_run()          ? Lane::Work::record
+                    : job.state.busy_runs > 0 ? Lane::Work::run_busy
+                    : job.runs_alone()        ? Lane::Work::run_alone
+                                              : Lane::Work::run;
+  auto lane = std::ranges::find_if(lanes_, [&](const Lane& other) {
+    return other.source == &job.source && other.work == work && other.steps == job.about.steps;
+  });
+  if (lane == lanes_.end()) lane = lanes_.insert(lanes_.begin(), {&job.source, job.about.steps, work});
+  lane->queues.push_back(&queue);
+  queue.turn = ++turns_;
 }
 
 std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
   constexpr std::size_t max_keys = 500;  // each needs a place in PostgreSQL's shared lock table
-  std::vector<JobPtr> jobs;
-  std::size_t keys = 0;
-  for (auto place = idle_.begin(); place != idle_.end() && jobs.size() < demand.max_jobs && keys < max_keys;) {
-    auto& queue = **place;
-    if (demand.only_key.empty() || demand.only_key == queue.entries.front().job->about.key)
-      take_from(queue, demand, now, jobs);
-    keys += queue.taken > 0 ? 1 : 0;
-    place = queue.taken > 0 ? idle_.erase(place) : std::next(place);
+  struct Cursor {
+    std::list<Lane>::iterator lane;
+    std::list<Queue*>::iterator next;
+  };
+  std::list<Cursor> cursors;
+  for (auto lane = lanes_.begin(); lane != lanes_.end(); ++lane)
+    if (!lane->queues.empty()) cursors.push_back({lane, lane->queues.begin()});
+  std::map<std::uint64_t, std::vector<JobPtr>> taken;
+  auto left = demand;
+  while (!cursors.empty() && left.max_jobs > 0 && taken.size() < max_keys) {
+    auto& [lane, next] = cursors.front();
+    auto& queue = **next;
+    std::vector<JobPtr> jobs;
+    const bool is_other_key = !demand.only_key.empty() && demand.only_key != queue.entries.front().job->about.key;
+    const bool goes_on = is_other_key || take_from(queue, left, now, jobs);
+    const bool served = !jobs.empty();
+    next = served ? lane->queues.erase(next) : std::next(next);
+    if (served) {
+      left.max_jobs -= jobs.size();
+      taken[queue.turn] = std::move(jobs);
+      lanes_.splice(lanes_.end(), lanes_, lane);
+    }
+    if (!goes_on || next == lane->queues.end())
+      cursors.pop_front();
+    else if (served)
+      cursors.splice(cursors.end(), cursors, cursors.begin());
   }
-  return jobs;
+  std::vector<JobPtr> all;
+  for (auto& [turn, jobs] : taken) std::ranges::move(jobs, std::back_inserter(all));
+  return all;
 }
 
-void Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs) {
+bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs) {
   for (auto& entry : queue.entries) {
     auto& job = *entry.job;
-    if (jobs.size() == demand.max_jobs || job.state.not_before > now) return;
+    if (jobs.size() == demand.max_jobs || job.state.not_before > now) break;
     const bool launch = job.needs_run() && profiles_.isolates(job);
-    if (!keys_are_free(entry, launch)) return;
-    if (launch && (queue.taken > 0 || !demand.may_launch || !reserve(job, now))) return;
+    const bool suspect = launch && job.state.interruptions >= suspect_after_;
+    if (!keys_are_free(entry, launch) || (launch && (queue.taken > 0 || !demand.may_launch))) break;
+    if (suspect && suspect_ != nullptr && now < suspect_since_ + hanging_after) break;
+    if (launch && !profiles_.reserve(job, now)) return false;
+    if (suspect) {
+      suspect_ = &job;
+      suspect_since_ = now;
+    }
     take_keys(entry, launch);
     job.state.plan = launch ? Job::Plan::launch : job.needs_run() ? Job::Plan::run : Job::Plan::record;
     job.state.fate = Job::Fate::again;
     entry.taken = true;
+    entry.taken_at = now;
     entry.reserved = launch;
     ++queue.taken;
     jobs.push_back(entry.job);
-    if (launch || job.state.has_attempt || job.about.isolate) return;  // later jobs depend on its commit
+    if (launch || job.state.has_attempt || job.about.isolate) break;  // later jobs depend on its commit
   }
+  return true;
 }
 
 bool Scheduler::keys_are_free(const Entry& entry, bool alone) const {
@@ -61,22 +105,12 @@ void Scheduler::release_keys(Entry& entry) {
   for (const auto key : entry.job->keys()) keys_in_use_.erase(keys_in_use_.find(key));
 }
 
-bool Scheduler::reserve(const Job& job, Instant now) {
-  const bool suspect = job.state.interruptions >= suspect_after_;
-  if (suspect && suspect_ != nullptr && now < suspect_since_ + hanging_after) return false;
-  if (!profiles_.reserve(job, now)) return false;
-  if (suspect) {
-    suspect_ = &job;
-    suspect_since_ = now;
-  }
-  return true;
-}
-
 void Scheduler::settle(const JobPtr& job) {
   auto& queue = queues_.at(job->about.key);
   auto& entries = queue.entries;
   const auto entry = std::ranges::find(entries, job, &Entry::job);
-  if (std::exchange(entry->reserved, false)) profiles_.release(*job);
+  if (std::exchange(entry->reserved, false))
+    profiles_.release(*job, job->state.plan != Job::Plan::launch || job->state.has_attempt);
   entry->taken = false;
   if (!job->state.has_attempt) release_keys(*entry);
   const bool done = job->state.fate == Job::Fate::done;
@@ -94,13 +128,15 @@ void Scheduler::settle(const JobPtr& job) {
         std::ranges::find_if(entries, [&](const Entry& other) { return other.job->about.id == head.blocked_by; });
     if (awaited != entries.end()) entries.splice(entries.begin(), entries, awaited);
   }
-  idle_.push_back(&queue);
+  make_idle(queue);
 }
 
 std::list<Scheduler::Entry>::iterator Scheduler::erase(Queue& queue, std::list<Entry>::iterator entry) {
   release_keys(*entry);
   --size_;
-  bytes_ -= entry->job->about.bytes;
+  auto& load = loads_[&entry->job->source];
+  --load.jobs;
+  load.bytes -= entry->job->about.bytes;
   return queue.entries.erase(entry);
 }
 
@@ -112,15 +148,49 @@ std::vector<JobPtr> Scheduler::remove_if(const std::function<bool(Job&)>& matche
       if (remove) removed.push_back(entry->job);
       entry = remove ? erase(queue, entry) : std::next(entry);
     }
-  idle_.remove_if([](const Queue* queue) { return queue->entries.empty(); });
-  std::erase_if(queues_, [](const auto& queue) { return queue.second.entries.empty(); });
+  if (!removed.empty()) rebuild_lanes();
   return removed;
+}
+
+std::vector<JobPtr> Scheduler::remove_held_up(Instant since, const std::function<bool(const Job&)>& matches) {
+  const auto may_leave = [&](const Entry& entry) {
+    return !entry.taken && entry.job->needs_run() && !entry.job->state.has_attempt && matches(*entry.job);
+  };
+  std::vector<JobPtr> removed;
+  for (auto& [key, queue] : queues_) {
+    auto entry = std::ranges::find_if(queue.entries, may_leave);
+    if (entry == queue.entries.end() || entry->added > since) continue;
+    // A queue that only waits for the next batch moves on by itself.
+    const auto& head = queue.entries.front();
+    if (head.taken ? !head.reserved && head.taken_at > since
+                   : !profiles_.isolates(*head.job) && head.job->state.fate != Job::Fate::blocked &&
+                         keys_are_free(head, false))
+      continue;
+    while (entry != queue.entries.end()) {
+      const bool leaves = may_leave(*entry);
+      if (leaves) removed.push_back(entry->job);
+      entry = leaves ? erase(queue, entry) : std::next(entry);
+    }
+  }
+  if (!removed.empty()) rebuild_lanes();
+  return removed;
+}
+
+/// A queue that has lost its first job may belong to another lane now.
+void Scheduler::rebuild_lanes() {
+  std::map<std::uint64_t, Queue*> idle;
+  for (auto& lane : lanes_)
+    for (auto* queue : std::exchange(lane.queues, {}))
+      if (!queue->entries.empty()) idle[queue->turn] = queue;
+  for (const auto& [turn, queue] : idle) make_idle(*queue);
+  std::erase_if(queues_, [](const auto& queue) { return queue.second.entries.empty(); });
 }
 
 std::optional<Instant> Scheduler::next_start() const {
   std::optional<Instant> next;
-  for (const auto* queue : idle_)
-    next = std::min(next.value_or(Instant::max()), queue->entries.front().job->state.not_before);
+  for (const auto& lane : lanes_)
+    for (const auto* queue : lane.queues)
+      next = std::min(next.value_or(Instant::max()), queue->entries.front().job->state.not_before);
   return next;
 }
 

@@ -12,13 +12,14 @@ namespace quadrille::runtime {
 /// A step that runs longer than this is reported as hanging.
 inline constexpr std::chrono::seconds hanging_after{10};
 
-/// One queue of jobs per key. Hands out each key's jobs in order, and to one thread at a time. Not thread-safe.
+/// One queue of jobs per key. Hands out each key's jobs in order, and to one thread at a time. The kinds of work take
+/// turns, so that a flood of one delays no other. Not thread-safe.
 class Scheduler {
  public:
   /// Jobs that were interrupted `suspect_after` times run one at a time, so that a crash is charged to its cause.
   Scheduler(StepProfiles& profiles, std::uint32_t suspect_after) : profiles_(profiles), suspect_after_(suspect_after) {}
 
-  void add(JobPtr job);
+  void add(JobPtr job, Instant now = {});
   struct Demand {
     std::size_t max_jobs = 1;
     bool may_launch = true;
@@ -30,15 +31,24 @@ class Scheduler {
   void settle(const JobPtr& job);
   /// Removes the waiting jobs that match.
   [[nodiscard]] std::vector<JobPtr> remove_if(const std::function<bool(Job&)>& matches);
+  /// Removes jobs that have not begun and match, from the queues in which one of them has waited since `since` for a
+  /// limit or for its key. Each queue's jobs stay in order.
+  [[nodiscard]] std::vector<JobPtr> remove_held_up(Instant since, const std::function<bool(const Job&)>& matches);
 
   /// When the next waiting job may start, apart from limits.
   [[nodiscard]] std::optional<Instant> next_start() const;
   [[nodiscard]] std::size_t size() const { return size_; }
-  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  struct Load {
+    std::size_t jobs = 0;
+    std::size_t bytes = 0;
+  };
+  [[nodiscard]] Load load_of(const JobSource& source) { return loads_[&source]; }
 
  private:
   struct Entry {
     JobPtr job;
+    Instant added;
+    Instant taken_at{};
     bool taken = false;
     bool reserved = false;
     bool has_keys = false;
@@ -46,24 +56,36 @@ class Scheduler {
   struct Queue {
     std::list<Entry> entries;
     std::size_t taken = 0;
+    std::uint64_t turn = 0;  ///< grows with the time at which it became idle
   };
-  void take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs);
+  /// The queues without a taken job whose first jobs are of one kind, and so share their limits. Longest wait first.
+  struct Lane {
+    enum class Work { record, run, run_alone, run_busy };
+    const JobSource* source;
+    std::set<std::string> steps;
+    Work work;
+    std::list<Queue*> queues{};
+  };
+  void make_idle(Queue& queue);
+  /// False if a limit stops the first job, and with it the rest of its lane.
+  bool take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs);
+  void rebuild_lanes();
   /// Jobs of different queues can share an aggregate. One that runs outside a batch has it alone until its commit.
   [[nodiscard]] bool keys_are_free(const Entry& entry, bool alone) const;
   void take_keys(Entry& entry, bool alone);
   void release_keys(Entry& entry);
-  [[nodiscard]] bool reserve(const Job& job, Instant now);
   std::list<Entry>::iterator erase(Queue& queue, std::list<Entry>::iterator entry);
 
   StepProfiles& profiles_;
   const std::uint32_t suspect_after_;
   std::map<std::string, Queue> queues_;
-  std::list<Queue*> idle_;                                     ///< queues without a taken job, longest wait first
+  std::list<Lane> lanes_;  ///< the one that was served last is at the end
+  std::uint64_t turns_ = 0;
   std::multimap<std::string, bool, std::less<>> keys_in_use_;  ///< true: by one job alone
   const Job* suspect_ = nullptr;
   Instant suspect_since_{};
   std::size_t size_ = 0;
-  std::size_t bytes_ = 0;
+  std::map<const JobSource*, Load> loads_;
 };
 
 }  // namespace quadrille::runtime

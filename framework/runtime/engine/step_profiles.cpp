@@ -3,6 +3,15 @@
 #include <algorithm>
 
 namespace quadrille::runtime {
+namespace {
+
+constexpr std::uint32_t trials_after_trouble = 10;
+
+std::chrono::nanoseconds start_interval(const StepLimit& limit) {
+  return std::chrono::ceil<std::chrono::nanoseconds>(std::chrono::duration<double>(1 / limit.rate));
+}
+
+}  // namespace
 
 StepProfiles::Profile& StepProfiles::of(const std::string& step) {
   const auto [place, added] = profiles_.try_emplace(step, Profile{.trials = trial_runs_});
@@ -13,7 +22,8 @@ StepProfiles::Profile& StepProfiles::of(const std::string& step) {
 bool StepProfiles::isolates(const Job& job) {
   return std::ranges::any_of(job.about.steps, [&](const std::string& step) {
     const auto& profile = of(step);
-    return job.about.isolate || job.state.interruptions > 0 || profile.always_isolated || profile.trials > 0;
+    return job.runs_alone() || job.state.busy_runs > 0 || limits_.contains(all_steps) || profile.always_isolated ||
+           profile.trials > 0;
   });
 }
 
@@ -21,7 +31,7 @@ void StepProfiles::observe(const Job& job, const StepUsage& usage) {
   // A busy machine makes fast steps look slow now and then, so the average of recent runs decides.
   constexpr int recent_runs = 16;
   constexpr std::uint32_t after_eviction = 1000;
-  constexpr std::uint32_t after_trouble = 10;
+  end_trial(job);
   for (const auto& step : job.about.steps) {
     auto& profile = of(step);
     profile.always_isolated |= usage.called_outside;
@@ -29,31 +39,55 @@ void StepProfiles::observe(const Job& job, const StepUsage& usage) {
     profile.average_cost += (cost - profile.average_cost) / recent_runs;
     if (usage.own_time >= batch_patience)
       profile.trials = after_eviction;
-    else if (profile.average_cost > StepUsage::max_cost || usage.failed)
-      profile.trials = std::max(profile.trials, after_trouble);
+    else if (profile.average_cost > StepUsage::max_cost || (usage.failed && job.state.plan == Job::Plan::run))
+      profile.trials = std::max(profile.trials, trials_after_trouble);
+    else if (usage.failed)
+      continue;
     else if (profile.trials > 0 && !usage.slow())
       --profile.trials;
   }
 }
 
 bool StepProfiles::reserve(const Job& job, Instant now) {
-  for (const auto& step : job.about.steps)
-    if (const auto& profile = of(step); profile.running >= profile.limit.concurrency || now < profile.next_start)
-      return false;
+  // A few runs decide whether a step joins batches. A whole backlog would need a commit for each.
+  constexpr std::size_t max_on_trial = 16;
   constexpr std::chrono::milliseconds burst{20};  // makes up for the time between scheduler rounds
+  const auto is_trial = [&](const Profile& profile) {
+    return !job.runs_alone() && job.state.busy_runs == 0 && !profile.always_isolated &&
+           profile.trials <= trials_after_trouble && profile.average_cost <= StepUsage::max_cost;
+  };
+  if (const auto all = limits_.find(all_steps); all != limits_.end() && running_ >= all->second.concurrency)
+    return false;
+  if (job.state.busy_runs > 0 && busy_.size() >= max_busy_) return false;
+  for (const auto& step : job.about.steps)
+    if (const auto& profile = of(step); profile.running >= profile.limit.concurrency || now < profile.next_start ||
+                                        (is_trial(profile) && profile.on_trial.size() >= max_on_trial))
+      return false;
+  ++running_;
+  if (job.state.busy_runs > 0) busy_.insert(&job);
   for (const auto& step : job.about.steps) {
     auto& profile = of(step);
     ++profile.running;
+    if (is_trial(profile)) profile.on_trial.insert(&job);
     if (profile.limit.rate > 0)
-      profile.next_start =
-          std::max(profile.next_start, now - burst) +
-          std::chrono::ceil<std::chrono::nanoseconds>(std::chrono::duration<double>(1 / profile.limit.rate));
+      profile.next_start = std::max(profile.next_start, now - burst) + start_interval(profile.limit);
   }
   return true;
 }
 
-void StepProfiles::release(const Job& job) {
-  for (const auto& step : job.about.steps) --of(step).running;
+void StepProfiles::release(const Job& job, bool has_run) {
+  end_trial(job);
+  --running_;
+  for (const auto& step : job.about.steps) {
+    auto& profile = of(step);
+    --profile.running;
+    if (!has_run && profile.limit.rate > 0) profile.next_start -= start_interval(profile.limit);
+  }
+}
+
+void StepProfiles::end_trial(const Job& job) {
+  busy_.erase(&job);
+  for (const auto& step : job.about.steps) of(step).on_trial.erase(&job);
 }
 
 std::chrono::milliseconds timeout_of(const Job& job, const StepLimits& limits) {

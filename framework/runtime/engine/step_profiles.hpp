@@ -14,14 +14,11 @@ struct StepUsage {
   bool touched_database = false;
   bool database_failed = false;  ///< the step may have caught the error
   bool failed = false;
+  bool was_busy = false;  ///< it has given up waiting for a lock or a connection
 
   static constexpr std::chrono::milliseconds max_cost{5};
-  /// Quadrille's own statements are slow only while they wait for a lock. A wait for another batch's commit does not
-  /// count, because a step outside a batch would wait longer. A wait of over half a second would hold up the batch.
-  [[nodiscard]] std::chrono::nanoseconds cost() const {
-    const auto long_wait = database_time - sql_time - std::chrono::milliseconds(500);
-    return own_time + sql_time / 10 + std::max(long_wait, std::chrono::nanoseconds(0));
-  }
+  /// Quadrille's own statements are slow only while they wait for a lock, which says nothing about the step.
+  [[nodiscard]] std::chrono::nanoseconds cost() const { return was_busy ? own_time : own_time + sql_time / 10; }
   [[nodiscard]] bool slow() const { return cost() > max_cost; }
 };
 
@@ -29,13 +26,18 @@ struct StepUsage {
 class StepProfiles {
  public:
   /// A step joins batches after `trial_runs` fast runs.
-  StepProfiles(StepLimits limits, std::uint32_t trial_runs) : limits_(std::move(limits)), trial_runs_(trial_runs) {}
+  /// At most `max_busy` jobs that have found a lock or the connections busy run at once.
+  StepProfiles(StepLimits limits, std::uint32_t trial_runs, std::size_t max_busy = 1)
+      : limits_(std::move(limits)), trial_runs_(trial_runs), max_busy_(max_busy) {}
 
   [[nodiscard]] bool isolates(const Job& job);
   void observe(const Job& job, const StepUsage& usage);
   /// Takes a place within the limits of the job's steps, if there is one.
   [[nodiscard]] bool reserve(const Job& job, Instant now);
-  void release(const Job& job);
+  /// `has_run`: false returns the job's share of a rate too.
+  void release(const Job& job, bool has_run);
+  /// The job's run takes long, so it no longer counts among the few trial runs and busy jobs that may run at once.
+  void end_trial(const Job& job);
 
   /// A step that runs longer than this is evicted from its batch.
   static constexpr std::chrono::milliseconds batch_patience{100};
@@ -48,12 +50,16 @@ class StepProfiles {
     std::chrono::nanoseconds average_cost{};
     std::uint32_t running = 0;
     Instant next_start{};
+    std::set<const Job*> on_trial{};
   };
   Profile& of(const std::string& step);
 
   const StepLimits limits_;
   const std::uint32_t trial_runs_;
+  const std::size_t max_busy_;
   std::map<std::string, Profile> profiles_;
+  std::set<const Job*> busy_;
+  std::uint32_t running_ = 0;
 };
 
 /// The sum of the timeouts of the job's steps.

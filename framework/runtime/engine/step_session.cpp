@@ -1,5 +1,7 @@
 #include "runtime/engine/step_session.hpp"
 
+#include "core/busy.hpp"
+
 #include <utility>
 
 namespace quadrille::runtime {
@@ -10,12 +12,15 @@ Transaction& StepSession::transaction() {
 }
 
 void StepSession::close() {
+  resources_ = nullptr;
   transaction_.reset();
   connection_.reset();
 }
 
 void StepSession::enter(JobPtr job, bool follows) {
   const std::scoped_lock lock(mutex_);
+  lock_timeout_ = lock_timeout_after(job->state.busy_runs);
+  busy_ = nullptr;
   job_ = std::move(job);
   follows_ = follows;
   entered_ = clock_.steady();
@@ -26,9 +31,10 @@ void StepSession::enter(JobPtr job, bool follows) {
 StepSession::Exit StepSession::leave() {
   const std::scoped_lock lock(mutex_);
   job_.reset();
-  if (simulated_crash_) std::rethrow_exception(simulated_crash_);
+  if (ends_transaction_) std::rethrow_exception(ends_transaction_);
   usage_.own_time = clock_.steady() - entered_ - queued_ - usage_.database_time;
-  return {mode_, usage_};
+  usage_.was_busy = busy_ != nullptr;
+  return {mode_, usage_, busy_};
 }
 
 void StepSession::check_not_revoked() const {
@@ -49,12 +55,25 @@ void StepSession::use(const std::function<void(Transaction&)>& operation) {
     connection_ = std::move(connection);
   }
   usage_.touched_database = true;
-  run_statement(lock, [&] { operation(transaction()); });
+  // After an outside call, giving up may mean calling again.
+  const auto timeout = usage_.called_outside ? longest_lock_timeout : lock_timeout_;
+  run_statement(lock, [&] {
+    transaction().limit_lock_waits(timeout);
+    operation(transaction());
+    transaction().limit_lock_waits({});
+  });
+}
+
+Quantities& StepSession::quantities(Transaction& transaction) {
+  return mode_ == Mode::batch && resources_ != nullptr ? *resources_ : transaction.quantities();
 }
 
 void StepSession::use_for_sql(const std::function<void(Transaction&)>& operation) {
   const auto before = usage_.database_time;  // only this thread writes it
-  use(operation);
+  use([&](Transaction& transaction) {
+    if (mode_ == Mode::batch && resources_ != nullptr) resources_->flush();
+    operation(transaction);
+  });
   usage_.sql_time += usage_.database_time - before;
 }
 
@@ -73,10 +92,14 @@ void StepSession::run_statement(std::unique_lock<std::mutex>& lock, const std::f
   std::exception_ptr error;
   try {
     operation();
+  } catch (const Busy&) {
+    error = busy_ = std::current_exception();
+  } catch (const StaleBalance&) {
+    error = ends_transaction_ = std::current_exception();
   } catch (const std::exception&) {
     error = std::current_exception();
   } catch (...) {
-    error = simulated_crash_ = std::current_exception();
+    error = ends_transaction_ = std::current_exception();
   }
   lock.lock();
   in_statement_ = false;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/common/places.hpp"
+#include "runtime/engine/batch_resources.hpp"
 #include "runtime/engine/job.hpp"
 #include "runtime/engine/step_profiles.hpp"
 #include "runtime/steps/step_database.hpp"
@@ -28,16 +29,21 @@ class StepSession final : public StepDatabase {
   [[nodiscard]] Transaction& transaction();
   /// Between steps: rolls back what is not committed.
   void close();
+  /// Between steps: the steps of the batch use these until close(). They outlive that.
+  void use_resources(BatchResources& resources) { resources_ = &resources; }
 
   /// A job's steps begin. `follows`: they see uncommitted results of an earlier job with their key.
   void enter(JobPtr job, bool follows);
   struct Exit {
     Mode mode;
     StepUsage usage;
+    std::exception_ptr busy;  ///< the step's Busy error, even if it has caught it
   };
+  /// Throws StaleBalance if the step has met it, because that concerns the whole batch.
   [[nodiscard]] Exit leave();
   void use(const std::function<void(Transaction&)>& operation) override;
   void use_for_sql(const std::function<void(Transaction&)>& operation) override;
+  [[nodiscard]] Quantities& quantities(Transaction& transaction) override;
   void read(const std::function<void(Transaction&)>& operation) override;
   void before_outside_call() override;
   [[nodiscard]] CallRecord start_call(const CallStart& start) override;
@@ -77,7 +83,10 @@ class StepSession final : public StepDatabase {
   bool follows_ = false;
   bool in_statement_ = false;
   StepUsage usage_;
-  std::exception_ptr simulated_crash_;  ///< thrown by a test's store; not a failure of the step
+  BatchResources* resources_ = nullptr;
+  std::chrono::milliseconds lock_timeout_{};
+  std::exception_ptr busy_;
+  std::exception_ptr ends_transaction_;  ///< no failure of the step: StaleBalance, or a crash that a test simulates
 };
 
 }  // namespace quadrille::runtime

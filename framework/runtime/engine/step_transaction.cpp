@@ -1,5 +1,6 @@
 #include "runtime/engine/step_transaction.hpp"
 
+#include "core/busy.hpp"
 #include "core/key.hpp"
 #include "runtime/engine/failed_attempt.hpp"
 #include "runtime/steps/personal_text.hpp"
@@ -13,11 +14,18 @@ namespace {
 /// From this many failed commits on, a job's writes are checked separately, to find the job at fault.
 constexpr std::uint32_t commits_before_blame = 2;
 
-void store_failure(Job::State& state, Failure failure) {
+/// A failure that others have caused only repeats the run, unless that happens again and again.
+void store_failure(Job::State& state, Failure failure, Instant now) {
   constexpr std::uint32_t free_contentions = 5;
+  constexpr std::uint32_t free_busy_runs = 12;  // about half a minute
   state.decision.reset();
-  if (failure.kind != Failure::Kind::contention || ++state.contentions > free_contentions)
-    state.failure = std::move(failure);
+  if (failure.kind == Failure::Kind::contention && ++state.contentions <= free_contentions) return;
+  if (failure.kind == Failure::Kind::busy) {
+    state.not_before = now + lock_timeout_after(state.busy_runs);
+    if (++state.busy_runs <= free_busy_runs) return;
+    failure.kind = Failure::Kind::transient;
+  }
+  state.failure = std::move(failure);
 }
 
 /// True if nothing will run the call's step again: an earlier release has committed it, or its timer was cancelled.
@@ -48,6 +56,12 @@ void end_lost_calls(const Part& part, const Job& job, JobRows& rows) {
 
 }  // namespace
 
+std::unique_lock<std::recursive_mutex> StepEnvironment::lock_service() {
+  const auto limit = step_limits.find(all_steps);
+  if (limit == step_limits.end() || limit->second.concurrency > 1) return {};
+  return std::unique_lock(service_mutex);
+}
+
 StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, const JobPtr& job,
                             std::map<std::string, Folded>& aggregates, bool follows) {
   using Mode = StepSession::Mode;
@@ -60,6 +74,7 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   std::optional<Failure> failure;
   session.enter(job, follows);
   try {
+    const auto service = environment.lock_service();
     job->decide(unit);
     journal.check_none_is_left(environment.part);
   } catch (...) {
@@ -67,6 +82,11 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
     failure->reason = unit.shown(std::move(failure->reason));
   }
   auto exit = session.leave();
+  if (exit.busy) try {
+      std::rethrow_exception(exit.busy);
+    } catch (const Busy&) {
+      failure = current_failure(failure ? failure->step : job->step_name());
+    }
   exit.usage.failed = failure.has_value();
   environment.observe(*job, exit.usage);
   if (exit.mode == Mode::abandoned || exit.mode == Mode::void_run ||
@@ -78,7 +98,7 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   if (failure) {
     if (failure->kind != Failure::Kind::waiting)
       failure->run = failed_run(unit.tally(), failure->step, job->shown(failure->reason));
-    store_failure(state, std::move(*failure));
+    store_failure(state, std::move(*failure), environment.clock.steady());
     return exit;
   }
   state.decision = unit.take_decision();
@@ -93,17 +113,42 @@ StepTransaction::Result StepTransaction::run() {
   KeyGuard guard(transaction.key_locks(), environment_.orphans, jobs_, environment_.leases.owner(),
                  environment_.max_crashes);
   std::vector<JobPtr> admitted;
-  for (const auto& job : jobs_)
-    if (guard.admit(*job, environment_.clock.steady())) admitted.push_back(job);
+  std::vector<std::string> sagas;
+  bool blames = false;
+  for (const auto& job : jobs_) {
+    if (!guard.admit(*job, environment_.clock.steady())) continue;
+    admitted.push_back(job);
+    if (job->state.plan == Job::Plan::run) sagas.push_back(job->saga_id());
+    blames |= job->state.failed_commits >= commits_before_blame;
+  }
   if (admitted.empty()) return {};
+  resources_ = std::make_unique<BatchResources>(transaction.quantities(), environment_.balances, std::move(sagas));
+  if (!blames) session_.use_resources(*resources_);
+  try {
+    run_admitted(admitted, guard);
+  } catch (const StaleBalance&) {
+    resources_->was_stale();
+    for (const auto& job : admitted) ++job->state.failed_commits;
+  } catch (const Busy& error) {
+    const auto [first, last] = resource_users_.equal_range(error.resource());
+    if (error.resource().empty() || first == last) throw;
+    for (auto user = first; user != last; ++user) {
+      const auto& job = user->second;
+      environment_.observe(*job, {.failed = true, .was_busy = true});
+      store_failure(job->state, current_failure(job->step_name()), environment_.clock.steady());
+    }
+  }
+  return std::move(result_);
+}
+
+void StepTransaction::run_admitted(std::span<const JobPtr> jobs, KeyGuard& guard) {
   const auto now = environment_.clock.now();
-  UnitOfWork unit(environment_.part, transaction, environment_.limits, now);
-  auto rows = read(admitted, unit, now);
-  for (const auto& job : admitted)
-    if (!carry_out(job, rows, unit, guard)) return std::move(result_);
+  UnitOfWork unit(environment_.part, session_.transaction(), environment_.limits, now);
+  auto rows = read(jobs, unit, now);
+  for (const auto& job : jobs)
+    if (!carry_out(job, rows, unit, guard)) return;
   guard.write();
   commit(rows, unit);
-  return std::move(result_);
 }
 
 JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, TimePoint now) {
@@ -126,7 +171,9 @@ JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, Ti
     job->request(request);
     if (request.claims.size() > claims) claiming.insert(job->about.key);
     for (const auto& key : job->about.aggregates) call_keys.push_back(index_key(key));
-    if (!job->state.failure) keys.insert(job->about.aggregates.begin(), job->about.aggregates.end());
+    // The worker of a job that may crash loads its aggregates itself, after the attempt has committed.
+    const bool loads_later = job->state.plan == Job::Plan::launch && job->runs_alone();
+    if (!job->state.failure && !loads_later) keys.insert(job->about.aggregates.begin(), job->about.aggregates.end());
   }
   std::unique_lock cache(environment_.cache_mutex);
   const auto aggregates = unit.recall(keys, environment_.cache);
@@ -207,13 +254,20 @@ bool StepTransaction::run_inline(const JobPtr& job, UnitOfWork& unit, bool follo
   // A step that has become slow leaves the batch, rather than running a hundred times in a row.
   if (slow_time_ > 5 * StepProfiles::batch_patience && !job->about.steps.empty()) return false;
   auto aggregates = unit.lend(job->about.aggregates);
-  const auto [mode, usage] = run_steps(environment_, session_, job, aggregates, follows);
+  const auto [mode, usage, busy] = run_steps(environment_, session_, job, aggregates, follows);
   if (mode != StepSession::Mode::batch) {
     result_.evicted = job;
     result_.abandoned = mode == StepSession::Mode::abandoned;
     return false;
   }
-  // One long wait for a lock is not a slow step.
+  if (busy) return false;
+  const auto used = resources_->take_used();
+  // A failure counts only if the balances that the step saw were right.
+  if (auto failure = std::exchange(job->state.failure, std::nullopt)) {
+    if (!used.empty() && !usage.database_failed) resources_->verify();
+    job->state.failure = std::move(failure);
+  }
+  for (const auto& resource : used) resource_users_.emplace(resource, job);
   if (usage.slow())
     slow_time_ +=
         std::min<std::chrono::nanoseconds>(usage.own_time + usage.database_time, StepProfiles::batch_patience);
@@ -237,7 +291,7 @@ bool StepTransaction::adopt(Job& job, UnitOfWork& unit, bool applied) {
   } catch (...) {
     auto failure = current_failure(job.step_name());
     failure.run = failed_run(decision.tally, failure.step, job.shown(failure.reason));
-    store_failure(state, std::move(failure));
+    store_failure(state, std::move(failure), environment_.clock.steady());
     return false;
   }
 }
@@ -245,6 +299,7 @@ bool StepTransaction::adopt(Job& job, UnitOfWork& unit, bool applied) {
 void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
   reached_commit_ = true;
   auto& transaction = rows.transaction;
+  resources_->flush();
   unit.flush_last();
   store_step_records(transaction, unit.tally());
   rows.gate.store();
@@ -256,6 +311,7 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
   result_.recorded = transaction.commit();
   reach(&JobSource::Traits::after_commit);
   result_.committed = true;
+  resources_->committed();
   result_.tally = std::move(unit.tally());
   const std::scoped_lock cache(environment_.cache_mutex);
   for (auto& [key, aggregate] : unit.take_aggregates()) environment_.cache.put(key, std::move(aggregate));

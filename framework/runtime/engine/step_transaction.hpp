@@ -18,8 +18,13 @@ struct StepEnvironment {
   const std::uint32_t max_crashes;
   const std::function<void(const Job&, const StepUsage&)> observe;
   Orphans orphans;
+  KnownBalances balances;
+  std::recursive_mutex service_mutex;
   std::mutex cache_mutex;
   KnownAggregates cache{2'000};
+
+  /// Held while steps run. Locks nothing unless the settings allow only one step at a time.
+  [[nodiscard]] std::unique_lock<std::recursive_mutex> lock_service();
 };
 
 /// Runs a job's steps on `aggregates`. Stores the decision or failure in the job, unless the run was revoked.
@@ -47,6 +52,7 @@ class StepTransaction {
   [[nodiscard]] bool reached_commit() const { return reached_commit_; }
 
  private:
+  void run_admitted(std::span<const JobPtr> jobs, KeyGuard& guard);
   [[nodiscard]] JobRows read(std::span<const JobPtr> jobs, UnitOfWork& unit, TimePoint now);
   /// These return false if the transaction must not commit.
   [[nodiscard]] bool carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& unit, KeyGuard& guard);
@@ -60,6 +66,8 @@ class StepTransaction {
   std::span<const JobPtr> jobs_;
   std::set<std::string> keys_;            ///< of the jobs so far
   std::chrono::nanoseconds slow_time_{};  ///< spent in slow steps
+  std::unique_ptr<BatchResources> resources_;
+  std::multimap<std::string, JobPtr> resource_users_;
   bool reached_commit_ = false;
   Result result_;
 };

@@ -30,6 +30,8 @@ void Engine::watch_task(const TaskPtr& task) {
   if (!seen.job || seen.mode == StepSession::Mode::abandoned) return;
   const auto timeout = timeout_of(*seen.job, settings_.step_limits);
   const bool evict = seen.mode == StepSession::Mode::batch;
+  if (seen.own_time >= StepProfiles::batch_patience || seen.elapsed > 2 * longest_lock_timeout)
+    profiles_.end_trial(*seen.job);
   // Evicting a step that depends on its batch repeats the step, so it gets more time.
   const bool overdue = evict ? seen.own_time >= StepProfiles::batch_patience * (seen.depends_on_batch ? 10 : 1)
                              : seen.elapsed >= timeout;

@@ -1,5 +1,6 @@
 #include "runtime/steps/failure.hpp"
 
+#include "core/busy.hpp"
 #include "core/needs_other_version.hpp"
 #include "core/utf8.hpp"
 #include "runtime/steps/calls/call_journal.hpp"
@@ -26,6 +27,8 @@ Failure current_failure(const std::string& step) {
             step};
   } catch (const Contention& error) {
     return {Kind::contention, to_text(error.what()), error.reason_class(), step};
+  } catch (const Busy& error) {
+    return {Kind::busy, to_text(error.what()), error.reason_class(), step};
   } catch (const VersionConflict& error) {
     return {Kind::contention, to_text(error.what()), error.reason_class(), step};
   } catch (const Error& error) {

@@ -17,6 +17,7 @@ struct Failure {
     unexpected,  ///< an exception that is no Error; retried too
     permanent,   ///< Error(park)
     contention,  ///< another transaction was in the way
+    busy,        ///< a lock or a connection was not available in time
     fatal,       ///< Error(stop)
     crashed,     ///< the process ended repeatedly while the step ran; only an operator retries it
     waiting,     ///< AwaitsCall; not counted as an attempt

@@ -57,7 +57,7 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
                 ReasonClass::technical);
   std::int64_t before = 0;
   const bool holds = database_.query([&](Transaction& transaction) {
-    auto& quantities = transaction.quantities();
+    auto& quantities = database_.quantities(transaction);
     const auto [placed, existing] = quantities.place(resource, saga_id_, amount, hold_expiry());
     before = existing;
     if (existing == 0) return placed;
@@ -95,7 +95,7 @@ void StepContext::release_holds_if_refused(const std::multiset<std::string>& eve
   }
   if (!refused) return;
   database_.use([this](Transaction& transaction) {
-    for (const auto& [resource, before] : held_) resize_hold(transaction.quantities(), resource, before);
+    for (const auto& [resource, before] : held_) resize_hold(database_.quantities(transaction), resource, before);
   });
 }
 
@@ -106,16 +106,18 @@ void StepContext::forget(std::string_view resource) {
 std::int64_t StepContext::release(std::string_view resource) {
   forget(resource);
   return database_.query(
-      [&](Transaction& transaction) { return transaction.quantities().release(resource, saga_id_); });
+      [&](Transaction& transaction) { return database_.quantities(transaction).release(resource, saga_id_); });
 }
 
 std::int64_t StepContext::settle(std::string_view resource) {
   forget(resource);
-  return database_.query([&](Transaction& transaction) { return transaction.quantities().settle(resource, saga_id_); });
+  return database_.query(
+      [&](Transaction& transaction) { return database_.quantities(transaction).settle(resource, saga_id_); });
 }
 
 bool StepContext::add(std::string_view resource, std::int64_t delta) {
-  return database_.query([&](Transaction& transaction) { return transaction.quantities().add(resource, delta); });
+  return database_.query(
+      [&](Transaction& transaction) { return database_.quantities(transaction).add(resource, delta); });
 }
 
 void StepContext::deadline(std::string_view timer_step, std::chrono::milliseconds after) {

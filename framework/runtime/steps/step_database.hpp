@@ -13,6 +13,8 @@ class StepDatabase {
   virtual void use(const std::function<void(Transaction&)>& operation) = 0;
   /// For a statement that the step's author has written.
   virtual void use_for_sql(const std::function<void(Transaction&)>& operation) { use(operation); }
+  /// Within use(): the counted resources, which a batch keeps in memory until its commit.
+  [[nodiscard]] virtual Quantities& quantities(Transaction& transaction) { return transaction.quantities(); }
   /// For rows that the key lock protects. Leaves no transaction open that was not open before.
   virtual void read(const std::function<void(Transaction&)>& operation) { use(operation); }
   /// The step is about to call another system. Throws Error(retry) if the step must leave its batch first.

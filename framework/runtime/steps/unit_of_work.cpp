@@ -164,8 +164,9 @@ void UnitOfWork::take_in(const StreamRest& rest, const std::map<StreamName, Hist
 Folded& UnitOfWork::loaded(const std::string& key) {
   if (!loaded_.contains(key)) {
     const auto streams = rest_of(key);
-    const auto histories = database_.query(
-        [&](Transaction& transaction) { return transaction.events().load_rest(streams, part_.snapshot_shape()); });
+    std::map<StreamName, History> histories;
+    database_.read(
+        [&](Transaction& transaction) { histories = transaction.events().load_rest(streams, part_.snapshot_shape()); });
     for (const auto& stream : streams) take_in(stream, histories);
   }
   return loaded_.at(key);

@@ -81,8 +81,20 @@ std::size_t Sweeper::sweep() {
     limit += count;
   }
   if (steps.empty()) return 0;
-  auto due = store_.begin()->deadlines().take_due(polled_.due_by(clock_.now(), engine_.handler().newer() != nullptr),
-                                                  limit, steps);
+  const auto due_by = polled_.due_by(clock_.now(), engine_.handler().newer() != nullptr);
+  std::vector<Deadline> due;
+  // A step with a heap of older timers fills the answer, so the others are asked for again without it.
+  while (!steps.empty()) {
+    auto found = store_.begin()->deadlines().take_due(due_by, limit, steps);
+    if (found.size() < limit) {
+      std::ranges::move(found, std::back_inserter(due));
+      break;
+    }
+    const auto heap =
+        std::ranges::max(steps, {}, [&](const auto& step) { return std::ranges::count(found, step, &Deadline::step); });
+    std::ranges::copy_if(found, std::back_inserter(due), [&](const Deadline& timer) { return timer.step == heap; });
+    std::erase(steps, heap);
+  }
   std::vector<JobPtr> jobs;
   for (auto& timer : due) {
     if (running.contains(timer.id)) continue;

@@ -20,8 +20,12 @@ class Steps final : public runtime::JobSource, public runtime::Stopper {
 
   void run(std::size_t deliveries) {
     std::vector<runtime::JobPtr> jobs;
-    for (std::size_t i = 0; i < deliveries; ++i)
-      jobs.push_back(std::make_shared<runtime::DeliveryJob>(*this, engine_, retry_, Delivery{load_.message()}, ""));
+    for (std::size_t i = 0; i < deliveries; ++i) {
+      Delivery delivery{load_.message()};
+      auto content = runtime::MessageJob::read(engine_, delivery.message, false);
+      jobs.push_back(
+          std::make_shared<runtime::DeliveryJob>(*this, engine_, retry_, std::move(delivery), std::move(content), ""));
+    }
     engine_.submit(std::move(jobs));
     engine_.drain();
     if (engine_.next_start()) throw std::runtime_error("a batch did not commit");
