@@ -69,14 +69,6 @@ constexpr Statement shorten_calls{
     "c.ctid "
     "FROM unnest($1::text[]) AS g (id) CROSS JOIN LATERAL (SELECT ctid FROM quadrille.calls WHERE saga_id = g.id AND "
     "stage <> 1 AND expires_at > to_timestamp($2::bigint / 1000000.0) FOR UPDATE SKIP LOCKED) AS c))"};
-// An operator needs the request of an unknown or abandoned call.
-constexpr Statement erase_expired_calls{
-    "erase expired calls",
-    "WITH erased AS (UPDATE quadrille.calls SET request = '', answer = NULL, command = '', expires_at = NULL WHERE "
-    "ctid "
-    "= ANY (ARRAY(SELECT ctid FROM quadrille.calls WHERE expires_at < now() AND (handed_over OR (stage <> 2 AND status "
-    "NOT IN (1, 3))) "
-    "LIMIT 5000 FOR UPDATE SKIP LOCKED)) RETURNING 1) SELECT count(*) FROM erased"};
 
 std::vector<std::string> columns_of_calls(std::span<const CallRecord> records) {
   std::array<ArrayText, 21> columns;
@@ -238,11 +230,6 @@ void CallStarter::commit(std::span<Request* const> group) {
   if (!timers.empty()) PostgresDeadlines(session).arm(timers);
   auto stored = read_calls(session.run_and_commit(queue_starts(session, records, reopened)));
   for (std::size_t i = 0; i < group.size(); ++i) group[i]->stored = std::move(stored.at(i));
-}
-
-void expire_calls(Pool& pool) {
-  for (bool more = true; more;)
-    more = Session(pool).run_and_commit({.statement = &erase_expired_calls}).count(0, 0) > 0;
 }
 
 }  // namespace quadrille::postgres

@@ -49,7 +49,4 @@ class CallStarter {
   bool committing_ = false;
 };
 
-/// Erases the requests and answers that have expired.
-void expire_calls(Pool& pool);
-
 }  // namespace quadrille::postgres

@@ -14,11 +14,6 @@ constexpr Statement select_step_records{
     "SELECT position, record FROM quadrille.step_records WHERE saga_id = ANY ($1::text[]) AND position > $2::bigint "
     "ORDER BY position LIMIT $3::bigint",
     Statement::Effect::reads};
-constexpr Statement delete_step_records{
-    "delete expired step records",
-    "WITH gone AS (DELETE FROM quadrille.step_records WHERE ctid = ANY (ARRAY(SELECT ctid FROM quadrille.step_records "
-    "WHERE recorded_at < now() - $1::bigint * interval '1 millisecond' ORDER BY recorded_at LIMIT 20000)) RETURNING 1) "
-    "SELECT count(*) FROM gone"};
 
 // The recursion lists the few categories, so that the index on (category, key, version) can find a key.
 constexpr Statement select_matching_sagas{"find sagas", R"(
@@ -104,11 +99,6 @@ std::vector<std::string> PostgresHistory::command_keys(const std::string& step, 
   std::vector<std::string> keys;
   for (std::size_t i = 0; i < rows.size(); ++i) keys.push_back(rows.text(i, 0));
   return keys;
-}
-
-void expire_step_records(Pool& pool, std::chrono::milliseconds retention) {
-  const Command command{.statement = &delete_step_records, .parameters = {std::to_string(retention.count())}};
-  for (bool more = true; more;) more = Session(pool).run_and_commit(command).count(0, 0) > 0;
 }
 
 }  // namespace quadrille::postgres

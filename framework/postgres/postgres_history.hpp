@@ -22,7 +22,4 @@ class PostgresHistory final : public HistoryStore {
   bool recording_;
 };
 
-/// Deletes the step records that are older than `retention`, in short transactions.
-void expire_step_records(Pool& pool, std::chrono::milliseconds retention);
-
 }  // namespace quadrille::postgres

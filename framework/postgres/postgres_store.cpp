@@ -8,6 +8,7 @@
 #include "postgres/calls.hpp"
 #include "postgres/coordination.hpp"
 #include "postgres/event_log.hpp"
+#include "postgres/housekeeping.hpp"
 #include "postgres/inbox.hpp"
 #include "postgres/pool.hpp"
 #include "postgres/postgres_history.hpp"
@@ -29,31 +30,6 @@ constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM qua
 constexpr Statement tell_time{"read the database time",
                               "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
                               Statement::Effect::reads};
-constexpr Statement maintain_inbox{"maintain the inbox", "SELECT quadrille.maintain_inbox($1::integer)"};
-constexpr Statement forget_keys{"delete expired idempotency keys",
-                                "WITH old AS MATERIALIZED (SELECT scope, key FROM quadrille.idempotency_keys WHERE "
-                                "expires_at <= now() LIMIT 5000 FOR UPDATE SKIP LOCKED), "
-                                "gone AS (DELETE FROM quadrille.idempotency_keys k USING old WHERE k.scope = old.scope "
-                                "AND k.key = old.key RETURNING k.key) SELECT count(*) FROM gone"};
-
-constexpr Statement forget_instances{"delete stopped instances",
-                                     "DELETE FROM quadrille.leases WHERE starts_with(name, 'instance/') AND expires_at "
-                                     "< clock_timestamp() - interval '1 hour'"};
-
-constexpr Statement forget_attempts{"delete attempts that were never resumed",
-                                    "DELETE FROM quadrille.attempts WHERE expires_at < now() - interval '8 days'"};
-
-constexpr Statement rest_behind{
-    "defer blocked messages",
-    "UPDATE quadrille.waiting w SET due_at = clock_timestamp() + interval '5 minutes' * (1 + random()) FROM "
-    "(SELECT b.consumer, b.message_id FROM quadrille.waiting b WHERE b.state IN (2, 3) AND b.due_at <= now() AND "
-    "EXISTS (SELECT FROM quadrille.waiting o WHERE o.consumer = b.consumer AND o.category = b.category AND "
-    "o.key = b.key AND o.version < b.version OFFSET 0) LIMIT 20000 FOR UPDATE SKIP LOCKED) AS behind "
-    "WHERE w.consumer = behind.consumer AND w.message_id = behind.message_id"};
-
-constexpr Statement forget_left{"delete messages kept for a newer version",
-                                "DELETE FROM quadrille.waiting WHERE left_type <> '' AND NOT stuck AND since < now() - "
-                                "make_interval(days => $1::integer)"};
 
 /// A wrong statement is the fault of its step, not of the whole set-up: the message waits, the others go on.
 template <class Work>
@@ -138,20 +114,8 @@ class PostgresStore final : public Store {
   [[nodiscard]] CallRecord start_call(const CallStart& start) override { return starter_.start(start); }
   void ring() override { bell_.ring(); }
   bool await_ring(std::chrono::milliseconds longest) override { return bell_.await(longest); }
-  void maintain() override {
-    // Each by itself: while partitions are made nobody can use the inbox, and what fails undoes nothing else.
-    const auto alone = [this](const Statement& statement, std::vector<std::string> parameters = {}) {
-      return Session(pool_).run_and_commit({.statement = &statement, .parameters = std::move(parameters)});
-    };
-    alone(maintain_inbox, {std::to_string(inbox_days_)});
-    while (alone(forget_keys).count(0, 0) > 0) continue;
-    alone(forget_instances);
-    alone(forget_attempts);
-    alone(forget_left, {std::to_string(inbox_days_)});  // nobody has come for it
-    expire_step_records(pool_, record_retention_);
-    expire_calls(pool_);
-  }
-  void rest_what_is_behind() override { Session(pool_).run_and_commit({.statement = &rest_behind}); }
+  void maintain() override { prune(pool_, inbox_days_, record_retention_); }
+  void rest_what_is_behind() override { defer_blocked_messages(pool_); }
   void check_schema() {
     Session session(pool_);
     if (session.run(find_migration, {std::string(needed_migration)}).count(0, 0) == 0)

@@ -55,6 +55,7 @@ quadrille_library(runtime
     leases/lease_round.cpp
     outbox/exporter.cpp
     outbox/relay.cpp
+    service/housekeeper.cpp
     service/loops.cpp
     service/metered_broker.cpp
     service/service.cpp

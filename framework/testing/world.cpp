@@ -121,7 +121,7 @@ std::optional<std::chrono::milliseconds> World::go_round(Instance& instance, Loo
     case Loop::dispatcher:
       return instance.loops->dispatcher().step();
     case Loop::sweeper:
-      return instance.loops->sweeper().step();
+      return instance.loops->housekeeper().step() ? instance.loops->sweeper().step() : std::nullopt;
     case Loop::relay:
       return instance.loops->relay().step();
   }

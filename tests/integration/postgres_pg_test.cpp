@@ -264,6 +264,39 @@ TEST(Postgres, ForgetsWhatWasHeardOfADayWithoutAPartition) {
   EXPECT_EQ(ask("SELECT string_agg(message_id, ',') FROM quadrille.inbox_default"), "unreadable");
 }
 
+TEST(Postgres, HousekeepingWorksAroundTheLocksOfOthers) {
+  const support::TemporaryDatabase database;
+  pqxx::connection connection(database.owner_url());
+  const auto ask = [&](const std::string& statement) {
+    return std::string(pqxx::nontransaction(connection).exec(statement)[0][0].c_str());
+  };
+  const auto tomorrow = ask("SELECT 'quadrille.inbox_' || to_char(now() AT TIME ZONE 'UTC' + '1 day', 'YYYYMMDD')");
+  ask("DROP TABLE " + tomorrow +
+      "; CREATE TABLE quadrille.inbox_20200101 PARTITION OF quadrille.inbox FOR VALUES FROM ('2020-01-01') TO "
+      "('2020-01-02'); INSERT INTO quadrille.inbox VALUES ('tester', 'old', '2020-01-01'); "
+      "INSERT INTO quadrille.attempts VALUES ('locked', '', '', 1, '2020-01-01'), ('free', '', '', 1, '2020-01-01'); "
+      "INSERT INTO quadrille.step_records (recorded_at, saga_id, record) VALUES ('2020-01-01', 's', '') RETURNING 1");
+  const auto store = postgres::connect({.url = database.service_url(), .application_name = "test"});
+  {
+    pqxx::connection other(database.owner_url());
+    pqxx::work batch(other);
+    batch.exec(
+        "INSERT INTO quadrille.inbox VALUES ('tester', 'new', (now() AT TIME ZONE 'UTC')::date); "
+        "SELECT FROM quadrille.attempts WHERE key = 'locked' FOR UPDATE; LOCK TABLE quadrille.idempotency_keys");
+    EXPECT_THROW(store->maintain(), Error) << "it reports the locked table";
+    EXPECT_EQ(ask("SELECT to_regclass('" + tomorrow + "')"), tomorrow);
+    EXPECT_EQ(ask("SELECT count(*) FROM quadrille.inbox_20200101"), "0");
+    EXPECT_EQ(ask("SELECT string_agg(key, ',') FROM quadrille.attempts"), "locked");
+    EXPECT_EQ(ask("SELECT count(*) FROM quadrille.step_records"), "0");
+  }
+  EXPECT_TRUE(embedded::await(
+      [&] {
+        store->maintain();
+        return ask("SELECT to_regclass('quadrille.inbox_20200101')").empty();
+      },
+      seconds(60)));
+}
+
 TEST(Postgres, SaysWhatToDoNextAfterEachKindOfFailure) {
   using postgres::disposition_of;
   for (const auto* state : {"P0001", "", "08006", "09000", "26000", "38001", "39P01", "HV000", "40001", "40P01",

@@ -47,14 +47,15 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
                                    .drive = settings_.drive});
   commands_.emplace(*engine_, settings_.retry);
   dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll, settings_.layout);
-  sweeper_.emplace(*engine_, settings_.retry,
-                   Sweeper::Settings{.log_kept = [&source = source] { return source.lag_bytes(); }});
+  sweeper_.emplace(*engine_, settings_.retry, Sweeper::Settings{});
+  housekeeper_.emplace(*engine_, source);
 }
 
 Loops::~Loops() {
   sweeper_->stop();
   dispatcher_->stop();
   engine_->stop(settings_.stop_timeout);
+  housekeeper_.reset();
   sweeper_.reset();
   dispatcher_.reset();
   if (settings_.drive == Drive::threads && !relay_->drain(settings_.stop_timeout))

@@ -10,6 +10,7 @@
 #include "runtime/leases/lease_keeper.hpp"
 #include "runtime/outbox/exporter.hpp"
 #include "runtime/outbox/relay.hpp"
+#include "runtime/service/housekeeper.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/retry_policy.hpp"
 #include "runtime/timers/sweeper.hpp"
@@ -24,9 +25,9 @@
 
 namespace quadrille::runtime {
 
-/// What one instance of a participant does without being asked: leases, relay, dispatcher, sweeper. With threads they
-/// work from construction to destruction, which lets them finish what is in hand, drains the outbox and gives the
-/// leases back. With steps, destruction is the end of a process that was killed.
+/// What one instance of a participant does without being asked: leases, relay, dispatcher, sweeper, housekeeper. With
+/// threads they work from construction to destruction, which lets them finish what is in hand, drains the outbox and
+/// gives the leases back. With steps, destruction is the end of a process that was killed.
 class Loops {
  public:
   struct Settings {
@@ -62,6 +63,7 @@ class Loops {
   [[nodiscard]] CommandRunner& commands() { return *commands_; }
   [[nodiscard]] Dispatcher& dispatcher() { return *dispatcher_; }
   [[nodiscard]] Sweeper& sweeper() { return *sweeper_; }
+  [[nodiscard]] Housekeeper& housekeeper() { return *housekeeper_; }
 
  private:
   const telemetry::Log& log_;
@@ -73,6 +75,7 @@ class Loops {
   std::optional<CommandRunner> commands_;
   std::optional<Dispatcher> dispatcher_;
   std::optional<Sweeper> sweeper_;
+  std::optional<Housekeeper> housekeeper_;
 };
 
 }  // namespace quadrille::runtime

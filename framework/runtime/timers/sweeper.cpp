@@ -1,18 +1,13 @@
 #include "runtime/timers/sweeper.hpp"
 
-#include "core/reason.hpp"
 #include "core/trace_context.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/commands/command_job.hpp"
 #include "runtime/common/ends_process.hpp"
 #include "runtime/common/fault_point.hpp"
-#include "runtime/steps/exports.hpp"
-#include "runtime/steps/supervision.hpp"
 #include "runtime/timers/timer_job.hpp"
 
 #include <algorithm>
-#include <cstdint>
-#include <map>
 #include <set>
 #include <span>
 #include <utility>
@@ -28,11 +23,8 @@ Sweeper::Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings)
       log_(engine.context().log),
       instruments_(engine.context().instruments),
       retry_(retry),
-      settings_(std::move(settings)),
-      started_at_(clock_.now()),
-      unclaimed_(engine),
-      next_housekeeping_(clock_.steady()),
-      next_sample_(next_housekeeping_) {
+      settings_(settings),
+      started_at_(clock_.now()) {
   if (engine.settings().drive == Drive::threads)
     thread_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
 }
@@ -48,17 +40,7 @@ void Sweeper::run(const std::stop_token& stopping) {
 std::optional<std::chrono::milliseconds> Sweeper::step() {
   instruments_.heartbeats.beat(telemetry::Loop::sweeper);
   try {
-    if (clock_.steady() >= next_sample_) {
-      next_sample_ = clock_.steady() + settings_.sampling;
-      store_.rest_what_is_behind();
-      sample();
-    }
-    unclaimed_.report();
     if (sweep() > 0) return std::chrono::milliseconds(0);
-    if (clock_.steady() >= next_housekeeping_) {
-      next_housekeeping_ = clock_.steady() + settings_.housekeeping;
-      store_.maintain();
-    }
   } catch (const std::exception& error) {
     if (ends_process(error)) {
       engine_.context().stopper.stop_because(error.what());
@@ -109,40 +91,6 @@ void Sweeper::finished(std::span<const JobPtr> jobs) {
                              job->state.decision->events.empty() ? 1 : 0);
   }
   polled_.remove(jobs);
-}
-
-void Sweeper::sample() {
-  constexpr std::uint64_t most_counted = 100'000;
-  constexpr std::size_t most_holds = 1000;
-  const auto& metrics = instruments_.metrics;
-  metrics.set(telemetry::Gauge::slot_lag, static_cast<double>(settings_.log_kept().value_or(0)));
-  const auto transaction = store_.begin();
-  const auto backlog = transaction->outbox().backlog(most_counted);
-  metrics.set(telemetry::Gauge::outbox_pending, static_cast<double>(backlog.entries));
-  const auto age = backlog.oldest ? std::chrono::duration<double>(clock_.now() - *backlog.oldest).count() : 0;
-  metrics.set(telemetry::Gauge::outbox_oldest_age, std::max(0.0, age));
-  std::map<std::string_view, std::uint64_t> waiting{{"retry", 0}, {"gap", 0}, {"behind", 0}, {"parked", 0}};
-  std::map<ReasonClass, std::uint64_t> stuck;
-  for (const auto reason : all_reason_classes) stuck[reason] = 0;
-  for (const auto& queue : queues_of(part_.name()))
-    for (const auto& count : transaction->inbox().count_waiting(queue, most_counted)) {
-      waiting[name_of(count.state)] += count.messages;
-      if (count.stuck) stuck[count.reason_class] += count.messages;
-    }
-  for (const auto& [state, count] : waiting)
-    metrics.set(telemetry::Gauge::waiting_messages, static_cast<double>(count), {state});
-  for (const auto& [reason, count] : stuck)
-    metrics.set(telemetry::Gauge::stuck_messages, static_cast<double>(count), {name_of(reason)});
-  metrics.set(telemetry::Gauge::calls_unknown,
-              static_cast<double>(unknown_calls(*transaction, clock_.now(), most_holds).size()));
-  const auto expired = transaction->quantities().expired(clock_.now(), most_holds);
-  metrics.set(telemetry::Gauge::holds_expired, static_cast<double>(expired.size()));
-  for (const auto& hold : expired)
-    if (hold.expires_at > reported_until_)
-      log_.warn(
-          std::to_string(hold.amount) + " of " + hold.resource + " is held past its time or after the end of its saga",
-          {.saga = hold.holder});
-  if (!expired.empty()) reported_until_ = expired.back().expires_at;
 }
 
 }  // namespace quadrille::runtime

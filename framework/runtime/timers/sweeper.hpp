@@ -1,6 +1,5 @@
 #pragma once
 
-#include "runtime/delivery/left_to_newer.hpp"
 #include "runtime/engine/engine.hpp"
 #include "runtime/engine/polled_jobs.hpp"
 #include "runtime/steps/retry_policy.hpp"
@@ -9,16 +8,12 @@
 
 namespace quadrille::runtime {
 
-/// Submits the timers that are due to the engine; several instances may do so at once. Also maintains the store,
-/// reports expired holds and samples the database for metrics. Destroy it after Engine::stop().
+/// Submits the timers that are due to the engine; several instances may do so at once.
+/// Destroy it after Engine::stop().
 class Sweeper final : public JobSource {
  public:
   struct Settings {
     std::chrono::milliseconds interval{200};
-    std::chrono::milliseconds housekeeping{std::chrono::hours(1)};
-    std::chrono::milliseconds sampling{2000};  ///< how often the database is asked for what /metrics shows
-    /// Bytes of log kept for the relay, sampled too.
-    std::function<std::optional<std::uint64_t>()> log_kept = [] { return std::nullopt; };
   };
 
   Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings);
@@ -33,7 +28,6 @@ class Sweeper final : public JobSource {
   void run(const std::stop_token& stopping);
   /// How many timers were submitted.
   [[nodiscard]] std::size_t sweep();
-  void sample();
 
   Engine& engine_;
   const Part& part_;
@@ -44,11 +38,7 @@ class Sweeper final : public JobSource {
   const RetryPolicy& retry_;
   const Settings settings_;
   const TimePoint started_at_;
-  TimePoint reported_until_{};  ///< holds that expired until then have been logged
   PolledJobs polled_;
-  UnclaimedWork unclaimed_;
-  std::chrono::steady_clock::time_point next_housekeeping_;
-  std::chrono::steady_clock::time_point next_sample_;
   std::jthread thread_;
 };
 

@@ -1,0 +1,96 @@
+#include "runtime/service/housekeeper.hpp"
+
+#include "core/reason.hpp"
+#include "runtime/common/ends_process.hpp"
+#include "runtime/steps/exports.hpp"
+#include "runtime/steps/supervision.hpp"
+
+#include <algorithm>
+#include <condition_variable>
+#include <map>
+#include <mutex>
+
+namespace quadrille::runtime {
+
+Housekeeper::Housekeeper(Engine& engine, OutboxSource& source)
+    : context_(engine.context()),
+      source_(source),
+      // Without threads the store is in memory, and one call prunes all of it.
+      prune_interval_(std::chrono::seconds(engine.settings().drive == Drive::threads ? 5 : 3'600)),
+      unclaimed_(engine),
+      next_sample_(context_.clock.steady()),
+      next_report_(next_sample_),
+      next_prune_(next_sample_) {
+  if (engine.settings().drive == Drive::threads)
+    thread_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
+}
+
+void Housekeeper::run(const std::stop_token& stopping) {
+  constexpr std::chrono::milliseconds pause{200};
+  std::mutex mutex;
+  std::condition_variable_any stopped;
+  std::unique_lock lock(mutex);
+  while (!stopping.stop_requested() && step()) stopped.wait_for(lock, stopping, pause, [] { return false; });
+}
+
+bool Housekeeper::step() {
+  const auto look_at_store = [this] {
+    context_.store.rest_what_is_behind();
+    sample();
+  };
+  return run_if_due(next_sample_, std::chrono::seconds(2), look_at_store) &&
+         run_if_due(next_report_, {}, [this] { unclaimed_.report(); }) &&
+         run_if_due(next_prune_, prune_interval_, [this] { context_.store.maintain(); });
+}
+
+bool Housekeeper::run_if_due(SteadyTime& next, std::chrono::milliseconds interval, const std::function<void()>& chore) {
+  const auto now = context_.clock.steady();
+  if (now < next) return true;
+  next = now + interval;
+  try {
+    chore();
+  } catch (const std::exception& error) {
+    if (ends_process(error)) {
+      context_.stopper.stop_because(error.what());
+      return false;
+    }
+    context_.log.warn(std::string("housekeeping: ") + error.what());
+  }
+  return true;
+}
+
+void Housekeeper::sample() {
+  constexpr std::uint64_t most_counted = 100'000;
+  constexpr std::size_t most_holds = 1000;
+  const auto& metrics = context_.instruments.metrics;
+  metrics.set(telemetry::Gauge::slot_lag, static_cast<double>(source_.lag_bytes().value_or(0)));
+  const auto transaction = context_.store.begin();
+  const auto backlog = transaction->outbox().backlog(most_counted);
+  metrics.set(telemetry::Gauge::outbox_pending, static_cast<double>(backlog.entries));
+  const auto age = backlog.oldest ? std::chrono::duration<double>(context_.clock.now() - *backlog.oldest).count() : 0;
+  metrics.set(telemetry::Gauge::outbox_oldest_age, std::max(0.0, age));
+  std::map<std::string_view, std::uint64_t> waiting{{"retry", 0}, {"gap", 0}, {"behind", 0}, {"parked", 0}};
+  std::map<ReasonClass, std::uint64_t> stuck;
+  for (const auto reason : all_reason_classes) stuck[reason] = 0;
+  for (const auto& queue : queues_of(context_.part.name()))
+    for (const auto& count : transaction->inbox().count_waiting(queue, most_counted)) {
+      waiting[name_of(count.state)] += count.messages;
+      if (count.stuck) stuck[count.reason_class] += count.messages;
+    }
+  for (const auto& [state, count] : waiting)
+    metrics.set(telemetry::Gauge::waiting_messages, static_cast<double>(count), {state});
+  for (const auto& [reason, count] : stuck)
+    metrics.set(telemetry::Gauge::stuck_messages, static_cast<double>(count), {name_of(reason)});
+  metrics.set(telemetry::Gauge::calls_unknown,
+              static_cast<double>(unknown_calls(*transaction, context_.clock.now(), most_holds).size()));
+  const auto expired = transaction->quantities().expired(context_.clock.now(), most_holds);
+  metrics.set(telemetry::Gauge::holds_expired, static_cast<double>(expired.size()));
+  for (const auto& hold : expired)
+    if (hold.expires_at > reported_until_)
+      context_.log.warn(
+          std::to_string(hold.amount) + " of " + hold.resource + " is held past its time or after the end of its saga",
+          {.saga = hold.holder});
+  if (!expired.empty()) reported_until_ = expired.back().expires_at;
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,39 @@
+#pragma once
+
+#include "core/outbox_source.hpp"
+#include "runtime/delivery/left_to_newer.hpp"
+#include "runtime/engine/engine.hpp"
+
+#include <thread>
+
+namespace quadrille::runtime {
+
+/// The work that no saga waits for, on a thread of its own: it prunes the store, reports expired holds and unclaimed
+/// messages, and samples the database for metrics.
+class Housekeeper {
+ public:
+  Housekeeper(Engine& engine, OutboxSource& source);
+
+  /// Does the chores that are due. Returns false once the process has to stop.
+  bool step();
+
+ private:
+  using SteadyTime = std::chrono::steady_clock::time_point;
+
+  void run(const std::stop_token& stopping);
+  /// A chore that fails keeps no other from running.
+  bool run_if_due(SteadyTime& next, std::chrono::milliseconds interval, const std::function<void()>& chore);
+  void sample();
+
+  const Engine::Context& context_;
+  OutboxSource& source_;
+  const std::chrono::milliseconds prune_interval_;
+  UnclaimedWork unclaimed_;
+  TimePoint reported_until_{};  ///< holds that expired until then have been logged
+  SteadyTime next_sample_;
+  SteadyTime next_report_;
+  SteadyTime next_prune_;
+  std::jthread thread_;
+};
+
+}  // namespace quadrille::runtime
