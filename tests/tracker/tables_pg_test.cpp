@@ -1,4 +1,5 @@
 // The tracker's tables in a real PostgreSQL: folding, listing, counting, forgetting.
+#include "local_servers/embedded/probe.hpp"
 #include "postgres/session.hpp"
 #include "support/shop_traffic.hpp"
 #include "support/temporary_database.hpp"
@@ -227,6 +228,21 @@ TEST_F(TrackerTables, HostileTextsAreTexts) {
   traffic_.say("order", "OrderPlaced", -1, std::string("broken\xFF\xFE") + '\0' + "id");
   EXPECT_TRUE(fold(projection));
   EXPECT_EQ(everything().size(), 1U);
+}
+
+TEST_F(TrackerTables, NeitherAStartNorADropWaitsForABackup) {
+  const auto unused = add_generation(pool_);
+  {
+    postgres::Session backup(pool_);
+    backup.run_once("LOCK tracker.generation, tracker.contract, tracker_1.position, tracker_1.passed, " +
+                        schema_of(unused) + ".saga IN ACCESS SHARE MODE",
+                    {});
+    EXPECT_EQ(prepare(pool_), 1);
+    EXPECT_FALSE(drop_generation(pool_, unused));
+    backup.commit();
+  }
+  EXPECT_TRUE(embedded::await([&] { return drop_generation(pool_, unused); }, std::chrono::seconds(60)));
+  EXPECT_THAT(generations(pool_), ElementsAre(1));
 }
 
 }  // namespace

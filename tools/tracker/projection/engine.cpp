@@ -170,9 +170,7 @@ void Engine::work(const std::stop_token& stopping) {
       if (shadow) shadow->contracts_changed();
     }
     std::erase_if(retired, [&](const std::shared_ptr<Tables>& tables) {
-      if (tables.use_count() > 1) return false;
-      drop_generation(pool_, tables->generation());
-      return true;
+      return tables.use_count() == 1 && drop_generation(pool_, tables->generation());
     });
     if (const auto told = live->passed_over(); !told.empty()) log_.warn(told);
     live->tidy(clock_.now());

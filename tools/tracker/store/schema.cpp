@@ -2,6 +2,8 @@
 
 #include "postgres/session.hpp"
 
+#include <thread>
+
 namespace quadrille::tracker {
 namespace {
 
@@ -16,16 +18,14 @@ constexpr Statement make_schema{"create the tracker's schema", "CREATE SCHEMA IF
 constexpr Statement make_generations{"create the tracker's generations",
                                      "CREATE TABLE IF NOT EXISTS tracker.generation (number integer PRIMARY KEY, "
                                      "served boolean NOT NULL DEFAULT false)"};
-constexpr Statement add_fold_format{
-    "add the fold_format column",
-    "ALTER TABLE tracker.generation ADD COLUMN IF NOT EXISTS fold_format integer NOT NULL DEFAULT 0"};
 constexpr Statement make_contracts{
     "create the tracker's contracts",
     "CREATE TABLE IF NOT EXISTS tracker.contract (participant text NOT NULL, fingerprint text NOT NULL, registration "
     "bytea NOT NULL, PRIMARY KEY (participant, fingerprint))"};
-constexpr Statement add_retired{
-    "add the retired column",
-    "ALTER TABLE tracker.contract ADD COLUMN IF NOT EXISTS retired boolean NOT NULL DEFAULT false"};
+// A statement that waits for a lock blocks all later ones on that table, so it must not wait long.
+constexpr Statement wait_briefly{"limit the wait for locks", "SELECT set_config('lock_timeout', '200ms', true)"};
+constexpr Statement find_column{"find a column",
+                                "SELECT FROM pg_attribute WHERE attrelid = to_regclass($1) AND attname = $2"};
 constexpr Statement lock{"lock the tracker's generations", "LOCK TABLE tracker.generation IN EXCLUSIVE MODE"};
 constexpr Statement find_served{"find the served generation", "SELECT number FROM tracker.generation WHERE served"};
 constexpr Statement find_all{"find generations", "SELECT number FROM tracker.generation ORDER BY number"};
@@ -74,19 +74,36 @@ int make_generation(Session& session) {
   return number;
 }
 
-/// Upgrades the tables of an older tracker.
-void add_columns(Session& session) {
-  const auto known = session.run(find_all);
-  for (std::size_t i = 0; i < known.size(); ++i)
-    for (const auto* change :
-         {".position ADD COLUMN IF NOT EXISTS published", ".passed ADD COLUMN IF NOT EXISTS latest"})
-      session.run_once(
-          "ALTER TABLE " + schema_of(static_cast<int>(known.number(i, 0))) + change + " bigint NOT NULL DEFAULT 0", {});
+/// ALTER TABLE locks the table even if the column exists, and would wait for a backup at every start.
+void add_column(Session& session, const std::string& table, const std::string& column, const std::string& type) {
+  if (session.run(find_column, {table, column}).empty())
+    session.run_once("ALTER TABLE " + table + " ADD COLUMN IF NOT EXISTS " + column + " " + type, {});
 }
 
-void drop(Session& session, int generation) {
-  session.run_once("DROP SCHEMA IF EXISTS " + schema_of(generation) + " CASCADE", {});
-  session.run(forget, {std::to_string(generation)});
+/// Upgrades the tables of an older tracker.
+void add_columns(Session& session) {
+  add_column(session, "tracker.generation", "fold_format", "integer NOT NULL DEFAULT 0");
+  add_column(session, "tracker.contract", "retired", "boolean NOT NULL DEFAULT false");
+  const auto known = session.run(find_all);
+  for (std::size_t i = 0; i < known.size(); ++i) {
+    const auto schema = schema_of(static_cast<int>(known.number(i, 0)));
+    add_column(session, schema + ".position", "published", "bigint NOT NULL DEFAULT 0");
+    add_column(session, schema + ".passed", "latest", "bigint NOT NULL DEFAULT 0");
+  }
+}
+
+/// Runs DDL that gives way to the locks of others. Returns the error if it has given way.
+std::exception_ptr try_change(postgres::Pool& pool, const std::function<void(Session&)>& change) {
+  Session session(pool);
+  session.run(wait_briefly);  // an unreachable server throws here
+  try {
+    change(session);
+    session.commit();
+    return nullptr;
+  } catch (const Error& error) {
+    if (error.disposition() != Disposition::retry) throw;
+    return std::current_exception();
+  }
 }
 
 }  // namespace
@@ -94,18 +111,19 @@ void drop(Session& session, int generation) {
 std::string schema_of(int generation) { return "tracker_" + std::to_string(generation); }
 
 int prepare(postgres::Pool& pool) {
-  {
-    Session session(pool);
+  const auto upgrade = [](Session& session) {
     session.run(make_schema);
     session.run(make_generations);
-    session.run(add_fold_format);
     session.run(make_contracts);
-    session.run(add_retired);
-    session.commit();
+    add_columns(session);
+  };
+  constexpr int max_tries = 10;  // then the caller reports the cause, and calls again
+  for (int tries = 1; const auto error = try_change(pool, upgrade); ++tries) {
+    if (tries == max_tries) std::rethrow_exception(error);
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
   }
   Session session(pool);
   session.run(lock);
-  add_columns(session);
   const auto served = session.run(find_served);
   if (!served.empty()) {
     session.commit();
@@ -163,11 +181,12 @@ void serve_generation(postgres::Pool& pool, int generation) {
   session.commit();
 }
 
-void drop_generation(postgres::Pool& pool, int generation) {
-  Session session(pool);
-  session.run(lock);
-  drop(session, generation);
-  session.commit();
+bool drop_generation(postgres::Pool& pool, int generation) {
+  return !try_change(pool, [generation](Session& session) {
+    session.run(lock);
+    session.run_once("DROP SCHEMA IF EXISTS " + schema_of(generation) + " CASCADE", {});
+    session.run(forget, {std::to_string(generation)});
+  });
 }
 
 }  // namespace quadrille::tracker

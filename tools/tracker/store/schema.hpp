@@ -25,7 +25,8 @@ namespace quadrille::tracker {
 [[nodiscard]] std::optional<int> unfinished_generation(postgres::Pool& pool, int served);
 /// Serves it from now on. The one before is still there: somebody may be reading it.
 void serve_generation(postgres::Pool& pool, int generation);
-void drop_generation(postgres::Pool& pool, int generation);
+/// False if its tables are in use, such as by a backup. Try again later.
+bool drop_generation(postgres::Pool& pool, int generation);
 
 [[nodiscard]] std::string schema_of(int generation);
 
