@@ -121,6 +121,23 @@ TEST_F(Health, OverdueTimerStalledSlotHangingStepAndPurgeLeaveTheInstanceReady) 
   for (const auto* check : {"steps", "timers", "slot"}) expect_passing(check);
 }
 
+TEST_F(Health, OldSnapshotThatKeepsDeadRows) {
+  start();
+  sql("CREATE UNLOGGED TABLE quadrille.churn AS SELECT generate_series(1, 200000) AS n");
+  {
+    pqxx::connection connection(system_->owner_url("till"));
+    pqxx::nontransaction backup(connection);
+    backup.exec("SET application_name = 'backup'; BEGIN ISOLATION LEVEL REPEATABLE READ");
+    backup.exec("SELECT 1");
+    // Only the rows that die after the instance has seen the snapshot count.
+    const auto is_reported = [&] { return metric("health_check_failing", "snapshot") == 1; };
+    for (int round = 0; round < 60 && !embedded::await(is_reported, std::chrono::seconds(1)); ++round)
+      sql("UPDATE quadrille.churn SET n = n + 1");
+    expect_failing("snapshot", "backup) holds an old snapshot", 200);
+  }
+  expect_passing("snapshot");
+}
+
 TEST_F(Health, UnreachableServers) {
   start({{"QUADRILLE_LEASE_TIME", "3s"}});
   system_->postgres().stop();

@@ -100,4 +100,24 @@ std::string SlotCheck::run(Store& store) {
          "; see the relay's log and pg_replication_slots";
 }
 
+std::string SnapshotCheck::run(Store& store) {
+  // The start of another role's transaction is hidden, so the damage is measured instead of the age.
+  constexpr std::uint64_t tolerated_rows = 500'000;
+  const auto rows = query(store, R"(
+    SELECT holder, horizon, (SELECT coalesce(sum(pg_stat_get_tuples_updated(oid) + pg_stat_get_tuples_deleted(oid)), 0)
+                             FROM pg_class WHERE relnamespace = 'quadrille'::regnamespace AND relkind = 'r') FROM (
+      SELECT format('process %s (%s)', pid, concat_ws(', ', usename, nullif(application_name, ''))), horizon
+      FROM pg_stat_activity, unnest(ARRAY[backend_xmin, backend_xid]) AS horizon
+      WHERE coalesce(datname, current_database()) = current_database() AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
+      UNION ALL SELECT 'replication slot ' || slot_name, xmin FROM pg_replication_slots
+      UNION ALL SELECT 'prepared transaction ' || gid, transaction FROM pg_prepared_xacts WHERE database = current_database()
+    ) AS h (holder, horizon) WHERE horizon IS NOT NULL ORDER BY age(horizon) DESC, holder LIMIT 1)");
+  const auto oldest = rows.empty() ? Texts{"", "", "0"} : rows.front();
+  const std::uint64_t dead = std::stoull(oldest[2]);
+  if (std::exchange(oldest_, oldest[1]) != oldest[1] || dead < dead_before_) dead_before_ = dead;
+  if (!detector_.stalled(oldest_) || dead - dead_before_ < tolerated_rows) return "";
+  return oldest[0] + " holds an old snapshot that keeps at least " + std::to_string(dead - dead_before_) +
+         " dead rows, which slow steps down; let it finish or end it";
+}
+
 }  // namespace quadrille::recovery

@@ -37,4 +37,16 @@ class SlotCheck {
   std::string newest_event_;  ///< when the slot reached `confirmed_`
 };
 
+/// Notices when an old snapshot, such as that of a backup, keeps vacuum from removing many rows.
+class SnapshotCheck {
+ public:
+  /// The cause; empty if there is no such snapshot.
+  [[nodiscard]] std::string run(Store& store);
+
+ private:
+  runtime::StallDetector detector_;
+  std::string oldest_;
+  std::uint64_t dead_before_ = 0;  ///< rows updated or deleted when that snapshot was first seen
+};
+
 }  // namespace quadrille::recovery

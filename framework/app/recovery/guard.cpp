@@ -53,6 +53,7 @@ void Guard::run(runtime::Service& service, runtime::Stopper& stopper, const std:
       database_responds = true;
       service.health().report("imports", service.import_failure());
       service.health().report("retries", retries_.run(store_));
+      service.health().report("snapshot", snapshot_.run(store_));
       if (tails_log_) service.health().report("slot", slot_.run(store_));
       if (admin_.connected()) check_streams(service, stopping);
       service.health().report("stream", query_text(store_, "SELECT stream_alarm FROM quadrille.identity"));

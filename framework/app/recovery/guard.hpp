@@ -32,6 +32,7 @@ class Guard {
   const StreamRepair::Context context_;
   LostCommitCheck commits_;
   SlotCheck slot_;
+  SnapshotCheck snapshot_;
   RetryCheck retries_;
   std::map<std::string, StreamRepair> repairs_;  ///< by stream, while this instance runs the relay
   int faulty_rounds_ = 0;

@@ -15,7 +15,7 @@ struct HealthCheck {
   bool decides_readiness;  ///< false if the instance can still take new sagas to their end
 };
 
-constexpr std::array<HealthCheck, 13> health_checks{{{"database", true},
+constexpr std::array<HealthCheck, 14> health_checks{{{"database", true},
                                                      {"broker", true},
                                                      {"topology", true},
                                                      {"leases", true},
@@ -27,6 +27,7 @@ constexpr std::array<HealthCheck, 13> health_checks{{{"database", true},
                                                      {"timers", false},
                                                      {"slot", false},
                                                      {"imports", false},
+                                                     {"snapshot", false},
                                                      {"stream", false}}};
 
 /// True if all that waits in the outbox is behind events that the broker has rejected, and their StepStuck has got
