@@ -7,6 +7,7 @@
 #include "recordings/conform/overlay.hpp"
 #include "recordings/traffic/ndjson.hpp"
 #include "support/temporary/output_file.hpp"
+#include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>
@@ -63,10 +64,15 @@ int run(const ConformOptions& options) {
   const auto read = inputs(options.traffic, options.contracts.paths);
   std::optional<OutputFile> save;
   if (!options.save.empty()) save.emplace(options.save, read, Readers::owner);
-  traffic::read(options.traffic, [&](const Event& event) {
-    if (save) save->stream() << traffic::to_ndjson(event) << "\n";
-    conformance.take(event);
-  });
+  {
+    terminal::Progress progress("events", traffic::expected(options.traffic));
+    std::uint64_t done = 0;
+    traffic::read(options.traffic, [&](const Event& event) {
+      if (save) save->stream() << traffic::to_ndjson(event) << "\n";
+      conformance.take(event);
+      progress.at(++done);
+    });
+  }
   if (save) save->finish();
   const auto report =
       conformance.finish(std::chrono::time_point_cast<TimePoint::duration>(std::chrono::system_clock::now()));
