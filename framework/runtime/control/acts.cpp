@@ -5,6 +5,7 @@
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/steps/edited_retry.hpp"
+#include "runtime/steps/erased.hpp"
 #include "runtime/steps/exports.hpp"
 
 #include <algorithm>
@@ -133,7 +134,7 @@ void Acts::note(const std::string& saga_id, const std::string& act) {
   check_text("a saga", saga_id);
   check_text("the declared action", act);
   if (std::ranges::find(own_acts, act) != own_acts.end() || act.starts_with(edited_retry_action) ||
-      act.starts_with("call:"))
+      act.starts_with("call:") || act.starts_with(erase_action))
     throw Error(Disposition::park, "'" + act + "' is a separate operator action and cannot just be declared");
   const auto transaction = store_.begin();
   StuckStep saga;

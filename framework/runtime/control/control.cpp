@@ -92,10 +92,10 @@ void Control::answer(const Ask& ask, Answer& answer) {
   if (answer.has_done() && !answer.done().dry_run()) log_act(ask);
 }
 
+/// The reason is only in the audit trail, where it can be erased.
 void Control::log_act(const Ask& ask) const {
   const std::string act(Ask::descriptor()->FindFieldByNumber(ask.what_case())->name());
-  log_.info(to_text(ask.who()) + " ran an operator action: " + act + " " + to_text(about(ask)) + "; " +
-            to_text(ask.why()));
+  log_.info(to_text(ask.who()) + " ran an operator action: " + act + " " + to_text(about(ask)));
 }
 
 control::v1::StatusReport Control::status(const control::v1::Status& asked) {

@@ -5,6 +5,7 @@
 #include "quadrille/error.hpp"
 #include "runtime/common/ends_process.hpp"
 #include "runtime/common/fault_point.hpp"
+#include "runtime/delivery/late_duplicate.hpp"
 #include "runtime/delivery/message_jobs.hpp"
 
 #include <algorithm>
@@ -108,7 +109,10 @@ void Dispatcher::receive() {
   auto deliveries = receiver_->receive(engine_.settings().batch, poll_);
   pass_over_strays(deliveries);
   std::erase_if(deliveries, [this](const Delivery& delivery) {
-    if (!beginning_.predates(delivery)) return false;
+    const auto& context = engine_.context();
+    if (!beginning_.predates(delivery) &&
+        !is_late_duplicate(context.store, context.part.name(), delivery.message, context.clock.now()))
+      return false;
     receiver_->ack(std::span(&delivery, 1));
     return true;
   });

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/clock.hpp"
 #include "core/recent.hpp"
 #include "quadrille/participant.hpp"
 
@@ -16,11 +17,14 @@ struct Folded {
   std::uint64_t version = 0;
   std::uint64_t stored = 0;                        ///< the version of its newest snapshot; 0: there is none
   std::map<std::string, std::uint64_t> commanded;  ///< versions of its streams of commands, by category
+  TimePoint loaded_at{};                           ///< when it was read from the beginning or from a snapshot
 };
 
-/// Aggregates as commits have left them, by key, so that only what came after has to be read. Events never change, so
-/// what is in here is never wrong, only old. Whoever works with one takes it out, and puts it back once it has
-/// committed.
+/// Erasure and retention change stored events, so an aggregate in memory is read anew after this time.
+inline constexpr std::chrono::seconds aggregate_lifetime{5};
+
+/// Aggregates as commits have left them, by key, so that only what came after has to be read. Whoever works with one
+/// takes it out, and puts it back once it has committed.
 using KnownAggregates = Recent<std::string, Folded>;
 
 }  // namespace quadrille::runtime

@@ -111,7 +111,9 @@ void UnitOfWork::adopt(const Decision& decision) {
 std::vector<StreamRest> UnitOfWork::recall(const std::set<std::string>& keys, KnownAggregates& known) {
   std::vector<StreamRest> streams;
   for (const auto& key : keys) {
-    if (auto aggregate = known.take(key)) loaded_[key] = std::move(*aggregate);
+    if (auto aggregate = known.take(key);
+        aggregate && std::chrono::abs(now_ - aggregate->loaded_at) < aggregate_lifetime)
+      loaded_[key] = std::move(*aggregate);
     std::ranges::move(rest_of(key), std::back_inserter(streams));
   }
   return streams;
@@ -119,7 +121,10 @@ std::vector<StreamRest> UnitOfWork::recall(const std::set<std::string>& keys, Kn
 
 std::vector<StreamRest> UnitOfWork::rest_of(const std::string& key) {
   auto& folded = loaded_[key];
-  if (!folded.aggregate) folded.aggregate = part_.participant().new_aggregate();
+  if (!folded.aggregate) {
+    folded.aggregate = part_.participant().new_aggregate();
+    folded.loaded_at = now_;
+  }
   std::vector<StreamRest> streams;
   for (auto& stream : part_.streams_of(key)) {
     const auto known =

@@ -279,6 +279,7 @@ void add_archive(CLI::App& app, int& exit_code) {
   add_verify(*archives, exit_code);
   add_show(*archives, exit_code);
   add_read(*archives, exit_code);
+  add_archive_expire(*archives, exit_code);
 }
 
 }  // namespace quadrille::tool

@@ -7,6 +7,7 @@
 namespace quadrille::tool {
 
 void add_archive(CLI::App& app, int& exit_code);
+void add_archive_expire(CLI::App& archives, int& exit_code);
 void add_can_deploy(CLI::App& app, int& exit_code);
 void add_case(CLI::App& app, int& exit_code);
 void add_check(CLI::App& app, int& exit_code);
@@ -16,6 +17,7 @@ void add_debug(CLI::App& app, int& exit_code);
 void add_deploy(CLI::App& app, int& exit_code);
 void add_dev(CLI::App& app, int& exit_code);
 void add_diff(CLI::App& app, int& exit_code);
+void add_erase(CLI::App& app, int& exit_code);
 void add_expand(CLI::App& app, int& exit_code);
 void add_explain(CLI::App& app, int& exit_code);
 void add_export(CLI::App& app, int& exit_code);

@@ -15,6 +15,7 @@
 #include "recordings/replay/stepper.hpp"
 #include "recordings/replay/stream_history.hpp"
 #include "recordings/replay/timeline.hpp"
+#include "runtime/steps/erased.hpp"
 #include "support/terminal/table.hpp"
 
 #include <cstdlib>
@@ -87,6 +88,8 @@ std::string standing(const ReplayOptions& options, const std::vector<Event>& eve
 
 int tell_saga(const ReplayOptions& options, const std::string& saga, const std::vector<Event>& events,
               const std::optional<checker::Contracts>& contracts) {
+  if (std::ranges::any_of(events, [](const Event& event) { return runtime::erased_reference(event).has_value(); }))
+    std::cerr << "quadrille: personal values of this saga were erased; they read as (erased), zero or empty\n";
   if (options.step) {
     const bool person = isatty(STDIN_FILENO) != 0;
     const bool understood = replay::Stepper(events, contracts->pool(), contracts->reading().model, options.personal)

@@ -11,6 +11,8 @@
 #include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"
 
+#include <thread>
+
 namespace quadrille::recover {
 namespace {
 
@@ -81,6 +83,7 @@ void Deployment::read_stream(const std::string& name,
     const auto batch = follower.receive(1'000, std::chrono::seconds(15));
     if (batch.empty()) throw Error(Disposition::retry, "NATS stopped delivering stream " + name);
     take(batch);
+    pace(batch.size());
     progress.at(count += batch.size());
     if (batch.back().sequence >= stream->last) return;
   } while (!follower.drained());
@@ -103,6 +106,13 @@ void Deployment::read_copies(const std::function<void(const Event&)>& take) cons
         take_valid(event);
       }
     });
+}
+
+void Deployment::pace(std::uint64_t events) const {
+  if (options.rate == 0) return;
+  paced_until_ = std::max(std::chrono::steady_clock::now(),
+                          paced_until_ + std::chrono::microseconds(events * 1'000'000 / options.rate));
+  std::this_thread::sleep_until(paced_until_);
 }
 
 void Deployment::print(const std::string& line) const { out << terminal::printable(line) << std::endl; }

@@ -20,7 +20,7 @@ struct Database {
   std::unique_ptr<Store> store;
 };
 
-/// The servers and archives that one recovery works on.
+/// The servers and archives that one recovery, erasure or expiry works on.
 struct Deployment {
   Deployment(const contract::Model& contracts, const Options& given, std::ostream& output);
 
@@ -30,6 +30,8 @@ struct Deployment {
   void read_stream(const std::string& name, const std::function<void(std::span<const Delivery>)>& take) const;
   /// Passes the valid events of all streams and archives. An event may come more than once.
   void read_copies(const std::function<void(const Event&)>& take) const;
+  /// Waits as long as the rate demands after this many events.
+  void pace(std::uint64_t events) const;
   void print(const std::string& line) const;
   /// For findings and repairs, which recur while a repair is verified.
   void print_once(const std::string& line) const;
@@ -44,6 +46,7 @@ struct Deployment {
 
  private:
   mutable std::set<std::string> printed_;
+  mutable std::chrono::steady_clock::time_point paced_until_ = std::chrono::steady_clock::now();
 };
 
 }  // namespace quadrille::recover

@@ -1,7 +1,9 @@
 #include "operations/recover/recover.hpp"
 
 #include "local_servers/embedded/child_process.hpp"
+#include "operations/recover/erased_sagas.hpp"
 #include "operations/recover/lost_copies.hpp"
+#include "operations/recover/missed_expiry.hpp"
 #include "operations/recover/restore.hpp"
 #include "operations/recover/stream_comparison.hpp"
 #include "operations/recover/topology_repair.hpp"
@@ -49,12 +51,13 @@ bool review(const Deployment& deployment, const Database& database) {
 struct DatabaseFindings {
   bool lost_commits = false;
   bool open_review = false;
-  bool has_copies = true;
+  bool rows_intact = true;  ///< no export is missing, and nothing erased or expired is back
 };
 
 DatabaseFindings check_databases(const Deployment& deployment) {
   const auto& options = deployment.options;
-  auto unrecorded = find_unrecorded(deployment);
+  auto erasures = read_erasures(deployment);
+  auto unrecorded = find_unrecorded(deployment, erasures);
   DatabaseFindings findings;
   for (const auto& [name, database] : deployment.databases) {
     auto& events = unrecorded[name];
@@ -66,10 +69,13 @@ DatabaseFindings check_databases(const Deployment& deployment) {
       if (options.apply) restore(deployment, database, std::move(events));
       findings.lost_commits = !options.apply;
     }
-    findings.has_copies &= check_copies(deployment, database, std::move(restored));
+    // Exports and reruns would spread the values again.
+    findings.rows_intact &= keep_erased(deployment, database, erasures);
+    findings.rows_intact &= check_copies(deployment, database, std::move(restored));
     if (options.apply && options.programs.contains(name)) rerun_steps(database, options.programs.at(name));
     if (!review(deployment, database)) findings.open_review = true;
   }
+  findings.rows_intact &= catch_up_with_expiry(deployment);
   return findings;
 }
 
@@ -132,9 +138,9 @@ bool run(const contract::Model& model, const Options& options, std::ostream& out
     const Deployment deployment(model, options, out);
     // The databases come first: rewinding the consumers of a restored one would repeat its steps.
     deployment.print("Checking the databases");
-    const auto [lost_commits, open_review, has_copies] = check_databases(deployment);
+    const auto [lost_commits, open_review, rows_intact] = check_databases(deployment);
     deployment.print("Checking the streams and consumers");
-    const bool intact = check_streams(deployment, !lost_commits && !open_review) && !lost_commits && has_copies;
+    const bool intact = check_streams(deployment, !lost_commits && !open_review) && !lost_commits && rows_intact;
     deployment.print(conclusion(deployment, intact, open_review));
     return intact && !open_review;
   } catch (const jetstream::Forbidden& error) {

@@ -13,6 +13,7 @@ struct Options {
   std::vector<std::string> archives;
   std::map<std::string, std::string> programs;  ///< by participant
   std::uint32_t replicas = 1;                   ///< used if no stream is left
+  std::uint32_t rate = 0;                       ///< events per second; 0: no limit
   bool apply = false;
   bool accept = false;
   const google::protobuf::DescriptorPool* types = nullptr;  ///< of the contracts

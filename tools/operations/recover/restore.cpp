@@ -6,6 +6,7 @@
 #include "core/time_text.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
+#include "operations/recover/missed_expiry.hpp"
 #include "operations/recover/restored_calls.hpp"
 #include "operations/recover/saga_rows.hpp"
 #include "postgres/array_text.hpp"
@@ -78,8 +79,10 @@ std::map<StreamName, std::uint64_t> applied_by_subscribers(const Deployment& dep
       for (const auto& row :
            query(*own.store,
                  "SELECT * FROM unnest($2::text[], $3::bigint[]) AS a (key, version) WHERE NOT EXISTS (SELECT FROM "
-                 "quadrille.events e WHERE e.category = $1 AND e.key = a.key AND e.version = a.version OFFSET 0)",
-                 {own.participant.aggregate, page[1], page[2]})) {
+                 "quadrille.events e WHERE e.category = $1 AND e.key = a.key AND e.version = a.version OFFSET 0) "
+                 "AND ($4::boolean OR EXISTS (SELECT FROM quadrille.events WHERE category = $1 AND key = a.key OFFSET "
+                 "0))",
+                 {own.participant.aggregate, page[1], page[2], has_missed_expiry(database, own) ? "f" : "t"})) {
         auto& version = ahead[{own.participant.aggregate, row[0]}];
         version = std::max<std::uint64_t>(version, std::stoull(row[1]));
       }

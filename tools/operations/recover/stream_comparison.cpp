@@ -105,6 +105,7 @@ void StreamComparison::compare_store(const Database& database) {
     std::uint64_t read = 0;
     scans_.at(name).read(
         0, std::min(retained, recovery::inbox_horizon(*database.store)), [&](std::vector<Event>& events) {
+          deployment_.pace(events.size());
           progress.at(read += events.size());
           std::erase_if(events, [&](const Event& event) {
             const bool present = has(recovery::stream_for(topology.layout, event.stream.key), event);

@@ -2,6 +2,7 @@
 
 #include "quadrille/error.hpp"
 #include "quadrille/tracker/v1/trail.pb.h"
+#include "runtime/steps/erased.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -25,6 +26,11 @@ Trail::Added Trail::add(const Recorded& recorded) {
   if (known != events_.end() && !is_same_fact(known->event, recorded.event)) return Added::nothing;
   if (known != events_.end())
     return std::exchange(known->sequence, recorded.sequence) == recorded.sequence ? Added::nothing : Added::sequence;
+  if (runtime::erased_reference(recorded.event)) {
+    if (events_.empty()) return Added::nothing;  // the saga is forgotten already
+    for (auto& earlier : events_)
+      if (auto payload = runtime::without_free_text(earlier.event)) earlier.event.payload = std::move(*payload);
+  }
   events_.push_back(recorded);
   auto& event = events_.back().event;
   event.subject.clear();

@@ -1,0 +1,210 @@
+#include "postgres/array_text.hpp"
+#include "recovery/post_system.hpp"
+
+namespace quadrille {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::IsEmpty;
+using ::testing::IsSupersetOf;
+using ::testing::Not;
+
+class Erasure : public PostSystem {
+ protected:
+  static constexpr const char* planted = "zelda.planted@example.com";
+  static constexpr const char* bystander = "yuri.bystander@example.com";
+
+  static nlohmann::json order_of(const std::string& order, const std::string& customer, const std::string& email) {
+    return {{"order_id", order},
+            {"customer_id", customer},
+            {"email", email},
+            {"address", {{"street", email + " road"}, {"postcode", 54321}}}};
+  }
+  std::vector<std::string> erasing(bool apply = true) {
+    auto arguments = on_deployment({"erase"}, {"--reference", "customer_id=c-1"});
+    if (apply) arguments.insert(arguments.end(), {"--apply", "--who", "ann", "--why", "request 4711"});
+    return arguments;
+  }
+
+  /// The tables, streams and logs that have the value.
+  std::set<std::string> places_of(const std::string& value, const std::vector<std::string>& streams = {"EVT"}) {
+    std::set<std::string> places;
+    const auto search = [&](const std::string& place, const std::string& text) {
+      if (text.find(value) != std::string::npos || text.find(postgres::to_bytea(value).substr(2)) != std::string::npos)
+        places.insert(place);
+    };
+    for (const auto& service : system_->services()) {
+      const auto& name = service.participant;
+      std::istringstream tables(
+          sql("SELECT string_agg(schemaname || '.' || tablename, ' ') FROM pg_tables WHERE schemaname NOT IN "
+              "('pg_catalog', 'information_schema')",
+              name));
+      for (std::string table; tables >> table;)
+        search(name + " " + table, sql("SELECT string_agg(t::text, ' ') FROM " + table + " t", name));
+      search(name + " log", content(system_->log(name)));
+    }
+    for (const auto& stream : streams)
+      for (const auto& message : messages_in(stream))
+        search(stream, message.subject + nlohmann::json(message.headers).dump() + message.payload);
+    return places;
+  }
+  std::set<std::string> ids_in_stream() {
+    std::set<std::string> ids;
+    for (const auto& message : messages_in("EVT")) ids.insert(message.headers.at("ce-id"));
+    return ids;
+  }
+  std::string from_tracker(const std::string& path) {
+    std::string token;
+    std::ifstream(folder_.path() / "tracker-token") >> token;
+    httplib::Client client("http://" + system_->http("tracker"));
+    client.set_read_timeout(60);
+    const auto response = client.Get(path, {{"Authorization", "Bearer " + token}});
+    return response ? response->body : "";
+  }
+  std::string parked_at_depot() {
+    EXPECT_TRUE(has("depot", "waiting WHERE consumer = 'depot' AND stuck"));
+    return sql("SELECT message_id FROM quadrille.waiting WHERE consumer = 'depot' AND stuck", "depot");
+  }
+};
+
+TEST_F(Erasure, LeavesAPlantedValueNowhereAndKeepsThoseOfOthers) {
+  open_post({.services = {dev::tracker_service(binaries(), folder_.path())}});
+  for (const auto* name : {"depot", "front", "tracker"}) launch(name);
+  const auto nats_url = system_->nats().url();
+  ASSERT_EQ(command("Order", order_of("of a bystander", "c-17", bystander)), 201);
+  auto with_guest = order_of("with a guest", "c-17", bystander);
+  with_guest["guests"] = {{{"customer_id", "c-1"}, {"email", planted}}};
+  ASSERT_EQ(command("Order", with_guest), 201);
+  ASSERT_TRUE(thanked(2));
+  for (const auto* step : {"Order refused", "Pack own", "Thank own"}) fail(step);
+  ASSERT_EQ(command("Order", order_of("refused", "c-1", planted)), 422);
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  const auto saga = saga_of("own");
+  const auto edited = parked_at_depot();
+
+  const auto before_refusal = places_of(planted);
+  EXPECT_THAT(output_of(1, erasing()), HasSubstr("saga " + saga + " is in flight"));
+  EXPECT_THAT(places_of(planted), IsSupersetOf(before_refusal));
+
+  mend("Pack own");
+  auto correction = order_of("own", "c-1", planted);
+  correction["note"] = "edited";
+  std::ofstream(folder_.path() / "edit.json") << correction;
+  output_of(0, {"parked", "retry", "--nats-url", nats_url, "--participant", "depot", "--message", edited, "--payload",
+                folder_.path() / "edit.json", "--why", std::string("asked by ") + planted});
+  ASSERT_TRUE(has("depot", "waiting WHERE stuck AND step = 'Thank'"));
+  ASSERT_EQ(command("Rate", {{"order_id", "own"}}), 201);
+  ASSERT_TRUE(has("depot", "waiting WHERE consumer = 'depot'", 2));  // the rating waits behind the parked message
+  sql("INSERT INTO quadrille.snapshots VALUES ('front', 'own', 1, 'unused', '" + std::string(planted) +
+          "'); INSERT INTO quadrille.correlations VALUES ('email', '" + planted + "', 'own')",
+      "front");
+  const std::set<std::string> everywhere{"EVT",
+                                         "front quadrille.events",
+                                         "front quadrille.snapshots",
+                                         "front quadrille.correlations",
+                                         "front quadrille.step_records",
+                                         "front quadrille.calls",
+                                         "depot quadrille.events",
+                                         "depot quadrille.step_records",
+                                         "depot quadrille.calls",
+                                         "depot quadrille.waiting",
+                                         "depot quadrille.arrivals",
+                                         "depot quadrille.audit",
+                                         "tracker tracker_1.trail"};
+  EXPECT_TRUE(in_time([&] { return places_of(planted).contains("tracker tracker_1.trail"); }));
+  EXPECT_THAT(output_of(0, erasing(false)),
+              AllOf(HasSubstr("Nothing was changed"), HasSubstr("backups"), HasSubstr("carrier.pack")));
+  EXPECT_EQ(places_of(planted), everywhere);
+  const auto ids = ids_in_stream();
+  const auto calls_before = calls();
+
+  {
+    auto arguments = erasing();
+    arguments.insert(arguments.begin(), binaries() / "quadrille");
+    embedded::ChildProcess interrupted({.arguments = arguments, .output = folder_.path() / "out", .directory = root()});
+    ASSERT_TRUE(eventually([&] { return count("audit WHERE who = 'ann'", "depot") > 0; }));
+    interrupted.kill();
+  }
+  EXPECT_THAT(output_of(0, erasing()), AllOf(HasSubstr("The values are erased"), Not(HasSubstr(planted))));
+  EXPECT_TRUE(in_time([&] { return places_of(planted).empty(); })) << ::testing::PrintToString(places_of(planted));
+  EXPECT_THAT(ids_in_stream(), IsSupersetOf(ids));
+  EXPECT_EQ(calls(), calls_before);
+  for (const auto* name : {"front", "depot"}) {
+    EXPECT_EQ(count("events WHERE position('" + std::string(bystander) + "' IN payload) > 0", name),
+              name == std::string("front") ? 4 : 2);
+    EXPECT_EQ(count("audit WHERE act = 'erase:customer_id=c-1' AND message_id = '" + saga + "'", name), 1);
+  }
+
+  std::string shown =
+      output_of(0, {"replay", "--saga", saga, "--nats-url", nats_url, "--personal", "--format", "json"});
+  EXPECT_THAT(shown, AllOf(HasSubstr("(erased)"), HasSubstr("values of this saga were erased")));
+  for (const auto& path : {"/api/sagas/" + saga + "?personal=1", "/api/cases/" + saga + "?personal=1",
+                           "/api/parked/" + parked_at_depot() + "?participant=depot&personal=1"}) {
+    const auto body = from_tracker(path);
+    EXPECT_THAT(body, HasSubstr("(erased)")) << path;
+    shown += body;
+  }
+  for (const auto* path : {"/api/sagas", "/api/causes", "/api/parked", "/api/calls"}) shown += from_tracker(path);
+  EXPECT_THAT(shown, AllOf(Not(HasSubstr(planted)), Not(HasSubstr(": 54321"))));
+
+  // The running instance has the aggregate in memory.
+  ASSERT_EQ(command("Rate", {{"order_id", "own"}}), 201);
+  EXPECT_THAT(output_of(0, on_deployment({"recover"}, {})), HasSubstr("Nothing is missing"));
+  EXPECT_THAT(places_of(planted), IsEmpty());
+  EXPECT_EQ(sql("SELECT stream_alarm FROM quadrille.identity", "depot"), "");
+}
+
+TEST_F(Erasure, ReachesEveryStreamAndIsNotUndoneByRecovery) {
+  open_post();
+  output_of(0, {"deploy", post_contracts, "--nats-url", system_->nats().url(), "--streams", "2"});
+  const std::vector<std::string> streams{"EVT", "EVT_0", "EVT_1"};
+  launch("depot");
+  launch("front");
+  ASSERT_EQ(command("Order", order_of("in the backup", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  halt("depot");
+  copy_database("depot", "backup");
+  launch("depot");
+  ASSERT_EQ(command("Order", order_of("in the archive", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(2));
+  const auto archive = (folder_.path() / "depot.qarc").string();
+  output_of(0, {"archive", "create", archive, "--database-url", system_->owner_url("depot")});
+  output_of(0, erasing());
+  EXPECT_THAT(places_of(planted, streams), IsEmpty());
+
+  halt("depot");
+  copy_database("backup", "depot");
+  EXPECT_THAT(output_of(1, on_deployment({"recover"}, {})), HasSubstr("has values that were erased"));
+  output_of(0, on_deployment({"recover"}, {"--apply", "--accept", "--archive", archive}));
+  EXPECT_TRUE(thanked(2));
+  EXPECT_THAT(places_of(planted, streams), IsEmpty());
+}
+
+TEST_F(Erasure, NamesWhatItCannotEraseAndRejectsWrongArguments) {
+  open_post();
+  launch("depot");
+  launch("front");
+  auto order = order_of("noted", "c-1", planted);
+  order["note"] = std::string("call ") + planted;
+  ASSERT_EQ(command("Order", order), 201);
+  ASSERT_TRUE(thanked(1));
+  EXPECT_THAT(output_of(1, erasing(false)), HasSubstr("post.Ordered has a value in a field that is not marked"));
+  const auto with = [&](const std::vector<std::string>& arguments) {
+    return output_of(2, on_deployment({"erase"}, arguments));
+  };
+  EXPECT_THAT(with({"--reference", "note=x"}), HasSubstr("INDIRECT"));
+  EXPECT_THAT(with({"--reference", "customer_id="}), HasSubstr("FIELD=VALUE"));
+  EXPECT_THAT(with({"--reference", "customer_id=c-1", "--apply"}), HasSubstr("--why"));
+  EXPECT_THAT(with({"--reference", "customer_id=c-1", "--apply", "--why", planted}), HasSubstr("must not contain"));
+  const auto as = [&](const std::vector<std::string>& urls) {
+    std::vector<std::string> arguments{"erase",           post_contracts, "--reference",
+                                       "customer_id=c-1", "--nats-url",   system_->nats().url()};
+    for (const auto& url : urls) arguments.insert(arguments.end(), {"--database-url", url});
+    return output_of(2, arguments);
+  };
+  EXPECT_THAT(as({system_->owner_url("front")}), HasSubstr("--database-url for depot"));
+  EXPECT_THAT(as({system_->service_url("front"), system_->service_url("depot")}), HasSubstr("needs its owner"));
+}
+
+}  // namespace
+}  // namespace quadrille

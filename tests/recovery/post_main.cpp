@@ -1,0 +1,69 @@
+// Two participants that spread an email address as far as they can. A step fails while POST_FOLDER has a file that is
+// named after the step and the order, such as `Pack 7`.
+#include "post/depot.quadrille.hpp"
+#include "post/front.quadrille.hpp"
+#include "quadrille/from.hpp"
+#include "quadrille/quadrille.hpp"
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+
+namespace post {
+namespace {
+
+using quadrille::Step;
+
+struct Addressee {
+  std::string email;
+  void apply(const Ordered& ordered) { email = ordered.email(); }
+  void apply(const google::protobuf::Message& /*event*/) {}
+};
+
+void call_provider(const std::string& name, const std::string& email, Step& step) {
+  const std::filesystem::path folder = std::getenv("POST_FOLDER");
+  if (std::filesystem::exists(folder / (name + " " + step.key())))
+    throw quadrille::Error(quadrille::Disposition::park, "cannot reach " + email);
+  static_cast<void>(step.outside("write to " + email, [&](const std::string& key) {
+    std::ofstream(folder / "calls", std::ios::app) << key + "\n";
+    return "sent to " + email;
+  }));
+}
+
+struct Front final : FrontSteps<Addressee> {
+  Ordered order(const PlaceOrder& command, const Addressee& /*state*/, Step& step) override {
+    call_provider("Order", command.email(), step);
+    return quadrille::from<Ordered>(command);
+  }
+  Closed close(const Packed& packed, const Addressee& /*state*/, Step& /*step*/) override {
+    return quadrille::from<Closed>(packed);
+  }
+  Rated rate(const RateOrder& /*command*/, const Addressee& state, Step& /*step*/) override {
+    Rated rated;
+    rated.set_email(state.email);
+    return rated;
+  }
+};
+
+struct Depot final : DepotSteps<Addressee> {
+  Packed pack(const Ordered& ordered, const Addressee& /*state*/, Step& step) override {
+    call_provider("Pack", ordered.email(), step);
+    return quadrille::from<Packed>(ordered);
+  }
+  Thanked thank(const Closed& closed, const Addressee& /*state*/, Step& step) override {
+    call_provider("Thank", closed.email(), step);
+    return {};
+  }
+  Surveyed survey(const OrderedAndRated& /*both*/, const Addressee& /*state*/, Step& /*step*/) override { return {}; }
+};
+
+}  // namespace
+}  // namespace post
+
+int main(int argc, char** argv) {
+  if (std::getenv("POST_DEPOT") != nullptr) return quadrille::run<post::Depot>(argc, argv);
+  quadrille::Edge edge;
+  edge.command<post::PlaceOrder>("/Order", "Order");
+  edge.command<post::RateOrder>("/Rate", "Rate");
+  return quadrille::run<post::Front>(argc, argv, edge);
+}

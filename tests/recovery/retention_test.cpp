@@ -1,0 +1,125 @@
+#include "core/envelope.hpp"
+#include "recordings/archive/archive.hpp"
+#include "recovery/post_system.hpp"
+
+namespace quadrille {
+namespace {
+
+class EventRetention : public PostSystem {
+ protected:
+  void SetUp() override {
+    open_post();
+    ASSERT_FALSE(nats("STREAM.CREATE.CARRIER", {{"name", "CARRIER"}, {"subjects", {"carrier.>"}}}).contains("error"));
+    launch("depot");
+    launch("front");
+  }
+  void place(const std::string& order) { ASSERT_EQ(command("Order", {{"order_id", order}}), 201); }
+  /// Forty days pass, in which the stream and the inboxes forget all that has happened.
+  void grow_old() {
+    for (const auto* name : {"depot", "front"}) {
+      ASSERT_TRUE(has(name, "outbox", 0));
+      ASSERT_TRUE(has(name, "waiting WHERE NOT stuck", 0));
+    }
+    const auto last = nats("STREAM.INFO.EVT")["state"]["last_seq"].dump();
+    for (const auto* name : {"depot", "front"}) {
+      ASSERT_TRUE(in_time([&] { return count("checkpoints WHERE consumed >= " + last, name) > 0; }));
+      sql("UPDATE quadrille.events SET recorded_at = recorded_at - interval '40 days'; "
+          "UPDATE quadrille.arrivals SET arrived_at = arrived_at - interval '40 days'; "
+          "UPDATE quadrille.calls SET started_at = started_at - interval '40 days'; DELETE FROM quadrille.inbox",
+          name);
+    }
+    nats("STREAM.PURGE.EVT");
+    nats("STREAM.PURGE.CARRIER");
+  }
+  std::vector<std::string> expiring(const std::vector<std::string>& arguments = {"--apply"}) {
+    auto all = on_deployment({"archive", "expire"}, arguments);
+    all.insert(all.end(), {"--days", "30", "--folder", archives()});
+    return all;
+  }
+  std::filesystem::path archives() { return folder_.path() / "archives"; }
+  std::string keys(const std::string& table, const std::string& participant) {
+    return sql("SELECT string_agg(DISTINCT key, ', ') FROM quadrille." + table + " WHERE category <> 'supervision'",
+               participant);
+  }
+};
+
+TEST_F(EventRetention, ArchivesEndedSagasAndALateDuplicateHasNoEffect) {
+  fail("Pack in flight");
+  fail("Thank pending");
+  for (const auto* order : {"done", "in flight", "pending", "revived"}) place(order);
+  ASSERT_TRUE(thanked(2));
+  ASSERT_TRUE(has("depot", "waiting WHERE stuck", 2));
+  const auto saga = saga_of("done");
+  grow_old();
+  ASSERT_EQ(command("Rate", {{"order_id", "revived"}}), 201);
+  place("young");
+  ASSERT_TRUE(thanked(3));
+  halt("depot");
+  copy_database("depot", "backup");
+  launch("depot");
+
+  EXPECT_THAT(output_of(0, expiring({})), HasSubstr("front: aggregates: 1, events: 2"));
+  std::ofstream(archives()) << "not a folder";
+  output_of(2, expiring());
+  EXPECT_EQ(keys("events", "front"), "done, in flight, pending, revived, young");
+  std::filesystem::remove(archives());
+  EXPECT_THAT(output_of(0, expiring()), HasSubstr("2 old sagas stay"));
+  EXPECT_EQ(keys("events", "front"), "in flight, pending, revived, young");
+  EXPECT_EQ(keys("events", "depot"), "pending, young");
+  EXPECT_EQ(keys("applied", "front"), "pending, young");
+  EXPECT_EQ(keys("applied", "depot"), "pending, revived, young");
+  EXPECT_EQ(count("arrivals WHERE saga_id = '" + saga + "'", "depot"), 0);
+  EXPECT_EQ(count("arrivals", "depot"), 3) << "of the pending and the young order, and of the rating";
+  EXPECT_EQ(count("calls WHERE saga_id = '" + saga + "'", "depot"), 0);
+
+  const auto file = std::filesystem::directory_iterator(archives())->path().string();
+  EXPECT_THAT(output_of(0, {"replay", "--saga", "done", "--archive", file}), HasSubstr("Thanked"));
+  EXPECT_THAT(output_of(0, {"debug", "done", "--archive", file}), HasSubstr("Closed"));
+
+  // This order makes Pack known as a step that calls outside, which starts before its message is claimed.
+  place("warm");
+  ASSERT_TRUE(thanked(2));
+  const auto calls_before = calls().size();
+  const auto broker = jetstream::connect({.url = system_->nats().url()});
+  for (const auto& event : archive::Archive(file).saga(saga)) {
+    auto duplicate = to_message(event);
+    duplicate.headers["Nats-Msg-Id"] += "-again";  // the broker's duplicate window is long over
+    ASSERT_EQ(broker->publish(std::span(&duplicate, 1)).at(0), Published::stored);
+  }
+  EXPECT_THAT(output_of(0, expiring()), HasSubstr("front: aggregates: 0"));  // it waits for their delivery
+  EXPECT_EQ(calls().size(), calls_before);
+  EXPECT_EQ(keys("events", "depot"), "pending, warm, young");
+  EXPECT_EQ(count("waiting WHERE NOT stuck AND consumer = 'depot'", "depot"), 0);
+
+  // Neither those copies in the stream nor the archive look like lost events.
+  halt("depot");
+  copy_database("backup", "depot");
+  output_of(0, on_deployment({"recover"}, {"--apply", "--accept", "--archive", file}));
+  EXPECT_EQ(keys("events", "front"), "in flight, pending, revived, warm, young");
+  EXPECT_EQ(keys("applied", "depot"), "pending, revived, warm, young");
+  halt("front");
+  launch("front");
+}
+
+TEST_F(EventRetention, KeepsTheOrderOfAKeyThatIsUsedAgainOrWasHalfRemoved) {
+  for (const auto* order : {"reused", "half removed"}) place(order);
+  ASSERT_TRUE(thanked(2));
+  grow_old();
+  place("young");
+  ASSERT_TRUE(thanked(3));
+  // The command has died after the subscriber's commit, and the aggregate has been continued since.
+  sql("INSERT INTO quadrille.expiring VALUES ('front', 'half removed', 2)", "front");
+  sql("DELETE FROM quadrille.applied WHERE key = 'half removed'", "depot");
+  ASSERT_EQ(command("Rate", {{"order_id", "half removed"}}), 201);
+  ASSERT_TRUE(has("depot", "waiting WHERE key = 'half removed'"));
+  output_of(0, expiring());
+  EXPECT_TRUE(has("depot", "applied WHERE key = 'half removed' AND version = 3"));
+
+  place("reused");
+  EXPECT_TRUE(has("depot", "events WHERE key = 'reused' AND type = 'post.Thanked' AND version = 2"));
+  edit_stream({{"max_age", 0}});
+  EXPECT_THAT(output_of(2, expiring()), HasSubstr("max_age of stream EVT"));
+}
+
+}  // namespace
+}  // namespace quadrille

@@ -1,0 +1,187 @@
+#include "operations/erasure/personal_values.hpp"
+
+#include "contract/personal.hpp"
+#include "quadrille/error.hpp"
+#include "runtime/steps/erased.hpp"
+
+#include <google/protobuf/text_format.h>
+#include <google/protobuf/util/message_differencer.h>
+
+#include <algorithm>
+#include <cctype>
+
+namespace quadrille::erasure {
+namespace {
+
+namespace pb = google::protobuf;
+
+/// Strings as they are, and everything else in text format.
+std::vector<std::string> values_in(const pb::Message& message, const pb::FieldDescriptor& field) {
+  const auto& reflection = *message.GetReflection();
+  const bool repeated = field.is_repeated();
+  std::vector<std::string> values(repeated ? reflection.FieldSize(message, &field) : 1);
+  int index = 0;
+  for (auto& value : values) {
+    if (field.cpp_type() != pb::FieldDescriptor::CPPTYPE_STRING)
+      pb::TextFormat::PrintFieldValueToString(message, &field, repeated ? index : -1, &value);
+    else
+      value = repeated ? reflection.GetRepeatedString(message, &field, index) : reflection.GetString(message, &field);
+    ++index;
+  }
+  return values;
+}
+
+/// A singular field stays present, so that a oneof keeps its case and a required field its value.
+void erase_field(pb::Message& message, const pb::FieldDescriptor& field) {
+  const auto& reflection = *message.GetReflection();
+  const bool is_text = field.type() == pb::FieldDescriptor::TYPE_STRING;
+  if (field.is_repeated()) {
+    if (!is_text) return reflection.ClearField(&message, &field);
+    for (int i = 0; i < reflection.FieldSize(message, &field); ++i)
+      reflection.SetRepeatedString(&message, &field, i, runtime::erased_text);
+  } else if (field.message_type() != nullptr) {
+    reflection.MutableMessage(&message, &field)->Clear();
+  } else if (field.cpp_type() == pb::FieldDescriptor::CPPTYPE_STRING) {
+    reflection.SetString(&message, &field, is_text ? runtime::erased_text : "");
+  } else if (field.enum_type() != nullptr) {
+    reflection.SetEnum(&message, &field, field.default_value_enum());
+  } else if (!pb::TextFormat::ParseFieldValueFromString("0", &field, &message)) {
+    reflection.ClearField(&message, &field);
+  }
+}
+
+}  // namespace
+
+Reference Reference::parse(const std::string& text) {
+  const auto separator = text.find('=');
+  if (separator == std::string::npos || separator == 0 || separator + 1 == text.size())
+    throw Error(Disposition::stop, "a reference is FIELD=VALUE, such as customer_id=c-17, not '" + text + "'");
+  return {text.substr(0, separator), text.substr(separator + 1)};
+}
+
+std::string Reference::search_bytes() const {
+  return value.find_first_not_of("-0123456789") == std::string::npos ? "" : value;
+}
+
+bool Reference::occurs_in(const std::string& bytes) const {
+  const auto in_word = [&](std::size_t place) {
+    return place < bytes.size() && std::isalnum(static_cast<unsigned char>(bytes[place])) != 0;
+  };
+  for (auto at = bytes.find(value); at != std::string::npos; at = bytes.find(value, at + 1))
+    if ((!in_word(at - 1) && !in_word(at + value.size())) ||
+        (at > 0 && static_cast<unsigned char>(bytes[at - 1]) == value.size()))
+      return true;
+  return false;
+}
+
+PersonalValues::PersonalValues(const pb::DescriptorPool& pool, Reference reference)
+    : pool_(pool), reference_(std::move(reference)) {}
+
+const v1::Field& PersonalValues::marks_of(const ProtoField& field) {
+  const auto [entry, is_new] = marks_.try_emplace(&field);
+  if (is_new) {
+    entry->second = contract::use_of(field);
+    if (contract::is_personal(field)) entry->second.set_pii(v1::Field::DIRECT);
+  }
+  return entry->second;
+}
+
+bool PersonalValues::has_reference(const pb::Descriptor& type, std::set<const pb::Descriptor*>& seen) {
+  if (!seen.insert(&type).second) return false;
+  for (int i = 0; i < type.field_count(); ++i)
+    if (const auto& field = *type.field(i);
+        field.message_type() != nullptr
+            ? has_reference(*field.message_type(), seen)
+            : field.name() == reference_.field && marks_of(field).pii() == v1::Field::INDIRECT)
+      return true;
+  return false;
+}
+
+bool PersonalValues::can_refer(const std::string& type) {
+  std::set<const pb::Descriptor*> seen;
+  const auto* descriptor = pool_.FindMessageTypeByName(type);
+  return descriptor != nullptr && has_reference(*descriptor, seen);
+}
+
+std::unique_ptr<pb::Message> PersonalValues::parse(const std::string& type, const std::string& payload) {
+  const auto* descriptor = pool_.FindMessageTypeByName(type);
+  if (descriptor == nullptr) return nullptr;
+  std::unique_ptr<Proto> message(factory_.GetPrototype(descriptor)->New());
+  return message->ParseFromString(payload) ? std::move(message) : nullptr;
+}
+
+void PersonalValues::walk(Proto& message, Owner owner, bool direct, const Visitor& visitor) {
+  const auto& reflection = *message.GetReflection();
+  std::vector<const ProtoField*> fields;
+  reflection.ListFields(message, &fields);
+  for (const auto* field : fields) {
+    if (field->name() != reference_.field || (visitor.needs_mark && marks_of(*field).pii() != v1::Field::INDIRECT))
+      continue;
+    const auto values = values_in(message, *field);
+    owner = std::ranges::count(values, reference_.value) > 0 ? Owner::person : Owner::other;
+    visitor.reference(owner);
+  }
+  for (const auto* field : fields) {
+    const auto& marks = marks_of(*field);
+    const bool is_direct = marks.pii() == v1::Field::DIRECT || (direct && marks.pii() != v1::Field::INDIRECT);
+    const auto* type = field->message_type();
+    // The keys of a map and the parts of a well-known type, such as Any, cannot be erased one by one.
+    if (type == nullptr || (is_direct && (field->is_map() || type->file()->package() == "google.protobuf"))) {
+      if (is_direct && !marks.key()) visitor.value(message, *field, owner);
+    } else if (field->is_repeated()) {
+      for (int i = 0; i < reflection.FieldSize(message, field); ++i)
+        walk(*reflection.MutableRepeatedMessage(&message, field, i), owner, is_direct, visitor);
+    } else {
+      walk(*reflection.MutableMessage(&message, field), owner, is_direct, visitor);
+    }
+  }
+}
+
+PersonalValues::Referred PersonalValues::referred_by(const Event& event) {
+  Referred referred;
+  if (const auto message = parse(event.type, event.payload))
+    walk(*message, Owner::unknown, false,
+         {.reference = [&](Owner owner) { (owner == Owner::person ? referred.person : referred.others) = true; }});
+  return referred;
+}
+
+bool PersonalValues::is_command_of_person(const std::string& type, const std::string& payload) {
+  bool found = false;
+  if (const auto message = parse(type, payload))
+    walk(*message, Owner::unknown, false,
+         {.reference = [&](Owner owner) { found |= owner == Owner::person; }, .needs_mark = false});
+  return found;
+}
+
+void PersonalValues::learn(const Event& event) {
+  const auto note = [this](Proto& holder, const ProtoField& field, Owner owner) {
+    if (owner != Owner::other) return;
+    for (auto& value : values_in(holder, field)) of_others_.insert(std::move(value));
+  };
+  if (const auto message = parse(event.type, event.payload)) walk(*message, Owner::unknown, false, {.value = note});
+}
+
+std::optional<std::string> PersonalValues::erased(const std::string& type, const std::string& payload) {
+  const auto message = parse(type, payload);
+  if (!message) return std::nullopt;
+  const auto erase = [this](Proto& holder, const ProtoField& field, Owner owner) {
+    const auto values = values_in(holder, field);
+    const auto is_of_another = [this](const std::string& value) { return of_others_.contains(value); };
+    if (owner == Owner::other || (owner == Owner::unknown && std::ranges::all_of(values, is_of_another))) return;
+    for (const auto& value : values)
+      if (field.type() == ProtoField::TYPE_STRING && !value.empty() && value != runtime::erased_text)
+        texts_.insert(value);
+    erase_field(holder, field);
+  };
+  walk(*message, Owner::unknown, false, {.value = erase});
+  // A NaN differs from itself, so the bytes decide first.
+  auto bytes = message->SerializeAsString();
+  if (bytes == payload || pb::util::MessageDifferencer::Equals(*message, *parse(type, payload))) return std::nullopt;
+  return bytes;
+}
+
+std::optional<std::string> PersonalValues::erased(const Event& event) {
+  return event.stream.category == "supervision" ? runtime::without_free_text(event) : erased(event.type, event.payload);
+}
+
+}  // namespace quadrille::erasure

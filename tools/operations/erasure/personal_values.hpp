@@ -1,0 +1,82 @@
+#pragma once
+
+#include "core/event.hpp"
+#include "quadrille/v1/options.pb.h"
+
+#include <google/protobuf/dynamic_message.h>
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+
+namespace quadrille::erasure {
+
+/// Identifies a person by the value of a field that the contracts mark as INDIRECT.
+struct Reference {
+  std::string field;
+  std::string value;
+
+  /// Reads FIELD=VALUE. Throws Error(stop) if a part is missing.
+  [[nodiscard]] static Reference parse(const std::string& text);
+  [[nodiscard]] std::string text() const { return field + "=" + value; }
+  /// Bytes that every Protobuf message with this reference contains. Empty for a number, which may be binary.
+  [[nodiscard]] std::string search_bytes() const;
+  /// True if bytes of unknown format hold the value, as a whole word or as a Protobuf string.
+  [[nodiscard]] bool occurs_in(const std::string& bytes) const;
+};
+
+/// Finds and erases the DIRECT values of one person in the messages of that person's sagas. A value belongs to whom the
+/// nearest enclosing message refers. Without such a reference it is this person's, unless it is known as another's.
+class PersonalValues {
+ public:
+  PersonalValues(const google::protobuf::DescriptorPool& pool, Reference reference);
+
+  [[nodiscard]] const Reference& reference() const { return reference_; }
+  /// True if the type has the marked reference field at any depth.
+  [[nodiscard]] bool can_refer(const std::string& type);
+
+  struct Referred {
+    bool person = false;
+    bool others = false;
+  };
+  [[nodiscard]] Referred referred_by(const Event& event);
+  /// A command need not mark the reference field.
+  [[nodiscard]] bool is_command_of_person(const std::string& type, const std::string& payload);
+
+  /// Notes whose values the event has. Call it for all events of the sagas before erasing any.
+  void learn(const Event& event);
+  /// Empty if nothing is left to erase, or the payload cannot be read.
+  [[nodiscard]] std::optional<std::string> erased(const std::string& type, const std::string& payload);
+  /// The same for any event, also one of supervision.
+  [[nodiscard]] std::optional<std::string> erased(const Event& event);
+  /// Null if the contracts lack the type, or the payload does not fit it.
+  [[nodiscard]] std::unique_ptr<google::protobuf::Message> parse(const std::string& type, const std::string& payload);
+
+  /// The person's texts that erased() has removed so far.
+  [[nodiscard]] const std::set<std::string>& texts() const { return texts_; }
+
+ private:
+  enum class Owner : std::uint8_t { unknown, person, other };
+  using Proto = google::protobuf::Message;
+  using ProtoField = google::protobuf::FieldDescriptor;
+  struct Visitor {
+    std::function<void(Owner)> reference = [](Owner) {};
+    std::function<void(Proto&, const ProtoField&, Owner)> value = [](Proto&, const ProtoField&, Owner) {};
+    bool needs_mark = true;
+  };
+
+  const v1::Field& marks_of(const ProtoField& field);
+  bool has_reference(const google::protobuf::Descriptor& type, std::set<const google::protobuf::Descriptor*>& seen);
+  void walk(Proto& message, Owner owner, bool direct, const Visitor& visitor);
+
+  const google::protobuf::DescriptorPool& pool_;
+  const Reference reference_;
+  google::protobuf::DynamicMessageFactory factory_;
+  std::map<const ProtoField*, v1::Field> marks_;
+  std::set<std::string> of_others_;
+  std::set<std::string> texts_;
+};
+
+}  // namespace quadrille::erasure

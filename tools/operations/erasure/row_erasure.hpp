@@ -1,0 +1,34 @@
+#pragma once
+
+#include "contract/model.hpp"
+#include "operations/erasure/personal_values.hpp"
+#include "operations/erasure/stored_rows.hpp"
+#include "runtime/steps/hand.hpp"
+
+namespace quadrille::erasure {
+
+/// How many rows held values, by the kind of row.
+using RowCounts = std::map<std::string, std::uint64_t>;
+inline constexpr const char* event_rows = "events";
+/// Snapshots cannot be searched, so they are deleted and counted every time.
+inline constexpr const char* snapshot_rows = "snapshots";
+
+/// Such as "events: 3, snapshots: 1".
+[[nodiscard]] std::string counts_text(const RowCounts& counts);
+
+struct ErasureScope {
+  const contract::Model& model;
+  PersonalValues& values;
+  const Texts& saga_ids;
+  const std::vector<Event>& events;  ///< of these sagas, from all databases
+};
+
+/// Erases the values from every framework table of the participant's database, which needs its owner.
+[[nodiscard]] RowCounts erase_rows(Transaction& transaction, const contract::Participant& participant,
+                                   const ErasureScope& scope);
+
+/// Adds an audit row for each saga that has none yet. Returns those sagas.
+std::set<std::string> audit_erasure(Transaction& transaction, const std::string& participant, const ErasureScope& scope,
+                                    const runtime::Hand& hand);
+
+}  // namespace quadrille::erasure

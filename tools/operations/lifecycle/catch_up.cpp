@@ -1,0 +1,71 @@
+#include "operations/lifecycle/catch_up.hpp"
+
+#include "jetstream/server_api.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <thread>
+
+namespace quadrille::lifecycle {
+namespace {
+
+/// Describes the first consumer that has not reached `last`. Those in `done` are not judged again, because a consumer
+/// under load has nothing pending only for a moment.
+std::string lagging_consumer(const jetstream::ServerApi& api, const std::string& stream, std::uint64_t last,
+                             std::set<std::string>& done) {
+  using nlohmann::json;
+  std::string lagging;
+  for (std::size_t offset = 0;;) {
+    const auto page = json::parse(api.answer({"$JS.API.CONSUMER.LIST." + stream, {}, json{{"offset", offset}}.dump()}));
+    if (page.contains("error") || !page.value("missing", json()).empty())
+      return "NATS cannot list the consumers of stream " + stream;
+    const auto consumers = page.value("consumers", json());
+    for (const auto& consumer : consumers) {
+      const auto name = consumer.value("name", "");
+      const auto floor = consumer.value("/ack_floor/stream_seq"_json_pointer, std::uint64_t{0});
+      if (floor >= last || consumer.value("num_pending", 0ULL) + consumer.value("num_ack_pending", 0ULL) == 0)
+        done.insert(name);
+      else if (lagging.empty() && !done.contains(name))
+        lagging = "consumer " + name + " of stream " + stream + " is at message " + std::to_string(floor) + " of " +
+                  std::to_string(last) + "; start the program that reads it, or delete an abandoned consumer";
+    }
+    offset += consumers.size();
+    if (consumers.empty() || offset >= page.value("total", std::size_t{0})) return lagging;
+  }
+}
+
+}  // namespace
+
+void await_progress(const std::function<std::string()>& obstacle) {
+  using std::chrono::steady_clock;
+  std::string previous;
+  auto since = steady_clock::now();
+  for (auto text = obstacle(); !text.empty(); text = obstacle()) {
+    if (std::exchange(previous, text) != text) since = steady_clock::now();
+    if (steady_clock::now() > since + std::chrono::minutes(1))
+      throw Error(Disposition::retry, text + ". Then repeat this command");
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+}
+
+void await_delivery(const Deployment& deployment) {
+  for (const auto& entry : deployment.databases) {
+    auto& store = *entry.second.store;
+    const auto newest = std::to_string(query_number(store, "SELECT max(position) FROM quadrille.outbox"));
+    await_progress([&] {
+      const auto left =
+          query_text(store, "SELECT count(*) FROM quadrille.outbox WHERE position <= $1::bigint", {newest});
+      return left == "0" ? ""
+                         : entry.first + " has " + left + " unpublished events; start it, or see `quadrille status`";
+    });
+  }
+  const jetstream::ServerApi api(deployment.options.nats);
+  for (const auto& name : deployment.streams()) {
+    const auto stream = deployment.admin.stream(deployment.topology, name);
+    if (!stream) throw Error(Disposition::stop, "stream " + name + " is missing; run `quadrille recover` first");
+    std::set<std::string> done;
+    await_progress([&] { return lagging_consumer(api, name, stream->last, done); });
+  }
+}
+
+}  // namespace quadrille::lifecycle

@@ -1,0 +1,13 @@
+#pragma once
+
+#include "operations/lifecycle/stored_sagas.hpp"
+
+namespace quadrille::lifecycle {
+
+/// Waits until `obstacle` returns an empty text. Throws Error(retry) with that text if it stays the same for a minute.
+void await_progress(const std::function<std::string()>& obstacle);
+
+/// Waits until every event that is recorded now is published, and every consumer has taken it over.
+void await_delivery(const Deployment& deployment);
+
+}  // namespace quadrille::lifecycle

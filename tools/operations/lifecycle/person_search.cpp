@@ -1,0 +1,136 @@
+#include "operations/lifecycle/person_search.hpp"
+
+#include "core/envelope.hpp"
+#include "postgres/array_text.hpp"
+#include "quadrille/control/v1/history.pb.h"
+#include "runtime/common/import_headers.hpp"
+#include "runtime/steps/exports.hpp"
+#include "support/terminal/progress.hpp"
+
+#include <algorithm>
+
+namespace quadrille::lifecycle {
+
+PersonSearch::PersonSearch(const Deployment& deployment, erasure::Reference reference)
+    : deployment_(deployment), values_(*deployment.options.types, std::move(reference)) {
+  for (const auto& [name, type] : deployment.model.events)
+    if (values_.can_refer(name)) types_.push_back(name);
+  if (types_.empty())
+    throw Error(Disposition::stop, "no event has a field " + values_.reference().field +
+                                       " with the mark [(quadrille.v1.field).pii = INDIRECT]");
+}
+
+void PersonSearch::update() {
+  for (const auto& [name, database] : deployment_.databases) {
+    search_events(database);
+    search_commands(database);
+  }
+  sagas_.clear();
+  load_sagas(deployment_, ids_, sagas_);
+  add_sagas_of_own_aggregates();
+  for (const auto& [id, events] : sagas_)
+    for (const auto& stored : events) values_.learn(stored.event);
+}
+
+void PersonSearch::search_events(const Database& database) {
+  constexpr std::uint64_t page = 20'000;
+  auto& store = *database.store;
+  const auto& name = database.participant.name;
+  // Events above the settled position are searched again next time, because an earlier one may still commit.
+  const auto settled = query_number(store, "SELECT quadrille.settled_position()");
+  const auto last = query_number(store, "SELECT max(position) FROM quadrille.events");
+  const auto first = query_number(store, "SELECT min(position) - 1 FROM quadrille.events");
+  terminal::Progress progress("events of " + name, last, std::max(first, searched_[name]));
+  for (auto after = std::max(first, searched_[name]); after < last; after += page) {
+    for (const auto& event :
+         erasure::select_events(*store.begin(),
+                                "position > $1::bigint AND position <= $2::bigint AND type = ANY ($3::text[]) AND "
+                                "position($4::bytea IN payload) > 0",
+                                {std::to_string(after), std::to_string(after + page), postgres::array_of(types_),
+                                 postgres::to_bytea(values_.reference().search_bytes())})) {
+      if (!values_.referred_by(event).person) continue;
+      ids_.insert(event.saga_id);
+      if (!deployment_.model.events.at(event.type).shared) referring_streams_[&database].insert(event.stream);
+    }
+    deployment_.pace(std::min(page, last - after));
+    progress.at(std::min(last, after + page));
+  }
+  searched_[name] = settled;
+}
+
+/// A command that was refused or has failed leaves records, but no event.
+void PersonSearch::search_commands(const Database& database) {
+  const auto check = [&](const std::string& saga_id, const std::string& step_name, const std::string& payload) {
+    const auto* step = database.participant.find_step(step_name);
+    if (step != nullptr && values_.is_command_of_person(step->input, payload)) ids_.insert(saga_id);
+  };
+  const auto search = [&](const char* statement, const std::function<void(const Texts&)>& take) {
+    for (Texts row{"", "0"};;) {
+      const auto transaction = database.store->begin();
+      query(*transaction, "SET LOCAL statement_timeout = 0");
+      const auto rows =
+          query(*transaction, statement, {row[0], row[1], postgres::to_bytea(values_.reference().search_bytes())});
+      if (rows.empty()) return;
+      std::ranges::for_each(rows, take);
+      row = rows.back();
+    }
+  };
+  search(
+      "SELECT saga_id, position, record FROM quadrille.step_records WHERE (saga_id, position) > ($1, $2::bigint) AND "
+      "position($3::bytea IN record) > 0 ORDER BY 1, 2 LIMIT 2000",
+      [&](const Texts& row) {
+        control::v1::StepRecord record;
+        if (record.ParseFromString(postgres::from_bytea(row[2])) && record.has_command())
+          check(row[0], record.step(), record.command());
+      });
+  search(
+      "SELECT saga_id, name, command, step FROM quadrille.calls WHERE (saga_id, name) > ($1, $2) AND command <> '' AND "
+      "position($3::bytea IN command) > 0 ORDER BY 1, 2 LIMIT 2000",
+      [&](const Texts& row) {
+        control::v1::StoredCommand command;
+        if (command.ParseFromString(postgres::from_bytea(row[2]))) check(row[0], row[3], command.payload());
+      });
+}
+
+/// A later saga on the person's order, such as a change of address, need not repeat the reference.
+void PersonSearch::add_sagas_of_own_aggregates() {
+  const auto refers_to_others = [this](const Event& event) { return values_.referred_by(event).others; };
+  std::set<std::string> candidates;
+  for (const auto& [database, streams] : referring_streams_)
+    for (const auto& [stream, events] :
+         database->store->begin()->events().load(std::vector(streams.begin(), streams.end())))
+      if (std::ranges::none_of(events, refers_to_others))
+        for (const auto& event : events) candidates.insert(event.saga_id);
+  load_sagas(deployment_, candidates, sagas_);
+  std::erase_if(sagas_, [&](const auto& saga) {
+    return !ids_.contains(saga.first) && std::ranges::any_of(saga.second, refers_to_others, &StoredEvent::event);
+  });
+}
+
+Texts PersonSearch::obstacles() {
+  Texts found;
+  for (const auto& [id, reason] : sagas_in_flight(deployment_, sagas_))
+    found.push_back("saga " + id + " is in flight: " + reason);
+  const auto is_readable = [this](const WaitingMessage& pending) {
+    if (runtime::is_import(pending.message)) return false;
+    try {
+      const auto event = to_event(pending.message);
+      return runtime::copy_in(pending) || event.stream.category == "supervision" ||
+             values_.parse(event.type, event.payload) != nullptr;
+    } catch (const Error&) {
+      return false;
+    }
+  };
+  for (const auto& entry : deployment_.databases) {
+    const auto check = [&](const std::string&, const WaitingMessage& pending) {
+      if ((sagas_.contains(erasure::saga_of(pending)) || values_.reference().occurs_in(pending.message.payload)) &&
+          !is_readable(pending))
+        found.push_back(entry.first + " cannot read its pending message " + pending.message_id +
+                        ", which is about this person; retry or discard it with `quadrille parked`");
+    };
+    erasure::for_each_pending(*entry.second.store->begin(), entry.first, check);
+  }
+  return found;
+}
+
+}  // namespace quadrille::lifecycle

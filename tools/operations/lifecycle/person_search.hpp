@@ -1,0 +1,37 @@
+#pragma once
+
+#include "operations/erasure/personal_values.hpp"
+#include "operations/lifecycle/stored_sagas.hpp"
+
+namespace quadrille::lifecycle {
+
+/// Searches the databases for the sagas of one person: those with an event or a command that refers to the person, and
+/// the other sagas of aggregates that belong to this person alone.
+class PersonSearch {
+ public:
+  /// Throws Error(stop) if no event has the field with the mark INDIRECT.
+  PersonSearch(const Deployment& deployment, erasure::Reference reference);
+
+  /// Searches what was recorded since the last call, and reads all sagas anew.
+  void update();
+
+  [[nodiscard]] erasure::PersonalValues& values() { return values_; }
+  [[nodiscard]] const StoredSagas& sagas() const { return sagas_; }
+  /// One sentence for each saga in flight, and each pending message of the person that cannot be rewritten.
+  [[nodiscard]] Texts obstacles();
+
+ private:
+  void search_events(const Database& database);
+  void search_commands(const Database& database);
+  void add_sagas_of_own_aggregates();
+
+  const Deployment& deployment_;
+  erasure::PersonalValues values_;
+  Texts types_;                                    ///< of the events that have the reference field
+  std::map<std::string, std::uint64_t> searched_;  ///< position, by participant
+  std::set<std::string> ids_;
+  std::map<const Database*, std::set<StreamName>> referring_streams_;
+  StoredSagas sagas_;
+};
+
+}  // namespace quadrille::lifecycle

@@ -1,0 +1,146 @@
+#include "operations/lifecycle/stream_erasure.hpp"
+
+#include "app/recovery/checkpoints.hpp"
+#include "app/recovery/event_scan.hpp"
+#include "core/envelope.hpp"
+#include "jetstream/server_api.hpp"
+#include "operations/lifecycle/catch_up.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <unordered_set>
+
+namespace quadrille::lifecycle {
+namespace {
+
+class StreamErasure {
+ public:
+  StreamErasure(const Deployment& deployment, const EraseEvent& erase) : deployment_(deployment), erase_(erase) {}
+
+  /// Returns the number of events with values.
+  std::size_t find_cuts() {
+    cuts_.clear();
+    std::set<std::string> ids;
+    for (const auto& stream : deployment_.streams())
+      read(stream, [&](const Delivery& delivery, Event& event) {
+        if (!erase_(event)) return;
+        ids.insert(event.id);
+        cuts_[stream][delivery.message.subject] = delivery.sequence;
+      });
+    return ids.size();
+  }
+
+  /// Publishes what has no copy beyond the cuts yet. Returns false if nothing was missing.
+  bool copy() {
+    std::unordered_set<std::size_t> published;
+    for (const auto& [stream, subjects] : cuts_) {
+      const auto safe = surviving_ids(stream);
+      // Otherwise repeated erasures would keep events in the stream for ever.
+      const auto state = deployment_.admin.stream(deployment_.topology, stream);
+      const auto expired = recovery::retention_start(*deployment_.databases.begin()->second.store,
+                                                     state ? state->max_age : std::chrono::seconds(0));
+      std::vector<Event> batch;
+      const auto publish = [&] {
+        recovery::republish(*deployment_.broker, deployment_.topology.layout, std::exchange(batch, {}));
+      };
+      read(stream, [&](const Delivery& delivery, Event& event) {
+        const auto id = hash_(event.id);
+        if (!is_cut(stream, delivery) || safe.contains(id) || (!erase_(event) && event.recorded_at < expired)) return;
+        if (published.empty())
+          for (const auto& name : deployment_.streams())
+            deployment_.admin.forget_message_ids(deployment_.topology, name);
+        if (published.insert(id).second) batch.push_back(std::move(event));
+        if (batch.size() == 500) publish();
+      });
+      publish();
+    }
+    return !published.empty();
+  }
+
+  void purge() const {
+    // nats-server 2.9.10 moves a lagging consumer past the messages of other subjects when one subject is purged.
+    await_delivery(deployment_);
+    const jetstream::ServerApi api(deployment_.options.nats);
+    for (const auto& [stream, subjects] : cuts_) {
+      await_checkpoints(stream,
+                        std::ranges::max_element(subjects, {}, [](const auto& cut) { return cut.second; })->second);
+      for (const auto& [subject, last] : subjects) {
+        const nlohmann::json request{{"filter", subject}, {"seq", last + 1}};
+        const auto answer =
+            api.request({"$JS.API.STREAM.PURGE." + stream, {}, request.dump()}, std::chrono::minutes(5));
+        if (!answer || nlohmann::json::parse(*answer).contains("error"))
+          throw Error(Disposition::stop, "cannot purge " + subject + " in stream " + stream + ": " +
+                                             answer.value_or("no response; log in as the owner of the streams"));
+      }
+    }
+  }
+
+ private:
+  void read(const std::string& stream, const std::function<void(const Delivery&, Event&)>& take) const {
+    deployment_.read_stream(stream, [&](std::span<const Delivery> batch) {
+      for (const auto& delivery : batch) {
+        Event event;
+        try {
+          event = to_event(delivery.message);
+        } catch (const Error&) {
+          continue;
+        }
+        take(delivery, event);
+      }
+    });
+  }
+
+  [[nodiscard]] bool is_cut(const std::string& stream, const Delivery& delivery) const {
+    const auto subjects = cuts_.find(stream);
+    if (subjects == cuts_.end()) return false;
+    const auto cut = subjects->second.find(delivery.message.subject);
+    return cut != subjects->second.end() && delivery.sequence <= cut->second;
+  }
+
+  /// Hashes of the ids that stay where readers of this stream look. A copy may belong to another partition by now.
+  [[nodiscard]] std::unordered_set<std::size_t> surviving_ids(const std::string& stream) const {
+    const auto& root = deployment_.topology.stream;
+    std::unordered_set<std::size_t> ids;
+    for (const auto& name : deployment_.streams())
+      if ((name == root) == (stream == root))
+        read(name, [&](const Delivery& delivery, const Event& event) {
+          if (!is_cut(name, delivery)) ids.insert(hash_(event.id));
+        });
+    return ids;
+  }
+
+  /// A participant reports a loss if the stream begins after the last message that it knows to be handled.
+  void await_checkpoints(const std::string& stream, std::uint64_t sequence) const {
+    for (const auto& entry : deployment_.databases)
+      await_progress([&]() -> std::string {
+        const auto saved = recovery::load_checkpoints(*entry.second.store, stream, 1);
+        if (entry.second.participant.hears.empty() || saved.empty() || saved.front().consumed >= sequence) return "";
+        return entry.first + " has confirmed stream " + stream + " only up to message " +
+               std::to_string(saved.front().consumed) + "; start it, or see `quadrille status`";
+      });
+  }
+
+  const Deployment& deployment_;
+  const EraseEvent& erase_;
+  const std::hash<std::string> hash_{};
+  std::map<std::string, std::map<std::string, std::uint64_t>> cuts_;  ///< last sequence to purge, by stream and subject
+};
+
+}  // namespace
+
+std::size_t erase_in_streams(const Deployment& deployment, const EraseEvent& erase) {
+  constexpr int max_tries = 8;
+  StreamErasure erasure(deployment, erase);
+  const auto found = erasure.find_cuts();
+  if (!deployment.options.apply || found == 0) return found;
+  // The broker confirms a message that it drops as a duplicate, so only reading the copies proves that they exist.
+  for (int tries = 0; tries < max_tries; ++tries) {
+    if (erasure.copy()) continue;
+    erasure.purge();
+    if (erasure.find_cuts() == 0) return found;
+  }
+  throw Error(Disposition::retry, "the stream still has the values; repeat this command");
+}
+
+}  // namespace quadrille::lifecycle

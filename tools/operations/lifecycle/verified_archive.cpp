@@ -1,0 +1,42 @@
+#include "operations/lifecycle/verified_archive.hpp"
+
+#include "recordings/archive/scan.hpp"
+#include "recordings/archive/writer.hpp"
+
+#include <cerrno>
+#include <fcntl.h>
+#include <system_error>
+#include <unistd.h>
+
+namespace quadrille::lifecycle {
+namespace {
+
+/// Also drops the cached pages, so that reading checks what the disk has.
+void sync_to_disk(const std::filesystem::path& path) {
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const int error = descriptor >= 0 && ::fsync(descriptor) == 0 ? 0 : errno;
+  if (descriptor >= 0) {
+    ::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
+    ::close(descriptor);
+  }
+  if (error != 0) throw std::system_error(error, std::generic_category(), "cannot sync " + path.string());
+}
+
+}  // namespace
+
+void write_verified(const std::filesystem::path& file, const casefile::v1::ArchiveHeader& header,
+                    const std::vector<const Event*>& events) {
+  archive::Writer writer(file, header);
+  for (const auto* event : events) writer.add(*event);
+  writer.finish();
+  sync_to_disk(file);
+  sync_to_disk(std::filesystem::absolute(file).parent_path());
+  std::size_t equal = 0;
+  const auto scan = archive::scan(file, [&](const Event& event) {
+    if (equal < events.size() && event == *events[equal]) ++equal;
+  });
+  if (!scan.faults.empty() || scan.events != events.size() || equal != events.size())
+    throw std::runtime_error(file.string() + " does not read back as it was written, so its events were not deleted");
+}
+
+}  // namespace quadrille::lifecycle
