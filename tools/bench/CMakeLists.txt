@@ -41,5 +41,8 @@ add_dependencies(bench-path bench-participant)
 quadrille_program(bench-lookup SOURCES lookup_bench.cpp DEPS quadrille::shop_load quadrille::jetstream QuadrilleDep::pqxx)
 add_dependencies(bench-lookup quadrille shop-order shop-payment shop-inventory shop-shipping)
 
+quadrille_program(bench-year SOURCES year_bench.cpp DEPS quadrille::shop_load QuadrilleDep::pqxx)
+add_dependencies(bench-year quadrille shop-order shop-payment shop-inventory shop-shipping)
+
 add_custom_target(benchmarks)
-add_dependencies(benchmarks bench-checker bench-lookup bench-path bench-replay bench-styles bench-tracker)
+add_dependencies(benchmarks bench-checker bench-lookup bench-path bench-replay bench-styles bench-tracker bench-year)
