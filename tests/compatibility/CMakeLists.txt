@@ -3,6 +3,10 @@ quadrille_tests(compatibility_tests IN system_test
   SOURCES format_2_test.cpp own_objects_test.cpp released_data_test.cpp
   DEPS quadrille::embedded quadrille::jetstream nlohmann_json::nlohmann_json QuadrilleDep::httplib)
 
+# tools/rolling-upgrade runs it, after it has built the old programs.
+quadrille_program(rolling-upgrade SOURCES rolling_upgrade_main.cpp DEPS quadrille::places quadrille::shop_load quadrille::test_support)
+add_dependencies(rolling-upgrade quadrille ${shop})
+
 if(NOT QUADRILLE_SANITIZE)  # the project is built without sanitizers and could not link
   add_test(NAME ReleasedProject.BuildsUnchangedAndPassesItsTests
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_project ${PROJECT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/released/1/program)

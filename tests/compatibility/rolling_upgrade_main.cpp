@@ -1,0 +1,131 @@
+// rolling-upgrade OLD_PROGRAMS OLD_MIGRATIONS: upgrades the shop under load. tools/rolling-upgrade builds and runs it.
+#include "local_servers/embedded/probe.hpp"
+#include "local_servers/shop/audit.hpp"
+#include "support/program.hpp"
+
+#include <atomic>
+#include <deque>
+#include <future>
+#include <iostream>
+#include <thread>
+
+namespace quadrille {
+namespace {
+
+namespace fs = std::filesystem;
+
+class RollingUpgrade {
+ public:
+  RollingUpgrade(fs::path old_programs, const fs::path& old_migrations)
+      : old_programs_(std::move(old_programs)),
+        system_({.folder = folder_.path() / "system",
+                 .services = dev::shop_services(folder_.path()),
+                 .migrations = old_migrations}) {
+    for (auto& [name, cents] : opening_.cents_by_customer) cents *= cents > 100'00 ? 10'000 : 1;
+    for (auto& [name, pieces] : opening_.pieces_by_item) pieces *= pieces > 5 ? 10'000 : 1;
+    shop::open_shop(system_, opening_);
+  }
+
+  /// Returns what went wrong.
+  std::vector<std::string> run() {
+    for (const int instance : {0, 1}) start(instance, old_programs_);
+    std::deque<shop::Load> loads;
+    for (int client = 0; client < 4; ++client) loads.emplace_back(system_, opening_, client, client % 2);
+    std::atomic<bool> over = false;
+    std::vector<std::future<void>> clients;
+    for (auto& load : loads)
+      clients.push_back(std::async(std::launch::async, [&] {
+        for (; !over; std::this_thread::sleep_for(std::chrono::milliseconds(50))) load.place(1);
+      }));
+    try {
+      upgrade();
+    } catch (const std::exception& error) {
+      faults_.emplace_back(error.what());
+    }
+    over = true;
+    for (auto& client : clients) client.get();
+    std::vector<shop::Order> orders;
+    for (const auto& load : loads) orders.insert(orders.end(), load.orders().begin(), load.orders().end());
+    if (!shop::await_quiet(system_, orders.size(), std::chrono::minutes(2)))
+      faults_.emplace_back("not every saga ended");
+    std::ranges::copy(shop::audit(system_, opening_, orders), std::back_inserter(faults_));
+    std::cout << orders.size() << " sagas audited\n";
+    return faults_;
+  }
+
+ private:
+  void upgrade() {
+    observe("old instances");
+    for (const auto& service : system_.services())
+      operate({"migrate", "--participant", service.participant, "--migrations", root() / "migrations", "--database-url",
+               system_.owner_url(service.participant)});
+    operate({"deploy", "contracts/shop", "--nats-url", system_.nats().url()});
+    observe("old instances on the new schema");
+    replace(0, binaries());
+    observe("old and new instances");
+    replace(0, old_programs_);
+    observe("rolled back");
+    replace(1, binaries());
+    replace(0, binaries());
+    observe("new instances");
+  }
+
+  static void operate(std::vector<std::string> arguments) {
+    if (const auto answer = tool(std::move(arguments)); answer.exit_code != 0) throw std::runtime_error(answer.output);
+  }
+  void start(const std::string& participant, int instance, const fs::path& programs) {
+    const auto name = "shop-" + participant;
+    fs::remove(folder_.path() / name);
+    fs::create_symlink(fs::absolute(programs / name), folder_.path() / name);
+    system_.start(participant, instance);
+    system_.await_ready(participant, instance);
+  }
+  void start(int instance, const fs::path& programs) {
+    for (const auto& service : system_.services()) start(service.participant, instance, programs);
+  }
+  void replace(int instance, const fs::path& programs) {
+    for (const auto& service : system_.services()) {
+      system_.process(service.participant, instance).stop(std::chrono::seconds(60));
+      start(service.participant, instance, programs);
+    }
+  }
+
+  /// Sagas have to end in every phase, and no instance may stop or park a message.
+  void observe(const std::string& phase) {
+    const auto ended = [this] {
+      const auto ends = shop::ends(system_);
+      return ends.completed + ends.cancelled();
+    };
+    const auto before = ended();
+    std::this_thread::sleep_for(std::chrono::seconds(8));  // partitions move, and housekeeping runs
+    const auto during = ended() - before;
+    std::cout << phase << ": " << during << " sagas ended" << std::endl;
+    if (during == 0) faults_.push_back(phase + ": no saga ended");
+    for (const auto& [name, end] : system_.ended())
+      faults_.push_back(phase + ": " + name + " stopped:\n" + embedded::tail(end.log));
+    for (const auto& service : system_.services())
+      for (const auto& message : shop::parked(system_, service.participant))
+        faults_.push_back(phase + ": " + service.participant + " parked a message: " + message.reason);
+  }
+
+  const fs::path old_programs_;
+  const embedded::TemporaryFolder folder_;
+  dev::System system_;
+  shop::Opening opening_ = shop::usual_opening();
+  std::vector<std::string> faults_;
+};
+
+}  // namespace
+}  // namespace quadrille
+
+int main(int argc, char** argv) {
+  try {
+    if (argc != 3) throw std::runtime_error("usage: rolling-upgrade OLD_PROGRAMS OLD_MIGRATIONS");
+    const auto faults = quadrille::RollingUpgrade(argv[1], argv[2]).run();
+    for (const auto& fault : faults) std::cout << fault << "\n";
+    return faults.empty() ? 0 : 1;
+  } catch (const std::exception& error) {
+    std::cerr << error.what() << "\n";
+    return 2;
+  }
+}
