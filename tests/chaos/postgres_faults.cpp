@@ -129,6 +129,15 @@ void fail_over(Scene& scene, std::mt19937_64& random) {
   std::filesystem::remove_all(old);
 }
 
+/// The reader is slow, so that each dump keeps its locks and its snapshot for a while.
+void dump_databases(Scene& scene, std::mt19937_64& /*random*/) {
+  std::vector<std::string> arguments{
+      "bash", "-c", R"(set -eo pipefail; for url; do pg_dump -d "$url" | { sleep 1; cat >/dev/null; }; done)", "dump"};
+  for (const auto* participant : participants) arguments.push_back(scene.system().owner_url(participant));
+  if (const auto answer = run(std::move(arguments)); answer.exit_code != 0)
+    throw std::runtime_error("pg_dump failed: " + answer.output);
+}
+
 }  // namespace
 
 std::vector<Fault> postgres_faults(const Scene& scene) {
@@ -138,6 +147,7 @@ std::vector<Fault> postgres_faults(const Scene& scene) {
                             {"no connection left", take_connections},
                             {"too many connections of a role", limit_connections},
                             {"locked tables", lock_tables},
+                            {"pg_dump", dump_databases},
                             {"slow queries", slow_queries},
                             {"serialization failures", serialization_failures},
                             {"deadlocks", deadlocks}};
