@@ -10,6 +10,7 @@ target_compile_features(quadrille_api INTERFACE cxx_std_20)
 
 add_subdirectory(core)
 add_subdirectory(contract)
+add_subdirectory(history)
 add_subdirectory(jetstream)
 add_subdirectory(postgres)
 add_subdirectory(telemetry)

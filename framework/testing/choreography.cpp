@@ -2,8 +2,8 @@
 
 #include "core/random.hpp"
 #include "core/uuid.hpp"
+#include "history/supervision.hpp"
 #include "runtime/control/acts.hpp"
-#include "testing/saga_state.hpp"
 #include "testing/world.hpp"
 
 #include <algorithm>
@@ -69,10 +69,11 @@ struct Choreography::Impl {
   [[nodiscard]] World::Instance& instance(const std::string& participant) {
     return *world.instances()[world.actor(participant).instances.front()];
   }
-  [[nodiscard]] std::vector<const runtime::Part*> parts() const {
-    std::vector<const runtime::Part*> all;
-    for (const auto& role : roles) all.push_back(&role->part);
-    return all;
+  [[nodiscard]] contract::Model model() const {
+    std::vector<const contract::Model*> all;
+    all.reserve(roles.size());
+    for (const auto& role : roles) all.push_back(&role->part.model());
+    return history::joined(all);
   }
   [[nodiscard]] Quantities::Quantity quantity(const std::string& participant, std::string_view name) {
     return world.actor(participant).store.begin()->quantities().find(name).value_or(Quantities::Quantity{});
@@ -80,7 +81,6 @@ struct Choreography::Impl {
 
   SeededRandom random;
   Way way;
-  std::map<std::string, Said> said;  ///< by saga
   std::vector<std::unique_ptr<Participant>> participants;
   std::vector<std::unique_ptr<Role>> roles;
   World world;
@@ -92,11 +92,7 @@ Choreography::~Choreography() = default;
 Choreography& Choreography::add(std::unique_ptr<Participant> participant) {
   impl_->participants.push_back(std::move(participant));
   impl_->roles.push_back(std::make_unique<Role>(*impl_->participants.back()));
-  auto& role = *impl_->roles.back();
-  role.witness.on_run([this](const StepRun& run) {
-    for (const auto& event : run.said) impl_->said[run.saga_id].emplace(run.participant + "." + run.step, event);
-  });
-  impl_->world.add(role);
+  impl_->world.add(*impl_->roles.back());
   return *this;
 }
 
@@ -197,12 +193,21 @@ Choreography& Choreography::disorder(std::uint64_t seed) {
 }
 
 SagaState Choreography::state(const std::string& saga_id) {
-  const auto events = impl_->world.recorded(saga_id);
-  auto said = impl_->said[saga_id];
-  std::erase_if(said, [&](const auto& entry) {  // of a step whose transaction was not committed
-    return std::ranges::none_of(events, [&](const Event& event) { return event.type == entry.second; });
-  });
-  return saga_state(events, said, impl_->parts());
+  auto events = impl_->world.recorded();
+  const auto holdups = history::holdups_of(events);
+  std::erase_if(events, [&](const Event& event) { return event.saga_id != saga_id; });
+  if (events.empty()) return SagaState::unknown;
+  const auto model = impl_->model();
+  const history::Declared declared(model);
+  const auto parts = history::standings(&declared, std::move(events), impl_->world.clock().now(), holdups);
+  return static_cast<SagaState>(history::leading_part(parts).state);
+}
+
+static_assert(static_cast<int>(SagaState::running) == static_cast<int>(history::State::running) &&
+              static_cast<int>(SagaState::stuck) == static_cast<int>(history::State::stuck));
+
+std::ostream& operator<<(std::ostream& out, SagaState state) {
+  return out << (state == SagaState::unknown ? "UNKNOWN" : history::name_of(static_cast<history::State>(state)));
 }
 
 void Choreography::expect_state(const std::string& saga_id, SagaState expected) {

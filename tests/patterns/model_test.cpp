@@ -4,9 +4,9 @@
 #include "checker/report.hpp"
 #include "contract/identity.hpp"
 #include "contract/timers.hpp"
+#include "history/instances.hpp"
 #include "patterns/make.hpp"
 #include "recordings/conform/conformance.hpp"
-#include "recordings/traffic/instances.hpp"
 #include "support/places.hpp"
 
 #include <gmock/gmock.h>
@@ -109,9 +109,8 @@ TEST(SharedEvent, StartsTwoSagasThatEndSeparately) {
   model.events.at("trip.FlightFound").roles = {make<v1::SagaRole>("saga: 'flight' role: END_DONE")};
   model.events.at("trip.HotelFound").roles = {make<v1::SagaRole>("saga: 'hotel' role: END_DONE")};
   const checker::Graph graph(model);
-  const auto views = checker::sagas(graph);
-  const traffic::Declared declared(graph, views);
-  traffic::Instances instances(declared);
+  const history::Declared declared(graph.model());
+  history::Instances instances(declared);
   instances.take({.id = "1", .type = "trip.Asked", .source = "quotes", .saga_id = "s"});
   instances.take({.id = "2", .type = "trip.HotelFound", .source = "quotes", .saga_id = "s", .causation_id = "1"});
   ASSERT_EQ(instances.all().size(), 2);

@@ -63,7 +63,6 @@ void Ledger::committed() {
   now.insert(now.end(), work.done_waiting.begin(), work.done_waiting.end());
   handle(now);
   for (const auto& run : work.runs) {
-    for (const auto& event : run.said) history_.said[run.saga_id].emplace(participant_ + "." + run.step, event);
     if (!effects_.emplace(run.step, run.trigger, run.saga_id).second)
       history_.find(participant_ + "." + run.step + " ran twice for " + run.trigger + " of saga " + run.saga_id);
   }

@@ -2,8 +2,8 @@
 
 #include "core/event.hpp"
 #include "core/store.hpp"
+#include "runtime/steps/part.hpp"
 #include "simulation/books.hpp"
-#include "testing/saga_state.hpp"
 #include "testing/witness.hpp"
 
 #include <cstdint>
@@ -17,8 +17,8 @@ namespace simulation {
 
 /// What all participants have committed, and what was found wrong with it.
 struct History {
-  std::map<std::string, quadrille::Event> events;        ///< by id
-  std::map<std::string, quadrille::testing::Said> said;  ///< by saga
+  std::map<std::string, quadrille::Event> events;  ///< by id
+
   std::vector<quadrille::testing::StepRun> runs;
   std::vector<std::string> findings;
 

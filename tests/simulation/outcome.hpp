@@ -1,7 +1,7 @@
 #pragma once
 
+#include "quadrille/testing/choreography.hpp"
 #include "simulation/decision.hpp"
-#include "testing/saga_state.hpp"
 
 #include <cstddef>
 #include <map>

@@ -1,5 +1,7 @@
 #include "simulation/verdict.hpp"
 
+#include "history/standing.hpp"
+
 #include <algorithm>
 #include <limits>
 #include <set>
@@ -74,20 +76,24 @@ std::map<SagaState, std::size_t> judge_end(const std::vector<Judged>& all, const
   std::set<std::string> published;
   for (const auto& message : broker.messages()) published.insert(message.headers.at("Nats-Msg-Id"));
   std::vector<Event> events;
-  std::vector<const runtime::Part*> parts;
+  std::vector<const contract::Model*> models;
   for (const auto& judged : all) {
     auto own = recorded_by(judged, history);
     judge_publication(judged, own, published, history);
     events.insert(events.end(), own.begin(), own.end());
-    parts.push_back(&judged.part);
+    models.push_back(&judged.part.model());
   }
   for (const auto& judged : all) judge_hearing(judged, events, history);
   std::ranges::stable_sort(events, {}, [](const Event& event) { return std::tuple(event.recorded_at, event.hops); });
   std::map<std::string, std::vector<Event>> sagas;
   for (const auto& event : events) sagas[event.saga_id].push_back(event);
+  const auto model = quadrille::history::joined(models);
+  const quadrille::history::Declared declared(model);
   std::map<SagaState, std::size_t> states;
   for (const auto& [saga, of_saga] : sagas) {
-    const auto state = quadrille::testing::saga_state(of_saga, history.said[saga], parts);
+    // No deadline passes, so a saga that hangs does not count as stuck.
+    const auto parts = quadrille::history::standings(&declared, of_saga, TimePoint{});
+    const auto state = static_cast<SagaState>(quadrille::history::leading_part(parts).state);
     ++states[state];
     judge_pivot(all, saga, of_saga, history);
     if (state == SagaState::completed || state == SagaState::cancelled || state == SagaState::stuck) continue;

@@ -2,9 +2,9 @@
 
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
+#include "quadrille/testing/choreography.hpp"
 #include "runtime/steps/part.hpp"
 #include "simulation/ledger.hpp"
-#include "testing/saga_state.hpp"
 
 #include <map>
 #include <string>

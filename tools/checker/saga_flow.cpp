@@ -123,10 +123,4 @@ void SagaFlow::find_parallel() {
   }
 }
 
-Graph::Node compensation_of(const Graph& graph, const contract::Step& step) {
-  if (step.kind != v1::COMPENSATABLE || step.compensated_by.empty()) return -1;
-  const auto node = graph.step_of(step.service, step.compensated_by);
-  return node >= 0 && graph.step(node).kind == v1::COMPENSATION ? node : -1;
-}
-
 }  // namespace quadrille::checker

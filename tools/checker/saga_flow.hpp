@@ -81,7 +81,4 @@ class SagaFlow {
   std::vector<Bits> alternatives_;  ///< empty for a saga without joins and rivals
 };
 
-/// The compensation of a step; -1 where it has none.
-[[nodiscard]] Graph::Node compensation_of(const Graph& graph, const contract::Step& step);
-
 }  // namespace quadrille::checker

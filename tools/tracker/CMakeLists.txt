@@ -22,8 +22,8 @@ quadrille_library(tracker
           access/access.cpp access/operators.cpp access/token.cpp
           api/act_body.cpp api/acts.cpp api/answering.cpp api/console_routes.cpp api/control_client.cpp api/filter_query.cpp
           api/inquiries.cpp api/metrics.cpp api/payloads.cpp api/question.cpp api/server.cpp api/view.cpp
-          verdict/causes.cpp verdict/choreographies.cpp verdict/judge.cpp verdict/legal_acts.cpp verdict/standing.cpp
-          verdict/supervision.cpp verdict/trail.cpp
+          verdict/causes.cpp verdict/choreographies.cpp verdict/holdups.cpp verdict/legal_acts.cpp verdict/standing.cpp
+          verdict/trail.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::traffic quadrille::checker quadrille::deploy quadrille::postgres quadrille::telemetry quadrille::http quadrille::graph nlohmann_json::nlohmann_json
   PRIVATE quadrille::asking quadrille::cases quadrille::replay quadrille::runtime CLI11::CLI11 QuadrilleDep::prometheus OpenSSL::Crypto quadrille_tracker_messages)

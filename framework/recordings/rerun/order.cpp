@@ -1,5 +1,7 @@
 #include "recordings/rerun/order.hpp"
 
+#include "history/order.hpp"
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -66,19 +68,8 @@ std::vector<Item> in_order(std::vector<Item> items, const std::map<std::string, 
   const Order order(items, events);
   std::vector<std::set<std::size_t>> before;
   for (std::size_t i = 0; i < items.size(); ++i) before.push_back(order.before(i));
-  std::set<std::size_t> left;
-  for (std::size_t i = 0; i < items.size(); ++i) left.insert(i);
-  std::vector<std::size_t> chosen;
-  while (!left.empty()) {
-    auto next = std::ranges::find_if(left, [&](std::size_t i) {
-      return std::ranges::none_of(before[i], [&](std::size_t other) { return left.contains(other); });
-    });
-    if (next == left.end()) next = left.begin();
-    chosen.push_back(*next);
-    left.erase(next);
-  }
   std::vector<Item> ordered;
-  for (const auto index : chosen) ordered.push_back(std::move(items[index]));
+  for (const auto index : history::topological_order(before)) ordered.push_back(std::move(items[index]));
   return ordered;
 }
 

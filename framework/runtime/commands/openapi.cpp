@@ -109,7 +109,7 @@ class OpenApiWriter {
       "quadrille.Accepted": {
         "type": "object", "required": ["key", "saga_id"],
         "properties": {"key": {"type": "string"}, "saga_id": {"type": "string"}, "event": {"type": "string"},
-                       "state": {"enum": ["RUNNING", "COMPLETED", "CANCELLED", "STUCK"]}}},
+                       "state": {"enum": ["RUNNING", "COMPENSATING", "COMPLETED", "CANCELLED", "STUCK"]}}},
       "quadrille.Problem": {
         "type": "object", "required": ["type", "title", "status", "detail"],
         "properties": {"type": {"type": "string"}, "title": {"type": "string"}, "status": {"type": "integer"},

@@ -1,35 +1,49 @@
 #include "runtime/commands/saga_result.hpp"
 
-#include "contract/declared.hpp"
 #include "core/key.hpp"
+#include "history/standing.hpp"
 
 #include <thread>
 
 namespace quadrille::runtime {
 
+SagaResult result_of(const Part& part, const std::vector<Event>& events) {
+  std::vector<Event> current;  // as the contract names them today
+  std::map<std::string, MessagePtr> messages;
+  for (const auto& event : events)
+    for (auto& message : part.read(event.type, event.payload)) {
+      auto& read = current.emplace_back(event);
+      read.type = message->GetTypeName();
+      if (messages.contains(read.id)) read.id += "/" + std::to_string(current.size());
+      messages[read.id] = std::move(message);
+    }
+  if (current.empty()) return {!events.empty(), "RUNNING", nullptr};
+  const history::Declared declared(part.model(), history::Declared::Knowledge::one_participant);
+  // Another participant may have ended the saga, so its deadline says nothing here.
+  const auto parts = history::standings(&declared, std::move(current), TimePoint{});
+  const auto& standing = history::leading_part(parts);
+  return {true, std::string(history::name_of(standing.state)), std::move(messages[standing.end_event_id])};
+}
+
 SagaResult await_result(const Part& part, Store& store, const std::string& key, const std::string& saga_id,
                         std::chrono::milliseconds timeout, const std::function<bool()>& give_up) {
-  static const std::map<v1::SagaRole::Role, std::string> states{{v1::SagaRole::END_DONE, "COMPLETED"},
-                                                                {v1::SagaRole::END_UNDONE, "CANCELLED"},
-                                                                {v1::SagaRole::END_STUCK, "STUCK"}};
   constexpr std::chrono::milliseconds max_pause{100};
   SagaResult result;
   if (!is_key(key)) return result;
   const auto deadline = std::chrono::steady_clock::now() + timeout;
-  StreamRest rest{part.stream_of(key)};
+  std::vector<StreamRest> streams;
+  for (auto& stream : part.streams_of(key)) streams.push_back({std::move(stream)});
+  std::vector<Event> events;
   for (std::chrono::milliseconds pause{4};; pause = std::min(pause * 3 / 2, max_pause)) {
-    auto histories = store.begin()->events().load_rest(std::span(&rest, 1), {});
-    for (const auto& event : histories[rest.stream].events) {
-      rest.after = event.version;
-      if (event.saga_id != saga_id) continue;
-      result.known = true;
-      for (auto& message : part.read(event.type, event.payload)) {
-        const auto option = contract::event_option(*message->GetDescriptor());
-        for (const auto& role : option.role())
-          if (states.contains(role.role())) return {true, states.at(role.role()), std::move(message)};
+    const auto known = events.size();
+    auto histories = store.begin()->events().load_rest(streams, {});
+    for (auto& rest : streams)
+      for (auto& event : histories[rest.stream].events) {
+        rest.after = event.version;
+        if (event.saga_id == saga_id) events.push_back(std::move(event));
       }
-    }
-    if (!result.known || std::chrono::steady_clock::now() >= deadline || give_up()) return result;
+    if (events.size() > known) result = result_of(part, events);
+    if (!result.known || result.end || std::chrono::steady_clock::now() >= deadline || give_up()) return result;
     std::this_thread::sleep_for(pause);
   }
 }

@@ -10,9 +10,12 @@ namespace quadrille::runtime {
 /// A saga as one aggregate of this participant has recorded it.
 struct SagaResult {
   bool known = false;             ///< the aggregate has an event of the saga
-  std::string state = "RUNNING";  ///< or COMPLETED, CANCELLED, STUCK
+  std::string state = "RUNNING";  ///< or COMPENSATING, COMPLETED, CANCELLED, STUCK
   MessagePtr end;                 ///< the first event with an END role
 };
+
+/// `events` are the saga's events on the participant's streams for one key.
+[[nodiscard]] SagaResult result_of(const Part& part, const std::vector<Event>& events);
 
 /// Polls until the saga ends, the timeout passes or `give_up` returns true. Any instance may record the end.
 [[nodiscard]] SagaResult await_result(const Part& part, Store& store, const std::string& key,

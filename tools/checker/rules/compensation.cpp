@@ -67,7 +67,7 @@ void failure_that_undoes_too_little(const Context& context) {
                           graph.label(undo) + ", which undoes " + graph.label(node),
                       "let " + graph.label(undo) + " be triggered by " + graph.event(failure).short_name +
                           " or by something that follows it",
-                      graph.stations(graph.path({node}, [&](Graph::Node other) { return other == failure; })),
+                      stations(graph, graph.path({node}, [&](Graph::Node other) { return other == failure; })),
                       saga.saga().name);
         }
       }
@@ -104,7 +104,7 @@ void cancelled_without_a_failure(const Context& context) {
                         graph.label(node) + " and without " + graph.label(undo) + ", which undoes it",
                     "let the deciding step emit an event with failure: true that leads to " + graph.label(undo) +
                         " before the saga ends",
-                    graph.stations(way), saga.saga().name);
+                    stations(graph, way), saga.saga().name);
       }
     }
 }
@@ -156,7 +156,7 @@ void compensation_that_may_overtake(const Context& context) {
           graph.label(undo) + " may run before, or without, " + graph.label(node) +
               ", which it undoes, but is not null_safe",
           "let it record that it came first, so that the step does nothing when it comes late, and set null_safe: true",
-          graph.stations(without), saga.saga().name);
+          stations(graph, without), saga.saga().name);
     }
 }
 

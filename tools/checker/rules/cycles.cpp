@@ -43,7 +43,7 @@ void collect_unbounded(const Graph& graph, std::vector<Component> components, st
 
 std::vector<Station> witness_of(const Graph& graph, const Component& component) {
   const auto step = std::ranges::find_if(component, [&](Graph::Node node) { return graph.is_step(node); });
-  return graph.stations(shortest_cycle(graph, *step, NodeSet(component)));
+  return stations(graph, shortest_cycle(graph, *step, NodeSet(component)));
 }
 
 /// QDR140, and QDR141 where every way round waits for the clock.

@@ -154,7 +154,7 @@ void need_that_is_not_met(const Context& context) {
              graph.label(node) + " needs " + field + ", which " + participant + " has not received on every path to it",
              "let its trigger carry " + field + ", or let an earlier step of " + participant +
                  " on this path consume or emit it",
-             graph.stations(way),
+             stations(graph, way),
              {graph.full_name(node), field},
              saga.saga().name});
       }

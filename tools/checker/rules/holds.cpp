@@ -75,7 +75,7 @@ bool hold_that_stays(const Context& context, const SagaFlow& saga, Graph::Node n
                               "the hold " + hold + " that " + graph.label(node) + " takes is released by " +
                                   (never ? "no step of saga " : "no step on one path through saga ") + saga.saga().name,
                               "let the step that settles or undoes it declare releases: \"" + hold + "\"",
-                              graph.stations(way),
+                              stations(graph, way),
                               {graph.full_name(node), hold},
                               saga.saga().name});
   return true;
@@ -119,7 +119,7 @@ void opposite_orders(const Context& context, const Order& order) {
                 how(one) + " takes " + pair.second + " while it holds " + pair.first + "; " + how(other) +
                     " takes them in the opposite order: each may wait for the other",
                 "let every saga take the two in the same order, or release the first before the second is taken",
-                graph.stations({one.outer, one.inner, other.outer, other.inner}));
+                stations(graph, {one.outer, one.inner, other.outer, other.inner}));
   }
 }
 

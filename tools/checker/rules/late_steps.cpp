@@ -79,7 +79,7 @@ void command_that_comes_too_late(const Context& context, const SagaFlow& saga, G
                 closer != way.end() ? "add settles: \"" + waiting.name + "\" to " + graph.step(*closer).name
                                     : "let " + waiting.participant + " take part in the decision with a step that " +
                                           "names " + waiting.name + " in its settles",
-                graph.stations(way), saga.saga().name);
+                stations(graph, way), saga.saga().name);
     return;
   }
 }

@@ -62,7 +62,7 @@ void after_the_pivot(const Context& context, const SagaFlow& saga, Graph::Node p
       const auto way = graph.path(
           after_success(saga, pivot), [&](Graph::Node other) { return other == node; }, stop);
       if (way.empty()) continue;
-      auto witness = graph.stations(way);
+      auto witness = stations(graph, way);
       witness.insert(witness.begin(), {graph.label(pivot) + " (pivot)", graph.location(pivot)});
       const bool forgiven = law.kind == v1::PIVOT && has_way_forward(saga, node);
       context.add(law.code, forgiven ? Severity::warning : Severity::error, {node, pivot},

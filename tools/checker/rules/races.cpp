@@ -91,7 +91,7 @@ void command_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
           return (graph.is_step(other) && saga.outside(other)) || saga.settled_by(pivot, other);
         });
     if (way.empty()) continue;
-    auto witness = graph.stations(way);
+    auto witness = stations(graph, way);
     witness.insert(witness.begin(), {graph.label(node) + " (command)", graph.location(node)});
     context.add("QDR133", Severity::error, {node, pivot},
                 "command " + graph.label(node) + " leads to " + graph.label(way.back()) + " while pivot " +
@@ -166,7 +166,7 @@ void two_ways_to_end(const Context& context, const SagaFlow& saga) {
                 alone ? "let the two exclude each other: one step with a oneof, or name one in the other's settles"
                       : "let one participant decide: give its step kind: PIVOT, let the other ask it, and name the "
                         "asked step in the pivot's settles",
-                graph.stations(undone), saga.saga().name);
+                stations(graph, undone), saga.saga().name);
   }
 }
 
@@ -182,7 +182,7 @@ void timeout_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
         graph.next(timer), [&](Graph::Node node) { return undoes(graph, node); },
         [&](Graph::Node node) { return saga.outside(node) || saga.settled_by(pivot, node); });
     if (way.empty()) continue;
-    auto witness = graph.stations(way);
+    auto witness = stations(graph, way);
     witness.insert(witness.begin(), {graph.label(timer) + " (timer)", graph.location(timer)});
     const auto at_pivot = [&](Graph::Node node) {
       return graph.is_step(node) && node != way.back() && node != pivot &&

@@ -103,7 +103,7 @@ void late_success(const Context& context, const SagaFlow& saga) {
       context.add("QDR163", Severity::warning, {timer.node, step},
                   graph.label(step) + " may succeed after " + graph.label(timer.node) +
                       " has ended the saga, and nothing undoes it then",
-                  "let the timeout lead to " + graph.label(undo) + " before the saga ends", graph.stations(way),
+                  "let the timeout lead to " + graph.label(undo) + " before the saga ends", stations(graph, way),
                   saga.saga().name);
     }
   }

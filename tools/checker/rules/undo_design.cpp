@@ -22,7 +22,7 @@ void undone_in_the_wrong_order(const Context& context, const SagaFlow& saga) {
                   graph.label(undo_first) + " undoes " + graph.label(first) + " before " + graph.label(undo_second) +
                       " undoes " + graph.label(second) + ", which was built on it",
                   "let the compensations run in the reverse order of the steps",
-                  graph.stations(graph.path({undo_first}, [&](Graph::Node node) { return node == undo_second; })),
+                  stations(graph, graph.path({undo_first}, [&](Graph::Node node) { return node == undo_second; })),
                   saga.saga().name);
     }
 }

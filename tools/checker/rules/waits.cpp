@@ -28,7 +28,7 @@ void command_outside_its_saga(const Context& context, Graph::Node command) {
               "command " + graph.label(command) + " leads to the end " + graph.label(way.back()) +
                   ", but neither starts nor continues a saga",
               "add continues: \"EVENT\", naming the participant's event after which the saga accepts the command",
-              graph.stations(way));
+              stations(graph, way));
 }
 
 /// QDR119: a command whose key field may hold a correlation value, but is taken as the aggregate's key.
@@ -91,7 +91,7 @@ void timer_after_completion(const Context& context, const SagaFlow& saga, Graph:
                            " and then leads to " + graph.label(way.back()),
                        "let " + graph.step(timer).participant + " consume the success before the saga ends, and name " +
                            graph.step(timer).name + " in that step's settles",
-                       graph.stations(way), saga.saga().name);
+                       stations(graph, way), saga.saga().name);
   }
 }
 

@@ -6,7 +6,7 @@
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "core/time_text.hpp"
-#include "recordings/traffic/instances.hpp"
+#include "history/instances.hpp"
 
 #include <algorithm>
 #include <iostream>
@@ -84,13 +84,12 @@ bool harms_only_who_waits(const Finding& finding, const contract::Model& deploye
 /// those that wait, and finds none, is no error.
 std::string stranded(const DiffOptions& options, const contract::Model& deployed, const contract::Model& next,
                      std::vector<Finding>& findings) {
-  const checker::Graph graph(deployed);
-  const auto sagas = checker::sagas(graph);
-  const traffic::Declared declared(graph, sagas);
-  traffic::Instances instances(declared);
+  const history::Declared declared(deployed);
+  const auto& graph = declared.graph();
+  history::Instances instances(declared);
   traffic::read(options.traffic, [&](const Event& event) { static_cast<void>(instances.take(event)); });
   std::size_t running = 0;
-  std::map<std::string, std::vector<const traffic::Instance*>> waiting;
+  std::map<std::string, std::vector<const history::Instance*>> waiting;
   for (const auto& instance : instances.all()) {
     if (instance.saga < 0 || instance.has_ended()) continue;
     ++running;
@@ -99,7 +98,7 @@ std::string stranded(const DiffOptions& options, const contract::Model& deployed
   for (auto& finding : findings) {
     if (finding.code != "QDR174") continue;
     std::size_t count = 0;
-    const traffic::Instance* oldest = nullptr;
+    const history::Instance* oldest = nullptr;
     for (const auto& name : finding.about) {
       const auto found = waiting.find(name);
       if (found == waiting.end()) continue;

@@ -4,7 +4,9 @@
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
+#include "core/short_name.hpp"
 #include "core/time_text.hpp"
+#include "history/standing.hpp"
 #include "jetstream/stream_follower.hpp"
 #include "jetstream/tool_settings.hpp"
 #include "recordings/archive/archive.hpp"
@@ -78,11 +80,13 @@ void keep_as_of(const std::string& time, std::vector<Event>& events) {
 /// Where the saga stood, and each of its streams.
 std::string standing(const ReplayOptions& options, const std::vector<Event>& events,
                      const checker::Contracts& contracts) {
-  std::string ended = "had not ended";
-  for (const auto& event : events)
-    if (const auto* type = contracts.reading().model.find_event(event.type); type != nullptr && cases::ends_saga(*type))
-      ended = "had ended by " + type->short_name;
-  return "\nat " + options.as_of + " it " + ended + "\n" + replay::standing(events, contracts.pool(), options.personal);
+  const history::Declared declared(contracts.reading().model);
+  const auto parts = history::standings(&declared, events, *from_rfc3339(options.as_of));
+  const auto& part = history::leading_part(parts);
+  const auto end = std::ranges::find(events, part.end_event_id, &Event::id);
+  const auto ended = end == events.end() ? "had not ended" : "had ended by " + short_name(end->type);
+  return "\nat " + options.as_of + " it " + ended + " and was " + std::string(history::name_of(part.state)) + "\n" +
+         replay::standing(events, contracts.pool(), options.personal);
 }
 
 int tell_saga(const ReplayOptions& options, const std::string& saga, const std::vector<Event>& events,

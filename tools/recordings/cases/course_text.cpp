@@ -5,6 +5,7 @@
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
+#include "history/standing.hpp"
 #include "quadrille/v1/orchestration.pb.h"
 #include "recordings/casefile/case_events.hpp"
 #include "recordings/cases/descriptors.hpp"
@@ -33,16 +34,17 @@ class Teller {
   }
 
   [[nodiscard]] std::string end(const Case& saga) const {
-    const RecordedEvent* last = nullptr;
-    std::string state;
-    for (const auto& event : saga.event()) {
-      const auto* type = counts(event) ? model_.find_event(event.type()) : nullptr;
-      if (type == nullptr || !ends_saga(*type)) continue;
-      last = &event;
-      for (const auto& role : type->roles)
-        if (const auto ends = end_state(role.role()); !ends.empty()) state = ends;
-    }
-    return last == nullptr ? "does not end" : state + " by " + short_name(last->type()) + ", " + time_of(*last, saga);
+    std::vector<Event> events;
+    for (const auto& event : saga.event())
+      if (counts(event)) events.push_back(casefile::to_event(event));
+    if (events.empty()) return "does not end";
+    const history::Declared declared(model_);
+    const auto parts = history::standings(&declared, std::move(events), TimePoint{});
+    const auto& standing = history::leading_part(parts);
+    if (standing.end_event_id.empty()) return "does not end";
+    const auto& last = *by_id(saga).at(standing.end_event_id);
+    return std::string(history::name_of(standing.state)) + " by " + short_name(last.type()) + ", " +
+           time_of(last, saga);
   }
 
   /// One line each.
@@ -65,19 +67,6 @@ class Teller {
   }
 
  private:
-  static std::string end_state(v1::SagaRole::Role role) {
-    switch (role) {
-      case v1::SagaRole::END_DONE:
-        return "COMPLETED";
-      case v1::SagaRole::END_UNDONE:
-        return "CANCELLED";
-      case v1::SagaRole::END_STUCK:
-        return "STUCK";
-      default:
-        return "";
-    }
-  }
-
   /// What the framework itself says of a saga follows from what was recorded around it, and is not played.
   [[nodiscard]] bool counts(const RecordedEvent& event) const {
     return event.saga_id() == recorded_.header().saga_id() && !event.type().starts_with("quadrille.v1.");

@@ -2,6 +2,8 @@
 
 #include "checker/metrics.hpp"
 #include "core/time_text.hpp"
+#include "history/ledger.hpp"
+#include "history/supervision.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -10,8 +12,8 @@ namespace quadrille::conform {
 namespace {
 
 using checker::Severity;
-using traffic::Happening;
-using traffic::Instance;
+using history::Happening;
+using history::Instance;
 
 constexpr Graph::Node nobody = -1;
 
@@ -28,7 +30,7 @@ Conformance::Conformance(const Graph& graph, const std::vector<checker::SagaView
     : graph_(graph),
       sagas_(sagas),
       fingerprints_(std::move(fingerprints)),
-      declared_(graph, sagas),
+      declared_(graph.model()),
       instances_(declared_) {
   for (const auto& saga : sagas) {
     const checker::SagaFlow flow(graph, saga);
@@ -56,7 +58,7 @@ void Conformance::tally(const char* code, Severity severity, const std::string& 
 }
 
 void Conformance::take(const Event& event) {
-  if (event.stream.category == "supervision") return;  // the framework speaks: no part of the declared flow
+  if (history::is_supervision(event)) return;
   ++events_;
   const auto added = instances_.take(event);
   const auto bytes = std::hash<std::string>{}(event.payload);
@@ -72,7 +74,7 @@ void Conformance::take(const Event& event) {
   origins_[event.id] = {event.stream.text(), event.version};
 }
 
-void Conformance::judge_event(const Event& event, const traffic::Instances::Added& added) {
+void Conformance::judge_event(const Event& event, const history::Instances::Added& added) {
   const auto& happening = added.instance->happened[added.place];
   if (!fingerprints_.empty() && !fingerprints_.contains(event.contract))
     tally("QDR210", Severity::warning,
@@ -98,7 +100,8 @@ void Conformance::judge_event(const Event& event, const traffic::Instances::Adde
   }
   const auto cause =
       happening.cause < 0 ? nobody : added.instance->happened[static_cast<std::size_t>(happening.cause)].event;
-  if (happening.step == nobody && cause < 0 && !event.causation_id.empty()) {
+  const bool needs_cause = happening.step == nobody || !graph_.step(happening.step).triggers.empty();
+  if (needs_cause && cause < 0 && !event.causation_id.empty()) {
     ++unrecorded_;  // its cause came before the range, or is in another participant's store: nothing can be said of it
     return;
   }
@@ -127,7 +130,7 @@ void Conformance::judge_event(const Event& event, const traffic::Instances::Adde
 
 /// Of what one participant says because of one stream, the causes come in the order of that stream; but for what the
 /// clock has it say, for a timer of a newer cause may be the shorter one.
-void Conformance::judge_order(const Event& event, const traffic::Instances::Added& added) {
+void Conformance::judge_order(const Event& event, const history::Instances::Added& added) {
   const auto step = added.instance->happened[added.place].step;
   if (step >= 0 && (graph_.step(step).start == contract::Start::timer || graph_.is_awaited(step))) return;
   const auto origin = origins_.find(event.causation_id);
@@ -188,7 +191,7 @@ void Conformance::judge_instance(const Instance& instance, TimePoint now, Report
   // Who conducts a saga passes over replies that come too late.
   if (instance.has_ended())
     remaining_ += static_cast<std::uint64_t>(std::ranges::count_if(
-        instances_.unanswered(instance), [&](const traffic::Wait& wait) { return !graph_.conducts(wait.step); }));
+        instances_.unanswered(instance), [&](const history::Wait& wait) { return !graph_.conducts(wait.step); }));
 }
 
 void Conformance::judge_pivot_and_undo(const Instance& instance, const std::string& saga) {
@@ -217,12 +220,9 @@ void Conformance::judge_pivot_and_undo(const Instance& instance, const std::stri
     });
   };
   bool failed = false;
-  std::map<Graph::Node, std::set<int>> runs;  // the causes of each step's runs that had an effect
   for (const auto& happening : instance.happened) {
     if (happening.step < 0) continue;
     const auto& step = graph_.step(happening.step);
-    if (step.kind == v1::COMPENSATION || !graph_.event(happening.event).failure)
-      runs[happening.step].insert(happening.cause);
     failed = failed || graph_.event(happening.event).failure;
     if (step.kind == v1::COMPENSATION && passed != TimePoint::max() && !before_a_new_try(happening))
       tally("QDR206", Severity::error,
@@ -235,14 +235,10 @@ void Conformance::judge_pivot_and_undo(const Instance& instance, const std::stri
                 " after the saga had ended",
             "emit the END event last: see QDR112", {happening.step, happening.event}, instance.saga_id, saga);
   }
-  for (const auto& happening : instance.happened) {
-    if (happening.step < 0 || graph_.event(happening.event).failure) continue;
-    const auto undo = checker::compensation_of(graph_, graph_.step(happening.step));
-    if (undo < 0) continue;
-    const auto undone =
-        std::ranges::find_if(instance.happened, [&](const Happening& other) { return other.step == undo; });
-    if (undone == instance.happened.end() ||
-        (graph_.is_per_item(undo) && runs[undo].size() < runs[happening.step].size())) {
+  for (const auto& [done, undo, proof] : history::compensation_ledger(graph_, instance)) {
+    const auto& happening = instance.happened[done];
+    const auto* undone = proof ? &instance.happened[*proof] : nullptr;
+    if (undone == nullptr) {
       const bool cancelled = std::ranges::any_of(instance.ends, [&](Graph::Node end) {
         return checker::has_role(graph_.event(end), v1::SagaRole::END_UNDONE);
       });

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "checker/finding.hpp"
-#include "recordings/traffic/instances.hpp"
+#include "checker/graph.hpp"
+#include "history/instances.hpp"
 
 #include <array>
 #include <chrono>
@@ -16,7 +16,7 @@
 /// instance is replayed as tokens (van der Aalst), never aligned.
 namespace quadrille::conform {
 
-using traffic::Graph;
+using history::Graph;
 
 /// How a step's answers to one event looked.
 struct EdgeUse {
@@ -60,7 +60,7 @@ class Conformance {
   /// `now`: for what is past its deadline.
   [[nodiscard]] Report finish(TimePoint now);
 
-  [[nodiscard]] const traffic::Instances& instances() const { return instances_; }
+  [[nodiscard]] const history::Instances& instances() const { return instances_; }
 
  private:
   /// The same fault in many instances is one finding with a number and an example.
@@ -77,12 +77,12 @@ class Conformance {
   void tally(const char* code, checker::Severity severity, const std::string& what, const std::string& hint,
              const std::vector<Graph::Node>& about, const std::string& saga_id, const std::string& saga = "");
 
-  void judge_event(const Event& event, const traffic::Instances::Added& added);
-  void judge_order(const Event& event, const traffic::Instances::Added& added);
-  void judge_instance(const traffic::Instance& instance, TimePoint now, Report& report);
-  void judge_pivot_and_undo(const traffic::Instance& instance, const std::string& saga);
-  void judge_loops(const traffic::Instance& instance, const std::string& saga);
-  void judge_repetition(const traffic::Instance& instance, const std::string& saga);
+  void judge_event(const Event& event, const history::Instances::Added& added);
+  void judge_order(const Event& event, const history::Instances::Added& added);
+  void judge_instance(const history::Instance& instance, TimePoint now, Report& report);
+  void judge_pivot_and_undo(const history::Instance& instance, const std::string& saga);
+  void judge_loops(const history::Instance& instance, const std::string& saga);
+  void judge_repetition(const history::Instance& instance, const std::string& saga);
   void never_seen(Report& report);
 
   const Graph& graph_;
@@ -90,8 +90,8 @@ class Conformance {
   std::vector<std::uint64_t> hop_limits_;                  ///< by saga
   std::set<std::pair<Graph::Node, Graph::Node>> decides_;  ///< pivot and what it says when it goes ahead
   std::set<std::string> fingerprints_;
-  const traffic::Declared declared_;
-  traffic::Instances instances_;
+  const history::Declared declared_;
+  history::Instances instances_;
   std::uint64_t events_ = 0;
   std::uint64_t produced_ = 0;
   std::uint64_t consumed_ = 0;

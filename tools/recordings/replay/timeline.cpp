@@ -2,51 +2,17 @@
 
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
+#include "history/order.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cmath>
 #include <cstdio>
-#include <set>
-#include <string_view>
-#include <tuple>
 #include <unordered_map>
-#include <unordered_set>
 
 namespace quadrille::replay {
 namespace {
-
-/// Stable topological order: of the events whose cause has been told, the earliest comes next. What is in a circle of
-/// causes is broken data, and shown at the end, not hidden.
-std::vector<Event> in_causal_order(std::vector<Event> events) {
-  std::ranges::stable_sort(events, {}, [](const Event& event) {
-    return std::tuple(event.recorded_at, event.hops, event.stream, event.version);
-  });
-  std::unordered_map<std::string_view, std::vector<std::size_t>> effects;
-  for (const auto& event : events) effects[event.id];
-  std::set<std::size_t> ready;
-  for (std::size_t i = 0; i < events.size(); ++i)
-    if (const auto cause = effects.find(events[i].causation_id); cause == effects.end())
-      ready.insert(i);
-    else
-      cause->second.push_back(i);
-  std::vector<std::size_t> order;
-  std::vector<bool> told(events.size());
-  for (std::size_t rest = 0; order.size() < events.size();) {
-    while (ready.empty() && told[rest]) ++rest;
-    const auto next = ready.empty() ? rest : *ready.begin();
-    ready.erase(next);
-    told[next] = true;
-    order.push_back(next);
-    for (const auto effect : effects[events[next].id])
-      if (!told[effect]) ready.insert(effect);
-  }
-  std::vector<Event> ordered;
-  ordered.reserve(events.size());
-  for (const auto i : order) ordered.push_back(std::move(events[i]));
-  return ordered;
-}
 
 std::string short_label(const Event& event) {
   return short_name(event.type) + " " + event.stream.category + "@" + std::to_string(event.version);
@@ -137,11 +103,9 @@ Entry Story::add(Event event) {
 std::vector<Entry> timeline(std::vector<Event> events) {
   std::unordered_map<std::string, std::uint32_t> copies;
   for (const auto& event : events) ++copies[event.id];
-  std::unordered_set<std::string> seen;
-  std::erase_if(events, [&](const Event& event) { return !seen.insert(event.id).second; });
   Story story;
   std::vector<Entry> entries;
-  for (auto& event : in_causal_order(std::move(events))) {
+  for (auto& event : quadrille::history::causal_order(std::move(events))) {
     entries.push_back(story.add(std::move(event)));
     entries.back().copies = copies[entries.back().event.id];
   }

@@ -9,7 +9,7 @@ set(quadrille_cmake ${CMAKE_INSTALL_LIBDIR}/cmake/quadrille)
 
 # Static libraries: a participant is one program, and the direction of dependencies is that of the source tree.
 set(quadrille_linked
-  quadrille_api quadrille_options quadrille_core quadrille_version quadrille_manual quadrille_contract quadrille_jetstream quadrille_postgres quadrille_telemetry
+  quadrille_api quadrille_options quadrille_core quadrille_version quadrille_manual quadrille_contract quadrille_history quadrille_jetstream quadrille_postgres quadrille_telemetry
   quadrille_http quadrille_orchestrator quadrille_memory quadrille_casefile quadrille_casefile_messages quadrille_runtime quadrille_testing quadrille_rerun
   quadrille_recovery quadrille_framework)
 list(APPEND quadrille_linked quadrille_testing_postgres quadrille_embedded quadrille_migrate quadrille_temporary quadrille_data)
@@ -38,7 +38,7 @@ install(FILES ${PROJECT_BINARY_DIR}/quadrille-config.cmake ${PROJECT_BINARY_DIR}
 
 # For those who build without CMake: every archive, in the order of who needs whom.
 set(quadrille_archives
-  framework recovery testing rerun orchestrator runtime manual memory postgres jetstream http telemetry contract casefile casefile_messages version core options)
+  framework recovery rerun testing orchestrator runtime manual memory postgres jetstream http telemetry history contract casefile casefile_messages version core options)
 list(TRANSFORM quadrille_archives PREPEND "-lquadrille_")
 list(JOIN quadrille_archives " " quadrille_archives)
 if(QUADRILLE_JEMALLOC)

@@ -128,7 +128,7 @@ std::vector<Standing> View::standings(const std::string& id) {
   if (known.empty()) return {};
   const auto& trail = known.begin()->second.trail;
   const std::lock_guard lock(mutex_);
-  return judge(trail, choreography(spoken_contracts(trail)).get(), clock_.now());
+  return judge(trail, choreography(spoken_contracts(trail)).get(), clock_.now(), engine_.holdups_before(trail));
 }
 
 std::optional<Json> View::saga(const std::string& id, bool personal) {
@@ -138,7 +138,7 @@ std::optional<Json> View::saga(const std::string& id, bool personal) {
   const std::lock_guard lock(mutex_);
   const auto declared = choreography(spoken_contracts(trail));
   Json json{{"saga_id", id}, {"parts", Json::array()}};
-  for (const auto& standing : judge(trail, declared.get(), clock_.now())) {
+  for (const auto& standing : judge(trail, declared.get(), clock_.now(), engine_.holdups_before(trail))) {
     auto part = in_full(standing);
     if (standing.state == State::stuck) add_others(part, standing, tracker::causes(engine_.served()->pool()));
     part["can"] = Json::array();
@@ -290,7 +290,8 @@ Json View::plan(const Filter& filter, const std::string& action) {
     const auto found = known.find(row["saga_id"].get<std::string>());
     if (found == known.end()) continue;
     const auto declared = choreography(spoken_contracts(found->second.trail));
-    for (const auto& standing : judge(found->second.trail, declared.get(), clock_.now()))
+    for (const auto& standing :
+         judge(found->second.trail, declared.get(), clock_.now(), engine_.holdups_before(found->second.trail)))
       for (const auto& legal : legal_acts(standing, declared.get()))
         if (row["part"] == standing.part && legal.act == action) add_to_plan(legal, row);
   }

@@ -46,6 +46,11 @@ std::shared_ptr<Tables> Engine::served() const {
   return served_;
 }
 
+std::vector<history::Holdup> Engine::holdups_before(const Trail& trail) const {
+  const std::lock_guard lock(mutex_);
+  return holdups_ ? holdups_->before(trail) : std::vector<history::Holdup>();
+}
+
 std::optional<int> Engine::open() {
   const auto generation = prepare(pool_);
   const auto unfinished = unfinished_generation(pool_, generation);
@@ -82,7 +87,10 @@ std::unique_ptr<Fold> Engine::begin_wanted_rebuild(std::uint64_t from, Choreogra
 
 void Engine::rebuild(std::uint64_t from) {
   advance([](Progress& progress) { progress.rebuild_error.clear(); });
-  rebuild_from_ = from;
+  // Of several requests that wait, the one that reads the most serves all.
+  auto wanted = rebuild_from_.load();
+  while ((wanted == 0 || from < wanted) && !rebuild_from_.compare_exchange_weak(wanted, from)) {
+  }
 }
 
 std::uint64_t Engine::await_move(std::uint64_t moves, std::chrono::milliseconds longest) const {
@@ -145,6 +153,7 @@ void Engine::work(const std::stop_token& stopping) {
         progress.broker = progress.database = true;
         progress.failure.clear();
       }
+      holdups_ = live->holdups();
       progress.sequence = live->position().sequence;
       progress.lag = live->lag(clock_.now());
       if (moved) ++progress.moves;
@@ -176,14 +185,15 @@ void Engine::work(const std::stop_token& stopping) {
     });
     if (const auto told = live->passed_over(); !told.empty()) log_.warn(told);
     live->tidy(clock_.now());
-    const auto wanted = rebuild_from_.exchange(0);  // before the look, which then says what the stream still holds
+    // This comes before the look, which then says what the stream still holds.
+    const auto wanted = shadow ? 0 : rebuild_from_.exchange(0);
     const auto last = live->look();
     advance([&](Progress& progress) {
       progress.broker = last.has_value();
       if (last) progress.stream_last = *last;
     });
     if (shadow) static_cast<void>(shadow->look());
-    if (wanted != 0 && !shadow) shadow = begin_wanted_rebuild(wanted, choreographies, *live);
+    if (wanted != 0) shadow = begin_wanted_rebuild(wanted, choreographies, *live);
   }
 }
 

@@ -7,6 +7,7 @@
 #include "telemetry/log.hpp"
 #include "tracker/projection/census.hpp"
 #include "tracker/store/tables.hpp"
+#include "tracker/verdict/holdups.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -61,7 +62,7 @@ class Engine {
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
 
-  /// Asks for a rebuild from message `from` of the stream on; nothing happens while one is going on. What the served
+  /// Asks for a rebuild from message `from` of the stream on; it begins after one that is going on. What the served
   /// tables know from before that message is taken over, and so is what they know from before the stream's first:
   /// nobody else knows it any more. 1 <= from <= progress().sequence + 1.
   void rebuild(std::uint64_t from);
@@ -70,6 +71,8 @@ class Engine {
   /// The tables that are served now. The answer keeps them usable until the reader lets go of it. Throws Error(retry)
   /// while the database has not answered yet.
   [[nodiscard]] std::shared_ptr<Tables> served() const;
+  /// The stuck messages that the saga may wait behind.
+  [[nodiscard]] std::vector<history::Holdup> holdups_before(const Trail& trail) const;
   /// Waits until the tables have changed since `moves`, at most this long.
   [[nodiscard]] std::uint64_t await_move(std::uint64_t moves, std::chrono::milliseconds longest) const;
 
@@ -95,6 +98,7 @@ class Engine {
   mutable std::condition_variable moved_;
   Progress progress_;
   std::shared_ptr<Tables> served_;
+  std::shared_ptr<const Holdups> holdups_;  ///< of the served tables
   std::jthread worker_;
 };
 

@@ -34,6 +34,7 @@ class Fold {
 
   [[nodiscard]] const Position& position() const { return projection_.position(); }
   [[nodiscard]] const std::shared_ptr<Tables>& tables() const { return tables_; }
+  [[nodiscard]] std::shared_ptr<const Holdups> holdups() const { return projection_.holdups(); }
   [[nodiscard]] bool has_caught_up_with(const Fold& other) const;
   /// Sequence of the oldest message that the stream had when it was last looked at.
   [[nodiscard]] std::uint64_t stream_first() const { return stream_first_; }

@@ -39,10 +39,11 @@ bool Projection::take(std::span<const Recorded> events, const Position& to, Time
 bool Projection::sweep(TimePoint now) {
   Events late;
   for (const auto& id : tables_.overdue(now, at_once)) late[id];
+  for (const auto& id : holdups_->take_affected(at_once)) late[id];
   if (late.empty()) return false;
   Change change;
   change.to = position_;
-  return apply(late, std::move(change), now) && late.size() == at_once;
+  return apply(late, std::move(change), now) && late.size() >= at_once;
 }
 
 void Projection::count_in(Census& census) {
@@ -57,6 +58,11 @@ void Projection::contracts_changed() {
 }
 
 bool Projection::judge_again(TimePoint now) {
+  if (!judging_again_ && missed_events_ && now >= next_catch_up_) {
+    contracts_changed();
+    missed_events_ = false;
+    next_catch_up_ = now + std::chrono::minutes(1);
+  }
   if (!judging_again_) return false;
   Events open;
   for (const auto& id : tables_.open_sagas(judged_up_to_, at_once)) open[id];
@@ -74,6 +80,7 @@ void Projection::begin_anew() {
   position_ = tables_.position();
   if (census_ != nullptr) census_->count(tables_.pool());
   in_doubt_ = false;
+  missed_events_ = true;
 }
 
 bool Projection::apply(const Events& by_saga, Change change, TimePoint now) {
@@ -98,7 +105,9 @@ bool Projection::apply(const Events& by_saga, Change change, TimePoint now) {
     if (entry.known.trail.events().empty()) continue;
     const auto choreography = choreographies_.of(spoken_contracts(entry.known.trail));
     std::vector<Tallied> after;
-    for (auto& standing : judge(entry.known.trail, choreography.get(), now)) {
+    auto parts = judge(entry.known.trail, choreography.get(), now, holdups_->before(entry.known.trail));
+    holdups_->note(entry.known.trail, parts);
+    for (auto& standing : parts) {
       after.push_back(tallied(standing));
       change.standings.push_back(std::move(standing));
     }

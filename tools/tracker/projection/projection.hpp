@@ -3,10 +3,12 @@
 #include "tracker/projection/census.hpp"
 #include "tracker/store/tables.hpp"
 #include "tracker/verdict/choreographies.hpp"
+#include "tracker/verdict/holdups.hpp"
 
 #include <cstddef>
 #include <list>
 #include <map>
+#include <memory>
 #include <span>
 #include <string>
 #include <unordered_map>
@@ -22,10 +24,12 @@ class Projection {
   Projection(Tables& tables, Choreographies& choreographies, Census* census);
 
   [[nodiscard]] const Position& position() const { return position_; }
+  [[nodiscard]] std::shared_ptr<const Holdups> holdups() const { return holdups_; }
   /// Folds what was read up to `to`, in one transaction. False when another tracker writes the same tables, or a
   /// commit was in doubt: nothing was done, and position() has been read anew.
   [[nodiscard]] bool take(std::span<const Recorded> events, const Position& to, TimePoint now);
-  /// Turns what is past its deadline STUCK, some at a time; whether there may be more.
+  /// Judges some of the sagas that are past their deadline or behind a changed stuck message; whether there may be
+  /// more.
   [[nodiscard]] bool sweep(TimePoint now);
   /// Judges sagas in flight again, after the contracts have changed: call until it returns false.
   [[nodiscard]] bool judge_again(TimePoint now);
@@ -49,6 +53,7 @@ class Projection {
   Choreographies& choreographies_;
   Census* census_;
   Position position_;
+  const std::shared_ptr<Holdups> holdups_ = std::make_shared<Holdups>();
   // Sagas that moved lately, so that the next event of one needs no query.
   std::list<std::string> recent_;  ///< most recent first
   struct Entry {
@@ -60,6 +65,8 @@ class Projection {
   bool in_doubt_ = false;
   bool judging_again_ = true;  ///< from the start: who ended before may have known fewer contracts
   std::string judged_up_to_;
+  bool missed_events_ = false;  ///< another tracker has folded some, so holdups_ may be out of date
+  TimePoint next_catch_up_{};
 };
 
 }  // namespace quadrille::tracker

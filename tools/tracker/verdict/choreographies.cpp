@@ -9,10 +9,7 @@
 namespace quadrille::tracker {
 
 Choreography::Choreography(checker::Contracts joined)
-    : contracts(std::move(joined)),
-      graph(contracts.reading().model),
-      sagas(checker::sagas(graph)),
-      declared(graph, sagas) {}
+    : contracts(std::move(joined)), declared(contracts.reading().model) {}
 
 bool Choreographies::learn(const v1::Registration& registration) {
   const auto& participant = registration.participant();

@@ -2,8 +2,8 @@
 
 #include "checker/graph.hpp"
 #include "checker/load.hpp"
+#include "history/declared.hpp"
 #include "quadrille/v1/registration.pb.h"
-#include "recordings/traffic/declared.hpp"
 
 #include <map>
 #include <memory>
@@ -19,11 +19,12 @@ using checker::Graph;
 /// time.
 struct Choreography {
   explicit Choreography(checker::Contracts joined);
+  Choreography(const Choreography&) = delete;
 
   const checker::Contracts contracts;
-  const Graph graph;
-  const std::vector<checker::SagaView> sagas;
-  const traffic::Declared declared;
+  const history::Declared declared;
+  const Graph& graph = declared.graph();
+  const std::vector<checker::SagaView>& sagas = declared.sagas();
   std::map<std::string, std::string> fingerprints;  ///< by participant
 
   [[nodiscard]] const contract::Model& model() const { return graph.model(); }

@@ -20,7 +20,7 @@ bool asks_to_give_up(const Choreography& choreography, const checker::SagaView& 
   const auto gives_up = [&](Graph::Node node) {
     if (!graph.is_step(node)) return std::ranges::find(saga.undone, node) != saga.undone.end();
     return std::ranges::any_of(saga.nodes, [&](Graph::Node other) {
-      return is_pivot(other) && traffic::settle_one_question(graph.step(node), graph.step(other));
+      return is_pivot(other) && graph.step(node).is_rival_of(graph.step(other));
     });
   };
   return !graph.path({step}, gives_up, [&](Graph::Node node) { return is_pivot(node) || !saga.nodes.contains(node); })
@@ -72,7 +72,8 @@ void add_resolve(const Standing& standing, std::vector<LegalAct>& acts) {
   LegalAct act{"resolve", "", "", "", false, ""};
   const auto message =
       std::ranges::find_if(standing.stuck, [](const auto& reason) { return !reason.message_id.empty(); });
-  if (standing.state != State::stuck)
+  const bool idle = !is_over(standing.state) && standing.waiting.empty() && standing.timers.empty();
+  if (standing.state != State::stuck && !idle)
     act.reason = "it is " + std::string(name_of(standing.state)) + ", not STUCK";
   else if (message != standing.stuck.end())
     act.reason = "a message waits at " + message->participant + ": retry or discard that first";
@@ -102,7 +103,7 @@ std::vector<LegalAct> legal_acts(const Standing& standing, const Choreography* c
     }
     acts.push_back({"retry", reason.participant, reason.message_id, "", true,
                     "tries " + reason.step + " again now; blocked messages then follow in order"});
-    if (reason.parked)
+    if (reason.parked && reason.behind.empty())
       acts.push_back({"discard", reason.participant, reason.message_id, "", true,
                       reason.step + " never runs for this message; blocked messages proceed"});
   }

@@ -1,47 +1,13 @@
 #include "tracker/verdict/standing.hpp"
 
-#include <algorithm>
-#include <array>
-
 namespace quadrille::tracker {
-namespace {
 
-constexpr std::array<std::pair<State, std::string_view>, 5> state_names{{{State::running, "RUNNING"},
-                                                                         {State::compensating, "COMPENSATING"},
-                                                                         {State::completed, "COMPLETED"},
-                                                                         {State::cancelled, "CANCELLED"},
-                                                                         {State::stuck, "STUCK"}}};
-
-}  // namespace
-
-std::string_view name_of(State state) {
-  return std::ranges::find(state_names, state, &std::pair<State, std::string_view>::first)->second;
-}
-
-std::string_view name_of(Pivot pivot) {
-  switch (pivot) {
-    case Pivot::open:
-      return "open";
-    case Pivot::passed:
-      return "passed";
-    case Pivot::refused:
-      return "refused";
-  }
-  return "open";
-}
-
-std::optional<State> state_of(std::string_view name) {
-  const auto found = std::ranges::find(state_names, name, &std::pair<State, std::string_view>::second);
-  if (found == state_names.end()) return std::nullopt;
-  return found->first;
-}
-
-std::vector<std::string> Standing::owed() const {
-  std::vector<std::string> names;
-  if (!undoing) return names;
-  for (const auto& entry : ledger)
-    if (entry.undone_by.empty()) names.push_back(entry.compensation);
-  return names;
+std::vector<Standing> judge(const Trail& trail, const Choreography* choreography, TimePoint now,
+                            std::span<const history::Holdup> holdups) {
+  auto parts =
+      history::standings(choreography == nullptr ? nullptr : &choreography->declared, trail.plain(), now, holdups);
+  for (auto& part : parts) part.saga_id = trail.saga_id();
+  return parts;
 }
 
 std::map<std::string, std::string> spoken_contracts(const Trail& trail) {

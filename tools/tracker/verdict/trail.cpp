@@ -17,7 +17,12 @@ bool is_same_fact(const Event& one, const Event& other) {
 
 }  // namespace
 
-bool is_supervision(const Event& event) { return event.stream.category == "supervision"; }
+std::vector<Event> Trail::plain() const {
+  std::vector<Event> all;
+  all.reserve(events_.size());
+  for (const auto& recorded : events_) all.push_back(recorded.event);
+  return all;
+}
 
 Trail::Added Trail::add(const Recorded& recorded) {
   const auto known =

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/event.hpp"
+#include "history/supervision.hpp"
 
 #include <cstdint>
 #include <string>
@@ -8,6 +9,8 @@
 #include <vector>
 
 namespace quadrille::tracker {
+
+using history::is_supervision;
 
 /// An event and where the broker's stream has it.
 struct Recorded {
@@ -30,6 +33,8 @@ class Trail {
 
   [[nodiscard]] const std::string& saga_id() const { return saga_id_; }
   [[nodiscard]] const std::vector<Recorded>& events() const { return events_; }
+  /// The events without their sequences.
+  [[nodiscard]] std::vector<Event> plain() const;
 
   /// As bytes for a database, and back. unpack throws Error(stop) for what is none.
   [[nodiscard]] std::string pack() const;
@@ -39,8 +44,5 @@ class Trail {
   std::string saga_id_;
   std::vector<Recorded> events_;
 };
-
-/// The framework says it of a saga; no part of the declared flow.
-[[nodiscard]] bool is_supervision(const Event& event);
 
 }  // namespace quadrille::tracker

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace quadrille::checker {
+namespace quadrille::history {
 
 /// Node numbers, ascending. Small, dense to walk, cheap to look up: an estate has a million of them.
 class NodeSet {
@@ -28,4 +28,4 @@ class NodeSet {
   std::vector<int> nodes_;
 };
 
-}  // namespace quadrille::checker
+}  // namespace quadrille::history

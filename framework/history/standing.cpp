@@ -1,33 +1,37 @@
-// judge(): from a saga's events to where it stands.
-#include "checker/saga_flow.hpp"
+#include "history/standing.hpp"
+
 #include "contract/items.hpp"
 #include "contract/timers.hpp"
-#include "recordings/replay/timeline.hpp"
-#include "recordings/traffic/instances.hpp"
-#include "tracker/verdict/standing.hpp"
-#include "tracker/verdict/supervision.hpp"
+#include "history/ledger.hpp"
+#include "history/order.hpp"
+#include "history/supervision.hpp"
 
 #include <algorithm>
-#include <set>
+#include <array>
+#include <utility>
 
-namespace quadrille::tracker {
+namespace quadrille::history {
 namespace {
 
-using traffic::Happening;
-using traffic::Instance;
+constexpr std::array<std::pair<State, std::string_view>, 5> state_names{{{State::running, "RUNNING"},
+                                                                         {State::compensating, "COMPENSATING"},
+                                                                         {State::completed, "COMPLETED"},
+                                                                         {State::cancelled, "CANCELLED"},
+                                                                         {State::stuck, "STUCK"}}};
 
 /// One part of a saga being judged.
 class Judgement {
  public:
-  Judgement(const Choreography& choreography, const traffic::Instances& instances, const Instance& instance,
+  Judgement(const Declared& declared, const Instances& instances, const Instance& instance,
             const std::vector<Event>& events)
-      : graph_(choreography.graph),
+      : declared_(declared),
+        graph_(declared.graph()),
         instance_(instance),
         events_(events),
-        view_(instance.saga < 0 ? nullptr : &choreography.sagas[static_cast<std::size_t>(instance.saga)]),
+        view_(instance.saga < 0 ? nullptr : &declared.sagas()[static_cast<std::size_t>(instance.saga)]),
         waits_(instances.waits_for(instance)) {}
 
-  [[nodiscard]] Standing tell() const {
+  [[nodiscard]] Standing tell(std::span<const Holdup> holdups) const {
     Standing standing;
     standing.started_at = instance_.started;
     standing.latest_at = instance_.latest;
@@ -44,14 +48,19 @@ class Judgement {
     standing.failure = failure();
     standing.ledger = ledger();
     standing.pivot = pivot();
-    standing.undoing = said(v1::SagaRole::END_UNDONE) || is_turned_round();
-    if (instance_.has_ended()) standing.ended_at = ended_at();
-    if (!instance_.has_ended()) {
+    standing.undoing = said(v1::SagaRole::END_UNDONE) || is_turned_round(standing);
+    if (instance_.has_ended()) {
+      const auto end = std::ranges::find(instance_.happened, instance_.ends.front(), &Happening::event);
+      standing.ended_at = end->recorded_at;
+      standing.end_event_id = events_[end->number].id;
+    } else {
       standing.timers = timers();
       standing.remaining = remaining();
     }
     standing.state = state(standing);
     if (is_over(standing.state) && !standing.ended_at) standing.ended_at = instance_.latest;
+    if (!is_over(standing.state))
+      for (const auto& holdup : holdups) add_if_behind(holdup, standing);
     return standing;
   }
 
@@ -68,22 +77,55 @@ class Judgement {
     return steps;
   }
   [[nodiscard]] bool said(v1::SagaRole::Role role) const {
-    return std::ranges::any_of(instance_.ends,
-                               [&](Graph::Node end) { return checker::has_role(graph_.event(end), role); });
+    return std::ranges::any_of(instance_.ends, [&](Graph::Node end) { return graph_.event(end).has_role(role); });
   }
 
-  /// Something was undone last, or is to be undone next.
-  [[nodiscard]] bool is_turned_round() const {
+  /// A compensation is next, or something has failed or was undone and no open way leads forward.
+  [[nodiscard]] bool is_turned_round(const Standing& standing) const {
     const auto undoes = [&](Graph::Node step) { return step >= 0 && graph_.step(step).kind == v1::COMPENSATION; };
-    if (std::ranges::any_of(waits_, [&](const auto& wait) { return undoes(wait.step); })) return true;
-    if (instance_.has_ended() || !waits_.empty()) return false;
-    return !instance_.happened.empty() && undoes(instance_.happened.back().step);
+    const auto& happened = instance_.happened;
+    if (instance_.has_ended()) return false;
+    if (std::ranges::any_of(waits_, undoes, &Wait::step) || std::ranges::any_of(happened, [&](const auto& one) {
+          return one.event >= 0 && declared_.commands_undo(one.event);
+        }))
+      return true;
+    if (waits_.empty() && undoes(happened.back().step)) return true;
+    if (standing.pivot == Pivot::passed) return false;
+    if (waits_.empty()) {
+      // A timer's failure may only ask the pivot's owner to give up, and a timer that a failure arms may try again.
+      const auto& last = happened.back();
+      return last.step >= 0 && graph_.event(last.event).failure && !graph_.step(last.step).timeout &&
+             !declared_.may_complete(last.event) && std::ranges::none_of(graph_.next(last.step), [&](Graph::Node next) {
+               return graph_.is_step(next) && declared_.may_complete(next);
+             });
+    }
+    return declared_.is_complete() && (standing.failure || std::ranges::any_of(happened, undoes, &Happening::step)) &&
+           std::ranges::none_of(waits_, [&](const Wait& wait) { return declared_.may_complete(wait.step); });
   }
 
   /// Events of a command that begins no declared saga, and that nobody has still to hear of. No end will ever be said.
   [[nodiscard]] bool is_no_saga() const {
-    return view_ == nullptr && waits_.empty() &&
+    return view_ == nullptr && waits_.empty() && declared_.is_complete() &&
            std::ranges::all_of(instance_.happened, [](const Happening& one) { return one.event >= 0; });
+  }
+
+  /// Adds another saga's stuck message if a step of this saga cannot run before it.
+  void add_if_behind(const Holdup& holdup, Standing& standing) const {
+    for (std::size_t i = 0; i < instance_.happened.size() && holdup.saga_id != instance_.saga_id; ++i) {
+      const auto node = instance_.happened[i].event;
+      if (node < 0 || event_of(i).stream != holdup.stream || event_of(i).version <= holdup.version) continue;
+      for (const auto step : graph_.next(node)) {
+        const auto answers = [&](const Happening& one) { return one.step == step && std::cmp_equal(one.cause, i); };
+        if (graph_.step(step).participant != holdup.reason.participant || graph_.step(step).kind == v1::OBSERVER ||
+            graph_.is_awaited(step) || std::ranges::any_of(instance_.happened, answers))
+          continue;
+        auto& reason = standing.stuck.emplace_back(holdup.reason);
+        reason.behind = holdup.saga_id;
+        reason.error = "waits behind a stuck message of saga " + holdup.saga_id + ": " + reason.error;
+        reason.since = std::max(reason.since, event_of(i).recorded_at);
+        return;
+      }
+    }
   }
 
   [[nodiscard]] State state(const Standing& standing) const {
@@ -102,38 +144,13 @@ class Judgement {
     return std::nullopt;
   }
 
-  /// The compensation has said so; also where nobody recorded what made it.
-  [[nodiscard]] bool proves(const Happening& happening, Graph::Node undo) const {
-    if (happening.step >= 0 || happening.event < 0) return happening.step == undo;
-    return std::ranges::find(graph_.next(undo), happening.event) != graph_.next(undo).end();
-  }
-
-  /// What was done beside what undid it, in order: a second doing (a loop's) wants a second undoing.
   [[nodiscard]] std::vector<LedgerEntry> ledger() const {
     std::vector<LedgerEntry> entries;
-    std::set<std::size_t> used;
-    for (std::size_t i = 0; i < instance_.happened.size(); ++i) {
-      const auto& done = instance_.happened[i];
-      if (done.step < 0 || graph_.event(done.event).failure) continue;
-      const auto undo = checker::compensation_of(graph_, graph_.step(done.step));
-      if (undo < 0) continue;
-      LedgerEntry entry{graph_.full_name(done.step),
-                        graph_.event(done.event).short_name,
-                        done.recorded_at,
-                        graph_.full_name(undo),
-                        "",
-                        {}};
-      for (std::size_t j = 0; j < instance_.happened.size(); ++j) {
-        if (!proves(instance_.happened[j], undo) || used.contains(j)) continue;
-        // One compensation may undo all items, or all events, of a fan-out.
-        const bool undoes_all =
-            !graph_.step(done.step).fan_out().empty() || (graph_.is_per_item(done.step) && !graph_.is_per_item(undo));
-        if (!undoes_all) used.insert(j);
-        entry.undone_by = event_of(j).id;
-        entry.undone_at = instance_.happened[j].recorded_at;
-        break;
-      }
-      entries.push_back(std::move(entry));
+    for (const auto& [place, compensation, undone] : compensation_ledger(graph_, instance_)) {
+      const auto& done = instance_.happened[place];
+      entries.push_back({graph_.full_name(done.step), graph_.event(done.event).short_name, done.recorded_at,
+                         graph_.full_name(compensation), undone ? event_of(*undone).id : "",
+                         undone ? event_of(*undone).recorded_at : TimePoint{}});
     }
     return entries;
   }
@@ -142,7 +159,7 @@ class Judgement {
   [[nodiscard]] bool decides(Graph::Node node) const {
     const auto& step = graph_.step(node);
     return step.kind == v1::PIVOT || std::ranges::any_of(steps_of_saga(), [&](Graph::Node other) {
-             return graph_.step(other).kind == v1::PIVOT && traffic::settle_one_question(step, graph_.step(other));
+             return graph_.step(other).kind == v1::PIVOT && step.is_rival_of(graph_.step(other));
            });
   }
 
@@ -154,12 +171,6 @@ class Judgement {
       found = Pivot::refused;
     }
     return found;
-  }
-
-  [[nodiscard]] TimePoint ended_at() const {
-    for (const auto& happening : instance_.happened)
-      if (happening.event == instance_.ends.front()) return happening.recorded_at;
-    return instance_.latest;
   }
 
   /// In a loop, each round arms a timer of its own. Those of items and of an orchestrator are not told apart.
@@ -210,11 +221,12 @@ class Judgement {
     return names;
   }
 
+  const Declared& declared_;
   const Graph& graph_;
   const Instance& instance_;
   const std::vector<Event>& events_;
-  const checker::SagaView* view_;
-  const std::vector<traffic::Wait> waits_;
+  const SagaView* view_;
+  const std::vector<Wait> waits_;
 };
 
 /// A saga of which no contract is known: when it was, and no more.
@@ -231,12 +243,12 @@ Standing unexplained(const std::vector<Event>& events) {
 }
 
 /// The part in which the step is; the last one where that cannot be told.
-Standing& part_of(std::vector<Standing>& parts, const Choreography* choreography, const std::string& step) {
+Standing& part_of(std::vector<Standing>& parts, const Declared* declared, const std::string& step) {
   for (auto& part : parts) {
-    const int saga = choreography == nullptr ? -1 : choreography->declared.saga_of(part.saga);
+    const int saga = declared == nullptr ? -1 : declared->saga_of(part.saga);
     if (saga < 0) continue;
-    for (const auto node : choreography->sagas[static_cast<std::size_t>(saga)].nodes)
-      if (choreography->graph.is_step(node) && choreography->graph.full_name(node) == step) return part;
+    for (const auto node : declared->sagas()[static_cast<std::size_t>(saga)].nodes)
+      if (declared->graph().is_step(node) && declared->graph().full_name(node) == step) return part;
   }
   return parts.back();
 }
@@ -257,28 +269,60 @@ void resolve(Standing& standing) {
 
 }  // namespace
 
-std::vector<Standing> judge(const Trail& trail, const Choreography* choreography, TimePoint now) {
-  std::vector<Event> events;
-  for (auto& entry : replay::timeline([&] {
-         std::vector<Event> all;
-         for (const auto& recorded : trail.events()) all.push_back(recorded.event);
-         return all;
-       }()))
-    events.push_back(std::move(entry.event));
+std::string_view name_of(State state) {
+  return std::ranges::find(state_names, state, &std::pair<State, std::string_view>::first)->second;
+}
+
+std::string_view name_of(Pivot pivot) {
+  switch (pivot) {
+    case Pivot::open:
+      return "open";
+    case Pivot::passed:
+      return "passed";
+    case Pivot::refused:
+      return "refused";
+  }
+  return "open";
+}
+
+std::optional<State> state_of(std::string_view name) {
+  const auto found = std::ranges::find(state_names, name, &std::pair<State, std::string_view>::second);
+  if (found == state_names.end()) return std::nullopt;
+  return found->first;
+}
+
+std::vector<std::string> Standing::owed() const {
+  std::vector<std::string> names;
+  if (!undoing) return names;
+  for (const auto& entry : ledger)
+    if (entry.undone_by.empty()) names.push_back(entry.compensation);
+  return names;
+}
+
+const Standing& leading_part(const std::vector<Standing>& parts) {
+  auto part = std::ranges::find(parts, State::stuck, &Standing::state);
+  if (part == parts.end()) part = std::ranges::find_if(parts, [](const auto& one) { return one.ended_at.has_value(); });
+  return part == parts.end() ? parts.front() : *part;
+}
+
+std::vector<Standing> standings(const Declared* declared, std::vector<Event> events, TimePoint now,
+                                std::span<const Holdup> holdups) {
+  events = causal_order(std::move(events));
+  const auto saga_id = events.front().saga_id;
   const auto supervision = supervision_of(events);
   std::vector<Standing> parts;
   const bool has_story = !std::ranges::all_of(events, is_supervision);
-  if (choreography != nullptr && has_story) {
+  if (declared != nullptr && has_story) {
     std::erase_if(events, is_supervision);
-    traffic::Instances instances(choreography->declared);
+    Instances instances(*declared);
     for (const auto& event : events) static_cast<void>(instances.take(event));
     for (const auto& instance : instances.all())
-      parts.push_back(Judgement(*choreography, instances, instance, events).tell());
+      parts.push_back(Judgement(*declared, instances, instance, events).tell(holdups));
   } else {
     parts.push_back(unexplained(events));
   }
   for (const auto& stuck : supervision.stuck) {
-    auto& part = part_of(parts, choreography, stuck.step);
+    auto& part = part_of(parts, declared, stuck.step);
     // What was discarded is missed only while the saga waits for it.
     const bool waits = std::ranges::find(part.waiting, stuck.step, &WaitedStep::step) != part.waiting.end();
     if (!stuck.discarded || waits) part.stuck.push_back(stuck);
@@ -286,17 +330,18 @@ std::vector<Standing> judge(const Trail& trail, const Choreography* choreography
   for (const auto& act : supervision.acts) parts.back().acts.push_back(act);
   for (std::size_t i = 0; i < parts.size(); ++i) {
     auto& part = parts[i];
-    part.saga_id = trail.saga_id();
+    part.saga_id = saga_id;
     part.part = static_cast<int>(i);
     const bool late = part.deadline_at && *part.deadline_at < now;
     if (!is_over(part.state) && part.stuck.empty() && late)
       part.stuck.push_back({.step = part.waiting.empty() ? "" : part.waiting.front().step,
                             .error = "past its deadline",
                             .since = *part.deadline_at});
+    std::ranges::stable_sort(part.stuck, {}, &StuckReason::since);
     if (!part.stuck.empty()) part.state = State::stuck;
     resolve(part);
   }
   return parts;
 }
 
-}  // namespace quadrille::tracker
+}  // namespace quadrille::history

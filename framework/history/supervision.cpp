@@ -1,4 +1,4 @@
-#include "tracker/verdict/supervision.hpp"
+#include "history/supervision.hpp"
 
 #include "core/timestamp.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <map>
 
-namespace quadrille::tracker {
+namespace quadrille::history {
 namespace {
 
 ReasonClass to_class(v1::ReasonClass from) {
@@ -99,4 +99,12 @@ Supervision supervision_of(const std::vector<Event>& events) {
   return found;
 }
 
-}  // namespace quadrille::tracker
+std::vector<Holdup> holdups_of(const std::vector<Event>& events) {
+  std::vector<Holdup> holdups;
+  for (auto& reason : supervision_of(events).stuck)
+    if (const auto message = std::ranges::find(events, reason.message_id, &Event::id); message != events.end())
+      holdups.push_back({message->saga_id, message->stream, message->version, std::move(reason)});
+  return holdups;
+}
+
+}  // namespace quadrille::history

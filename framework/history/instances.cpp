@@ -1,10 +1,10 @@
-#include "recordings/traffic/instances.hpp"
+#include "history/instances.hpp"
 
 #include <algorithm>
 #include <set>
 #include <utility>
 
-namespace quadrille::traffic {
+namespace quadrille::history {
 
 Instances::Added Instances::take(const Event& event) {
   if (const auto known = by_event_id_.find(event.id); known != by_event_id_.end())
@@ -48,15 +48,19 @@ Instances::Place Instances::add(const Event& event, std::uint32_t place, std::in
   auto& instance = instances_[place];
   Happening happening;
   happening.recorded_at = event.recorded_at;
+  happening.stream = std::hash<std::string>()(event.stream.text());
   happening.number = taken_;
   happening.event = declared_.event_of(event.type);
   happening.cause = cause_place;
   if (happening.event >= 0) {
     const auto cause = happening.cause < 0 ? -1 : instance.happened[static_cast<std::size_t>(happening.cause)].event;
     happening.step = declared_.step_between(event.source, cause, happening.event);
+    if (happening.step < 0 && happening.cause < 0 && !event.causation_id.empty())
+      happening.step = declared_.only_emitter(event.source, happening.event);
     for (const auto& role : declared_.graph().event(happening.event).roles) {
       const auto saga = declared_.saga_of(role.saga());
-      if (saga < 0) continue;
+      // A participant may end a saga whose START it does not know.
+      if (saga < 0 && instance.saga >= 0) continue;
       const bool starts = role.role() == v1::SagaRole::START;
       if (starts && instance.saga < 0)
         instance.saga = saga;
@@ -135,8 +139,7 @@ std::vector<Wait> Instances::unanswered(const Instance& instance) const {
          graph.is_awaited(step)) &&
         answered_once.contains({event, step}))
       return true;
-    return std::ranges::any_of(
-        ran, [&](Graph::Node other) { return settle_one_question(graph.step(step), graph.step(other)); });
+    return std::ranges::any_of(ran, [&](Graph::Node other) { return graph.step(step).is_rival_of(graph.step(other)); });
   };
   std::vector<Wait> waits;
   for (std::size_t i = 0; i < happened.size(); ++i) {
@@ -156,4 +159,4 @@ std::vector<Wait> Instances::unanswered(const Instance& instance) const {
   return waits;
 }
 
-}  // namespace quadrille::traffic
+}  // namespace quadrille::history

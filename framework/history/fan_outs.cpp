@@ -1,9 +1,9 @@
-#include "checker/graph.hpp"
 #include "contract/items.hpp"
+#include "history/graph.hpp"
 
 #include <algorithm>
 
-namespace quadrille::checker {
+namespace quadrille::history {
 
 void Graph::trace_fan_outs() {
   if (std::ranges::all_of(steps_, [](const auto* one) { return one->fan_out().empty(); })) return;
@@ -38,4 +38,4 @@ bool Graph::is_per_item(Node node) const {
   });
 }
 
-}  // namespace quadrille::checker
+}  // namespace quadrille::history

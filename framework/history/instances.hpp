@@ -1,14 +1,14 @@
 #pragma once
 
 #include "core/event.hpp"
-#include "recordings/traffic/declared.hpp"
+#include "history/declared.hpp"
 
 #include <cstdint>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
-namespace quadrille::traffic {
+namespace quadrille::history {
 
 /// An event of an instance, as little of it as judging takes.
 struct Happening {
@@ -16,6 +16,7 @@ struct Happening {
   Graph::Node step = -1;    ///< the step that said it; -1 where the graph has none that could
   std::int32_t cause = -1;  ///< place of its cause among the instance's events; -1 where that was not recorded
   TimePoint recorded_at{};
+  std::size_t stream = 0;    ///< hash of its stream's name
   std::uint32_t number = 0;  ///< which of all events taken, from 0; repeated ones not counted
 };
 
@@ -80,4 +81,4 @@ class Instances {
   std::uint32_t taken_ = 0;
 };
 
-}  // namespace quadrille::traffic
+}  // namespace quadrille::history

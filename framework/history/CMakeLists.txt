@@ -1,0 +1,3 @@
+quadrille_library(history
+  SOURCES declared.cpp fan_outs.cpp graph.cpp instances.cpp ledger.cpp order.cpp standing.cpp supervision.cpp
+  DEPS quadrille::contract quadrille::core quadrille::options)
