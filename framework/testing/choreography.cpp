@@ -2,7 +2,6 @@
 
 #include "core/random.hpp"
 #include "core/uuid.hpp"
-#include "history/supervision.hpp"
 #include "runtime/control/acts.hpp"
 #include "testing/world.hpp"
 
@@ -68,12 +67,6 @@ struct Choreography::Impl {
 
   [[nodiscard]] World::Instance& instance(const std::string& participant) {
     return *world.instances()[world.actor(participant).instances.front()];
-  }
-  [[nodiscard]] contract::Model model() const {
-    std::vector<const contract::Model*> all;
-    all.reserve(roles.size());
-    for (const auto& role : roles) all.push_back(&role->part.model());
-    return history::joined(all);
   }
   [[nodiscard]] Quantities::Quantity quantity(const std::string& participant, std::string_view name) {
     return world.actor(participant).store.begin()->quantities().find(name).value_or(Quantities::Quantity{});
@@ -193,14 +186,8 @@ Choreography& Choreography::disorder(std::uint64_t seed) {
 }
 
 SagaState Choreography::state(const std::string& saga_id) {
-  auto events = impl_->world.recorded();
-  const auto holdups = history::holdups_of(events);
-  std::erase_if(events, [&](const Event& event) { return event.saga_id != saga_id; });
-  if (events.empty()) return SagaState::unknown;
-  const auto model = impl_->model();
-  const history::Declared declared(model);
-  const auto parts = history::standings(&declared, std::move(events), impl_->world.clock().now(), holdups);
-  return static_cast<SagaState>(history::leading_part(parts).state);
+  const auto state = impl_->world.state(saga_id);
+  return state ? static_cast<SagaState>(*state) : SagaState::unknown;
 }
 
 static_assert(static_cast<int>(SagaState::running) == static_cast<int>(history::State::running) &&

@@ -4,6 +4,7 @@
 #include "contract/topology.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
+#include "history/supervision.hpp"
 #include "runtime/steps/exports.hpp"
 
 #include <google/protobuf/struct.pb.h>
@@ -17,9 +18,9 @@
 namespace quadrille::testing {
 namespace {
 
-TimePoint next_job(const World::Instance& instance) {
+TimePoint next_job(const World::Instance& instance, const VirtualClock& clock) {
   const auto next = instance.loops ? instance.loops->engine().next_start() : std::nullopt;
-  return next ? VirtualClock::time_of(*next) : TimePoint::max();
+  return next ? clock.time_of(*next) : TimePoint::max();
 }
 
 std::span<const std::string> abilities(const World::Instance& instance) {
@@ -42,7 +43,7 @@ Role::Role(Participant& participant, const std::map<std::string, std::chrono::mi
       instruments(part.name()),
       log(part.name(), telemetry::Level::off, telemetry::Format::text) {}
 
-World::World(const Settings& settings) : settings_(settings) {
+World::World(const Settings& settings) : settings_(settings), clock_(settings.beginning) {
   clock_.on_sleep([this](std::chrono::milliseconds length) { advance(length); });
 }
 
@@ -157,14 +158,14 @@ bool World::has_work(const Instance& instance, Loop loop) {
       return instance.due[0] <= clock_.now() &&
              (has_work(instance, Loop::dispatcher) || has_work(instance, Loop::relay));
     case Loop::dispatcher:
-      return next_job(instance) <= clock_.now() ||
+      return next_job(instance, clock_) <= clock_.now() ||
              actor.store.has_waiting_due(actor.role.part.name(), abilities(instance)) ||
              broker_.has_delivery_for(actor.role.part.name() + "-");
     case Loop::sweeper:
       return actor.store.next_timer().value_or(TimePoint::max()) <= clock_.now();
     case Loop::relay:
-      return actor.store.unpublished() > 0 ||
-             actor.store.has_waiting_due(runtime::export_queue(actor.role.part.name()));
+      return settings_.relays && (actor.store.unpublished() > 0 ||
+                                  actor.store.has_waiting_due(runtime::export_queue(actor.role.part.name())));
   }
   return false;
 }
@@ -196,7 +197,7 @@ std::optional<TimePoint> World::next_moment() {
   const auto note = [&](TimePoint time) {
     if (time > clock_.now()) next = std::min(next, time);
   };
-  if (const auto due = broker_.next_redelivery()) note(VirtualClock::time_of(*due));
+  if (const auto due = broker_.next_redelivery()) note(clock_.time_of(*due));
   for (const auto& actor : actors_) {
     if (const auto due = actor->store.next_timer()) note(*due);
     if (const auto due = actor->store.next_waiting()) note(*due);
@@ -204,7 +205,7 @@ std::optional<TimePoint> World::next_moment() {
   for (const auto& instance : instances_) {
     if (!instance->loops || instance->busy || instance->frozen) continue;
     note(instance->due[static_cast<std::size_t>(Loop::dispatcher)]);
-    note(next_job(*instance));
+    note(next_job(*instance, clock_));
     // What could be done now and is not waits for a lease, or for another try.
     const bool to_publish = has_work(*instance, Loop::relay);
     if (to_publish) note(instance->due[static_cast<std::size_t>(Loop::relay)]);
@@ -254,6 +255,19 @@ std::vector<Event> World::recorded(const std::string& saga_id) {
       if (saga_id.empty() || event.saga_id == saga_id) events.push_back(std::move(event));
   std::ranges::stable_sort(events, {}, [](const Event& event) { return std::tuple(event.recorded_at, event.hops); });
   return events;
+}
+
+std::optional<history::State> World::state(const std::string& saga_id) {
+  auto events = recorded();
+  const auto holdups = history::holdups_of(events);
+  std::erase_if(events, [&](const Event& event) { return event.saga_id != saga_id; });
+  if (events.empty()) return std::nullopt;
+  std::vector<const contract::Model*> models;
+  models.reserve(actors_.size());
+  for (const auto& actor : actors_) models.push_back(&actor->role.part.model());
+  const auto model = history::joined(models);
+  const history::Declared declared(model);
+  return history::leading_part(history::standings(&declared, std::move(events), clock_.now(), holdups)).state;
 }
 
 }  // namespace quadrille::testing

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "history/standing.hpp"
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
 #include "runtime/outbox/polling_source.hpp"
@@ -46,6 +47,8 @@ class World : public runtime::Stopper {
     runtime::RetryPolicy retry;
     std::size_t batch = 100;
     std::uint32_t trial_runs = runtime::Engine::Settings{}.trial_runs;
+    TimePoint beginning = VirtualClock::usual_beginning;
+    bool relays = true;  ///< false: recorded events stay in the outboxes, and the caller publishes
   };
   enum class Loop { leases, dispatcher, sweeper, relay };
   static constexpr std::array all_loops{Loop::leases, Loop::dispatcher, Loop::sweeper, Loop::relay};
@@ -106,6 +109,8 @@ class World : public runtime::Stopper {
 
   /// All events of a saga, or of all, as they were recorded: by time, then by distance from the beginning.
   [[nodiscard]] std::vector<Event> recorded(const std::string& saga_id = {});
+  /// Empty while the saga has no event.
+  [[nodiscard]] std::optional<history::State> state(const std::string& saga_id);
 
  protected:
   /// What an instance works on. Whoever puts something in between ends the instances before it.

@@ -19,16 +19,22 @@ bool is_failure(const runtime::Part& part, const Event& recorded) {
 
 }  // namespace
 
+Watch watch_for(const runtime::Part& part, const PlannedRun& planned, const std::vector<Event>& recorded) {
+  Watch watch;
+  watch.outcome_recorded = !recorded.empty() || planned.record != nullptr;
+  watch.run =
+      planned.step->declared->name + ":" + (planned.start == casefile::v1::Run::COMMAND ? "" : planned.heard.id);
+  if (planned.record != nullptr) watch.effects.emplace(*planned.record);
+  watch.said_no = std::ranges::any_of(recorded, [&](const Event& event) { return is_failure(part, event); });
+  watch.recorded = recorded_outcome(part, *planned.step, recorded);
+  return watch;
+}
+
 Did Bench::run(const PlannedRun& planned, const std::vector<Event>& recorded, TimePoint at, Keep keep) {
   Did did;
-  did.watch.outcome_recorded = !recorded.empty() || planned.record != nullptr;
-  did.watch.run =
-      planned.step->declared->name + ":" + (planned.start == casefile::v1::Run::COMMAND ? "" : planned.heard.id);
-  if (planned.record != nullptr) did.watch.effects.emplace(*planned.record);
+  did.watch = watch_for(part_, planned, recorded);
   const auto step_time =
       planned.record != nullptr ? TimePoint(std::chrono::microseconds(planned.record->time_us())) : at;
-  did.watch.said_no = std::ranges::any_of(recorded, [&](const Event& event) { return is_failure(part_, event); });
-  did.watch.recorded = recorded_outcome(part_, *planned.step, recorded);
   participant_.watch(did.watch);
   const auto ledger = participant_.ledger();
   clock_.set(at);
@@ -74,17 +80,6 @@ bool Bench::continues(const std::vector<Event>& events) {
   const auto histories = store_->begin()->events().load(std::span(&first.stream, 1));
   const auto history = histories.find(first.stream);
   return first.version == (history == histories.end() ? 0 : history->second.back().version) + 1;
-}
-
-std::vector<Deadline> Bench::armed() {
-  constexpr std::size_t all = 1'000'000;
-  return store_->begin()->deadlines().take_due(TimePoint::max(), all);
-}
-
-void Bench::disarm(const std::string& id) {
-  const auto transaction = store_->begin();
-  transaction->deadlines().remove(id);
-  transaction->commit();
 }
 
 void Bench::describe(casefile::v1::Report& report) {

@@ -32,11 +32,17 @@ struct Did {
   std::vector<TimerChange> timer_changes;
 };
 
-/// The participant's steps over a store of their own. Used by one thread.
+/// What the record says about a run.
+[[nodiscard]] Watch watch_for(const runtime::Part& part, const PlannedRun& planned, const std::vector<Event>& recorded);
+
+/// The participant's steps over a store. Used by one thread.
 class Bench {
  public:
   Bench(const runtime::Part& part, WatchedParticipant& participant)
-      : part_(part), participant_(participant), store_(participant.empty_store(clock_)) {}
+      : part_(part), participant_(participant), own_store_(participant.empty_store(clock_)), store_(own_store_.get()) {}
+  /// The store outlives it.
+  Bench(const runtime::Part& part, WatchedParticipant& participant, Store& store)
+      : part_(part), participant_(participant), store_(&store) {}
 
   /// What becomes of what a run did.
   enum class Keep {
@@ -50,10 +56,8 @@ class Bench {
   /// Whether the first of the events is the next version of its stream.
   [[nodiscard]] bool continues(const std::vector<Event>& events);
 
-  /// Deadlines that are armed, the next first. `own` runs arm them.
-  [[nodiscard]] std::vector<Deadline> armed();
-  void disarm(const std::string& id);
-
+  /// A step has run on the aggregate, though not through run().
+  void note_key(const std::string& key) { keys_.insert(key); }
   /// The aggregates with events and the counted resources, as they are now.
   void describe(casefile::v1::Report& report);
 
@@ -61,7 +65,8 @@ class Bench {
   const runtime::Part& part_;
   WatchedParticipant& participant_;
   RecordedClock clock_;
-  const std::unique_ptr<Store> store_;
+  const std::unique_ptr<Store> own_store_;
+  Store* const store_;
   std::set<std::string> keys_;
 };
 

@@ -5,6 +5,7 @@
 #include "recordings/rerun/disturbance.hpp"
 #include "recordings/rerun/ending.hpp"
 #include "recordings/rerun/varied.hpp"
+#include "testing/world.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -21,19 +22,19 @@ using casefile::v1::Report;
 
 class Fuzzer {
  public:
-  Fuzzer(const runtime::Part& part, WatchedParticipant& participant, const Plan& plan, const Case& one,
+  Fuzzer(testing::Role& role, WatchedParticipant& participant, const Plan& plan, const Case& one,
          const FuzzOptions& options)
-      : part_(part), participant_(participant), plan_(plan), case_(one), options_(options) {
+      : role_(role), participant_(participant), plan_(plan), case_(one), options_(options) {
     find_deliveries();
     auto& variation = *case_.mutable_header()->mutable_variation();
-    variation.set_participant(part_.name());
+    variation.set_participant(role_.part.name());
     variation.set_through_gate(true);
   }
 
   Report go() {
     Report report;
     if (deliveries_.empty()) {
-      report.set_could_not(part_.name() + " consumes no event in this saga, so there is nothing to fuzz");
+      report.set_could_not(role_.part.name() + " consumes no event in this saga, so there is nothing to fuzz");
       return report;
     }
     undisturbed_ = run({});
@@ -100,7 +101,7 @@ class Fuzzer {
       *hearing.mutable_at() = to_timestamp(delivered.at);
     }
     participant_.ledger().clear();
-    return run_varied(part_, participant_, plan_, case_);
+    return run_varied(role_, participant_, plan_, case_);
   }
 
   bool diverges(const std::vector<Disturbance>& all) {
@@ -142,7 +143,7 @@ class Fuzzer {
     all[i].amount = sign * enough;
   }
 
-  const runtime::Part& part_;
+  testing::Role& role_;
   WatchedParticipant& participant_;
   const Plan& plan_;
   Case case_;
@@ -154,9 +155,9 @@ class Fuzzer {
 
 }  // namespace
 
-Report fuzz(const runtime::Part& part, WatchedParticipant& participant, const Plan& plan, const Case& one,
+Report fuzz(testing::Role& role, WatchedParticipant& participant, const Plan& plan, const Case& one,
             const FuzzOptions& options) {
-  return Fuzzer(part, participant, plan, one, options).go();
+  return Fuzzer(role, participant, plan, one, options).go();
 }
 
 }  // namespace quadrille::rerun

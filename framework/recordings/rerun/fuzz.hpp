@@ -3,7 +3,7 @@
 #include "quadrille/casefile/v1/case.pb.h"
 #include "quadrille/casefile/v1/report.pb.h"
 #include "recordings/rerun/plan.hpp"
-#include "recordings/rerun/watched.hpp"
+#include "recordings/rerun/varied.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -22,7 +22,7 @@ struct FuzzOptions {
 /// Hands the saga over with its deliveries moved, repeated, lost and delayed at random, through gate and inbox, and
 /// reports the fewest disturbances after which it ends otherwise than undisturbed. The same seed gives the same report.
 /// `plan`: of the case.
-[[nodiscard]] casefile::v1::Report fuzz(const runtime::Part& part, WatchedParticipant& participant, const Plan& plan,
+[[nodiscard]] casefile::v1::Report fuzz(testing::Role& role, WatchedParticipant& participant, const Plan& plan,
                                         const casefile::v1::Case& one, const FuzzOptions& options);
 
 }  // namespace quadrille::rerun

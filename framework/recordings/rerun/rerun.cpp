@@ -4,6 +4,7 @@
 #include "recordings/rerun/plan.hpp"
 #include "recordings/rerun/step_records.hpp"
 #include "recordings/rerun/varied.hpp"
+#include "testing/world.hpp"
 
 #include <utility>
 
@@ -11,7 +12,14 @@ namespace quadrille::rerun {
 
 Rerunner::Rerunner(Participant& participant, const std::map<std::string, std::chrono::milliseconds>& timeouts,
                    Scratch scratch)
-    : watched_(participant, std::move(scratch)), part_(watched_, timeouts) {}
+    : watched_(participant, std::move(scratch)), part_(watched_, timeouts), timeouts_(timeouts) {}
+
+Rerunner::~Rerunner() = default;
+
+testing::Role& Rerunner::role() {
+  if (!role_) role_ = std::make_unique<testing::Role>(watched_, timeouts_);
+  return *role_;
+}
 
 casefile::v1::Report Rerunner::run(const casefile::v1::Case& one) {
   watched_.ledger().clear();
@@ -21,7 +29,7 @@ casefile::v1::Report Rerunner::run(const casefile::v1::Case& one) {
   if (!planned.could_not.empty())
     report.set_could_not(planned.could_not);
   else if (one.header().has_variation())
-    report = run_varied(part_, watched_, planned, one);
+    report = run_varied(role(), watched_, planned, one);
   else
     report = run_as_recorded(part_, watched_, std::move(planned));
   sign(report, one);
@@ -32,7 +40,7 @@ casefile::v1::Report Rerunner::fuzz(const casefile::v1::Case& one, const FuzzOpt
   casefile::v1::Report report;
   const auto planned = plan(part_, one);
   if (planned.could_not.empty())
-    report = rerun::fuzz(part_, watched_, planned, one, options);
+    report = rerun::fuzz(role(), watched_, planned, one, options);
   else
     report.set_could_not(planned.could_not);
   sign(report, one);

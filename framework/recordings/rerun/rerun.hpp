@@ -21,6 +21,7 @@ class Rerunner {
   /// `scratch`: where they run; default: in memory.
   explicit Rerunner(Participant& participant, const std::map<std::string, std::chrono::milliseconds>& timeouts = {},
                     Scratch scratch = {});
+  ~Rerunner();
 
   [[nodiscard]] const runtime::Part& part() const { return part_; }
 
@@ -32,10 +33,13 @@ class Rerunner {
   [[nodiscard]] casefile::v1::Report fuzz(const casefile::v1::Case& one, const FuzzOptions& options);
 
  private:
+  testing::Role& role();
   void sign(casefile::v1::Report& report, const casefile::v1::Case& one) const;
 
   WatchedParticipant watched_;
   runtime::Part part_;
+  const std::map<std::string, std::chrono::milliseconds> timeouts_;
+  std::unique_ptr<testing::Role> role_;  ///< made for the first variation
 };
 
 }  // namespace quadrille::rerun

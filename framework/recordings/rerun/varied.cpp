@@ -1,17 +1,23 @@
 #include "recordings/rerun/varied.hpp"
 
+#include "core/envelope.hpp"
+#include "core/random.hpp"
+#include "core/short_name.hpp"
+#include "core/subject.hpp"
 #include "core/timestamp.hpp"
+#include "core/uuid.hpp"
+#include "history/supervision.hpp"
 #include "recordings/casefile/case_events.hpp"
-#include "recordings/rerun/arrivals.hpp"
 #include "recordings/rerun/bench.hpp"
 #include "recordings/rerun/compare.hpp"
+#include "runtime/steps/waits.hpp"
+#include "testing/world.hpp"
 
 #include <algorithm>
+#include <limits>
+#include <list>
 #include <map>
-#include <optional>
 #include <set>
-#include <string>
-#include <utility>
 
 namespace quadrille::rerun {
 namespace {
@@ -19,194 +25,314 @@ namespace {
 using casefile::v1::Report;
 using casefile::v1::Run;
 
-/// A timer that arms itself again goes on for ever.
-constexpr int most_timers = 1'000;
-/// So does a conductor that is not answered: it has said then what it will say for ever.
+/// Timers that arm themselves and compensations that fail go on for ever.
+constexpr int most_moments = 1'000;
+/// So does an orchestrator that gets no reply.
 constexpr int most_repetitions = 12;
+constexpr std::chrono::days horizon{50 * 365};
 
+testing::World::Settings variation_settings(const Plan& plan, const casefile::v1::Variation& variation) {
+  testing::World::Settings settings{.batch = 1, .beginning = plan.end, .relays = false};
+  settings.retry.gap_wait = 2 * horizon;  // a delay shows what the steps make of it, and parks nothing
+  for (const auto& item : plan.items)
+    if (item.run) settings.beginning = std::min(settings.beginning, item.at);
+  for (const auto& hearing : variation.hears())
+    if (hearing.has_at()) settings.beginning = std::min(settings.beginning, to_time(hearing.at()));
+  return settings;
+}
+
+/// Plays the clients and the other participants of a case, and reports what the runtime lets the steps do.
 class Varied {
  public:
-  Varied(const runtime::Part& part, WatchedParticipant& participant, const Plan& plan, const casefile::v1::Case& one)
-      : part_(part), bench_(part, participant), plan_(plan), saga_(one.header().saga_id()) {
-    if (one.header().variation().through_gate()) arrivals_.emplace(part, one, one.header().variation());
+  Varied(testing::Role& role, WatchedParticipant& participant, const Plan& plan, const casefile::v1::Case& one)
+      : role_(role),
+        part_(role.part),
+        participant_(participant),
+        plan_(plan),
+        variation_(one.header().variation()),
+        world_(variation_settings(plan, variation_)),
+        tables_(participant.empty_tables()) {
+    world_.add(role);
+    bench_.emplace(part_, participant, store());
+    for (const auto& event : one.event()) events_.emplace(event.id(), casefile::to_event(event));
+    participant.around([this](int index, const auto& trigger, const Step& step, const auto& run) {
+      return call_step(part_.participant().contract().method(index)->name(), trigger, step, run);
+    });
+    role.witness.on_run([this](const testing::StepRun& run) { calls_.back().emits = !run.said.empty(); });
+  }
+  Varied(const Varied&) = delete;
+  ~Varied() {
+    participant_.around({});
+    role_.witness.on_run({});
   }
 
-  Report go(const casefile::v1::Variation& variation) {
-    for (const auto& item : plan_.items) begin(item);
-    for (const auto& hearing : variation.hears()) hear(hearing);
-    run_timers(arrivals_ ? TimePoint::max() : plan_.end);
-    for (const auto& [run, recorded, error] : waiting_) {
-      auto& line = begin_line(*run);
-      line.set_error(error);
-      line.set_note("waits at the end");
-    }
-    bench_.describe(report_);
+  Report go() {
+    for (const auto& item : plan_.items)
+      if (item.run && item.run->start == Run::COMMAND)
+        commands_.push_back(&item);
+      else if (!item.run && item.recorded.front().saga_id != plan_.saga_id && bench_->continues(item.recorded))
+        bench_->append(item.recorded, now());
+    static_cast<void>(new_events());
+    for (const auto& hearing : variation_.hears())
+      if (const auto event = events_.find(hearing.event_id()); event != events_.end()) {
+        run_until(hearing.has_at() ? to_time(hearing.at()) : event->second.recorded_at);
+        held_.push_back(&event->second);
+        settle();
+      }
+    run_until(plan_.end);
+    for (int moments = 0; variation_.through_gate() && moments < most_moments && repetitions_ < most_repetitions;
+         ++moments)
+      if (!next_moment(plan_.end + horizon)) break;
+    report_waiting();
+    bench_->describe(report_);
     return std::move(report_);
   }
 
  private:
-  struct Waiting {
-    const PlannedRun* run = nullptr;
-    const std::vector<Event>* recorded = nullptr;
-    std::string why;
+  /// A call of a step by the runtime. Its transaction may not be committed yet.
+  struct Call {
+    const Item* item = nullptr;  ///< null if the case has no such run
+    PlannedRun run;
+    std::vector<std::string> asked;
+    std::string note;
+    std::string error;
+    bool emits = false;
+  };
+  struct Published {
+    std::string id;
+    const Item* item;
+    bool handled = false;
   };
 
-  /// What was before the saga, and what clients asked for.
-  void begin(const Item& item) {
-    const bool before = !item.run && item.recorded.front().saga_id != saga_;
-    const bool asked = item.run && item.run->start == Run::COMMAND;
-    if (!before && !asked) return;
-    now_ = item.at;
-    if (asked && item.run->missing.empty()) {
-      attempt(*item.run, item.recorded, "");
-    } else if (bench_.continues(item.recorded)) {
-      bench_.append(item.recorded, now_);
-      if (asked) said(begin_line(*item.run), item.recorded).set_note("as recorded: " + item.run->missing);
+  Store& store() { return world_.actors().front()->store; }
+  TimePoint now() { return world_.clock().now(); }
+
+  bool next_moment(TimePoint until) {
+    auto next = world_.next_moment().value_or(TimePoint::max());
+    for (const auto* command : commands_)
+      if (command->at > now()) next = std::min(next, command->at);
+    if (next > until) return false;
+    world_.clock().set(next);
+    settle();
+    return true;
+  }
+
+  void run_until(TimePoint until) {
+    settle();
+    while (next_moment(until)) {
     }
+    world_.clock().set(until);
   }
 
-  /// With what is random in it replaced by what is not, so that a run is the same every time.
-  casefile::v1::RecordedEvent whole(const Event& event) {
-    auto recorded = casefile::to_recorded(event);
-    recorded.set_id(event.stream.text() + "@" + std::to_string(event.version));
-    ids_[event.id] = recorded.id();
-    if (const auto own = ids_.find(event.causation_id); own != ids_.end()) recorded.set_causation_id(own->second);
-    recorded.clear_traceparent();
-    *recorded.mutable_recorded_at() = to_timestamp(now_);
-    return recorded;
-  }
-
-  Run& said(Run& line, const std::vector<Event>& events) {
-    for (const auto& event : events) {
-      *line.add_said() = to_said(part_, event);
-      *line.add_event() = whole(event);
-      if (arrivals_) arrivals_->said(event);
-    }
-    return line;
-  }
-
-  void hear(const casefile::v1::Hearing& hearing) {
-    const auto item = std::ranges::find_if(plan_.items, [&](const Item& candidate) {
-      return candidate.run && candidate.run->start == Run::EVENT && candidate.run->heard.id == hearing.event_id();
-    });
-    const bool starts_something = item != plan_.items.end();
-    if (!starts_something && !arrivals_) return;
-    if (hearing.has_at() || starts_something) {
-      const auto at = hearing.has_at() ? to_time(hearing.at()) : item->run->heard.recorded_at;
-      run_timers(at);
-      now_ = std::max(now_, at);
-    }
-    if (!arrivals_) return handle(hearing.event_id());
-    arrivals_->deliver(hearing.event_id());
-    handle_what_has_come();
-  }
-
-  void handle_what_has_come() {
-    while (const auto id = arrivals_ ? arrivals_->next() : std::nullopt) handle(*id);
-  }
-
-  void handle(const std::string& event_id) {
-    repetitions_ = 0;
-    for (const auto& item : plan_.items) {
-      if (!item.run || item.run->start != Run::EVENT || item.run->heard.id != event_id) continue;
-      const auto& run = *item.run;
-      const bool behind = std::ranges::any_of(
-          waiting_, [&](const Waiting& waiting) { return waiting.run->heard.stream == run.heard.stream; });
-      if (!run.missing.empty())
-        wait(run, item.recorded, "the recording does not contain " + run.missing);
-      else if (behind)
-        wait(run, item.recorded, "an older message of its stream waits");
-      else if (attempt(run, item.recorded, ""))
-        try_waiting_again();
-    }
-  }
-
-  void wait(const PlannedRun& run, const std::vector<Event>& recorded, const std::string& why) {
-    waiting_.push_back({&run, &recorded, why});
-  }
-
-  /// True when it decided. What fails waits.
-  bool attempt(const PlannedRun& run, const std::vector<Event>& recorded, const std::string& waited_for) {
-    const auto did = bench_.run(run, recorded, now_, Bench::Keep::own);
-    if (did.watch.unanswerable && !recorded.empty() && bench_.continues(recorded)) {
-      bench_.append(recorded, now_);
-      said(begin_line(run), recorded).set_note("as recorded: it asked for " + did.watch.asked.back());
-      return true;
-    }
-    if (!did.error.empty() && run.start == Run::EVENT) {
-      if (waited_for.empty()) wait(run, recorded, did.error);
-      return false;
-    }
-    auto& line = begin_line(run);
-    line.set_error(did.error);
-    if (did.error.empty()) said(line, did.said);
-    for (const auto& asked : did.watch.asked) line.add_asked(asked);
-    if (!waited_for.empty()) line.set_note("had waited: " + waited_for);
-    return did.error.empty();
-  }
-
-  void try_waiting_again() {
-    for (bool progress = true; progress;) {
-      progress = false;
-      std::set<StreamName> held;
-      for (auto waiting = waiting_.begin(); waiting != waiting_.end();) {
-        const bool head = held.insert(waiting->run->heard.stream).second;
-        if (head && waiting->run->missing.empty() && attempt(*waiting->run, *waiting->recorded, waiting->why)) {
-          waiting = waiting_.erase(waiting);
-          progress = true;
-        } else {
-          ++waiting;
-        }
+  void settle() {
+    for (bool more = true; more;) {
+      world_.settle();
+      report_calls();
+      const auto command = std::ranges::find_if(commands_, [&](const Item* item) { return send(*item); });
+      const auto event = std::ranges::find_if(held_, [&](const Event* one) { return has_cause(*one); });
+      more = command != commands_.end() || event != held_.end();
+      if (command != commands_.end()) {
+        commands_.erase(command);
+      } else if (event != held_.end()) {
+        publish(**event);
+        held_.erase(event);
       }
     }
   }
 
-  void run_timers(TimePoint until) {
-    for (int runs = 0; runs < most_timers; ++runs) {
-      const auto armed = bench_.armed();
-      const auto next =
-          std::ranges::min_element(armed, {}, [&](const Deadline& deadline) { return time_of(deadline); });
-      if (next == armed.end() || time_of(*next) > until || repetitions_ == most_repetitions) return;
-      now_ = std::max(now_, time_of(*next));
-      bench_.disarm(next->id);
-      PlannedRun run;
-      run.step = &part_.step(next->step);
-      run.start = Run::TIMER;
-      run.trigger = std::make_unique<v1::Timer>();
-      run.cause = {next->key, next->saga_id, next->causation_id, next->hops, next->traceparent, {}};
-      const auto* recorded = recorded_timer(*next);
-      static const std::vector<Event> none;
-      const auto lines = report_.run_size();
-      if (attempt(run, recorded == nullptr ? none : recorded->recorded, "")) try_waiting_again();
-      if (part_.orchestrates() && report_.run_size() > lines) count_repetition(report_.run(lines));
-      handle_what_has_come();
+  /// False while the command is early, so that its client sends it again.
+  bool send(const Item& item) {
+    if (item.at > now()) return false;
+    const auto& recorded = *item.run;
+    const auto& step = part_.step(recorded.step->declared->name);
+    if (!recorded.missing.empty()) {
+      if (!bench_->continues(item.recorded)) return true;
+      bench_->append(item.recorded, now());
+      add_events(add_line(recorded), new_events()).set_note("as recorded: " + recorded.missing);
+      return true;
+    }
+    PlannedRun run{.step = &step, .start = Run::COMMAND, .cause = recorded.cause, .heard = recorded.heard};
+    run.trigger.reset(recorded.trigger->New());
+    run.trigger->CopyFrom(*recorded.trigger);
+    if (!step.declared->continues.empty() && !step.declared->wait_is_inferred) {
+      using State = runtime::Wait::State;
+      const auto wait = runtime::find_wait(part_, step, *store().begin(), run.cause.key, part_.key_of(*run.trigger));
+      const bool identified = step.correlation.empty() || wait.state != State::unknown;  // it was rebuilt
+      if (identified && (wait.state == State::unknown || wait.state == State::paused)) return false;
+      if (identified && wait.state != State::open) {
+        add_line(run).set_error("the command is refused: its wait ended with " + wait.ended_by);
+        return true;
+      }
+      if (identified) run.cause = wait.cause;
+    }
+    command_ = &item;
+    const auto did = bench_->run(run, item.recorded, now(), Bench::Keep::own);
+    command_ = nullptr;
+    if (!did.error.empty() && !calls_.empty()) calls_.back().error = did.error;
+    report_calls();
+    return true;
+  }
+
+  /// What followed from an event of the participant comes only after it has recorded that event again.
+  bool has_cause(const Event& event) {
+    std::set<std::string> seen;  // broken data may cause itself
+    for (auto at = events_.find(event.id);
+         variation_.through_gate() && at != events_.end() && seen.insert(at->first).second;
+         at = events_.find(at->second.causation_id)) {
+      const auto& cause = at->second;
+      if (!is_own(part_, cause) || history::is_supervision(cause)) continue;
+      return counts_[{cause.type, cause.stream}] >= std::ranges::count_if(events_, [&](const auto& other) {
+               return other.second.type == cause.type && other.second.stream == cause.stream &&
+                      other.second.version <= cause.version;
+             });
+    }
+    return true;
+  }
+
+  /// Versions are renumbered, so that an event which the variation leaves out holds back no other. Without the gate,
+  /// each delivery is a new event and the next one of its stream.
+  void publish(Event event) {
+    const auto recorded_id = event.id;
+    std::set<std::uint64_t> versions;
+    for (const auto& hearing : variation_.hears())
+      if (const auto other = events_.find(hearing.event_id());
+          other != events_.end() && other->second.stream == event.stream && other->second.version <= event.version)
+        versions.insert(other->second.version);
+    event.version = variation_.through_gate() ? versions.size() : ++versions_[event.stream];
+    const bool again = !ids_.emplace(event.id, event.id).second;
+    if (again && !variation_.through_gate()) ids_[event.id = new_uuid()] = recorded_id;
+    const auto* type = part_.model().find_event(event.type);
+    const bool imported = type != nullptr && !type->subject.empty();
+    const bool supervision = history::is_supervision(event);
+    const auto& context = imported || supervision ? event.stream.category : event.source;
+    event.subject = event_subject(event.stream.key, context, supervision ? event.source : event.stream.category,
+                                  short_name(event.type));
+    for (const auto& item : plan_.items) {
+      if (!item.run || item.run->start != Run::EVENT || item.run->heard.id != recorded_id) continue;
+      if (!again || event.id != recorded_id) published_.push_back({event.id, &item});
+      if (!item.run->missing.empty()) return;
+    }
+    const auto message = to_message(event);
+    static_cast<void>(world_.broker().publish(std::span(&message, 1)));
+    if (again && event.id == recorded_id && std::ranges::count(part_.declared().hears, context) > 0)
+      world_.broker().repeat_all(consumer_name(part_.name(), context, lane_of(event.stream.key)));
+  }
+
+  /// The run of the case that answers what the step asks the world.
+  const Item* find_run(Call& call, std::string_view rpc, const google::protobuf::Message& trigger) {
+    if (command_ != nullptr) return command_;
+    const auto fits = [&](const Item& item) {
+      return item.run && item.run->step->declared->rpc == rpc && item.run->cause.key == call.run.cause.key;
+    };
+    if (trigger.GetDescriptor() == v1::Timer::descriptor()) {
+      call.run.start = Run::TIMER;
+      const auto item = std::ranges::find_if(plan_.items, fits);
+      return item == plan_.items.end() || part_.orchestrates() ? nullptr : &*item;
+    }
+    const Item* last = nullptr;  // the input of a join equals none of its events
+    for (const auto& [id, item, handled] : published_) {
+      if (handled || !fits(*item) || !item->run->trigger) continue;
+      last = item;
+      if (item->run->trigger->SerializeAsString() == trigger.SerializeAsString()) break;
+    }
+    return last;
+  }
+
+  WatchedParticipant::Outcome call_step(std::string_view rpc, const google::protobuf::Message& trigger,
+                                        const Step& step, const std::function<WatchedParticipant::Outcome()>& run) {
+    auto& call = calls_.emplace_back();
+    call.run.cause.key = step.key();
+    call.item = find_run(call, rpc, trigger);
+    call.run.step = call.item != nullptr ? call.item->run->step : &part_.step(rpc);
+    if (call.item != nullptr && call.run.start != Run::TIMER) {
+      call.run.start = call.item->run->start;
+      call.run.heard = call.item->run->heard;
+    }
+    watch_ = watch_for(part_, call.run, call.item != nullptr ? call.item->recorded : std::vector<Event>());
+    const auto tables = tables_ ? tables_->begin() : nullptr;
+    watch_.tables = tables.get();
+    participant_.watch(watch_);
+    const auto ledger = participant_.ledger();
+    WatchedParticipant::Outcome outcome;
+    try {
+      outcome = run();
+      call.asked = watch_.asked;
+    } catch (const std::exception& error) {
+      if (!watch_.unanswerable || !watch_.recorded) {
+        participant_.ledger() = ledger;
+        call.error = error.what();
+        throw;
+      }
+      call.note = "as recorded: it asked for " + watch_.asked.back();
+      outcome.reset(watch_.recorded->New());
+      outcome->CopyFrom(*watch_.recorded);
+    }
+    if (tables) tables->commit();
+    const auto open = [&](const Published& one) { return one.item == call.item && !one.handled; };
+    if (const auto one = std::ranges::find_if(published_, open); one != published_.end()) one->handled = true;
+    return outcome;
+  }
+
+  std::list<Event> new_events() {
+    std::list<Event> events;
+    for (auto& [position, event] : store().begin()->events().read_all(read_, std::numeric_limits<std::size_t>::max())) {
+      read_ = position;
+      if (history::is_supervision(event)) continue;
+      ++counts_[{event.type, event.stream}];
+      events.push_back(std::move(event));
+    }
+    return events;
+  }
+
+  /// Moves the events that the call has committed out of `events`.
+  std::list<Event> take_events(const Call& call, std::list<Event>& events) const {
+    const auto types = call.run.step->declared->emits();
+    std::list<Event> own;
+    for (auto event = events.begin(); call.emits && call.error.empty() && event != events.end();)
+      if (const auto one = event++; one->stream.key == call.run.cause.key &&
+                                    (part_.orchestrates() || std::ranges::count(types, one->type) > 0) &&
+                                    (own.empty() || one->causation_id == own.front().causation_id))
+        own.splice(own.end(), events, one);
+    return own;
+  }
+
+  void report_calls() {
+    if (calls_.empty()) return;
+    auto events = new_events();
+    for (const auto& call : std::exchange(calls_, {})) {
+      const auto own = take_events(call, events);
+      const auto id = call.run.step->declared->name + "\n" + call.run.cause.key + "\n" + call.run.heard.id;
+      const bool failed = !call.error.empty();
+      if (failed && (!first_errors_.emplace(id, call.error).second || call.run.start == Run::EVENT)) continue;
+      if (!failed && call.emits && own.empty()) continue;  // its transaction was rolled back
+      bench_->note_key(call.run.cause.key);
+      auto& line = add_events(add_line(call.run), own);
+      line.set_error(call.error);
+      line.set_note(!failed && first_errors_.contains(id) ? "had waited: " + first_errors_.at(id) : call.note);
+      for (const auto& asked : call.asked) line.add_asked(asked);
+      std::vector<std::string> types;
+      for (const auto& event : own) types.push_back(event.type);
+      const bool repeats = part_.orchestrates() && call.run.start == Run::TIMER && types == last_types_;
+      repetitions_ = repeats ? repetitions_ + 1 : 0;
+      last_types_ = std::move(types);
     }
   }
 
-  /// None of those of a conducted saga: its one timer step runs as often as anything is due, each time for something
-  /// else.
-  void count_repetition(const Run& run) {
-    std::vector<std::string> said;
-    for (const auto& event : run.said()) said.push_back(event.type());
-    repetitions_ = said == said_by_timer_ ? repetitions_ + 1 : 0;
-    said_by_timer_ = std::move(said);
+  void report_waiting() {
+    const auto add = [&](const PlannedRun& run, const std::string& why) {
+      auto& line = add_line(run);
+      line.set_error(why);
+      line.set_note("waits at the end");
+    };
+    for (const auto& [id, item, handled] : published_)
+      if (!item->run->missing.empty())
+        add(*item->run, "the recording does not contain " + item->run->missing);
+      else if (const auto message = store().begin()->inbox().find_waiting(part_.name(), id))
+        add(*item->run, message->step.empty() ? "an older message of its stream waits" : message->reason);
+    for (const auto* command : commands_) add(*command->run, "no saga waits for this command");
   }
 
-  [[nodiscard]] const Item* recorded_timer(const Deadline& deadline) const {
-    if (part_.orchestrates()) return nullptr;
-    const auto item = std::ranges::find_if(plan_.items, [&](const Item& candidate) {
-      return candidate.run && candidate.run->start == Run::TIMER && !candidate.recorded.empty() &&
-             candidate.run->step->declared->name == deadline.step && candidate.run->cause.key == deadline.key;
-    });
-    return item == plan_.items.end() ? nullptr : &*item;
-  }
-
-  [[nodiscard]] TimePoint time_of(const Deadline& deadline) const {
-    const auto* recorded = arrivals_ ? nullptr : recorded_timer(deadline);
-    return recorded == nullptr ? deadline.due_at : recorded->at;
-  }
-
-  Run& begin_line(const PlannedRun& run) {
+  Run& add_line(const PlannedRun& run) {
     auto& line = *report_.add_run();
     line.set_verdict(casefile::v1::VARIED);
     line.set_step(run.step->declared->name);
@@ -214,28 +340,55 @@ class Varied {
     line.set_start(run.start);
     if (run.start == Run::EVENT) line.set_cause_id(run.heard.id);
     line.set_cause_type(run.start == Run::COMMAND ? run.step->declared->input : run.heard.type);
-    *line.mutable_at() = to_timestamp(now_);
+    *line.mutable_at() = to_timestamp(now());
     return line;
   }
 
+  /// Random ids are replaced, so that a report is the same every time.
+  Run& add_events(Run& line, const std::list<Event>& events) {
+    for (const auto& event : events) {
+      *line.add_said() = to_said(part_, event);
+      auto& recorded = *line.add_event() = casefile::to_recorded(event);
+      recorded.set_id(event.stream.text() + "@" + std::to_string(event.version));
+      if (!events_.contains(event.id)) ids_[event.id] = recorded.id();
+      if (const auto cause = ids_.find(event.causation_id); cause != ids_.end())
+        recorded.set_causation_id(cause->second);
+      recorded.clear_traceparent();
+    }
+    return line;
+  }
+
+  testing::Role& role_;
   const runtime::Part& part_;
-  Bench bench_;
+  WatchedParticipant& participant_;
   const Plan& plan_;
-  const std::string saga_;
-  std::map<std::string, std::string> ids_;  ///< that events have in the report, by those of this run
-  std::optional<Arrivals> arrivals_;
-  std::vector<Waiting> waiting_;
-  int repetitions_ = 0;  ///< of what the conductor's timer has said last
-  std::vector<std::string> said_by_timer_;
-  TimePoint now_{};
+  const casefile::v1::Variation& variation_;
+  SeededRandom random_{0x9E37'79B9'7F4A'7C15};  ///< not the seed of a test, whose ids may be in the case
+  testing::World world_;
+  const std::unique_ptr<Store> tables_;
+  std::optional<Bench> bench_;
+  std::map<std::string, Event> events_;  ///< of the case
+  std::list<const Item*> commands_;      ///< not accepted yet
+  const Item* command_ = nullptr;        ///< being run
+  std::list<const Event*> held_;         ///< due, but not published yet
+  std::vector<Published> published_;
+  std::map<StreamName, std::uint64_t> versions_;
+  std::map<std::string, std::string> ids_;                               ///< in the report, by those of this run
+  std::map<std::pair<std::string, StreamName>, std::ptrdiff_t> counts_;  ///< of own events, by type and stream
+  EventLog::Position read_;
+  Watch watch_;
+  std::vector<Call> calls_;
+  std::map<std::string, std::string> first_errors_;
+  int repetitions_ = 0;
+  std::vector<std::string> last_types_;
   Report report_;
 };
 
 }  // namespace
 
-Report run_varied(const runtime::Part& part, WatchedParticipant& participant, const Plan& plan,
+Report run_varied(testing::Role& role, WatchedParticipant& participant, const Plan& plan,
                   const casefile::v1::Case& one) {
-  return Varied(part, participant, plan, one).go(one.header().variation());
+  return Varied(role, participant, plan, one).go();
 }
 
 }  // namespace quadrille::rerun

@@ -3,12 +3,15 @@
 #include "recordings/rerun/plan.hpp"
 #include "recordings/rerun/watched.hpp"
 
+namespace quadrille::testing {
+class Role;
+}  // namespace quadrille::testing
+
 namespace quadrille::rerun {
 
-/// Lets the participant hear what the variation of the case says instead of what was recorded, on the state that its
-/// own steps make of it: what has to wait waits behind the head of its stream, timers run at their recorded time or
-/// when they are due. Through the gate they run when they are due, also after the last delivery. `plan`: of the case.
-[[nodiscard]] casefile::v1::Report run_varied(const runtime::Part& part, WatchedParticipant& participant,
-                                              const Plan& plan, const casefile::v1::Case& one);
+/// Publishes what the variation of the case lists to an instance of the participant, which runs on in-memory ports and
+/// virtual time. Through the gate, timers also run after the last delivery. `role` is made of `participant`.
+[[nodiscard]] casefile::v1::Report run_varied(testing::Role& role, WatchedParticipant& participant, const Plan& plan,
+                                              const casefile::v1::Case& one);
 
 }  // namespace quadrille::rerun

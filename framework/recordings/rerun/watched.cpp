@@ -84,6 +84,7 @@ class WatchedStep final : public Step {
   }
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override {
     if (asks_for_rows(statement)) refuse("the rows of `" + std::string(statement) + "`");
+    if (watch_.tables != nullptr) return watch_.tables->sql(statement, parameters);
     if (has_tables_) return inner_.sql(statement, parameters);
     return {};  // what a statement that only writes answers with
   }
@@ -125,14 +126,17 @@ std::unique_ptr<Store> WatchedParticipant::empty_store(const Clock& clock) const
 std::unique_ptr<google::protobuf::Message> WatchedParticipant::handle(int step_index,
                                                                       const google::protobuf::Message& trigger,
                                                                       const Aggregate& aggregate, Step& step) {
-  WatchedStep watched(step, *watch_, ledger_, scratch_ != nullptr);
-  if (!break_at_.empty() && break_at_ == watch_->run) {
-    break_at_.clear();
-    std::raise(SIGTRAP);
-  }
-  if (!watch_->effects) return inner_.handle(step_index, trigger, aggregate, watched);
-  ReplayedStep replayed(watched, *watch_, *watch_->effects);
-  return inner_.handle(step_index, trigger, aggregate, replayed);
+  const auto run = [&]() -> Outcome {
+    WatchedStep watched(step, *watch_, ledger_, scratch_ != nullptr);
+    if (!break_at_.empty() && break_at_ == watch_->run) {
+      break_at_.clear();
+      std::raise(SIGTRAP);
+    }
+    if (!watch_->effects) return inner_.handle(step_index, trigger, aggregate, watched);
+    ReplayedStep replayed(watched, *watch_, *watch_->effects);
+    return inner_.handle(step_index, trigger, aggregate, replayed);
+  };
+  return around_ ? around_(step_index, trigger, step, run) : run();
 }
 
 }  // namespace quadrille::rerun

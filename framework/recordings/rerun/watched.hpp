@@ -29,7 +29,8 @@ struct Watch {
   std::vector<casefile::v1::Wanted> wanted;
   std::map<std::string, std::chrono::milliseconds> chosen;  ///< deadlines, by timer step
   std::optional<EffectComparison> effects;                  ///< set if the run has a step record
-  std::string run;                                          ///< STEP:CAUSE-ID
+  Transaction* tables = nullptr;  ///< takes the step's SQL if its own transaction is in memory
+  std::string run;                ///< STEP:CAUSE-ID
 };
 
 /// Holds and sums of counted resources, by name.
@@ -48,6 +49,15 @@ class WatchedParticipant final : public Participant {
   /// What a run has before it begins. The clock outlives it.
   [[nodiscard]] std::unique_ptr<Store> empty_store(const Clock& clock) const;
 
+  /// Empty tables of the participant's own; null without `scratch`.
+  [[nodiscard]] std::unique_ptr<Store> empty_tables() const { return scratch_ ? scratch_() : nullptr; }
+
+  /// Stands around each call of a step, if the runtime decides when steps run. It has to call watch() before `run`.
+  using Outcome = std::unique_ptr<google::protobuf::Message>;
+  using Around = std::function<Outcome(int step_index, const google::protobuf::Message& trigger, const Step& step,
+                                       const std::function<Outcome()>& run)>;
+  void around(Around call) { around_ = std::move(call); }
+
   /// For the runs that follow.
   void watch(Watch& watch) { watch_ = &watch; }
   /// Raises SIGTRAP, for a debugger, just before the step of this run (STEP:CAUSE-ID) is called.
@@ -65,6 +75,7 @@ class WatchedParticipant final : public Participant {
  private:
   Participant& inner_;
   const Scratch scratch_;
+  Around around_;
   Watch* watch_ = nullptr;
   Ledger ledger_;
   std::string break_at_;
