@@ -1,5 +1,7 @@
 #include "contract/identity.hpp"
 
+#include "core/uuid.hpp"
+
 #include <algorithm>
 
 namespace quadrille::contract {
@@ -16,9 +18,16 @@ void resolve_key(Step& step, Reading& reading) {
     if (step.key_is_inferred) step.key = events.at(step.emits().front()).key_field;
     return;
   }
-  if (step.triggers.empty())
+  if (step.start == Start::command && step.continues.empty() && emits_role(reading.model, step, v1::SagaRole::START)) {
+    if (std::ranges::count(step.input_fields, step.key) == 0 || saga_identified_by_key(reading.model, step).empty())
+      reading.faults.push_back({step.location,
+                                "step " + step.name + ": key names '" + step.key +
+                                    "', which is not a string field of both its command and its START event",
+                                "name the field that identifies the saga, or remove the option"});
+  } else if (step.triggers.empty()) {
     reading.faults.push_back({step.location, "step " + step.name + " has a key option, but no event triggers it",
                               "remove it: a command has its own key field, and a timer uses the key that armed it"});
+  }
   for (const auto& trigger : step.triggers)
     if (step.key_in(events.at(trigger)) != step.key)
       reading.faults.push_back(
@@ -100,6 +109,25 @@ std::string correlation_field(const Model& model, const Step& step) {
     return event.key_field != field && event.find_field(field) != nullptr;
   });
   return correlates ? field : "";
+}
+
+std::string loop_name(const Step& step) {
+  return step.bound && !step.bound->loop.empty() ? step.bound->loop : step.full_name();
+}
+
+std::string saga_identified_by_key(const Model& model, const Step& step) {
+  const bool joins = step.start == Start::all_of;
+  if (step.key.empty() || step.key_is_inferred || (!joins && step.start != Start::command)) return {};
+  std::map<std::string, int> starts;
+  for (const auto& name : joins ? step.triggers : step.emits())
+    if (const auto& event = model.events.at(name); step.key_in(event) == step.key)
+      for (const auto& role : event.roles)
+        if (role.role() == v1::SagaRole::START && ++starts[role.saga()] == (joins ? 2 : 1)) return role.saga();
+  return {};
+}
+
+std::string saga_id_of_key(const std::string& saga, const std::string& value) {
+  return name_uuid("saga\n" + saga + "\n" + value);
 }
 
 bool is_outside_sagas(const Model& model, const Step& step) {

@@ -15,4 +15,13 @@ void resolve_identities(Participant& participant, Reading& reading);
 /// A command that neither starts nor continues a saga.
 [[nodiscard]] bool is_outside_sagas(const Model& model, const Step& step);
 
+/// The name under which the rounds of a step's loop are counted.
+[[nodiscard]] std::string loop_name(const Step& step);
+
+/// The saga that the step's `key` identifies, so that its independent starts share one saga id. The step is a command
+/// that starts the saga, or a join of several of its START events. Empty for other steps.
+[[nodiscard]] std::string saga_identified_by_key(const Model& model, const Step& step);
+/// Stored: never change how it is derived.
+[[nodiscard]] std::string saga_id_of_key(const std::string& saga, const std::string& value);
+
 }  // namespace quadrille::contract

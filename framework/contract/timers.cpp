@@ -92,6 +92,14 @@ bool limits_other_outcome(const Model& model, const Step& timer, const Step& ste
 
 }  // namespace
 
+bool others_may_repeat(const Model& model, const Step& step) {
+  return step.start == Start::any_of && step.triggers.size() > 1 &&
+         std::ranges::any_of(step.triggers, [&](const std::string& name) {
+           const auto& event = model.events.at(name);
+           return event.context != step.participant && !event.has_role(v1::SagaRole::START);
+         });
+}
+
 bool replaces_timer(const Model& model, const Step& timer, const Step& step) {
   return step.start != Start::command && std::ranges::any_of(step.emits(), [&](const auto& name) {
            const auto& event = model.events.at(name);
@@ -108,7 +116,9 @@ bool ends_wait(const Model& model, const Step& timer, const Step& step, const Ev
   const bool arms = arming->name == step.name;
   const bool exits = event.name == step.loop_exit();
   if (arms && exits) return is_timeout(model, timer);
-  if (limits_other_outcome(model, timer, step, event) && surely_goes_on(model, *participant, *arming, event.name))
+  // A failure that is not public has a consumer, and in a loop that one decides on the next round.
+  if (limits_other_outcome(model, timer, step, event) && ((!event.is_public && others_may_repeat(model, step)) ||
+                                                          surely_goes_on(model, *participant, *arming, event.name)))
     return true;
   if (!arms && step.is_rival_of(timer) && (!step.bound || exits) && std::ranges::count(step.continues, event.name) == 0)
     return true;

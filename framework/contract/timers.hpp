@@ -13,4 +13,8 @@ namespace quadrille::contract {
 /// saga on from its failure, but a further run of the step shows that one has.
 [[nodiscard]] bool replaces_timer(const Model& model, const Step& timer, const Step& step);
 
+/// The step has the shape of a loop's head: of its alternative triggers, one comes from another participant in the
+/// course of the saga.
+[[nodiscard]] bool others_may_repeat(const Model& model, const Step& step);
+
 }  // namespace quadrille::contract

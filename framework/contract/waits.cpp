@@ -30,17 +30,24 @@ bool leads_to_wait(const Model& model, const Participant& participant, const Ste
   return false;
 }
 
-/// The step that opens the wait has the shape of a loop's head: of its alternative triggers, one comes from another
-/// participant in the course of the saga.
 bool others_may_reopen(const Model& model, const Participant& participant, const Step& step) {
-  const auto comes_back = [&](const std::string& name) {
-    const auto& event = model.events.at(name);
-    return event.context != participant.name && !event.has_role(v1::SagaRole::START);
-  };
   return std::ranges::any_of(participant.steps, [&](const Step& opener) {
-    return opener.start == Start::any_of && opener.triggers.size() > 1 && opens_wait(opener, step) &&
-           std::ranges::any_of(opener.triggers, comes_back);
+    return opens_wait(opener, step) && others_may_repeat(model, opener);
   });
+}
+
+/// The event is a compensation's, or it is the failure of a step that opens the wait and runs once in a saga.
+bool forecloses(const Model& model, const Participant& participant, const Step& step, const Step& emitter,
+                const EventType& event) {
+  const bool runs_once = !emitter.timeout && emitter.continues.empty() &&
+                         std::ranges::all_of(emitter.triggers, [&](const std::string& name) {
+                           return model.events.at(name).has_role(v1::SagaRole::START);
+                         });
+  const bool only_opener = std::ranges::all_of(
+      participant.steps, [&](const Step& other) { return opens_wait(other, step) == (&other == &emitter); });
+  const bool undoes = emitter.kind == v1::COMPENSATION && !others_may_reopen(model, participant, step);
+  return (undoes || (event.failure && runs_once && only_opener)) &&
+         !leads_to_wait(model, participant, step, event.name);
 }
 
 std::set<std::string> resuming_events(const Model& model, const Participant& participant, const Step& step) {
@@ -76,11 +83,12 @@ WaitRules::Effect effect_of_rival(const Model& model, const Participant& partici
 }  // namespace
 
 WaitRules wait_rules(const Model& model, const Participant& participant, const Step& step) {
-  WaitRules rules{.effects = {}, .resumed_by = resuming_events(model, participant, step)};
+  WaitRules rules{.effects = {}, .resumed_by = resuming_events(model, participant, step), .foreclosed_by = {}};
   for (const auto& name : step.emits()) rules.effects[name] = WaitRules::Effect::answers;
   for (const auto& other : participant.steps)
     for (const auto& name : other.emits()) {
       const auto& event = model.events.at(name);
+      if (&other != &step && forecloses(model, participant, step, other, event)) rules.foreclosed_by.insert(name);
       if (other.name == step.name || (!other.is_rival_of(step) && !event.is_end())) continue;
       // A stored event does not name its step, so of two steps that emit it, the one that leaves more open counts.
       auto& effect = rules.effects[name];

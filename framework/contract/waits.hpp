@@ -20,6 +20,8 @@ struct WaitRules {
   std::map<std::string, Effect> effects;  ///< by event
   /// Events that arm a further timer that the step settles. They resume a paused wait, unless they preceded it.
   std::set<std::string> resumed_by;
+  /// Events after which a wait that is not open can no longer open in their saga.
+  std::set<std::string> foreclosed_by;
 };
 
 [[nodiscard]] WaitRules wait_rules(const Model& model, const Participant& participant, const Step& step);

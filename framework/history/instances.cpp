@@ -5,6 +5,15 @@
 #include <utility>
 
 namespace quadrille::history {
+namespace {
+
+/// END_STUCK cancels no timer and closes no wait, so a real end can follow it, and then counts instead.
+void add_end(const Graph& graph, Instance& instance, Graph::Node end) {
+  if (graph.event(end).is_end()) std::erase_if(instance.ends, [&](auto other) { return !graph.event(other).is_end(); });
+  instance.ends.push_back(end);
+}
+
+}  // namespace
 
 Instances::Added Instances::take(const Event& event) {
   if (const auto known = by_event_id_.find(event.id); known != by_event_id_.end())
@@ -65,7 +74,7 @@ Instances::Place Instances::add(const Event& event, std::uint32_t place, std::in
       if (starts && instance.saga < 0)
         instance.saga = saga;
       else if (!starts && (instance.saga < 0 || instance.saga == saga))
-        instance.ends.push_back(happening.event);
+        add_end(declared_.graph(), instance, happening.event);
     }
   }
   instance.started = std::min(instance.started, event.recorded_at);

@@ -16,6 +16,7 @@ quadrille_contract(patterns_contract PROTOS
   trip/quotes.proto
   fair/fair.proto
   meal/meal.proto
+  parcel/parcel.proto
   plan/plan.proto
   ride/ride.proto
   loan/loans.proto)

@@ -3,13 +3,17 @@
 #include "checker/load.hpp"
 #include "checker/report.hpp"
 #include "contract/timers.hpp"
+#include "contract/waits.hpp"
 #include "meal/meal.quadrille.hpp"
+#include "parcel/parcel.quadrille.hpp"
 #include "patterns/make.hpp"
 #include "plan/plan.quadrille.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "recordings/conform/conformance.hpp"
 #include "ride/ride.quadrille.hpp"
+#include "runtime/control/acts.hpp"
 #include "support/places.hpp"
+#include "testing/world.hpp"
 
 #include <gmock/gmock.h>
 
@@ -22,20 +26,18 @@ using quadrille::testing::Choreography;
 using quadrille::testing::SagaState;
 using ::testing::HasSubstr;
 
-/// For the ride "patient", only a lapsed offer begins another round.
 struct Rides : ride::RidesSteps<> {
-  AgainResult again(const ride::Miss& miss, const State&, Step& step) override {
-    if (step.key() == "patient" && miss.has_nobody_near()) return step.already_recorded();
+  AgainResult again(const ride::Miss&, const State&, Step& step) override {
     if (step.round().last) return ride::Dropped{};
     return ride::AskedAgain{};
   }
   ride::Matched match(const ride::Taken&, const State&, Step&) override { return {}; }
 };
 
-/// In the first round, a driver is near only the ride "near".
+/// In the first round, a driver is near only the ride "near". Nobody is ever near the ride "remote".
 struct Dispatch : ride::DispatchSteps<> {
   OfferResult offer(const ride::Wanted& wanted, const State&, Step& step) override {
-    if (wanted.has_asked() && step.key() != "near") return ride::NobodyNear{};
+    if (step.key() == "remote" || (wanted.has_asked() && step.key() != "near")) return ride::NobodyNear{};
     return ride::Offered{};
   }
   ride::Taken take(const ride::TakeOffer&, const State&, Step&) override { return {}; }
@@ -85,7 +87,7 @@ quadrille::contract::Model design(const std::string& name) {
   return quadrille::checker::Contracts({folder / name}, {folder}).reading().model;
 }
 
-TEST(TimerAfterAFailure, IsReplacedByTheNextRound) {
+TEST(TimerAfterAFailure, DoesNotForkALoop) {
   Choreography system;
   const auto saga = system.add<Rides>().add<Dispatch>().when(make<ride::AskRide>("id: 'far'"));
   system.advance(9h).expect_said(
@@ -93,11 +95,72 @@ TEST(TimerAfterAFailure, IsReplacedByTheNextRound) {
              "rides.AskedAgain", "dispatch.Offered", "dispatch.Lapsed", "rides.Dropped"});
 }
 
-TEST(TimerAfterAFailure, RunsIfNothingElseCarriesTheSagaOn) {
+TEST(TimerAfterAFailure, DoesNotEndTheSagaAgainAfterTheLastRound) {
   Choreography system;
-  const auto saga = system.add<Rides>().add<Dispatch>().when(make<ride::AskRide>("id: 'patient'"));
-  system.advance(61min).when(make<ride::TakeOffer>("id: 'patient'"));
-  system.expect_state(saga, SagaState::completed);
+  const auto saga = system.add<Rides>().add<Dispatch>().when(make<ride::AskRide>("id: 'remote'"));
+  EXPECT_EQ(std::ranges::count(system.advance(9h).said(saga), "rides.Dropped"), 1);
+}
+
+std::vector<std::string> codes(const quadrille::contract::Model& model) {
+  std::vector<std::string> found;
+  for (const auto& finding : quadrille::checker::check({model, {}}))
+    if (finding.severity != quadrille::checker::Severity::note) found.push_back(finding.code);
+  return found;
+}
+
+TEST(TimerAfterAFailure, IsMissedOnlyIfTheFailureMayBeIgnored) {
+  auto model = design("ride");
+  EXPECT_THAT(codes(model), ::testing::IsEmpty());
+  model.participants.at(1).steps.at(1).outcomes.at(0).may_be_nothing = true;
+  EXPECT_THAT(codes(model), ::testing::Contains("QDR110"));
+}
+
+TEST(CancelInALoop, MakesTheRoundTheLastOne) {
+  Rides rides;
+  Dispatch dispatch;
+  quadrille::testing::Role asking(rides);
+  quadrille::testing::Role offering(dispatch);
+  quadrille::testing::World world;
+  world.add(asking);
+  world.add(offering);
+  const auto saga = world.command(make<ride::AskRide>("id: 'near'"));
+  world.settle();
+  quadrille::runtime::Acts acts(world.actor("dispatch").store, world.clock(), {"dispatch", ""}, {"ada", "a test"});
+  ASSERT_TRUE(acts.fire_timer(saga, "Lapse", "cancel", {{"offers", 3}}));
+  world.settle();
+  EXPECT_EQ(world.state(saga), quadrille::history::State::cancelled);
+}
+
+struct Sales : parcel::SalesSteps<> {
+  parcel::Placed place(const parcel::PlaceOrder&, const State&, Step&) override { return {}; }
+};
+
+struct Accounts : parcel::AccountsSteps<> {
+  parcel::Billed bill(const parcel::BillOrder&, const State&, Step&) override { return {}; }
+};
+
+struct Depot : parcel::DepotSteps<> {
+  parcel::Shipped ship(const parcel::Ready&, const State&, Step&) override { return {}; }
+};
+
+TEST(TwoStarts, AreOneSagaInEitherOrder) {
+  Choreography system;
+  system.add<Sales>().add<Accounts>().add<Depot>();
+  const auto first = system.when(make<parcel::PlaceOrder>("id: '1'"));
+  const auto second = system.when(make<parcel::BillOrder>("id: '2'"));
+  system.expect_state(first, SagaState::running);
+  EXPECT_EQ(system.when(make<parcel::BillOrder>("id: '1'")), first);
+  system.expect_state(first, SagaState::completed);
+  system.expect_state(second, SagaState::running);
+  EXPECT_EQ(system.when(make<parcel::PlaceOrder>("id: '2'")), second);
+  system.expect_state(second, SagaState::completed);
+}
+
+TEST(TwoStarts, AreAcceptedOnlyIfEachNamesTheKey) {
+  auto model = design("parcel");
+  EXPECT_THAT(codes(model), ::testing::IsEmpty());
+  model.participants.at(0).steps.at(0).key.clear();
+  EXPECT_THAT(codes(model), ::testing::ElementsAre("QDR113"));
 }
 
 TEST(TimerAfterAFailure, IsNotArmedIfItsParticipantSurelyGoesOn) {
@@ -106,7 +169,9 @@ TEST(TimerAfterAFailure, IsNotArmedIfItsParticipantSurelyGoesOn) {
   const auto armed = [&] {
     return !quadrille::contract::ends_wait(model, steps.at(2), steps.at(0), model.events.at("ride.NobodyNear"));
   };
-  EXPECT_TRUE(armed());
+  EXPECT_FALSE(armed()) << "another participant decides on the next round";
+  model.events.at("ride.NobodyNear").is_public = true;
+  EXPECT_TRUE(armed()) << "it may have no consumer";
   auto again = *model.participants.at(1).find_step("Again");
   again.participant = steps.at(0).participant;
   again.service = steps.at(0).service;
@@ -140,6 +205,17 @@ TEST(WaitInALaterRound, IsOpenWhileAFurtherTimerThatTheCommandSettlesIsArmed) {
   Choreography system;
   system.add<Plans>().add<Cards>().away("cards").when(make<plan::Subscribe>());
   EXPECT_THAT(answer_to(system.advance(61min), cancel), HasSubstr("No saga waits")) << "a charge is under way";
+}
+
+TEST(WaitThatCannotOpen, IsForeclosedByTheFailureOfAStepThatRunsOnce) {
+  auto model = design("ride");
+  auto& dispatch = model.participants.at(0);
+  const auto foreclosed_by = [&] {
+    return quadrille::contract::wait_rules(model, dispatch, dispatch.steps.at(1)).foreclosed_by;
+  };
+  EXPECT_THAT(foreclosed_by(), ::testing::IsEmpty()) << "another round can open it";
+  dispatch.steps.at(0).triggers = {"ride.Asked"};
+  EXPECT_THAT(foreclosed_by(), ::testing::ElementsAre("ride.NobodyNear"));
 }
 
 TEST(TwoKindsOfItems, AreGatheredByOneJoin) {

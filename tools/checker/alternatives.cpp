@@ -36,14 +36,14 @@ bool SagaFlow::depends_on(Graph::Node node, Graph::Node earlier) const {
          !possible([&](Graph::Node, Graph::Node to) { return to == earlier; }).test(saga_.nodes.place(node));
 }
 
-Bits SagaFlow::merged_after(Graph::Node split, const std::vector<Bits>& branches) const {
+Bits SagaFlow::merged_after(const std::vector<Graph::Node>& split, const std::vector<Bits>& branches) const {
   const auto& nodes = saga_.nodes;
   Bits merged(nodes.size());
   for (const auto join : steps_) {
     if (graph_.step(join).start != contract::Start::all_of || graph_.conducts(join) ||
         std::ranges::count_if(branches, [&](const Bits& branch) { return branch.test(nodes.place(join)); }) < 2)
       continue;
-    const auto bypassing = graph_.reach({split}, [&](Graph::Node node) { return node == join || outside(node); });
+    const auto bypassing = graph_.reach(split, [&](Graph::Node node) { return node == join || outside(node); });
     Bits after(nodes.size());
     for (const auto node : nodes)
       if (reaches(join, node) && !bypassing.contains(node)) after.set(nodes.place(node));

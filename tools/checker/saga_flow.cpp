@@ -1,5 +1,7 @@
 #include "checker/saga_flow.hpp"
 
+#include "contract/identity.hpp"
+
 #include <algorithm>
 #include <set>
 
@@ -89,37 +91,60 @@ void SagaFlow::find_ways() {
   }
 }
 
+std::vector<Graph::Node> SagaFlow::keyed_starts() const {
+  const auto is_keyed = [&](Graph::Node step) {
+    return contract::saga_identified_by_key(graph_.model(), graph_.step(step)) == saga_.name;
+  };
+  std::set<Graph::Node> found;
+  for (const auto start : saga_.starts) {
+    const bool imported = !graph_.event(start).subject.empty() && std::ranges::any_of(graph_.next(start), is_keyed);
+    for (const auto step : graph_.before(start))
+      if (!outside(step) && graph_.step(step).start == contract::Start::command && (imported || is_keyed(step)))
+        found.insert(step);
+    if (imported && graph_.before(start).empty()) found.insert(start);
+  }
+  return {found.begin(), found.end()};
+}
+
 void SagaFlow::find_parallel() {
+  beside_.assign(saga_.nodes.size(), Bits(saga_.nodes.size()));
+  for (const auto node : saga_.nodes)
+    if (!saga_.is_end(node)) mark_parallel({node}, simultaneous(graph_, node));
+  const auto starts = keyed_starts();
+  std::vector<std::vector<Graph::Node>> choices;
+  choices.reserve(starts.size());
+  for (const auto start : starts) choices.push_back({start});
+  mark_parallel(starts, choices);
+}
+
+void SagaFlow::mark_parallel(const std::vector<Graph::Node>& split,
+                             const std::vector<std::vector<Graph::Node>>& choices) {
   const auto& nodes = saga_.nodes;
-  beside_.assign(nodes.size(), Bits(nodes.size()));
-  for (const auto node : nodes) {
-    if (saga_.is_end(node)) continue;
-    // What each branch may lead to, and for each the others together.
-    std::vector<Bits> branches;
-    for (const auto& choice : simultaneous(graph_, node)) {
-      Bits all(nodes.size());
-      for (const auto member : choice)
-        if (nodes.contains(member)) all.merge(reach_[nodes.place(member)]);
-      branches.push_back(std::move(all));
-    }
-    if (branches.size() < 2) continue;
-    const auto merged = merged_after(node, branches);
-    std::vector<Bits> before{Bits(nodes.size())};
-    for (const auto& branch : branches) {
-      before.push_back(before.back());
-      before.back().merge(branch);
-    }
-    Bits after(nodes.size());
-    for (std::size_t i = branches.size(); i-- > 0;) {
-      auto others = before[i];
-      others.merge(after);
-      auto unmerged = others;
-      for (std::size_t place = 0; place < nodes.size(); ++place)
-        if (merged.test(place)) unmerged.reset(place);
-      for (std::size_t place = 0; place < nodes.size(); ++place)
-        if (branches[i].test(place)) beside_[place].merge(merged.test(place) ? unmerged : others);
-      after.merge(branches[i]);
-    }
+  // What each branch may lead to, and for each the others together.
+  std::vector<Bits> branches;
+  for (const auto& choice : choices) {
+    Bits all(nodes.size());
+    for (const auto member : choice)
+      if (nodes.contains(member)) all.merge(reach_[nodes.place(member)]);
+    branches.push_back(std::move(all));
+  }
+  if (branches.size() < 2) return;
+  const auto merged = merged_after(split, branches);
+  std::vector<Bits> before{Bits(nodes.size())};
+  for (const auto& branch : branches) {
+    before.push_back(before.back());
+    before.back().merge(branch);
+  }
+  Bits after(nodes.size());
+  for (std::size_t i = branches.size(); i-- > 0;) {
+    auto others = before[i];
+    others.merge(after);
+    auto unmerged = others;
+    for (std::size_t place = 0; place < nodes.size(); ++place)
+      if (merged.test(place)) unmerged.reset(place);
+    for (std::size_t place = 0; place < nodes.size(); ++place)
+      if (branches[i].test(place)) beside_[place].merge(merged.test(place) ? unmerged : others);
+    after.merge(branches[i]);
   }
 }
 

@@ -38,6 +38,9 @@ class SagaFlow {
   /// Steps of a kind, in model order.
   [[nodiscard]] std::vector<Graph::Node> steps_of(v1::StepKind kind) const;
 
+  /// The commands and external events that each start the same run of the saga, because a key identifies it.
+  [[nodiscard]] std::vector<Graph::Node> keyed_starts() const;
+
   /// A way leads from one to the other (from a node to itself always).
   [[nodiscard]] bool reaches(Graph::Node from, Graph::Node to) const;
   /// Both may happen in one run, on branches that a parallel split began.
@@ -66,9 +69,10 @@ class SagaFlow {
  private:
   void find_ways();
   void find_parallel();
+  void mark_parallel(const std::vector<Graph::Node>& split, const std::vector<std::vector<Graph::Node>>& choices);
   void find_alternatives();
   /// The part of a split's branches that runs once, after a join has merged them.
-  [[nodiscard]] Bits merged_after(Graph::Node split, const std::vector<Bits>& branches) const;
+  [[nodiscard]] Bits merged_after(const std::vector<Graph::Node>& split, const std::vector<Bits>& branches) const;
   /// What can happen if the saga takes none of the edges that `cut` names. A join needs all of its events.
   [[nodiscard]] Bits possible(const std::function<bool(Graph::Node from, Graph::Node to)>& cut) const;
 

@@ -1,5 +1,6 @@
 #include "runtime/commands/command_job.hpp"
 
+#include "contract/identity.hpp"
 #include "core/key.hpp"
 #include "core/scope.hpp"
 #include "core/sql_statement.hpp"
@@ -16,8 +17,18 @@
 namespace quadrille::runtime {
 namespace {
 
+std::string new_saga_id(const Engine::Context& context, const contract::Step& step,
+                        const google::protobuf::Message& command) {
+  const auto saga = contract::saga_identified_by_key(context.part.model(), step);
+  const auto* field = saga.empty() ? nullptr : command.GetDescriptor()->FindFieldByName(step.key);
+  const bool is_string = field != nullptr && !field->is_repeated() && field->type() == field->TYPE_STRING;
+  const auto value = is_string ? string_field(command, step.key) : "";
+  return value.empty() ? new_time_uuid(context.clock.now()) : contract::saga_id_of_key(saga, value);
+}
+
 Job::Description describe_command(const Engine::Context& context, const contract::Step& step, const std::string& key,
-                                  const CommandRequest& request, const std::optional<Deadline>& timer) {
+                                  const google::protobuf::Message& command, const CommandRequest& request,
+                                  const std::optional<Deadline>& timer) {
   constexpr std::chrono::seconds max_queue_time{10};
   const auto request_key = step.name + "\x1f" + request.idempotency_key;
   return {.id = request_key + "\x1f" + request.hash,
@@ -26,7 +37,7 @@ Job::Description describe_command(const Engine::Context& context, const contract
           .steps = {step.name},
           .aggregates = is_key(key) ? std::set{key} : std::set<std::string>{},
           // The saga id is chosen once, so a step that runs again has the same idempotency key.
-          .log = {.saga = timer ? timer->saga_id : new_time_uuid(context.clock.now()),
+          .log = {.saga = timer ? timer->saga_id : new_saga_id(context, step, command),
                   .step = step.name,
                   .trace = trace_id(request.trace_context)},
           .isolate = timer || !step.continues.empty(),  // its wait is read from committed events
@@ -48,7 +59,7 @@ bool has_effect(const RecordedRun& run) {
 CommandJob::CommandJob(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry,
                        const PlannedStep& step, const std::string& key, MessagePtr command, CommandRequest request,
                        std::optional<Deadline> timer)
-    : Job(its_source, describe_command(context, *step.declared, key, request, timer)),
+    : Job(its_source, describe_command(context, *step.declared, key, *command, request, timer)),
       context_(context),
       retry_(retry),
       step_(step),
@@ -60,7 +71,10 @@ CommandJob::CommandJob(JobSource& its_source, const Engine::Context& context, co
       cause_{.key = key,
              .saga_id = about.log.saga,
              .traceparent = Scope().into(request_.trace_context),  // a caller cannot choose rounds or items
-             .caller_traceparent = request_.caller_traceparent} {}
+             .caller_traceparent = request_.caller_traceparent} {
+  // Two requests with one business key have the same saga id, but their calls need different keys.
+  if (!step.declared->key.empty()) cause_.request = command_suffix(request_.idempotency_key);
+}
 
 JobPtr CommandJob::resume(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry,
                           const Deadline& timer) {

@@ -6,9 +6,11 @@
 #include "quadrille/error.hpp"
 #include "runtime/steps/edited_retry.hpp"
 #include "runtime/steps/exports.hpp"
+#include "runtime/steps/rounds.hpp"
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <span>
 #include <string_view>
 
@@ -94,12 +96,25 @@ bool Acts::discard(const std::string& message_id) {
   return true;
 }
 
-bool Acts::fire_timer(const std::string& saga_id, const std::string& step, const std::string& act) {
+bool Acts::fire_timer(const std::string& saga_id, const std::string& step, const std::string& act,
+                      const std::map<std::string, std::uint32_t>& leave_loops) {
   const auto transaction = store_.begin();
+  // A timer that was due may have made an outside call, whose key depends on the round.
+  std::set<std::string> untried;
+  if (!leave_loops.empty())
+    for (const auto& timer : transaction->deadlines().armed(saga_id, most_armed))
+      if (timer.attempts == 0 && timer.due_at > clock_.now()) untried.insert(timer.id);
   // What is tried again has failed: another timer of the same step runs for what the saga waits for by now.
   const std::uint32_t failures = act == "retry" ? 1 : 0;
   const auto armed = transaction->deadlines().hurry(saga_id, step, clock_.now(), failures);
   if (armed.empty()) return false;
+  for (auto timer : armed) {
+    if (!untried.contains(timer.id)) continue;
+    timer.traceparent = in_last_rounds(Scope::of(timer.traceparent), leave_loops).into(timer.traceparent);
+    timer.due_at = clock_.now();
+    transaction->deadlines().remove(timer.id);
+    transaction->deadlines().arm(std::span(&timer, 1));
+  }
   finish(*transaction, armed.front(), act);
   return true;
 }

@@ -5,6 +5,7 @@
 #include "runtime/steps/supervision.hpp"
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -28,7 +29,9 @@ class Acts {
   /// StillBehind when an older message of its stream waits: that would be lost with it.
   [[nodiscard]] bool discard(const std::string& message_id);
   /// Makes the armed timer step of the saga due now. `act`: as what it is recorded. False when none is armed.
-  [[nodiscard]] bool fire_timer(const std::string& saga_id, const std::string& step, const std::string& act);
+  /// What follows from the timer runs the last round of `leave_loops`, which has their bounds by name.
+  [[nodiscard]] bool fire_timer(const std::string& saga_id, const std::string& step, const std::string& act,
+                                const std::map<std::string, std::uint32_t>& leave_loops = {});
   /// Of a saga that is conducted here: asks it to give up, which it does where its pivot is not commanded yet. `step`
   /// is the timer it was asked by. False when it has none armed.
   [[nodiscard]] bool give_up(const std::string& saga_id, const std::string& step);

@@ -84,7 +84,8 @@ void Desk::act(const Ask& ask, control::v1::ActDone& done) const {
     const auto& timer = ask.fire_timer();
     const bool gives_up = conducts_ && !timer.retry();
     check_found(gives_up ? acts.give_up(timer.saga_id(), timer.step())
-                         : acts.fire_timer(timer.saga_id(), timer.step(), timer.retry() ? "retry" : "cancel"),
+                         : acts.fire_timer(timer.saga_id(), timer.step(), timer.retry() ? "retry" : "cancel",
+                                           {timer.leave_loops().begin(), timer.leave_loops().end()}),
                 "saga " + timer.saga_id() + " has no timer step '" + timer.step() + "' armed here");
   } else if (ask.has_settle_call()) {
     const auto& call = ask.settle_call();

@@ -1,6 +1,7 @@
 #include "runtime/delivery/external_event.hpp"
 
 #include "contract/external.hpp"
+#include "contract/identity.hpp"
 #include "core/envelope.hpp"
 #include "core/key.hpp"
 #include "core/scope.hpp"
@@ -30,6 +31,16 @@ std::optional<Cause> awaited_by(const Part& part, Transaction& transaction, cons
   return std::nullopt;
 }
 
+/// The id of the saga that the event starts. `identity` tells the message from all others.
+std::string started_saga(const Part& part, const google::protobuf::Message& event, const std::string& identity) {
+  const auto& type = part.event_type(std::string(event.GetTypeName()));
+  for (const auto* step : part.started_by(type.name))
+    if (const auto saga = contract::saga_identified_by_key(part.model(), *step->declared);
+        !saga.empty() && type.has_role(v1::SagaRole::START))
+      return contract::saga_id_of_key(saga, string_field(event, step->declared->key));
+  return name_uuid(identity);
+}
+
 Event imported(const Part& part, Transaction& transaction, const Message& message,
                const google::protobuf::Message& content, const std::string& external_id) {
   const auto& type = part.event_type(std::string(content.GetTypeName()));
@@ -43,7 +54,8 @@ Event imported(const Part& part, Transaction& transaction, const Message& messag
   const auto identity = type.name + "\n" + key + "\n" + external_id;
   const auto trace =
       Scope().into(join_trace_context(decoded_header(message, "traceparent"), decoded_header(message, "tracestate")));
-  const auto cause = awaited_by(part, transaction, content).value_or(Cause{key, name_uuid(identity), "", 0, trace});
+  const auto cause =
+      awaited_by(part, transaction, content).value_or(Cause{key, started_saga(part, content, identity), "", 0, trace});
   return {.id = name_uuid(part.name() + "\n" + identity),
           .type = type.name,
           .source = type.context,

@@ -1,13 +1,13 @@
 #include "runtime/steps/rounds.hpp"
 
+#include "contract/identity.hpp"
+
 #include <algorithm>
 
 namespace quadrille::runtime {
 namespace {
 
-std::string loop_name(const contract::Step& step) {
-  return step.bound && !step.bound->loop.empty() ? step.bound->loop : step.full_name();
-}
+using contract::loop_name;
 
 [[noreturn]] void exceed_bound(const contract::Step& step, const contract::Bound& bound) {
   throw Error(Disposition::park,
@@ -55,6 +55,12 @@ Scope scope_before(const contract::Step& step, Scope scope) {
   if (!step.fan_out().empty()) scope.leave_item();
   const auto loop = loop_name(step);
   if (const auto rounds = scope.rounds(loop); rounds > 0) scope.set_rounds(loop, rounds - 1);
+  return scope;
+}
+
+Scope in_last_rounds(Scope scope, const std::map<std::string, std::uint32_t>& bounds) {
+  for (const auto& [loop, max] : bounds)
+    if (max > 0) scope.set_rounds(loop, std::max(scope.rounds(loop), max - 1));
   return scope;
 }
 

@@ -66,8 +66,10 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
         wait.ended_by = message->GetDescriptor()->name();
       } else if (known != nullptr && known->has_role(v1::SagaRole::START)) {
         if (!pending && event.saga_id != wait.cause.saga_id) wait = {};
-      } else if (known != nullptr && known->is_end() && wait.state == Wait::State::unknown) {
-        wait = {Wait::State::over, cause, known->short_name};
+      } else if ((known != nullptr && wait.state == Wait::State::unknown &&
+                  (known->is_end() || rules.foreclosed_by.contains(type))) ||
+                 (concerns_wait && wait.state == Wait::State::paused && rules.foreclosed_by.contains(type))) {
+        wait = {Wait::State::over, cause, std::string(message->GetDescriptor()->name())};
       }
     }
   // After each repetition of a command, the steps that follow get idempotency keys of their own.

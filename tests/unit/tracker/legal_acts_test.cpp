@@ -53,9 +53,12 @@ TEST(LegalActsInALoop, EachRoundHasItsOwnTimer) {
     return judge(trail, &rides, event.recorded_at).front().timers.size();
   };
   EXPECT_EQ(timers_after("rides", "Asked"), 0);
-  EXPECT_EQ(timers_after("dispatch", "NobodyNear"), 1);
-  EXPECT_EQ(timers_after("rides", "AskedAgain"), 1);
-  EXPECT_EQ(timers_after("dispatch", "Offered"), 1) << "it replaces the timer of the failure";
+  EXPECT_EQ(timers_after("dispatch", "NobodyNear"), 0);
+  EXPECT_EQ(timers_after("rides", "AskedAgain"), 0);
+  EXPECT_EQ(timers_after("dispatch", "Offered"), 1);
+  const auto acts = legal_acts(judge(trail, &rides, TimePoint{}).front(), &rides);
+  EXPECT_THAT(std::ranges::find(acts, "cancel", &LegalAct::act)->leave_loops,
+              ::testing::ElementsAre(::testing::Pair("offers", 3)));
   EXPECT_EQ(timers_after("dispatch", "Lapsed"), 0);
   EXPECT_EQ(timers_after("rides", "AskedAgain"), 0);
   EXPECT_EQ(timers_after("dispatch", "Offered"), 1);
@@ -129,10 +132,19 @@ TEST_F(LegalActs, PastItsDeadlineASagaMayBeResolvedByHand) {
   EXPECT_TRUE(act("resolve", std::chrono::hours(25)).allowed);
 }
 
+TEST_F(LegalActs, ASagaThatWaitsForNothingMayBeResolved) {
+  const int placed = saga_.say("order", "OrderPlaced", -1);
+  saga_.say("payment", "PaymentAuthorized", placed);
+  saga_.say("order", "OrderRejected", -1);
+  ASSERT_EQ(saga_.standing().state, State::compensating);
+  EXPECT_TRUE(act("resolve").allowed) << act("resolve").reason;
+}
+
 TEST_F(LegalActs, WithoutAContractNothingIsCancelled) {
   saga_.say("order", "OrderPlaced", -1);
   const auto parts = judge(ShopSagas::trail_of(saga_.events), nullptr, saga_.events.back().recorded_at);
-  for (const auto& found : legal_acts(parts.front(), nullptr)) EXPECT_FALSE(found.allowed) << found.act;
+  for (const auto& found : legal_acts(parts.front(), nullptr))
+    EXPECT_EQ(found.allowed, found.act == "resolve") << found.act;
 }
 
 }  // namespace

@@ -51,12 +51,23 @@ std::vector<Graph::Node> may_be_done(const SagaFlow& saga, Graph::Node sayer) {
   return done;
 }
 
+/// Every end that follows the failure hands the saga to a person, who decides what is undone.
+bool only_gets_stuck(const SagaFlow& saga, Graph::Node failure) {
+  bool stuck = false;
+  for (const auto event : saga.events()) {
+    if (!saga.saga().is_end(event) || !saga.reaches(failure, event)) continue;
+    if (saga.graph().event(event).is_end()) return false;
+    stuck = true;
+  }
+  return stuck;
+}
+
 /// QDR122: a failure after which something that was done stays done.
 void failure_that_undoes_too_little(const Context& context) {
   const auto& graph = context.graph;
   for (const auto& saga : context.sagas)
     for (const auto failure : saga.events()) {
-      if (!graph.event(failure).failure) continue;
+      if (!graph.event(failure).failure || only_gets_stuck(saga, failure)) continue;
       for (const auto sayer : graph.before(failure)) {
         if (saga.outside(sayer) || graph.step(sayer).kind == v1::COMPENSATION) continue;  // the latter is QDR124's
         for (const auto node : may_be_done(saga, sayer)) {
@@ -118,6 +129,9 @@ void may_not_fail(const Context& context) {
     if (!compensation && step.kind != v1::RETRIABLE) continue;
     for (const auto emitted : graph.next(node)) {
       if (graph.is_step(emitted) || !graph.event(emitted).failure) continue;
+      if (!compensation &&
+          std::ranges::any_of(context.sagas, [&](const SagaFlow& saga) { return only_gets_stuck(saga, emitted); }))
+        continue;
       context.add(compensation ? "QDR124" : "QDR125", Severity::error, {node, emitted},
                   graph.label(node) +
                       (compensation ? " is a compensation but can fail: " : " is retriable but can fail: ") +
@@ -139,7 +153,7 @@ void compensation_that_may_overtake(const Context& context) {
       const bool begins_it = std::ranges::any_of(saga.saga().starts, [&](Graph::Node start) {
         return std::ranges::find(graph.before(start), node) != graph.before(start).end();
       });
-      if (begins_it) continue;  // nothing of the saga happens before it
+      if (begins_it && saga.keyed_starts().size() < 2) continue;  // nothing of the saga happens before it
       // A second fan-out names the items that have succeeded.
       if (graph.is_per_item(undo) && std::ranges::any_of(saga.steps(), [&](Graph::Node gather) {
             return !graph.step(gather).gathers.empty() && saga.reaches(node, gather) && saga.depends_on(undo, gather);
@@ -147,6 +161,7 @@ void compensation_that_may_overtake(const Context& context) {
         continue;
       auto roots = saga.saga().roots;
       std::erase(roots, node);
+      for (const auto start : graph.next(node)) std::erase(roots, start);
       for (const auto said : graph.next(node))  // when it says no itself, there is nothing to undo either
         if (!graph.is_step(said) && graph.event(said).failure) roots.push_back(said);
       const auto without = saga.way_without(roots, undo, [&](Graph::Node other) { return other == node; });

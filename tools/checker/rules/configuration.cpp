@@ -35,10 +35,18 @@ void short_duplicate_window(const Context& context, const BrokerStream& stream) 
 /// QDR191
 void events_that_vanish_too_soon(const Context& context, const BrokerStream& stream) {
   if (stream.max_age.count() == 0) return;
+  const auto& graph = context.graph;
+  const auto runs_here = [&](Graph::Node step) {
+    return !graph.model().find_participant(graph.step(step).participant)->external;
+  };
+  // A participant copies an external event into its own store when it arrives.
+  const auto is_needed = [&](Graph::Node node) {
+    return keeps(stream, graph.event(node)) && (graph.event(node).subject.empty() || graph.next(node).empty() ||
+                                                !std::ranges::all_of(graph.next(node), runs_here));
+  };
   for (const auto& saga : context.sagas) {
     const auto* declared = saga.saga().declared;
-    if (declared == nullptr || stream.max_age >= declared->deadline ||
-        std::ranges::none_of(saga.events(), [&](Graph::Node node) { return keeps(stream, context.graph.event(node)); }))
+    if (declared == nullptr || stream.max_age >= declared->deadline || std::ranges::none_of(saga.events(), is_needed))
       continue;
     tell(context, "QDR191", Severity::error, stream,
          "stream " + stream.name + " retains events for " + duration_text(stream.max_age) + ", but saga " +

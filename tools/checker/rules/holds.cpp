@@ -66,7 +66,8 @@ bool hold_that_stays(const Context& context, const SagaFlow& saga, Graph::Node n
   auto from = after_taking(saga, node);
   std::erase_if(from, [&](Graph::Node other) { return sure.contains(other); });
   const auto way = graph.path(
-      from, [&](Graph::Node other) { return saga.saga().is_end(other) && !handed_on(other); },
+      from,
+      [&](Graph::Node other) { return saga.saga().is_end(other) && graph.event(other).is_end() && !handed_on(other); },
       [&](Graph::Node other) { return saga.outside(other) || sure.contains(other); });
   if (way.empty()) return false;
   context.findings.push_back({"QDR151",

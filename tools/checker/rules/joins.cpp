@@ -45,7 +45,11 @@ void join_of_all(const Context& context, const SagaFlow& saga, Graph::Node node)
         context.add("QDR113", Severity::error, {node, triggers[i], triggers[k]},
                     graph.label(node) + " waits for " + one.short_name + " and " + other.short_name +
                         ", of which only one can come",
-                    "join them with ANY, or let both branches run", {}, saga.saga().name);
+                    one.has_role(v1::SagaRole::START) && other.has_role(v1::SagaRole::START)
+                        ? "if both start one saga, name its business key in the option `key` of this step and of each "
+                          "command that starts it; otherwise join them with ANY"
+                        : "join them with ANY, or let both branches run",
+                    {}, saga.saga().name);
       if (one_key != other_key && !one_key.empty() && !other_key.empty())
         context.add("QDR115", Severity::error, {node, triggers[i], triggers[k]},
                     graph.label(node) + " joins " + one.short_name + " by " + one_key + " with " + other.short_name +

@@ -1,4 +1,5 @@
 #include "checker/rules.hpp"
+#include "contract/timers.hpp"
 #include "core/time_text.hpp"
 
 #include <algorithm>
@@ -9,12 +10,15 @@ namespace {
 /// QDR116
 void no_deadline(const Context& context, const SagaFlow& saga) {
   if (saga.saga().declared != nullptr && saga.saga().declared->deadline.count() > 0) return;
+  if (std::ranges::any_of(saga.steps(), [&](Graph::Node node) { return context.graph.step(node).perpetual; })) return;
   context.add("QDR116", Severity::warning, {saga.saga().starts.front()},
               "saga " + saga.saga().name + " has no deadline: one that hangs is never reported as STUCK",
               "add option (quadrille.v1.saga) = { name: \"" + saga.saga().name +
                   "\", deadline: { seconds: ... } } to the steps file where it begins",
               {}, saga.saga().name);
 }
+
+constexpr std::chrono::days never{36'500};
 
 struct Timer {
   Graph::Node node;
@@ -32,6 +36,36 @@ std::vector<Timer> timers_of(const SagaFlow& saga) {
   return timers;
 }
 
+/// Unlike a reminder, the timer can turn the saga round. One of a century or more stands for "never".
+bool gives_up(const SagaFlow& saga, const Timer& timer) {
+  const auto& graph = saga.graph();
+  return timer.after < never && std::ranges::any_of(saga.saga().nodes, [&](Graph::Node node) {
+           const bool turns = graph.is_step(node)
+                                  ? graph.step(node).kind == v1::COMPENSATION
+                                  : graph.event(node).failure || std::ranges::count(saga.saga().undone, node) > 0;
+           return turns && saga.reaches(timer.node, node);
+         });
+}
+
+/// The timer is an observer that the saga's last step arms, such as a survey a month later.
+bool follows_the_end(const Graph& graph, const Timer& timer) {
+  return graph.step(timer.node).kind == v1::OBSERVER && timer.armed_by >= 0 &&
+         std::ranges::any_of(graph.next(timer.armed_by),
+                             [&](Graph::Node node) { return !graph.is_step(node) && ends_a_saga(graph.event(node)); });
+}
+
+/// The timer may still be armed when `step` runs: on some way there it has neither fired nor lost to a rival.
+bool still_runs_at(const SagaFlow& saga, const Timer& timer, Graph::Node step) {
+  const auto& graph = saga.graph();
+  const auto is_over = [&](Graph::Node node) {
+    if (graph.is_step(node)) return node == timer.node || saga.settle_each_other(node, timer.node);
+    return std::ranges::all_of(graph.before(node), [&](Graph::Node emitter) {
+      return contract::ends_wait(graph.model(), graph.step(timer.node), graph.step(emitter), graph.event(node));
+    });
+  };
+  return !saga.outside(timer.armed_by) && !saga.way_without({timer.armed_by}, step, is_over).empty();
+}
+
 /// QDR162: limits that contradict each other.
 void limits_that_contradict(const Context& context, const SagaFlow& saga) {
   const auto& graph = context.graph;
@@ -45,19 +79,21 @@ void limits_that_contradict(const Context& context, const SagaFlow& saga) {
   };
   for (const auto& timer : timers) {
     const auto* declared = saga.saga().declared;
-    if (declared != nullptr && declared->deadline.count() > 0 && timer.after > declared->deadline)
+    if (declared != nullptr && declared->deadline.count() > 0 && timer.after > declared->deadline &&
+        timer.after < never && !follows_the_end(graph, timer))
       told({timer.node},
            graph.label(timer.node) + " fires after " + duration_text(timer.after) + ", later than saga " +
                saga.saga().name + "'s deadline of " + duration_text(declared->deadline),
            "shorten the timeout, or lengthen the deadline");
+    if (!gives_up(saga, timer)) continue;
     for (const auto& inner : timers) {
       // A limit on a hold has to outlast the decision; any other has to end before the limit around it.
       if (inner.node == timer.node || inner.armed_by == timer.armed_by || saga.outside(inner.armed_by) ||
-          saga.outside(timer.armed_by) || !saga.reaches(timer.armed_by, inner.armed_by) ||
+          saga.outside(timer.armed_by) || !still_runs_at(saga, timer, inner.armed_by) ||
           (past_pivot(inner.armed_by) && !past_pivot(timer.armed_by)))
         continue;
       const bool of_a_hold = !graph.step(inner.armed_by).holds.empty();
-      if (!of_a_hold && inner.after > timer.after)
+      if (!of_a_hold && inner.after > timer.after && inner.after < never && graph.step(inner.node).kind != v1::OBSERVER)
         told({timer.node, inner.node},
              graph.label(timer.node) + " gives up after " + duration_text(timer.after) + " while " +
                  graph.label(inner.node) + ", armed later, still waits " + duration_text(inner.after),
@@ -75,7 +111,7 @@ void limits_that_contradict(const Context& context, const SagaFlow& saga) {
         const auto patience = std::clamp(consumer.ack_wait, -max_wait, max_wait) * consumer.max_deliver;
         if (patience <= timer.after) continue;
         const auto slow = std::ranges::find_if(saga.steps(), [&](Graph::Node node) {
-          return graph.step(node).participant == participant.name && saga.reaches(timer.armed_by, node);
+          return graph.step(node).participant == participant.name && still_runs_at(saga, timer, node);
         });
         if (slow == saga.steps().end()) continue;
         told({timer.node, *slow},
@@ -93,7 +129,9 @@ void late_success(const Context& context, const SagaFlow& saga) {
   for (const auto& timer : timers_of(saga)) {
     const auto way = graph.path(
         {timer.node},
-        [&](Graph::Node node) { return std::ranges::find(saga.saga().undone, node) != saga.saga().undone.end(); },
+        [&](Graph::Node node) {
+          return std::ranges::count(saga.saga().undone, node) > 0 && graph.event(node).is_end();
+        },
         [&](Graph::Node node) { return saga.outside(node) || (!graph.is_step(node) && graph.event(node).failure); });
     if (way.empty()) continue;
     for (const auto step : saga.steps_of(v1::COMPENSATABLE)) {

@@ -63,6 +63,26 @@ void reply_outside_its_saga(const Context& context, const SagaFlow& saga, Graph:
           saga.saga().name);
 }
 
+/// QDR110: the failure arms no timeout, and its consumers may ignore it.
+void failure_that_strands(const Context& context, const SagaFlow& saga, Graph::Node step) {
+  const auto& graph = context.graph;
+  if (std::ranges::none_of(graph.next(step), [&](Graph::Node node) { return graph.is_step(node); })) return;
+  const auto may_ignore = [&](Graph::Node node) {
+    return graph.step(node).kind == v1::OBSERVER ||
+           std::ranges::all_of(graph.step(node).outcomes, &contract::OutcomeGroup::may_be_nothing);
+  };
+  for (const auto event : graph.next(step))
+    if (!graph.is_step(event) && graph.event(event).failure && !ends_a_saga(graph.event(event)) &&
+        !graph.next(event).empty() && timers_after(graph, step, event).empty() &&
+        contract::others_may_repeat(graph.model(), graph.step(step)) &&
+        std::ranges::all_of(graph.next(event), may_ignore))
+      context.add("QDR110", Severity::warning, {event, step},
+                  graph.event(event).name + " arms no timer and its consumers may ignore it, so saga " +
+                      saga.saga().name + " may stop there",
+                  "let a step carry the saga on from it, or give it audience: PUBLIC so that it arms the timeout", {},
+                  saga.saga().name);
+}
+
 /// QDR166
 void timer_after_completion(const Context& context, const SagaFlow& saga, Graph::Node timer) {
   const auto& graph = context.graph;
@@ -110,6 +130,7 @@ void check_waits(const Context& context) {
     for (const auto node : saga.steps()) {
       if (!runs_here(graph, node) || graph.conducts(node)) continue;
       reply_outside_its_saga(context, saga, node);
+      failure_that_strands(context, saga, node);
       if (graph.step(node).timeout) timer_after_completion(context, saga, node);
     }
 }

@@ -58,7 +58,11 @@ void Conformance::tally(const char* code, Severity severity, const std::string& 
 }
 
 void Conformance::take(const Event& event) {
-  if (history::is_supervision(event)) return;
+  if (history::is_supervision(event)) {
+    for (const auto& act : history::supervision_of({event}).acts)
+      if (act.act.starts_with("resolve:")) resolved_.insert(event.saga_id);
+    return;
+  }
   ++events_;
   const auto added = instances_.take(event);
   const auto bytes = std::hash<std::string>{}(event.payload);
@@ -156,7 +160,7 @@ void Conformance::judge_instance(const Instance& instance, TimePoint now, Report
   const auto& view = sagas_[static_cast<std::size_t>(instance.saga)];
   const auto done = std::ranges::count_if(
       instance.ends, [&](Graph::Node end) { return std::ranges::find(view.done, end) != view.done.end(); });
-  if (!instance.has_ended())
+  if (!instance.has_ended() || !graph_.event(instance.ends.front()).is_end())
     ++report.running;
   else
     ++(done > 0 ? report.completed : report.cancelled);
@@ -171,7 +175,7 @@ void Conformance::judge_instance(const Instance& instance, TimePoint now, Report
               graph_.event(instance.ends.back()).short_name,
           "one participant has to decide: see QDR160", instance.ends, instance.saga_id, view.name);
   if (view.declared != nullptr && view.declared->deadline.count() > 0 && !instance.has_ended() &&
-      now - instance.started > view.declared->deadline) {
+      !resolved_.contains(instance.saga_id) && now - instance.started > view.declared->deadline) {
     const auto waits = instances_.waits_for(instance);
     tally("QDR204", Severity::error,
           "saga " + view.name + " is past its deadline of " + duration_text(view.declared->deadline) +
@@ -201,7 +205,7 @@ void Conformance::judge_pivot_and_undo(const Instance& instance, const std::stri
       passed = std::min(passed, happening.recorded_at);
   TimePoint ended = TimePoint::max();
   for (const auto& happening : instance.happened)
-    if (std::ranges::find(instance.ends, happening.event) != instance.ends.end())
+    if (std::ranges::count(instance.ends, happening.event) > 0 && graph_.event(happening.event).is_end())
       ended = std::min(ended, happening.recorded_at);
   // What led to it came first, whatever the clocks say.
   const auto led_to = [&](const Happening& earlier, const Happening& later) {

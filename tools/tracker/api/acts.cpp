@@ -142,6 +142,8 @@ Response Acts::about_saga(const std::string& name, const ActBody& body, Ask ask)
     ask.mutable_fire_timer()->set_saga_id(id);
     ask.mutable_fire_timer()->set_step(can->at("step"));
     ask.mutable_fire_timer()->set_retry(retry);
+    for (const auto& [loop, bound] : can->at("leave_loops").items())
+      (*ask.mutable_fire_timer()->mutable_leave_loops())[loop] = bound.get<std::uint32_t>();
     return told(can->at("participant"), control_.act(can->at("participant"), ask), About::saga);
   }
   const auto outcome = body.needed("outcome");

@@ -148,7 +148,8 @@ std::optional<Json> View::saga(const std::string& id, bool personal) {
                              {"reason", act.reason},
                              {"participant", act.participant},
                              {"message_id", act.message_id},
-                             {"step", act.step}});
+                             {"step", act.step},
+                             {"leave_loops", act.leave_loops}});
     json["parts"].push_back(std::move(part));
   }
   json["trace_id"] = trail.events().empty() ? "" : trace_id(trail.events().front().event.traceparent);

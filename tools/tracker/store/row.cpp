@@ -19,6 +19,7 @@ Json stuck_json(const StuckReason& reason) {
           {"attempts", reason.attempts},
           {"parked", reason.parked},
           {"discarded", reason.discarded},
+          {"behind", reason.behind},
           {"since", to_rfc3339(reason.since)}};
 }
 

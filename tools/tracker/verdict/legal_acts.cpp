@@ -1,5 +1,7 @@
 #include "tracker/verdict/legal_acts.hpp"
 
+#include "contract/identity.hpp"
+
 #include <algorithm>
 
 namespace quadrille::tracker {
@@ -27,6 +29,22 @@ bool asks_to_give_up(const Choreography& choreography, const checker::SagaView& 
               .empty();
 }
 
+/// The bounded loops around the timer whose exits lead to giving up.
+std::map<std::string, std::uint32_t> loops_to_leave(const Choreography& choreography, const checker::SagaView& saga,
+                                                    Graph::Node timer) {
+  const auto& graph = choreography.graph;
+  const auto before = graph.lead_to({timer});
+  std::map<std::string, std::uint32_t> loops;
+  for (const auto node : graph.reach({timer}, [&](Graph::Node other) { return !saga.nodes.contains(other); })) {
+    if (!graph.is_step(node) || !before.contains(node)) continue;
+    const auto& step = graph.step(node);
+    if (const auto exit = step.loop_exit();
+        !exit.empty() && step.bound->max > 0 && asks_to_give_up(choreography, saga, graph.event_node(exit)))
+      loops[contract::loop_name(step)] = step.bound->max;
+  }
+  return loops;
+}
+
 void add_cancel(const Standing& standing, const Choreography* choreography, std::vector<LegalAct>& acts) {
   LegalAct fallback{"cancel", "", "", "", false, ""};
   const int saga = choreography == nullptr ? -1 : choreography->declared.saga_of(standing.saga);
@@ -50,13 +68,12 @@ void add_cancel(const Standing& standing, const Choreography* choreography, std:
           graph.next(node), [&](Graph::Node other) { return other == node; },
           [&](Graph::Node other) { return !view.nodes.contains(other); });
       if (!in_loop.empty() && !graph.conducts(node)) {
-        fallback = {
-            "cancel",
-            graph.step(node).participant,
-            "",
-            graph.step(node).name,
-            true,
-            "runs " + timer.step + " now, which may only begin its loop's next round; repeat this until the loop exits"};
+        const auto loops = loops_to_leave(*choreography, view, node);
+        if (loops.empty() && !fallback.leave_loops.empty()) continue;
+        const std::string effect = loops.empty() ? ", which may only begin the next round of a loop without a bound"
+                                                 : " as the last round of its loop, which then exits";
+        fallback = {"cancel", graph.step(node).participant,           "",   graph.step(node).name,
+                    true,     "runs " + timer.step + " now" + effect, loops};
         continue;
       }
       acts.push_back({"cancel", choreography->graph.step(node).participant, "", choreography->graph.step(node).name,

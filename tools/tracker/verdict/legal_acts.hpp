@@ -2,6 +2,8 @@
 
 #include "tracker/verdict/standing.hpp"
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -15,7 +17,8 @@ struct LegalAct {
   std::string message_id;   ///< of retry and discard; empty where a timer step is retried
   std::string step;         ///< of cancel, and of a retry of no message: the timer that would run early
   bool allowed = false;
-  std::string reason;  ///< what it does; where it is refused, why
+  std::string reason;                                  ///< what it does; where it is refused, why
+  std::map<std::string, std::uint32_t> leave_loops{};  ///< of cancel: the bounds of the loops around its timer
 };
 
 /// One or more of each kind, so that what is refused says why. `choreography` may be null.
