@@ -11,7 +11,15 @@ Declared::Declared(const contract::Model& model, Knowledge knowledge)
     event_by_type_[graph_.event(node).name] = node;
     if (graph_.event(node).has_role(v1::SagaRole::END_DONE)) done.push_back(node);
   }
-  may_complete_ = graph_.lead_to(done);
+  // A wait leads to the step that continues it, even if the external service that replies is not in the model.
+  for (std::size_t known = 0; known != done.size();) {
+    known = done.size();
+    may_complete_ = graph_.lead_to(done);
+    for (const auto node : may_complete_)
+      if (graph_.is_step(node))
+        for (const auto& name : graph_.step(node).continues)
+          if (const auto event = event_of(name); event >= 0 && !may_complete_.contains(event)) done.push_back(event);
+  }
   for (std::size_t i = 0; i < sagas_.size(); ++i) saga_by_name_[sagas_[i].name] = static_cast<int>(i);
 }
 

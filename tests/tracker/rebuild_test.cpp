@@ -58,6 +58,19 @@ class Rebuild : public ::testing::Test {
   const SystemClock clock_;
 };
 
+TEST_F(Rebuild, ThatIsRequestedDuringAnotherFollowsIt) {
+  publish(10);
+  int unfinished = 0;
+  {
+    postgres::Pool pool(settings_.database);
+    static_cast<void>(prepare(pool));
+    unfinished = add_generation(pool);
+  }
+  Engine engine(settings_, clock_, log_);
+  engine.rebuild(1);
+  EXPECT_TRUE(embedded::await([&] { return engine.progress().generation > unfinished; }, std::chrono::seconds(120)));
+}
+
 TEST_F(Rebuild, KeepsWhatTheStreamHasForgotten) {
   constexpr int events = 100;
   publish(events);

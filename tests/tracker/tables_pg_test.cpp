@@ -1,5 +1,6 @@
 // The tracker's tables in a real PostgreSQL: folding, listing, counting, forgetting.
 #include "postgres/session.hpp"
+#include "quadrille/v1/supervision_events.pb.h"
 #include "support/shop_traffic.hpp"
 #include "support/temporary_database.hpp"
 #include "tracker/projection/projection.hpp"
@@ -60,6 +61,38 @@ void expect_counted(const Census& census, Tables& tables) {
     return std::tuple(counts.by_state, counts.stuck, counts.waiting, counts.passed);
   };
   EXPECT_EQ(without_zeros(census.counts()), without_zeros(fresh.counts()));
+}
+
+TEST_F(TrackerTables, ASagaBehindTheParkedMessageOfAnotherShowsThatMessage) {
+  Projection projection(*tables_, choreographies_, nullptr);
+  traffic_.say("order", "OrderPlaced", -1, "ahead");
+  const auto parked = traffic_.events.back();
+  traffic_.say("order", "OrderPlaced", -1, "behind");
+  traffic_.events.back().stream = parked.stream;
+  traffic_.events.back().version = 2;
+  const auto row_after = [&](auto said, std::uint64_t version) {
+    said.set_participant("payment");
+    said.set_message_id(parked.id);
+    traffic_.events.push_back({.id = "supervision-" + std::to_string(version),
+                               .type = std::string(said.GetTypeName()),
+                               .source = "payment",
+                               .stream = {"supervision", "payment-" + parked.id},
+                               .version = version,
+                               .saga_id = "ahead",
+                               .recorded_at = now(),
+                               .payload = said.SerializeAsString()});
+    EXPECT_TRUE(fold(projection));
+    static_cast<void>(projection.sweep(now()));
+    for (const auto& text : everything())
+      if (auto row = nlohmann::json::parse(text); row["saga_id"] == "behind") return row;
+    return nlohmann::json();
+  };
+  ASSERT_TRUE(fold(projection));
+  auto row = row_after(v1::StepStuck(), 1);
+  ASSERT_EQ(row["state"], "STUCK");
+  EXPECT_EQ(row["stuck"][0]["message_id"], parked.id);
+  EXPECT_EQ(row["stuck"][0]["behind"], "ahead");
+  EXPECT_EQ(row_after(v1::StepResumed(), 2)["state"], "RUNNING");
 }
 
 TEST_F(TrackerTables, OneBatchOrManyOrTwiceTheListIsTheSame) {

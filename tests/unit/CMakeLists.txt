@@ -37,8 +37,8 @@ quadrille_tests(graph_tests IN tools_test
 quadrille_tests(history_tests IN tools_test
   SOURCES conform/chain_test.cpp conform/conform_test.cpp conform/orchestrated_test.cpp conform/timers_test.cpp
           tracker/causes_test.cpp tracker/choreographies_test.cpp tracker/judge_test.cpp tracker/legal_acts_test.cpp
-          tracker/orchestrated_test.cpp
-  DEPS quadrille::conform quadrille::memory quadrille::orchestrated_shop quadrille::runtime quadrille::test_traffic
+          tracker/orchestrated_test.cpp tracker/random_verdicts_test.cpp
+  DEPS quadrille::random_designs quadrille::replay quadrille::conform quadrille::memory quadrille::orchestrated_shop quadrille::runtime quadrille::test_traffic
        quadrille::testing quadrille::tracker)
 quadrille_tests(rerun_tests IN tools_test
   SOURCES rerun/case_file_test.cpp rerun/collect_test.cpp rerun/conducted_test.cpp rerun/course_test.cpp rerun/fuzz_test.cpp

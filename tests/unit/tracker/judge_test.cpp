@@ -146,6 +146,19 @@ TEST_F(Judge, ALateSuccessIsOwedItsUndoing) {
   EXPECT_EQ(saga_.standing().state, State::cancelled);
 }
 
+TEST_F(Judge, OneCompensationUndoesAllEarlierRunsOnItsAggregate) {
+  for (const bool same_aggregate : {true, false}) {
+    ShopSagas saga;
+    const int placed = saga.say("order", "OrderPlaced", -1);
+    saga.say("payment", "PaymentAuthorized", placed);
+    const int again = saga.say("payment", "PaymentAuthorized", saga.say("order", "OrderPlaced", placed));
+    if (!same_aggregate) saga.events.back().stream.key = "another";
+    const int voided = saga.say("payment", "PaymentVoided", saga.say("inventory", "StockRefused", again));
+    saga.say("order", "OrderRejected", voided);
+    EXPECT_EQ(saga.standing().state, same_aggregate ? State::cancelled : State::compensating);
+  }
+}
+
 TEST_F(Judge, AParkedMessageMakesItStuckUntilItIsHandled) {
   const int placed = saga_.say("order", "OrderPlaced", -1);
   const int authorized = saga_.say("payment", "PaymentAuthorized", placed);
