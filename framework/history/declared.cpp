@@ -59,11 +59,12 @@ Graph::Node Declared::only_emitter(std::string_view source, Graph::Node event) c
 
 bool Declared::commands_undo(Graph::Node event) const {
   const auto& type = graph_.event(event);
-  const auto* sender = type.command_to.empty() ? nullptr : graph_.model().find_participant(type.context);
-  return sender != nullptr && sender->orchestration &&
-         std::ranges::any_of(sender->orchestration->steps, [&](const contract::OrchestratedStep& step) {
-           return step.kind == v1::COMPENSATION && step.command == type.name;
-         });
+  const auto undoes = [&](const contract::OrchestratedStep& step) {
+    return step.kind == v1::COMPENSATION && step.command == type.name;
+  };
+  return !type.command_to.empty() && std::ranges::any_of(graph_.model().participants, [&](const auto& participant) {
+    return participant.orchestration && std::ranges::any_of(participant.orchestration->steps, undoes);
+  });
 }
 
 contract::Model joined(const std::vector<const contract::Model*>& models) {

@@ -14,10 +14,12 @@
 #include "testing/world.hpp"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <list>
 #include <map>
 #include <set>
+#include <sstream>
 
 namespace quadrille::rerun {
 namespace {
@@ -201,12 +203,12 @@ class Varied {
     event.version = variation_.through_gate() ? versions.size() : ++versions_[event.stream];
     const bool again = !ids_.emplace(event.id, event.id).second;
     if (again && !variation_.through_gate()) ids_[event.id = new_uuid()] = recorded_id;
-    const auto* type = part_.model().find_event(event.type);
-    const bool imported = type != nullptr && !type->subject.empty();
-    const bool supervision = history::is_supervision(event);
-    const auto& context = imported || supervision ? event.stream.category : event.source;
-    event.subject = event_subject(event.stream.key, context, supervision ? event.source : event.stream.category,
-                                  short_name(event.type));
+    // The recording may have more partitions, so only the context and the aggregate of its subject are kept.
+    std::istringstream subject(event.subject);
+    std::array<std::string, 4> tokens{"", "", event.source, event.stream.category};
+    for (auto& token : tokens) std::getline(subject, token, '.');
+    const auto& context = tokens[2];
+    event.subject = event_subject(event.stream.key, context, tokens[3], short_name(event.type));
     for (const auto& item : plan_.items) {
       if (!item.run || item.run->start != Run::EVENT || item.run->heard.id != recorded_id) continue;
       if (!again || event.id != recorded_id) published_.push_back({event.id, &item});

@@ -39,6 +39,7 @@ class RandomRun {
         ids_(seed),
         random_(seed),
         world_(World::Settings{.retry = {.gap_wait = 1h}}) {
+    factory_.SetDelegateToGeneratedFactory(true);
     for (const auto& declared : contracts.model().participants) {
       if (declared.external) continue;
       participants_.push_back(patterns::random_participant(pool, declared, factory_));

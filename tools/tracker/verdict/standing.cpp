@@ -4,10 +4,7 @@ namespace quadrille::tracker {
 
 std::vector<Standing> judge(const Trail& trail, const Choreography* choreography, TimePoint now,
                             std::span<const history::Holdup> holdups) {
-  auto parts =
-      history::standings(choreography == nullptr ? nullptr : &choreography->declared, trail.plain(), now, holdups);
-  for (auto& part : parts) part.saga_id = trail.saga_id();
-  return parts;
+  return history::standings(choreography == nullptr ? nullptr : &choreography->declared, trail.plain(), now, holdups);
 }
 
 std::map<std::string, std::string> spoken_contracts(const Trail& trail) {

@@ -20,7 +20,7 @@ bool is_same_fact(const Event& one, const Event& other) {
 std::vector<Event> Trail::plain() const {
   std::vector<Event> all;
   all.reserve(events_.size());
-  for (const auto& recorded : events_) all.push_back(recorded.event);
+  for (const auto& recorded : events_) all.emplace_back(recorded.event).saga_id = saga_id_;
   return all;
 }
 

@@ -33,7 +33,7 @@ class Trail {
 
   [[nodiscard]] const std::string& saga_id() const { return saga_id_; }
   [[nodiscard]] const std::vector<Recorded>& events() const { return events_; }
-  /// The events without their sequences.
+  /// The events with their saga id, which is not stored for each, and without their sequences.
   [[nodiscard]] std::vector<Event> plain() const;
 
   /// As bytes for a database, and back. unpack throws Error(stop) for what is none.
