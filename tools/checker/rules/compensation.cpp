@@ -1,4 +1,5 @@
 #include "checker/rules.hpp"
+#include "contract/orchestration.hpp"
 
 #include <algorithm>
 
@@ -36,6 +37,22 @@ bool done_before(const SagaFlow& saga, Graph::Node step, Graph::Node other) {
               .empty();
 }
 
+/// An orchestrator commands `step` only after the whole group of `earlier` has succeeded. The graph continues from just
+/// one member of a group, so it shows the other members beside all that follows.
+bool is_commanded_after(const Graph& graph, Graph::Node step, Graph::Node earlier) {
+  return std::ranges::any_of(graph.model().participants, [&](const contract::Participant& participant) {
+    if (!participant.orchestration) return false;
+    const auto groups = contract::groups_of(*participant.orchestration);
+    const auto group_of = [&](Graph::Node node) {
+      return std::ranges::find_if(groups, [&](const auto& group) {
+        return std::ranges::any_of(
+            group, [&](const auto* one) { return std::ranges::count(graph.step(node).triggers, one->command) > 0; });
+      });
+    };
+    return group_of(step) != groups.end() && group_of(earlier) < group_of(step);
+  });
+}
+
 /// Steps that may have been done when `sayer` says no: those that led to it, in an earlier round of a loop also what
 /// its own success leads to, and those on branches beside it.
 std::vector<Graph::Node> may_be_done(const SagaFlow& saga, Graph::Node sayer) {
@@ -46,7 +63,8 @@ std::vector<Graph::Node> may_be_done(const SagaFlow& saga, Graph::Node sayer) {
   for (const auto step : saga.steps_of(v1::COMPENSATABLE))
     if (step == sayer ? saga.graph().is_per_item(step)
                       : (done_before(saga, step, sayer) ||
-                         (without_it.contains(step) && saga.beside(step, sayer) && !saga.depends_on(step, sayer))))
+                         (without_it.contains(step) && saga.beside(step, sayer) && !saga.depends_on(step, sayer) &&
+                          !is_commanded_after(saga.graph(), step, sayer))))
       done.push_back(step);
   return done;
 }
