@@ -3,7 +3,6 @@
 #include "core/random.hpp"
 #include "core/uuid.hpp"
 #include "runtime/control/acts.hpp"
-#include "testing/saga_state.hpp"
 #include "testing/world.hpp"
 
 #include <algorithm>
@@ -69,18 +68,12 @@ struct Choreography::Impl {
   [[nodiscard]] World::Instance& instance(const std::string& participant) {
     return *world.instances()[world.actor(participant).instances.front()];
   }
-  [[nodiscard]] std::vector<const runtime::Part*> parts() const {
-    std::vector<const runtime::Part*> all;
-    for (const auto& role : roles) all.push_back(&role->part);
-    return all;
-  }
   [[nodiscard]] Quantities::Quantity quantity(const std::string& participant, std::string_view name) {
     return world.actor(participant).store.begin()->quantities().find(name).value_or(Quantities::Quantity{});
   }
 
   SeededRandom random;
   Way way;
-  std::map<std::string, Said> said;  ///< by saga
   std::vector<std::unique_ptr<Participant>> participants;
   std::vector<std::unique_ptr<Role>> roles;
   World world;
@@ -92,11 +85,7 @@ Choreography::~Choreography() = default;
 Choreography& Choreography::add(std::unique_ptr<Participant> participant) {
   impl_->participants.push_back(std::move(participant));
   impl_->roles.push_back(std::make_unique<Role>(*impl_->participants.back()));
-  auto& role = *impl_->roles.back();
-  role.witness.on_run([this](const StepRun& run) {
-    for (const auto& event : run.said) impl_->said[run.saga_id].emplace(run.participant + "." + run.step, event);
-  });
-  impl_->world.add(role);
+  impl_->world.add(*impl_->roles.back());
   return *this;
 }
 
@@ -197,12 +186,15 @@ Choreography& Choreography::disorder(std::uint64_t seed) {
 }
 
 SagaState Choreography::state(const std::string& saga_id) {
-  const auto events = impl_->world.recorded(saga_id);
-  auto said = impl_->said[saga_id];
-  std::erase_if(said, [&](const auto& entry) {  // of a step whose transaction was not committed
-    return std::ranges::none_of(events, [&](const Event& event) { return event.type == entry.second; });
-  });
-  return saga_state(events, said, impl_->parts());
+  const auto state = impl_->world.state(saga_id);
+  return state ? static_cast<SagaState>(*state) : SagaState::unknown;
+}
+
+static_assert(static_cast<int>(SagaState::running) == static_cast<int>(history::State::running) &&
+              static_cast<int>(SagaState::stuck) == static_cast<int>(history::State::stuck));
+
+std::ostream& operator<<(std::ostream& out, SagaState state) {
+  return out << (state == SagaState::unknown ? "UNKNOWN" : history::name_of(static_cast<history::State>(state)));
 }
 
 void Choreography::expect_state(const std::string& saga_id, SagaState expected) {

@@ -1,4 +1,5 @@
 #include "checker/rules.hpp"
+#include "contract/orchestration.hpp"
 
 #include <algorithm>
 
@@ -36,6 +37,22 @@ bool done_before(const SagaFlow& saga, Graph::Node step, Graph::Node other) {
               .empty();
 }
 
+/// An orchestrator commands `step` only after the whole group of `earlier` has succeeded. The graph continues from just
+/// one member of a group, so it shows the other members beside all that follows.
+bool is_commanded_after(const Graph& graph, Graph::Node step, Graph::Node earlier) {
+  return std::ranges::any_of(graph.model().participants, [&](const contract::Participant& participant) {
+    if (!participant.orchestration) return false;
+    const auto groups = contract::groups_of(*participant.orchestration);
+    const auto group_of = [&](Graph::Node node) {
+      return std::ranges::find_if(groups, [&](const auto& group) {
+        return std::ranges::any_of(
+            group, [&](const auto* one) { return std::ranges::count(graph.step(node).triggers, one->command) > 0; });
+      });
+    };
+    return group_of(step) != groups.end() && group_of(earlier) < group_of(step);
+  });
+}
+
 /// Steps that may have been done when `sayer` says no: those that led to it, in an earlier round of a loop also what
 /// its own success leads to, and those on branches beside it.
 std::vector<Graph::Node> may_be_done(const SagaFlow& saga, Graph::Node sayer) {
@@ -46,9 +63,21 @@ std::vector<Graph::Node> may_be_done(const SagaFlow& saga, Graph::Node sayer) {
   for (const auto step : saga.steps_of(v1::COMPENSATABLE))
     if (step == sayer ? saga.graph().is_per_item(step)
                       : (done_before(saga, step, sayer) ||
-                         (without_it.contains(step) && saga.beside(step, sayer) && !saga.depends_on(step, sayer))))
+                         (without_it.contains(step) && saga.beside(step, sayer) && !saga.depends_on(step, sayer) &&
+                          !is_commanded_after(saga.graph(), step, sayer))))
       done.push_back(step);
   return done;
+}
+
+/// Every end that follows the failure hands the saga to a person, who decides what is undone.
+bool only_gets_stuck(const SagaFlow& saga, Graph::Node failure) {
+  bool stuck = false;
+  for (const auto event : saga.events()) {
+    if (!saga.saga().is_end(event) || !saga.reaches(failure, event)) continue;
+    if (saga.graph().event(event).is_end()) return false;
+    stuck = true;
+  }
+  return stuck;
 }
 
 /// QDR122: a failure after which something that was done stays done.
@@ -56,7 +85,7 @@ void failure_that_undoes_too_little(const Context& context) {
   const auto& graph = context.graph;
   for (const auto& saga : context.sagas)
     for (const auto failure : saga.events()) {
-      if (!graph.event(failure).failure) continue;
+      if (!graph.event(failure).failure || only_gets_stuck(saga, failure)) continue;
       for (const auto sayer : graph.before(failure)) {
         if (saga.outside(sayer) || graph.step(sayer).kind == v1::COMPENSATION) continue;  // the latter is QDR124's
         for (const auto node : may_be_done(saga, sayer)) {
@@ -67,7 +96,7 @@ void failure_that_undoes_too_little(const Context& context) {
                           graph.label(undo) + ", which undoes " + graph.label(node),
                       "let " + graph.label(undo) + " be triggered by " + graph.event(failure).short_name +
                           " or by something that follows it",
-                      graph.stations(graph.path({node}, [&](Graph::Node other) { return other == failure; })),
+                      stations(graph, graph.path({node}, [&](Graph::Node other) { return other == failure; })),
                       saga.saga().name);
         }
       }
@@ -104,7 +133,7 @@ void cancelled_without_a_failure(const Context& context) {
                         graph.label(node) + " and without " + graph.label(undo) + ", which undoes it",
                     "let the deciding step emit an event with failure: true that leads to " + graph.label(undo) +
                         " before the saga ends",
-                    graph.stations(way), saga.saga().name);
+                    stations(graph, way), saga.saga().name);
       }
     }
 }
@@ -118,6 +147,9 @@ void may_not_fail(const Context& context) {
     if (!compensation && step.kind != v1::RETRIABLE) continue;
     for (const auto emitted : graph.next(node)) {
       if (graph.is_step(emitted) || !graph.event(emitted).failure) continue;
+      if (!compensation &&
+          std::ranges::any_of(context.sagas, [&](const SagaFlow& saga) { return only_gets_stuck(saga, emitted); }))
+        continue;
       context.add(compensation ? "QDR124" : "QDR125", Severity::error, {node, emitted},
                   graph.label(node) +
                       (compensation ? " is a compensation but can fail: " : " is retriable but can fail: ") +
@@ -139,7 +171,7 @@ void compensation_that_may_overtake(const Context& context) {
       const bool begins_it = std::ranges::any_of(saga.saga().starts, [&](Graph::Node start) {
         return std::ranges::find(graph.before(start), node) != graph.before(start).end();
       });
-      if (begins_it) continue;  // nothing of the saga happens before it
+      if (begins_it && saga.keyed_starts().size() < 2) continue;  // nothing of the saga happens before it
       // A second fan-out names the items that have succeeded.
       if (graph.is_per_item(undo) && std::ranges::any_of(saga.steps(), [&](Graph::Node gather) {
             return !graph.step(gather).gathers.empty() && saga.reaches(node, gather) && saga.depends_on(undo, gather);
@@ -147,6 +179,7 @@ void compensation_that_may_overtake(const Context& context) {
         continue;
       auto roots = saga.saga().roots;
       std::erase(roots, node);
+      for (const auto start : graph.next(node)) std::erase(roots, start);
       for (const auto said : graph.next(node))  // when it says no itself, there is nothing to undo either
         if (!graph.is_step(said) && graph.event(said).failure) roots.push_back(said);
       const auto without = saga.way_without(roots, undo, [&](Graph::Node other) { return other == node; });
@@ -156,7 +189,7 @@ void compensation_that_may_overtake(const Context& context) {
           graph.label(undo) + " may run before, or without, " + graph.label(node) +
               ", which it undoes, but is not null_safe",
           "let it record that it came first, so that the step does nothing when it comes late, and set null_safe: true",
-          graph.stations(without), saga.saga().name);
+          stations(graph, without), saga.saga().name);
     }
 }
 

@@ -66,7 +66,8 @@ bool hold_that_stays(const Context& context, const SagaFlow& saga, Graph::Node n
   auto from = after_taking(saga, node);
   std::erase_if(from, [&](Graph::Node other) { return sure.contains(other); });
   const auto way = graph.path(
-      from, [&](Graph::Node other) { return saga.saga().is_end(other) && !handed_on(other); },
+      from,
+      [&](Graph::Node other) { return saga.saga().is_end(other) && graph.event(other).is_end() && !handed_on(other); },
       [&](Graph::Node other) { return saga.outside(other) || sure.contains(other); });
   if (way.empty()) return false;
   context.findings.push_back({"QDR151",
@@ -75,7 +76,7 @@ bool hold_that_stays(const Context& context, const SagaFlow& saga, Graph::Node n
                               "the hold " + hold + " that " + graph.label(node) + " takes is released by " +
                                   (never ? "no step of saga " : "no step on one path through saga ") + saga.saga().name,
                               "let the step that settles or undoes it declare releases: \"" + hold + "\"",
-                              graph.stations(way),
+                              stations(graph, way),
                               {graph.full_name(node), hold},
                               saga.saga().name});
   return true;
@@ -119,7 +120,7 @@ void opposite_orders(const Context& context, const Order& order) {
                 how(one) + " takes " + pair.second + " while it holds " + pair.first + "; " + how(other) +
                     " takes them in the opposite order: each may wait for the other",
                 "let every saga take the two in the same order, or release the first before the second is taken",
-                graph.stations({one.outer, one.inner, other.outer, other.inner}));
+                stations(graph, {one.outer, one.inner, other.outer, other.inner}));
   }
 }
 

@@ -1,5 +1,7 @@
 #include "tracker/verdict/legal_acts.hpp"
 
+#include "contract/identity.hpp"
+
 #include <algorithm>
 
 namespace quadrille::tracker {
@@ -20,11 +22,27 @@ bool asks_to_give_up(const Choreography& choreography, const checker::SagaView& 
   const auto gives_up = [&](Graph::Node node) {
     if (!graph.is_step(node)) return std::ranges::find(saga.undone, node) != saga.undone.end();
     return std::ranges::any_of(saga.nodes, [&](Graph::Node other) {
-      return is_pivot(other) && traffic::settle_one_question(graph.step(node), graph.step(other));
+      return is_pivot(other) && graph.step(node).is_rival_of(graph.step(other));
     });
   };
   return !graph.path({step}, gives_up, [&](Graph::Node node) { return is_pivot(node) || !saga.nodes.contains(node); })
               .empty();
+}
+
+/// The bounded loops around the timer whose exits lead to giving up.
+std::map<std::string, std::uint32_t> loops_to_leave(const Choreography& choreography, const checker::SagaView& saga,
+                                                    Graph::Node timer) {
+  const auto& graph = choreography.graph;
+  const auto before = graph.lead_to({timer});
+  std::map<std::string, std::uint32_t> loops;
+  for (const auto node : graph.reach({timer}, [&](Graph::Node other) { return !saga.nodes.contains(other); })) {
+    if (!graph.is_step(node) || !before.contains(node)) continue;
+    const auto& step = graph.step(node);
+    if (const auto exit = step.loop_exit();
+        !exit.empty() && step.bound->max > 0 && asks_to_give_up(choreography, saga, graph.event_node(exit)))
+      loops[contract::loop_name(step)] = step.bound->max;
+  }
+  return loops;
 }
 
 void add_cancel(const Standing& standing, const Choreography* choreography, std::vector<LegalAct>& acts) {
@@ -50,13 +68,12 @@ void add_cancel(const Standing& standing, const Choreography* choreography, std:
           graph.next(node), [&](Graph::Node other) { return other == node; },
           [&](Graph::Node other) { return !view.nodes.contains(other); });
       if (!in_loop.empty() && !graph.conducts(node)) {
-        fallback = {
-            "cancel",
-            graph.step(node).participant,
-            "",
-            graph.step(node).name,
-            true,
-            "runs " + timer.step + " now, which may only begin its loop's next round; repeat this until the loop exits"};
+        const auto loops = loops_to_leave(*choreography, view, node);
+        if (loops.empty() && !fallback.leave_loops.empty()) continue;
+        const std::string effect = loops.empty() ? ", which may only begin the next round of a loop without a bound"
+                                                 : " as the last round of its loop, which then exits";
+        fallback = {"cancel", graph.step(node).participant,           "",   graph.step(node).name,
+                    true,     "runs " + timer.step + " now" + effect, loops};
         continue;
       }
       acts.push_back({"cancel", choreography->graph.step(node).participant, "", choreography->graph.step(node).name,
@@ -72,7 +89,8 @@ void add_resolve(const Standing& standing, std::vector<LegalAct>& acts) {
   LegalAct act{"resolve", "", "", "", false, ""};
   const auto message =
       std::ranges::find_if(standing.stuck, [](const auto& reason) { return !reason.message_id.empty(); });
-  if (standing.state != State::stuck)
+  const bool idle = !is_over(standing.state) && standing.waiting.empty() && standing.timers.empty();
+  if (standing.state != State::stuck && !idle)
     act.reason = "it is " + std::string(name_of(standing.state)) + ", not STUCK";
   else if (message != standing.stuck.end())
     act.reason = "a message waits at " + message->participant + ": retry or discard that first";
@@ -102,7 +120,7 @@ std::vector<LegalAct> legal_acts(const Standing& standing, const Choreography* c
     }
     acts.push_back({"retry", reason.participant, reason.message_id, "", true,
                     "tries " + reason.step + " again now; blocked messages then follow in order"});
-    if (reason.parked)
+    if (reason.parked && reason.behind.empty())
       acts.push_back({"discard", reason.participant, reason.message_id, "", true,
                       reason.step + " never runs for this message; blocked messages proceed"});
   }

@@ -18,7 +18,12 @@ bool is_same_fact(const Event& one, const Event& other) {
 
 }  // namespace
 
-bool is_supervision(const Event& event) { return event.stream.category == "supervision"; }
+std::vector<Event> Trail::plain() const {
+  std::vector<Event> all;
+  all.reserve(events_.size());
+  for (const auto& recorded : events_) all.emplace_back(recorded.event).saga_id = saga_id_;
+  return all;
+}
 
 Trail::Added Trail::add(const Recorded& recorded) {
   const auto known =

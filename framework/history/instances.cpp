@@ -1,10 +1,19 @@
-#include "recordings/traffic/instances.hpp"
+#include "history/instances.hpp"
 
 #include <algorithm>
 #include <set>
 #include <utility>
 
-namespace quadrille::traffic {
+namespace quadrille::history {
+namespace {
+
+/// END_STUCK cancels no timer and closes no wait, so a real end can follow it, and then counts instead.
+void add_end(const Graph& graph, Instance& instance, Graph::Node end) {
+  if (graph.event(end).is_end()) std::erase_if(instance.ends, [&](auto other) { return !graph.event(other).is_end(); });
+  instance.ends.push_back(end);
+}
+
+}  // namespace
 
 Instances::Added Instances::take(const Event& event) {
   if (const auto known = by_event_id_.find(event.id); known != by_event_id_.end())
@@ -48,20 +57,24 @@ Instances::Place Instances::add(const Event& event, std::uint32_t place, std::in
   auto& instance = instances_[place];
   Happening happening;
   happening.recorded_at = event.recorded_at;
+  happening.stream = std::hash<std::string>()(event.stream.text());
   happening.number = taken_;
   happening.event = declared_.event_of(event.type);
   happening.cause = cause_place;
   if (happening.event >= 0) {
     const auto cause = happening.cause < 0 ? -1 : instance.happened[static_cast<std::size_t>(happening.cause)].event;
     happening.step = declared_.step_between(event.source, cause, happening.event);
+    if (happening.step < 0 && happening.cause < 0 && !event.causation_id.empty())
+      happening.step = declared_.only_emitter(event.source, happening.event);
     for (const auto& role : declared_.graph().event(happening.event).roles) {
       const auto saga = declared_.saga_of(role.saga());
-      if (saga < 0) continue;
+      // A participant may end a saga whose START it does not know.
+      if (saga < 0 && instance.saga >= 0) continue;
       const bool starts = role.role() == v1::SagaRole::START;
       if (starts && instance.saga < 0)
         instance.saga = saga;
       else if (!starts && (instance.saga < 0 || instance.saga == saga))
-        instance.ends.push_back(happening.event);
+        add_end(declared_.graph(), instance, happening.event);
     }
   }
   instance.started = std::min(instance.started, event.recorded_at);
@@ -135,8 +148,7 @@ std::vector<Wait> Instances::unanswered(const Instance& instance) const {
          graph.is_awaited(step)) &&
         answered_once.contains({event, step}))
       return true;
-    return std::ranges::any_of(
-        ran, [&](Graph::Node other) { return settle_one_question(graph.step(step), graph.step(other)); });
+    return std::ranges::any_of(ran, [&](Graph::Node other) { return graph.step(step).is_rival_of(graph.step(other)); });
   };
   std::vector<Wait> waits;
   for (std::size_t i = 0; i < happened.size(); ++i) {
@@ -156,4 +168,4 @@ std::vector<Wait> Instances::unanswered(const Instance& instance) const {
   return waits;
 }
 
-}  // namespace quadrille::traffic
+}  // namespace quadrille::history
