@@ -31,6 +31,8 @@ quadrille_library(runtime
     control/history_query.cpp
     control/questions.cpp
     control/registrar.cpp
+    control/state_fields.cpp
+    control/state_query.cpp
     control/vitals.cpp
     delivery/beginning.cpp
     delivery/dispatcher.cpp

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "quadrille/fields.hpp"
 #include "shop/inventory/v1/inventory_events.pb.h"
 
 #include <string>
@@ -20,6 +21,8 @@ struct Reservation {
   void apply(const v1::StockRefused&) { stage = Stage::refused; }
   void apply(const v1::ReservationOverdue&) {}  // said aloud; past the pivot nothing is taken back
   void apply(const v1::StockDispatched&) { stage = Stage::dispatched; }
+
+  void describe(quadrille::Fields& fields) const { fields.add("stage", stage).add("item", item); }
 };
 
 /// The counted resource that the pieces of an item are.

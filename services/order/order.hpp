@@ -1,5 +1,6 @@
 #pragma once
 
+#include "quadrille/fields.hpp"
 #include "shop/order/v1/order_events.pb.h"
 
 #include <string>
@@ -23,6 +24,10 @@ struct Order {
   void apply(const v1::OrderRejected& event) {
     stage = Stage::rejected;
     reason = event.reason();
+  }
+
+  void describe(quadrille::Fields& fields) const {
+    fields.add("stage", stage).add("reason", reason).add("tracking_code", tracking_code);
   }
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "quadrille/fields.hpp"
 #include "shop/payment/v1/payment_events.pb.h"
 
 #include <cstdint>
@@ -22,6 +23,8 @@ struct Payment {
   void apply(const v1::AuthorizationLapsed&) {}  // a request; the pivot's owner decides
   void apply(const v1::PaymentVoided&) { stage = Stage::voided; }
   void apply(const v1::PaymentCaptured&) { stage = Stage::captured; }
+
+  void describe(quadrille::Fields& fields) const { fields.add("stage", stage).add("customer", customer); }
 };
 
 /// The counted resource that a customer's money is, in cents.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "quadrille/fields.hpp"
 #include "shop/shipping/v1/shipping_events.pb.h"
 
 namespace shop::shipping {
@@ -9,6 +10,8 @@ struct Shipment {
   bool booked = false;
 
   void apply(const v1::ShipmentBooked&) { booked = true; }
+
+  void describe(quadrille::Fields& fields) const { fields.add("booked", booked); }
 };
 
 }  // namespace shop::shipping

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "quadrille/fields.hpp"
+
 #include <cstddef>
 #include <tuple>
 #include <type_traits>
@@ -35,11 +37,18 @@ class EventHistory {
     ++known.count;
   }
 
+  /// For the debugger: the count and the last event of each type that has occurred.
+  void describe([[maybe_unused]] Fields& fields) const {
+    ((has<Events>() ? static_cast<void>(fields.add(Events::descriptor()->name(), entry<Events>())) : void()), ...);
+  }
+
  private:
   template <class Event>
   struct Entry {
     Event event;
     std::size_t count = 0;
+
+    void describe(Fields& fields) const { fields.add("count", count).add("last", event); }
   };
 
   template <class Event>

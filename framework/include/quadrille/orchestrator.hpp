@@ -17,6 +17,10 @@ class SagaInstance : public Aggregate {
  public:
   explicit SagaInstance(std::unique_ptr<google::protobuf::Message> context) : context_(std::move(context)) {}
   void apply(const google::protobuf::Message& event) override;
+  bool describe(Fields& fields) const override {
+    fields.add("progress", progress_).add("context", *context_);
+    return true;
+  }
 
   [[nodiscard]] const v1::SagaProgress& progress() const { return progress_; }
   [[nodiscard]] const google::protobuf::Message& remembered() const { return *context_; }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "quadrille/error.hpp"
+#include "quadrille/fields.hpp"
 #include "quadrille/step.hpp"
 #include "quadrille/upcast.hpp"
 
@@ -29,6 +30,8 @@ class Aggregate {
   [[nodiscard]] virtual std::string snapshot() const { return {}; }
   /// Takes the place of all events up to that snapshot().
   virtual void restore(const std::string&) {}
+  /// Lists the state's fields for the debugger. Returns false if its type cannot.
+  virtual bool describe(Fields&) const { return false; }
 };
 
 /// `state.apply(event)` exists: a state must take in every event its participant may record.
@@ -80,6 +83,15 @@ class AggregateOf final : public Aggregate {
                                            " cannot be read; remove it from quadrille.snapshots");
       state_.restore(stored);
     }
+  }
+  bool describe([[maybe_unused]] Fields& fields) const override {
+    if constexpr (Describable<State> || std::derived_from<State, google::protobuf::Message>)
+      fields.add("", state_);
+    else if constexpr (Storable<State>)
+      fields.add("", state_.snapshot());
+    else
+      return std::is_empty_v<State>;
+    return true;
   }
 
  private:

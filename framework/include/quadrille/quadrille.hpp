@@ -3,6 +3,7 @@
 /// Everything a service author needs beside the generated header.
 #include "quadrille/edge.hpp"         // IWYU pragma: export
 #include "quadrille/error.hpp"        // IWYU pragma: export
+#include "quadrille/fields.hpp"       // IWYU pragma: export
 #include "quadrille/outside.hpp"      // IWYU pragma: export
 #include "quadrille/participant.hpp"  // IWYU pragma: export
 #include "quadrille/run.hpp"          // IWYU pragma: export

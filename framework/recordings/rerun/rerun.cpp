@@ -1,9 +1,11 @@
 #include "recordings/rerun/rerun.hpp"
 
+#include "recordings/casefile/case_events.hpp"
 #include "recordings/rerun/as_recorded.hpp"
 #include "recordings/rerun/plan.hpp"
 #include "recordings/rerun/step_records.hpp"
 #include "recordings/rerun/varied.hpp"
+#include "runtime/control/state_query.hpp"
 
 #include <utility>
 
@@ -24,6 +26,9 @@ casefile::v1::Report Rerunner::run(const casefile::v1::Case& one) {
     report = run_varied(part_, watched_, planned, one);
   else
     report = run_as_recorded(part_, watched_, std::move(planned));
+  for (const auto& query : one.header().state_query())
+    if (query.participant() == part_.name())
+      report.mutable_state()->MergeFrom(runtime::read_states(part_, casefile::events_of(one), query).state());
   sign(report, one);
   return report;
 }

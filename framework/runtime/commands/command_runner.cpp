@@ -4,7 +4,9 @@
 #include "core/uuid.hpp"
 #include "runtime/commands/command_job.hpp"
 #include "runtime/commands/submitted_calls.hpp"
+#include "runtime/engine/failed_attempt.hpp"
 #include "runtime/steps/step_recorder.hpp"
+#include "runtime/steps/step_spans.hpp"
 
 namespace quadrille::runtime {
 namespace {
@@ -54,7 +56,7 @@ http::Response CommandRunner::run_in(Transaction& transaction, const PlannedStep
   return run_in(transaction, *make_job(step, command, request, &transaction, job->earlier_key()));
 }
 
-http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) {
+http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) try {
   const auto& context = engine_.context();
   const auto now = context.clock.now();
   const auto busy = unavailable("Other work on this key is in progress. Submit the command again.");
@@ -123,7 +125,16 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
   transaction.idempotency().put(rows.new_responses, response_retention);
   transaction.commit();
   unit.tally().report(context.instruments.metrics);
+  if (const auto& spans = context.instruments.spans) spans->add(step_spans(unit.tally()));
   return job.response();
+} catch (...) {
+  if (const auto& spans = engine_.context().instruments.spans) {
+    auto failure = current_failure(job.step_name());
+    // The caller's transaction may be unusable, so the message cannot be masked with the aggregate's events.
+    failure.reason = "the command failed; its caller has the error";
+    spans->add(step_spans({.runs = {failed_attempt(engine_.context().part, job, failure)}}));
+  }
+  throw;
 }
 
 http::Response CommandRunner::run(const PlannedStep& step, const google::protobuf::Message& command,

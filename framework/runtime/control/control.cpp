@@ -5,6 +5,7 @@
 #include "core/timestamp.hpp"
 #include "core/utf8.hpp"
 #include "runtime/control/control_messages.hpp"
+#include "runtime/control/state_query.hpp"
 #include "runtime/delivery/dispatcher.hpp"
 #include "runtime/outbox/relay.hpp"
 
@@ -45,6 +46,7 @@ std::string about(const Ask& ask) {
 Control::Control(const Part& part, Store& store, OutboxSource& source, Broker& broker, const LeaseKeeper& leases,
                  const Vitals& vitals, const Clock& clock, const telemetry::Log& log, Instance instance)
     : part_(part),
+      store_(store),
       broker_(broker),
       leases_(leases),
       vitals_(vitals),
@@ -88,6 +90,9 @@ std::string Control::misdirected(const Ask& ask, Asked how) const {
 
 void Control::answer(const Ask& ask, Answer& answer) {
   if (ask.has_status()) return or_failure(answer, [&] { *answer.mutable_status() = status(ask.status()); });
+  if (ask.history().has_states())
+    return or_failure(answer,
+                      [&] { *answer.mutable_history() = read_states(part_, *store_.begin(), ask.history().states()); });
   desk_.answer(ask, answer);
   if (answer.has_done() && !answer.done().dry_run()) log_act(ask);
 }

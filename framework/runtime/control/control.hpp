@@ -43,6 +43,7 @@ class Control {
   [[nodiscard]] control::v1::StatusReport status(const control::v1::Status& asked);
 
   const Part& part_;
+  Store& store_;
   Broker& broker_;
   const LeaseKeeper& leases_;
   const Vitals& vitals_;

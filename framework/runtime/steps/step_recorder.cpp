@@ -28,6 +28,21 @@ void note_current_exception(EffectStep::Effect& effect) {
   }
 }
 
+void end_run(RecordedRun& run) {
+  run.ended = std::chrono::system_clock::now();
+  const auto duration = std::chrono::duration_cast<std::chrono::microseconds>(run.ended - run.began);
+  run.record.set_duration_us(static_cast<std::uint64_t>(std::max<std::int64_t>(duration.count(), 0)));
+}
+
+control::v1::StepRecord unobserved_record(const RecordedRun& run) {
+  auto record = run.record;
+  record.set_unobserved_step(record.step());
+  record.clear_step();
+  record.set_time_us(std::chrono::duration_cast<std::chrono::microseconds>(run.began.time_since_epoch()).count());
+  record.set_error(run.public_error);
+  return record;
+}
+
 }  // namespace
 
 StepRecorder::StepRecorder(Step& inner, const Part& part, const PlannedStep& step,
@@ -81,7 +96,7 @@ void StepRecorder::append(const Effect& effect) const {
 
 void StepRecorder::finish(const StepResult& result, const std::map<std::string, std::vector<Event>>& events,
                           const std::vector<Deadline>& timers) {
-  run_.ended = std::chrono::system_clock::now();
+  end_run(run_);
   if (result.recorded.empty()) return;
   for (const auto& effect : timer_effects(part_, step_)) append(effect);
   for (const auto& id : result.recorded) run_.record.add_event_id(id);
@@ -100,7 +115,7 @@ std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& s
                                    [&](const auto& run) { return step.empty() || run->record.step() == step; });
   if (blamed == tally.runs.rend()) return nullptr;
   auto run = std::make_shared<RecordedRun>(**blamed);
-  run->ended = std::chrono::system_clock::now();
+  end_run(*run);
   run->outputs.clear();
   run->record.clear_event_id();
   run->record.set_error(error.empty() ? "an exception without a message" : shown_error(error));
@@ -114,7 +129,9 @@ void store_step_records(Transaction& transaction, const Tally& tally) {
   std::vector<HistoryStore::Record> records;
   for (const auto& run : tally.runs) {
     const bool has_saga = !run->cause.id.empty() || !run->record.event_id().empty();
-    if (has_saga && run->effects_known) records.push_back({run->record.saga_id(), run->record.SerializeAsString()});
+    if (!has_saga || run->record.saga_id().empty()) continue;
+    records.push_back({run->record.saga_id(), run->effects_known ? run->record.SerializeAsString()
+                                                                 : unobserved_record(*run).SerializeAsString()});
   }
   history->append(records);
 }

@@ -22,7 +22,7 @@ struct RecordedRun {
   std::string error_class;
   std::string public_error;  ///< for its span: also without the personal data of its aggregates
   bool already_recorded = false;
-  bool effects_known = true;  ///< false: it has a span, but no step record that a rerun could compare with
+  bool effects_known = true;  ///< false: its step record has only the error, and a rerun ignores it
 };
 
 /// Records the effects of one run of a step, and adds the run to a Tally.
