@@ -34,7 +34,7 @@ bool serve(Settings settings, const telemetry::Log& log, const StopSignals& sign
     settings.acting->closed = settings.engine.nats.closed;
   }
   ControlClient control(settings.engine.nats, settings.acting);
-  Inquiries inquiries(view, control);
+  Inquiries inquiries(view, control, settings.trace_url);
   const Answering answering(engine, view, control, clock);
   Acts acts(engine, view, control, log);
   Server server(engine, view, inquiries, acts, clock, {settings.http, tokens, settings.tls});

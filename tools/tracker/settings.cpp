@@ -2,6 +2,7 @@
 
 #include "core/time_text.hpp"
 #include "quadrille/exit_code.hpp"
+#include "recordings/replay/description.hpp"
 #include "runtime/config/common_options.hpp"
 #include "runtime/config/configuration.hpp"
 #include "tracker/projection/external_contracts.hpp"
@@ -115,6 +116,10 @@ void add_behaviour(CLI::App& app, Settings& settings) {
          "Contracts folder or descriptor set that describes the external services, which register no contract")
       ->envname("QUADRILLE_EXTERNAL_CONTRACTS")
       ->type_name("PATH");
+  app.add_option("--trace-url", settings.trace_url, replay::trace_url_help)
+      ->envname("QUADRILLE_TRACE_URL")
+      ->type_name("URL")
+      ->check(replay::check_trace_url);
   runtime::add_log_options(app, settings.log_level, settings.log_format);
 }
 

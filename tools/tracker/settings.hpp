@@ -21,6 +21,7 @@ struct Settings {
   std::string read_token_file;
   std::string operators_file;
   std::string proxy_user_header = "X-Forwarded-User";
+  std::string trace_url;
   telemetry::Level log_level = telemetry::Level::info;
   telemetry::Format log_format = telemetry::Format::text;
 };

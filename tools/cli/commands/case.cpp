@@ -74,6 +74,7 @@ int export_one(const CaseExportOptions& options, const checker::Contracts& contr
               << "; is the id complete, and has the source kept it?\n";
     return 1;
   }
+  if (options.with_personal_data) finder.add_states(one, contracts.reading().model);
   finish(one, options, contracts);
   auto name = options.saga + ".case";
   std::ranges::replace(name, '/', '_');  // the id is whatever participants have said, and no path

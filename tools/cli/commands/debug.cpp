@@ -48,7 +48,8 @@ std::string incidents_text(const casefile::v1::Case& one) {
   std::map<std::string, std::string> errors;
   std::string actions;
   for (const auto& record : one.header().step_record())
-    if (!record.error().empty()) errors[record.participant() + "." + record.step()] = record.error();
+    if (!record.error().empty())
+      errors[record.participant() + "." + record.step() + record.unobserved_step()] = record.error();
   for (const auto& event : one.event()) {
     if (v1::StepStuck stuck; event.type() == stuck.GetTypeName() && stuck.ParseFromString(event.payload()))
       errors[stuck.participant() + "." + stuck.step()] = stuck.last_error();

@@ -1,21 +1,27 @@
 #include "checker/load.hpp"
 #include "cli/commands/case_options.hpp"
+#include "cli/commands/case_program.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "core/time_text.hpp"
+#include "core/timestamp.hpp"
 #include "jetstream/stream_follower.hpp"
 #include "jetstream/tool_settings.hpp"
 #include "recordings/archive/archive.hpp"
 #include "recordings/casefile/case_events.hpp"
+#include "recordings/cases/collect.hpp"
 #include "recordings/cases/descriptors.hpp"
+#include "recordings/replay/description.hpp"
 #include "recordings/replay/mermaid.hpp"
 #include "recordings/replay/personal.hpp"
+#include "recordings/replay/states.hpp"
 #include "recordings/replay/stepper.hpp"
 #include "recordings/replay/stream_history.hpp"
 #include "recordings/replay/timeline.hpp"
 #include "support/terminal/table.hpp"
+#include "tracker/offline/page.hpp"
 
 #include <cstdlib>
 #include <functional>
@@ -39,6 +45,10 @@ struct ReplayOptions {
   bool step = false;
   bool follow = false;
   bool personal = false;
+  ProgramOptions programs;
+  std::string trace_url;
+
+  [[nodiscard]] bool shows_steps() const { return step || format == "html"; }
 };
 
 /// Everything the stream holds and what comes, until `go_on` says false.
@@ -51,28 +61,60 @@ void follow_events(const traffic::Source& source, const std::function<bool(const
                                     [&](std::uint64_t, const Event& event) { on = on && go_on(event); }));
 }
 
-/// The events of the case, and the contracts it brings along.
-std::vector<Event> read_case(const ReplayOptions& options, std::optional<checker::Contracts>& contracts) {
-  std::vector<Event> events;
+/// The case, and the contracts it brings along.
+casefile::v1::Case read_case(const ReplayOptions& options, std::optional<checker::Contracts>& contracts) {
+  casefile::v1::Case found;
   std::size_t cases = 0;
   for_each_case(options.case_file, [&](const casefile::v1::Case& one) {
-    events = casefile::events_of(one);
+    found = one;
     if (one.header().descriptors().file_size() > 0) contracts.emplace(one.header().descriptors(), options.case_file);
     ++cases;
   });
   if (cases != 1)
     throw std::runtime_error("--case " + options.case_file + " holds " + std::to_string(cases) +
                              " cases; export the one to look at");
-  return events;
+  return found;
 }
 
-void keep_as_of(const std::string& time, std::vector<Event>& events) {
-  if (time.empty()) return;
-  const auto until = from_rfc3339(time);
+TimePoint time_limit(const std::string& time) {
+  const auto until = time.empty() ? TimePoint::max() : from_rfc3339(time);
   if (!until)
     throw std::runtime_error("--as-of '" + time +
                              "' is not an RFC 3339 time with Z or an offset, such as 2026-12-01T10:48:11.000123Z");
-  std::erase_if(events, [&](const Event& event) { return event.recorded_at > *until; });
+  return *until;
+}
+
+void keep_as_of(const std::string& time, std::vector<Event>& events) {
+  std::erase_if(events, [until = time_limit(time)](const Event& event) { return event.recorded_at > until; });
+}
+
+void keep_as_of(const std::string& time, casefile::v1::Case& one) {
+  const auto until = time_limit(time);
+  const auto erase = [](auto& all, const auto& is_later) {
+    all.erase(std::remove_if(all.begin(), all.end(), is_later), all.end());
+  };
+  erase(*one.mutable_event(), [&](const auto& event) { return to_time(event.recorded_at()) > until; });
+  erase(*one.mutable_header()->mutable_step_record(),
+        [&](const auto& record) { return record.time_us() > until.time_since_epoch().count(); });
+}
+
+/// Opens the debugger in the terminal, or writes its page.
+int show_steps(const ReplayOptions& options, casefile::v1::Case one,
+               const std::optional<checker::Contracts>& contracts) {
+  const contract::Model no_model;
+  const google::protobuf::DescriptorPool no_types;
+  const auto& model = contracts ? contracts->reading().model : no_model;
+  replay::DescriptionOptions shown{.personal = options.personal, .trace_url = options.trace_url};
+  if (!options.programs.participants.empty())
+    for (auto& query : replay::state_queries(one, model)) *one.mutable_header()->add_state_query() = std::move(query);
+  for (const auto& program : options.programs.programs()) shown.reruns.push_back(cases::run(program, {one}).front());
+  auto saga = replay::describe_saga(one, contracts ? contracts->pool() : no_types, model, shown);
+  if (!options.step) {
+    std::cout << tracker::offline_page(saga, model);
+    return 0;
+  }
+  const bool person = isatty(STDIN_FILENO) != 0;
+  return replay::Stepper(std::move(saga)).run(std::cin, std::cout, person) || person ? 0 : 2;
 }
 
 /// Where the saga stood, and each of its streams.
@@ -87,12 +129,6 @@ std::string standing(const ReplayOptions& options, const std::vector<Event>& eve
 
 int tell_saga(const ReplayOptions& options, const std::string& saga, const std::vector<Event>& events,
               const std::optional<checker::Contracts>& contracts) {
-  if (options.step) {
-    const bool person = isatty(STDIN_FILENO) != 0;
-    const bool understood = replay::Stepper(events, contracts->pool(), contracts->reading().model, options.personal)
-                                .run(std::cin, std::cout, person);
-    return understood || person ? 0 : 2;
-  }
   const auto entries = replay::timeline(events);
   std::vector<nlohmann::ordered_json> contents;
   if (contracts)
@@ -104,8 +140,6 @@ int tell_saga(const ReplayOptions& options, const std::string& saga, const std::
     std::cout << terminal::printable_json(json.dump(2)) << "\n";
   } else if (options.format == "mermaid") {
     std::cout << replay::as_mermaid(entries);
-  } else if (options.format == "html") {
-    std::cout << replay::as_html("saga " + saga, entries, contents);
   } else {
     std::cout << terminal::printable_lines("saga " + saga + "\n") << replay::as_text(entries);
     if (contracts && !options.as_of.empty()) std::cout << standing(options, events, *contracts);
@@ -127,21 +161,37 @@ std::optional<checker::Contracts> find_contracts(const ReplayOptions& options) {
   }
 }
 
+/// With step records and state only where they are shown, and with other sagas' events only for a rerun.
+casefile::v1::Case find_case(ReplayOptions& options, const std::optional<checker::Contracts>& contracts) {
+  cases::SagaFinder finder(options.source);
+  options.saga = resolve_saga(finder, options.saga);
+  casefile::v1::Case one;
+  if (options.programs.participants.empty()) {
+    one.mutable_header()->set_saga_id(options.saga);
+    for (const auto& event : finder.saga(options.saga)) *one.add_event() = casefile::to_recorded(event);
+    if (options.shows_steps()) finder.add_step_records({&one, 1});
+  } else {
+    one = cases::collect(finder, options.saga);
+    if (contracts) cases::describe(one, *contracts);
+  }
+  if (contracts && options.shows_steps() && options.personal) finder.add_states(one, contracts->reading().model);
+  return one;
+}
+
 int replay_saga(ReplayOptions options) {
   std::optional<checker::Contracts> contracts;
-  std::vector<Event> events;
+  casefile::v1::Case one;
   if (options.case_file.empty()) {
     contracts = find_contracts(options);
-    cases::SagaFinder finder(options.source);
-    options.saga = resolve_saga(finder, options.saga);
-    events = finder.saga(options.saga);
+    one = find_case(options, contracts);
   } else {
     if (!options.contracts.empty()) contracts = contracts_for(options.contracts, {});
-    events = read_case(options, contracts);
+    one = read_case(options, contracts);
     if (!contracts && options.step)
       throw std::runtime_error("--step: " + options.case_file + " contains no contracts; export it again");
   }
-  keep_as_of(options.as_of, events);
+  keep_as_of(options.as_of, one);
+  const auto events = casefile::events_of(one);
   const auto where = options.case_file.empty() ? options.source.text() : options.case_file;
   if (events.empty()) {
     std::cerr << "quadrille: no event of saga " << options.saga << " at " << where
@@ -149,6 +199,7 @@ int replay_saga(ReplayOptions options) {
                                         : " by " + options.as_of + "\n");
     return 1;
   }
+  if (options.shows_steps()) return show_steps(options, std::move(one), contracts);
   return tell_saga(options, options.saga.empty() ? events.front().saga_id : options.saga, events, contracts);
 }
 
@@ -189,7 +240,9 @@ int replay_stream(const ReplayOptions& options) {
   if (options.format == "json")
     std::cout << terminal::printable_json(replay::as_json(versions).dump(2)) << "\n";
   else
-    std::cout << "stream " << options.stream << "\n" << replay::as_text(versions);
+    std::cout << "stream " << options.stream
+              << "\nThese are merged payloads. For the service's own state, use --step.\n"
+              << replay::as_text(versions);
   return 0;
 }
 
@@ -200,13 +253,16 @@ void add_replay(CLI::App& app, int& exit_code) {
   auto* command = app.add_subcommand(
       "replay",
       "Show the recorded history of a saga or stream.\n\n"
-      "For a saga, lists time, delta, participant, event, version and cause. For a stream, shows the JSON\n"
-      "state and the changes after each version. The command is read-only.\n\n"
+      "For a saga, lists time, delta, participant, event, version and cause. For a stream, shows the merged\n"
+      "payloads and their changes after each version. The command is read-only.\n\n"
+      "--step and --format html open the debugger, in the terminal or as one HTML file. It shows each step's\n"
+      "trigger, events, effects and failed attempts, and the service's own state before and after.\n\n"
       "Events from NATS, or from an archive of NATS, also show the delay from commit to publication, the\n"
       "delay from their cause's publication to its handling, and repeated attempts or publications.\n\n"
       "  quadrille replay 7f3c... --nats-url nats://127.0.0.1:4222\n"
       "  quadrille replay --stream payment-42 --contracts contracts/shop --as-of 2026-12-01T10:48:11Z\n"
       "  quadrille replay --case double.case --step\n"
+      "  quadrille replay --case double.case --participant payment=./shop-payment --format html > saga.html\n"
       "  quadrille replay --saga 7f3c... --archive november.qarc\n"
       "  quadrille replay --saga 7f3c... --follow\n\n"
       "The default source is QUADRILLE_NATS_URL, or else nats://127.0.0.1:4222. --step reads commands from\n"
@@ -221,8 +277,14 @@ void add_replay(CLI::App& app, int& exit_code) {
   command->add_option("--as-of", options->as_of, "Only events recorded up to this time, RFC 3339 with Z or an offset");
   command->add_flag("--follow", options->follow,
                     "Print events as they arrive until the saga ends; with --format json, one object per line");
-  command->add_flag("--step", options->step, "Step through the saga one event at a time");
-  command->add_flag("--personal", options->personal, "Show personal data, which is hidden by default");
+  command->add_flag("--step", options->step, "Step through the saga in the terminal");
+  command->add_flag("--personal", options->personal, "Show personal data, including state and step records");
+  options->programs.add_to(*command);
+  command->get_option("--participant")->required(false);
+  command->add_option("--trace-url", options->trace_url, replay::trace_url_help)
+      ->envname("QUADRILLE_TRACE_URL")
+      ->type_name("URL")
+      ->check(replay::check_trace_url);
   command
       ->add_option("--contracts", options->contracts,
                    "Contracts for decoding payloads: folders of .proto files, a descriptor set or nats://HOST; "
@@ -235,6 +297,8 @@ void add_replay(CLI::App& app, int& exit_code) {
   command->callback([options, &exit_code] {
     const bool saga_told = !options->saga.empty() || !options->case_file.empty();
     if (!find_source(options->source)) options->source.nats.url = "nats://127.0.0.1:4222";
+    if (!options->programs.participants.empty() && !options->shows_steps())
+      throw CLI::ValidationError("--participant", "needs --step or --format html");
     if (options->follow) {
       if (options->saga.empty() || options->source.nats.url.empty() || options->step || !options->as_of.empty())
         throw CLI::ValidationError("--follow", "follows one --saga at --nats-url, without --step and --as-of");

@@ -89,6 +89,12 @@ HistoryPage HistoryClient::query(HistoryQuery question) {
   return merged;
 }
 
+HistoryPage HistoryClient::ask(const std::string& participant, const HistoryQuery& question) const {
+  const auto index = indexes_.find(participant);
+  if (index == indexes_.end()) throw Error(Disposition::retry, participant + " did not answer");
+  return index->second(question);
+}
+
 std::set<std::string> HistoryClient::unavailable() const {
   auto names = emitters_;
   for (const auto& index : indexes_) names.erase(index.first);

@@ -20,6 +20,10 @@ class HistoryClient {
   /// All pages from all available indexes, merged.
   [[nodiscard]] control::v1::HistoryPage query(control::v1::HistoryQuery question);
 
+  /// One page from one participant. Throws Error if it cannot be asked or refuses. Several threads may call this.
+  [[nodiscard]] control::v1::HistoryPage ask(const std::string& participant,
+                                             const control::v1::HistoryQuery& question) const;
+
   /// Whether every known emitter of events has answered every query so far.
   [[nodiscard]] bool is_complete() const;
   /// The emitters that have not.

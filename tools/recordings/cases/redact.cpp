@@ -125,6 +125,7 @@ void redact(casefile::v1::Case& one, const google::protobuf::DescriptorPool& poo
     redact_effects(record, tainted || record.has_command());
     record.clear_command();
   }
+  one.mutable_header()->clear_state();
   one.mutable_header()->set_personal_data(casefile::v1::REDACTED);
 }
 

@@ -4,6 +4,7 @@
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
 #include "recordings/cases/stream_windows.hpp"
+#include "recordings/replay/states.hpp"
 
 #include <algorithm>
 
@@ -112,6 +113,10 @@ void SagaFinder::add_step_records(std::span<casefile::v1::Case> all) {
   const auto page = history_.query(query);
   for (const auto& record : page.step_record())
     if (headers.contains(record.saga_id())) *headers.at(record.saga_id())->add_step_record() = record;
+}
+
+void SagaFinder::add_states(casefile::v1::Case& one, const contract::Model& model) const {
+  if (!source_.nats.url.empty()) replay::add_states(one, model, std::bind_front(&HistoryClient::ask, &history_));
 }
 
 }  // namespace quadrille::cases

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "contract/model.hpp"
 #include "quadrille/casefile/v1/case.pb.h"
 #include "recordings/cases/history_client.hpp"
 
@@ -22,6 +23,8 @@ class SagaFinder {
   [[nodiscard]] std::vector<Event> stream(const StreamName& name);
 
   void add_step_records(std::span<casefile::v1::Case> all);
+  /// Asks the running participants for the state around each step. Other sources have none.
+  void add_states(casefile::v1::Case& one, const contract::Model& model) const;
 
   /// The participants whose databases could not be consulted.
   [[nodiscard]] std::set<std::string> unavailable() const { return history_.unavailable(); }

@@ -54,7 +54,7 @@ std::string standing(const std::vector<Event>& events, const google::protobuf::D
     auto& known = newest[version.event.stream];
     if (known.event.version < version.event.version) known = version;
   }
-  std::vector<std::vector<std::string>> rows{{"STREAM", "VERSION", "KNOWN STATE"}};
+  std::vector<std::vector<std::string>> rows{{"STREAM", "VERSION", "MERGED PAYLOADS (NOT THE SERVICE'S STATE)"}};
   for (const auto& [stream, version] : newest)
     rows.push_back({stream.text(), std::to_string(version.event.version), version.state.dump()});
   return terminal::table(rows);

@@ -11,9 +11,8 @@
 
 namespace quadrille::replay {
 
-/// What the events of one stream say about their aggregate after each version. The service's own state is its program's
-/// secret; this is the state as told: the newest value of every field that an event carried, and the last event as
-/// "stage".
+/// The merged payloads of one stream after each version: the newest value of every field that an event carried, and the
+/// last event as "stage". This is not the service's state, which states.hpp asks for.
 struct Version {
   Event event;
   nlohmann::ordered_json state;

@@ -14,7 +14,8 @@ namespace quadrille::tracker {
 /// What the participants themselves say, as JSON: what they have parked, and how their instances are. Thread-safe.
 class Inquiries {
  public:
-  Inquiries(View& view, ControlClient& control) : view_(view), control_(control) {}
+  Inquiries(View& view, ControlClient& control, std::string trace_url = {})
+      : view_(view), control_(control), trace_url_(std::move(trace_url)) {}
 
   using Json = View::Json;
   /// {"messages": [...], "silent": [participants that do not answer], "more": there are more than are told}.
@@ -29,6 +30,9 @@ class Inquiries {
   /// A line for each participant whose contract is known, with its instances.
   [[nodiscard]] Json instances();
 
+  /// The debugger's description of a saga: replay::describe_saga(). Empty if no event of it is known.
+  [[nodiscard]] std::optional<Json> steps(const std::string& saga_id, bool personal);
+
   /// The sagas with this saga id, business key or event id, newest first.
   [[nodiscard]] std::vector<std::string> find_sagas(const std::string& id);
 
@@ -37,6 +41,7 @@ class Inquiries {
 
   View& view_;
   ControlClient& control_;
+  const std::string trace_url_;
   std::mutex mutex_;
   std::vector<control::v1::Answer> answers_;
   std::chrono::steady_clock::time_point asked_at_{};

@@ -68,15 +68,21 @@ void Server::route_reads() {
   http_.get("/api/count", answered(filter_parameters, [this](const Request& request) {
               return json(view_.count(filter_of(request, clock_.now())));
             }));
-  http_.get_below("/api/sagas", answered({"personal"}, [this](const Request& request) {
+  http_.get_below("/api/sagas", answered({"personal", "brief"}, [this](const Request& request) {
                     const bool personal = asked_for(request, "personal");
                     if (personal)
                       if (auto refused = access_.refused_without_token(request, "Personal data")) return *refused;
-                    const auto saga = view_.saga(request.rest, personal);
+                    const auto saga = view_.saga(request.rest, personal, !asked_for(request, "brief"));
                     return saga ? json(*saga)
                                 : http::problem(404, "No such saga", "no event of saga " + request.rest + " is known");
                   }));
   http_.get("/api/overview", answered({}, [this](const Request&) { return json(view_.overview()); }));
+  http_.get("/api/trend", answered({"range"}, [this](const Request& request) {
+              const std::map<std::string, int> hours{{"", 1}, {"1h", 1}, {"24h", 24}, {"7d", 168}};
+              const auto range = hours.find(request.asked("range"));
+              if (range == hours.end()) refuse_value("range", request.asked("range"), "1h, 24h or 7d");
+              return json(view_.trend(std::chrono::hours(range->second)));
+            }));
   http_.get("/api/causes", answered({}, [this](const Request&) { return json(view_.causes()); }));
   http_.get("/api/contracts", answered({}, [this](const Request&) { return json(view_.contracts()); }));
   http_.get("/api/findings", answered({}, [this](const Request&) { return Response{.body = view_.findings()}; }));
@@ -136,6 +142,14 @@ void Server::route_participants() {
                     const auto message = inquiries_.parked_message(participant, request.rest, personal);
                     return message ? json(*message)
                                    : http::problem(404, "No such message", request.rest + " is not stuck there");
+                  }));
+  http_.get_below("/api/steps", answered({"personal"}, [this](const Request& request) {
+                    const bool personal = asked_for(request, "personal");
+                    if (personal)
+                      if (auto refused = access_.refused_without_token(request, "Personal data")) return *refused;
+                    const auto saga = inquiries_.steps(request.rest, personal);
+                    return saga ? json(*saga)
+                                : http::problem(404, "No such saga", "no event of saga " + request.rest + " is known");
                   }));
   http_.get("/api/calls", answered({"saga"}, [this](const Request& request) {
               return json(inquiries_.unknown_calls(request.asked("saga")));

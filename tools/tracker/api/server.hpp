@@ -20,7 +20,9 @@ struct ServerSettings {
 ///   GET /api/sagas      a page of the list; saga, state (may be repeated), step, key, id, class, error, older_than
 ///                       (15m), limit (50, at most 1000), newest (1), after
 ///   GET /api/count      how many there are of them; the same parameters
-///   GET /api/sagas/ID   one saga in full, with its timeline
+///   GET /api/sagas/ID   one saga in full, with its timeline unless brief; personal
+///   GET /api/steps/ID   its steps for the debugger; with personal, also their state and records
+///   GET /api/trend      sagas over time; range (1h, 24h, 7d)
 ///   GET /api/overview   counts, oldest waits, how far the tracker is
 ///   GET /api/causes     why sagas are STUCK, and how many for each cause
 ///   GET /api/flow       the drawing of a saga type: ?saga=NAME; without its style where its page has it: &style=page

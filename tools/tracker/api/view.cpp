@@ -17,6 +17,7 @@
 #include "tracker/projection/contract_watch.hpp"
 #include "tracker/projection/flow_drawing.hpp"
 #include "tracker/store/row.hpp"
+#include "tracker/store/trend.hpp"
 #include "tracker/verdict/causes.hpp"
 #include "tracker/verdict/legal_acts.hpp"
 
@@ -131,7 +132,7 @@ std::vector<Standing> View::standings(const std::string& id) {
   return judge(trail, choreography(spoken_contracts(trail)).get(), clock_.now());
 }
 
-std::optional<Json> View::saga(const std::string& id, bool personal) {
+std::optional<Json> View::saga(const std::string& id, bool personal, bool with_timeline) {
   const auto known = engine_.served()->load({id});
   if (known.empty()) return std::nullopt;
   const auto& trail = known.begin()->second.trail;
@@ -152,8 +153,25 @@ std::optional<Json> View::saga(const std::string& id, bool personal) {
     json["parts"].push_back(std::move(part));
   }
   json["trace_id"] = trail.events().empty() ? "" : trace_id(trail.events().front().event.traceparent);
-  json["timeline"] = timeline(trail, declared.get(), personal);
+  json["events"] = trail.events().size();
+  if (with_timeline) json["timeline"] = timeline(trail, declared.get(), personal);
   return json;
+}
+
+View::Recording View::recording(const std::string& id) {
+  const auto known = engine_.served()->load({id});
+  if (known.empty()) return {};
+  const auto& trail = known.begin()->second.trail;
+  const std::lock_guard lock(mutex_);
+  return {trail.events(), choreography(spoken_contracts(trail)), choreographies_.newest()};
+}
+
+std::string View::payload(const Recorded& recorded) {
+  return payloads_.read(recorded.sequence, recorded.event.id).value_or("");
+}
+
+Json View::trend(std::chrono::minutes range) const {
+  return tracker::trend(engine_.served()->pool(), clock_.now(), range);
 }
 
 Json View::timeline(const Trail& trail, const Choreography* choreography, bool personal) {
@@ -299,14 +317,17 @@ Json View::plan(const Filter& filter, const std::string& action) {
 
 std::optional<std::string> View::case_file(const std::string& id, bool personal) {
   if (engine_.served()->load({id}).empty()) return std::nullopt;
-  auto one = cases::collect({.nats = nats_}, id);
+  cases::SagaFinder finder({.nats = nats_});
+  auto one = cases::collect(finder, id);
   if (one.event().empty()) return std::nullopt;
   auto& header = *one.mutable_header();
   header.set_exported_by("quadrille-tracker " QUADRILLE_VERSION);
   header.set_source("the console");
   header.set_personal_data(casefile::v1::KEPT);
-  const std::lock_guard lock(mutex_);
-  if (const auto declared = choreography({})) cases::describe(one, declared->contracts);
+  if (const auto declared = recording(id).newest) {
+    cases::describe(one, declared->contracts);
+    if (personal) finder.add_states(one, declared->model());
+  }
   if (!personal) cases::redact(one, *cases::pool_of(one));
   std::ostringstream bytes;
   casefile::write(one, bytes);

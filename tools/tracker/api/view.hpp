@@ -28,7 +28,18 @@ class View {
   [[nodiscard]] Json count(const Filter& filter) const;
   /// All parts of one saga in full, with what may be done about each, and its timeline with payloads. Fields that hold
   /// personal data are masked unless `personal`. Nothing when no event of it is known.
-  [[nodiscard]] std::optional<Json> saga(const std::string& id, bool personal);
+  [[nodiscard]] std::optional<Json> saga(const std::string& id, bool personal, bool with_timeline = true);
+  /// A saga's events without their payloads, and the contracts by which to read them.
+  struct Recording {
+    std::vector<Recorded> events;
+    std::shared_ptr<const Choreography> spoken;  ///< null while no contract is known; its graph is not for the caller
+    std::shared_ptr<const Choreography> newest;
+  };
+  [[nodiscard]] Recording recording(const std::string& id);
+  /// Empty if the broker no longer has the event.
+  [[nodiscard]] std::string payload(const Recorded& recorded);
+  /// How many sagas started, ended and became stuck in each part of the last `range`.
+  [[nodiscard]] Json trend(std::chrono::minutes range) const;
   /// Where its parts stand; none when no event of it is known.
   [[nodiscard]] std::vector<Standing> standings(const std::string& id);
   /// Counts by type and state, by step with the oldest wait, and how far the tracker is.

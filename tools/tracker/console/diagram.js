@@ -22,12 +22,10 @@ export async function loadDiagram(subject) {
 }
 
 /**
- * @param {Element} svg
- * @param {string} label
  * @param {() => void} reload called after an option has changed
- * @returns {Element[]}
+ * @returns {Element}
  */
-export function diagram(svg, label, reload) {
+export function diagramOptions(reload) {
   const controls = Object.entries(labels).map(([name, text]) => {
     const onchange = (/** @type {{target: HTMLInputElement}} */ event) => {
       options[name] = event.target.checked ? '1' : '';
@@ -35,6 +33,16 @@ export function diagram(svg, label, reload) {
     };
     return element('label', {class: 'tick'}, element('input', {type: 'checkbox', name, checked: options[name] !== '', onchange}), text);
   });
-  return [element('p', {class: 'toolbar'}, controls),
+  return element('p', {class: 'toolbar'}, controls);
+}
+
+/**
+ * @param {Element} svg
+ * @param {string} label
+ * @param {() => void} reload
+ * @returns {Element[]}
+ */
+export function diagram(svg, label, reload) {
+  return [diagramOptions(reload),
           element('div', {class: 'picture flow', role: 'region', 'aria-label': label, tabindex: '0'}, svg.cloneNode(true))];
 }

@@ -17,6 +17,7 @@ function takeAttributes(shown, drawn) {
 }
 
 function take(shown, drawn) {
+  if (shown === drawn) return;  // a part that keeps itself up to date
   if (shown.nodeType !== Node.ELEMENT_NODE) {
     if (shown.nodeValue !== drawn.nodeValue) shown.nodeValue = drawn.nodeValue;
     return;

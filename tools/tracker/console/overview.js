@@ -4,6 +4,7 @@ import {button, element, link, table} from './dom.js';
 import {latest, rebuildShare, stuckIn} from './health.js';
 import {reloading} from './view.js';
 import {age, span} from './time.js';
+import {trendSection} from './trend.js';
 import {count, known, mark, isOver, plural, sagasHref, stateMark, states} from './words.js';
 
 const orDash = (number, href) => (number ? link(href, count(number)) : element('span', {class: 'soft'}, '0'));
@@ -52,18 +53,24 @@ function trackerState({sequence, stream_last, lag_ms, broker, database, generati
   ];
 }
 
-export const overviewView = () => reloading({
-  title: 'Overview',
-  load: async () => {
-    const view = latest();
-    return view && {...view, ...(stuckIn(view) > 0 ? await get('api/causes') : {causes: []})};
-  },
-  draw: (view) => view === null ? [element('h1', {}, 'Overview')] : [
-    element('h1', {}, 'Overview'),
-    element('section', {'aria-label': 'Sagas'}, sagaTable(view.sagas)),
-    element('section', {'aria-label': 'Causes'}, element('h2', {}, 'STUCK by cause'), stuckTable(view)),
-    element('div', {class: 'columns'},
-        element('section', {class: 'card'}, element('h2', {}, 'Waiting for'), waitingTable(view.waiting)),
-        element('section', {class: 'card'}, element('h2', {}, 'Tracker'), trackerState(view.tracker))),
-  ],
-});
+export function overviewView() {
+  const trend = trendSection(() => page.redraw());
+  const page = reloading({
+    title: 'Overview',
+    load: async () => {
+      trend.refresh();
+      const view = latest();
+      return view && {...view, ...(stuckIn(view) > 0 ? await get('api/causes') : {causes: []})};
+    },
+    draw: (view) => view === null ? [element('h1', {}, 'Overview')] : [
+      element('h1', {}, 'Overview'),
+      element('section', {'aria-label': 'Sagas'}, sagaTable(view.sagas)),
+      trend.draw(),
+      element('section', {'aria-label': 'Causes'}, element('h2', {}, 'STUCK by cause'), stuckTable(view)),
+      element('div', {class: 'columns'},
+          element('section', {class: 'card'}, element('h2', {}, 'Waiting for'), waitingTable(view.waiting)),
+          element('section', {class: 'card'}, element('h2', {}, 'Tracker'), trackerState(view.tracker))),
+    ],
+  });
+  return page;
+}

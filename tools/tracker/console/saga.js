@@ -3,43 +3,41 @@
 import {actButton} from './act.js';
 import {Refused, authorize, get, query, request} from './api.js';
 import {callsTable, loadCalls} from './calls.js';
-import {diagram, loadDiagram} from './diagram.js';
+import {SagaDebugger} from './debugger.js';
+import {diagramOptions, loadDiagram} from './diagram.js';
 import {button, element, link, table} from './dom.js';
-import {mostDrawn, sequence} from './sequence.js';
+import {identity, titleOf} from './steps.js';
 import {age, clock, duration} from './time.js';
 import {reloading} from './view.js';
-import {code, json, mark, plural, sagaLink, sagasHref, shortName, stateMark} from './words.js';
+import {code, mark, plural, sagaLink, sagasHref, stateMark} from './words.js';
 
 const stepOf = (name, part) => (part.waiting.some(({step}) => step === name) ? mark('running', name) : name);
 
 const pivots = {open: 'not decided', passed: 'decided: it only goes forward', refused: 'refused: completed steps are compensated'};
 
-function stuckCard(part) {
-  if (part.stuck.length === 0) return null;
-  return element('section', {class: 'card silent', 'aria-label': 'Why it is stuck'}, element('h2', {}, 'Incident'),
-      part.stuck.map((reason) => element('dl', {'data-key': reason.participant + reason.message_id + reason.step},
-          element('dt', {}, 'Cause'), element('dd', {}, mark('stuck', '✖ ' + reason.class)),
-          element('dt', {}, 'Step'), element('dd', {}, reason.step),
-          element('dt', {}, 'Error'), element('dd', {}, reason.error),
-          element('dt', {}, 'Attempts'), element('dd', {}, String(reason.attempts), reason.parked ? ', parked until an operator acts' : ''),
-          element('dt', {}, 'Since'), element('dd', {}, age(reason.since)),
-          element('dt', {}, 'Same cause'), element('dd', {}, reason.same_cause > 1
-              ? link(sagasHref({state: 'STUCK', class: reason.class, error: reason.like}), plural(reason.same_cause, 'saga', 'sagas')) : 'no other saga'),
-          reason.message_id && [element('dt', {}, 'Message'), element('dd', {}, code(reason.message_id))])));
+function incident(parts) {
+  const reasons = parts.flatMap((part) => part.stuck);
+  if (reasons.length === 0) return null;
+  return element('section', {class: 'incident', 'aria-label': 'Incident'},
+      reasons.map((reason) => element('div', {'data-key': reason.participant + reason.message_id + reason.step},
+          mark('stuck', '✖ ' + reason.class), element('b', {}, reason.step), element('span', {class: 'error'}, reason.error),
+          element('span', {}, 'Attempts: ' + reason.attempts, reason.parked ? ', parked' : ''),
+          element('span', {}, 'For ', age(reason.since)),
+          element('span', {}, 'Same cause: ', reason.same_cause > 1
+              ? link(sagasHref({state: 'STUCK', class: reason.class, error: reason.like}), plural(reason.same_cause, 'saga', 'sagas')) : 'no other saga'))));
 }
 
 function standsCard(part) {
   const none = element('span', {class: 'soft'}, 'none');
   return element('section', {class: 'card'}, element('h2', {}, 'Status'), element('dl', {},
-      element('dt', {}, 'Started'), element('dd', {}, age(part.started_at), ' ago'),
-      part.ended_at && [element('dt', {}, 'Ended'), element('dd', {}, age(part.ended_at), ' ago, after ', duration(part.started_at, part.ended_at), part.resolved && ', resolved by an operator')],
+      element('dt', {}, 'Started'), element('dd', {}, clock(part.started_at)),
+      part.ended_at && [element('dt', {}, 'Ended'), element('dd', {}, clock(part.ended_at), ', after ', duration(part.started_at, part.ended_at), part.resolved && ', resolved by an operator')],
       part.deadline_at && !part.ended_at && [element('dt', {}, 'Deadline'), element('dd', {}, age(part.deadline_at))],
       element('dt', {}, 'Pivot'), element('dd', {}, pivots[part.pivot]),
       part.failure && [element('dt', {}, 'Failure'), element('dd', {}, part.failure.event + ' of ' + part.failure.participant)],
       element('dt', {}, 'Waits for'), element('dd', {}, part.waiting.length === 0 ? none.cloneNode(true) :
           part.waiting.map(({step, since}, index) => [index > 0 && ', ', step, ' for ', age(since)])),
-      part.waiting.length > 0 && part.stuck.length === 0 && [element('dt', {}, 'Step errors'),
-          element('dd', {}, 'See ', code('quadrille where ' + part.saga_id))],
+      part.stuck.map((reason) => reason.message_id ? [element('dt', {}, 'Stuck message'), element('dd', {}, code(reason.message_id))] : null),
       element('dt', {}, 'Timers'), element('dd', {}, part.timers.length === 0 ? none.cloneNode(true) :
           part.timers.map(({step, due_at}, index) => [index > 0 && ', ', step, ' ', age(due_at)])),
       element('dt', {}, 'Still possible'), element('dd', {}, part.remaining.length === 0 ? none.cloneNode(true) :
@@ -47,11 +45,11 @@ function standsCard(part) {
 }
 
 function ledger(part) {
-  const undone = (line) => line.proof ? [mark('completed', '✔ undone'), ' ', age(line.undone_at), ' ago by ', code(line.proof)] :
+  const undone = (line) => line.proof ? [mark('completed', '✔ undone'), ' ', clock(line.undone_at), ' by ', code(line.proof)] :
       line.owed ? mark('stuck', '✖ owed') : element('span', {class: 'soft'}, 'in effect');
   return [element('h2', {}, 'Compensation ledger'),
           table('Compensation ledger', ['Step', 'Event', 'Done', 'Compensation', 'State'],
-                part.ledger.map((line) => [line.step, line.event, [age(line.done_at), ' ago'], line.compensation, undone(line)]),
+                part.ledger.map((line) => [line.step, line.event, clock(line.done_at), line.compensation, undone(line)]),
                 'No compensatable step has completed.')];
 }
 
@@ -65,32 +63,14 @@ function mayBeDone(part, id) {
 function actsTaken(part) {
   if (part.acts.length === 0) return null;
   return [element('h2', {}, 'Audit trail'), table('Audit trail', ['Action', 'Operator', 'Reason', 'At', 'When'],
-      part.acts.map((act) => [act.act, act.who, act.why, act.participant, [age(act.at), ' ago']]))];
+      part.acts.map((act) => [act.act, act.who, act.why, act.participant, clock(act.at)]))];
 }
 
 function partView(part, id, number) {
   return element('section', {'data-key': 'part' + part.part, 'aria-label': 'Part ' + (part.part + 1)},
-      number > 1 && element('h2', {}, 'Part ' + (part.part + 1) + ': ' + (part.saga || 'unknown')),
-      element('p', {class: 'standing'}, stateMark(part.state), element('span', {}, part.saga || '(unknown saga)'),
-              element('span', {}, 'key ', code(part.key))),
-      element('div', {class: 'columns'}, stuckCard(part), standsCard(part), mayBeDone(part, id)),
+      number > 1 && element('h2', {}, 'Part ' + (part.part + 1) + ': ' + (part.saga || 'unknown') + ' ', code(part.key), ' ', stateMark(part.state)),
+      element('div', {class: 'columns'}, standsCard(part), mayBeDone(part, id)),
       ledger(part), actsTaken(part));
-}
-
-function timeline(events, chosen, choose) {
-  const picked = events.find((event) => event.event_id === chosen);
-  return [
-    element('h2', {}, 'History'),
-    events.length > mostDrawn && element('p', {class: 'soft'}, 'The first ' + mostDrawn + ' of ' + plural(events.length, 'event', 'events') + '; the table has all.'),
-    element('div', {class: 'picture', role: 'region', 'aria-label': 'Sequence', tabindex: '0'}, sequence(events, chosen, choose)),
-    element('div', {role: 'status', 'data-key': 'payload'}, picked
-        ? [element('h3', {}, 'Payload of ' + picked.type), json(picked.payload)]
-        : element('p', {class: 'soft'}, 'Choose an event to see its payload.')),
-    element('details', {'data-key': 'table'}, element('summary', {}, 'Show as a table, with payloads'),
-        table('Events', ['Event', 'Participant', 'Recorded', 'Stream', 'Caused by', 'Payload'], events.map((event) => [
-          shortName(event.type), event.participant, clock(event.recorded_at), code(event.stream + ' #' + event.version),
-          (events.find((one) => one.event_id === event.cause) || {type: ''}).type.replace(/.*\./, ''), json(event.payload)]))),
-  ];
 }
 
 /**
@@ -110,12 +90,27 @@ function matchList(ids) {
   return [element('p', {}, 'Matching sagas, newest first:'), element('ul', {class: 'rows'}, ids.map((id) => element('li', {}, sagaLink(id))))];
 }
 
-export function sagaView([id]) {
+/** The saga whose personal data is shown. It stays shown while the address moves between its steps. */
+let revealed = null;
+
+export function sagaView([id = '']) {
   let downloadError = '';
-  let personal = false;
-  let chosen = null;
   let calls = [];
   let asksForCalls = false;
+  let described = null;
+  let fresh = null;
+  let drawn = '';
+  let asked = {events: 0, personal: false, again: 0};
+  let asksForSteps = false;
+  if (revealed !== id) revealed = null;
+  const personal = () => revealed === id;
+  const togglePersonal = async () => {
+    if (!personal() && !await authorize('Personal data, state and step records need the tracker’s token.')) return;
+    revealed = personal() ? null : id;
+    view.reload();
+  };
+  const stepper = new SagaDebugger(() => element('p', {class: 'locked'}, 'State and step records are personal data. ',
+      button('Show state and records', togglePersonal, {class: 'first small'})));
   // The page does not wait for the participants.
   const askForCalls = async () => {
     if (asksForCalls) return;
@@ -125,37 +120,66 @@ export function sagaView([id]) {
     asksForCalls = false;
     if (JSON.stringify(calls) !== known) view.redraw();
   };
+  // Attempts fail without an event, and participants come back, so an open or incomplete saga is asked for again.
+  const askForSteps = async (saga) => {
+    const settled = described && saga.parts.every((part) => part.ended_at) && described.notes.length === 0 &&
+        !described.steps.some((step) => step.state?.unavailable);
+    if (asksForSteps || (asked.events === saga.events && asked.personal === personal() && (settled || Date.now() < asked.again))) return;
+    const began = Date.now();
+    asksForSteps = true;
+    asked = {events: saga.events, personal: personal(), again: 0};
+    try {
+      const answer = await get('api/steps/' + encodeURIComponent(id) + (asked.personal ? '?personal=1' : ''));
+      if (asked.personal === personal() && JSON.stringify(answer) !== JSON.stringify(described)) fresh = described = answer;
+    } catch (error) {
+      if (error instanceof Refused && [401, 403].includes(error.status)) revealed = null;
+      described = null;
+      stepper.showNotes(['The steps could not be loaded. ' + error.message]);
+    }
+    asked.again = Date.now() + Math.max(3000, 10 * (Date.now() - began));
+    asksForSteps = false;
+    view.redraw();
+    if (asked.personal && !personal() && !described) return;  // the refusal stays on the screen for a moment
+    if (asked.personal !== personal()) askForSteps(saga);
+  };
+  const head = (saga) => [
+    element('div', {class: 'title'}, element('h1', {}, titleOf({...saga, sagas: [saga.parts[0].saga], key: saga.parts[0].key})),
+        element('span', {class: 'standing'}, stateMark(saga.parts.at(-1).state)), identity({...saga, trace_url: described?.trace_url || ''}),
+        element('p', {class: 'buttons'}, button(personal() ? 'Mask personal data' : 'Show personal data', togglePersonal, {class: 'small'}),
+            button(personal() ? 'Download case file with personal data' : 'Download case file', async () => {
+              downloadError = await downloadCase(id, personal()).catch((error) => error.message);
+              view.redraw();
+            }, {class: 'small'}))),
+    downloadError && element('p', {class: 'bad', role: 'alert'}, downloadError), incident(saga.parts),
+  ];
   const view = reloading({
-    title: 'Saga ' + (id || ''),
+    title: 'Saga ' + id,
     async load() {
       try {
-        const saga = await get('api/sagas/' + encodeURIComponent(id || '') + (personal ? '?personal=1' : ''));
+        const saga = await get('api/sagas/' + encodeURIComponent(id) + '?brief=1');
         askForCalls();
+        askForSteps(saga);
         const types = [...new Set(saga.parts.map((part) => part.saga))].filter(Boolean);
         return {...saga, paths: await Promise.all(types.map((type) => loadDiagram({saga: type, id})))};
       } catch (error) {
         if (error instanceof Refused && error.status === 404)
           return {parts: [], matches: (await get('api/find' + query({id}))).saga_ids.filter((match) => match !== id)};
-        if (error instanceof Refused && personal) personal = false;
         throw error;
       }
     },
-    draw: ({parts, timeline: events, paths, matches, trace_id: trace}) => parts.length === 0
-      ? [element('h1', {}, 'Saga ' + id), matchList(matches)]
-      : [element('h1', {}, 'Saga ', code(id)), element('p', {class: 'toolbar'}, trace && element('span', {}, 'Trace ', code(trace)),
-           button(personal ? 'Download case file with personal data' : 'Download case file', async () => {
-             downloadError = await downloadCase(id, personal).catch((error) => error.message);
-             view.redraw();
-           }), downloadError && element('span', {class: 'bad', role: 'alert'}, downloadError)),
-         parts.map((part) => partView(part, id, parts.length)),
-         callsTable(calls, view.reload),
-         paths.map((svg) => [element('h2', {}, 'Path'), diagram(svg, 'Path of this saga', view.reload)]),
-         timeline(events, chosen, (event) => { chosen = event === chosen ? null : event; view.redraw(); }),
-         element('p', {}, button(personal ? 'Mask personal data' : 'Show personal data', async () => {
-           if (!personal && !await authorize('Personal data needs the tracker’s token.')) return;
-           personal = !personal;
-           view.reload();
-         }))],
+    draw(saga) {
+      if (saga.parts.length === 0) return [element('h1', {}, 'Saga ' + id), matchList(saga.matches)];
+      document.title = (saga.parts[0].saga || 'Saga') + ' ' + saga.parts[0].key + ' – Quadrille';
+      queueMicrotask(() => {  // the debugger measures itself, so it must be on the page
+        stepper.showHead(head(saga));
+        if (fresh) stepper.show(fresh);
+        fresh = null;
+        const paths = saga.paths.map((svg) => svg.outerHTML).join();
+        if (paths !== drawn) stepper.showDiagrams(saga.paths.map((svg) => svg.cloneNode(true)), [diagramOptions(view.reload)]);
+        drawn = paths;
+      });
+      return [stepper.root, saga.parts.map((part) => partView(part, id, saga.parts.length)), callsTable(calls, view.reload)];
+    },
   });
-  return view;
+  return {...view, unmount() { stepper.stop(); view.unmount(); }};
 }
