@@ -40,7 +40,7 @@ quadrille_test_program(system_test LABEL integration TIMEOUT 400
   RUNS ${shop} hasty-checkout orchestrated-checkout orchestrated-parcels orchestrated-shelf orchestrated-till patterns
        project-headers protoc-gen-quadrille quadrille quadrille-completion quadrille-demo quadrille-manual quadrille-tracker quadrille_testing_postgres
        record-shop shop-demo shop-mutant shop-payment-double-void tickets webshop with-shared-servers)
-quadrille_test_program(browser_test LABEL browser TIMEOUT 700 RUNS ${shop} quadrille quadrille-tracker)
+quadrille_test_program(browser_test LABEL browser TIMEOUT 700 RUNS ${shop} quadrille quadrille-tracker shop-payment-planted)
 quadrille_test_program(chaos_test LABEL chaos TIMEOUT 400 RUNS ${shop} quadrille skewed-clock)
 # Each of these has its own variant of a contract, and one program can hold only one variant.
 quadrille_test_program(conducted_beside_test LABEL unit TIMEOUT 60)

@@ -144,8 +144,9 @@ void Browser::click(const std::string& expression) {
 
 void Browser::press(const std::string& key) {
   static const std::map<std::string, std::pair<int, std::string>> named{
-      {"Tab", {9, ""}},  {"Enter", {13, "\r"}}, {"Escape", {27, ""}},  {"PageUp", {33, ""}},    {"PageDown", {34, ""}},
-      {"End", {35, ""}}, {"Home", {36, ""}},    {"ArrowUp", {38, ""}}, {"ArrowDown", {40, ""}}, {" ", {32, " "}}};
+      {"Tab", {9, ""}},       {"Enter", {13, "\r"}},    {"Escape", {27, ""}},    {"PageUp", {33, ""}},
+      {"PageDown", {34, ""}}, {"End", {35, ""}},        {"Home", {36, ""}},      {"ArrowLeft", {37, ""}},
+      {"ArrowUp", {38, ""}},  {"ArrowRight", {39, ""}}, {"ArrowDown", {40, ""}}, {" ", {32, " "}}};
   const auto found = named.find(key);
   json event{{"type", "keyDown"}, {"key", key}, {"code", key}};
   if (found != named.end()) event["windowsVirtualKeyCode"] = found->second.first;

@@ -72,11 +72,11 @@ TEST_F(Console, ShowsWhatIsThereInEveryView) {
 
   const auto id = first_saga("STUCK");
   go("#/saga/" + id);
-  browser_.await("document.querySelector('svg.sequence')");
+  browser_.await("document.querySelector('.timeline li')");
   for (const auto* part : {"STUCK", "technical", "payment.Authorize", "the card network is away", "3, parked",
                            "Compensation ledger", "order.Reject", "Actions"})
     EXPECT_THAT(main_text(), HasSubstr(part));
-  browser_.evaluate("document.querySelector('.sequence .event').onclick(new MouseEvent('click'))");
+  browser_.click("document.querySelector('.timeline li')");
   browser_.await("document.querySelector('main pre.json').innerText.includes('customer_id')");
 
   go("#/findings");
@@ -104,7 +104,7 @@ TEST_F(Console, KeepsHostileTextAsText) {
   for (const auto* hash : {"#/sagas", "#/saga/", "#/flow", "#/overview", "#/findings"}) {
     go(std::string(hash) + (std::string(hash).ends_with("saga/") ? id : ""));
     browser_.await("document.querySelector('main h1')");
-    if (std::string(hash) == "#/saga/") browser_.await("document.querySelector('svg.sequence')");
+    if (std::string(hash) == "#/saga/") browser_.await("document.querySelector('.timeline li')");
     if (std::string(hash) == "#/sagas") browser_.await("document.querySelector('.body .row')");
     EXPECT_EQ(browser_.evaluate("document.querySelectorAll('main img, main script, main iframe').length"), 0) << hash;
     EXPECT_EQ(browser_.evaluate("window.hacked === undefined"), true) << hash;
@@ -113,7 +113,7 @@ TEST_F(Console, KeepsHostileTextAsText) {
   browser_.await("document.querySelectorAll('.body .row').length === 1");
   EXPECT_THAT(main_text(), HasSubstr(hostile));
   go("#/saga/" + id);
-  browser_.await("document.querySelector('svg.sequence')");
+  browser_.await("document.querySelector('.timeline li')");
   EXPECT_THAT(main_text(), HasSubstr(hostile));
   system_.place(1, "\u202egnp.exe");
   ASSERT_TRUE(system_.await_sagas("STUCK", 2));
@@ -154,10 +154,10 @@ TEST_F(Console, IsUsedByTheKeyboard) {
   browser_.press("Enter");
   browser_.await("document.getElementById('main').dataset.view === 'saga'");
   EXPECT_THAT(browser_.evaluate("location.hash").get<std::string>(), HasSubstr(chosen.substr(0, 36)));
-  browser_.await("document.querySelector('.sequence .event')");
-  browser_.evaluate("document.querySelector('.sequence .event').focus()");
-  browser_.press("Enter");
-  browser_.await("document.querySelector('.sequence .event').getAttribute('aria-pressed') === 'true'");
+  browser_.await("document.querySelectorAll('.timeline li').length > 1");
+  browser_.evaluate("document.querySelector('.timeline').focus()");
+  browser_.press("ArrowDown");
+  browser_.await("document.querySelectorAll('.timeline li')[1].ariaSelected === 'true'");
   browser_.await("document.querySelector('main pre.json')");
   const auto unnamed = browser_.evaluate(
       "[...document.querySelectorAll('input, select, button, a[href]')].filter((one) => !(one.labels?.length || "
@@ -217,7 +217,7 @@ TEST_F(Console, LooksRightEverywhere) {
                                                                                      {"saga", "#/saga/" + id},
                                                                                      {"findings", "#/findings"}}) {
       go(hash);
-      browser_.await("document.querySelector('main h1')");
+      browser_.await(name == "saga" ? "document.querySelector('.timeline li')" : "document.querySelector('main h1')");
       EXPECT_LE(browser_.evaluate("document.documentElement.scrollWidth").get<int>(), width) << name;
       // Where somebody wants to look at them.
       if (const char* folder = std::getenv("QUADRILLE_SCREENSHOTS"))

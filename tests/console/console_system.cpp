@@ -20,9 +20,10 @@ namespace {
 namespace fs = std::filesystem;
 
 /// What fails is parked soon.
-std::vector<dev::ServiceSpec> impatient_services() {
+std::vector<dev::ServiceSpec> impatient_services(const std::string& payment_program) {
   auto specs = dev::shop_services(binaries());
   for (auto& spec : specs) {
+    if (spec.participant == "payment") spec.program = binaries() / payment_program;
     spec.environment["QUADRILLE_MAX_ATTEMPTS"] = "3";
     spec.environment["QUADRILLE_FIRST_RETRY"] = "20ms";
   }
@@ -33,8 +34,8 @@ std::string quoted(const std::string& text) { return "'" + std::regex_replace(te
 
 }  // namespace
 
-ConsoleSystem::ConsoleSystem()
-    : system_(support::on_shared_server({.folder = folder_.path(), .services = impatient_services()})),
+ConsoleSystem::ConsoleSystem(const std::string& payment_program)
+    : system_(support::on_shared_server({.folder = folder_.path(), .services = impatient_services(payment_program)})),
       opening_{.cents_by_customer = {{"ada", 100'000'000}}, .pieces_by_item = {{"clock", 1'000'000}}},
       tracker_database_(system_.postgres().conninfo("tracker")) {
   shop::open_shop(system_, opening_);
@@ -62,7 +63,7 @@ embedded::Command ConsoleSystem::command(std::vector<std::string> arguments) con
 void ConsoleSystem::start_tracker(const std::string& http, std::vector<std::string> arguments) {
   tracker_.reset();
   ++starts_;
-  const bool open_to_all = arguments.empty();
+  const bool open_to_all = arguments.empty() || arguments.front() == "--trace-url";
   arguments.insert(arguments.begin(), {"--http", http});
   const auto started = command(std::move(arguments));
   tracker_.emplace(started);

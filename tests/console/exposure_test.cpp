@@ -125,8 +125,6 @@ TEST(Exposure, MasksWhatIsParkedAndWhatPagesAndToolsShow) {
 
   Browser browser;
   browser.open(system.url() + "#/saga/" + saga);
-  browser.await("document.querySelector('.sequence .event')");
-  browser.evaluate("document.querySelector('.sequence .event').onclick(new MouseEvent('click'))");
   browser.await("document.querySelector('main pre.json')?.innerText.includes('(personal)')");
   EXPECT_EQ(browser.evaluate("document.documentElement.innerHTML.includes('\"ada\"')"), false);
   browser.evaluate(

@@ -91,16 +91,16 @@ TEST_F(OnCall, FindsASagaAndDrawsItsPathAndIncident) {
     browser_.await(select("[data-view=overview][data-ready]"));
     fill("#wanted", wanted);
     browser_.evaluate(select("#find") + ".requestSubmit()");
-    await_text(id, "h1 code");
+    await_text(id, ".saga-id");
     EXPECT_THAT(tool({"saga", "show", wanted, "--tracker", system_.url(), "--format", "table"}).output,
                 HasSubstr("trace " + saga["trace_id"].get<std::string>()));
   }
   await_text("Trace " + saga["trace_id"].get<std::string>());
   await_text("the card network is down", ".stuck[data-node='payment.Capture']");
   browser_.await("document.querySelectorAll('.edge.visited').length === 3");
-  browser_.await("/\\d{4}.*\\d\\d:\\d\\d:\\d\\d/.test(" + select("details td time") + ".textContent)");
+  await_text("payment.Capture", ".inspector h2");
+  browser_.await("/\\d{4}.*\\d\\d:\\d\\d:\\d\\d/.test(" + select(".inspector .times") + ".textContent)");
   browser_.resize(1280, 2400, true);
-  browser_.evaluate(select("details") + ".open = true");
   screenshot("saga");
 
   browser_.evaluate(

@@ -95,6 +95,7 @@ TEST_F(FailedAttempts, HaveAnErrorSpanEvenIfTheStepDidNotThrow) {
   send("Open", "Expire:call Expire:wait");
   fire_timers();
   EXPECT_TRUE(collector.await("step Expire exceeded its timeout"));
+  EXPECT_GE(count("step_records WHERE position('exceeded its timeout'::bytea IN record) > 0"), 1);
   release();
   system_->stop_services();
 }

@@ -126,10 +126,11 @@ void Replay::looks_at_a_saga_with_the_contracts_that_run_there() {
   const auto told = run({"replay", "--saga", saga(3), "--nats-url", recorded_->nats()});
   EXPECT_EQ(told.exit_code, 0) << told.text;
   EXPECT_TRUE(has(told.text, "PUBLISHED")) << told.text;
-  const auto stepped = run({"replay", "--saga", saga(3), "--nats-url", recorded_->nats(), "--step"},
+  const auto stepped = run({"replay", "--saga", saga(3), "--nats-url", recorded_->nats(), "--step", "--personal",
+                            "--participant", payment()},
                            "break PaymentCaptured\ncontinue\nstate\nback\nevent");
   EXPECT_EQ(stepped.exit_code, 0) << stepped.text;
-  EXPECT_TRUE(has(stepped.text, "before {\"stage\":\"PaymentAuthorized\"")) << stepped.text;
+  EXPECT_TRUE(has(stepped.text, "~ stage: authorized -> captured")) << stepped.text;
   const auto& events = recorded_->shop().events;
   const auto authorized = std::ranges::find_if(events, [&](const Event& event) {
     return event.saga_id == saga(3) && event.type == "shop.payment.v1.PaymentAuthorized";

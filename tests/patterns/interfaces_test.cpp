@@ -3,6 +3,7 @@
 #include "patterns/pattern_system.hpp"
 #include "patterns/seats/steps.hpp"
 #include "quadrille/pqxx.hpp"
+#include "support/mock_collector.hpp"
 
 #include <gmock/gmock.h>
 
@@ -103,6 +104,29 @@ TEST_F(Interfaces, LibrarySubmitsInsideTheCallersTransaction) {
   EXPECT_TRUE(refused && !refused->completed);
   EXPECT_THROW(runtime.submit("Approve", order, "not a command"), Error);
   EXPECT_THROW(Runtime(orders, {{"no-such-setting", "1"}}), Error);
+}
+
+TEST_F(Interfaces, SubmitInsideTheCallersTransactionExportsSpans) {
+  struct Failing : credit::Orders {
+    credit::Opened open(const credit::OpenOrder& order, const Stateless&, Step&) override {
+      if (order.order_id() == "broken") throw std::runtime_error("a private reason");
+      return {};
+    }
+  } orders;
+  prepare({"orders"});
+  const support::MockCollector collector;
+  auto settings = settings_of("orders");
+  settings.emplace("otlp-endpoint", collector.url());
+  Runtime runtime(orders, settings);
+  runtime.start();
+  pqxx::connection connection(system_->service_url("orders"));
+  pqxx::work work(connection);
+  EXPECT_ANY_THROW(runtime.submit(in_transaction(work), "Open", make<credit::OpenOrder>("order_id: 'broken'"), "1"));
+  runtime.submit(in_transaction(work), "Open", make<credit::OpenOrder>("cents: 7"), "2");
+  work.commit();
+  EXPECT_TRUE(collector.await("credit.Opened"));
+  EXPECT_TRUE(collector.await("the command failed"));
+  EXPECT_EQ(collector.count("a private reason"), 0U);
 }
 
 TEST_F(Interfaces, TypedSqlWorksInBothKindsOfTransaction) {

@@ -1,10 +1,12 @@
 #include "recordings/replay/stepper.hpp"
 
 #include "quadrille/v1/supervision_events.pb.h"
+#include "recordings/casefile/case_events.hpp"
+#include "recordings/replay/description.hpp"
 #include "recordings/replay/mermaid.hpp"
 #include "shop/order/v1/order_events.pb.h"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 #include <sstream>
 
@@ -30,33 +32,71 @@ std::vector<Event> small_saga() {
   events[1].causation_id = "a";
   events[1].type = rejected.GetTypeName();
   events[1].version = 2;
+  events[1].recorded_at += std::chrono::seconds(1);
   events[1].payload = rejected.SerializeAsString();
   return events;
 }
 
-std::string say(const std::string& commands, bool understood = true) {
-  contract::Model model;
-  Stepper stepper(small_saga(), *google::protobuf::DescriptorPool::generated_pool(), model, false);
+casefile::v1::Case case_with(const std::vector<Event>& events) {
+  casefile::v1::Case one;
+  for (const auto& event : events) *one.add_event() = casefile::to_recorded(event);
+  return one;
+}
+
+std::string say(const std::string& commands, bool understood = true,
+                const casefile::v1::Case& one = case_with(small_saga()), bool personal = false) {
+  Stepper stepper(describe_saga(one, *google::protobuf::DescriptorPool::generated_pool(), {}, {.personal = personal}));
   std::istringstream input(commands);
   std::ostringstream output;
   EXPECT_EQ(stepper.run(input, output, false), understood);
   return output.str();
 }
 
-TEST(Stepper, GoesForwardAndBackAndTellsWhatChanged) {
+TEST(Stepper, GoesForwardAndBack) {
   const auto said = say("next\nnext\nback\n");
   EXPECT_EQ(said.find("1/2"), 0U);
   EXPECT_NE(said.find("2/2"), std::string::npos);
-  EXPECT_NE(said.find("~ stage: \"OrderPlaced\" -> \"OrderRejected\""), std::string::npos) << said;
-  EXPECT_NE(said.find("that was the last event"), std::string::npos);
+  EXPECT_NE(said.find("emitted OrderRejected {"), std::string::npos) << said;
+  EXPECT_NE(said.find("that was the last step"), std::string::npos);
   EXPECT_NE(said.rfind("1/2"), 0U);
+}
+
+TEST(Stepper, ShowsEveryAttemptWithItsEffectsOnlyWithThePermission) {
+  auto one = case_with(small_saga());
+  const auto add_record = [&](std::int64_t began_ms, const std::string& error) -> control::v1::StepRecord& {
+    auto& record = *one.mutable_header()->add_step_record();
+    record.set_participant("order");
+    record.set_cause_id("a");
+    record.set_time_us(began_ms * 1000);
+    record.set_error(error);
+    if (error == "timed out") {
+      record.set_unobserved_step("Reject");
+      return record;
+    }
+    record.set_step("Reject");
+    record.set_duration_us(100'000);
+    auto& effect = *record.add_effect();
+    effect.set_function("outside");
+    effect.add_argument("mail ada");
+    effect.set_answer(error.empty() ? "sent" : "busy");
+    return record;
+  };
+  add_record(100, "the mailbox of ada is busy");
+  add_record(500, "timed out");
+  add_record(1000, "").add_event_id("b");
+  const auto shown = say("next\n", true, one, true);
+  for (const auto* fact : {"2/2", "order.Reject", "waited 900.0 ms, ran 200.0 ms", "attempt 1 failed", "ada is busy",
+                           "outside(mail ada) -> busy", "attempt 2 failed", "timed out", "outside(mail ada) -> sent"})
+    EXPECT_THAT(shown, testing::HasSubstr(fact));
+  EXPECT_THAT(say("next\n", true, one),
+              testing::AllOf(testing::HasSubstr("attempt 2 failed"), testing::Not(testing::HasSubstr("ada"))));
 }
 
 TEST(Stepper, StopsAtAnEventTypeAndAtAFieldsValue) {
   for (const auto* breakpoint : {"OrderRejected", "reason=out of <stock>"})
     EXPECT_NE(say(std::string("break ") + breakpoint + "\ncontinue\n").find("2/2"), std::string::npos);
   EXPECT_NE(say("break reason=other\ncontinue\n").find("no breakpoint"), std::string::npos);
-  EXPECT_NE(say("break OrderRejected\nbreak reason=other\n").find("stops at 1 of 2 events\nstops at 0 of 2"),
+  EXPECT_NE(say("break OrderRejected\nbreak reason=other\n").find("stops at 1 of 2 steps\nstops at 0 of 2"),
             std::string::npos);
 }
 
@@ -65,10 +105,10 @@ TEST(Stepper, RefusesABreakpointThatNothingCanMeet) {
   EXPECT_NE(say("break raison=x\ncontinue\n", false).find("has a field 'raison'"), std::string::npos);
 }
 
-TEST(Stepper, TellsStateBeforeAndAfterAndWhy) {
+TEST(Stepper, TellsWhyAndDoesNotPassPayloadsOffAsState) {
   const auto said = say("next\nstate\nwhy\nevent\n");
-  EXPECT_NE(said.find("before {\"stage\":\"OrderPlaced\""), std::string::npos) << said;
-  EXPECT_NE(said.find("because of OrderPlaced order-1@1"), std::string::npos) << said;
+  EXPECT_NE(said.find("add --personal"), std::string::npos) << said;
+  EXPECT_NE(said.find("because of OrderPlaced, emitted by order in step 1"), std::string::npos) << said;
   EXPECT_NE(said.find("\"causation\": \"a\""), std::string::npos) << said;
 }
 
@@ -78,7 +118,6 @@ TEST(Stepper, StopsAtAStuckStepAndShowsItsErrorWithoutAContractForIt) {
   stuck.set_attempts(1);
   stuck.set_last_error("map::at");
   auto events = small_saga();
-  events[1].recorded_at += std::chrono::seconds(1);
   auto failure = events[0];
   failure.id = "c";
   failure.causation_id = "a";
@@ -87,13 +126,10 @@ TEST(Stepper, StopsAtAStuckStepAndShowsItsErrorWithoutAContractForIt) {
   failure.stream = {"supervision", "usher-a"};
   failure.payload = stuck.SerializeAsString();
   events.push_back(failure);
-  const google::protobuf::DescriptorPool no_contracts;
-  const contract::Model model;
-  std::istringstream input("break Seat\nclear\ncontinue\nevent\nwhy\n");
-  std::ostringstream output;
-  EXPECT_TRUE(Stepper(events, no_contracts, model, false).run(input, output, false));
-  const auto shown = output.str().substr(output.str().find("2/3"));
-  EXPECT_NE(shown.find("step Seat of usher is stuck after 1 attempt: map::at"), std::string::npos) << shown;
+  const auto said = say("break Seat\nclear\ncontinue\nevent\nwhy\n", true, case_with(events));
+  const auto shown = said.substr(said.find("2/3"));
+  EXPECT_NE(shown.find("usher.Seat  stuck"), std::string::npos) << shown;
+  EXPECT_NE(shown.find("Stuck after 1 attempt: map::at"), std::string::npos) << shown;
   EXPECT_NE(shown.find(R"("last_error": "map::at")"), std::string::npos) << shown;
   EXPECT_EQ(shown.find("declares"), std::string::npos) << shown;
 }
@@ -105,22 +141,9 @@ TEST(Stepper, AnswersAWordItDoesNotKnowWithItsCommands) {
 TEST(Stepper, ShowsNothingThatSteersATerminal) {
   auto events = small_saga();
   events[1].source = "ord\x1b[2Jer\xc2\x9b";
-  contract::Model model;
-  std::istringstream input("next\nwhy\n");
-  std::ostringstream output;
-  EXPECT_TRUE(
-      Stepper(events, *google::protobuf::DescriptorPool::generated_pool(), model, false).run(input, output, false));
-  EXPECT_NE(output.str().find("ord?[2Jer?"), std::string::npos) << output.str();
-  EXPECT_EQ(output.str().find('\x1b'), std::string::npos);
-}
-
-TEST(Pictures, HoldNothingOfAnEventsThatIsMarkup) {
-  auto events = small_saga();
-  events[1].id = "x\" onmouseover=\"alert(1)";
-  events[1].source = "<img src=x onerror=alert(1)>";
-  const auto page = as_html("saga", timeline(events), {});
-  EXPECT_EQ(page.find("x\" onmouse"), std::string::npos) << page;
-  EXPECT_EQ(page.find("<img"), std::string::npos) << page;
+  const auto said = say("next\nwhy\n", true, case_with(events));
+  EXPECT_NE(said.find("ord?[2Jer?"), std::string::npos) << said;
+  EXPECT_EQ(said.find('\x1b'), std::string::npos);
 }
 
 TEST(Pictures, TakeNothingFromNamesThatWouldDraw) {
@@ -130,10 +153,9 @@ TEST(Pictures, TakeNothingFromNamesThatWouldDraw) {
   EXPECT_EQ(drawn.find("Note over"), std::string::npos) << drawn;
 }
 
-TEST(Pictures, DrawAnArrowACauseAndEscapeWhatIsNotMarkup) {
+TEST(Pictures, DrawAnArrowForACause) {
   const auto entries = timeline(small_saga());
   EXPECT_NE(as_mermaid(entries).find("p0->>p0: OrderRejected@2"), std::string::npos) << as_mermaid(entries);
-  EXPECT_NE(as_html("a<b", entries, {}).find("<h1>a&lt;b</h1>"), std::string::npos);
 }
 
 }  // namespace

@@ -1,9 +1,12 @@
 #include "recordings/cases/redact.hpp"
 
 #include "local_servers/embedded/child_process.hpp"
+#include "recordings/casefile/case_events.hpp"
 #include "recordings/cases/descriptors.hpp"
+#include "recordings/replay/description.hpp"
 #include "recordings/replay/personal.hpp"
 #include "recordings/replay/stepper.hpp"
+#include "recordings/replay/stream_history.hpp"
 
 #include <google/protobuf/dynamic_message.h>
 #include <gtest/gtest.h>
@@ -136,7 +139,10 @@ TEST_F(Redact, HidesItWhereASagaOrAStreamIsReplayed) {
     const auto& pool = contracts_->pool();
     std::istringstream commands("state\nevent\n");
     std::ostringstream told;
-    replay::Stepper({event}, pool, contracts_->reading().model, personal).run(commands, told, false);
+    casefile::v1::Case one;
+    *one.add_event() = casefile::to_recorded(event);
+    replay::Stepper(replay::describe_saga(one, pool, contracts_->reading().model, {.personal = personal}))
+        .run(commands, told, false);
     told << replay::as_text(replay::history({event}, pool, personal)) << replay::standing({event}, pool, personal);
     EXPECT_EQ(told.str().find("(personal)") == std::string::npos, personal) << told.str();
     EXPECT_EQ(told.str().find("Ada") != std::string::npos, personal) << told.str();

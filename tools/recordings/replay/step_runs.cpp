@@ -133,13 +133,15 @@ class RunJoiner {
 
   void add_event(Event event, const std::string& step, const StepRecord* record) {
     const auto& siblings = by_cause_[{event.source, event.causation_id}];
-    const auto same = std::ranges::find_if(siblings, [&](const StepRun* run) {
-      return run->record == record && run->step == step && run->key == event.stream.key &&
-             run->events.front().recorded_at == event.recorded_at;
+    const auto earlier = std::find_if(siblings.rbegin(), siblings.rend(), [&](const StepRun* run) {
+      return run->events.front().recorded_at != event.recorded_at;
     });
-    auto& run = same != siblings.end() ? **same
-                                       : add(event.source, step, event.causation_id, event.stream.key,
-                                             record == nullptr ? event.recorded_at : time_of(*record));
+    const auto same = std::find_if(siblings.rbegin(), earlier, [&](const StepRun* run) {
+      return run->record == record && run->step == step && run->key == event.stream.key;
+    });
+    auto& run = same != earlier ? **same
+                                : add(event.source, step, event.causation_id, event.stream.key,
+                                      record == nullptr ? event.recorded_at : time_of(*record));
     run.record = record;
     run.events.push_back(std::move(event));
   }

@@ -1,0 +1,49 @@
+// The shop's payment service with three bugs for the debugger to show. The start of an order's id chooses one.
+#include "payment/payment_service.hpp"
+#include "quadrille/quadrille.hpp"
+
+namespace shop::payment {
+namespace {
+
+struct MisfoldedPayment : Payment {
+  using Payment::apply;
+  void apply(const v1::PaymentAuthorized& event) {
+    Payment::apply(event);
+    if (event.order_id().starts_with("apply")) customer = event.item();
+  }
+};
+
+class PlantedPaymentService final : public v1::PaymentSteps<MisfoldedPayment> {
+ public:
+  v1::AuthorizeOutcome authorize(const order::v1::OrderPlaced& placed, const MisfoldedPayment& payment,
+                                 quadrille::Step& step) override {
+    if (step.key().starts_with("amount"))
+      static_cast<void>(step.outside("authorize " + std::to_string(100 * placed.amount_cents()) + " cents",
+                                     [](const std::string&) { return std::string("approved"); }));
+    return right_.authorize(placed, payment, step);
+  }
+  v1::LapseOutcome lapse(const quadrille::v1::Timer& timer, const MisfoldedPayment& payment,
+                         quadrille::Step& step) override {
+    return right_.lapse(timer, payment, step);
+  }
+  v1::VoidOutcome void_(const inventory::v1::StockRefused& refused, const MisfoldedPayment& payment,
+                        quadrille::Step& step) override {
+    return right_.void_(refused, payment, step);
+  }
+  v1::CaptureOutcome capture(const inventory::v1::StockReserved& reserved, const MisfoldedPayment& payment,
+                             quadrille::Step& step) override {
+    auto outcome = right_.capture(reserved, payment, step);
+    if (step.key().starts_with("sql"))
+      step.sql("INSERT INTO receipts (order_id, pieces) VALUES ($1, $2)",
+               std::vector{step.key(), std::to_string(reserved.quantity() - 1)});
+    return outcome;
+  }
+
+ private:
+  PaymentService right_;
+};
+
+}  // namespace
+}  // namespace shop::payment
+
+int main(int argc, char** argv) { return quadrille::run<shop::payment::PlantedPaymentService>(argc, argv); }
