@@ -5,6 +5,7 @@
 #include "core/time_text.hpp"
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
+#include "history/standing.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "recordings/casefile/report_text.hpp"
 #include "recordings/replay/decode.hpp"
@@ -34,6 +35,10 @@ class SagaDescriber {
         reveals_(options.personal || header_.personal_data() == casefile::v1::REDACTED),
         runs_(step_runs(one, model, options.reruns)),
         payload_bytes_(std::clamp<std::size_t>((8U << 20U) / (one.event().size() + 1U), 500, 32'000)) {
+    const history::Declared declared(model);
+    // A recording does not say how long nothing happened after it, so deadlines are judged at its last step.
+    if (auto events = own_events(one); !events.empty())
+      parts_ = history::standings(&declared, std::move(events), runs_.back().at);
     std::map<std::string, int> uses;
     for (const auto& run : runs_) {
       // It depends on nothing that changes when the saga goes on, or when the step succeeds at last.
@@ -54,8 +59,7 @@ class SagaDescriber {
     Json saga{
         {"saga_id", header_.saga_id()}, {"sagas", Json::array()}, {"key", ""}, {"trace_id", ""}, {"trace_url", ""},
         {"revealed", reveals_},         {"notes", options_.notes}};
-    for (const auto& run : runs_)
-      for (const auto& event : run.events) add_identity(event, saga);
+    add_identity(saga);
     for (const auto& report : options_.reruns)
       if (!report.could_not().empty())
         saga["notes"].push_back(report.participant() + " could not rerun the saga: " + report.could_not());
@@ -85,20 +89,19 @@ class SagaDescriber {
     return record != nullptr && record->has_duration_us() ? Json(record->duration_us()) : Json();
   }
 
-  void add_identity(const Event& event, Json& saga) const {
-    if (saga["key"].get_ref<const std::string&>().empty()) {
-      saga["key"] = event.stream.key;
-      const auto trace = trace_id(event.traceparent);
-      saga["trace_id"] = trace;
-      auto url = options_.trace_url;
-      for (auto at = url.find(trace_placeholder); at != std::string::npos; at = url.find(trace_placeholder, at + 1))
-        url.replace(at, trace_placeholder.size(), trace);
-      if (!trace.empty()) saga["trace_url"] = url;
-    }
-    if (const auto* type = model_.find_event(event.type))
-      for (const auto& role : type->roles)
-        if (role.role() == v1::SagaRole::START && std::ranges::count(saga["sagas"], Json(role.saga())) == 0)
-          saga["sagas"].push_back(role.saga());
+  void add_identity(Json& saga) const {
+    saga["state"] = parts_.empty() ? "" : history::name_of(history::leading_part(parts_).state);
+    if (!parts_.empty()) saga["key"] = parts_.front().key;
+    for (const auto& part : parts_)
+      if (!part.saga.empty()) saga["sagas"].push_back(part.saga);
+    const auto first = std::ranges::find_if(runs_, [](const StepRun& run) { return !run.events.empty(); });
+    const auto trace = first == runs_.end() ? "" : trace_id(first->events.front().traceparent);
+    if (trace.empty()) return;
+    auto url = options_.trace_url;
+    for (auto at = url.find(trace_placeholder); at != std::string::npos; at = url.find(trace_placeholder, at + 1))
+      url.replace(at, trace_placeholder.size(), trace);
+    saga["trace_id"] = trace;
+    saga["trace_url"] = url;
   }
 
   [[nodiscard]] Json payload_json(const Event& event) const {
@@ -285,9 +288,8 @@ class SagaDescriber {
     auto events = Json::array();
     for (const auto& event : run.events) {
       events.push_back(event_json(event));
-      const auto* type = model_.find_event(event.type);
-      if (type != nullptr && type->is_end())
-        step["ends"] = type->has_role(v1::SagaRole::END_DONE) ? "COMPLETED" : "CANCELLED";
+      for (const auto& part : parts_)
+        if (part.end_event_id == event.id) step["ends"] = history::name_of(part.state);
     }
     step["events"] = std::move(events);
     step["rerun"] = rerun_json(run.rerun);
@@ -305,6 +307,7 @@ class SagaDescriber {
   const bool reveals_;
   const std::vector<StepRun> runs_;
   const std::size_t payload_bytes_;
+  std::vector<history::Standing> parts_;
   std::vector<std::string> ids_;
   std::map<std::string, std::pair<std::size_t, const Event*>> causes_;  ///< by event id, with the index of its run
   States states_;

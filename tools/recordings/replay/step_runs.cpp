@@ -1,11 +1,10 @@
 #include "recordings/replay/step_runs.hpp"
 
-#include "checker/graph.hpp"
 #include "core/timestamp.hpp"
+#include "history/instances.hpp"
+#include "history/order.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "recordings/casefile/case_events.hpp"
-#include "recordings/replay/timeline.hpp"
-#include "recordings/traffic/declared.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -20,19 +19,13 @@ using control::v1::StepRecord;
 
 /// The saga's events in causal order, each with the name of the step behind it.
 std::vector<std::pair<Event, std::string>> attributed_events(const Case& one, const contract::Model& model) {
-  auto events = casefile::events_of(one);
-  std::erase_if(events, [&](const Event& event) { return event.saga_id != one.header().saga_id(); });
-  const checker::Graph graph(model);
-  const auto sagas = checker::sagas(graph);
-  const traffic::Declared declared(graph, sagas);
-  std::map<std::string, std::string> types;
+  const history::Declared declared(model);
+  history::Instances instances(declared);
   std::vector<std::pair<Event, std::string>> result;
-  for (auto& entry : timeline(std::move(events))) {
-    const auto node = declared.event_of(types[entry.event.id] = entry.event.type);
-    const auto step =
-        node < 0 ? -1
-                 : declared.step_between(entry.event.source, declared.event_of(types[entry.event.causation_id]), node);
-    result.emplace_back(std::move(entry.event), step < 0 ? "" : graph.step(step).name);
+  for (auto& event : history::causal_order(own_events(one))) {
+    const auto added = instances.take(event);
+    const auto step = added.instance->happened[added.place].step;
+    result.emplace_back(std::move(event), step < 0 ? "" : declared.graph().step(step).name);
   }
   return result;
 }
@@ -208,6 +201,12 @@ class RunJoiner {
 };
 
 }  // namespace
+
+std::vector<Event> own_events(const Case& one) {
+  auto events = casefile::events_of(one);
+  std::erase_if(events, [&](const Event& event) { return event.saga_id != one.header().saga_id(); });
+  return events;
+}
 
 std::vector<StepRun> step_runs(const Case& one, const contract::Model& model,
                                std::span<const casefile::v1::Report> reruns) {

@@ -31,6 +31,9 @@ struct StepRun {
   std::optional<std::pair<std::uint64_t, std::uint64_t>> versions;
 };
 
+/// Without the events of other sagas, which a case has for their streams' state.
+[[nodiscard]] std::vector<Event> own_events(const casefile::v1::Case& one);
+
 /// Joins the saga's events, in their causal order, with its step records and with the reports of reruns.
 [[nodiscard]] std::vector<StepRun> step_runs(const casefile::v1::Case& one, const contract::Model& model,
                                              std::span<const casefile::v1::Report> reruns = {});

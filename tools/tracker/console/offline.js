@@ -10,7 +10,6 @@ const template = /** @type {HTMLTemplateElement} */ (document.getElementById('di
 const drawings = [...document.importNode(template.content, true).children];
 const reruns = saga.steps.filter((step) => step.rerun);
 const different = reruns.filter((step) => step.rerun?.differs);
-const end = saga.steps.map((step) => step.ends).filter(Boolean).at(-1);
 
 /** @param {import('./steps.js').Step} step */
 const stepLink = (step) => element('a', {href: '#?step=' + encodeURIComponent(step.id)}, step.name);
@@ -21,7 +20,7 @@ document.title = titleOf(saga);
 document.getElementById('main')?.replaceChildren(view.root);
 view.showHead([
   element('div', {class: 'title'}, element('h1', {}, titleOf(saga)),
-          element('span', {class: 'mark ' + (end?.toLowerCase() || 'running')}, end || 'not ended'), identity(saga)),
+          element('span', {class: 'mark ' + saga.state.toLowerCase()}, saga.state), identity(saga)),
   saga.steps.filter(fails).slice(0, 3).map((step) => element('p', {class: 'bad'}, stepLink(step), ' is ' + step.status + (step.error && ': ' + step.error))),
   reruns.length > 0 && element('p', {class: different.length > 0 ? 'warn' : 'soft'},
       'The rerun differs in ' + different.length + ' of ' + reruns.length + ' steps',

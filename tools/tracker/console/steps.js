@@ -7,6 +7,7 @@ import {element} from './dom.js';
  * @property {string} saga_id
  * @property {string[]} sagas the names of its parts
  * @property {string} key
+ * @property {string} state at its last step
  * @property {string} trace_id
  * @property {string} trace_url
  * @property {boolean} revealed whether it has state and the content of step records
@@ -26,7 +27,7 @@ import {element} from './dom.js';
  * @property {string} at when its last attempt began
  * @property {?number} waiting_us
  * @property {?number} running_us
- * @property {string} ends COMPLETED or CANCELLED if it ends the saga
+ * @property {string} ends the saga's state, if this step ends it
  * @property {{kind: string, type: string, step: ?string, payload: ?object, edited: boolean}} trigger
  * @property {SagaEvent[]} events
  * @property {?Effect[]} effects null without a step record
