@@ -88,8 +88,8 @@ TEST_F(Walkthrough, FindsThePlantedBugFromARecordedSagaOnly) {
 
   const auto stepped = follow(page[1]);
   EXPECT_EQ(stepped.exit_code, 0);
-  EXPECT_TRUE(has(stepped.text, "payment Void  PaymentVoided payment-o-0@3")) << stepped.text;
-  EXPECT_TRUE(has(stepped.text, "before {\"stage\":\"PaymentCaptured\"")) << stepped.text;
+  EXPECT_TRUE(has(stepped.text, "payment.Void  PaymentVoided payment-o-0@3")) << stepped.text;
+  EXPECT_TRUE(has(stepped.text, "~ stage: captured -> voided")) << stepped.text;
   EXPECT_TRUE(has(stepped.text, "because of StockRefused")) << stepped.text;
 
   const auto run = follow(page[2]);

@@ -260,7 +260,8 @@ class SagaDescriber {
     };
     const auto recorded = rerun->recorded_error().empty() ? types(rerun->recorded()) : "an error";
     const auto now = rerun->error().empty() ? types(rerun->said()) : "an error";
-    auto differences = recorded == now ? Json::array() : Json::array({"- " + recorded, "+ " + now});
+    const bool has_lines = reveals_ && !rerun->difference().empty() && rerun->recorded_error().empty();
+    auto differences = recorded == now || has_lines ? Json::array() : Json::array({"- " + recorded, "+ " + now});
     auto notes = Json::array();
     if (reveals_) {
       for (const auto& line : rerun->difference()) differences.push_back(line);

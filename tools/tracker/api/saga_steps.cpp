@@ -94,6 +94,7 @@ std::optional<View::Json> Inquiries::steps(const std::string& saga_id, bool pers
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
   for (auto& recorded : recording.events) {
     auto& event = recorded.event;
+    event.saga_id = saga_id;  // a trail stores it only once
     if (event.payload.empty()) event.payload = std::move(payloads[event.id]);
     if (event.payload.empty() && std::chrono::steady_clock::now() < deadline) event.payload = view_.payload(recorded);
     *one.add_event() = casefile::to_recorded(event);

@@ -122,7 +122,7 @@ export function inspect(step, locked, goTo) {
       step.notices.map(({text, event}) => element('p', {}, timeOf(event.recorded_at), ' ', text)))];
   return element('article', {'data-key': step.id},
       element('h2', {}, step.name, ' ', marksOf(step)),
-      element('p', {class: 'times'}, element('span', {}, dayOf(step.at), ' ', timeOf(step.at)), timesOf(step),
+      element('p', {class: 'times'}, element('span', {}, timeOf(step.at), ', ', dayOf(step.at)), timesOf(step),
               step.key ? element('span', {}, 'key ', element('code', {}, step.key)) : null),
       locked, step.rerun?.differs && rerunPart(step), fails(step) && failures[0],
       step.status !== 'notice' && [statePart(step), !locked && effectsPart(step),
