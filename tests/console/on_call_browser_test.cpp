@@ -99,7 +99,7 @@ TEST_F(OnCall, FindsASagaAndDrawsItsPathAndIncident) {
   await_text("the card network is down", ".stuck[data-node='payment.Capture']");
   browser_.await("document.querySelectorAll('.edge.visited').length === 3");
   await_text("payment.Capture", ".inspector h2");
-  browser_.await("/\\d{4}.*\\d\\d:\\d\\d:\\d\\d/.test(" + select(".inspector .times") + ".textContent)");
+  browser_.await("/\\d\\d:\\d\\d:\\d\\d.*\\d{4}/.test(" + select(".inspector .times") + ".textContent)");
   browser_.resize(1280, 2400, true);
   screenshot("saga");
 

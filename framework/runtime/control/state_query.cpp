@@ -57,7 +57,8 @@ class StateCursor {
       while (version_ < version) apply_next();
       fields_ = fields_of(*aggregate_);
     }
-    return fields_.value();
+    if (!fields_) throw std::runtime_error("the state no longer lists its fields");
+    return *fields_;
   }
 
   void restart(std::uint64_t version) {

@@ -37,7 +37,7 @@ function statePart({state, participant}) {
   if (!state) return null;
   if (state.unavailable) return part('state', 'State', element('p', {class: 'warn'}, 'The state is not available: ' + state.unavailable + '.'));
   const changed = state.fields.filter((field) => field.before !== field.after);
-  const fields = state.fields.length > 12 ? [...changed, ...state.fields.filter((field) => field.before === field.after)] : state.fields;
+  const fields = [...changed, ...state.fields.filter((field) => field.before === field.after)];
   const headings = ['Field', 'Before (version ' + state.before + ')', 'After (version ' + state.after + ')'];
   return part('state', 'State',
       fields.length === 0 ? aside('The state is empty.') : element('div', {class: 'wide', role: 'region', 'aria-label': 'State', tabindex: '0'},
@@ -61,7 +61,7 @@ function effectList(effects) {
 function effectsPart({effects, truncated, status}) {
   if (effects === null && status !== 'done') return null;
   return part('calls', 'Holds, timers, SQL and outside calls',
-      effects === null ? aside('There is no step record: it has expired, or this source has none.') :
+      effects === null ? aside('There is no step record: it has expired, or could not be fetched from this source.') :
       effects.length === 0 ? aside('None.') : effectList(effects),
       truncated && aside('Later effects exceeded the size of a step record.'));
 }
