@@ -1,10 +1,12 @@
 #include "recordings/rerun/rerun.hpp"
 
+#include "recordings/casefile/case_events.hpp"
 #include "recordings/rerun/as_recorded.hpp"
 #include "recordings/rerun/plan.hpp"
 #include "recordings/rerun/step_records.hpp"
 #include "recordings/rerun/varied.hpp"
 #include "testing/world.hpp"
+#include "runtime/control/state_query.hpp"
 
 #include <utility>
 
@@ -32,6 +34,9 @@ casefile::v1::Report Rerunner::run(const casefile::v1::Case& one) {
     report = run_varied(role(), watched_, planned, one);
   else
     report = run_as_recorded(part_, watched_, std::move(planned));
+  for (const auto& query : one.header().state_query())
+    if (query.participant() == part_.name())
+      report.mutable_state()->MergeFrom(runtime::read_states(part_, casefile::events_of(one), query).state());
   sign(report, one);
   return report;
 }
