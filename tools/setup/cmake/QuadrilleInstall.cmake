@@ -31,7 +31,7 @@ install(DIRECTORY ${quadrille_options_folder}/generated/quadrille TYPE INCLUDE C
 
 configure_package_config_file(${PROJECT_SOURCE_DIR}/tools/setup/cmake/quadrille-config.cmake.in ${PROJECT_BINARY_DIR}/quadrille-config.cmake
   INSTALL_DESTINATION ${quadrille_cmake} PATH_VARS quadrille_share)
-write_basic_package_version_file(${PROJECT_BINARY_DIR}/quadrille-config-version.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/quadrille-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${PROJECT_BINARY_DIR}/quadrille-config.cmake ${PROJECT_BINARY_DIR}/quadrille-config-version.cmake
               ${PROJECT_SOURCE_DIR}/tools/setup/cmake/QuadrilleContract.cmake ${PROJECT_SOURCE_DIR}/tools/setup/cmake/QuadrilleDependencies.cmake
   DESTINATION ${quadrille_cmake} COMPONENT dev)
