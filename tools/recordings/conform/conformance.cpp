@@ -270,7 +270,11 @@ void Conformance::judge_repetition(const Instance& instance, const std::string& 
       return std::ranges::find(one.events, graph_.event(happening.event).name) != one.events.end();
     });
     if (group == groups.end() || group->repeated) continue;
-    if (++said[{happening.cause, happening.step, graph_.event_node(group->events.front())}] == 2)
+    // An orchestrator records a move together with its commands, and one move can arm several timers.
+    const bool conducts = graph_.conducts(happening.step);
+    if (conducts && graph_.step(happening.step).timeout) continue;
+    const auto choice = conducts ? happening.event : graph_.event_node(group->events.front());
+    if (++said[{happening.cause, happening.step, choice}] == 2)
       tally("QDR213", Severity::error,
             graph_.label(happening.step) + " answered one " +
                 graph_.event(instance.happened[static_cast<std::size_t>(happening.cause)].event).short_name +
