@@ -131,7 +131,11 @@ class RandomRun {
     // Prefer: wait knows only the events of its own participant, so it is asked after each of those.
     std::erase_if(events, [](const Event& event) { return event.source != "p0" || history::is_supervision(event); });
     if (events.size() > std::exchange(known_at_edge_, events.size())) {
-      EXPECT_EQ(runtime::result_of(roles_.front()->part, events).state, state) << "Prefer: wait";
+      // An orchestrator's events show a refusal only from its first command to compensate on.
+      const auto at_edge = runtime::result_of(roles_.front()->part, events).state;
+      const bool may_lag =
+          state == "COMPENSATING" && roles_.front()->part.orchestrates() && story.find("Undo") == std::string::npos;
+      EXPECT_TRUE(at_edge == state || (may_lag && at_edge == "RUNNING")) << "Prefer: wait gives " << at_edge;
     }
   }
 
