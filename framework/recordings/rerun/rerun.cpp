@@ -5,8 +5,8 @@
 #include "recordings/rerun/plan.hpp"
 #include "recordings/rerun/step_records.hpp"
 #include "recordings/rerun/varied.hpp"
-#include "testing/world.hpp"
 #include "runtime/control/state_query.hpp"
+#include "testing/world.hpp"
 
 #include <utility>
 
