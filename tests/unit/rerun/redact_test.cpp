@@ -114,6 +114,26 @@ TEST_F(Redact, HidesItWhereAPayloadIsShown) {
   EXPECT_FALSE(unknown.contains("bytes")) << "nothing says what is personal in them";
 }
 
+TEST_F(Redact, KeepsAnErrorOnlyForTheLatestAttemptOfAStepThatStillFails) {
+  casefile::v1::Case one;
+  const auto add = [&](const char* step, std::int64_t time, const char* error) {
+    auto& record = *one.mutable_header()->add_step_record();
+    record.set_step(step);
+    record.set_time_us(time);
+    record.set_error(error);
+    record.add_effect()->set_error(error);
+  };
+  add("Admit", 1, "Ada has no bed");
+  add("Admit", 2, "");
+  add("Bill", 4, "the bank is closed");
+  add("Bill", 3, "Ada has no account");
+  redact(one, contracts_->pool());
+  EXPECT_EQ(one.SerializeAsString().find("Ada"), std::string::npos);
+  EXPECT_EQ(one.header().step_record(0).error(), "(redacted)");
+  EXPECT_EQ(one.header().step_record(1).error(), "");
+  EXPECT_EQ(one.header().step_record(2).error(), "the bank is closed");
+}
+
 TEST_F(Redact, HidesWhatANewerContractMarksUnderWhateverName) {
   const auto today = contracts_of(std::regex_replace(patient_events, std::regex("string ward = 2"),
                                                      "string department = 2 [(quadrille.v1.field).pii = DIRECT]"));

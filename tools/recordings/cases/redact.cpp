@@ -7,9 +7,11 @@
 
 #include <google/protobuf/dynamic_message.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace quadrille::cases {
@@ -99,6 +101,20 @@ void redact_effects(control::v1::StepRecord& record, bool tainted) {
   }
 }
 
+/// An error can quote rows and answers. Only that of a step's latest attempt remains, as in its `StepStuck` event.
+void redact_earlier_errors(casefile::v1::Header& header) {
+  const auto run_of = [](const control::v1::StepRecord& record) {
+    return std::tuple(record.participant(), record.step() + record.unobserved_step(), record.cause_id());
+  };
+  std::map<std::tuple<std::string, std::string, std::string>, std::int64_t> latest;
+  for (const auto& record : header.step_record()) {
+    auto& time = latest[run_of(record)];
+    time = std::max<std::int64_t>(time, record.time_us());
+  }
+  for (auto& record : *header.mutable_step_record())
+    if (!record.error().empty() && record.time_us() < latest.at(run_of(record))) record.set_error("(redacted)");
+}
+
 }  // namespace
 
 void redact(casefile::v1::Case& one, const google::protobuf::DescriptorPool& pool) {
@@ -115,6 +131,7 @@ void redact(casefile::v1::Case& one, const google::protobuf::DescriptorPool& poo
     event.set_key(keys[event.key()] = redaction.pseudonym(event.key()));
     event.clear_subject();  // holds a lane of the key, and nothing here reads it
   }
+  redact_earlier_errors(*one.mutable_header());
   for (auto& record : *one.mutable_header()->mutable_step_record()) {
     if (record.has_edited_payload() &&
         !redact_payload(types[record.cause_id()], redaction, *record.mutable_edited_payload()))
