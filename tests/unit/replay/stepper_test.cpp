@@ -4,6 +4,8 @@
 #include "recordings/casefile/case_events.hpp"
 #include "recordings/replay/description.hpp"
 #include "recordings/replay/mermaid.hpp"
+#include "recordings/replay/step_text.hpp"
+#include "recordings/replay/step_values.hpp"
 #include "shop/order/v1/order_events.pb.h"
 
 #include <gmock/gmock.h>
@@ -90,6 +92,51 @@ TEST(Stepper, ShowsEveryAttemptWithItsEffectsOnlyWithThePermission) {
     EXPECT_THAT(shown, testing::HasSubstr(fact));
   EXPECT_THAT(say("next\n", true, one),
               testing::AllOf(testing::HasSubstr("attempt 2 failed"), testing::Not(testing::HasSubstr("ada"))));
+}
+
+TEST(Stepper, DoesNotShowAContainerAsRemovedWhenItGetsItsFirstElement) {
+  control::v1::StateChange change;
+  const auto add = [&](const char* path, const char* before, const char* after) {
+    auto& field = *change.add_field();
+    field.set_path(path);
+    if (before != nullptr) field.set_before(before);
+    if (after != nullptr) field.set_after(after);
+  };
+  add("items[0]", nullptr, "7");
+  add("items", "[]", nullptr);
+  add("address.town", "Ulm", nullptr);
+  add("address", nullptr, "null");
+  add("item", nullptr, "[]");
+  EXPECT_THAT(state_text({{"participant", "order"}, {"key", "1"}, {"state", state_json(change)}}, false),
+              testing::EndsWith("\n  + items[0]: 7\n  - address.town: Ulm\n  + item: []\n"));
+}
+
+TEST(Stepper, ShowsTheStateThatAStepSawIfItChangedNothing) {
+  const auto step = nlohmann::ordered_json::parse(R"({"participant": "order", "key": "1", "state":
+      {"before": 1, "after": 1, "note": "", "fields": [{"path": "stage", "before": "placed", "after": "placed"}]}})");
+  EXPECT_THAT(state_text(step, false), testing::HasSubstr("stage: placed"));
+}
+
+TEST(Stepper, DoesNotBlameAStepForAnAnswerThatTheRecordingLacks) {
+  auto one = case_with(small_saga());
+  auto& record = *one.mutable_header()->add_step_record();
+  record.set_participant("order");
+  record.set_step("Reject");
+  record.add_event_id("b");
+  casefile::v1::Report report;
+  report.set_participant("order");
+  auto& run = *report.add_run();
+  run.set_step("Reject");
+  run.set_cause_id("a");
+  run.set_verdict(casefile::v1::NOT_RECORDED);
+  run.add_recorded()->set_type("OrderRejected");
+  run.add_asked("the rows");
+  for (const auto* error : {"the recording does not contain the rows", ""}) {
+    run.set_error(error);
+    const auto saga = describe_saga(one, *google::protobuf::DescriptorPool::generated_pool(), {},
+                                    {.personal = true, .reruns = {report}});
+    EXPECT_THAT(step_details(saga["steps"][1]), testing::EndsWith("rerun: not recorded\n    Not recorded: the rows\n"));
+  }
 }
 
 TEST(Stepper, StopsAtAnEventTypeAndAtAFieldsValue) {

@@ -261,11 +261,15 @@ class SagaDescriber {
     const auto recorded = rerun->recorded_error().empty() ? types(rerun->recorded()) : "an error";
     const auto now = rerun->error().empty() ? types(rerun->said()) : "an error";
     const bool has_lines = reveals_ && !rerun->difference().empty() && rerun->recorded_error().empty();
-    auto differences = recorded == now || has_lines ? Json::array() : Json::array({"- " + recorded, "+ " + now});
+    // A rerun that lacks an answer is stopped by an exception, which says nothing about the step.
+    const bool stopped = !rerun->asked().empty() && rerun->error().ends_with(*rerun->asked().rbegin());
+    const bool has_outcome = !stopped && rerun->verdict() != casefile::v1::NOT_RECORDED;
+    auto differences = Json::array();
+    if (has_outcome && recorded != now && !has_lines) differences = Json::array({"- " + recorded, "+ " + now});
     auto notes = Json::array();
     if (reveals_) {
       for (const auto& line : rerun->difference()) differences.push_back(line);
-      if (!rerun->error().empty()) notes.push_back("The rerun throws: " + rerun->error());
+      if (!rerun->error().empty() && !stopped) notes.push_back("The rerun throws: " + rerun->error());
       for (const auto& asked : rerun->asked()) notes.push_back("Not recorded: " + asked);
       for (const auto& unchecked : rerun->unchecked()) notes.push_back("Not compared: " + unchecked);
     }

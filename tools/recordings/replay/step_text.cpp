@@ -72,6 +72,8 @@ std::string state_text(const Described& step, bool with_unchanged) {
   if (state.contains("unavailable")) return fact_line("state is not available: " + plain_text(state["unavailable"]));
   auto text = fact_line("state of " + plain_text(step["participant"]) + " " + plain_text(step["key"]) + ", version " +
                         plain_text(state["before"]) + " -> " + plain_text(state["after"]));
+  // A step that fails or emits nothing changes no field, and the state that it saw explains why.
+  with_unchanged = with_unchanged || state["before"] == state["after"];
   for (const auto& field : state["fields"]) {
     const auto path = plain_text(field["path"]) + ": ";
     if (field["before"].is_null())

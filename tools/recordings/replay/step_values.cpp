@@ -6,6 +6,8 @@
 #include <google/protobuf/unknown_field_set.h>
 
 #include <algorithm>
+#include <array>
+#include <set>
 
 namespace quadrille::replay {
 namespace {
@@ -86,6 +88,16 @@ Value effect_json(const control::v1::Effect& effect) {
           {"error", cut_text(effect.error())}};
 }
 
+/// Whether the field only says that a container was or became empty, which the fields of its content show already.
+bool is_implied(const auto& field, const std::set<std::string_view>& paths) {
+  const auto& value = field.has_before() ? field.before() : field.after();
+  if (field.has_before() == field.has_after() || (value != "[]" && value != "{}" && value != "null")) return false;
+  return std::ranges::any_of(std::array{field.path() + "[", field.path() + "."}, [&](const std::string& prefix) {
+    const auto next = paths.lower_bound(prefix);
+    return next != paths.end() && next->starts_with(prefix);
+  });
+}
+
 }  // namespace
 
 Value bounded_payload(Value payload, std::size_t max_bytes) {
@@ -107,10 +119,14 @@ Value state_json(const control::v1::StateChange& change) {
     return state;
   }
   auto fields = Value::array();
-  for (const auto& field : change.field())
+  std::set<std::string_view> paths;
+  for (const auto& field : change.field()) paths.insert(field.path());
+  for (const auto& field : change.field()) {
+    if (is_implied(field, paths)) continue;
     fields.push_back({{"path", field.path()},
                       {"before", field.has_before() ? Value(field.before()) : Value()},
                       {"after", field.has_after() ? Value(field.after()) : Value()}});
+  }
   state["fields"] = std::move(fields);
   std::string note;
   if (change.omitted() > 0)

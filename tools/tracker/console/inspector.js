@@ -28,8 +28,9 @@ function stateRow({path, before, after}) {
   const cell = (/** @type {?string} */ value, /** @type {string} */ tag) =>
       element('td', {}, value === null ? element('span', {class: 'soft'}, '–') : changed ? element(tag, {}, value) : value);
   const sign = !changed ? '' : before === null ? '+' : after === null ? '−' : '~';
+  const breakable = path.split(/(?=\.)/).map((name, index) => [index > 0 && element('wbr', {}), name]);
   return element('tr', {class: changed && 'changed'},
-      element('th', {scope: 'row'}, element('span', {class: 'sign'}, sign), path), cell(before, 'del'), cell(after, 'ins'));
+      element('th', {scope: 'row'}, element('span', {class: 'sign'}, sign), breakable), cell(before, 'del'), cell(after, 'ins'));
 }
 
 /** @param {Step} step */
