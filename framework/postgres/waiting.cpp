@@ -58,12 +58,14 @@ constexpr Statement put{
 // The recursion finds the distinct steps in the index, so the backlog of one step is not read to reach another.
 constexpr Statement take{
     "take due pending messages",
-    "WITH RECURSIVE steps (name) AS (SELECT min(step) FROM quadrille.waiting WHERE consumer = $1 AND state <> 4 "
-    "UNION ALL SELECT (SELECT min(step) FROM quadrille.waiting WHERE consumer = $1 AND state <> 4 AND step > name) "
+    "WITH RECURSIVE steps (name) AS (SELECT min(step COLLATE \"C\") FROM quadrille.waiting WHERE consumer = $1 AND "
+    "state <> 4 "
+    "UNION ALL SELECT (SELECT min(step COLLATE \"C\") FROM quadrille.waiting WHERE consumer = $1 AND state <> 4 AND "
+    "step COLLATE \"C\" > name) "
     "FROM steps WHERE name IS NOT NULL) "
     "SELECT " WAITING_COLUMNS
     "FROM (SELECT name FROM steps WHERE name <> ALL ($5::text[]) OFFSET 0) AS s CROSS JOIN LATERAL "
-    "(SELECT * FROM quadrille.waiting w WHERE w.consumer = $1 AND w.step = s.name AND w.state <> 4 AND "
+    "(SELECT * FROM quadrille.waiting w WHERE w.consumer = $1 AND w.step COLLATE \"C\" = s.name AND w.state <> 4 AND "
     "w.left_type = '' AND w.due_at <= to_timestamp($2::bigint / 1000000.0) AND " IS_WANTED "AND " IS_HEAD
     "ORDER BY w.due_at LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED) AS w "
     "ORDER BY row_number() OVER (PARTITION BY w.step ORDER BY w.due_at, w.category, w.key), w.due_at, w.category, "
