@@ -9,6 +9,7 @@ struct Parcel {
   bool booked = false;
 
   void apply(const v1::ParcelBooked&) { booked = true; }
+  void describe(quadrille::Fields& fields) const { fields.add("booked", booked); }
 };
 
 class ParcelsService final : public v1::ParcelsSteps<Parcel> {

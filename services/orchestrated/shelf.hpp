@@ -21,6 +21,7 @@ struct Pick {
   void apply(const v1::StockReleased&) { stage = Stage::released; }
   void apply(const v1::StockDispatched&) { stage = Stage::dispatched; }
   void apply(const v1::ReservationOverdue&) {}  // the saga decides
+  void describe(quadrille::Fields& fields) const { fields.add("stage", stage).add("item", item); }
 };
 
 class ShelfService final : public v1::ShelfSteps<Pick> {

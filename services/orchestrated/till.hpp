@@ -21,6 +21,7 @@ struct Bill {
   void apply(const v1::PaymentVoided&) { stage = Stage::voided; }
   void apply(const v1::PaymentCaptured&) { stage = Stage::captured; }
   void apply(const v1::AuthorizationOverdue&) {}  // the saga decides
+  void describe(quadrille::Fields& fields) const { fields.add("stage", stage).add("customer", customer); }
 };
 
 class TillService final : public v1::TillSteps<Bill> {

@@ -4,6 +4,7 @@
 #include "core/utf8.hpp"
 
 #include <google/protobuf/text_format.h>
+#include <google/protobuf/util/json_util.h>
 
 #include <algorithm>
 #include <map>
@@ -39,6 +40,10 @@ class FieldCollector final : public Fields {
 
   void put(const std::string& path, const Message& message) override {
     const auto& type = *message.GetDescriptor();
+    std::string time;
+    if ((type.full_name() == "google.protobuf.Timestamp" || type.full_name() == "google.protobuf.Duration") &&
+        google::protobuf::util::MessageToJsonString(message, &time).ok())
+      return put(path, std::string_view(time).substr(1, time.size() - 2), false);
     const auto before = state_.fields.size();
     for (int i = 0; i < type.field_count() && !is_full(); ++i) {
       const auto& field = *type.field(i);

@@ -63,10 +63,19 @@ bool needs_a_look(const nlohmann::ordered_json& step) {
 
 }  // namespace
 
+Stepper::Stepper(nlohmann::ordered_json saga) : notes_(saga["notes"]), steps_(std::move(saga["steps"])) {
+  const auto text = [&](const char* name) { return saga.value(name, ""); };
+  for (const auto& name : saga["sagas"]) heading_ += name.get<std::string>() + " ";
+  heading_ += text("key") + " " + text("state") + ", saga " + text("saga_id");
+  if (!text("trace_id").empty()) heading_ += ", trace " + text("trace_id");
+  if (!text("trace_url").empty()) heading_ += " " + text("trace_url");
+}
+
 bool Stepper::run(std::istream& input, std::ostream& output, bool prompt) {
   understood_ = true;
   if (steps_.empty()) return understood_;
   std::ostringstream said;
+  said << heading_ << "\n";
   for (const auto& note : notes_) said << note << "\n";
   stand(said);
   for (std::string line;;) {

@@ -14,7 +14,7 @@ namespace quadrille::replay {
 class Stepper {
  public:
   /// `saga` comes from describe_saga().
-  explicit Stepper(nlohmann::ordered_json saga) : notes_(saga["notes"]), steps_(std::move(saga["steps"])) {}
+  explicit Stepper(nlohmann::ordered_json saga);
 
   /// Until `quit` or the end of the input. `prompt`: for people. False when a command was none, or a breakpoint names
   /// what the saga does not have.
@@ -28,6 +28,7 @@ class Stepper {
   void tell_why(std::ostream& output) const;
   void list(std::ostream& output) const;
 
+  std::string heading_;
   std::vector<std::string> notes_;
   nlohmann::ordered_json steps_;
   bool understood_ = true;
