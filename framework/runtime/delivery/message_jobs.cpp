@@ -246,7 +246,7 @@ bool PendingJob::admit(JobRows& rows) {
       row->left_type != message_.left_type || row->message != message_.message)
     return false;
   if (is_ordered(message_)) {
-    rows.gate.release(message_.stream);
+    rows.gate.release(message_.stream, message_.version);
     const auto verdict = rows.gate.judge(message_.stream, message_.version);
     if (verdict == Gate::Verdict::old) finding_ = Finding::stale;
     if (verdict != (despite_gap_ ? Gate::Verdict::gap : Gate::Verdict::next)) return false;

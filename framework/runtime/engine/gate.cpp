@@ -29,6 +29,11 @@ void Gate::hold_back(const StreamName& stream, std::uint64_t version) {
   oldest = std::min(oldest, version);
 }
 
+void Gate::release(const StreamName& stream, std::uint64_t version) {
+  if (const auto oldest = waiting_.find(stream); oldest != waiting_.end() && oldest->second >= version)
+    waiting_.erase(oldest);
+}
+
 void Gate::store() {
   if (!moved_.empty()) inbox_.set_applied(consumer_, moved_);
   moved_.clear();

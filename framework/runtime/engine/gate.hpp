@@ -26,8 +26,8 @@ class Gate {
   void pass(const StreamName& stream, std::uint64_t version);
   /// A message of the stream waits from now on.
   void hold_back(const StreamName& stream, std::uint64_t version);
-  /// The message that waits at the head of the stream is being judged itself.
-  void release(const StreamName& stream) { waiting_.erase(stream); }
+  /// A pending message is being judged itself. It stays behind an older one.
+  void release(const StreamName& stream, std::uint64_t version);
   /// Writes the positions that have moved.
   void store();
 

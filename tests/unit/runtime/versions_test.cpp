@@ -59,6 +59,33 @@ TEST_F(Versions, TheNewerOneHandlesWhatWasLeftToItBeforeWhatFollows) {
   EXPECT_EQ(events_of("a").front().causation_id, first.id);
 }
 
+TEST_F(Versions, WhatIsLeftToTheNewerOneAfterItsPollStillComesBeforeWhatFollows) {
+  std::vector<WaitingMessage> pending;
+  for (const auto& event : {placed("a", 1), placed("a", 2)})
+    pending.push_back(
+        {.message_id = event.id, .stream = event.stream, .version = event.version, .message = to_message(event)});
+  const KeyLocks::Attempt blocker{.key = "a", .job = "other", .owner = "older", .starts = 1};
+  auto transaction = store_.begin();
+  transaction->inbox().put_waiting("payment", pending);
+  transaction->key_locks().begin(std::span(&blocker, 1));
+  transaction->commit();
+  transaction.reset();
+  start();
+  ASSERT_TRUE(eventually([&] { return service().loops().engine().next_start().has_value(); }));
+
+  auto& first = pending.front();  // an older instance has no step for it
+  first.left_type = placed("a").type;
+  transaction = store_.begin();
+  transaction->inbox().put_waiting("payment", std::span(&first, 1));
+  transaction->inbox().set_applied("payment", {{first.stream, 1}});
+  transaction->key_locks().end(std::span(&blocker, 1));
+  transaction->commit();
+  transaction.reset();
+  ASSERT_TRUE(eventually([&] { return applied(first.stream) == 2; }));
+  ASSERT_EQ(recorded("a"), Names{"PaymentAuthorized"});
+  EXPECT_EQ(events_of("a").front().causation_id, first.message_id);
+}
+
 /// The program is linked with the event, and none of its steps emits it.
 TEST_F(Versions, AnAggregateWithAnEventOfAnotherVersionParksNothing) {
   {
