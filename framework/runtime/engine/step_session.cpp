@@ -31,7 +31,9 @@ void StepSession::enter(JobPtr job, bool follows) {
 StepSession::Exit StepSession::leave() {
   const std::scoped_lock lock(mutex_);
   job_.reset();
-  if (ends_transaction_) std::rethrow_exception(ends_transaction_);
+  // After a revocation the transaction is over, and its jobs belong to other threads.
+  if (ends_transaction_ && mode_ != Mode::void_run && mode_ != Mode::abandoned)
+    std::rethrow_exception(ends_transaction_);
   usage_.own_time = clock_.steady() - entered_ - queued_ - usage_.database_time;
   usage_.was_busy = busy_ != nullptr;
   return {mode_, usage_, busy_};

@@ -74,7 +74,8 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   std::optional<Failure> failure;
   session.enter(job, follows);
   try {
-    const auto service = environment.lock_service();
+    std::unique_lock<std::recursive_mutex> service;
+    if (!job->about.steps.empty()) service = environment.lock_service();
     job->decide(unit);
     journal.check_none_is_left(environment.part);
   } catch (...) {

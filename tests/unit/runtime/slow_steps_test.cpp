@@ -6,7 +6,27 @@
 namespace quadrille {
 namespace {
 
-class SlowSteps : public PaymentBench {};
+class SlowSteps : public PaymentBench {
+ protected:
+  /// Starts the service, and a step for order "a" that returns after let_step_return().
+  void start_slow_step() {
+    payment_.before = [this](const std::string&) { may_return_.wait(false); };
+    start();
+    publish(placed("a"));
+    ASSERT_TRUE(eventually([&] { return payment_.calls == 1; }));
+  }
+  void let_step_return() {
+    may_return_ = true;
+    may_return_.notify_all();
+  }
+  void TearDown() override {
+    let_step_return();
+    PaymentBench::TearDown();
+  }
+
+ private:
+  std::atomic<bool> may_return_{false};
+};
 
 TEST_F(SlowSteps, LeaveTheirBatchesAndNothingIsLostOnTheWay) {
   constexpr int orders = 40;
@@ -19,6 +39,47 @@ TEST_F(SlowSteps, LeaveTheirBatchesAndNothingIsLostOnTheWay) {
   for (int i = 0; i < orders; ++i) publish(placed(std::to_string(i)));
   for (int i = 0; i < orders; ++i)
     ASSERT_TRUE(eventually([&] { return recorded(std::to_string(i)) == Names{"PaymentAuthorized"}; })) << i;
+}
+
+TEST_F(SlowSteps, DelayNoEventWithoutAStepWhenOnlyOneMayRun) {
+  settings_.step_limits[runtime::all_steps].concurrency = 1;
+  start_slow_step();
+  publish(confirmed("b", 1));
+  EXPECT_TRUE(eventually([&] { return applied({"order", "b"}) == 1; }));
+}
+
+TEST_F(SlowSteps, KeepTheirResultWhenTheirMessageComesAgainInABacklog) {
+  constexpr std::uint64_t last = 200;  // more than half of the consumer's window
+  start_slow_step();
+  broker_.redeliver_in_reverse();
+  for (std::uint64_t version = 2; version <= last; ++version) publish(confirmed("a", version));
+  ASSERT_TRUE(eventually([&] { return waits({"order", "a"}); }));
+  let_step_return();
+  ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == last; }));
+  EXPECT_EQ(recorded("a"), Names{"PaymentAuthorized"});
+  EXPECT_EQ(payment_.calls, 1);
+}
+
+TEST_F(SlowSteps, ReportNoStaleBalanceToTheBatchThatTheyHaveLeft) {
+  using runtime::StepSession;
+  struct Source final : runtime::JobSource {
+    Source() : JobSource({}) {}
+    void finished(std::span<const runtime::JobPtr>) override {}
+  } source;
+  struct IdleJob final : runtime::Job {
+    using Job::Job;
+    void request(runtime::RowRequest&) override {}
+    bool admit(runtime::JobRows&) override { return true; }
+    void decide(runtime::UnitOfWork&) const override {}
+    void record(runtime::JobRows&, bool) override {}
+  };
+  const auto job = std::make_shared<IdleJob>(source, runtime::Job::Description{});
+  runtime::Places connections(1);
+  StepSession session(store_, clock_, connections, StepSession::Mode::batch);
+  session.enter(job, false);
+  EXPECT_THROW(session.use([](Transaction&) { throw StaleBalance(); }), StaleBalance);
+  ASSERT_TRUE(session.revoke(job));
+  EXPECT_EQ(session.leave().mode, StepSession::Mode::void_run);
 }
 
 TEST_F(SlowSteps, LeaveTheirPlaceAtTheEdge) {
