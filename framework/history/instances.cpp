@@ -63,9 +63,11 @@ Instances::Place Instances::add(const Event& event, std::uint32_t place, std::in
   happening.cause = cause_place;
   if (happening.event >= 0) {
     const auto cause = happening.cause < 0 ? -1 : instance.happened[static_cast<std::size_t>(happening.cause)].event;
-    happening.step = declared_.step_between(event.source, cause, happening.event);
-    if (happening.step < 0 && happening.cause < 0 && !event.causation_id.empty())
-      happening.step = declared_.only_emitter(event.source, happening.event);
+    const bool lacks_cause = happening.cause < 0 && !event.causation_id.empty();
+    // A participant has the causes of its timers and commands, so one that it lacks is the event of another.
+    if (!lacks_cause || declared_.is_complete())
+      happening.step = declared_.step_between(event.source, cause, happening.event);
+    if (happening.step < 0 && lacks_cause) happening.step = declared_.only_emitter(event.source, happening.event);
     for (const auto& role : declared_.graph().event(happening.event).roles) {
       const auto saga = declared_.saga_of(role.saga());
       // A participant may end a saga whose START it does not know.

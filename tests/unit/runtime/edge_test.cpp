@@ -1,5 +1,6 @@
 // The HTTP edge of the order service: Idempotency-Key and problem bodies.
 #include "core/uuid.hpp"
+#include "history/standing.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
@@ -178,6 +179,26 @@ TEST_F(EdgeTest, LogsErrorsWithoutThePersonalDataInThem) {
   expect_problem(failed, 500);
   EXPECT_NE(logged.find("request not served: an event of '(personal)' is refused"), std::string::npos) << logged;
   EXPECT_NE(logged.find("request failed: no account of (personal); Canada is fine"), std::string::npos) << logged;
+}
+
+TEST_F(EdgeTest, CreditsNoTimerWithAnEndThatAnotherParticipantHasCaused) {
+  auto model = part_.model();
+  for (auto& participant : model.participants)
+    for (auto& step : participant.steps)
+      if (step.name == "GiveUp") step.outcomes.front().events.front() = "shop.order.v1.OrderRejected";
+  std::vector<Event> events;
+  for (const std::string name : {"OrderPlaced", "OrderRejected"}) {
+    auto& event = events.emplace_back();
+    event.id = name;
+    event.type = "shop.order.v1." + name;
+    event.source = "order";
+    event.stream = {"order", "o-1"};
+    event.version = events.size();
+    event.saga_id = "saga";
+  }
+  events.back().causation_id = "PaymentDeclined";
+  const history::Declared declared(model, history::Declared::Knowledge::one_participant);
+  EXPECT_EQ(history::name_of(history::standings(&declared, events, {}).front().state), "CANCELLED");
 }
 
 TEST_F(EdgeTest, ShowsAnOrder) {
