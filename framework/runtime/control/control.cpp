@@ -1,6 +1,7 @@
 #include "runtime/control/control.hpp"
 
 #include "contract/topology.hpp"
+#include "core/key.hpp"
 #include "core/subject.hpp"
 #include "core/timestamp.hpp"
 #include "core/utf8.hpp"
@@ -39,6 +40,40 @@ std::string about(const Ask& ask) {
   if (ask.has_discard()) return "message " + ask.discard().message_id();
   if (ask.has_fire_timer()) return "saga " + ask.fire_timer().saga_id() + ", step " + ask.fire_timer().step();
   return "saga " + ask.note().saga_id() + ", " + ask.note().act();
+}
+
+/// Computes states under a committed attempt. The console repeats its query every few seconds, so an apply() or
+/// describe() that crashes or hangs would otherwise do so in every instance.
+control::v1::HistoryPage read_states_guarded(const Part& part, Store& store, const std::string& owner, TimePoint now,
+                                             const control::v1::StateQuery& query) {
+  constexpr std::chrono::minutes pause{10};
+  const KeyLocks::Attempt attempt{
+      .key = "state\x1f" + index_key(query.key()), .owner = owner, .expires_at = now + pause};
+  {
+    const auto transaction = store.begin();
+    const auto earlier = transaction->key_locks().lock(std::span(&attempt.key, 1)).attempts[attempt.key];
+    if (earlier.owner != owner && earlier.expires_at > now)
+      throw Error(Disposition::retry,
+                  "an earlier query for this state has not returned; if apply() or describe() has crashed, the state "
+                  "is computed again after " +
+                      std::to_string(pause.count()) + " minutes");
+    transaction->key_locks().begin(std::span(&attempt, 1));
+    transaction->commit();
+  }
+  const auto end_attempt = [&] {
+    const auto transaction = store.begin();
+    transaction->key_locks().end(std::span(&attempt, 1));
+    transaction->commit();
+  };
+  control::v1::HistoryPage page;
+  try {
+    page = read_states(part, *store.begin(), query);
+  } catch (const std::exception&) {
+    end_attempt();
+    throw;
+  }
+  end_attempt();
+  return page;
 }
 
 }  // namespace
@@ -91,8 +126,10 @@ std::string Control::misdirected(const Ask& ask, Asked how) const {
 void Control::answer(const Ask& ask, Answer& answer) {
   if (ask.has_status()) return or_failure(answer, [&] { *answer.mutable_status() = status(ask.status()); });
   if (ask.history().has_states())
-    return or_failure(answer,
-                      [&] { *answer.mutable_history() = read_states(part_, *store_.begin(), ask.history().states()); });
+    return or_failure(answer, [&] {
+      *answer.mutable_history() =
+          read_states_guarded(part_, store_, leases_.owner(), clock_.now(), ask.history().states());
+    });
   desk_.answer(ask, answer);
   if (answer.has_done() && !answer.done().dry_run()) log_act(ask);
 }
