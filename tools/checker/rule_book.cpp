@@ -177,8 +177,10 @@ const std::vector<RuleText>& rule_book() {
       {"QDR171", "a key that changes on the way",
        "The events of one saga go to different streams, with no common ordering, version check or key.",
        "Use one key through the saga; where another aggregate begins, set new_instance: true."},
-      {"QDR172", "personal data in an event", "Events are immutable, so their data cannot be erased on request.",
-       "Record a reference to where the data can be erased."},
+      {"QDR172", "personal data in an event",
+       "Events are copied widely, and `quadrille erase` does not reach backups, exported files or other systems.",
+       "Record a reference instead, or add an INDIRECT field by which `quadrille erase` finds the person and waive "
+       "this."},
       {"QDR173", "a change that breaks the wire format",
        "Stored events and running services of the other version read garbage or lose fields.",
        "Keep numbers and types; add new fields; for a new meaning make a new message."},

@@ -25,7 +25,7 @@ void events(const Context& context) {
            event.location,
            event.short_name + "." + field +
                (is_key ? " is the key and identifies a person: it is visible in stream names and saga lists"
-                       : " carries direct personal data in a log that is never rewritten"),
+                       : " carries direct personal data into the event log and its backups"),
            is_key ? "use an opaque key, such as a UUID" : "record a reference to where the data can be erased",
            {},
            {event.name + "." + field},
