@@ -1,5 +1,8 @@
+#include "core/envelope.hpp"
 #include "postgres/array_text.hpp"
 #include "recovery/post_system.hpp"
+
+#include <future>
 
 namespace quadrille {
 namespace {
@@ -52,6 +55,18 @@ class Erasure : public PostSystem {
     std::set<std::string> ids;
     for (const auto& message : messages_in("EVT")) ids.insert(message.headers.at("ce-id"));
     return ids;
+  }
+  /// A consumer that starts from the beginning would park these events.
+  std::set<std::string> ahead_of_their_predecessors() {
+    std::set<std::string> early;
+    std::map<StreamName, std::uint64_t> versions;
+    for (const auto& message : messages_in("EVT")) {
+      const auto event = to_event(message);
+      auto& newest = versions[event.stream];
+      if (event.version > newest + 1) early.insert(event.type + " of " + event.stream.key);
+      newest = std::max(newest, event.version);
+    }
+    return early;
   }
   std::string from_tracker(const std::string& path) {
     std::string token;
@@ -180,6 +195,28 @@ TEST_F(Erasure, ReachesEveryStreamAndIsNotUndoneByRecovery) {
   EXPECT_THAT(places_of(planted, streams), IsEmpty());
 }
 
+TEST_F(Erasure, WaitsForAStepThatHasTheValueAndKeepsTheOrderInTheStream) {
+  open_post();
+  launch("depot");
+  launch("front");
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  fail("slow");
+  auto rating = std::async(std::launch::async, [this] { return command("Rate", {{"order_id", "own"}}); });
+  EXPECT_TRUE(has("front", "attempts WHERE key = 'own'"));
+  declare_front_shared();  // the rating has no reference, but begins on the person's aggregate
+  auto arguments = erasing();
+  arguments.insert(arguments.begin(), binaries() / "quadrille");
+  const auto output = folder_.path() / "out";
+  embedded::ChildProcess erasure({.arguments = arguments, .output = output, .directory = root()});
+  EXPECT_TRUE(in_time([&] { return !erasure.running() || content(output).find("is running") != std::string::npos; }));
+  mend("slow");
+  EXPECT_EQ(rating.get(), 201);
+  EXPECT_EQ(erasure.wait(std::chrono::minutes(2)), 0) << content(output);
+  EXPECT_THAT(places_of(planted), IsEmpty());
+  EXPECT_THAT(ahead_of_their_predecessors(), IsEmpty());
+}
+
 TEST_F(Erasure, NamesWhatItCannotEraseAndRejectsWrongArguments) {
   open_post();
   launch("depot");
@@ -187,8 +224,10 @@ TEST_F(Erasure, NamesWhatItCannotEraseAndRejectsWrongArguments) {
   auto order = order_of("noted", "c-1", planted);
   order["note"] = std::string("call ") + planted;
   ASSERT_EQ(command("Order", order), 201);
-  ASSERT_TRUE(thanked(1));
-  EXPECT_THAT(output_of(1, erasing(false)), HasSubstr("post.Ordered has a value in a field that is not marked"));
+  ASSERT_EQ(command("Order", order_of("plain", "c-2", bystander)), 201);
+  ASSERT_TRUE(thanked(2));
+  for (const bool apply : {false, true, true})
+    EXPECT_THAT(output_of(1, erasing(apply)), HasSubstr("post.Ordered.note has a copy of a value"));
   const auto with = [&](const std::vector<std::string>& arguments) {
     return output_of(2, on_deployment({"erase"}, arguments));
   };
@@ -198,12 +237,20 @@ TEST_F(Erasure, NamesWhatItCannotEraseAndRejectsWrongArguments) {
   EXPECT_THAT(with({"--reference", "customer_id=c-1", "--apply", "--why", planted}), HasSubstr("must not contain"));
   const auto as = [&](const std::vector<std::string>& urls) {
     std::vector<std::string> arguments{"erase",           post_contracts, "--reference",
-                                       "customer_id=c-1", "--nats-url",   system_->nats().url()};
+                                       "customer_id=c-2", "--nats-url",   system_->nats().url()};
     for (const auto& url : urls) arguments.insert(arguments.end(), {"--database-url", url});
     return output_of(2, arguments);
   };
   EXPECT_THAT(as({system_->owner_url("front")}), HasSubstr("--database-url for depot"));
   EXPECT_THAT(as({system_->service_url("front"), system_->service_url("depot")}), HasSubstr("needs its owner"));
+  edit_contracts("string note = 6;", "reserved 6;");
+  EXPECT_THAT(output_of(1, erasing()), HasSubstr("post.Ordered is stored with a field 6"));
+  edit_contracts("string note = 6;", "string note = 6 [(quadrille.v1.field).pii = NONE];");
+  output_of(0, erasing(false));
+  sql("UPDATE quadrille.events SET type = 'post.Retired' WHERE type = 'post.Ordered'; DELETE FROM "
+      "quadrille.step_records; DELETE FROM quadrille.calls",
+      "front");
+  EXPECT_THAT(output_of(1, erasing(false)), HasSubstr("cannot read events of type post.Retired"));
 }
 
 }  // namespace

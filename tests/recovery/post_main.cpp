@@ -1,5 +1,5 @@
 // Two participants that spread an email address as far as they can. A step fails while POST_FOLDER has a file that is
-// named after the step and the order, such as `Pack 7`.
+// named after the step and the order, such as `Pack 7`. Rate waits while there is a file `slow`.
 #include "post/depot.quadrille.hpp"
 #include "post/front.quadrille.hpp"
 #include "quadrille/from.hpp"
@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <thread>
 
 namespace post {
 namespace {
@@ -39,6 +40,8 @@ struct Front final : FrontSteps<Addressee> {
     return quadrille::from<Closed>(packed);
   }
   Rated rate(const RateOrder& /*command*/, const Addressee& state, Step& /*step*/) override {
+    while (std::filesystem::exists(std::filesystem::path(std::getenv("POST_FOLDER")) / "slow"))
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
     Rated rated;
     rated.set_email(state.email);
     return rated;

@@ -45,9 +45,20 @@ class PostSystem : public RecoveryFixture {
     return sql("SELECT saga_id FROM quadrille.events WHERE key = '" + order + "' AND version = 1", "front");
   }
 
+  /// From now on, commands get contracts in which this text of front_events.proto is replaced.
+  void edit_contracts(const std::string& text, const std::string& replacement) {
+    contracts_ = folder_.path() / "contracts" / new_uuid() / "post";
+    std::filesystem::create_directories(contracts_);
+    std::filesystem::copy(root() / post_contracts, contracts_);
+    const auto file = std::filesystem::path(contracts_) / "front_events.proto";
+    auto source = content(file);
+    std::ofstream(file) << source.replace(source.find(text), text.size(), replacement);
+  }
+  void declare_front_shared() { edit_contracts(R"(context: "front")", R"(context: "front", shared: true)"); }
+
   /// The arguments of a command that works on the whole deployment.
   std::vector<std::string> on_deployment(std::vector<std::string> command, const std::vector<std::string>& arguments) {
-    command.insert(command.end(), {post_contracts, "--nats-url", system_->nats_url("deployer"), "--database-url",
+    command.insert(command.end(), {contracts_, "--nats-url", system_->nats_url("deployer"), "--database-url",
                                    system_->owner_url("front"), "--database-url", system_->owner_url("depot")});
     command.insert(command.end(), arguments.begin(), arguments.end());
     return command;
@@ -74,6 +85,9 @@ class PostSystem : public RecoveryFixture {
     }));
     return messages;
   }
+
+ private:
+  std::string contracts_ = post_contracts;
 };
 
 }  // namespace quadrille

@@ -65,8 +65,8 @@ TEST_F(EventRetention, ArchivesEndedSagasAndALateDuplicateHasNoEffect) {
   std::filesystem::remove(archives());
   EXPECT_THAT(output_of(0, expiring()), HasSubstr("2 old sagas stay"));
   EXPECT_EQ(keys("events", "front"), "in flight, pending, revived, young");
-  EXPECT_EQ(keys("events", "depot"), "pending, young");
-  EXPECT_EQ(keys("applied", "front"), "pending, young");
+  EXPECT_EQ(keys("events", "depot"), "pending, revived, young");
+  EXPECT_EQ(keys("applied", "front"), "pending, revived, young");
   EXPECT_EQ(keys("applied", "depot"), "pending, revived, young");
   EXPECT_EQ(count("arrivals WHERE saga_id = '" + saga + "'", "depot"), 0);
   EXPECT_EQ(count("arrivals", "depot"), 3) << "of the pending and the young order, and of the rating";
@@ -78,7 +78,7 @@ TEST_F(EventRetention, ArchivesEndedSagasAndALateDuplicateHasNoEffect) {
 
   // This order makes Pack known as a step that calls outside, which starts before its message is claimed.
   place("warm");
-  ASSERT_TRUE(thanked(2));
+  ASSERT_TRUE(thanked(3));
   const auto calls_before = calls().size();
   const auto broker = jetstream::connect({.url = system_->nats().url()});
   for (const auto& event : archive::Archive(file).saga(saga)) {
@@ -88,7 +88,7 @@ TEST_F(EventRetention, ArchivesEndedSagasAndALateDuplicateHasNoEffect) {
   }
   EXPECT_THAT(output_of(0, expiring()), HasSubstr("front: aggregates: 0"));  // it waits for their delivery
   EXPECT_EQ(calls().size(), calls_before);
-  EXPECT_EQ(keys("events", "depot"), "pending, warm, young");
+  EXPECT_EQ(keys("events", "depot"), "pending, revived, warm, young");
   EXPECT_EQ(count("waiting WHERE NOT stuck AND consumer = 'depot'", "depot"), 0);
 
   // Neither those copies in the stream nor the archive look like lost events.
@@ -119,6 +119,33 @@ TEST_F(EventRetention, KeepsTheOrderOfAKeyThatIsUsedAgainOrWasHalfRemoved) {
   EXPECT_TRUE(has("depot", "events WHERE key = 'reused' AND type = 'post.Thanked' AND version = 2"));
   edit_stream({{"max_age", 0}});
   EXPECT_THAT(output_of(2, expiring()), HasSubstr("max_age of stream EVT"));
+}
+
+TEST_F(EventRetention, KeepsAggregatesThatOutliveTheirSagas) {
+  ASSERT_EQ(command("Rate", {{"order_id", "without a saga"}}), 201);
+  place("idle");
+  ASSERT_TRUE(thanked(1));
+  grow_old();
+  place("young");
+  ASSERT_TRUE(thanked(2));
+  EXPECT_THAT(output_of(0, expiring({})), HasSubstr("front: aggregates: 1,"));
+
+  declare_front_shared();
+  EXPECT_THAT(output_of(0, expiring()), HasSubstr("may be needed again"));
+  EXPECT_EQ(keys("events", "front"), "idle, without a saga, young");
+  EXPECT_EQ(keys("events", "depot"), "idle, young");
+}
+
+TEST_F(EventRetention, RefusesWhileAStoppedParticipantHasMissedEvents) {
+  ASSERT_TRUE(in_time([&] { return count("checkpoints", "depot") > 0; }));
+  halt("depot");
+  place("missed");
+  ASSERT_TRUE(has("front", "outbox", 0));
+  sql("UPDATE quadrille.events SET recorded_at = recorded_at - interval '20 days'", "front");
+  nats("STREAM.PURGE.EVT");
+  EXPECT_THAT(output_of(2, on_deployment({"archive", "expire"}, {"--apply", "--days", "10", "--folder", archives()})),
+              HasSubstr("depot may have missed messages"));
+  EXPECT_EQ(count("identity WHERE expired_before = '1970-01-01'", "depot"), 1);
 }
 
 }  // namespace

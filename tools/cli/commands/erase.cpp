@@ -24,7 +24,7 @@ void add_erase(CLI::App& app, int& exit_code) {
       "  quadrille erase contracts --reference customer_id=c-17 --database-url dbname=order --database-url "
       "dbname=payment\n"
       "  quadrille erase contracts --reference customer_id=c-17 --database-url ... --apply --why \"request 4711\"\n\n"
-      "Exit code: 0 erased (or nothing prevents it), 1 refused or values remain, 2 the command failed.");
+      "Exit code: 0 erased (or nothing prevents it), 1 refused, 2 the command failed.");
   arguments->deployment.add_to(*command, "Erase");
   command
       ->add_option("--reference", arguments->references, "FIELD=VALUE that identifies a person; repeat it for others")

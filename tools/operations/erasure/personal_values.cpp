@@ -180,6 +180,36 @@ std::optional<std::string> PersonalValues::erased(const std::string& type, const
   return bytes;
 }
 
+bool PersonalValues::has_text(const std::string& bytes) const {
+  constexpr std::size_t shortest = 6;
+  return std::ranges::any_of(texts_, [&](const std::string& text) {
+    return text.size() >= shortest && bytes.find(text) != std::string::npos && !of_others_.contains(text);
+  });
+}
+
+void PersonalValues::find_unmarked(const Proto& message, std::set<std::string>& found, bool is_marked) {
+  const auto& reflection = *message.GetReflection();
+  const auto& unknown = reflection.GetUnknownFields(message);
+  for (int i = 0; i < unknown.field_count(); ++i)
+    found.insert(std::string(message.GetTypeName()) + " is stored with a field " +
+                 std::to_string(unknown.field(i).number()) + " that the contracts lack; add it with its mark");
+  std::vector<const ProtoField*> fields;
+  reflection.ListFields(message, &fields);
+  for (const auto* field : fields) {
+    const bool marked = is_marked || marks_of(*field).pii() != v1::Field::PII_UNSPECIFIED;
+    if (field->message_type() == nullptr) {
+      if (!marked && std::ranges::any_of(values_in(message, *field), [this](auto& text) { return has_text(text); }))
+        found.insert(std::string(field->full_name()) +
+                     " has a copy of a value; mark it DIRECT, or NONE if the copy may stay");
+    } else if (field->is_repeated()) {
+      for (int i = 0; i < reflection.FieldSize(message, field); ++i)
+        find_unmarked(reflection.GetRepeatedMessage(message, field, i), found, marked);
+    } else {
+      find_unmarked(reflection.GetMessage(message, field), found, marked);
+    }
+  }
+}
+
 std::optional<std::string> PersonalValues::erased(const Event& event) {
   return event.stream.category == "supervision" ? runtime::without_free_text(event) : erased(event.type, event.payload);
 }

@@ -56,6 +56,11 @@ class PersonalValues {
 
   /// The person's texts that erased() has removed so far.
   [[nodiscard]] const std::set<std::string>& texts() const { return texts_; }
+  /// True if the bytes contain one of these texts that is too long to occur by chance, and is not also another's.
+  [[nodiscard]] bool has_text(const std::string& bytes) const;
+  /// Adds a sentence for each place in which erased() would leave a value: an unmarked field with one of the texts, or
+  /// a field that the contracts lack.
+  void find_unmarked(const google::protobuf::Message& message, std::set<std::string>& found, bool is_marked = false);
 
  private:
   enum class Owner : std::uint8_t { unknown, person, other };

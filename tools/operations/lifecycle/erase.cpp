@@ -15,14 +15,6 @@
 namespace quadrille::lifecycle {
 namespace {
 
-/// Shorter values, such as a country code, occur in other fields by chance.
-bool contains_value(const std::string& bytes, const erasure::PersonalValues& values) {
-  constexpr std::size_t shortest = 6;
-  return std::ranges::any_of(values.texts(), [&](const std::string& text) {
-    return text.size() >= shortest && bytes.find(text) != std::string::npos;
-  });
-}
-
 class EraseCommand {
  public:
   EraseCommand(const Deployment& deployment, const Texts& references, const runtime::Hand& hand)
@@ -34,20 +26,23 @@ class EraseCommand {
   bool run() {
     constexpr int max_rounds = 5;
     const bool apply = deployment_.options.apply;
-    // A step that is running may record a value once more, so rounds follow until one changes no event.
+    // A step may record a value once more, so rounds follow until one changes no event. The first round proves
+    // nothing, because an interrupted command may have erased the events a moment ago.
     for (int round = 1;; ++round) {
       if (apply) await_delivery(deployment_);
       if (!search(round == 1)) return false;
-      if (!erase_in_databases() || !apply) break;
+      const bool changed_events = erase_in_databases();
+      if (!apply || (round > 1 && !changed_events)) break;
       if (round == max_rounds) throw Error(Disposition::retry, "new values keep being recorded; repeat this command");
       std::this_thread::sleep_for(runtime::aggregate_lifetime + std::chrono::seconds(1));
+      for (const auto& [name, database] : deployment_.databases) await_running_steps(database);
     }
     for (const auto& [name, counts] : counts_) deployment_.print(name + ": " + erasure::counts_text(counts));
     if (const auto events = erase_in_streams(deployment_, [this](Event& event) { return erase_event(event); }))
       deployment_.print("stream: events: " + std::to_string(events));
     if (apply) await_delivery(deployment_);  // the tracker erases when it reads the action
     conclude();
-    return remains_.empty();
+    return true;
   }
 
  private:
@@ -58,36 +53,61 @@ class EraseCommand {
       person.update();
       if (is_first)
         deployment_.print(person.values().reference().text() + ": sagas: " + std::to_string(person.sagas().size()));
-      for (const auto& obstacle : person.obstacles()) {
-        deployment_.print(obstacle);
-        allowed = false;
-      }
-      find_remains(person);
+      auto obstacles = person.obstacles();
+      std::ranges::copy(find_remains(person), std::back_inserter(obstacles));
+      for (const auto& obstacle : obstacles) deployment_.print(obstacle);
+      allowed &= obstacles.empty();
     }
     if (!allowed)
-      deployment_.print(is_first ? "Nothing was erased. Repeat this command when that work has ended."
-                                 : "The erasure is incomplete. Repeat this command when that work has ended.");
+      deployment_.print(std::string(is_first ? "Nothing was erased." : "The erasure is incomplete.") +
+                        " Repeat this command when that is resolved.");
     return allowed;
   }
 
-  void find_remains(PersonSearch& person) {
+  /// The places in which values would stay. They forbid the erasure, because nothing shows a copy once its original
+  /// is gone.
+  std::set<std::string> find_remains(PersonSearch& person) {
     auto& values = person.values();
     std::vector<std::pair<const Event*, std::string>> results;
     for (const auto& [id, events] : person.sagas())
       for (const auto& [database, event] : events)
         if (event.stream.category != "supervision")
           results.emplace_back(&event, values.erased(event).value_or(event.payload));
-    if (contains_value(hand_.who + "\n" + hand_.why, values))
+    if (values.has_text(hand_.who + "\n" + hand_.why))
       throw Error(Disposition::stop, "--who and --why are kept, so they must not contain a value that is to be erased");
+    std::set<std::string> remains;
     for (const auto& [event, payload] : results) {
-      if (!values.parse(event->type, payload))
-        remains_.insert("the contracts cannot read events of type " + event->type + "; add that type");
-      else if (contains_value(payload, values) && !values.referred_by(*event).others)
-        remains_.insert(event->type + " has a value in a field that is not marked; mark it DIRECT");
+      if (const auto message = values.parse(event->type, payload))
+        values.find_unmarked(*message, remains);
+      else
+        remains.insert("the contracts cannot read events of type " + event->type + "; add that type");
       if (const auto* type = deployment_.model.find_event(event->type); type != nullptr && payload != event->payload)
         for (const auto& subject : {type->publish_to, type->subject})
           if (!subject.empty()) outside_subjects_.insert(subject);
     }
+    return remains;
+  }
+
+  /// A step that began before the erasure still has the values in its state. Waits until each key was free once.
+  void await_running_steps(const Database& database) const {
+    constexpr std::size_t keys_per_transaction = 200;  // each takes an advisory lock
+    std::set<std::string> keys;
+    for (const auto& person : people_)
+      for (const auto& [id, events] : person.sagas())
+        for (const auto& stored : events)
+          if (stored.database == &database) keys.insert(stored.event.stream.key);
+    await_progress([&]() -> std::string {
+      erasure::in_pieces(std::exchange(keys, {}), keys_per_transaction, [&](const Texts& piece) {
+        const auto locks = database.store->begin()->key_locks().lock(piece);
+        keys.insert(locks.busy.begin(), locks.busy.end());
+        for (const auto& [key, attempt] : locks.attempts)
+          if (attempt.running) keys.insert(key);
+      });
+      if (keys.empty()) return "";
+      const auto running = database.participant.name + " is running a step on " + *keys.begin();
+      deployment_.print_once(running);
+      return running + "; wait for its end";
+    });
   }
 
   /// Returns true if an event had values.
@@ -154,17 +174,14 @@ class EraseCommand {
     deployment_.print("  the systems that steps have called");
     for (const auto& subject : outside_subjects_)
       deployment_.print("  the messages of external services on " + subject);
-    for (const auto& remainder : remains_) deployment_.print("Values remain: " + remainder + ", and repeat.");
-    deployment_.print(!deployment_.options.apply ? "Nothing was changed. Repeat with --apply to erase this."
-                      : remains_.empty()         ? "The values are erased."
-                                                 : "The erasure is incomplete.");
+    deployment_.print(deployment_.options.apply ? "The values are erased."
+                                                : "Nothing was changed. Repeat with --apply to erase this.");
   }
 
   const Deployment& deployment_;
   const runtime::Hand& hand_;
   std::list<PersonSearch> people_;
   std::map<std::string, erasure::RowCounts> counts_;  ///< by participant
-  std::set<std::string> remains_;
   std::set<std::string> outside_subjects_;
 };
 

@@ -1,6 +1,8 @@
 #include "operations/lifecycle/expire.hpp"
 
+#include "app/recovery/checkpoints.hpp"
 #include "contract/external.hpp"
+#include "contract/personal.hpp"
 #include "core/time_text.hpp"
 #include "core/uuid.hpp"
 #include "operations/lifecycle/aggregates.hpp"
@@ -22,11 +24,40 @@ struct Candidates {
   struct Aggregate {
     StreamVersions versions;
     std::set<std::string> sagas;
+    std::string first_saga;  ///< empty if the key has no state, but only imported events or those of supervision
     std::uint64_t events = 0;
   };
   std::map<const Database*, std::map<std::string, Aggregate>> aggregates;
   StoredSagas sagas;
 };
+
+/// True if these events were started by a command or an import, and no declared saga starts or ends with any of them.
+bool is_outside_of_sagas(const contract::Model& model, const std::vector<StoredEvent>& events) {
+  bool has_root = false;
+  for (const auto& [database, event] : events) {
+    const auto* type = model.find_event(event.type);
+    if (type == nullptr || type->said_by_framework()) continue;
+    if (!type->roles.empty()) return false;
+    has_root |= event.hops <= 1;
+  }
+  return has_root;
+}
+
+/// The marks of personal data on the type's fields, at any depth.
+std::set<v1::Field::Pii> marks_in(const google::protobuf::Descriptor* type) {
+  std::set<v1::Field::Pii> marks;
+  std::set<const google::protobuf::Descriptor*> seen{nullptr};
+  for (std::vector left{type}; !left.empty();) {
+    const auto* next = left.back();
+    left.pop_back();
+    if (!seen.insert(next).second) continue;
+    for (int i = 0; i < next->field_count(); ++i) {
+      marks.insert(contract::use_of(*next->field(i)).pii());
+      left.push_back(next->field(i)->message_type());
+    }
+  }
+  return marks;
+}
 
 class Expiry {
  public:
@@ -36,10 +67,17 @@ class Expiry {
     for (const auto& [name, database] : deployment.databases)
       cutoff_ =
           std::min<TimePoint>(cutoff_, std::chrono::floor<std::chrono::days>(database.store->now() - retention.age));
+    for (const auto& [name, type] : deployment.model.events) {
+      if (!type.shared) continue;
+      shared_categories_.insert(type.aggregate);
+      const auto marks = marks_in(deployment.options.types->FindMessageTypeByName(name));
+      if (marks.contains(v1::Field::DIRECT) && !marks.contains(v1::Field::INDIRECT)) found_by_saga_.insert(name);
+    }
   }
 
   void run() {
     check_streams();
+    check_losses();
     if (apply_) begin();
     for (const auto& [name, database] : deployment_.databases)
       erasure::for_each_pending(*database.store->begin(), name, [this](const std::string&, const WaitingMessage& row) {
@@ -59,6 +97,7 @@ class Expiry {
     if (!unfinished_.empty())
       deployment_.print(std::to_string(unfinished_.size()) + " old sagas stay because they are in flight or have a " +
                         "pending message, timer or hold, such as " + *unfinished_.begin());
+    if (!lasting_.empty()) deployment_.print("Old aggregates stay if they may be needed again, such as " + lasting_);
     deployment_.print(apply_ ? "What ended before " + day() + " is archived."
                              : "Nothing was changed. Repeat with --apply to archive what ended before " + day() + ".");
   }
@@ -76,10 +115,6 @@ class Expiry {
                         (stream->max_age.count() == 0 ? "unlimited" : duration_text(stream->max_age)));
     }
     for (const auto& [name, database] : deployment_.databases) {
-      if (query_text(*database.store,
-                     "SELECT stream_alarm <> '' OR lost_commits OR EXISTS (SELECT FROM quadrille.unproven) FROM "
-                     "quadrille.identity") == "t")
-        throw Error(Disposition::stop, name + " has reported lost data; run `quadrille recover` first");
       // An imported event is all that shows that its message was handled, so it stays while the message does.
       auto& imports_before = imports_before_[&database] = cutoff_;
       for (const auto& consumer : contract::external_consumers(deployment_.model, database.participant))
@@ -87,6 +122,25 @@ class Expiry {
           if (const auto stream = deployment_.admin.stream(deployment_.topology, source);
               stream && stream->messages > 0)
             imports_before = std::min(imports_before, stream->first_time);
+    }
+  }
+
+  /// `quadrille recover` could not deliver an event that a participant has missed, once it counts as a duplicate.
+  void check_losses() const {
+    for (const auto& [name, database] : deployment_.databases) {
+      // A stopped participant has not noticed yet that messages have left the stream. It reports that before it moves
+      // its checkpoint, so the checkpoint is read first.
+      for (const auto& stream : deployment_.streams()) {
+        const auto state = deployment_.admin.stream(deployment_.topology, stream);
+        const auto saved = recovery::load_checkpoints(*database.store, stream, 1);
+        if (state && !saved.empty() && !database.participant.hears.empty() && state->first > saved.front().consumed + 1)
+          throw Error(Disposition::stop, name + " may have missed messages that stream " + stream +
+                                             " no longer has; run `quadrille recover` first");
+      }
+      if (query_text(*database.store,
+                     "SELECT stream_alarm <> '' OR lost_commits OR EXISTS (SELECT FROM quadrille.unproven) FROM "
+                     "quadrille.identity") == "t")
+        throw Error(Disposition::stop, name + " has reported lost data; run `quadrille recover` first");
     }
   }
 
@@ -104,6 +158,7 @@ class Expiry {
     std::filesystem::create_directories(retention_.folder);
     undo_interrupted_removal(deployment_);
     await_delivery(deployment_);
+    check_losses();
     for (const auto& [name, database] : deployment_.databases)
       query(*database.store,
             "UPDATE quadrille.identity SET expired_before = greatest(expired_before, $1::date), "
@@ -133,7 +188,7 @@ class Expiry {
     }
   }
 
-  /// Adds the dormant ones of these aggregates, and their sagas.
+  /// Adds the dormant ones of these aggregates that are not shared, and their sagas.
   void collect(const KeysByDatabase& keys, Candidates& candidates) {
     std::set<std::string> saga_ids;
     for (const auto& entry : keys) {
@@ -145,12 +200,19 @@ class Expiry {
         const auto transaction = database->store->begin();
         std::vector<StreamName> streams;
         for (auto& [key, versions] : dormant_aggregates(*transaction, piece, cutoff_)) {
+          const auto is_shared = [this](const auto& last) { return shared_categories_.contains(last.first.category); };
+          if (std::ranges::any_of(versions, is_shared)) {
+            lasting_ = key + " of " + database->participant.name;
+            continue;
+          }
           for (const auto& [stream, version] : versions) streams.push_back(stream);
           known[key].versions = std::move(versions);
         }
         for (const auto& [stream, events] : transaction->events().load(streams))
           for (const auto& event : events) {
             known[stream.key].sagas.insert(event.saga_id);
+            if (event.version == 1 && stream.category == database->participant.aggregate)
+              known[stream.key].first_saga = event.saga_id;
             ++known[stream.key].events;
             saga_ids.insert(event.saga_id);
           }
@@ -186,22 +248,56 @@ class Expiry {
     return old;
   }
 
+  /// True if the aggregate must stay although its sagas have ended.
+  [[nodiscard]] bool is_needed(const std::string& key, const Candidates::Aggregate& aggregate,
+                               const Candidates& candidates) const {
+    const auto& model = deployment_.model;
+    // No end is declared for such an aggregate, as for a customer who has registered.
+    if (!aggregate.first_saga.empty() && is_outside_of_sagas(model, candidates.sagas.at(aggregate.first_saga)))
+      return true;
+    const auto keeps_it = [&](const StoredEvent& stored) {
+      const auto& event = stored.event;
+      if (event.stream.category == "supervision") return false;
+      // An unknown type may be shared, or start a saga.
+      if (model.find_event(event.type) == nullptr || found_by_saga_.contains(event.type)) return true;
+      // What continues the key in that participant can reach this one too.
+      return event.stream.key == key && !candidates.aggregates.at(stored.database).contains(key);
+    };
+    return std::ranges::any_of(
+        aggregate.sagas, [&](const std::string& id) { return std::ranges::any_of(candidates.sagas.at(id), keeps_it); });
+  }
+
+  /// Leaves only the aggregates that may go.
+  void drop_staying(Candidates& candidates) {
+    const auto ended = finished(candidates.sagas);
+    for (auto& [database, aggregates] : candidates.aggregates)
+      std::erase_if(aggregates, [&](const auto& entry) {
+        return !std::ranges::all_of(entry.second.sagas, [&](const std::string& id) { return ended.contains(id); });
+      });
+    for (bool dropped = true; std::exchange(dropped, false);)
+      for (auto& held : candidates.aggregates)
+        std::erase_if(held.second, [&](const auto& entry) {
+          if (!is_needed(entry.first, entry.second, candidates)) return false;
+          lasting_ = entry.first + " of " + held.first->participant.name;
+          dropped = true;
+          return true;
+        });
+  }
+
   void move_out(const KeysByDatabase& seeds) {
     Candidates candidates;
     collect(seeds, candidates);
     // The other aggregates of these sagas come along, so that one archive has a whole saga.
-    KeysByDatabase neighbors;
+    std::set<std::string> keys;
     for (const auto& [id, events] : candidates.sagas)
-      for (const auto& [database, event] : events) neighbors[database].insert(event.stream.key);
+      for (const auto& [database, event] : events) keys.insert(event.stream.key);
+    KeysByDatabase neighbors;
+    for (const auto& [name, database] : deployment_.databases) neighbors[&database] = keys;
     collect(neighbors, candidates);
-    const auto ended = finished(candidates.sagas);
+    drop_staying(candidates);
     std::set<std::string> archived;
-    for (auto& [database, aggregates] : candidates.aggregates) {
-      std::erase_if(aggregates, [&](const auto& entry) {
-        return !std::ranges::all_of(entry.second.sagas, [&](const std::string& id) { return ended.contains(id); });
-      });
+    for (const auto& [database, aggregates] : candidates.aggregates)
       for (const auto& [key, aggregate] : aggregates) archived.insert(aggregate.sagas.begin(), aggregate.sagas.end());
-    }
     if (archived.empty()) return;
     std::erase_if(candidates.sagas, [&](const auto& saga) { return !archived.contains(saga.first); });
     if (apply_) {
@@ -285,6 +381,10 @@ class Expiry {
   std::optional<postgres::PlainConnection> exclusion_;
   std::set<std::string> with_pending_;  ///< saga ids
   std::set<std::string> unfinished_;
+  std::set<std::string> shared_categories_;
+  /// Types of shared events whose DIRECT values `quadrille erase` finds only through the other events of their saga.
+  std::set<std::string> found_by_saga_;
+  std::string lasting_;     ///< an old aggregate that stays although its sagas have ended
   KeysByDatabase counted_;  ///< by a dry run, which would meet them again
   std::map<std::string, Counts> counts_;
 };

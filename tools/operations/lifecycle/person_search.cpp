@@ -14,8 +14,8 @@ namespace quadrille::lifecycle {
 PersonSearch::PersonSearch(const Deployment& deployment, erasure::Reference reference)
     : deployment_(deployment), values_(*deployment.options.types, std::move(reference)) {
   for (const auto& [name, type] : deployment.model.events)
-    if (values_.can_refer(name)) types_.push_back(name);
-  if (types_.empty())
+    if (!values_.can_refer(name)) other_types_.push_back(name);
+  if (other_types_.size() == deployment.model.events.size())
     throw Error(Disposition::stop, "no event has a field " + values_.reference().field +
                                        " with the mark [(quadrille.v1.field).pii = INDIRECT]");
 }
@@ -44,13 +44,16 @@ void PersonSearch::search_events(const Database& database) {
   for (auto after = std::max(first, searched_[name]); after < last; after += page) {
     for (const auto& event :
          erasure::select_events(*store.begin(),
-                                "position > $1::bigint AND position <= $2::bigint AND type = ANY ($3::text[]) AND "
-                                "position($4::bytea IN payload) > 0",
-                                {std::to_string(after), std::to_string(after + page), postgres::array_of(types_),
+                                "position > $1::bigint AND position <= $2::bigint AND category <> 'supervision' AND "
+                                "type <> ALL ($3::text[]) AND position($4::bytea IN payload) > 0",
+                                {std::to_string(after), std::to_string(after + page), postgres::array_of(other_types_),
                                  postgres::to_bytea(values_.reference().search_bytes())})) {
-      if (!values_.referred_by(event).person) continue;
-      ids_.insert(event.saga_id);
-      if (!deployment_.model.events.at(event.type).shared) referring_streams_[&database].insert(event.stream);
+      if (values_.referred_by(event).person) {
+        ids_.insert(event.saga_id);
+        referring_streams_[&database].insert(event.stream);
+      } else if (values_.reference().occurs_in(event.payload) && !values_.parse(event.type, event.payload)) {
+        ids_.insert(event.saga_id);  // this event then forbids the erasure
+      }
     }
     deployment_.pace(std::min(page, last - after));
     progress.at(std::min(last, after + page));
@@ -97,10 +100,18 @@ void PersonSearch::add_sagas_of_own_aggregates() {
   const auto refers_to_others = [this](const Event& event) { return values_.referred_by(event).others; };
   std::set<std::string> candidates;
   for (const auto& [database, streams] : referring_streams_)
-    for (const auto& [stream, events] :
-         database->store->begin()->events().load(std::vector(streams.begin(), streams.end())))
+    for (auto& [stream, events] :
+         database->store->begin()->events().load(std::vector(streams.begin(), streams.end()))) {
+      if (events.empty()) continue;
+      // Other people's sagas pass through a shared aggregate. It is the person's if it was opened for them, and then
+      // only the sagas count that begin on it.
+      if (const auto* type = deployment_.model.find_event(events.front().type); type == nullptr || type->shared) {
+        if (!values_.referred_by(events.front()).person) continue;
+        std::erase_if(events, [](const Event& event) { return event.hops > 1; });
+      }
       if (std::ranges::none_of(events, refers_to_others))
         for (const auto& event : events) candidates.insert(event.saga_id);
+    }
   load_sagas(deployment_, candidates, sagas_);
   std::erase_if(sagas_, [&](const auto& saga) {
     return !ids_.contains(saga.first) && std::ranges::any_of(saga.second, refers_to_others, &StoredEvent::event);

@@ -27,7 +27,7 @@ class PersonSearch {
 
   const Deployment& deployment_;
   erasure::PersonalValues values_;
-  Texts types_;                                    ///< of the events that have the reference field
+  Texts other_types_;                              ///< of the events that lack the reference field
   std::map<std::string, std::uint64_t> searched_;  ///< position, by participant
   std::set<std::string> ids_;
   std::map<const Database*, std::set<StreamName>> referring_streams_;

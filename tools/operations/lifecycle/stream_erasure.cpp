@@ -14,6 +14,13 @@
 namespace quadrille::lifecycle {
 namespace {
 
+/// The subjects of all event types of one kind of aggregate in one partition. They move together, because a consumer
+/// that starts later parks an event whose predecessor is far behind it.
+std::string family_of(const Delivery& delivery) {
+  const auto& subject = delivery.message.subject;
+  return subject.substr(0, subject.rfind('.')) + ".*";
+}
+
 class StreamErasure {
  public:
   StreamErasure(const Deployment& deployment, const EraseEvent& erase) : deployment_(deployment), erase_(erase) {}
@@ -22,12 +29,17 @@ class StreamErasure {
   std::size_t find_cuts() {
     cuts_.clear();
     std::set<std::string> ids;
-    for (const auto& stream : deployment_.streams())
+    for (const auto& stream : deployment_.streams()) {
+      std::map<std::string, std::uint64_t> ends;
+      std::set<std::string> affected;
       read(stream, [&](const Delivery& delivery, Event& event) {
+        ends[family_of(delivery)] = delivery.sequence;
         if (!erase_(event)) return;
         ids.insert(event.id);
-        cuts_[stream][delivery.message.subject] = delivery.sequence;
+        affected.insert(family_of(delivery));
       });
+      for (const auto& family : affected) cuts_[stream][family] = ends.at(family);
+    }
     return ids.size();
   }
 
@@ -94,7 +106,7 @@ class StreamErasure {
   [[nodiscard]] bool is_cut(const std::string& stream, const Delivery& delivery) const {
     const auto subjects = cuts_.find(stream);
     if (subjects == cuts_.end()) return false;
-    const auto cut = subjects->second.find(delivery.message.subject);
+    const auto cut = subjects->second.find(family_of(delivery));
     return cut != subjects->second.end() && delivery.sequence <= cut->second;
   }
 
@@ -124,7 +136,7 @@ class StreamErasure {
   const Deployment& deployment_;
   const EraseEvent& erase_;
   const std::hash<std::string> hash_{};
-  std::map<std::string, std::map<std::string, std::uint64_t>> cuts_;  ///< last sequence to purge, by stream and subject
+  std::map<std::string, std::map<std::string, std::uint64_t>> cuts_;  ///< last sequence to purge, by stream and family
 };
 
 }  // namespace
