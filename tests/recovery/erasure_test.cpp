@@ -201,6 +201,7 @@ TEST_F(Erasure, WaitsForAStepThatHasTheValueAndKeepsTheOrderInTheStream) {
   launch("front");
   ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
   ASSERT_TRUE(thanked(1));
+  ASSERT_TRUE(has("front", "applied WHERE version = 2"));  // the slow step would hold that message up
   fail("slow");
   auto rating = std::async(std::launch::async, [this] { return command("Rate", {{"order_id", "own"}}); });
   EXPECT_TRUE(has("front", "attempts WHERE key = 'own'"));
