@@ -154,10 +154,16 @@ TEST_F(PatternTools, AnUnreadableReplyMakesItsSagaStuckUntilItIsEdited) {
   expect_replayed("7", "billing");
 }
 
-TEST_F(PatternTools, CancelWarnsThatALoopMayContinue) {
+TEST_F(PatternTools, CancelLeavesALoopAtOnce) {
   start_tracked({"fees"});
   const std::string saga = json::parse(post("fees", "/Assess", {{"id", "a"}}).body).at("saga_id");
-  expect_in_tracker("/api/sagas/" + saga, "repeat this until the loop exits");
+  expect_in_tracker("/api/sagas/" + saga, "as the last round of its loop");
+  const auto token = folder_.path() / "system" / "tracker-token";
+  const auto cancelled = tool({"saga", "cancel", saga, "--why", "waived", "--who", "ada", "--tracker",
+                               "http://" + system_->http("tracker"), "--token-file", token.string()});
+  ASSERT_EQ(cancelled.exit_code, 0) << cancelled.output;
+  expect_tracked({"a CANCELLED"});
+  EXPECT_EQ(sql("fees", "SELECT count(*) FROM quadrille.events WHERE type LIKE '%Invoiced'"), 1);
 }
 
 TEST_F(PatternTools, RecoverRestoresWaitsButNotCancelledTimeouts) {

@@ -43,7 +43,8 @@ SagaResult await_result(const Part& part, Store& store, const std::string& key, 
         if (event.saga_id == saga_id) events.push_back(std::move(event));
       }
     if (events.size() > known) result = result_of(part, events);
-    if (!result.known || result.end || std::chrono::steady_clock::now() >= deadline || give_up()) return result;
+    const bool is_over = result.end && result.state != "COMPENSATING";
+    if (!result.known || is_over || std::chrono::steady_clock::now() >= deadline || give_up()) return result;
     std::this_thread::sleep_for(pause);
   }
 }

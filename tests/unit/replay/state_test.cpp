@@ -8,6 +8,7 @@
 
 #include <gmock/gmock.h>
 #include <google/protobuf/struct.pb.h>
+#include <google/protobuf/timestamp.pb.h>
 
 #include <set>
 
@@ -45,6 +46,12 @@ struct Stored {
   void apply(const ShipmentBooked& event) { (*message.mutable_fields())[event.tracking_code()].set_bool_value(true); }
   [[nodiscard]] google::protobuf::Struct snapshot() const { return message; }
   void restore(const google::protobuf::Struct& stored) { message = stored; }
+};
+
+struct Dated {
+  google::protobuf::Timestamp at;
+  void apply(const ShipmentBooked&) { at.set_seconds(at.seconds() + 60); }
+  void describe(Fields& fields) const { fields.add("at", at); }
 };
 
 std::vector<Event> bookings(const std::vector<std::string>& codes) {
@@ -90,6 +97,10 @@ TEST(RealState, NeedsNoCodeForTheDefaultStateOrAProtobufState) {
                           R"(ShipmentBooked.last.tracking_code "a">"b")"));
   EXPECT_THAT(rows_of(last_change<Stored>({"b", "a"})),
               ElementsAre("fields[a].bool_value >true", "fields[b].bool_value true>true"));
+}
+
+TEST(RealState, ShowsATimestampAsOneField) {
+  EXPECT_THAT(rows_of(last_change<Dated>({"a"})), ElementsAre("at 1970-01-01T00:00:00Z>1970-01-01T00:01:00Z"));
 }
 
 TEST(RealState, SaysWhyItIsNotAvailable) {
