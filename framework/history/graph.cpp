@@ -74,9 +74,8 @@ Graph::Graph(const contract::Model& model) : model_(model) {
       for (const auto& awaited : step(node).continues)
         if (event_by_name_.contains(awaited)) connect(event_node(awaited), node);
     for (const auto& emitted : step(node).emits()) connect(node, event_node(emitted));
-    if (step(node).timeout)
-      if (const auto arming = step_of(step(node).service, step(node).timeout->armed_by); arming >= 0)
-        connect(arming, node);
+    if (const auto& timeout = step(node).timeout)
+      if (const auto arming = step_of(step(node).service, timeout->armed_by); arming >= 0) connect(arming, node);
   }
   trace_fan_outs();
 }

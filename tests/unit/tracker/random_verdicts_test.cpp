@@ -65,7 +65,7 @@ class RandomRun {
       world_.clock().set(*next);
     }
     check_traffic();
-    return *world_.state(saga_);
+    return world_.state(saga_).value_or(history::State::running);
   }
 
  private:
@@ -113,7 +113,7 @@ class RandomRun {
     for (const auto& event : events) story += " " + event.type;
     SCOPED_TRACE(story);
     const auto now = world_.clock().now();
-    const auto state = history::name_of(*world_.state(saga_));
+    const auto state = history::name_of(world_.state(saga_).value_or(history::State::running));
 
     std::ranges::shuffle(events, random_);
     tracker::Trail trail(saga_);
