@@ -44,7 +44,7 @@ constexpr Statement read_calls_of_jobs{
     "SELECT " CALL_COLUMNS
     ", sequence FROM unnest($2::text[]) AS g (id) CROSS JOIN LATERAL (SELECT *, "
     "bool_or(stage = 1 OR (stage = 2 AND NOT handed_over) OR started_at > now() - make_interval(hours => $3::integer)) "
-    "OVER (PARTITION BY saga_id, command_hash) AS live FROM quadrille.calls WHERE command_hash <> '' AND job = g.id "
+    "OVER (PARTITION BY command_hash, saga_id) AS live FROM quadrille.calls WHERE command_hash <> '' AND job = g.id "
     "OFFSET 0) AS c WHERE live ORDER BY sequence",
     Statement::Effect::reads};
 constexpr Statement read_calls_of_saga{"read the calls of a saga",
@@ -68,7 +68,7 @@ constexpr Statement shorten_calls{
     "UPDATE quadrille.calls SET expires_at = to_timestamp($2::bigint / 1000000.0) WHERE ctid = ANY (ARRAY(SELECT "
     "c.ctid "
     "FROM unnest($1::text[]) AS g (id) CROSS JOIN LATERAL (SELECT ctid FROM quadrille.calls WHERE saga_id = g.id AND "
-    "stage <> 1 AND expires_at > to_timestamp($2::bigint / 1000000.0) FOR UPDATE SKIP LOCKED) AS c))"};
+    "stage <> 1 AND (expires_at > to_timestamp($2::bigint / 1000000.0)) IS TRUE FOR UPDATE SKIP LOCKED) AS c))"};
 
 std::vector<std::string> columns_of_calls(std::span<const CallRecord> records) {
   std::array<ArrayText, 21> columns;

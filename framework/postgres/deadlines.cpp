@@ -51,14 +51,15 @@ constexpr Statement cancel_timers{"cancel timers", "DELETE FROM quadrille.deadli
 constexpr Statement move_timers{
     "move timers",
     "UPDATE quadrille.deadlines SET due_at = to_timestamp($5::bigint / 1000000.0) WHERE " MATCHING_TIMERS};
+// An order or a condition that another index serves would let the planner read all of that index.
 constexpr Statement find_armed{"find deadlines of a saga", "SELECT " DEADLINE_COLUMNS
                                                            "FROM quadrille.deadlines WHERE saga_id = $1 "
-                                                           "ORDER BY due_at, id LIMIT $2::bigint"};
+                                                           "ORDER BY extract(epoch FROM due_at), id LIMIT $2::bigint"};
 
 constexpr Statement hurry_deadlines{
     "make deadlines due",
     "UPDATE quadrille.deadlines SET due_at = least(due_at, to_timestamp($3::bigint / 1000000.0)) "
-    "WHERE saga_id = $1 AND step = $2 AND attempts >= $4::integer RETURNING " DEADLINE_COLUMNS};
+    "WHERE saga_id = $1 AND (step = $2) IS TRUE AND attempts >= $4::integer RETURNING " DEADLINE_COLUMNS};
 
 constexpr Statement measure_due{
     "measure the deadlines",

@@ -76,7 +76,7 @@ constexpr Statement find_events{
     "'\\x', e.position, NOT EXISTS (SELECT FROM quadrille.outbox o WHERE o.position = e.position OFFSET 0) "
     "FROM quadrille.events e WHERE e.id = ANY (ARRAY(SELECT CASE WHEN g.id ~ "
     "'^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$' THEN g.id::uuid END FROM unnest($1::text[]) AS g (id))) "
-    "ORDER BY e.position"};
+    "ORDER BY e.position + 0"};
 
 // OFFSET 0: one look into the index an entry. As a join it was merged with all events there are, from the first.
 constexpr Statement oldest_entries{

@@ -48,7 +48,8 @@ constexpr Statement rest_behind{
     "defer blocked messages",
     "UPDATE quadrille.waiting w SET due_at = clock_timestamp() + interval '5 minutes' * (1 + random()) FROM "
     "(SELECT b.consumer, b.message_id FROM quadrille.waiting b WHERE b.state IN (2, 3) AND b.due_at <= now() AND "
-    "EXISTS (SELECT FROM quadrille.waiting o WHERE o.consumer = b.consumer AND o.category = b.category AND "
+    "EXISTS (SELECT FROM quadrille.waiting o WHERE o.consumer || '' = b.consumer AND o.category = b.category "
+    "AND "
     "o.key = b.key AND o.version < b.version OFFSET 0) LIMIT 20000 FOR UPDATE SKIP LOCKED) AS behind "
     "WHERE w.consumer = behind.consumer AND w.message_id = behind.message_id"};
 

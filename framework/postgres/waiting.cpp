@@ -11,13 +11,17 @@
 namespace quadrille::postgres {
 namespace {
 
+// Each lookup is written so that one index alone applies to it; see migrations/framework/0025_pending_indexes.sql.
+#define MINE(table) table ".consumer || '' = $1 "
+#define LEFT_TO_THIS_VERSION MINE("l") "AND (l.left_type <> '') IS TRUE AND (l.left_type = ANY ($4::text[])) IS TRUE "
+#define NOT_PARKED MINE("w") "AND (w.state <> 4) IS TRUE "
+
 constexpr Statement find_streams{
     "find waiting streams",
     "SELECT s.category, s.key, o.version FROM unnest($2::text[], $3::text[]) AS s (category, key) CROSS JOIN LATERAL "
-    "(SELECT least((SELECT w.version FROM quadrille.waiting w WHERE w.consumer = $1 AND w.category = s.category AND "
-    "w.key = s.key ORDER BY w.version LIMIT 1), (SELECT l.left_version FROM quadrille.waiting l "
-    "WHERE l.consumer = $1 AND l.left_type <> '' AND l.left_type = ANY ($4::text[]) AND "
-    "l.left_category = s.category AND l.left_key = s.key ORDER BY l.left_version LIMIT 1)) OFFSET 0) AS o (version) "
+    "(SELECT least((SELECT w.version FROM quadrille.waiting w WHERE " MINE("w") "AND w.category = s.category AND "
+    "w.key = s.key ORDER BY w.version LIMIT 1), (SELECT l.left_version FROM quadrille.waiting l WHERE " LEFT_TO_THIS_VERSION
+    "AND l.left_category = s.category AND l.left_key = s.key ORDER BY l.left_version LIMIT 1)) OFFSET 0) AS o (version) "
     "WHERE o.version IS NOT NULL",
     Statement::Effect::reads};
 
@@ -46,26 +50,25 @@ constexpr Statement put{
   "w.left_version "
 
 // Nothing before it waits: neither in its stream, nor of what was left to versions like this one, which reacts to $4.
-#define IS_HEAD                                                                                              \
-  "NOT EXISTS (SELECT FROM quadrille.waiting o WHERE o.consumer = w.consumer AND o.category = w.category "   \
-  "AND o.key = w.key AND o.version < w.version OFFSET 0) "                                                   \
-  "AND NOT EXISTS (SELECT FROM quadrille.waiting l WHERE l.consumer = w.consumer AND l.left_type <> '' AND " \
-  "l.left_type = ANY ($4::text[]) AND l.left_category = w.category AND l.left_key = w.key AND "              \
-  "l.left_version < w.version OFFSET 0) "
+#define IS_HEAD \
+  "NOT EXISTS (SELECT FROM quadrille.waiting o WHERE " MINE("o") "AND o.category = w.category " \
+  "AND o.key = w.key AND o.version < w.version OFFSET 0) " \
+  "AND NOT EXISTS (SELECT FROM quadrille.waiting l WHERE " LEFT_TO_THIS_VERSION \
+  "AND l.left_category = w.category AND l.left_key = w.key AND l.left_version < w.version OFFSET 0) "
 
 #define IS_WANTED "w.step <> ALL ($5::text[]) AND w.message_id NOT IN (SELECT unnest($6::text[])) "
 
 // The recursion finds the distinct steps in the index, so the backlog of one step is not read to reach another.
 constexpr Statement take{
     "take due pending messages",
-    "WITH RECURSIVE steps (name) AS (SELECT min(step COLLATE \"C\") FROM quadrille.waiting WHERE consumer = $1 AND "
-    "state <> 4 "
-    "UNION ALL SELECT (SELECT min(step COLLATE \"C\") FROM quadrille.waiting WHERE consumer = $1 AND state <> 4 AND "
-    "step COLLATE \"C\" > name) "
+    "WITH RECURSIVE steps (name) AS (SELECT min(w.step COLLATE \"C\") FROM quadrille.waiting w WHERE " NOT_PARKED
+    "UNION ALL SELECT (SELECT min(w.step COLLATE \"C\") FROM quadrille.waiting w WHERE " NOT_PARKED
+    "AND w.step COLLATE \"C\" > name) "
     "FROM steps WHERE name IS NOT NULL) "
     "SELECT " WAITING_COLUMNS
     "FROM (SELECT name FROM steps WHERE name <> ALL ($5::text[]) OFFSET 0) AS s CROSS JOIN LATERAL "
-    "(SELECT * FROM quadrille.waiting w WHERE w.consumer = $1 AND w.step COLLATE \"C\" = s.name AND w.state <> 4 AND "
+    "(SELECT * FROM quadrille.waiting w WHERE " NOT_PARKED
+    "AND w.step COLLATE \"C\" = s.name AND "
     "w.left_type = '' AND w.due_at <= to_timestamp($2::bigint / 1000000.0) AND " IS_WANTED "AND " IS_HEAD
     "ORDER BY w.due_at LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED) AS w "
     "ORDER BY row_number() OVER (PARTITION BY w.step ORDER BY w.due_at, w.category, w.key), w.due_at, w.category, "
@@ -76,27 +79,27 @@ constexpr Statement find_following{
     "find the next pending messages",
     "SELECT " WAITING_COLUMNS
     "FROM unnest($2::text[], $3::text[], $4::bigint[]) AS s (category, key, version) CROSS JOIN LATERAL "
-    "(SELECT * FROM quadrille.waiting w WHERE w.consumer = $1 AND w.category = s.category AND w.key = s.key AND "
+    "(SELECT * FROM quadrille.waiting w WHERE " MINE("w") "AND w.category = s.category AND w.key = s.key AND "
     "w.version > s.version ORDER BY w.version LIMIT $5::bigint) AS w ORDER BY w.version",
     Statement::Effect::reads};
 
 constexpr Statement take_left{
     "take messages kept for this version",
     "SELECT " WAITING_COLUMNS
-    "FROM quadrille.waiting w WHERE w.consumer = $1 AND w.left_type <> '' AND w.left_type = ANY ($4::text[]) AND "
-    "w.state <> 4 AND (w.attempts = 0 OR w.due_at <= to_timestamp($2::bigint / 1000000.0)) AND " IS_WANTED
-    "AND NOT EXISTS (SELECT FROM quadrille.waiting l WHERE l.consumer = w.consumer AND l.left_type <> '' AND "
-    "l.left_type = ANY ($4::text[]) AND l.left_category = w.left_category AND l.left_key = w.left_key AND "
+    "FROM quadrille.waiting w WHERE " MINE("w") "AND w.left_type <> '' AND w.left_type = ANY ($4::text[]) AND "
+    "(w.state = 4) IS FALSE AND (w.attempts = 0 OR w.due_at <= to_timestamp($2::bigint / 1000000.0)) AND " IS_WANTED
+    "AND NOT EXISTS (SELECT FROM quadrille.waiting l WHERE " LEFT_TO_THIS_VERSION
+    "AND l.left_category = w.left_category AND l.left_key = w.left_key AND "
     "l.left_version < w.left_version OFFSET 0) LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED"};
 
 // A gap is over when the version before it was applied.
 constexpr Statement take_gaps{"take pending messages whose gap has closed",
                               "SELECT " WAITING_COLUMNS
-                              "FROM quadrille.waiting w WHERE w.consumer = $1 AND w.state = 2 AND "
+                              "FROM quadrille.waiting w WHERE " MINE("w") "AND (w.state = 2) IS TRUE AND "
                               "w.due_at > to_timestamp($2::bigint / 1000000.0) AND w.version = "
                               "coalesce((SELECT a.version FROM quadrille.applied a WHERE a.consumer = w.consumer "
                               "AND a.category = w.category AND a.key = w.key), 0) + 1 AND " IS_WANTED "AND " IS_HEAD
-                              "ORDER BY w.category, w.key LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED"};
+                              "ORDER BY w.category || '', w.key LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED"};
 
 // Whose deletion a trigger follows: what stood behind it is due.
 constexpr Statement remove{"remove from the pending messages",
@@ -119,9 +122,8 @@ constexpr Statement find_one{"find in the pending messages",
                              "SELECT " WAITING_COLUMNS
                              "FROM quadrille.waiting w WHERE w.consumer = $1 AND w.message_id = $2 FOR UPDATE OF w"};
 
-constexpr Statement find_oldest{
-    "find the head of a stream",
-    "SELECT min(version) FROM quadrille.waiting WHERE consumer = $1 AND category = $2 AND key = $3"};
+constexpr Statement find_oldest{"find the head of a stream", "SELECT min(version) FROM quadrille.waiting w WHERE " MINE(
+                                                                 "w") "AND category = $2 AND key = $3"};
 
 constexpr Statement count{"count the pending messages",
                           "SELECT w.state, w.stuck, w.reason_class, count(*) FROM (SELECT state, stuck, reason_class "

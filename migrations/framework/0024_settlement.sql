@@ -47,6 +47,3 @@ END
 $$;
 REVOKE ALL ON FUNCTION quadrille.settle_resources FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION quadrille.settle_resources TO quadrille_service;
-
--- Each step's pending messages are polled separately, so that the backlog of one does not delay the others.
-CREATE INDEX waiting_steps ON quadrille.waiting (consumer, step COLLATE "C", due_at) WHERE state <> 4;

@@ -9,15 +9,25 @@
 #include <gtest/gtest.h>
 #include <pqxx/pqxx>
 
+#include <ostream>
 #include <string>
 #include <vector>
 
 namespace quadrille {
 namespace {
 
-constexpr int many = 20'000;
+constexpr int many = 3'000;
 
-class Growth : public ::testing::Test {
+/// How the tables were last vacuumed. Each way leaves other statistics, and so other plans.
+struct Vacuumed {
+  const char* name;
+  int drained;  ///< Rows that the queues have had before.
+  const char* statement;
+};
+
+std::ostream& operator<<(std::ostream& out, const Vacuumed& vacuumed) { return out << vacuumed.name; }
+
+class Growth : public ::testing::TestWithParam<Vacuumed> {
  protected:
   /// What participants and relays do all day, for one key.
   void round(const std::string& key) {
@@ -50,6 +60,10 @@ class Growth : public ::testing::Test {
       const std::vector<std::string> steps{"Late", "Never"};
       EXPECT_EQ(later->events().load_rest(rests, "shape").size(), 1U);
       EXPECT_EQ(later->deadlines().armed(key, 10).size(), 1U);
+      EXPECT_EQ(later->deadlines().hurry(key, "Late", now, 0).size(), 1U);
+      EXPECT_TRUE(later->events().find(std::vector{new_uuid()}).empty());
+      EXPECT_TRUE(later->calls().of_jobs(std::vector{key}, std::vector{key}).empty());
+      later->calls().shorten(std::vector{key}, now);
       for (const auto& due : later->deadlines().take_due(now, 10, steps)) later->deadlines().remove(due.id);
       EXPECT_EQ(later->quantities().release("item/" + key, key), 3);
       EXPECT_TRUE(later->quantities().expired(now, 10).empty());
@@ -62,7 +76,9 @@ class Growth : public ::testing::Test {
       later->inbox().put_waiting("tester", std::vector{waits});
       EXPECT_EQ(later->inbox().waiting_streams("tester", streams).size(), 1U);
       EXPECT_EQ(later->inbox().oldest_waiting("tester", streams.front()), 3U);
-      EXPECT_TRUE(later->inbox().take_due("tester", now, 10).empty());
+      EXPECT_TRUE(later->inbox().following("tester", {{streams.front(), 3}}, 10).empty());
+      EXPECT_TRUE(later->inbox().find_waiting("tester", key).has_value());
+      EXPECT_TRUE(later->inbox().take_due("tester", now, 10, std::vector<std::string>{"known"}).empty());
       later->inbox().remove_waiting("tester", std::vector{key});
       later->commit();
     }
@@ -78,6 +94,34 @@ class Growth : public ::testing::Test {
   void as_owner(const std::string& statement) {
     pqxx::connection connection(database_.owner_url());
     pqxx::nontransaction(connection).exec(statement);
+  }
+
+  /// Adds work of every kind that is not due.
+  void fill_queues(int rows) {
+    const auto series = " FROM generate_series(1, " + std::to_string(rows) + ") g";
+    for (const std::string kind : {"1, ''", "3, ''", "4, ''", "1, 'unknown'"})
+      as_owner(
+          "INSERT INTO quadrille.waiting (consumer, message_id, category, key, version, reason, attempts, due_at, "
+          "subject, headers, payload, left_key, state, left_type) SELECT 'tester', gen_random_uuid(), 'thing', 'g' || "
+          "g, 1, '', 1, now() + interval '1 day', '', '', '', 'g' || g, " +
+          kind + series);
+    as_owner(
+        "INSERT INTO quadrille.deadlines (id, step, key, saga_id, causation_id, hops, traceparent, due_at) SELECT "
+        "gen_random_uuid(), 'Late', 'g' || g, 'g' || g, '', 0, '', now() + interval '1 day'" +
+        series);
+    as_owner(
+        "INSERT INTO quadrille.calls (saga_id, name, identity, step, aggregate, job, cause_id, item, version, "
+        "position, "
+        "shared, request, status, rejections, stage, handed_over, command_hash, command, started_at, expires_at) "
+        "SELECT "
+        "'g' || g, '', '', '', 'g' || g, 'g' || g, '', '', 1, 0, 0, '', 2, 0, 3, false, '', '', now(), now() + "
+        "interval '1 day'" +
+        series);
+  }
+
+  void drain_queues(int rows) {
+    fill_queues(rows);
+    as_owner("DELETE FROM quadrille.waiting; DELETE FROM quadrille.deadlines; DELETE FROM quadrille.calls");
   }
 
   /// Rows and entries of indexes that were read in tables of ours, by connections that are idle or have ended.
@@ -109,7 +153,11 @@ class Growth : public ::testing::Test {
   Lease lease_;
 };
 
-TEST_F(Growth, NoLookUpPlannedBesideFewRowsReadsAllOfThemLater) {
+TEST_P(Growth, NoLookUpPlannedBesideFewRowsReadsAllOfThemLater) {
+  as_owner(
+      "DO $$ DECLARE t regclass; BEGIN FOR t IN SELECT oid FROM pg_class WHERE relkind = 'r' AND relnamespace = "
+      "'quadrille'::regnamespace LOOP EXECUTE format('ALTER TABLE %s SET (autovacuum_enabled = off)', t); END LOOP; "
+      "END $$");
   connect();
   const std::vector<std::string> names{"relay"};
   lease_ = store_->begin()->leases().acquire(names, "me", std::chrono::hours(1)).front();
@@ -120,7 +168,8 @@ TEST_F(Growth, NoLookUpPlannedBesideFewRowsReadsAllOfThemLater) {
     transaction->commit();
   }
   for (int i = 0; i < 30; ++i) round("before" + std::to_string(i));
-  as_owner("VACUUM ANALYZE");  // a few rows are known of each now: PostgreSQL would rather read them all
+  drain_queues(GetParam().drained);
+  as_owner(GetParam().statement);  // a few rows are known of each now: PostgreSQL would rather read them all
   connect();
   for (int i = 0; i < 10; ++i) round("planned" + std::to_string(i));
 
@@ -135,15 +184,7 @@ TEST_F(Growth, NoLookUpPlannedBesideFewRowsReadsAllOfThemLater) {
            ") g");
   as_owner("INSERT INTO quadrille.applied SELECT 'tester', 'thing', 'g' || g, 1 FROM generate_series(1, " + n + ") g");
   as_owner("INSERT INTO quadrille.inbox SELECT 'tester', 'g' || g, current_date FROM generate_series(1, " + n + ") g");
-  as_owner(
-      "INSERT INTO quadrille.waiting (consumer, message_id, category, key, version, state, reason, attempts, due_at, "
-      "subject, headers, payload) SELECT 'tester', 'g' || g, 'thing', 'g' || g, 1, 4, '', 1, now(), '', '', '' FROM "
-      "generate_series(1, " +
-      n + ") g");
-  as_owner(
-      "INSERT INTO quadrille.deadlines (id, step, key, saga_id, causation_id, hops, traceparent, due_at) SELECT "
-      "gen_random_uuid(), 'Late', 'g' || g, 'g' || g, '', 0, '', now() + interval '1 day' FROM generate_series(1, " +
-      n + ") g");
+  fill_queues(many);
   as_owner("INSERT INTO quadrille.quantities SELECT 'g' || g, 10, 1 FROM generate_series(1, " + n + ") g");
   as_owner(
       "INSERT INTO quadrille.holds SELECT 'g' || g, 'g' || g, 1, now() + interval '1 day' FROM generate_series(1, " +
@@ -156,10 +197,16 @@ TEST_F(Growth, NoLookUpPlannedBesideFewRowsReadsAllOfThemLater) {
   const auto before = read_by_others();
   for (int i = 0; i < 10; ++i) round("grown" + std::to_string(i));
   store_.reset();
-  ASSERT_TRUE(embedded::await([&] { return connections() == 0; }, std::chrono::seconds(10))) << "all is counted then";
+  ASSERT_TRUE(embedded::await([&] { return connections() == 0; }, std::chrono::seconds(60))) << "all is counted then";
   for (const auto& [table, rows] : read_by_others())
     EXPECT_LT(rows - before.at(table), many) << "of quadrille." << table;
 }
+
+INSTANTIATE_TEST_SUITE_P(AfterVacuum, Growth,
+                         ::testing::Values(Vacuumed{"Truncated", 1, "VACUUM ANALYZE"},
+                                           Vacuumed{"OneEmptyPage", 1, "VACUUM (ANALYZE, TRUNCATE off)"},
+                                           Vacuumed{"LargeEmptyIndexes", 1'000, "VACUUM ANALYZE"}),
+                         [](const auto& run) { return run.param.name; });
 
 }  // namespace
 }  // namespace quadrille
