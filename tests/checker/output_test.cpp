@@ -102,6 +102,20 @@ TEST_F(Output, LetsOnlyItsOwnerReadWhatHoldsEvents) {
     EXPECT_EQ(fs::status(at(name)).permissions(), fs::perms(0600)) << name;
 }
 
+TEST_F(Output, IsWrittenNoFasterThanTheRateAllows) {
+  const auto events = std::to_string(std::ranges::count(content(traffic_), '\n'));
+  const std::vector<std::vector<std::string>> commands{
+      {"archive", "create", at("b.qarc"), "--contracts", bookshop_},
+      {"case", "export", "--all", "--contracts", bookshop_, "-o", at("all.case")},
+      {"conform", bookshop_, "--save", at("saved.ndjson")}};
+  for (auto command : commands) {
+    command.insert(command.end(), {"--file", traffic_, "--rate", events});
+    const auto began = std::chrono::steady_clock::now();
+    EXPECT_NE(tool(command).exit_code, 2) << command.front();
+    EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::seconds(1)) << command.front();
+  }
+}
+
 TEST_F(Output, ReplacesWhatALinkLeadsTo) {
   std::ofstream(at("old")) << "of yesterday";
   fs::permissions(at("old"), fs::perms(0640));

@@ -36,11 +36,11 @@ class Rebuild : public ::testing::Test {
     settings_.database = {.url = database_.owner_url(), .application_name = "tracker"};
   }
   /// Each begins a saga.
-  void publish(int events) const {
+  void publish(int events, int first = 0) const {
     const auto broker = jetstream::connect({.url = server_.url(), .client_name = "tester"});
     broker->ensure({});
     std::vector<Message> messages;
-    for (int i = 0; i < events; ++i) messages.push_back(to_message(event(i)));
+    for (int i = 0; i < events; ++i) messages.push_back(to_message(event(first + i)));
     for (const auto answer : broker->publish(messages)) ASSERT_EQ(answer, Published::stored);
   }
   void forget_before(std::uint64_t sequence) const {
@@ -69,6 +69,24 @@ TEST_F(Rebuild, ThatIsRequestedDuringAnotherFollowsIt) {
   Engine engine(settings_, clock_, log_);
   engine.rebuild(1);
   EXPECT_TRUE(embedded::await([&] { return engine.progress().generation > unfinished; }, std::chrono::seconds(120)));
+}
+
+TEST_F(Rebuild, ThatIsPacedLeavesTheLiveTablesUpToDateUntilItsLimitIsLifted) {
+  int events = 3'000;  // more than a rebuild takes at once, so at one per second it would wait for 1,000 s at least
+  publish(events);
+  Engine engine(settings_, clock_, log_);
+  const auto comes = [](const auto& condition) { return embedded::await(condition, std::chrono::seconds(120)); };
+  const auto is_up_to_date = [&] { return std::cmp_equal(engine.progress().sequence, events); };
+  ASSERT_TRUE(comes(is_up_to_date));
+  engine.rebuild(1, 1);
+  ASSERT_TRUE(comes([&] { return engine.progress().rebuild || engine.progress().generation > 1; }));
+  for (int round = 0; round < 10; ++round) {
+    publish(1, events++);
+    ASSERT_TRUE(comes(is_up_to_date));
+  }
+  EXPECT_EQ(engine.progress().generation, 1);
+  engine.rebuild(1);
+  EXPECT_TRUE(comes([&] { return engine.progress().generation > 1; }));
 }
 
 TEST_F(Rebuild, KeepsWhatTheStreamHasForgotten) {

@@ -105,6 +105,7 @@ void add_create(CLI::App& archives, int& exit_code) {
       "Nothing is redacted, so protect the file like the system that it came from.");
   command->add_option("output", options->file, "File to write")->required();
   add_source(*command, options->source);
+  add_rate(*command, options->source.rate);
   add_window(*command, options->source.window, "Only events recorded");
   command
       ->add_option("--contracts", options->contracts,

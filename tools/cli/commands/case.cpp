@@ -106,6 +106,7 @@ void add_export_case(CLI::App& cases, int& exit_code) {
       "A participant's database holds the events that it recorded, but not those that it consumed. To rerun\n"
       "a saga, export it from NATS or NDJSON.");
   add_source(*command, options->source);
+  add_rate(*command, options->source.rate);
   auto* saga = command->add_option("--saga", options->saga, saga_reference_help);
   auto* all = command->add_flag("--all", options->all, "Export all sagas of the source to one file")->excludes(saga);
   command

@@ -281,6 +281,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
       "Exit code: 0 no changes, 1 changes found, 2 a saga could not be run or checked.");
   command->add_option("files", options->files, "Case files, or folders of *.case")->check(CLI::ExistingPath);
   add_source(*command, options->source);
+  add_rate(*command, options->source.rate);
   add_window(*command, options->began, "Only sagas started");
   options->program.add_to(*command);
   command->add_flag("--strict", options->strict, strict_help);

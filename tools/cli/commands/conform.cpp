@@ -106,6 +106,7 @@ void add_conform(CLI::App& app, int& exit_code) {
       "Exit code: 0 conforms, 1 does not conform, 2 the check could not run.");
   options->contracts.add_to(*command);
   add_source(*command, options->traffic);
+  add_rate(*command, options->traffic.rate);
   command->add_option("--format", options->format, "text, json or sarif")
       ->check(CLI::IsMember({"text", "json", "sarif"}))
       ->capture_default_str();

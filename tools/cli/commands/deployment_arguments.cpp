@@ -1,6 +1,7 @@
 #include "cli/commands/deployment_arguments.hpp"
 
 #include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/source_arguments.hpp"
 
 namespace quadrille::tool {
 
@@ -17,8 +18,7 @@ CLI::Option* DeploymentArguments::add_to(CLI::App& command, const std::string& a
       ->allow_extra_args(false)
       ->required();
   auto* apply = command.add_flag("--apply", options.apply, applies + "; without it nothing is changed");
-  command.add_option("--rate", options.rate, "Work through at most this many events per second; default: no limit")
-      ->check(CLI::PositiveNumber);
+  add_rate(command, options.rate);
   nats.add_to(command);
   return apply;
 }

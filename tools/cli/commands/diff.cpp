@@ -261,6 +261,7 @@ void add_can_deploy(CLI::App& app, int& exit_code) {
       ->required();
   common(*command, *options);
   add_source(*command, options->traffic);
+  add_rate(*command, options->traffic.rate);
   command->callback([options, &exit_code] {
     // A comparison of files stays offline unless a source is given.
     if (auto source = options->traffic; find_source(source) && options->before == source.nats.url)

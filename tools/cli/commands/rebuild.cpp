@@ -1,6 +1,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/person.hpp"
 #include "cli/commands/read_model.hpp"
+#include "cli/commands/source_arguments.hpp"
 #include "operations/saga/tracker_client.hpp"
 #include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"
@@ -25,6 +26,7 @@ struct RebuildOptions {
   std::string tls_ca;
   std::string format = "text";
   std::uint64_t from = 1;
+  std::uint32_t rate = 0;
   bool watch = false;
   std::string participant;
   NatsArguments nats;
@@ -54,10 +56,11 @@ int rebuild(const RebuildOptions& options) {
     std::cout << "no rebuild is in progress; generation " << generation << " is served\n";
     return 1;
   }
-  if (!options.watch)
-    static_cast<void>(client.post(
-        "/api/acts",
-        {{"act", "rebuild"}, {"from", options.from}, {"who", options.person.name()}, {"why", options.person.why}}));
+  if (!options.watch) {
+    Json act{{"act", "rebuild"}, {"from", options.from}, {"who", options.person.name()}, {"why", options.person.why}};
+    if (options.rate > 0) act["rate"] = options.rate;
+    static_cast<void>(client.post("/api/acts", act));
+  }
   const auto start = Steady::now();
   auto heard = start;
   std::optional<terminal::Progress> progress;
@@ -124,6 +127,8 @@ void add_rebuild(CLI::App& app, int& exit_code) {
       ->add_option("--participant", options->participant,
                    "Show this participant's progress until it has caught up; queries NATS instead of the tracker")
       ->excludes(watch);
+  add_rate(*command, options->rate);
+  command->get_option("--rate")->excludes("--watch", "--participant");
   options->nats.add_to(*command);
   command->add_option("--format", options->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}))

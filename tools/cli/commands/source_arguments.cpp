@@ -22,6 +22,11 @@ void add_source(CLI::App& command, traffic::Source& source) {
       ->capture_default_str();
 }
 
+void add_rate(CLI::App& command, std::uint32_t& rate) {
+  command.add_option("--rate", rate, "Work through at most this many events per second; default: no limit")
+      ->check(CLI::PositiveNumber);
+}
+
 bool find_source(traffic::Source& source) {
   if (source.is_set()) return true;
   if (const auto* url = std::getenv("QUADRILLE_NATS_URL"); url != nullptr) source.nats.url = url;

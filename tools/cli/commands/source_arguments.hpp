@@ -12,6 +12,8 @@ namespace quadrille::tool {
 
 /// Where recorded events are, as commands that read them take it.
 void add_source(CLI::App& command, traffic::Source& source);
+/// `--rate`, for commands that work through all events.
+void add_rate(CLI::App& command, std::uint32_t& rate);
 
 /// Takes QUADRILLE_NATS_URL where nothing was given; false where that is not set either.
 [[nodiscard]] bool find_source(traffic::Source& source);

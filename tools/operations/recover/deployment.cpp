@@ -108,12 +108,7 @@ void Deployment::read_copies(const std::function<void(const Event&)>& take) cons
     });
 }
 
-void Deployment::pace(std::uint64_t events) const {
-  if (options.rate == 0) return;
-  paced_until_ = std::max(std::chrono::steady_clock::now(),
-                          paced_until_ + std::chrono::microseconds(events * 1'000'000 / options.rate));
-  std::this_thread::sleep_until(paced_until_);
-}
+void Deployment::pace(std::uint64_t events) const { throttle_.pace(events); }
 
 void Deployment::print(const std::string& line) const { out << terminal::printable(line) << std::endl; }
 

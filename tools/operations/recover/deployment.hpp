@@ -3,6 +3,7 @@
 #include "app/recovery/query.hpp"
 #include "jetstream/stream_admin.hpp"
 #include "operations/recover/recover.hpp"
+#include "support/throttle/throttle.hpp"
 
 #include <set>
 
@@ -46,7 +47,7 @@ struct Deployment {
 
  private:
   mutable std::set<std::string> printed_;
-  mutable std::chrono::steady_clock::time_point paced_until_ = std::chrono::steady_clock::now();
+  mutable Throttle throttle_{options.rate};
 };
 
 }  // namespace quadrille::recover

@@ -6,6 +6,7 @@
 #include "postgres/event_copy.hpp"
 #include "quadrille/error.hpp"
 #include "recordings/traffic/ndjson.hpp"
+#include "support/throttle/throttle.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -85,12 +86,14 @@ std::uint64_t expected(const Source& source) {
 }
 
 std::uint64_t read(const Source& source, const std::function<void(const Event&)>& take) {
+  Throttle throttle(source.rate);
   const auto in_window = [&](const Event& event) {
+    throttle.pace(1);
     if (source.window.has(event.recorded_at)) take(event);
   };
   if (!source.nats.url.empty()) return read_jetstream(source, in_window);
   if (!source.archive.empty())
-    archive::Archive(source.archive).read(source.window, take);
+    archive::Archive(source.archive).read(source.window, in_window);
   else if (!source.database_url.empty())
     read_database(source, in_window);
   else

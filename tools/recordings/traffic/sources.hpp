@@ -19,6 +19,7 @@ struct Source {
   bool any_order = false;             ///< a file's events come as it has them; else by time
   std::string archive;                ///< archive/archive.hpp
   archive::Window window;             ///< only what was recorded then
+  std::uint32_t rate = 0;             ///< events read per second; 0: no limit
 
   [[nodiscard]] bool is_set() const {
     return !nats.url.empty() || !database_url.empty() || !file.empty() || !archive.empty();

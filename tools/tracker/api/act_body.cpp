@@ -25,7 +25,7 @@ const std::vector<Kind>& kinds() {
                                      {"discard", {"participant", "message_id"}},
                                      {"cancel", {"saga_id", "part"}},
                                      {"resolve", {"saga_id", "part", "outcome"}},
-                                     {"rebuild", {"from"}},
+                                     {"rebuild", {"from", "rate"}},
                                      {"settle_call", {"participant", "key", "answer"}}};
   return all;
 }

@@ -177,12 +177,13 @@ Response Acts::retry_all(const std::string& participant, const ActBody& body, As
 
 Response Acts::rebuild(const ActBody& body, const Ask& ask) {
   const auto from = body.number("from").value_or(1);
+  const auto rate = body.number("rate").value_or(0);
   const auto read = engine_.progress().sequence;
   if (from < 1 || from > read + 1)
     throw Error(Disposition::park, "from: " + std::to_string(from) + " is not from 1 to " + std::to_string(read + 1) +
                                        ": the tracker has not read the stream any further");
   log_.info("rebuild from message " + std::to_string(from) + " requested by " + ask.who() + ": " + ask.why());
-  engine_.rebuild(from);
+  engine_.rebuild(from, rate);
   return {.status = 202, .body = R"({"rebuild": "begun"})"};
 }
 

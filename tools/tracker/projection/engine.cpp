@@ -4,6 +4,7 @@
 #include "core/redact.hpp"
 #include "core/utf8.hpp"
 #include "postgres/session.hpp"
+#include "support/throttle/throttle.hpp"
 #include "tracker/projection/contract_watch.hpp"
 #include "tracker/projection/fold.hpp"
 #include "tracker/store/schema.hpp"
@@ -85,7 +86,8 @@ std::unique_ptr<Fold> Engine::begin_wanted_rebuild(std::uint64_t from, Choreogra
   }
 }
 
-void Engine::rebuild(std::uint64_t from) {
+void Engine::rebuild(std::uint64_t from, std::uint64_t rate) {
+  rebuild_rate_ = rate;
   advance([](Progress& progress) { progress.rebuild_error.clear(); });
   // Of several requests that wait, the one that reads the most serves all.
   auto wanted = rebuild_from_.load();
@@ -145,8 +147,11 @@ void Engine::work(const std::stop_token& stopping) {
   std::vector<std::shared_ptr<Tables>> retired;  // until their last reader has let go
   auto next_look = std::chrono::steady_clock::now();
   bool first_round = true;
+  Throttle throttle;
   while (!stopping.stop_requested()) {
-    const bool moved = live->step(shadow ? std::chrono::milliseconds(1) : idle_wait, clock_.now());
+    if (const auto rate = rebuild_rate_.load(); rate != throttle.rate()) throttle = Throttle(rate);
+    const bool rebuilds = shadow && throttle.is_free();
+    const bool moved = live->step(rebuilds ? std::chrono::milliseconds(1) : idle_wait, clock_.now());
     if (live->take_rewound()) log_.warn("the stream was shortened or replaced; reading it again from its start");
     advance([&](Progress& progress) {
       if (std::exchange(first_round, false)) {
@@ -158,8 +163,10 @@ void Engine::work(const std::stop_token& stopping) {
       progress.lag = live->lag(clock_.now());
       if (moved) ++progress.moves;
     });
-    if (shadow) {
+    if (rebuilds) {
+      const auto before = shadow->position().sequence;
       static_cast<void>(shadow->step(std::chrono::milliseconds(1), clock_.now()));
+      throttle.spend(std::max(shadow->position().sequence, before) - before);
       advance([&](Progress& progress) { progress.rebuild->sequence = shadow->position().sequence; });
       if (shadow->has_caught_up_with(*live)) {
         serve_generation(pool_, shadow->tables()->generation());

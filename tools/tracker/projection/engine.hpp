@@ -65,7 +65,8 @@ class Engine {
   /// Asks for a rebuild from message `from` of the stream on; it begins after one that is going on. What the served
   /// tables know from before that message is taken over, and so is what they know from before the stream's first:
   /// nobody else knows it any more. 1 <= from <= progress().sequence + 1.
-  void rebuild(std::uint64_t from);
+  /// `rate` limits the messages per second, also of a rebuild that is going on; 0 sets no limit.
+  void rebuild(std::uint64_t from, std::uint64_t rate = 0);
   [[nodiscard]] Progress progress() const;
   [[nodiscard]] Census::Counts counts() const { return census_.counts(); }
   /// The tables that are served now. The answer keeps them usable until the reader lets go of it. Throws Error(retry)
@@ -94,6 +95,7 @@ class Engine {
   Census census_;
   postgres::Pool pool_;
   std::atomic<std::uint64_t> rebuild_from_{0};  ///< 0: none is wanted
+  std::atomic<std::uint64_t> rebuild_rate_{0};
   mutable std::mutex mutex_;
   mutable std::condition_variable moved_;
   Progress progress_;
