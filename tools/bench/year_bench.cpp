@@ -94,8 +94,7 @@ class Year {
     if (embedded::ChildProcess({.arguments = arguments, .output = log}).wait(std::chrono::minutes(10)) != 0)
       throw std::runtime_error(embedded::tail(log));
     // Autovacuum would have had two weeks for this.
-    sum("VACUUM quadrille.events, quadrille.inbox, quadrille.applied, quadrille.step_records, quadrille.deadlines, "
-        "quadrille.idempotency_keys, quadrille.outbox, quadrille.holds, quadrille.expiring");
+    sum("VACUUM");
   }
 
   const std::string contracts_;
@@ -118,7 +117,7 @@ void print(const std::vector<Fortnight>& year, std::size_t sagas) {
   row("week", [](int fortnight) { return 2 * fortnight; });
   const auto per_saga = static_cast<long>(sagas);
   for (const auto& table : year.back().table_bytes)
-    if (table.second > 100 * per_saga)
+    if (table.second > 200'000 + 100 * per_saga)
       row(table.first + " (kB)", [&](int fortnight) { return year[fortnight].table_bytes.at(table.first) / 1000; });
   // One burst is short, so the medians of the first and last five say more.
   const auto median_from = [&](std::size_t first) {
