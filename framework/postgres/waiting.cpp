@@ -41,7 +41,8 @@ constexpr Statement put{
     "step, stuck, failed, sequence, left_type, left_category, left_key, left_version) "
     "ON CONFLICT (consumer, message_id) DO UPDATE SET state = excluded.state, reason = excluded.reason, attempts = "
     "excluded.attempts, due_at = excluded.due_at, reason_class = excluded.reason_class, step = excluded.step, stuck = "
-    "excluded.stuck, first_failed_at = excluded.first_failed_at, payload = excluded.payload"};
+    "excluded.stuck, first_failed_at = excluded.first_failed_at, headers = excluded.headers, payload = "
+    "excluded.payload"};
 
 #define WAITING_COLUMNS                                                                                               \
   "w.message_id, w.category, w.key, w.version, w.state, w.reason, w.attempts, (extract(epoch FROM w.due_at) * "       \

@@ -238,11 +238,14 @@ TEST_P(StoreContract, ReplacesAWaitingMessageThatIsPutAgain) {
   commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, std::span(&message, 1)); });
   message.attempts = 5;
   message.reason = "again";
+  message.message.payload = "edited";
+  message.message.headers["Quadrille-Edited"] = "true";
   commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, std::span(&message, 1)); });
   const auto due = look([&](Transaction& transaction) { return transaction.inbox().take_due(consumer, now, 10); });
   ASSERT_EQ(due.size(), 1U);
   EXPECT_EQ(due[0].attempts, 5U);
   EXPECT_EQ(due[0].reason, "again");
+  EXPECT_EQ(due[0].message, message.message);
 }
 
 TEST_P(StoreContract, ListsAndCountsWhatIsStuck) {
