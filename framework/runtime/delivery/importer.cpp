@@ -58,6 +58,9 @@ std::string Importer::failure() const {
 }
 
 void Importer::poll(bool active, std::chrono::milliseconds timeout) try {
+  if (active && !was_active_)  // the previous importer may have been older, and what it kept comes first
+    for (const auto& id : kept_imports(engine_)) static_cast<void>(retry_import(engine_, retry_, id));
+  was_active_ = active;
   receive(active, timeout);
   import_batch();
   const std::scoped_lock lock(mutex_);

@@ -28,6 +28,7 @@ class Importer {
   ConsumerSpec consumer_;
   std::unique_ptr<Receiver> receiver_;
   std::vector<Delivery> batch_;  ///< stays here while the database fails
+  bool was_active_ = false;
   mutable std::mutex mutex_;
   std::string failure_;
 };

@@ -75,6 +75,24 @@ WaitingMessage left_to_newer(WaitingMessage message, const std::string& ability,
   return message;
 }
 
+std::vector<std::string> kept_imports(Engine& engine) {
+  constexpr std::size_t page_size = 1000;
+  const auto& context = engine.context();
+  const auto abilities = abilities_of(context.part);
+  std::multimap<std::uint64_t, std::string> by_sequence;
+  for (Inbox::Filter filter{.reason = left_reason + std::string(import_ability)};;) {
+    const auto page = context.store.begin()->inbox().look(context.part.name(), filter, page_size);
+    for (const auto& row : page)
+      if (std::ranges::count(abilities, row.left_type) > 0) by_sequence.emplace(row.sequence, row.message_id);
+    if (page.size() < page_size) break;
+    filter.after = {page.back().first_failed_at, page.back().message_id};
+  }
+  std::vector<std::string> ids;
+  ids.reserve(by_sequence.size());
+  for (auto& [sequence, id] : by_sequence) ids.push_back(std::move(id));
+  return ids;
+}
+
 UnclaimedWork::UnclaimedWork(Engine& engine)
     : engine_(engine),
       context_(engine.context()),

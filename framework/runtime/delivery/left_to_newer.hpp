@@ -25,6 +25,9 @@ void learn_of_newer(Engine& engine);
 /// The message waits for an instance with this ability, and holds back nobody else. Such an instance takes it at once.
 [[nodiscard]] WaitingMessage left_to_newer(WaitingMessage message, const std::string& ability, TimePoint now);
 
+/// The ids of the external messages that older versions have kept for this one, in the order of their streams.
+[[nodiscard]] std::vector<std::string> kept_imports(Engine& engine);
+
 /// Reports the messages that no newer version has come for as stuck. They stay where they are, so such a
 /// version still takes them. Used by one thread.
 class UnclaimedWork {
