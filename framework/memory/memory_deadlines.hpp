@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/cancelled_timer.hpp"
 #include "memory/tables.hpp"
 
 #include <algorithm>
@@ -39,7 +40,14 @@ class MemoryDeadlines final : public Deadlines {
   void remove(std::string_view id) override { tables_.deadlines.change().erase(std::string(id)); }
 
   void change(std::span<const TimerChange> changes) override {
-    for (const auto& one : changes) one.apply_to_all(tables_.deadlines.change());
+    for (const auto& one : changes) {
+      for (auto& [id, timer] : tables_.deadlines.change()) {
+        if (one.due_at || timer.attempts == 0 || !one.matches(timer)) continue;
+        timer.step.insert(0, cancelled_timer_prefix);
+        timer.due_at = {};
+      }
+      one.apply_to_all(tables_.deadlines.change());
+    }
   }
   [[nodiscard]] std::vector<Deadline> armed(std::string_view saga_id, std::size_t limit) override {
     std::vector<Deadline> found;

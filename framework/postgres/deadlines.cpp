@@ -1,3 +1,4 @@
+#include "core/cancelled_timer.hpp"
 #include "postgres/array_text.hpp"
 #include "postgres/coordination.hpp"
 
@@ -47,7 +48,13 @@ constexpr Statement remove_deadline{"remove a deadline", "DELETE FROM quadrille.
   "item) "                                                                                                          \
   "CROSS JOIN LATERAL (SELECT * FROM quadrille.deadlines d WHERE d.key = g.key OFFSET 0) AS d "                     \
   "WHERE d.step = g.step AND g.saga IN ('', d.saga_id) AND strpos(d.traceparent, g.item) > 0))"
-constexpr Statement cancel_timers{"cancel timers", "DELETE FROM quadrille.deadlines WHERE " MATCHING_TIMERS};
+constexpr Statement cancel_timers{
+    "cancel timers",
+    "WITH gone AS (DELETE FROM quadrille.deadlines WHERE " MATCHING_TIMERS
+    " RETURNING *) "
+    "INSERT INTO quadrille.deadlines (id, step, key, saga_id, causation_id, hops, traceparent, due_at, attempts) "
+    "SELECT id, $5::text || step, key, saga_id, causation_id, hops, traceparent, 'epoch', attempts FROM gone WHERE "
+    "attempts > 0"};
 constexpr Statement move_timers{
     "move timers",
     "UPDATE quadrille.deadlines SET due_at = to_timestamp($5::bigint / 1000000.0) WHERE " MATCHING_TIMERS};
@@ -123,7 +130,7 @@ void PostgresDeadlines::change(std::span<const TimerChange> changes) {
     }
     std::vector<std::string> parameters;
     append_to(parameters, columns);
-    if (due_at) parameters.push_back(micros(*due_at));
+    parameters.push_back(due_at ? micros(*due_at) : std::string(cancelled_timer_prefix));
     session_.later(due_at ? move_timers : cancel_timers, std::move(parameters));
   }
 }

@@ -1,6 +1,7 @@
 #include "checker/check.hpp"
 #include "checker/load.hpp"
 #include "checker/report.hpp"
+#include "core/uuid.hpp"
 #include "patterns/basket/steps.hpp"
 #include "patterns/credit/steps.hpp"
 #include "patterns/dunning/steps.hpp"
@@ -12,7 +13,10 @@
 #include "patterns/trip/steps.hpp"
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/choreography.hpp"
+#include "runtime/common/import_headers.hpp"
+#include "runtime/delivery/left_to_newer.hpp"
 #include "support/places.hpp"
+#include "testing/world.hpp"
 
 #include <gmock/gmock.h>
 
@@ -206,6 +210,52 @@ TEST(TimerChanges, TheEndCancelsATimeoutButNotAnObserver) {
   const auto saga = system.add<loan::Loans>().when(make<loan::LendBook>());
   system.advance(1min).when(make<loan::ReturnBook>());
   system.advance(5h).expect_said(saga, {"loans.Lent", "loans.Returned", "loans.Reminded"});
+}
+
+TEST(TimerChanges, ASagaIsNoLongerStuckWhenItsFailingTimerIsCancelled) {
+  struct Failing : loan::Loans {
+    loan::Lost write_off(const v1::Timer&, const Stateless&, Step&) override {
+      throw Error(Disposition::retry, "the ledger is down");
+    }
+  };
+  Choreography system;
+  const auto saga = system.add<Failing>().when(make<loan::LendBook>());
+  system.advance(3h).expect_state(saga, SagaState::stuck);
+  system.when(make<loan::ReturnBook>());
+  system.advance(1min).expect_state(saga, SagaState::completed);
+}
+
+TEST(ExternalService, WhatAnOlderVersionHasKeptIsImportedBeforeNewMessages) {
+  using quadrille::testing::World;
+  retail::Billing billing;
+  quadrille::testing::Role role(billing);
+  World world;
+  world.add(role);
+  const auto bought = [](const std::string& order) {
+    return Message{"store.events",
+                   {{"Nats-Msg-Id", order}},
+                   R"({"type": "basket.bought", "id": )" + order + R"(, "data": {"orderId": )" + order + "}}"};
+  };
+  const auto abilities = runtime::abilities_of(role.part);
+  const auto imports = *std::ranges::find_if(abilities, [](const auto& one) { return one.ends_with("basket.bought"); });
+  auto& instance = *world.instances().front();
+  world.settle();
+  world.stop(instance, true);
+  auto& store = world.actor("billing").store;
+  if (const auto transaction = store.begin()) {
+    WaitingMessage kept{.message_id = new_uuid(), .message = bought("1")};
+    kept.message.headers[runtime::import_header] = kept.message_id;
+    transaction->inbox().put_waiting("billing",
+                                     std::vector{runtime::left_to_newer(kept, imports, world.clock().now())});
+    transaction->commit();
+  }
+  ASSERT_EQ(world.broker().publish(std::vector{bought("2")}).front(), Published::stored);
+  world.start(instance);
+  world.settle();
+  std::vector<std::string> orders;
+  for (const auto& [position, event] : store.begin()->events().read_all({}, 100))
+    if (event.type == "retail.Bought") orders.push_back(event.stream.key);
+  EXPECT_THAT(orders, ::testing::ElementsAre("1", "2"));
 }
 
 TEST(ExternalService, StartsAndContinuesASagaOnce) {

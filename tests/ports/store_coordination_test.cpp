@@ -112,6 +112,22 @@ TEST_P(StoreContract, ChangesOnlyTheMatchingTimers) {
   EXPECT_EQ(store().begin()->deadlines().armed("saga", 10).size(), 1U);
 }
 
+TEST_P(StoreContract, MakesACancelledTimerThatHasFailedDueUnderAnotherName) {
+  auto failed = deadline("A", now + hours(1));
+  commit([&](Transaction& transaction) {
+    transaction.deadlines().arm(std::vector{failed, deadline("A", now)});
+    failed.attempts = 12;
+    EXPECT_TRUE(transaction.deadlines().put_off(failed));
+  });
+  const std::vector<TimerChange> twice(2, {"A", "key", "saga", "", {}});
+  for (int i = 0; i < 2; ++i) commit([&](Transaction& transaction) { transaction.deadlines().change(twice); });
+  const auto due = store().begin()->deadlines().take_due(now, 10);
+  ASSERT_EQ(due.size(), 1U);
+  EXPECT_EQ(due[0].id, failed.id);
+  EXPECT_EQ(due[0].step, "cancelled A");
+  EXPECT_EQ(due[0].attempts, 12U);
+}
+
 TEST_P(StoreContract, KeepsTheFirstArrivalAndTheFirstCorrelation) {
   const auto transaction = store().begin();
   auto& sagas = transaction->sagas();

@@ -1,10 +1,12 @@
 #include "runtime/timers/sweeper.hpp"
 
+#include "core/cancelled_timer.hpp"
 #include "core/trace_context.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/commands/command_job.hpp"
 #include "runtime/common/ends_process.hpp"
 #include "runtime/common/fault_point.hpp"
+#include "runtime/engine/timer_retry.hpp"
 #include "runtime/timers/timer_job.hpp"
 
 #include <algorithm>
@@ -13,6 +15,18 @@
 #include <utility>
 
 namespace quadrille::runtime {
+namespace {
+
+void finish_cancelled(const Engine::Context& context, const RetryPolicy& retry, const std::string& id) {
+  const auto transaction = context.store.begin();
+  for (auto& timer : transaction->deadlines().find(std::span(&id, 1))) {
+    timer.step.erase(0, cancelled_timer_prefix.size());
+    finish_timer(*transaction, {context.part.name(), context.part.fingerprint()}, retry, timer, context.clock.now());
+  }
+  context.publish(transaction->commit());
+}
+
+}  // namespace
 
 Sweeper::Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings)
     : JobSource({"timers", FaultPoint::timer_recorded, FaultPoint::timer_over}),
@@ -60,6 +74,7 @@ std::size_t Sweeper::sweep() {
     const std::size_t count = std::ranges::count_if(running, [&](const auto& job) { return job.second == step.name; });
     if (count >= PolledJobs::capacity) continue;
     steps.push_back(step.start == contract::Start::command ? resume_timer_of(step.name) : step.name);
+    if (step.start == contract::Start::timer) steps.push_back(std::string(cancelled_timer_prefix) + step.name);
     limit += count;
   }
   if (steps.empty()) return 0;
@@ -80,6 +95,10 @@ std::size_t Sweeper::sweep() {
   std::vector<JobPtr> jobs;
   for (auto& timer : due) {
     if (running.contains(timer.id)) continue;
+    if (timer.step.starts_with(cancelled_timer_prefix)) {
+      finish_cancelled(engine_.context(), retry_, timer.id);
+      continue;
+    }
     if (part_.declared().find_step(timer.step) == nullptr) {
       if (auto job = CommandJob::resume(*this, engine_.context(), retry_, timer)) jobs.push_back(std::move(job));
       continue;

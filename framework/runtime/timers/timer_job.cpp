@@ -24,7 +24,7 @@ TimerJob::TimerJob(JobSource& its_source, const Engine::Context& context, const 
 
 bool TimerJob::admit(JobRows& rows) {
   const auto row = rows.timers.find(timer_.id);  // another instance may have run it since the poll
-  return row != rows.timers.end() && row->second.attempts == timer_.attempts &&
+  return row != rows.timers.end() && row->second.step == timer_.step && row->second.attempts == timer_.attempts &&
          row->second.due_at <= std::max(timer_.due_at, rows.now);
 }
 
