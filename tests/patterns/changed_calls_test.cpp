@@ -183,6 +183,53 @@ TEST_F(CallsAndState, AnAnsweredChargeStaysListedIfItsCommandDeclinesBeforeTheCa
   EXPECT_EQ(give(), 422);
 }
 
+/// The step reverses its own charge and throws, because it cannot go on yet.
+class ReversedCharges : public OutsideCalls {
+ protected:
+  void charge_and_reverse(Step& step) {
+    if (!service_.ask(step, "charge", "gift", 100)) throw Error(Disposition::park, "declined");
+    if (is_ready_) return;  // stands for the state
+    charge_ = step.idempotency_key();
+    const auto cancel = [&](const std::string& key) { return provider_.reverse(key, charge_), true; };
+    static_cast<void>(step.outside("cancel " + charge_, cancel));
+    throw NotYet("not in stock");
+  }
+  bool is_ready_ = false;
+  std::string charge_;
+};
+
+TEST_F(ReversedCharges, AreNotBookedByARetry) {
+  service_.instead_of_pay = [&](Step& step) { charge_and_reverse(step); };
+  order();
+  is_ready_ = true;
+  world_.advance(1min);
+  ASSERT_EQ(count("Paid"), 0U) << "the balance is " << provider_.balance();
+  EXPECT_NE(stuck().reason.find("may have reversed"), std::string::npos) << stuck().reason;
+  EXPECT_TRUE(settle(charge_, "0"));
+  EXPECT_EQ(stuck().reason, "declined");
+}
+
+TEST_F(ReversedCharges, AreBookedIfAnOperatorDismissesTheReversal) {
+  service_.instead_of_pay = [&](Step& step) { charge_and_reverse(step); };
+  order();
+  is_ready_ = true;
+  world_.advance(1min);
+  const auto reversal = store().begin()->calls().of_saga(saga_, "Pay", "").at(1).key();
+  EXPECT_TRUE(settle(reversal, std::nullopt));
+  EXPECT_EQ(count("Paid"), 1U);
+}
+
+TEST_F(ReversedCharges, AreNotBookedByAResend) {
+  service_.on_give = [&](Step& step, std::int64_t) { charge_and_reverse(step); };
+  const auto give = [&] { return send("Give", make<fair::Donate>("id: 'a' cents: 1"), "g").status; };
+  EXPECT_EQ(give(), 503);
+  is_ready_ = true;
+  ASSERT_EQ(give(), 503) << "the balance is " << provider_.balance();
+  EXPECT_TRUE(settle(charge_, "0"));
+  EXPECT_EQ(give(), 200);
+  EXPECT_EQ(provider_.balance(), 100);
+}
+
 TEST_F(OutsideCalls, AnErrorOfTheFrameworkAfterAChargeIsNotADecline) {
   service_.on_give = [this](Step& step, std::int64_t cents) {
     service_.ask(step, "charge", "gift", cents);

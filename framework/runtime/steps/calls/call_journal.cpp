@@ -22,12 +22,37 @@ bool decides_saga(const Part& part, const CallRecord& call) {
   return kind == v1::PIVOT || (kind == v1::COMPENSATABLE && call.is_unknown());
 }
 
+/// The key of a step's first call is also the beginning of its other keys.
+bool names_key(std::string_view request, const std::string& key) {
+  for (auto at = request.find(key); at != std::string_view::npos; at = request.find(key, at + 1))
+    if (!request.substr(at + key.size()).starts_with(CallRecord::further)) return true;
+  return false;
+}
+
+/// A provider repeats its answer to a call that was reversed since, so only an operator's answer can be trusted then.
+void check_reverses_none(const CallRecord& left_out, const CallJournal& journal) {
+  for (const auto index : journal.reached) {
+    const auto& call = journal.calls.records[index];
+    if (!may_stand(call) || call.status == CallRecord::Status::confirmed || !names_key(left_out.request, call.key()))
+      continue;
+    throw Error(Disposition::park,
+                "step " + call.step + " no longer makes its call " + left_out.key() + ", which may have reversed " +
+                    call.key() + "; check that call at the provider, and give it an answer with `quadrille calls " +
+                    "settle`: that of a decline if it is reversed",
+                ReasonClass::business);
+  }
+}
+
 }  // namespace
 
 void CallJournal::check_none_is_left(const Part& part) const {
   for (std::size_t i = 0; i < calls.records.size(); ++i) {
     const auto& call = calls.records[i];
-    if (reached.contains(i) || !awaits_its_step(call) || kind_of_caller(part, call) == v1::QUERY) continue;
+    if (reached.contains(i) || kind_of_caller(part, call) == v1::QUERY) continue;
+    if (!awaits_its_step(call)) {
+      if (may_stand(call)) check_reverses_none(call, *this);
+      continue;
+    }
     throw Error(Disposition::park,
                 "step " + call.step + " no longer makes its call " + call.key() + ", which " +
                     (call.is_unknown() ? "may have been applied" : "was answered") +
