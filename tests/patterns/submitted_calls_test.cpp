@@ -136,6 +136,14 @@ class ResubmittedCalls : public RealCalls {
   std::unique_ptr<Runtime> runtime_;
 };
 
+TEST_F(ResubmittedCalls, ACommittedChargeIsNotListedIfItsTimerRunsDaysLater) {
+  submit(true);
+  sql("fair", "UPDATE quadrille.idempotency_keys SET expires_at = expires_at - interval '3 days'");
+  ASSERT_TRUE(eventually(
+      [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
+  EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE step = 'Order' AND stage <> 3"), 0);
+}
+
 TEST_F(ResubmittedCalls, AChargeThatTheSecondSubmitLeavesOutIsListed) {
   roll_back_and_sell_out();
   submit(true);

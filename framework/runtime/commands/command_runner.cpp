@@ -112,8 +112,7 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
   }
   auto& decision = job.state.decision.emplace(unit.take_decision());
   if (!decision.rows.calls.empty()) {
-    for (const auto& [name, call] : decision.rows.calls)
-      if (call.job == job.call_job()) rows.new_responses[proof_of_commit(call)] = {.status = 200};
+    store_proofs_of_commit(transaction, job.call_job(), decision.rows.calls);
     SideRows outside{.ended_sagas = std::exchange(decision.rows.ended_sagas, {}),
                      .calls = std::exchange(decision.rows.calls, {})};
     if (timer) outside.timers.armed.push_back(*timer);

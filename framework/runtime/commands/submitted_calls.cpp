@@ -6,9 +6,23 @@
 #include <algorithm>
 
 namespace quadrille::runtime {
+namespace {
 
+bool needs_proof(const CallRecord& call) { return call.stage == CallRecord::Stage::concluded && may_stand(call); }
+
+/// A command that is submitted again after its response has expired starts its calls anew, and needs new proofs.
 IdempotencyKeys::Name proof_of_commit(const CallRecord& call) {
-  return {":submitted", sha256(call.job + "\n" + call.saga_id + "\n" + call.command_hash)};
+  return {":submitted",
+          sha256(call.saga_id + "\n" + call.name + "\n" + std::to_string(call.started_at.time_since_epoch().count()))};
+}
+
+}  // namespace
+
+void store_proofs_of_commit(Transaction& transaction, const std::string& job, const CallsByName& calls) {
+  IdempotencyKeys::Entries proofs;
+  for (const auto& [name, call] : calls)
+    if (call.job == job && needs_proof(call)) proofs[proof_of_commit(call)] = {.status = 200};
+  if (!proofs.empty()) transaction.idempotency().put(proofs, call_retention_without_end);
 }
 
 void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, TimePoint now) {
@@ -19,8 +33,7 @@ void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, Tim
         }))
       calls.push_back(std::move(older));
   std::erase_if(calls, [&](const CallRecord& call) {
-    return call.stage != CallRecord::Stage::concluded || !may_stand(call) ||
-           !transaction.idempotency().find(std::vector{proof_of_commit(call)}).empty();
+    return !needs_proof(call) || !transaction.idempotency().find(std::vector{proof_of_commit(call)}).empty();
   });
   for (auto& call : calls) abandon(call, now);
   transaction.calls().put(calls);
@@ -28,9 +41,7 @@ void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, Tim
 
 void list_calls_of_other_bodies(JobRows& rows, const std::string& job, const std::string& command_hash) {
   for (auto& call : rows.calls) {
-    if (call.job != job || call.command_hash == command_hash || call.stage != CallRecord::Stage::concluded ||
-        !may_stand(call))
-      continue;
+    if (call.job != job || call.command_hash == command_hash || !needs_proof(call)) continue;
     abandon(call, rows.now);
     rows.transaction.calls().put(std::span(&call, 1));
   }

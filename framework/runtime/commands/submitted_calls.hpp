@@ -6,8 +6,8 @@
 /// still roll back. The command's timer therefore looks for a row that has committed with the command.
 namespace quadrille::runtime {
 
-/// The name of that row among the stored responses.
-[[nodiscard]] IdempotencyKeys::Name proof_of_commit(const CallRecord& call);
+/// Writes that row for each of the job's calls, in the caller's transaction. It outlasts an outage before the timer.
+void store_proofs_of_commit(Transaction& transaction, const std::string& job, const CallsByName& calls);
 
 /// Makes the command's answered calls unknown if the row is missing, so that an operator sees them.
 void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, TimePoint now);
