@@ -123,6 +123,34 @@ TEST_P(BeginsWithNewEvents, ButNotWhileAnOlderOneIsInTheHandsOfAProcessThatIsFro
   EXPECT_EQ(payment_.calls, 1);  // of what was placed with version 1
 }
 
+TEST_P(BeginsWithNewEvents, AndParksALaterGapOnlyOnceTheBrokerHasNothingOlder) {
+  deploy();
+  auto transaction = ports_->store().begin();
+  transaction->inbox().set_applied("payment", {{stream_, 1}});
+  transaction->commit();
+  transaction.reset();
+  send(placed("a", 2));
+  const auto frozen = ports_->broker().receiver();
+  frozen->listen({durable_});
+  const auto in_hand = frozen->receive(1, std::chrono::seconds(60));
+  ASSERT_EQ(in_hand.size(), 1U);
+  frozen->listen({});
+  run();
+  send(confirmed("a", 3));
+  ASSERT_TRUE(eventually([&] {
+    const auto row = waiting();
+    return row && (row->state == Waiting::parked || row->due_at > row->first_failed_at + 2 * gap_wait);
+  }));
+  ASSERT_EQ(waiting()->state, Waiting::gap);
+  frozen->give_back(in_hand);
+  EXPECT_TRUE(eventually([&] { return version_applied(stream_) == 3; }));
+  send(confirmed("a", 5));
+  EXPECT_TRUE(eventually([&] {
+    const auto row = waiting();
+    return row && row->state == Waiting::parked;
+  }));
+}
+
 TEST_P(BeginsWithNewEvents, WhereTheOlderOnesWerePublishedBeforeItListened) {
   ports_->broker().ensure({});
   send(placed("a", 1));

@@ -65,11 +65,12 @@ Beginning::Answer Beginning::ask(const WaitingMessage& message) {
   const auto found = broker_.progress(std::span(&durable, 1));
   if (found.empty()) return Answer::not_yet;
   const auto& progress = found.front();
-  if (made_anew(progress)) return Answer::not_told;
   // Acknowledged is what was committed. Where the place is not known, or old servers do not move their floor past what
   // was delivered twice, it also tells when nothing is in anybody's hands.
   const bool taken = (message.sequence != 0 && progress.ack_floor >= message.sequence) ||
                      (progress.unacknowledged == 0 && progress.delivered >= message.sequence);
+  if (!taken && progress.unacknowledged > 0) return Answer::not_yet;
+  if (!part_.declared().from_beginning && made_anew(progress)) return Answer::not_told;
   return taken ? Answer::here : Answer::not_yet;
 }
 

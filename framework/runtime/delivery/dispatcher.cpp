@@ -15,21 +15,6 @@
 #include <utility>
 
 namespace quadrille::runtime {
-namespace {
-
-/// Removes and returns the withdrawn jobs whose message also has a job that is still in the engine.
-std::vector<JobPtr> take_copies(std::vector<JobPtr>& withdrawn, std::set<JobPtr> unanswered) {
-  for (const auto& job : withdrawn) unanswered.erase(job);
-  std::set<std::string_view> staying;
-  for (const auto& job : unanswered) staying.insert(job->about.id);
-  const auto rest =
-      std::ranges::stable_partition(withdrawn, [&](const JobPtr& job) { return !staying.contains(job->about.id); });
-  std::vector<JobPtr> copies(rest.begin(), rest.end());
-  withdrawn.erase(rest.begin(), rest.end());
-  return copies;
-}
-
-}  // namespace
 
 const std::string& lane_lease(std::uint32_t lane) {
   static const auto names = [] {
@@ -260,12 +245,6 @@ void Dispatcher::defer_held_up(bool has_room) {
     const auto& delivery = static_cast<const DeliveryJob&>(job);
     return delivery.version() > 0 && crowded.contains(delivery.consumer());
   });
-  if (jobs.empty()) return;
-  // The claim of a second copy of a message would discard the result of the copy that runs.
-  std::unique_lock lock(mutex_);
-  auto copies = take_copies(jobs, unanswered_);
-  lock.unlock();
-  engine_.submit(std::move(copies));
   if (jobs.empty()) return;
   try {
     store_as_pending(jobs);

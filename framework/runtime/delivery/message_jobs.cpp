@@ -146,7 +146,10 @@ void DeliveryJob::request(RowRequest& rows) {
 
 bool DeliveryJob::admit(JobRows& rows) {
   check_command(rows);
-  return (state.plan == Plan::launch || rows.claimed[claim_]) && content_.event &&
+  replaces_copy_ = state.has_attempt && rows.gate.judge(stream(), version()) == Gate::Verdict::behind &&
+                   rows.transaction.inbox().find_waiting(rows.speaker.participant, about.id);
+  if (replaces_copy_) rows.gate.release(stream(), version());
+  return (state.plan == Plan::launch || is_claimed(rows)) && content_.event &&
          rows.gate.judge(event().stream, event().version) == Gate::Verdict::next && !engine_.handler().leaves(event());
 }
 
@@ -167,7 +170,8 @@ WaitingMessage DeliveryJob::as_pending(TimePoint now) {
 }
 
 void DeliveryJob::record(JobRows& rows, bool admitted) {
-  if (!rows.claimed[claim_]) {
+  if (replaces_copy_) rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  if (!is_claimed(rows)) {
     ++rows.tally.duplicates;
     return engine_.context().log.debug("duplicate dropped", about.log);
   }
@@ -188,8 +192,9 @@ void DeliveryJob::record(JobRows& rows, bool admitted) {
 }
 
 void DeliveryJob::defer(JobRows& rows) {
+  replaces_copy_ = false;
   const auto verdict = rows.gate.judge(stream(), version());
-  if (!rows.claimed[claim_] || verdict == Gate::Verdict::old || verdict == Gate::Verdict::behind)
+  if (!is_claimed(rows) || verdict == Gate::Verdict::old || verdict == Gate::Verdict::behind)
     return record(rows, false);
   auto& message = rows.new_pending.emplace_back(as_pending(rows.now));
   rows.gate.hold_back(message.stream, message.version);
@@ -198,7 +203,7 @@ void DeliveryJob::defer(JobRows& rows) {
     message.reason = "waits for a step limit or for other work on its key";
   } else {
     message.state = Waiting::gap;
-    message.reason = deferred_gap_reason;
+    message.reason = "an older message of its stream has not been handled yet";
     message.due_at += retry_.gap_wait;
   }
 }

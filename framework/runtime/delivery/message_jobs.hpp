@@ -7,9 +7,6 @@
 
 namespace quadrille::runtime {
 
-/// Of a delivery that became pending while its predecessor was still running.
-inline constexpr const char* deferred_gap_reason = "an older message of its stream has not been handled yet";
-
 /// What deliveries and pending messages share: an event that starts steps, and the retry policy.
 class MessageJob : public Job {
  public:
@@ -66,11 +63,14 @@ class DeliveryJob final : public MessageJob {
   [[nodiscard]] bool became_pending() const { return became_pending_; }
 
  private:
+  [[nodiscard]] bool is_claimed(const JobRows& rows) const { return replaces_copy_ || rows.claimed[claim_]; }
   [[nodiscard]] WaitingMessage as_pending(TimePoint now);
   void record_out_of_turn(JobRows& rows, Gate::Verdict verdict);
 
   const Delivery delivery_;
   std::size_t claim_ = 0;  ///< index into JobRows::claimed
+  /// A second copy of the message has become pending during this job's attempt, which has kept it from running.
+  bool replaces_copy_ = false;
   bool became_pending_ = false;
 };
 

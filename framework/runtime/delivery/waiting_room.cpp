@@ -87,19 +87,19 @@ JobPtr WaitingRoom::after_gap(const WaitingMessage& message, bool may_begin) {
   auto job = std::make_shared<PendingJob>(*this, engine_, retry_, message, true, true);
   auto reason = "version " + std::to_string(message.version) + " of stream " + message.stream.text() +
                 " came before an older one and none came within " + std::to_string(gap_wait.count()) + " ms";
-  // A step may run for longer than the wait, and the broker knows whether its message is still unacknowledged.
-  if (may_begin || message.reason == deferred_gap_reason) switch (beginning_.ask(message)) {
-      case Beginning::Answer::here:
-        if (may_begin) return job;
-        break;
-      case Beginning::Answer::not_yet:
-        context.log.info("still waiting for an older version", job->about.log);
-        put_off(message, context.clock.now() + gap_wait);
-        return nullptr;
-      case Beginning::Answer::not_told:
-        reason += "; consumer " + consumer_of(context.part.name(), message.message.subject) +
-                  " was recreated after this participant first started, so it may have been published in between";
-    }
+  // The older message may wait or run for longer than that, and the broker knows whether it is still unacknowledged.
+  switch (beginning_.ask(message)) {
+    case Beginning::Answer::here:
+      if (may_begin) return job;
+      break;
+    case Beginning::Answer::not_yet:
+      context.log.info("still waiting for an older version", job->about.log);
+      put_off(message, context.clock.now() + gap_wait);
+      return nullptr;
+    case Beginning::Answer::not_told:
+      reason += "; consumer " + consumer_of(context.part.name(), message.message.subject) +
+                " was recreated after this participant first started, so it may have been published in between";
+  }
   job->state.failure = Failure{Failure::Kind::permanent, std::move(reason), ReasonClass::contract};
   return job;
 }
