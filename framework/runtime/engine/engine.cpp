@@ -17,6 +17,21 @@ const Backoff after_error{std::chrono::milliseconds(100), std::chrono::seconds(1
 const Backoff while_blocked{std::chrono::milliseconds(4), std::chrono::milliseconds(500)};
 const Backoff while_caller_waits{std::chrono::milliseconds(2), std::chrono::milliseconds(16)};
 
+/// A job that runs again without a failed attempt records nothing in between, and the process may end meanwhile.
+void store_answers(const Engine::Context& context, const Job& job) try {
+  auto answered = job.state.calls.records;
+  std::erase_if(answered, [](const CallRecord& call) {
+    return !call.is_pending() || call.status != CallRecord::Status::answered;
+  });
+  if (answered.empty()) return;
+  for (auto& call : answered) call.expires_at = context.clock.now() + call_retention_without_end;
+  const auto transaction = context.store.begin();
+  transaction->calls().put(answered);
+  transaction->commit();
+} catch (const std::exception& error) {
+  context.log.debug("answers not stored before the next run: " + job.shown(error.what()), job.about.log);
+}
+
 }  // namespace
 
 Engine::Task::Task(Engine& engine, std::vector<JobPtr> its_jobs, StepSession::Mode mode)
@@ -148,6 +163,7 @@ void Engine::conclude_isolated(StepSession& session, const JobPtr& job) {
   job->state.fate = Job::Fate::again;
   if (job->state.provisional) return transact(session, std::span(&job, 1));
   session.close();
+  if (job->needs_run()) store_answers(context_, *job);
   settle(std::span(&job, 1), false);  // the next batch records the result
 }
 

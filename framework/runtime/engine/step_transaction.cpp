@@ -213,7 +213,12 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
     end_lost_calls(environment_.part, *job, rows);
     const auto* call = call_in_the_way(environment_.part, rows.calls, job->call_job(), job->saga_id(),
                                        job->about.aggregates, job->about.steps, rows.now);
-    if (call != nullptr && job->needs_run()) state.failure = to_failure(AwaitsCall(*call, rows.now), job->step_name());
+    // Without an attempt, nothing has kept other jobs off the key since the decision, as after a batch has rolled back.
+    if (call != nullptr && (job->needs_run() || (state.decision && !state.has_attempt))) {
+      state.decision.reset();
+      state.failure = to_failure(AwaitsCall(*call, rows.now), job->step_name());
+      if (state.provisional) return false;
+    }
   }
   if (state.plan == Job::Plan::launch && !state.cancelled) {
     if (!job->needs_run()) return true;  // the next transaction claims and records it
