@@ -62,6 +62,13 @@ BEGIN
   DELETE FROM quadrille.inbox_default WHERE ctid = ANY (ARRAY(
     SELECT ctid FROM quadrille.inbox_default
     WHERE day < (now() AT TIME ZONE 'UTC')::date - keep_days AND day <> '1970-01-01' LIMIT 20000 FOR UPDATE SKIP LOCKED));
+  -- An event that was parked for a gap resumes when the gap has closed. After an erasure, its predecessor can be far
+  -- behind it in the stream.
+  UPDATE quadrille.waiting SET state = 2, attempts = 0, due_at = now() WHERE ctid = ANY (ARRAY(
+    SELECT w.ctid FROM quadrille.waiting w
+    WHERE w.stuck AND w.state = 4 AND w.step = '' AND w.reason LIKE 'version % of stream %' AND w.version - 1 = (
+      SELECT a.version FROM quadrille.applied a WHERE a.consumer = w.consumer AND a.category = w.category AND a.key = w.key)
+    LIMIT 2000 FOR UPDATE SKIP LOCKED));
   PERFORM quadrille.maintain_inbox_days(keep_days);
 END
 $$;
