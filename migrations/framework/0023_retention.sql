@@ -10,7 +10,7 @@ CREATE TABLE quadrille.archived_ends (
   ended_at timestamptz NOT NULL
 );
 
--- Streams that are being removed. A row that outlives its command means that subscribers may lack their applied version.
+-- Streams that are being removed. A row that outlives its command means that the subscribers' applied versions may be wrong.
 CREATE TABLE quadrille.expiring (
   category text COLLATE "C" NOT NULL,
   key      text COLLATE "C" NOT NULL,
@@ -31,3 +31,49 @@ $$;
 -- Retention is longer than a week, so current events do not call the function. Unreadable messages have no day.
 CREATE TRIGGER skip_expired BEFORE INSERT ON quadrille.inbox
   FOR EACH ROW WHEN (NEW.day < CURRENT_DATE - 6 AND NEW.day <> '1970-01-01') EXECUTE FUNCTION quadrille.skip_expired();
+
+-- The references (FIELD=VALUE) of the archived saga that the row is about. Erasure finds the row's texts by them.
+ALTER TABLE quadrille.audit ADD COLUMN refers_to text[];
+
+-- Keys whose aggregates are archived. A step would take such a key for a new one, and do its work again.
+CREATE TABLE quadrille.archived_keys (
+  fingerprint   bigint PRIMARY KEY,
+  refused_until date   NOT NULL
+);
+GRANT SELECT ON quadrille.archived_keys TO quadrille_service;
+
+CREATE FUNCTION quadrille.fingerprint(key text) RETURNS bigint LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT ('x' || left(encode(sha256(convert_to(key, 'UTF8')), 'hex'), 16))::bit(64)::bigint
+$$;
+
+CREATE FUNCTION quadrille.refuse_archived_key() RETURNS trigger LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off AS $$
+DECLARE
+  target text;
+BEGIN
+  IF (SELECT min(fingerprint) FROM quadrille.archived_keys) IS NULL THEN
+    RETURN NEW;  -- without retention, nothing is hashed
+  END IF;
+  IF TG_TABLE_NAME = 'calls' THEN
+    target := NEW.aggregate;
+  ELSE
+    target := NEW.key;
+  END IF;
+  IF NOT EXISTS (SELECT FROM quadrille.archived_keys
+                 WHERE fingerprint = (SELECT quadrille.fingerprint(target)) AND refused_until >= CURRENT_DATE) THEN
+    RETURN NEW;
+  END IF;
+  -- An imported event is stored, so that it does not hold up other imports. The step that it starts is refused.
+  IF TG_TABLE_NAME = 'events' THEN
+    IF NEW.source <> (SELECT participant FROM quadrille.identity) THEN
+      RETURN NEW;
+    END IF;
+  END IF;
+  RAISE check_violation USING MESSAGE = 'the aggregate of this key is archived and takes no further steps';
+END
+$$;
+CREATE TRIGGER refuse_archived_key BEFORE INSERT ON quadrille.events
+  FOR EACH ROW WHEN (NEW.version = 1 AND NEW.category <> 'supervision') EXECUTE FUNCTION quadrille.refuse_archived_key();
+-- The record of a call commits before the call is made.
+CREATE TRIGGER refuse_archived_key BEFORE INSERT ON quadrille.calls
+  FOR EACH ROW WHEN (NEW.status = 1) EXECUTE FUNCTION quadrille.refuse_archived_key();

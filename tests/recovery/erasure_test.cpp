@@ -1,4 +1,5 @@
 #include "core/envelope.hpp"
+#include "core/subject.hpp"
 #include "postgres/array_text.hpp"
 #include "recovery/post_system.hpp"
 
@@ -216,6 +217,50 @@ TEST_F(Erasure, WaitsForAStepThatHasTheValueAndKeepsTheOrderInTheStream) {
   EXPECT_EQ(erasure.wait(std::chrono::minutes(2)), 0) << content(output);
   EXPECT_THAT(places_of(planted), IsEmpty());
   EXPECT_THAT(ahead_of_their_predecessors(), IsEmpty());
+}
+
+TEST_F(Erasure, GivesAParticipantNoEventFromBeforeItsStart) {
+  open_post();
+  launch("front");
+  const auto partitions = jetstream::connect({.url = system_->nats().url()})->layout().partitions;
+  std::string early = "early";
+  while (lane_of(early, partitions) != lane_of("own", partitions)) early += "y";
+  ASSERT_EQ(command("Order", order_of(early, "c-2", bystander)), 201);
+  ASSERT_TRUE(has("front", "outbox", 0));
+  const std::size_t last = nats("STREAM.INFO.EVT")["state"]["last_seq"];
+  output_of(0, {"deploy", post_contracts, "--nats-url", system_->nats().url(), "--participant", "depot",
+                "--from-message", std::to_string(last + 1)});
+  launch("depot");
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  const auto calls_before = calls();
+  output_of(0, erasing());
+  EXPECT_EQ(calls(), calls_before);
+  EXPECT_EQ(count("events WHERE key = '" + early + "'", "depot"), 0);
+}
+
+// An event that is published during an erasure precedes the copies of its predecessors, by any distance.
+TEST_F(Erasure, AParkedEventResumesWhenTheCopyOfItsPredecessorArrives) {
+  open_post();
+  launch("depot");
+  launch("front");
+  ASSERT_EQ(command("Rate", {{"order_id", "own"}}), 201);
+  ASSERT_TRUE(has("depot", "applied WHERE key = 'own'"));
+  const auto broker = jetstream::connect({.url = system_->nats().url()});
+  auto rated = to_event(messages_in("EVT").front());
+  const auto send_version = [&](std::uint64_t version) {
+    rated.id = new_uuid();
+    rated.version = version;
+    publish(*broker, rated);
+  };
+  send_version(3);
+  ASSERT_TRUE(in_time([&] {
+    sql("UPDATE quadrille.waiting SET first_failed_at = now() - interval '1 hour', due_at = now()", "depot");
+    return count("waiting WHERE stuck", "depot") == 1;
+  }));
+  send_version(2);
+  EXPECT_TRUE(has("depot", "applied WHERE key = 'own' AND version = 3"));
+  EXPECT_EQ(count("waiting", "depot"), 0);
 }
 
 TEST_F(Erasure, NamesWhatItCannotEraseAndRejectsWrongArguments) {

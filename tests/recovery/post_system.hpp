@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/envelope.hpp"
 #include "jetstream/stream_follower.hpp"
 #include "recovery/fixture.hpp"
 
@@ -73,6 +74,10 @@ class PostSystem : public RecoveryFixture {
     support::copy_database(*system_, from, to);
   }
 
+  static void publish(Broker& broker, const Event& event) {
+    const auto message = to_message(event);
+    ASSERT_EQ(broker.publish(std::span(&message, 1)).at(0), Published::stored);
+  }
   std::vector<Message> messages_in(const std::string& stream) {
     std::vector<Message> messages;
     jetstream::StreamFollower follower({.url = system_->nats_url("deployer")}, stream, ">");

@@ -2,6 +2,8 @@
 #include "recordings/archive/archive.hpp"
 #include "recovery/post_system.hpp"
 
+#include <future>
+
 namespace quadrille {
 namespace {
 
@@ -107,18 +109,109 @@ TEST_F(EventRetention, KeepsTheOrderOfAKeyThatIsUsedAgainOrWasHalfRemoved) {
   grow_old();
   place("young");
   ASSERT_TRUE(thanked(3));
-  // The command has died after the subscriber's commit, and the aggregate has been continued since.
+  // Commands have died between the commits of two databases. One aggregate has been continued since.
+  sql("INSERT INTO quadrille.expiring VALUES ('front', 'gone', 2)", "front");
+  sql("INSERT INTO quadrille.applied VALUES ('depot', 'front', 'gone', 2)", "depot");
   sql("INSERT INTO quadrille.expiring VALUES ('front', 'half removed', 2)", "front");
   sql("DELETE FROM quadrille.applied WHERE key = 'half removed'", "depot");
   ASSERT_EQ(command("Rate", {{"order_id", "half removed"}}), 201);
   ASSERT_TRUE(has("depot", "waiting WHERE key = 'half removed'"));
   output_of(0, expiring());
   EXPECT_TRUE(has("depot", "applied WHERE key = 'half removed' AND version = 3"));
+  EXPECT_EQ(count("applied WHERE key = 'gone'", "depot"), 0);
 
+  sql("UPDATE quadrille.archived_keys SET refused_until = CURRENT_DATE - 1", "front");
+  sql("UPDATE quadrille.archived_keys SET refused_until = CURRENT_DATE - 1", "depot");
   place("reused");
   EXPECT_TRUE(has("depot", "events WHERE key = 'reused' AND type = 'post.Thanked' AND version = 2"));
+  output_of(0, expiring());
+  EXPECT_EQ(count("archived_keys", "front"), 0);
+  // An erasure publishes events again that are nearly as old as max_age.
+  EXPECT_THAT(output_of(2, on_deployment({"archive", "expire"}, {"--days", "10", "--folder", archives()})),
+              HasSubstr("twice the max_age"));
   edit_stream({{"max_age", 0}});
   EXPECT_THAT(output_of(2, expiring()), HasSubstr("max_age of stream EVT"));
+}
+
+TEST_F(EventRetention, RefusesWorkForAnArchivedKey) {
+  place("done");
+  ASSERT_TRUE(thanked(1));
+  auto late = to_event(messages_in("EVT").front());
+  grow_old();
+  place("young");
+  ASSERT_TRUE(thanked(2));
+  output_of(0, expiring());
+  const auto calls_before = calls().size();
+
+  EXPECT_EQ(command("Order", {{"order_id", "done"}}), 422);
+  EXPECT_EQ(command("Rate", {{"order_id", "done"}}), 422);
+  ASSERT_EQ(keys("events", "front"), "young");
+  late.id = new_uuid();
+  late.saga_id = new_uuid();
+  publish(*jetstream::connect({.url = system_->nats().url()}), late);
+  EXPECT_TRUE(has("depot", "waiting WHERE stuck AND reason LIKE '%is archived%'"));
+  EXPECT_EQ(calls().size(), calls_before);
+  EXPECT_EQ(count("calls WHERE aggregate = 'done'", "front") + count("deadlines", "front"), 0);
+  place("next");
+  EXPECT_TRUE(thanked(2));
+}
+
+TEST_F(EventRetention, KeepsAKeyInAllDatabasesWhileAStepRunsOnItInOne) {
+  place("busy");
+  ASSERT_TRUE(thanked(1));
+  grow_old();
+  place("young");
+  ASSERT_TRUE(thanked(2));
+  ASSERT_TRUE(has("front", "applied WHERE version = 2", 2));  // the slow step would hold a message up
+  fail("slow");
+  auto rating = std::async(std::launch::async, [this] { return command("Rate", {{"order_id", "busy"}}); });
+  EXPECT_TRUE(has("front", "attempts WHERE key = 'busy'"));
+  output_of(0, expiring());
+  mend("slow");
+  EXPECT_EQ(rating.get(), 201);
+  EXPECT_EQ(keys("events", "front"), "busy, young");
+  EXPECT_EQ(keys("events", "depot"), "busy, young");
+}
+
+TEST_F(EventRetention, LeavesNoValueThatErasureCannotFind) {
+  const std::string email = "zelda.planted@example.com";
+  nlohmann::json order{{"order_id", "own"}, {"customer_id", "c-1"}, {"email", email}};
+  fail("Pack own");
+  ASSERT_EQ(command("Order", order), 201);
+  ASSERT_TRUE(has("depot", "waiting WHERE stuck"));
+  mend("Pack own");
+  order["note"] = "edited";
+  std::ofstream(folder_.path() / "edit.json") << order;
+  output_of(0, {"parked", "retry", "--nats-url", system_->nats().url(), "--participant", "depot", "--message",
+                sql("SELECT message_id FROM quadrille.waiting WHERE stuck", "depot"), "--payload",
+                folder_.path() / "edit.json", "--why", "asked by " + email});
+  ASSERT_TRUE(thanked(1));
+  const auto saga = saga_of("own");
+  grow_old();
+  place("young");
+  ASSERT_TRUE(thanked(2));
+  output_of(0, expiring());
+  ASSERT_EQ(keys("events", "front"), "young");
+  for (const auto* name : {"depot", "front"}) {
+    EXPECT_EQ(count("step_records WHERE saga_id = '" + saga + "'", name), 0);
+    sql("DELETE FROM quadrille.step_records", name);
+  }
+  const auto with_value = "audit WHERE why LIKE '%" + email + "' OR position('" + email + "' IN original) > 0";
+  EXPECT_EQ(count(with_value, "depot"), 1);
+
+  output_of(0, on_deployment({"erase"}, {"--reference", "customer_id=c-1", "--apply", "--why", "request 4711"}));
+  EXPECT_EQ(count(with_value, "depot"), 0);
+  EXPECT_EQ(count("audit WHERE act = 'erase:customer_id=c-1'", "depot"), 1);
+}
+
+TEST_F(EventRetention, RefusesLikeErasureWhileAnInstanceOfAnOlderReleaseRuns) {
+  sql("INSERT INTO quadrille.leases VALUES ('instance/old/1a2b3c4d', 'old/1a2b3c4d', 1, now() + interval '1 hour')",
+      "depot");
+  const auto erasing = on_deployment({"erase"}, {"--reference", "customer_id=c-1", "--apply", "--why", "request 4711"});
+  for (const auto& arguments : {expiring(), erasing})
+    EXPECT_THAT(output_of(2, arguments), HasSubstr("instance old of depot"));
+  sql("UPDATE quadrille.leases SET expires_at = now() WHERE owner = 'old/1a2b3c4d'", "depot");
+  output_of(0, expiring());
 }
 
 TEST_F(EventRetention, KeepsAggregatesThatOutliveTheirSagas) {
@@ -143,7 +236,7 @@ TEST_F(EventRetention, RefusesWhileAStoppedParticipantHasMissedEvents) {
   ASSERT_TRUE(has("front", "outbox", 0));
   sql("UPDATE quadrille.events SET recorded_at = recorded_at - interval '20 days'", "front");
   nats("STREAM.PURGE.EVT");
-  EXPECT_THAT(output_of(2, on_deployment({"archive", "expire"}, {"--apply", "--days", "10", "--folder", archives()})),
+  EXPECT_THAT(output_of(2, on_deployment({"archive", "expire"}, {"--apply", "--days", "15", "--folder", archives()})),
               HasSubstr("depot may have missed messages"));
   EXPECT_EQ(count("identity WHERE expired_before = '1970-01-01'", "depot"), 1);
 }

@@ -84,6 +84,7 @@ class Year {
         "UPDATE quadrille.step_records SET recorded_at = recorded_at - interval '14 days'; "
         "UPDATE quadrille.idempotency_keys SET expires_at = expires_at - interval '14 days'; "
         "UPDATE quadrille.calls SET started_at = started_at - interval '14 days'; "
+        "UPDATE quadrille.archived_keys SET refused_until = refused_until - 14; "
         "UPDATE quadrille.inbox SET day = day - 14");
     std::vector<std::string> arguments{programs_ / "quadrille", "archive", "expire", contracts_, "--apply"};
     arguments.insert(arguments.end(),
@@ -95,7 +96,7 @@ class Year {
       throw std::runtime_error(embedded::tail(log));
     // Autovacuum would have had two weeks for this.
     sum("VACUUM quadrille.events, quadrille.inbox, quadrille.applied, quadrille.step_records, quadrille.deadlines, "
-        "quadrille.idempotency_keys, quadrille.outbox, quadrille.holds, quadrille.expiring");
+        "quadrille.idempotency_keys, quadrille.outbox, quadrille.holds, quadrille.expiring, quadrille.archived_keys");
   }
 
   const std::string contracts_;

@@ -28,7 +28,7 @@ void add_archive_expire(CLI::App& archives, int& exit_code) {
       "...\n\n"
       "Exit code: 0 success, 2 the command failed.");
   arguments->deployment.add_to(*command, "Archive and delete");
-  command->add_option("--days", arguments->days, "Retention time; longer than the stream keeps its messages")
+  command->add_option("--days", arguments->days, "Retention time; more than twice the stream's max_age")
       ->check(CLI::Range(static_cast<int>(lifecycle::Retention::shortest.count()), century))
       ->required();
   command->add_option("--folder", arguments->folder, "Folder for the new archives")->required();

@@ -1,6 +1,7 @@
 #include "operations/erasure/personal_values.hpp"
 
 #include "contract/personal.hpp"
+#include "core/utf8.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/steps/erased.hpp"
 
@@ -123,6 +124,7 @@ void PersonalValues::walk(Proto& message, Owner owner, bool direct, const Visito
   }
   for (const auto* field : fields) {
     const auto& marks = marks_of(*field);
+    if (marks.pii() == v1::Field::INDIRECT && field->message_type() == nullptr) visitor.indirect(message, *field);
     const bool is_direct = marks.pii() == v1::Field::DIRECT || (direct && marks.pii() != v1::Field::INDIRECT);
     const auto* type = field->message_type();
     // The keys of a map and the parts of a well-known type, such as Any, cannot be erased one by one.
@@ -143,6 +145,16 @@ PersonalValues::Referred PersonalValues::referred_by(const Event& event) {
     walk(*message, Owner::unknown, false,
          {.reference = [&](Owner owner) { (owner == Owner::person ? referred.person : referred.others) = true; }});
   return referred;
+}
+
+std::set<std::string> PersonalValues::references_in(const Event& event) {
+  std::set<std::string> references;
+  const auto note = [&](const Proto& holder, const ProtoField& field) {
+    for (auto& value : values_in(holder, field))
+      if (is_text(value)) references.insert(Reference{std::string(field.name()), std::move(value)}.text());
+  };
+  if (const auto message = parse(event.type, event.payload)) walk(*message, Owner::unknown, false, {.indirect = note});
+  return references;
 }
 
 bool PersonalValues::is_command_of_person(const std::string& type, const std::string& payload) {

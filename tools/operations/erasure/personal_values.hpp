@@ -42,6 +42,8 @@ class PersonalValues {
     bool others = false;
   };
   [[nodiscard]] Referred referred_by(const Event& event);
+  /// All references of the event, to anybody, as FIELD=VALUE.
+  [[nodiscard]] std::set<std::string> references_in(const Event& event);
   /// A command need not mark the reference field.
   [[nodiscard]] bool is_command_of_person(const std::string& type, const std::string& payload);
 
@@ -69,6 +71,7 @@ class PersonalValues {
   struct Visitor {
     std::function<void(Owner)> reference = [](Owner) {};
     std::function<void(Proto&, const ProtoField&, Owner)> value = [](Proto&, const ProtoField&, Owner) {};
+    std::function<void(const Proto&, const ProtoField&)> indirect = [](const Proto&, const ProtoField&) {};
     bool needs_mark = true;
   };
 

@@ -84,23 +84,20 @@ class RowErasure {
   /// An audit row names a message, a saga or a call. Who acted, how and when remains.
   void erase_audit_texts() {
     auto ids = scope_.saga_ids;
-    for (const auto& event : scope_.events) {
-      ids.push_back(event.id);
-      if (v1::ActTaken action; event.type == action.GetTypeName() && action.ParseFromString(event.payload))
-        ids.push_back(action.message_id());
-    }
-    std::erase(ids, "");
+    for (const auto& event : scope_.events) std::ranges::move(audit_names(event), std::back_inserter(ids));
     Texts positions;  // of edits of messages that were never tied to a saga
     for (const auto& row :
          query(transaction_, "SELECT position, original FROM quadrille.audit WHERE position($1::bytea IN original) > 0",
                {postgres::to_bytea(scope_.values.reference().value)}))
       if (scope_.values.reference().occurs_in(postgres::from_bytea(row[1]))) positions.push_back(row[0]);
-    change("audit rows",
-           "UPDATE quadrille.audit SET why = $4, original = NULL WHERE NOT starts_with(act, $5) AND (why <> $4 OR "
-           "original <> '') AND (message_id = ANY ($1::text[]) OR split_part(message_id, ':', 1) = ANY ($2::text[]) OR "
-           "position = ANY ($3::bigint[]) OR (act = 'accept' AND substring(why FROM ' of saga ([^:]*):') = ANY "
-           "($2::text[])))",
-           {array_of(ids), sagas_, array_of(positions), runtime::erased_text, std::string(runtime::erase_action)});
+    change(
+        "audit rows",
+        "UPDATE quadrille.audit SET why = $4, original = NULL WHERE NOT starts_with(act, $5) AND (why <> $4 OR "
+        "original <> '') AND (message_id = ANY ($1::text[]) OR position = ANY ($3::bigint[]) OR $6 = ANY (refers_to) "
+        "OR " +
+            std::string(saga_of_audit_row) + " = ANY ($2::text[]))",
+        {array_of(ids), sagas_, array_of(positions), runtime::erased_text, std::string(runtime::erase_action),
+         scope_.values.reference().text()});
   }
 
   /// The export of the event as it is after the erasure. Empty if the contracts do not describe it.
@@ -138,6 +135,14 @@ class RowErasure {
 };
 
 }  // namespace
+
+Texts audit_names(const Event& event) {
+  Texts names{event.id};
+  if (v1::ActTaken action;
+      event.type == action.GetTypeName() && action.ParseFromString(event.payload) && !action.message_id().empty())
+    names.push_back(action.message_id());
+  return names;
+}
 
 std::string counts_text(const RowCounts& counts) {
   std::string text;

@@ -16,6 +16,12 @@ inline constexpr const char* snapshot_rows = "snapshots";
 /// Such as "events: 3, snapshots: 1".
 [[nodiscard]] std::string counts_text(const RowCounts& counts);
 
+/// SQL for the saga id in an audit row that names a saga, a call or an accepted review item.
+inline constexpr const char* saga_of_audit_row =
+    "CASE WHEN act = 'accept' THEN substring(why FROM ' of saga ([^:]*):') ELSE split_part(message_id, ':', 1) END";
+/// The message ids by which audit rows can be about this event.
+[[nodiscard]] Texts audit_names(const Event& event);
+
 struct ErasureScope {
   const contract::Model& model;
   PersonalValues& values;

@@ -1,8 +1,10 @@
 #include "operations/lifecycle/aggregates.hpp"
 
-#include "app/recovery/delivery_audit.hpp"
+#include "core/key.hpp"
 #include "core/time_text.hpp"
 #include "postgres/array_text.hpp"
+
+#include <algorithm>
 
 namespace quadrille::lifecycle {
 namespace {
@@ -27,16 +29,50 @@ Texts stream_columns(const AggregateVersions& aggregates) {
   return {columns[0].str(), columns[1].str(), columns[2].str()};
 }
 
-/// Locks the keys against steps, and leaves out those that are at work or have changed.
-AggregateVersions lock_unchanged(Transaction& transaction, const AggregateVersions& aggregates, TimePoint cutoff) {
+/// Locks the keys against steps. Adds those to `staying` that are at work or have changed.
+void lock_unchanged(Transaction& transaction, const AggregateVersions& aggregates, TimePoint cutoff,
+                    std::set<std::string>& staying) {
   const auto keys = keys_of(aggregates);
   const auto locks = transaction.key_locks().lock(keys);
-  auto unchanged = dormant_aggregates(transaction, keys, cutoff);
-  std::erase_if(unchanged, [&](const auto& found) {
-    return locks.busy.contains(found.first) || locks.attempts.contains(found.first) ||
-           found.second != aggregates.at(found.first);
-  });
-  return unchanged;
+  auto dormant = dormant_aggregates(transaction, keys, cutoff);
+  for (const auto& [key, versions] : aggregates)
+    if (locks.busy.contains(key) || locks.attempts.contains(key) || dormant[key] != versions) staying.insert(key);
+}
+
+void delete_events(Transaction& transaction, const AggregateVersions& leaving) {
+  auto streams = stream_columns(leaving);
+  streams.pop_back();
+  query(transaction,
+        std::string("WITH gone AS (DELETE FROM quadrille.events WHERE ") + in_streams +
+            " RETURNING position, saga_id) DELETE FROM quadrille.archived_ends a WHERE saga_id IN (SELECT saga_id "
+            "FROM gone) AND NOT EXISTS (SELECT FROM quadrille.events e WHERE e.saga_id COLLATE \"C\" = a.saga_id AND "
+            "e.position NOT IN (SELECT position FROM gone))",
+        streams);
+  query(transaction, std::string("DELETE FROM quadrille.snapshots WHERE ") + in_streams, streams);
+  query(transaction, "DELETE FROM quadrille.correlations WHERE key = ANY ($1::text[])",
+        {postgres::array_of(keys_of(leaving))});
+}
+
+/// A key that had only imported events or those of supervision loses no state, and stays usable.
+void refuse_keys(Transaction& transaction, const std::string& category, const AggregateVersions& leaving,
+                 std::chrono::days refusal) {
+  Texts keys;
+  for (const auto& [key, versions] : leaving)
+    if (versions.contains({category, key})) keys.insert(keys.end(), {key, index_key(key)});  // as in call records
+  query(transaction,
+        "INSERT INTO quadrille.archived_keys SELECT DISTINCT quadrille.fingerprint(k), CURRENT_DATE + $2::integer FROM "
+        "unnest($1::text[]) AS k ON CONFLICT (fingerprint) DO UPDATE SET refused_until = excluded.refused_until",
+        {postgres::array_of(keys), std::to_string(refusal.count())});
+}
+
+void delete_applied(Transaction& transaction, const std::string& consumer, const AggregateVersions& aggregates) {
+  const auto streams = stream_columns(aggregates);
+  query(transaction, std::string("DELETE FROM quadrille.applied WHERE consumer = $3 AND ") + in_streams,
+        {streams[0], streams[1], consumer});
+}
+
+bool takes_commands(const Database* database) {
+  return std::ranges::count(database->participant.steps, contract::Start::command, &contract::Step::start) > 0;
 }
 
 }  // namespace
@@ -61,48 +97,52 @@ AggregateVersions dormant_aggregates(Transaction& transaction, const Texts& keys
   return aggregates;
 }
 
-Texts remove_aggregates(const Deployment& deployment, const Database& database, const AggregateVersions& aggregates,
-                        TimePoint cutoff) {
-  query(*database.store, "INSERT INTO quadrille.expiring SELECT * FROM unnest($1::text[], $2::text[], $3::bigint[])",
-        stream_columns(aggregates));
-  const auto transaction = database.store->begin();
-  const auto leaving = lock_unchanged(*transaction, aggregates, cutoff);
-  auto keys = keys_of(leaving);
-  auto streams = stream_columns(leaving);
-  streams.pop_back();
-  query(*transaction,
-        std::string("WITH gone AS (DELETE FROM quadrille.events WHERE ") + in_streams +
-            " RETURNING position, saga_id) DELETE FROM quadrille.archived_ends a WHERE saga_id IN (SELECT saga_id "
-            "FROM gone) AND NOT EXISTS (SELECT FROM quadrille.events e WHERE e.saga_id COLLATE \"C\" = a.saga_id AND "
-            "e.position NOT IN (SELECT position FROM gone))",
-        streams);
-  query(*transaction, std::string("DELETE FROM quadrille.snapshots WHERE ") + in_streams, streams);
-  query(*transaction, "DELETE FROM quadrille.correlations WHERE key = ANY ($1::text[])", {postgres::array_of(keys)});
-  query(*transaction, "DELETE FROM quadrille.expiring");
-  // The subscribers commit first, while the keys are locked. A version left behind would make them drop the events of
-  // a key that is used again, whereas a missing one only makes a message wait, and can be put back.
-  for (const auto& [name, subscriber] : deployment.databases) {
-    const auto statement = std::string("DELETE FROM quadrille.applied WHERE consumer = $3 AND ") + in_streams;
-    if (&subscriber == &database)
-      query(*transaction, statement, {streams[0], streams[1], name});
-    else
-      query(*subscriber.store, statement, {streams[0], streams[1], name});
+std::set<std::string> remove_aggregates(const Deployment& deployment, const AggregatesByDatabase& aggregates,
+                                        TimePoint cutoff, std::chrono::days refusal) {
+  for (const auto& [database, own] : aggregates)
+    query(*database->store, "INSERT INTO quadrille.expiring SELECT * FROM unnest($1::text[], $2::text[], $3::bigint[])",
+          stream_columns(own));
+  std::vector<const Database*> databases;
+  for (const auto& [name, database] : deployment.databases) databases.push_back(&database);
+  // If the command dies between two commits, commands for these keys are refused already.
+  std::ranges::stable_partition(databases, takes_commands);
+  std::map<const Database*, std::unique_ptr<Transaction>> transactions;
+  for (const auto* database : databases) transactions[database] = database->store->begin();
+  std::set<std::string> staying;
+  for (const auto& [database, own] : aggregates) lock_unchanged(*transactions.at(database), own, cutoff, staying);
+  std::set<std::string> removed;
+  AggregateVersions all;
+  for (auto [database, leaving] : aggregates) {
+    std::erase_if(leaving, [&](const auto& entry) { return staying.contains(entry.first); });
+    delete_events(*transactions.at(database), leaving);
+    refuse_keys(*transactions.at(database), database->participant.aggregate, leaving, refusal);
+    for (const auto& [key, versions] : leaving) {
+      removed.insert(key);
+      all[key].insert(versions.begin(), versions.end());
+    }
   }
-  transaction->commit();
-  return keys;
+  for (const auto* database : databases) delete_applied(*transactions.at(database), database->participant.name, all);
+  for (const auto* database : databases) transactions.at(database)->commit();
+  transactions.clear();
+  for (const auto& [database, own] : aggregates) query(*database->store, "DELETE FROM quadrille.expiring");
+  return removed;
 }
 
-void undo_interrupted_removal(const Deployment& deployment) {
+void settle_interrupted_removal(const Deployment& deployment) {
   for (const auto& [name, database] : deployment.databases) {
-    StreamVersions versions;
-    for (const auto& row : query(*database.store, "SELECT category, key, version FROM quadrille.expiring"))
-      versions[{row[0], row[1]}] = std::stoull(row[2]);
-    if (versions.empty()) continue;
+    StreamVersions kept;
+    AggregateVersions deleted;
+    for (const auto& row :
+         query(*database.store,
+               "SELECT category, key, version, EXISTS (SELECT FROM quadrille.events e WHERE "
+               "(e.category, e.key, e.version) = (x.category, x.key, x.version)) FROM quadrille.expiring x"))
+      (row[3] == "t" ? kept : deleted[row[1]])[{row[0], row[1]}] = std::stoull(row[2]);
+    if (kept.empty() && deleted.empty()) continue;
     for (const auto& [consumer, subscriber] : deployment.databases) {
-      auto transaction = subscriber.store->begin();
-      transaction->inbox().set_applied(consumer, versions);
-      std::exchange(transaction, nullptr)->commit();
-      recovery::retry_parked_gaps(*subscriber.store, "quadrille archive expire");
+      const auto transaction = subscriber.store->begin();
+      delete_applied(*transaction, consumer, deleted);
+      transaction->inbox().set_applied(consumer, kept);
+      transaction->commit();
     }
     query(*database.store, "DELETE FROM quadrille.expiring");
   }

@@ -13,11 +13,14 @@ using AggregateVersions = std::map<std::string, StreamVersions>;  ///< by key
 /// event is left out, because that event is how a running instance notices a restore.
 [[nodiscard]] AggregateVersions dormant_aggregates(Transaction& transaction, const Texts& keys, TimePoint cutoff);
 
-/// Deletes the aggregates that are still as given, and their applied versions in all databases. Returns their keys.
-Texts remove_aggregates(const Deployment& deployment, const Database& database, const AggregateVersions& aggregates,
-                        TimePoint cutoff);
+using AggregatesByDatabase = std::map<const Database*, AggregateVersions>;
 
-/// Gives the subscribers back the applied versions of aggregates that an interrupted removal has left in place.
-void undo_interrupted_removal(const Deployment& deployment);
+/// Deletes the keys whose aggregates are as given in all databases, and their applied versions. Steps on these keys are
+/// refused for `refusal`. Returns the keys.
+std::set<std::string> remove_aggregates(const Deployment& deployment, const AggregatesByDatabase& aggregates,
+                                        TimePoint cutoff, std::chrono::days refusal);
+
+/// Makes the applied versions match the aggregates that an interrupted removal has deleted or left in place.
+void settle_interrupted_removal(const Deployment& deployment);
 
 }  // namespace quadrille::lifecycle

@@ -1,5 +1,6 @@
 #include "operations/lifecycle/catch_up.hpp"
 
+#include "app/recovery/checkpoints.hpp"
 #include "jetstream/server_api.hpp"
 
 #include <nlohmann/json.hpp>
@@ -65,6 +66,24 @@ void await_delivery(const Deployment& deployment) {
     if (!stream) throw Error(Disposition::stop, "stream " + name + " is missing; run `quadrille recover` first");
     std::set<std::string> done;
     await_progress([&] { return lagging_consumer(api, name, stream->last, done); });
+  }
+}
+
+void require_no_losses(const Deployment& deployment) {
+  for (const auto& [name, database] : deployment.databases) {
+    // A stopped participant has not noticed yet that messages have left the stream. It reports that before it moves
+    // its checkpoint, so the checkpoint is read first.
+    for (const auto& stream : deployment.streams()) {
+      const auto state = deployment.admin.stream(deployment.topology, stream);
+      const auto saved = recovery::load_checkpoints(*database.store, stream, 1);
+      if (state && !saved.empty() && !database.participant.hears.empty() && state->first > saved.front().consumed + 1)
+        throw Error(Disposition::stop, name + " may have missed messages that stream " + stream +
+                                           " no longer has; run `quadrille recover` first");
+    }
+    if (query_text(*database.store,
+                   "SELECT stream_alarm <> '' OR lost_commits OR EXISTS (SELECT FROM quadrille.unproven) FROM "
+                   "quadrille.identity") == "t")
+      throw Error(Disposition::stop, name + " has reported lost data; run `quadrille recover` first");
   }
 }
 

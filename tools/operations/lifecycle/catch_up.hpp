@@ -10,4 +10,8 @@ void await_progress(const std::function<std::string()>& obstacle);
 /// Waits until every event that is recorded now is published, and every consumer has taken it over.
 void await_delivery(const Deployment& deployment);
 
+/// Throws Error(stop) if a participant may have missed events. `quadrille recover` could not deliver them once they
+/// count as duplicates.
+void require_no_losses(const Deployment& deployment);
+
 }  // namespace quadrille::lifecycle

@@ -29,6 +29,7 @@ class EraseCommand {
     // A step may record a value once more, so rounds follow until one changes no event. The first round proves
     // nothing, because an interrupted command may have erased the events a moment ago.
     for (int round = 1;; ++round) {
+      require_current_instances(deployment_);
       if (apply) await_delivery(deployment_);
       if (!search(round == 1)) return false;
       const bool changed_events = erase_in_databases();
@@ -52,7 +53,8 @@ class EraseCommand {
     for (auto& person : people_) {
       person.update();
       if (is_first)
-        deployment_.print(person.values().reference().text() + ": sagas: " + std::to_string(person.sagas().size()));
+        deployment_.print(person.values().reference().text() + ": sagas: " +
+                          std::to_string(person.sagas().size() - person.sagas().count(PersonSearch::no_saga)));
       auto obstacles = person.obstacles();
       std::ranges::copy(find_remains(person), std::back_inserter(obstacles));
       for (const auto& obstacle : obstacles) deployment_.print(obstacle);

@@ -1,11 +1,11 @@
 #include "operations/lifecycle/expire.hpp"
 
-#include "app/recovery/checkpoints.hpp"
 #include "contract/external.hpp"
 #include "contract/personal.hpp"
 #include "core/time_text.hpp"
 #include "core/uuid.hpp"
 #include "operations/lifecycle/aggregates.hpp"
+#include "operations/lifecycle/archived_traces.hpp"
 #include "operations/lifecycle/catch_up.hpp"
 #include "operations/lifecycle/verified_archive.hpp"
 #include "postgres/array_text.hpp"
@@ -76,17 +76,21 @@ class Expiry {
   }
 
   void run() {
+    require_current_instances(deployment_);
     check_streams();
-    check_losses();
+    require_no_losses(deployment_);
     if (apply_) begin();
     for (const auto& [name, database] : deployment_.databases)
       erasure::for_each_pending(*database.store->begin(), name, [this](const std::string&, const WaitingMessage& row) {
         with_pending_.insert(erasure::saga_of(row));
       });
+    // Arrivals go first, because erasure cannot find them once their saga is archived.
+    for (const auto& [name, database] : deployment_.databases)
+      counts_[name].arrivals = prune_saga_rows(database, "arrivals", "join_id", "arrived_at < $2::timestamptz");
     for (const auto& [name, database] : deployment_.databases) search(database);
     for (const auto& [name, database] : deployment_.databases) {
       auto& counts = counts_[name];
-      counts.arrivals = prune_saga_rows(database, "arrivals", "join_id", "arrived_at < $2::timestamptz");
+      if (apply_) query(*database.store, "DELETE FROM quadrille.archived_keys WHERE refused_until < CURRENT_DATE");
       counts.calls = prune_saga_rows(database, "calls", "saga_id",
                                      "started_at < $2::timestamptz AND NOT EXISTS (SELECT FROM quadrille.events e "
                                      "WHERE e.saga_id COLLATE \"C\" = t.saga_id OFFSET 0)");
@@ -105,13 +109,14 @@ class Expiry {
  private:
   [[nodiscard]] std::string day() const { return to_rfc3339(cutoff_).substr(0, 10); }
 
-  /// A new subscriber would otherwise be given old events that its inbox refuses.
+  /// No archived event may be in a stream, where erasure would miss it. Erasure and recovery publish events again that
+  /// are up to max_age old, and the stream keeps these copies for as long again.
   void check_streams() {
     for (const auto& name : deployment_.streams()) {
       const auto stream = deployment_.admin.stream(deployment_.topology, name);
-      if (stream && (stream->max_age.count() == 0 || stream->max_age >= retention_.age))
+      if (stream && (stream->max_age.count() == 0 || 2 * stream->max_age >= retention_.age))
         throw Error(Disposition::stop,
-                    "--days must be longer than the max_age of stream " + name + ", which is " +
+                    "--days must be longer than twice the max_age of stream " + name + ", which is " +
                         (stream->max_age.count() == 0 ? "unlimited" : duration_text(stream->max_age)));
     }
     for (const auto& [name, database] : deployment_.databases) {
@@ -122,25 +127,6 @@ class Expiry {
           if (const auto stream = deployment_.admin.stream(deployment_.topology, source);
               stream && stream->messages > 0)
             imports_before = std::min(imports_before, stream->first_time);
-    }
-  }
-
-  /// `quadrille recover` could not deliver an event that a participant has missed, once it counts as a duplicate.
-  void check_losses() const {
-    for (const auto& [name, database] : deployment_.databases) {
-      // A stopped participant has not noticed yet that messages have left the stream. It reports that before it moves
-      // its checkpoint, so the checkpoint is read first.
-      for (const auto& stream : deployment_.streams()) {
-        const auto state = deployment_.admin.stream(deployment_.topology, stream);
-        const auto saved = recovery::load_checkpoints(*database.store, stream, 1);
-        if (state && !saved.empty() && !database.participant.hears.empty() && state->first > saved.front().consumed + 1)
-          throw Error(Disposition::stop, name + " may have missed messages that stream " + stream +
-                                             " no longer has; run `quadrille recover` first");
-      }
-      if (query_text(*database.store,
-                     "SELECT stream_alarm <> '' OR lost_commits OR EXISTS (SELECT FROM quadrille.unproven) FROM "
-                     "quadrille.identity") == "t")
-        throw Error(Disposition::stop, name + " has reported lost data; run `quadrille recover` first");
     }
   }
 
@@ -156,9 +142,9 @@ class Expiry {
       if (query_text(*database.store, "SELECT has_table_privilege('quadrille.events', 'DELETE')") != "t")
         throw Error(Disposition::stop, "expiry in the database of " + name + " needs its owner in --database-url");
     std::filesystem::create_directories(retention_.folder);
-    undo_interrupted_removal(deployment_);
+    settle_interrupted_removal(deployment_);
     await_delivery(deployment_);
-    check_losses();
+    require_no_losses(deployment_);
     for (const auto& [name, database] : deployment_.databases)
       query(*database.store,
             "UPDATE quadrille.identity SET expired_before = greatest(expired_before, $1::date), "
@@ -303,8 +289,9 @@ class Expiry {
     if (apply_) {
       write_archive(candidates.sagas);
       note_ends(deployment_, candidates.sagas);
+      prepare_for_erasure(deployment_, candidates.sagas);
     }
-    for (const auto& [database, aggregates] : candidates.aggregates) remove(*database, aggregates);
+    remove(candidates);
   }
 
   /// It also gets the sagas' events of aggregates that stay, so that a replay needs nothing else.
@@ -321,22 +308,29 @@ class Expiry {
     deployment_.print(file.string() + ": " + std::to_string(sagas.size()) + " sagas, verified");
   }
 
-  void remove(const Database& database, const std::map<std::string, Candidates::Aggregate>& aggregates) {
+  void remove(const Candidates& candidates) {
     constexpr std::size_t keys_per_transaction = 200;  // each takes an advisory lock
-    auto& counts = counts_[database.participant.name];
     std::set<std::string> keys;
-    for (const auto& [key, aggregate] : aggregates) keys.insert(key);
-    if (!apply_) counted_[&database].insert(keys.begin(), keys.end());
+    for (const auto& [database, aggregates] : candidates.aggregates)
+      for (const auto& [key, aggregate] : aggregates) keys.insert(key);
     erasure::in_pieces(keys, keys_per_transaction, [&](const Texts& piece) {
-      AggregateVersions versions;
-      for (const auto& key : piece) versions[key] = aggregates.at(key).versions;
-      std::uint64_t events = 0;
-      for (const auto& key : apply_ ? remove_aggregates(deployment_, database, versions, cutoff_) : piece) {
-        ++counts.aggregates;
-        events += aggregates.at(key).events;
-      }
-      counts.events += events;
-      deployment_.pace(events);
+      AggregatesByDatabase versions;
+      for (const auto& [database, aggregates] : candidates.aggregates)
+        for (const auto& key : piece)
+          if (aggregates.contains(key)) versions[database][key] = aggregates.at(key).versions;
+      const auto removed = apply_ ? remove_aggregates(deployment_, versions, cutoff_, retention_.refusal())
+                                  : std::set(piece.begin(), piece.end());
+      std::uint64_t all_events = 0;
+      for (const auto& [database, aggregates] : versions)
+        for (const auto& [key, streams] : aggregates) {
+          if (!removed.contains(key)) continue;
+          if (!apply_) counted_[database].insert(key);
+          const auto events = candidates.aggregates.at(database).at(key).events;
+          ++counts_[database->participant.name].aggregates;
+          counts_[database->participant.name].events += events;
+          all_events += events;
+        }
+      deployment_.pace(all_events);
     });
   }
 

@@ -11,6 +11,9 @@ struct Retention {
   /// The inbox checks only events older than a week against the day of the last expiry.
   static constexpr std::chrono::days shortest{8};
 
+  /// How long an archived key is refused. A key takes about a hundredth of the space of its saga.
+  [[nodiscard]] std::chrono::days refusal() const { return 10 * age; }
+
   std::chrono::days age{0};
   std::filesystem::path folder;
   casefile::v1::ArchiveHeader header;

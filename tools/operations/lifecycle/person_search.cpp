@@ -28,6 +28,8 @@ void PersonSearch::update() {
   sagas_.clear();
   load_sagas(deployment_, ids_, sagas_);
   add_sagas_of_own_aggregates();
+  // The audit rows of archived sagas are erased too, and that erasure is audited under this name.
+  if (sagas_.empty()) sagas_.try_emplace(no_saga);
   for (const auto& [id, events] : sagas_)
     for (const auto& stored : events) values_.learn(stored.event);
 }

@@ -9,6 +9,9 @@ namespace quadrille::lifecycle {
 /// the other sagas of aggregates that belong to this person alone.
 class PersonSearch {
  public:
+  /// Stands in for the sagas of a person who has none left.
+  static constexpr const char* no_saga = "(no saga)";
+
   /// Throws Error(stop) if no event has the field with the mark INDIRECT.
   PersonSearch(const Deployment& deployment, erasure::Reference reference);
 

@@ -3,6 +3,8 @@
 #include "app/recovery/checkpoints.hpp"
 #include "app/recovery/event_scan.hpp"
 #include "core/envelope.hpp"
+#include "core/subject.hpp"
+#include "jetstream/consumer_begin.hpp"
 #include "jetstream/server_api.hpp"
 #include "operations/lifecycle/catch_up.hpp"
 
@@ -14,11 +16,28 @@
 namespace quadrille::lifecycle {
 namespace {
 
+constexpr std::size_t batch_size = 500;
+
 /// The subjects of all event types of one kind of aggregate in one partition. They move together, because a consumer
 /// that starts later parks an event whose predecessor is far behind it.
 std::string family_of(const Delivery& delivery) {
   const auto& subject = delivery.message.subject;
   return subject.substr(0, subject.rfind('.')) + ".*";
+}
+
+/// A step with an outside call starts before its message is claimed, so the applied versions move too.
+void mark_handled(const Database& database, const std::vector<Event>& events) {
+  const auto& name = database.participant.name;
+  std::vector<Inbox::Key> keys;
+  keys.reserve(events.size());
+  for (const auto& event : events) keys.push_back({event.id, event.recorded_at});
+  const auto transaction = database.store->begin();
+  const auto is_new = transaction->inbox().claim(name, keys);
+  std::map<StreamName, std::uint64_t> versions;
+  for (std::size_t i = 0; i < events.size(); ++i)
+    if (is_new[i]) versions[events[i].stream] = std::max(versions[events[i].stream], events[i].version);
+  transaction->inbox().set_applied(name, versions);
+  transaction->commit();
 }
 
 class StreamErasure {
@@ -43,6 +62,30 @@ class StreamErasure {
     return ids.size();
   }
 
+  /// A consumer that was deployed with --from-message cannot tell that a copy is from before its start. Its participant
+  /// therefore gets these events as handled.
+  void mark_skipped() const {
+    for (const auto& cut : cuts_) {
+      const auto& stream = cut.first;
+      std::map<std::string, std::string> starts;  // by consumer
+      for (const auto& consumer : deployment_.admin.consumers(deployment_.topology, stream))
+        if (!consumer.spec.from_beginning && consumer.progress.since.starts_with("message "))
+          starts[consumer.spec.name] = consumer.progress.since;
+      if (starts.empty()) continue;
+      std::map<std::string, std::vector<Event>> skipped;  // by participant
+      read(stream, [&](const Delivery& delivery, const Event& event) {
+        if (!is_cut(stream, delivery)) return;
+        for (const auto& [name, database] : deployment_.databases) {
+          const auto start = starts.find(consumer_of(name, delivery.message.subject));
+          if (start == starts.end() || !jetstream::precedes(delivery, start->second)) continue;
+          skipped[name].push_back(event);
+          if (skipped[name].size() == batch_size) mark_handled(database, std::exchange(skipped[name], {}));
+        }
+      });
+      for (const auto& [name, events] : skipped) mark_handled(deployment_.databases.at(name), events);
+    }
+  }
+
   /// Publishes what has no copy beyond the cuts yet. Returns false if nothing was missing.
   bool copy() {
     std::unordered_set<std::size_t> published;
@@ -63,7 +106,7 @@ class StreamErasure {
           for (const auto& name : deployment_.streams())
             deployment_.admin.forget_message_ids(deployment_.topology, name);
         if (published.insert(id).second) batch.push_back(std::move(event));
-        if (batch.size() == 500) publish();
+        if (batch.size() == batch_size) publish();
       });
       publish();
     }
@@ -148,6 +191,7 @@ std::size_t erase_in_streams(const Deployment& deployment, const EraseEvent& era
   if (!deployment.options.apply || found == 0) return found;
   // The broker confirms a message that it drops as a duplicate, so only reading the copies proves that they exist.
   for (int tries = 0; tries < max_tries; ++tries) {
+    erasure.mark_skipped();
     if (erasure.copy()) continue;
     erasure.purge();
     if (erasure.find_cuts() == 0) return found;
