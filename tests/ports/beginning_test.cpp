@@ -151,6 +151,24 @@ TEST_P(BeginsWithNewEvents, AndParksALaterGapOnlyOnceTheBrokerHasNothingOlder) {
   }));
 }
 
+TEST_P(BeginsWithNewEvents, AndParksAGapThatCameThroughAStreamWithHigherSequences) {
+  deploy();
+  const auto late = confirmed("a", 3);
+  const WaitingMessage gap{.message_id = late.id,
+                           .stream = stream_,
+                           .version = 3,
+                           .state = Waiting::gap,
+                           .sequence = 1'000,
+                           .message = to_message(late)};
+  if (const auto transaction = ports_->store().begin()) {
+    transaction->inbox().set_applied("payment", {{stream_, 1}});
+    transaction->inbox().put_waiting("payment", std::span(&gap, 1));
+    transaction->commit();
+  }
+  run();
+  EXPECT_TRUE(eventually([&] { return waiting().value_or(gap).state == Waiting::parked; }));
+}
+
 TEST_P(BeginsWithNewEvents, WhereTheOlderOnesWerePublishedBeforeItListened) {
   ports_->broker().ensure({});
   send(placed("a", 1));

@@ -10,7 +10,7 @@ namespace {
 
 bool needs_proof(const CallRecord& call) { return call.stage == CallRecord::Stage::concluded && may_stand(call); }
 
-/// A command that is submitted again after its response has expired starts its calls anew, and needs new proofs.
+/// A command that is submitted again after its response has expired starts its calls again, and needs new proofs.
 IdempotencyKeys::Name proof_of_commit(const CallRecord& call) {
   return {":submitted",
           sha256(call.saga_id + "\n" + call.name + "\n" + std::to_string(call.started_at.time_since_epoch().count()))};

@@ -66,9 +66,11 @@ Beginning::Answer Beginning::ask(const WaitingMessage& message) {
   if (found.empty()) return Answer::not_yet;
   const auto& progress = found.front();
   // Acknowledged is what was committed. Where the place is not known, or old servers do not move their floor past what
-  // was delivered twice, it also tells when nothing is in anybody's hands.
-  const bool taken = (message.sequence != 0 && progress.ack_floor >= message.sequence) ||
-                     (progress.unacknowledged == 0 && progress.delivered >= message.sequence);
+  // was delivered twice, it also tells when nothing is in anybody's hands. A stream that was made again has other
+  // sequences, and then it tells when the consumer has nothing left.
+  const bool taken =
+      (message.sequence != 0 && progress.ack_floor >= message.sequence) ||
+      (progress.unacknowledged == 0 && (progress.delivered >= message.sequence || progress.pending == 0));
   if (!taken && progress.unacknowledged > 0) return Answer::not_yet;
   if (!part_.declared().from_beginning && made_anew(progress)) return Answer::not_told;
   return taken ? Answer::here : Answer::not_yet;
