@@ -36,17 +36,16 @@ bool others_may_reopen(const Model& model, const Participant& participant, const
   });
 }
 
-/// The event is a compensation's, or it is the failure of a step that opens the wait and runs once in a saga.
+/// The only step that opens the wait runs once in a saga, and the event is its failure or its compensation's.
 bool forecloses(const Model& model, const Participant& participant, const Step& step, const Step& emitter,
                 const EventType& event) {
-  const bool runs_once = !emitter.timeout && emitter.continues.empty() &&
-                         std::ranges::all_of(emitter.triggers, [&](const std::string& name) {
-                           return model.events.at(name).has_role(v1::SagaRole::START);
-                         });
-  const bool only_opener = std::ranges::all_of(
-      participant.steps, [&](const Step& other) { return opens_wait(other, step) == (&other == &emitter); });
-  const bool undoes = emitter.kind == v1::COMPENSATION && !others_may_reopen(model, participant, step);
-  return (undoes || (event.failure && runs_once && only_opener)) &&
+  const auto opens = [&](const Step& other) { return opens_wait(other, step); };
+  if (std::ranges::count_if(participant.steps, opens) != 1) return false;
+  const auto& opener = *std::ranges::find_if(participant.steps, opens);
+  const auto starts = [&](const std::string& name) { return model.events.at(name).has_role(v1::SagaRole::START); };
+  const bool runs_once = !opener.timeout && opener.continues.empty() && std::ranges::all_of(opener.triggers, starts) &&
+                         (opener.triggers.size() < 2 || opener.start == Start::all_of);
+  return runs_once && (&emitter == &opener ? event.failure : emitter.name == opener.compensated_by) &&
          !leads_to_wait(model, participant, step, event.name);
 }
 

@@ -33,22 +33,25 @@ int Declared::saga_of(const std::string& name) const {
   return found == saga_by_name_.end() ? -1 : found->second;
 }
 
-Graph::Node Declared::step_between(std::string_view source, Graph::Node cause, Graph::Node event) const {
-  for (const auto step : graph_.before(event)) {
-    if (graph_.step(step).participant != source) continue;
-    const auto start = graph_.step(step).start;
+Graph::Node Declared::step_between(std::string_view source, Graph::Node cause, Graph::Node event,
+                                   std::string_view recorded) const {
+  const auto is_timer = [&](Graph::Node step) { return graph_.step(step).start == contract::Start::timer; };
+  const auto follows_cause = [&](Graph::Node step) {
     const auto& before = graph_.before(step);
-    // What a timer says is caused by what the step said that armed it.
-    if (start == contract::Start::timer) {
-      if (cause < 0 || std::ranges::any_of(graph_.before(cause), [&](Graph::Node arming) {
-            return std::ranges::find(before, arming) != before.end();
-          }))
-        return step;
-    } else if (cause < 0 ? start == contract::Start::command : std::ranges::find(before, cause) != before.end()) {
-      return step;
-    }
-  }
-  return -1;
+    if (cause < 0) return is_timer(step) || graph_.step(step).start == contract::Start::command;
+    if (!is_timer(step)) return std::ranges::count(before, cause) > 0;
+    // A timer's events are caused by an event of the step that armed it. Each step of an orchestrator arms its timers.
+    return std::ranges::any_of(graph_.emitters(cause), [&](Graph::Node arming) {
+      return graph_.conducts(step) ? graph_.step(arming).participant == source : std::ranges::count(before, arming) > 0;
+    });
+  };
+  auto steps = cause < 0 ? graph_.before(event) : graph_.emitters(event);
+  std::erase_if(steps,
+                [&](Graph::Node step) { return graph_.step(step).participant != source || !follows_cause(step); });
+  auto found = std::ranges::find_if(steps, [&](Graph::Node step) { return graph_.step(step).name == recorded; });
+  if (found == steps.end() && cause < 0) found = std::ranges::find_if_not(steps, is_timer);
+  if (found != steps.end()) return *found;
+  return steps.empty() ? -1 : steps.front();
 }
 
 Graph::Node Declared::only_emitter(std::string_view source, Graph::Node event) const {

@@ -24,8 +24,9 @@ class Declared {
   /// Place among the views; -1 where there is none.
   [[nodiscard]] int saga_of(const std::string& name) const;
   /// The step of `source` that says `event` because of `cause`; where the cause is unknown (-1), one that needs none.
-  /// -1 where the graph has none that could.
-  [[nodiscard]] Graph::Node step_between(std::string_view source, Graph::Node cause, Graph::Node event) const;
+  /// -1 where the graph has none that could. Of several, the one that a step record names as `recorded` counts.
+  [[nodiscard]] Graph::Node step_between(std::string_view source, Graph::Node cause, Graph::Node event,
+                                         std::string_view recorded = {}) const;
   /// The step of `source` that emits `event`; -1 unless there is exactly one.
   [[nodiscard]] Graph::Node only_emitter(std::string_view source, Graph::Node event) const;
   /// A way leads from the node to an END_DONE event.

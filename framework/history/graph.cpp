@@ -77,7 +77,37 @@ Graph::Graph(const contract::Model& model) : model_(model) {
     if (const auto& timeout = step(node).timeout)
       if (const auto arming = step_of(step(node).service, timeout->armed_by); arming >= 0) connect(arming, node);
   }
+  for (const auto& participant : model.participants)
+    if (participant.orchestration) connect_transitions(participant);
   trace_fan_outs();
+}
+
+/// Any command of the right direction can follow, because a saga that began under an older plan skips what it has done.
+void Graph::connect_transitions(const contract::Participant& orchestrator) {
+  const auto& saga = *orchestrator.orchestration;
+  for (const auto& own : orchestrator.steps) {
+    if (own.start == contract::Start::command) continue;
+    const auto* answered = saga.find_step(own.rpc);  // null for the clock and for a person
+    const bool succeeded = answered != nullptr && own.name == own.rpc && answered->kind != v1::COMPENSATION;
+    const bool forward = succeeded || answered == nullptr;
+    const bool backward = !succeeded || !answered->group.empty();  // another step of its group may have refused
+    const auto add = [&](const std::string& event) {
+      if (event_by_name_.contains(event)) transitions_[event_node(event)].insert(step_node(own));
+    };
+    add(saga.moved);
+    if (succeeded) add(saga.completed);
+    if (backward) add(saga.cancelled);
+    for (const auto& commanded : saga.steps)
+      if (commanded.kind == v1::COMPENSATION ? backward : forward) add(commanded.command);
+  }
+}
+
+std::vector<Graph::Node> Graph::emitters(Node event) const {
+  const auto further = transitions_.find(event);
+  if (further == transitions_.end()) return before(event);
+  auto steps = further->second;
+  steps.insert(before(event).begin(), before(event).end());
+  return {steps.begin(), steps.end()};
 }
 
 void Graph::connect(Node from, Node to) {

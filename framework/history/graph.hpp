@@ -24,6 +24,9 @@ class Graph {
   [[nodiscard]] int size() const { return static_cast<int>(next_.size()); }
   [[nodiscard]] const std::vector<Node>& next(Node node) const { return next_[static_cast<std::size_t>(node)]; }
   [[nodiscard]] const std::vector<Node>& before(Node node) const { return before_[static_cast<std::size_t>(node)]; }
+  /// The steps that can emit the event. Besides before(), these are an orchestrator's edges that lie on no way through
+  /// its saga: it records its progress, repeats commands, and goes on from whichever reply of a group comes last.
+  [[nodiscard]] std::vector<Node> emitters(Node event) const;
 
   [[nodiscard]] bool is_step(Node node) const { return node < static_cast<int>(steps_.size()); }
   [[nodiscard]] const contract::Step& step(Node node) const { return *steps_[static_cast<std::size_t>(node)]; }
@@ -73,6 +76,7 @@ class Graph {
 
  private:
   void connect(Node from, Node to);
+  void connect_transitions(const contract::Participant& orchestrator);
   void trace_fan_outs();
   void begin_search() const { ++search_; }
   /// True the first time a search comes to a node.
@@ -87,6 +91,7 @@ class Graph {
   std::unordered_map<std::string, Node> step_by_name_;  ///< service/step
   std::vector<std::vector<Node>> next_;
   std::vector<std::vector<Node>> before_;
+  std::map<Node, std::set<Node>> transitions_;  ///< an orchestrator's steps, by the events that they can emit
   std::map<Node, std::set<FanOuts>> fan_outs_;
   // Which search saw a node last: a search costs what it visits, not what there is. Graphs are used by one thread.
   mutable std::vector<unsigned> seen_;

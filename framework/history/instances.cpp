@@ -7,10 +7,10 @@
 namespace quadrille::history {
 namespace {
 
-/// END_STUCK cancels no timer and closes no wait, so a real end can follow it, and then counts instead.
+/// END_STUCK cancels no timer and closes no wait, so it can come again, and a real end counts instead of it.
 void add_end(const Graph& graph, Instance& instance, Graph::Node end) {
-  if (graph.event(end).is_end()) std::erase_if(instance.ends, [&](auto other) { return !graph.event(other).is_end(); });
-  instance.ends.push_back(end);
+  std::erase_if(instance.ends, [&](auto other) { return !graph.event(other).is_end(); });
+  if (graph.event(end).is_end() || instance.ends.empty()) instance.ends.push_back(end);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "history/standing.hpp"
 
 #include "contract/items.hpp"
+#include "contract/orchestration.hpp"
 #include "contract/timers.hpp"
 #include "history/ledger.hpp"
 #include "history/order.hpp"
@@ -85,10 +86,11 @@ class Judgement {
     const auto undoes = [&](Graph::Node step) { return step >= 0 && graph_.step(step).kind == v1::COMPENSATION; };
     const auto& happened = instance_.happened;
     if (instance_.has_ended()) return false;
-    if (std::ranges::any_of(waits_, undoes, &Wait::step) || std::ranges::any_of(happened, [&](const auto& one) {
-          return one.event >= 0 && declared_.commands_undo(one.event);
-        }))
-      return true;
+    // A reply does not turn an orchestrated saga round: the orchestrator does.
+    if (std::ranges::any_of(happened, [&](const auto& one) { return one.step >= 0 && graph_.conducts(one.step); }))
+      return std::ranges::any_of(happened,
+                                 [&](const auto& one) { return one.event >= 0 && declared_.commands_undo(one.event); });
+    if (std::ranges::any_of(waits_, undoes, &Wait::step)) return true;
     if (waits_.empty() && undoes(happened.back().step)) return true;
     if (standing.pivot == Pivot::passed) return false;
     if (waits_.empty()) {
@@ -173,9 +175,9 @@ class Judgement {
     return found;
   }
 
-  /// In a loop, each round arms a timer of its own. Those of items and of an orchestrator are not told apart.
+  /// In a loop, each round arms a timer of its own. Those of items are not told apart.
   [[nodiscard]] bool has_fired(Graph::Node timer, const Happening& arming) const {
-    if (graph_.conducts(timer) || graph_.is_per_item(timer)) return has_happened(timer);
+    if (graph_.is_per_item(timer)) return has_happened(timer);
     return std::ranges::any_of(instance_.happened, [&](const Happening& one) {
       if (one.step != timer) return false;
       if (one.cause < 0) return one.recorded_at >= arming.recorded_at;
@@ -184,10 +186,24 @@ class Judgement {
     });
   }
 
+  /// An orchestrator has one timer, for its latest command. It pauses longer between repetitions than this says.
+  [[nodiscard]] std::optional<ArmedTimer> orchestrator_timer() const {
+    std::optional<ArmedTimer> timer;
+    for (const auto& one : instance_.happened) {
+      const auto* participant = graph_.model().find_participant(events_[one.number].source);
+      if (one.event < 0 || participant == nullptr || !participant->orchestration) continue;
+      for (const auto& step : participant->orchestration->steps)
+        if (step.command == graph_.event(one.event).name)
+          timer = {participant->name + "." + contract::time_out_step, one.recorded_at + step.timeout};
+    }
+    return timer;
+  }
+
   [[nodiscard]] std::vector<ArmedTimer> timers() const {
     std::vector<ArmedTimer> armed;
+    if (auto timer = orchestrator_timer()) armed.push_back(std::move(*timer));
     for (const auto& happening : instance_.happened) {
-      if (happening.step < 0) continue;
+      if (happening.step < 0 || graph_.conducts(happening.step)) continue;
       for (const auto step : graph_.next(happening.step)) {
         if (!graph_.is_step(step) || !graph_.step(step).timeout || has_fired(step, happening)) continue;
         const bool replaced = contract::replaces_timer(graph_.model(), graph_.step(step), graph_.step(happening.step));

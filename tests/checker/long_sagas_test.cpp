@@ -112,5 +112,41 @@ TEST_F(LongSaga, KeepsItsHoldsWhenItIsStuck) {
   expect_only_if_cancelled("QDR151");
 }
 
+TEST_F(LongSaga, LeavesALateSuccessToThePersonWhenItIsStuck) {
+  compensate_send();
+  timer("Lose", "Bill", days(30));
+  step("Deliver").settles.clear();
+  expect_only_if_cancelled("QDR163");
+}
+
+TEST_F(LongSaga, NeedsNoPivotIfItsFailuresOnlyGetItStuck) {
+  step("Send").kind = v1::RETRIABLE;
+  built_.model.events.at("Lost").failure = true;
+  expect_only_if_cancelled("QDR130");
+}
+
+TEST_F(LongSaga, MayWaitForAPersonsCommandWhenItIsStuck) {
+  built_.step("Find", {}, {"Found"});
+  role("Found", v1::SagaRole::END_DONE);
+  step("Find").start = contract::Start::command;
+  step("Find").continues = {"Lost"};
+  expect_only_if_cancelled("QDR112");
+}
+
+TEST_F(LongSaga, HasNoEffectAfterItsEndUnlessATimerOutlastsIt) {
+  built_.step("Remind", {}, {"Reminded"});
+  built_.model.events.at("Reminded").is_public = true;
+  built_.model.streams = {{.name = "EVT", .subjects = {"evt.>"}}};
+  step("Bill").triggers.clear();
+  step("Bill").start = contract::Start::command;
+  built_.model.events.erase("Started");
+  role("Billed", v1::SagaRole::START);
+  timer("Remind", "Send", days(7));
+  step("Remind").kind = v1::RETRIABLE;
+  EXPECT_TRUE(finds("QDR112"));
+  step("Deliver").settles.emplace_back("Remind");
+  EXPECT_FALSE(finds("QDR112"));
+}
+
 }  // namespace
 }  // namespace quadrille::checker::long_sagas

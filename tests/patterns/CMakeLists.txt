@@ -15,6 +15,9 @@ quadrille_contract(patterns_contract PROTOS
   fees/fee-steps.proto
   trip/quotes.proto
   fair/fair.proto
+  hire/hire.proto
+  market/market_events.proto
+  market/packer.proto
   meal/meal.proto
   parcel/parcel.proto
   plan/plan.proto
@@ -29,8 +32,9 @@ quadrille_tests(patterns_tests IN unit_test
   SOURCES branching_calls_test.cpp calls_test.cpp changed_calls_test.cpp failing_callers_test.cpp recipes_test.cpp inputs_test.cpp
           later_rounds_test.cpp model_test.cpp
           random_changes_test.cpp random_designs_test.cpp random_effects_test.cpp resent_commands_test.cpp step_errors_test.cpp
+          verdicts_test.cpp
   DEPS patterns_contract quadrille::random_designs quadrille::checker quadrille::conform quadrille::evolution quadrille::runtime quadrille::testing
-       quadrille::traffic nlohmann_json::nlohmann_json)
+       quadrille::rerun quadrille::traffic nlohmann_json::nlohmann_json)
 quadrille_tests(patterns_server_tests IN system_test
   SOURCES designs_test.cpp interfaces_test.cpp real_calls_test.cpp real_effects_test.cpp restored_calls_test.cpp
           submitted_calls_test.cpp tools_test.cpp

@@ -29,6 +29,7 @@ TEST_F(Interfaces, WebhookAnswersAndPreferWait) {
   const auto first = post("hall", "/Hold", booking, {{"Prefer", "wait=1"}});
   EXPECT_EQ(json::parse(first.body)["state"], "RUNNING");
   EXPECT_EQ(first.get_header_value("Preference-Applied"), "wait=1");
+  EXPECT_EQ(json::parse(first.body)["verdict"], "RUNNING");
   ASSERT_TRUE(records("checkout", "PageOpened", 1));
   EXPECT_EQ(post("checkout", "/paid", {{"id", "1"}}, {{"X-Signature", "wrong"}}).status, 401);
   EXPECT_EQ(pay("a/b c", "").status, 400);

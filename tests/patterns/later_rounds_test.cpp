@@ -115,6 +115,18 @@ TEST(TimerAfterAFailure, IsMissedOnlyIfTheFailureMayBeIgnored) {
   EXPECT_THAT(codes(model), ::testing::Contains("QDR110"));
 }
 
+TEST(TimerAfterAFailure, IsMissedIfTheSagaMayStopAtALaterEvent) {
+  auto model = design("ride");
+  auto& noted = model.events["ride.Noted"] = model.events.at("ride.AskedAgain");
+  noted.name = "ride.Noted";
+  noted.short_name = "Noted";
+  noted.is_public = true;
+  auto& outcome = model.participants.at(1).steps.at(1).outcomes.at(0);
+  outcome.fields.emplace_back("noted");
+  outcome.events.push_back(noted.name);
+  EXPECT_THAT(codes(model), ::testing::Contains("QDR110"));
+}
+
 TEST(CancelInALoop, MakesTheRoundTheLastOne) {
   Rides rides;
   Dispatch dispatch;
@@ -193,6 +205,15 @@ TEST(WaitInALaterRound, IsPausedWhileAnotherParticipantDecidesOnTheNextRound) {
   EXPECT_EQ(answer_to(system.advance(20min), take), saga);
 }
 
+TEST(WaitInALaterRound, StaysPausedIfAnotherParticipantEndsTheLoop) {
+  Choreography system;
+  const auto saga = system.add<Rides>().add<Dispatch>().when(make<ride::AskRide>("id: 'near'"));
+  const auto said = system.advance(9h).said(saga);
+  EXPECT_EQ(said.back(), "rides.Dropped");
+  EXPECT_THAT(answer_to(system, make<ride::TakeOffer>("id: 'near'")), HasSubstr("No saga waits"));
+  EXPECT_EQ(system.said(saga), said);
+}
+
 TEST(WaitInALaterRound, IsOpenWhileAFurtherTimerThatTheCommandSettlesIsArmed) {
   const auto cancel = make<plan::CancelPlan>();
   for (const auto later : {30min, 90min, 150min, 300min}) {
@@ -216,6 +237,25 @@ TEST(WaitThatCannotOpen, IsForeclosedByTheFailureOfAStepThatRunsOnce) {
   EXPECT_THAT(foreclosed_by(), ::testing::IsEmpty()) << "another round can open it";
   dispatch.steps.at(0).triggers = {"ride.Asked"};
   EXPECT_THAT(foreclosed_by(), ::testing::ElementsAre("ride.NobodyNear"));
+  model.events.at("ride.AskedAgain").roles = model.events.at("ride.Asked").roles;
+  dispatch.steps.at(0).triggers.emplace_back("ride.AskedAgain");
+  EXPECT_THAT(foreclosed_by(), ::testing::IsEmpty()) << "the second start can open it";
+}
+
+TEST(WaitThatCannotOpen, IsForeclosedOnlyByTheCompensationOfAStepThatRunsOnce) {
+  auto model = design("ride");
+  auto& dispatch = model.participants.at(0);
+  auto& offer = dispatch.steps.at(0);
+  const auto is_foreclosed = [&] {
+    return quadrille::contract::wait_rules(model, dispatch, dispatch.steps.at(1)).foreclosed_by.contains("ride.Lapsed");
+  };
+  dispatch.steps.at(2).kind = quadrille::v1::COMPENSATION;
+  offer.triggers = {"ride.Asked"};
+  EXPECT_FALSE(is_foreclosed()) << "it undoes another step";
+  offer.compensated_by = "Lapse";
+  EXPECT_TRUE(is_foreclosed());
+  offer.triggers = {"ride.AskedAgain"};
+  EXPECT_FALSE(is_foreclosed()) << "another participant may ask for a new try";
 }
 
 TEST(TwoKindsOfItems, AreGatheredByOneJoin) {

@@ -257,6 +257,12 @@ class DesignBuilder {
       rpc.triggers.back() = other.triggers.back();
       what = "has another trigger";
     }
+    if (choice == 7 && !rpc.outcomes.empty()) {
+      next_participant();
+      step("Aside", {rpc.outcomes.front()}, {event("Noted", "audience: PUBLIC")},
+           random_() % 2 == 0 ? "kind: RETRIABLE" : "kind: QUERY");
+      what = "has a branch that nothing waits for";
+    }
     if (!what.empty()) design_.mistake = rpc.owner + "." + rpc.name + " " + what;
   }
 

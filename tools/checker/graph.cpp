@@ -58,6 +58,8 @@ bool ends_a_saga(const contract::EventType& event) {
          has_role(event, v1::SagaRole::END_STUCK);
 }
 
+bool has_effect(const contract::Step& step) { return step.kind != v1::QUERY && step.kind != v1::OBSERVER; }
+
 bool can_fail(const Graph& graph, Graph::Node step) {
   return std::ranges::any_of(graph.next(step),
                              [&](Graph::Node node) { return !graph.is_step(node) && graph.event(node).failure; });

@@ -31,5 +31,7 @@ using history::SagaView;
 [[nodiscard]] bool ends_a_saga(const contract::EventType& event);
 /// The step emits an event that says no.
 [[nodiscard]] bool can_fail(const Graph& graph, Graph::Node step);
+/// The step changes something besides recording its events.
+[[nodiscard]] bool has_effect(const contract::Step& step);
 
 }  // namespace quadrille::checker

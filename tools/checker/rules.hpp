@@ -49,7 +49,7 @@ void check_orchestration(const Context& context);  // QDR135 QDR136 QDR137 QDR13
 void check_cycles(const Context& context);      // QDR140 QDR141 QDR142 QDR143 QDR144
 void check_races(const Context& context);       // QDR133 QDR160 QDR161 QDR164 QDR165
 void check_timing(const Context& context);      // QDR116 QDR162 QDR163
-void check_late_steps(const Context& context);  // QDR167
+void check_late_steps(const Context& context);  // QDR112 QDR167
 // Data, holds, configuration, care
 void check_data(const Context& context);           // QDR150 QDR170 QDR171 QDR172 QDR177 QDR179
 void check_holds(const Context& context);          // QDR151 QDR152

@@ -65,6 +65,16 @@ bool SagaFlow::settle_each_other(Graph::Node one, Graph::Node other) const {
   return settled_by(one, other) || settled_by(other, one);
 }
 
+bool SagaFlow::only_gets_stuck(Graph::Node failure) const {
+  bool stuck = false;
+  for (const auto event : events_) {
+    if (!saga_.is_end(event) || !reaches(failure, event)) continue;
+    if (graph_.event(event).is_end()) return false;
+    stuck = true;
+  }
+  return stuck;
+}
+
 void SagaFlow::find_ways() {
   const auto& nodes = saga_.nodes;
   std::vector<std::vector<std::size_t>> next(nodes.size());

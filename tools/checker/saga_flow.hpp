@@ -63,6 +63,8 @@ class SagaFlow {
   [[nodiscard]] bool settled_by(Graph::Node pivot, Graph::Node node) const;
   /// One of the two is named in the other's `settles`.
   [[nodiscard]] bool settle_each_other(Graph::Node one, Graph::Node other) const;
+  /// Every end that follows the failure hands the saga to a person, who decides what is undone.
+  [[nodiscard]] bool only_gets_stuck(Graph::Node failure) const;
   /// Outside the saga, or behind one of its ENDs: where searches of this saga stop.
   [[nodiscard]] bool outside(Graph::Node node) const { return !saga_.nodes.contains(node); }
 

@@ -46,7 +46,6 @@ Did Bench::run(const PlannedRun& planned, const std::vector<Event>& recorded, Ti
     if (did.watch.effects && !did.said.empty())
       for (const auto& timer : runtime::timer_effects(part_, *planned.step)) did.watch.effects->match(timer);
     did.timer_changes = unit.timers().changes;
-    if (keep == Keep::own) unit.flush();
   } catch (const Error& error) {
     did.error = error.what();
     did.later = error.disposition() == Disposition::retry;

@@ -48,7 +48,6 @@ class Bench {
   enum class Keep {
     silent,    ///< its holds where it said nothing; else it is as if it had not run
     recorded,  ///< its holds, and instead of what it said the events of the record
-    own,       ///< everything, and its deadlines
   };
   /// `recorded`: what the record says the step said; empty where it says nothing.
   Did run(const PlannedRun& planned, const std::vector<Event>& recorded, TimePoint at, Keep keep);

@@ -1,6 +1,7 @@
 #include "recordings/rerun/plan.hpp"
 
 #include "contract/orchestration.hpp"
+#include "history/declared.hpp"
 #include "quadrille/error.hpp"
 #include "quadrille/v1/orchestration.pb.h"
 #include "quadrille/v1/supervision_events.pb.h"
@@ -21,37 +22,21 @@ namespace {
 
 using casefile::v1::Run;
 
-/// Also where the event was recorded under a name of old.
-bool says(const runtime::Part& part, const runtime::PlannedStep& step, const Event& event) {
-  const auto emitted = step.declared->emits();
-  if (!part.upcasts(event.type)) return std::ranges::find(emitted, event.type) != emitted.end();
-  return std::ranges::any_of(today(part, {event}), [&](const Event& newer) {
-    return std::ranges::find(emitted, newer.type) != emitted.end();
-  });
-}
-
-/// A transition of an orchestrated saga tells itself what led to it.
-bool moved_by(const runtime::Part& part, const runtime::PlannedStep& step, const Event& transition) {
+/// A person and the clock follow the same events of an orchestrator, so only its transition tells them apart.
+bool is_moved_by_person(const runtime::Part& part, const Event& transition) {
   const auto event = part.parse(transition.type, transition.payload);
   const auto* field =
       contract::field_of_type(*event->GetDescriptor(), std::string(v1::SagaMove::descriptor()->full_name()));
-  if (field == nullptr) return false;
-  switch (static_cast<const v1::SagaMove&>(event->GetReflection()->GetMessage(*event, field)).cause()) {
-    case v1::SagaMove::STARTED:
-      return step.declared->start == contract::Start::command;
-    case v1::SagaMove::TIME:
-      return step.declared->name == contract::time_out_step;
-    case v1::SagaMove::PERSON:
-      return step.declared->name == contract::continue_step;
-    default:
-      return !step.declared->triggers.empty();
-  }
+  return field != nullptr &&
+         static_cast<const v1::SagaMove&>(event->GetReflection()->GetMessage(*event, field)).cause() ==
+             v1::SagaMove::PERSON;
 }
 
-/// Finds out, event by event, which step of the participant recorded what and why.
+/// Groups the participant's events into the runs that recorded them, and rebuilds the trigger of each run.
 class Planner {
  public:
-  Planner(const runtime::Part& part, const casefile::v1::Case& one) : part_(part), case_(one) {
+  Planner(const runtime::Part& part, const casefile::v1::Case& one)
+      : part_(part), case_(one), declared_(part.model(), history::Declared::Knowledge::one_participant) {
     if (!one.header().has_variation()) edits_ = edited_payloads(one, part.name());
     for (const auto& recorded : one.event()) {
       if (!events_.emplace(recorded.id(), casefile::to_event(recorded)).second) continue;  // came twice
@@ -70,6 +55,7 @@ class Planner {
     plan.could_not = gaps();
     if (!plan.could_not.empty()) return plan;
     find_errors();
+    find_steps();
     for (const auto& id : order_) {
       const auto& event = events_.at(id);
       if (event.saga_id != case_.header().saga_id()) continue;  // brought along for its stream's sake
@@ -135,7 +121,7 @@ class Planner {
       if (const auto& type = part_.event_type(today.type);
           !type.subject.empty() && event.stream.category != type.import_context(part_.name()))
         return;  // another participant's copy of an external event
-      auto recorded = recorded_by(*step, event);
+      auto recorded = recorded_by(*step, event.id);
       const bool by_person = part_.orchestrates() && step->declared->name == contract::continue_step;
       if (!by_person || !recorded.empty()) add(plan, heard_run(*step, today), std::move(recorded));
     }
@@ -168,55 +154,63 @@ class Planner {
     return run;
   }
 
-  /// Whether the step may have said it. Commands are said with a transition, which knows.
-  [[nodiscard]] bool may_say(const runtime::PlannedStep& step, const Event& event) const {
-    if (!part_.orchestrates()) return says(part_, step, event);
-    return std::ranges::any_of(order_, [&](const std::string& id) {
-      const auto& other = events_.at(id);
-      return other.stream == part_.stream_of(event.stream.key) && other.causation_id == event.causation_id &&
-             other.recorded_at == event.recorded_at && moved_by(part_, step, other);
-    });
+  /// What the event is in the graph today; an upcaster may make several of it.
+  [[nodiscard]] std::vector<history::Graph::Node> nodes_of(const Event& event) const {
+    if (!part_.upcasts(event.type) || left_out_.contains(event.id)) return {declared_.event_of(event.type)};
+    std::vector<history::Graph::Node> nodes;
+    try {
+      for (const auto& newer : today(part_, {event})) nodes.push_back(declared_.event_of(newer.type));
+    } catch (const Error&) {
+      return {};  // the aggregate that needs it reports the upcaster's error
+    }
+    return nodes;
+  }
+
+  void find_steps() {
+    std::map<std::string, std::string> recorded;  // step names by event id
+    for (const auto& record : case_.header().step_record())
+      for (const auto& id : record.event_id()) recorded[id] = record.step();
+    std::set<std::pair<std::string, TimePoint>> by_person;
+    for (const auto& id : unexplained_)
+      if (const auto& event = events_.at(id); part_.orchestrates() && is_moved_by_person(part_, event))
+        by_person.emplace(event.causation_id, event.recorded_at);
+    for (const auto& id : unexplained_) {
+      const auto& event = events_.at(id);
+      if (by_person.contains({event.causation_id, event.recorded_at})) recorded[id] = contract::continue_step;
+      const auto cause = events_.find(event.causation_id);
+      if (cause == events_.end() && !event.causation_id.empty()) continue;
+      for (const auto from : cause == events_.end() ? std::vector{-1} : nodes_of(cause->second))
+        for (const auto to : nodes_of(event))
+          if (const auto step = to < 0 ? -1 : declared_.step_between(part_.name(), from, to, recorded[id]); step >= 0)
+            steps_.emplace(id, &part_.step(declared_.graph().step(step).name));
+    }
+  }
+
+  [[nodiscard]] const runtime::PlannedStep* step_of(const Event& event) const {
+    const auto found = steps_.find(event.id);
+    return found == steps_.end() ? nullptr : found->second;
   }
 
   /// Own events that the event caused in this step; explained from then on.
-  std::vector<Event> recorded_by(const runtime::PlannedStep& step, const Event& cause) {
+  std::vector<Event> recorded_by(const runtime::PlannedStep& step, const std::string& cause_id) {
     std::vector<Event> recorded;
     for (const auto& id : order_) {
       const auto& event = events_.at(id);
-      if (event.causation_id == cause.id && unexplained_.contains(id) && may_say(step, event))
+      if (event.causation_id == cause_id && unexplained_.contains(id) && step_of(event) == &step)
         recorded.push_back(event);
     }
     for (const auto& event : recorded) unexplained_.erase(event.id);
     return recorded;
   }
 
-  /// A command and the timeout that competes with it may emit the same event; the step record decides.
-  [[nodiscard]] bool was_another_step(const contract::Step& step, const Event& event) const {
-    const auto& records = case_.header().step_record();
-    return std::any_of(records.begin(), records.end(), [&](const auto& record) {
-      return record.step() != step.name && part_.declared().find_step(record.step()) != nullptr &&
-             std::count(record.event_id().begin(), record.event_id().end(), event.id) > 0;
-    });
-  }
-
   /// An own event that no event started a step for: a timer's, a command's, or one whose cause is not in the case.
   void explain(Plan& plan, const Event& event) {
-    for (const auto& declared : part_.declared().steps) {
-      const auto& step = part_.step(declared.name);
-      if (!may_say(step, event) || event.saga_id != case_.header().saga_id()) continue;
-      if (was_another_step(declared, event)) continue;
-      const auto armed_by = events_.find(event.causation_id);
-      if (declared.start == contract::Start::timer && armed_by != events_.end() && is_own(part_, armed_by->second))
-        return add(plan, timer_run(step, armed_by->second), recorded_by(step, armed_by->second));
-      if (declared.start == contract::Start::command && event.causation_id.empty())
-        return add(plan, command_run(step, event), recorded_by(step, {}));
-      if (declared.start == contract::Start::command && armed_by != events_.end() &&
-          std::ranges::count(declared.continues, armed_by->second.type) > 0) {
-        auto run = command_run(step, event);
-        run.cause.id = event.causation_id;
-        return add(plan, std::move(run), recorded_by(step, armed_by->second));
-      }
-    }
+    const auto* step = event.saga_id == case_.header().saga_id() ? step_of(event) : nullptr;
+    const auto cause = events_.find(event.causation_id);
+    if (step != nullptr && step->declared->start == contract::Start::timer && cause != events_.end())
+      return add(plan, timer_run(*step, cause->second), recorded_by(*step, event.causation_id));
+    if (step != nullptr && step->declared->start == contract::Start::command)
+      return add(plan, command_run(*step, event), recorded_by(*step, event.causation_id));
     unexplained_.erase(event.id);
     plan.items.push_back({std::nullopt, {event}, event.recorded_at});
   }
@@ -246,7 +240,7 @@ class Planner {
     run.step = &step;
     run.start = Run::COMMAND;
     run.heard = recorded;
-    run.cause = {recorded.stream.key, recorded.saga_id, "", 0, recorded.traceparent, {}};
+    run.cause = {recorded.stream.key, recorded.saga_id, recorded.causation_id, 0, recorded.traceparent, {}};
     run.note = "the command is not in the recording: it was rebuilt from the fields of the same name that " +
                recorded.type + " carries";
     try {
@@ -273,7 +267,9 @@ class Planner {
 
   const runtime::Part& part_;
   const casefile::v1::Case& case_;
+  const history::Declared declared_;
   std::map<std::string, Event> events_;
+  std::map<std::string, const runtime::PlannedStep*> steps_;  ///< by the id of an own event
   std::vector<std::string> order_;
   std::set<std::string> left_out_;
   std::map<std::string, std::optional<std::string>> edits_;

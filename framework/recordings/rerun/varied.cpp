@@ -10,8 +10,10 @@
 #include "recordings/casefile/case_events.hpp"
 #include "recordings/rerun/bench.hpp"
 #include "recordings/rerun/compare.hpp"
-#include "runtime/steps/waits.hpp"
+#include "recordings/rerun/variation.hpp"
 #include "testing/world.hpp"
+
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
@@ -31,17 +33,6 @@ using casefile::v1::Run;
 constexpr int most_moments = 1'000;
 /// So does an orchestrator that gets no reply.
 constexpr int most_repetitions = 12;
-constexpr std::chrono::days horizon{50 * 365};
-
-testing::World::Settings variation_settings(const Plan& plan, const casefile::v1::Variation& variation) {
-  testing::World::Settings settings{.batch = 1, .beginning = plan.end, .relays = false};
-  settings.retry.gap_wait = 2 * horizon;  // a delay shows what the steps make of it, and parks nothing
-  for (const auto& item : plan.items)
-    if (item.run) settings.beginning = std::min(settings.beginning, item.at);
-  for (const auto& hearing : variation.hears())
-    if (hearing.has_at()) settings.beginning = std::min(settings.beginning, to_time(hearing.at()));
-  return settings;
-}
 
 /// Plays the clients and the other participants of a case, and reports what the runtime lets the steps do.
 class Varied {
@@ -153,24 +144,19 @@ class Varied {
       add_events(add_line(recorded), new_events()).set_note("as recorded: " + recorded.missing);
       return true;
     }
-    PlannedRun run{.step = &step, .start = Run::COMMAND, .cause = recorded.cause, .heard = recorded.heard};
-    run.trigger.reset(recorded.trigger->New());
-    run.trigger->CopyFrom(*recorded.trigger);
-    if (!step.declared->continues.empty() && !step.declared->wait_is_inferred) {
-      using State = runtime::Wait::State;
-      const auto wait = runtime::find_wait(part_, step, *store().begin(), run.cause.key, part_.key_of(*run.trigger));
-      const bool identified = step.correlation.empty() || wait.state != State::unknown;  // it was rebuilt
-      if (identified && (wait.state == State::unknown || wait.state == State::paused)) return false;
-      if (identified && wait.state != State::open) {
-        add_line(run).set_error("the command is refused: its wait ended with " + wait.ended_by);
-        return true;
-      }
-      if (identified) run.cause = wait.cause;
-    }
+    const runtime::MessagePtr command(recorded.trigger->New());
+    command->CopyFrom(*recorded.trigger);
+    correlate(part_, step, *store().begin(), recorded.cause.key, *command);
     command_ = &item;
-    const auto did = bench_->run(run, item.recorded, now(), Bench::Keep::own);
+    const auto answer = world_.instances().front()->loops->commands().run(
+        step, *command,
+        {.idempotency_key = recorded.heard.id, .trace_context = recorded.cause.traceparent, .saga_id = plan_.saga_id});
     command_ = nullptr;
-    if (!did.error.empty() && !calls_.empty()) calls_.back().error = did.error;
+    if (answer.status == 404) return false;
+    if (answer.status > 409 && (calls_.empty() || calls_.back().error.empty())) {
+      calls_.clear();
+      add_line(recorded).set_error("the command is refused: " + nlohmann::json::parse(answer.body).value("detail", ""));
+    }
     report_calls();
     return true;
   }

@@ -18,7 +18,8 @@ namespace quadrille::runtime {
 namespace {
 
 std::string new_saga_id(const Engine::Context& context, const contract::Step& step,
-                        const google::protobuf::Message& command) {
+                        const google::protobuf::Message& command, const CommandRequest& request) {
+  if (!request.saga_id.empty()) return request.saga_id;
   const auto saga = contract::saga_identified_by_key(context.part.model(), step);
   const auto* field = saga.empty() ? nullptr : command.GetDescriptor()->FindFieldByName(step.key);
   const bool is_string = field != nullptr && !field->is_repeated() && field->type() == field->TYPE_STRING;
@@ -37,7 +38,7 @@ Job::Description describe_command(const Engine::Context& context, const contract
           .steps = {step.name},
           .aggregates = is_key(key) ? std::set{key} : std::set<std::string>{},
           // The saga id is chosen once, so a step that runs again has the same idempotency key.
-          .log = {.saga = timer ? timer->saga_id : new_saga_id(context, step, command),
+          .log = {.saga = timer ? timer->saga_id : new_saga_id(context, step, command, request),
                   .step = step.name,
                   .trace = trace_id(request.trace_context)},
           .isolate = timer || !step.continues.empty(),  // its wait is read from committed events

@@ -17,6 +17,7 @@ struct CommandRequest {
   bool webhook = false;
   std::string caller_traceparent = {};
   bool key_is_generated = false;  ///< the command came with an empty key field
+  std::string saga_id = {};       ///< for a rerun: the id that the saga had, instead of a new one
 };
 
 /// For a command that the program itself submits.

@@ -124,7 +124,8 @@ Response EdgeService::saga(const std::string& key, const std::string& saga_id, c
   const auto result = await_result(part_, store_, key, saga_id, wanted, [&] { return !place || stopping_; });
   if (!result.known)
     return problem(404, "Saga not found", "The aggregate in the parameter `key` has no event of this saga.");
-  std::map<std::string, std::string> members{{"key", key}, {"saga_id", saga_id}, {"state", result.state}};
+  std::map<std::string, std::string> members{
+      {"key", key}, {"saga_id", saga_id}, {"state", result.state}, {"verdict", result.verdict}};
   if (result.end) members["event"] = result.end->GetTypeName();
   Response response{200, http::json_object(members), "application/json", {{"Vary", "Prefer"}}};
   if (place) response.headers["Preference-Applied"] = "wait=" + std::to_string(wanted.count());

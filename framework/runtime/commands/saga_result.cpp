@@ -17,12 +17,15 @@ SagaResult result_of(const Part& part, const std::vector<Event>& events) {
       if (messages.contains(read.id)) read.id += "/" + std::to_string(current.size());
       messages[read.id] = std::move(message);
     }
-  if (current.empty()) return {!events.empty(), "RUNNING", nullptr};
+  if (current.empty()) return {.known = !events.empty()};
   const history::Declared declared(part.model(), history::Declared::Knowledge::one_participant);
   // Another participant may have ended the saga, so its deadline says nothing here.
   const auto parts = history::standings(&declared, std::move(current), TimePoint{});
   const auto& standing = history::leading_part(parts);
-  return {true, std::string(history::name_of(standing.state)), std::move(messages[standing.end_event_id])};
+  auto& end = messages[standing.end_event_id];
+  auto state = standing.state;
+  if (state == history::State::compensating) state = end ? history::State::cancelled : history::State::running;
+  return {true, std::string(history::name_of(state)), std::string(history::name_of(standing.state)), std::move(end)};
 }
 
 SagaResult await_result(const Part& part, Store& store, const std::string& key, const std::string& saga_id,
@@ -43,8 +46,7 @@ SagaResult await_result(const Part& part, Store& store, const std::string& key, 
         if (event.saga_id == saga_id) events.push_back(std::move(event));
       }
     if (events.size() > known) result = result_of(part, events);
-    const bool is_over = result.end && result.state != "COMPENSATING";
-    if (!result.known || is_over || std::chrono::steady_clock::now() >= deadline || give_up()) return result;
+    if (!result.known || result.end || std::chrono::steady_clock::now() >= deadline || give_up()) return result;
     std::this_thread::sleep_for(pause);
   }
 }

@@ -9,9 +9,10 @@ namespace quadrille::runtime {
 
 /// A saga as one aggregate of this participant has recorded it.
 struct SagaResult {
-  bool known = false;             ///< the aggregate has an event of the saga
-  std::string state = "RUNNING";  ///< or COMPENSATING, COMPLETED, CANCELLED, STUCK
-  MessagePtr end;                 ///< the first event with an END role
+  bool known = false;               ///< the aggregate has an event of the saga
+  std::string state = "RUNNING";    ///< or what `end` says: COMPLETED, CANCELLED, STUCK. Clients know no other value.
+  std::string verdict = "RUNNING";  ///< history::State, which may also be COMPENSATING, before or after the end
+  MessagePtr end;                   ///< the first event with an END role
 };
 
 /// `events` are the saga's events on the participant's streams for one key.

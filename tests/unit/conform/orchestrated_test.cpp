@@ -18,12 +18,13 @@ using ::testing::IsEmpty;
 class Conducted : public ::testing::Test, protected support::ConductedShop {
  protected:
   /// What was found, but for edges never seen and contracts that are not those of a fingerprint.
-  [[nodiscard]] std::vector<std::string> found() {
+  [[nodiscard]] std::vector<std::string> found(const std::vector<Event>& further = {}) {
     const checker::Contracts contracts({root() / "contracts" / "orchestrated"}, {});
     const checker::Graph graph(contracts.reading().model);
     const auto sagas = checker::sagas(graph);
     Conformance conformance(graph, sagas, {});
     for (const auto& event : world.recorded()) conformance.take(event);
+    for (const auto& event : further) conformance.take(event);
     std::vector<std::string> all;
     const auto report = conformance.finish(world.clock().now());
     if (report.fitness < 1) all.push_back("fitness " + std::to_string(report.fitness));
@@ -74,6 +75,26 @@ TEST_F(Conducted, RepeatsCommandsTheDeclaredWay) {
   come_back("parcels");
   world.advance(std::chrono::hours(1));
   EXPECT_THAT(found(), IsEmpty());
+}
+
+TEST_F(Conducted, RepeatsACompensationForDaysWithinItsLongestWay) {
+  put("shelf", "item/clock", 1);
+  leave("shelf");
+  static_cast<void>(begin());
+  world.advance(std::chrono::hours(48));
+  come_back("shelf");
+  world.advance(std::chrono::hours(2));
+  EXPECT_THAT(found(), IsEmpty());
+}
+
+TEST_F(Conducted, MayNotGoForwardAfterARefusal) {
+  const auto saga = begin();
+  auto events = world.recorded(saga);
+  const auto is = [](const char* name) { return [name](const Event& event) { return event.type.ends_with(name); }; };
+  auto forward = *std::ranges::find_if(events, is(".AuthorizePayment"));
+  forward.id = "another";
+  forward.causation_id = std::ranges::find_if(events, is(".StockRefused"))->id;
+  EXPECT_THAT(found({forward}), ::testing::Contains(::testing::HasSubstr("QDR202")));
 }
 
 }  // namespace

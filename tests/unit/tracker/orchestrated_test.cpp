@@ -55,6 +55,18 @@ TEST_F(JudgeOfTheConducted, WaitsForWhomItHasCommanded) {
   EXPECT_EQ(told.pivot, Pivot::open);
 }
 
+TEST_F(JudgeOfTheConducted, HasOneTimerWhichFollowsItsLatestCommand) {
+  put("shelf", "item/clock", 1);
+  leave("shelf");
+  const auto saga = begin();
+  world.advance(std::chrono::minutes(16));
+  auto timers = standing(saga).timers;
+  std::erase_if(timers, [](const auto& timer) { return !timer.step.starts_with("checkout."); });
+  ASSERT_EQ(timers.size(), 1U);
+  EXPECT_EQ(timers.front().step, "checkout.TimeOut");
+  EXPECT_GT(timers.front().due_at, world.clock().now() - std::chrono::minutes(1));
+}
+
 TEST_F(JudgeOfTheConducted, IsCancelledWhenAllIsUndone) {
   const auto told = standing(begin());
   EXPECT_EQ(told.state, State::cancelled);

@@ -4,6 +4,7 @@
 #include "core/random.hpp"
 #include "history/instances.hpp"
 #include "history/order.hpp"
+#include "history/supervision.hpp"
 #include "patterns/random_design.hpp"
 #include "patterns/random_participant.hpp"
 #include "recordings/conform/conformance.hpp"
@@ -121,28 +122,29 @@ class RandomRun {
     const auto standing = tracker::judge(trail, &contracts_, now).front();
     EXPECT_EQ(history::name_of(standing.state), state) << "the tracker";
     EXPECT_TRUE(is_over(standing.state) || !standing.waiting.empty() || !standing.timers.empty() ||
-                std::ranges::any_of(tracker::legal_acts(standing, &contracts_), &tracker::LegalAct::allowed));
+                std::ranges::any_of(tracker::legal_acts(standing, &contracts_), &tracker::LegalAct::allowed))
+        << "the saga neither offers an action nor names what it waits for";
+    if (standing.ended_at && until_the_end_.empty())
+      for (const auto& event : events) until_the_end_.insert(event.id);
 
     std::vector<Event> replayed;
     for (const auto& entry : replay::timeline(events)) replayed.push_back(entry.event);
     EXPECT_EQ(history::name_of(history::standings(&contracts_.declared, replayed, now).front().state), state)
         << "replay";
 
-    // Prefer: wait knows only the events of its own participant, so it is asked after each of those.
+    // Prefer: wait reads only the events of its own participant. Those of an orchestrator decide the state alone.
+    const auto& edge = roles_.front()->part;
     std::erase_if(events, [](const Event& event) { return event.source != "p0" || history::is_supervision(event); });
-    if (events.size() > std::exchange(known_at_edge_, events.size())) {
-      // An orchestrator's events show a refusal only from its first command to compensate on.
-      const auto at_edge = runtime::result_of(roles_.front()->part, events).state;
-      const bool may_lag =
-          state == "COMPENSATING" && roles_.front()->part.orchestrates() && story.find("Undo") == std::string::npos;
-      EXPECT_TRUE(at_edge == state || (may_lag && at_edge == "RUNNING")) << "Prefer: wait gives " << at_edge;
+    if (events.size() > std::exchange(known_at_edge_, events.size()) || edge.orchestrates()) {
+      EXPECT_EQ(runtime::result_of(edge, events).verdict, state) << "Prefer: wait";
     }
   }
 
   void check_traffic() {
     const auto& graph = contracts_.graph;
     conform::Conformance conformance(graph, contracts_.sagas, {});
-    const auto events = history::causal_order(world_.recorded());
+    auto events = history::causal_order(world_.recorded());
+    std::erase_if(events, history::is_supervision);
     for (const auto& event : events) conformance.take(event);
     auto findings = conformance.finish(world_.clock().now()).findings;
     std::erase_if(findings, [](const auto& finding) { return finding.code == "QDR203"; });  // one run takes one way
@@ -151,9 +153,10 @@ class RandomRun {
       if (instance.saga_id != saga_) continue;
       EXPECT_EQ(instance.ends.size(), 1);
       for (const auto& one : instance.happened) {
-        // The graph leaves out an orchestrator's progress events and the commands that it repeats.
-        const bool by_orchestrator = graph.conducts(graph.before(one.event).front());
-        EXPECT_TRUE(one.step >= 0 || by_orchestrator) << "no edge leads to " << graph.label(one.event);
+        ASSERT_GE(one.step, 0) << "no edge leads to " << graph.label(one.event);
+        const auto kind = graph.step(one.step).kind;
+        EXPECT_TRUE(kind == v1::QUERY || kind == v1::OBSERVER || until_the_end_.contains(events[one.number].id))
+            << graph.label(one.step) << " has its effect after the end";
       }
     }
   }
@@ -168,6 +171,7 @@ class RandomRun {
   World world_;
   std::string saga_;
   std::set<std::string> answered_;
+  std::set<std::string> until_the_end_;  ///< the ids of the events that existed when the saga ended
   std::size_t known_ = 0;
   std::size_t known_at_edge_ = 0;
 };
@@ -175,9 +179,10 @@ class RandomRun {
 /// QUADRILLE_DESIGNS=N tries more seeds.
 void run_designs(bool orchestrated) {
   const char* wanted = std::getenv("QUADRILLE_DESIGNS");
+  const std::uint32_t usual = orchestrated ? 60 : 120;
   std::set<history::State> ends;
-  for (std::uint32_t seed = 1; seed <= (wanted == nullptr ? 60 : std::stoul(wanted)) && !::testing::Test::HasFailure();
-       ++seed) {
+  for (std::uint32_t seed = 1;
+       seed <= (wanted == nullptr ? usual : std::stoul(wanted)) && !::testing::Test::HasFailure(); ++seed) {
     const auto design = orchestrated ? patterns::random_orchestration(seed, {}) : patterns::random_design(seed);
     SCOPED_TRACE("seed " + std::to_string(seed) + ", mistake: " + design.mistake + design.outline);
     pb::DescriptorPool pool(pb::DescriptorPool::generated_pool());

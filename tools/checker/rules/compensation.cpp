@@ -69,23 +69,12 @@ std::vector<Graph::Node> may_be_done(const SagaFlow& saga, Graph::Node sayer) {
   return done;
 }
 
-/// Every end that follows the failure hands the saga to a person, who decides what is undone.
-bool only_gets_stuck(const SagaFlow& saga, Graph::Node failure) {
-  bool stuck = false;
-  for (const auto event : saga.events()) {
-    if (!saga.saga().is_end(event) || !saga.reaches(failure, event)) continue;
-    if (saga.graph().event(event).is_end()) return false;
-    stuck = true;
-  }
-  return stuck;
-}
-
 /// QDR122: a failure after which something that was done stays done.
 void failure_that_undoes_too_little(const Context& context) {
   const auto& graph = context.graph;
   for (const auto& saga : context.sagas)
     for (const auto failure : saga.events()) {
-      if (!graph.event(failure).failure || only_gets_stuck(saga, failure)) continue;
+      if (!graph.event(failure).failure || saga.only_gets_stuck(failure)) continue;
       for (const auto sayer : graph.before(failure)) {
         if (saga.outside(sayer) || graph.step(sayer).kind == v1::COMPENSATION) continue;  // the latter is QDR124's
         for (const auto node : may_be_done(saga, sayer)) {
@@ -148,7 +137,7 @@ void may_not_fail(const Context& context) {
     for (const auto emitted : graph.next(node)) {
       if (graph.is_step(emitted) || !graph.event(emitted).failure) continue;
       if (!compensation &&
-          std::ranges::any_of(context.sagas, [&](const SagaFlow& saga) { return only_gets_stuck(saga, emitted); }))
+          std::ranges::any_of(context.sagas, [&](const SagaFlow& saga) { return saga.only_gets_stuck(emitted); }))
         continue;
       context.add(compensation ? "QDR124" : "QDR125", Severity::error, {node, emitted},
                   graph.label(node) +

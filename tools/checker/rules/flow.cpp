@@ -98,7 +98,8 @@ void activity_after_the_end(const Context& context) {
         for (const auto step : graph.next(end)) {
           const auto& narrowed = graph.step(step).sagas;
           const bool others = !narrowed.empty() && std::ranges::find(narrowed, saga.saga().name) == narrowed.end();
-          if (others || graph.step(step).kind == v1::OBSERVER) continue;
+          const bool resolves = !graph.event(end).is_end() && graph.is_awaited(step);  // a person's, after END_STUCK
+          if (others || resolves || graph.step(step).kind == v1::OBSERVER) continue;
           context.add("QDR112", Severity::error, {step, end},
                       graph.label(step) + " continues after " + graph.event(end).short_name + ", which ends saga " +
                           saga.saga().name,

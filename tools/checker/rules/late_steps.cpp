@@ -1,6 +1,8 @@
 #include "checker/rules.hpp"
+#include "contract/timers.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace quadrille::checker {
 namespace {
@@ -13,13 +15,13 @@ Graph::Node effect_of_command(const SagaFlow& saga, Graph::Node command, bool on
     return saga.outside(node) || saga.saga().is_end(node) ||
            std::ranges::any_of(pivots, [&](Graph::Node pivot) { return saga.settled_by(pivot, node); });
   };
-  const auto has_effect = [&](Graph::Node node) {
+  const auto is_effect = [&](Graph::Node node) {
     if (!graph.is_step(node)) return false;
     const auto kind = graph.step(node).kind;
     return kind == v1::COMPENSATABLE || (!only_compensatable && (kind == v1::RETRIABLE || kind == v1::COMPENSATION));
   };
   if (is_stop(command)) return -1;
-  const auto way = graph.path({command}, has_effect, is_stop);
+  const auto way = graph.path({command}, is_effect, is_stop);
   return way.empty() ? -1 : way.back();
 }
 
@@ -84,6 +86,93 @@ void command_that_comes_too_late(const Context& context, const SagaFlow& saga, G
   }
 }
 
+/// A run that reaches `end` without `late` and without a step that disarms it: one way, and the ways into its joins.
+std::set<Graph::Node> run_without(const SagaFlow& saga, Graph::Node end, Graph::Node late) {
+  const auto& graph = saga.graph();
+  const auto undo = compensation_of(graph, graph.step(late));
+  const auto disarms = [&](Graph::Node node) {
+    return node == late || (node == undo && graph.step(undo).null_safe) || (node != end && saga.saga().is_end(node)) ||
+           (graph.is_step(node) && saga.settle_each_other(node, late));
+  };
+  std::set<Graph::Node> run;
+  for (std::vector<Graph::Node> goals{end}; !goals.empty();) {
+    const auto goal = goals.back();
+    goals.pop_back();
+    if (run.contains(goal) || saga.outside(goal)) continue;
+    for (const auto node : saga.way_without(saga.saga().roots, goal, disarms))
+      if (run.insert(node).second && graph.is_step(node) && graph.step(node).start == contract::Start::all_of)
+        goals.insert(goals.end(), graph.before(node).begin(), graph.before(node).end());
+  }
+  return run;
+}
+
+/// The run has decided against the node: by another outcome, by a rival, or by cancelling its timer.
+bool is_ruled_out(const SagaFlow& saga, const std::set<Graph::Node>& run, Graph::Node node) {
+  const auto& graph = saga.graph();
+  if (run.contains(node)) return false;
+  if (graph.is_awaited(node) || saga.saga().is_end(node)) return true;  // QDR167 judges commands
+  return std::ranges::any_of(run, [&](Graph::Node event) {
+    return !graph.is_step(event) && std::ranges::any_of(graph.before(event), [&](Graph::Node emitter) {
+      if (!run.contains(emitter) && !graph.event(event).has_role(v1::SagaRole::START)) return false;
+      const auto& step = graph.step(emitter);
+      if (graph.is_step(node))
+        return saga.settle_each_other(emitter, node) ||
+               contract::ends_wait(graph.model(), graph.step(node), step, graph.event(event));
+      return std::ranges::any_of(step.outcomes, [&](const contract::OutcomeGroup& group) {
+        return group.exclusive && std::ranges::count(group.events, graph.event(event).name) > 0 &&
+               std::ranges::count(group.events, graph.event(node).name) > 0;
+      });
+    });
+  });
+}
+
+/// The step is a null-safe compensation, and in the run none of the steps that it undoes can succeed.
+bool has_nothing_to_undo(const SagaFlow& saga, const std::set<Graph::Node>& run, Graph::Node undo) {
+  const auto& graph = saga.graph();
+  if (graph.step(undo).kind != v1::COMPENSATION || !graph.step(undo).null_safe) return false;
+  return std::ranges::none_of(saga.steps(), [&](Graph::Node step) {
+    return compensation_of(graph, graph.step(step)) == undo && std::ranges::any_of(graph.next(step), [&](auto event) {
+             return !graph.is_step(event) && !graph.event(event).failure &&
+                    (graph.is_per_item(step) || !is_ruled_out(saga, run, event));
+           });
+  });
+}
+
+/// An orchestrator waits for what it commands, and a step that leads into another saga is that one's.
+bool is_judged_elsewhere(const SagaFlow& saga, Graph::Node step) {
+  const auto& graph = saga.graph();
+  const auto is_command = [&](const std::string& name) { return !graph.model().events.at(name).command_to.empty(); };
+  const auto is_of_another = [&](const v1::SagaRole& role) { return role.saga() != saga.saga().name; };
+  return std::ranges::any_of(graph.step(step).triggers, is_command) ||
+         std::ranges::count(saga.saga().roots, step) > 0 || std::ranges::any_of(saga.events(), [&](Graph::Node event) {
+           return saga.reaches(step, event) && std::ranges::any_of(graph.event(event).roles, is_of_another) &&
+                  !saga.saga().is_end(event);
+         });
+}
+
+/// QDR112: an end does not wait for a step with an effect. `reported` has the nodes of more specific findings.
+void effect_beside_an_end(const Context& context, const SagaFlow& saga, Graph::Node late,
+                          const std::set<std::string>& reported) {
+  const auto& graph = context.graph;
+  for (const auto end : saga.events()) {
+    if (!saga.saga().is_end(end) || !graph.event(end).is_end() || !saga.beside(late, end)) continue;
+    const auto run = run_without(saga, end, late);
+    if (run.empty() || has_nothing_to_undo(saga, run, late) || is_judged_elsewhere(saga, late)) continue;
+    const auto way = saga.way_without(saga.saga().roots, late, [&](Graph::Node node) {
+      return is_ruled_out(saga, run, node) || (!run.contains(node) && reported.contains(graph.full_name(node)));
+    });
+    if (way.empty()) continue;
+    const auto& step = graph.step(late);
+    context.add(
+        "QDR112", Severity::warning, {late, end},
+        graph.label(late) + " can have its effect after " + graph.label(end) + " has ended saga " + saga.saga().name,
+        step.timeout ? "name " + step.name + " in the settles of a step on the way to the end, or make it an OBSERVER"
+                     : "let the end wait for its event, or make it an OBSERVER if the saga does not depend on it",
+        stations(graph, way), saga.saga().name);
+    return;
+  }
+}
+
 }  // namespace
 
 void check_late_steps(const Context& context) {
@@ -93,6 +182,20 @@ void check_late_steps(const Context& context) {
       if (graph.conducts(node) || graph.model().find_participant(graph.step(node).participant)->external) continue;
       if (graph.is_awaited(node)) command_that_comes_too_late(context, saga, node);
     }
+  const std::set<std::string> specific{"QDR128", "QDR163", "QDR165", "QDR166"};
+  std::set<std::string> broken;
+  std::set<std::string> reported;
+  for (const auto& finding : context.findings) {
+    if (finding.severity == Severity::error) broken.insert(finding.about.begin(), finding.about.end());
+    if (specific.contains(finding.code)) reported.insert(finding.about.begin(), finding.about.end());
+  }
+  for (const auto& saga : context.sagas) {
+    // The ways through a saga with an error say little until that is repaired.
+    if (std::ranges::any_of(saga.saga().nodes, [&](auto node) { return broken.contains(graph.full_name(node)); }))
+      continue;
+    for (const auto node : saga.steps())
+      if (has_effect(graph.step(node))) effect_beside_an_end(context, saga, node, reported);
+  }
 }
 
 }  // namespace quadrille::checker

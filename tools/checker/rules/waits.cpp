@@ -3,6 +3,7 @@
 #include "contract/timers.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace quadrille::checker {
 namespace {
@@ -63,22 +64,42 @@ void reply_outside_its_saga(const Context& context, const SagaFlow& saga, Graph:
           saga.saga().name);
 }
 
-/// QDR110: the failure arms no timeout, and its consumers may ignore it.
+/// The nodes after which the saga may stop, without an end and without coming back to `goal`.
+std::set<Graph::Node> dead_ends(const SagaFlow& saga, Graph::Node goal) {
+  const auto& graph = saga.graph();
+  std::set<Graph::Node> dead;
+  const auto goes_on = [&](Graph::Node node) { return !saga.outside(node) && !dead.contains(node); };
+  const auto is_sure = [&](Graph::Node node) {
+    if (!graph.is_step(node))
+      return saga.saga().is_end(node) || std::ranges::any_of(graph.next(node), goes_on) ||
+             std::ranges::all_of(graph.before(node), [&](Graph::Node emitter) {
+               return std::ranges::any_of(timers_after(graph, emitter, node), goes_on);
+             });
+    return node == goal || std::ranges::any_of(graph.step(node).outcomes, [&](const contract::OutcomeGroup& group) {
+             return !group.may_be_nothing && !group.events.empty() &&
+                    std::ranges::all_of(group.events,
+                                        [&](const auto& name) { return goes_on(graph.event_node(name)); });
+           });
+  };
+  for (bool more = true; more;) {
+    more = false;
+    for (const auto node : saga.saga().nodes)
+      if (goes_on(node) && !is_sure(node)) more = dead.insert(node).second;
+  }
+  return dead;
+}
+
+/// QDR110: the failure does not arm a timeout, and what follows it may not carry the saga on.
 void failure_that_strands(const Context& context, const SagaFlow& saga, Graph::Node step) {
   const auto& graph = context.graph;
-  if (std::ranges::none_of(graph.next(step), [&](Graph::Node node) { return graph.is_step(node); })) return;
-  const auto may_ignore = [&](Graph::Node node) {
-    return graph.step(node).kind == v1::OBSERVER ||
-           std::ranges::all_of(graph.step(node).outcomes, &contract::OutcomeGroup::may_be_nothing);
-  };
+  if (!contract::others_may_repeat(graph.model(), graph.step(step))) return;
+  const auto timers = std::ranges::count_if(graph.next(step), [&](Graph::Node node) { return graph.is_step(node); });
   for (const auto event : graph.next(step))
-    if (!graph.is_step(event) && graph.event(event).failure && !ends_a_saga(graph.event(event)) &&
-        !graph.next(event).empty() && timers_after(graph, step, event).empty() &&
-        contract::others_may_repeat(graph.model(), graph.step(step)) &&
-        std::ranges::all_of(graph.next(event), may_ignore))
+    if (!graph.is_step(event) && graph.event(event).failure && !graph.next(event).empty() &&
+        std::ssize(timers_after(graph, step, event)) < timers && dead_ends(saga, step).contains(event))
       context.add("QDR110", Severity::warning, {event, step},
-                  graph.event(event).name + " arms no timer and its consumers may ignore it, so saga " +
-                      saga.saga().name + " may stop there",
+                  graph.event(event).name + " arms no timeout and may lead to no end, so saga " + saga.saga().name +
+                      " may stop there",
                   "let a step carry the saga on from it, or give it audience: PUBLIC so that it arms the timeout", {},
                   saga.saga().name);
 }

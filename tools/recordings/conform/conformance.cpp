@@ -1,12 +1,14 @@
 #include "recordings/conform/conformance.hpp"
 
 #include "checker/metrics.hpp"
+#include "contract/identity.hpp"
 #include "core/time_text.hpp"
 #include "history/ledger.hpp"
 #include "history/supervision.hpp"
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 namespace quadrille::conform {
 namespace {
@@ -95,7 +97,7 @@ void Conformance::judge_event(const Event& event, const history::Instances::Adde
       !event.subject.ends_with("." + type.context + "." + type.aggregate + "." + type.short_name))
     tally("QDR201", Severity::error, type.name + " was published on " + event.subject + ", not where it is declared",
           "publish through the framework", {happening.event}, event.saga_id);
-  const auto& emitters = graph_.before(happening.event);
+  const auto emitters = graph_.emitters(happening.event);
   if (std::ranges::none_of(emitters, [&](Graph::Node step) { return graph_.step(step).participant == event.source; })) {
     tally("QDR201", Severity::error, event.source + " emitted " + type.name + ", which its contract does not declare",
           "declare it in an outcome of " + event.source + ", or stop emitting it", {happening.event}, event.saga_id);
@@ -109,8 +111,6 @@ void Conformance::judge_event(const Event& event, const history::Instances::Adde
     ++unrecorded_;  // its cause came before the range, or is in another participant's store: nothing can be said of it
     return;
   }
-  // Where an orchestrated saga stands, and what it commands once more, is declared but drawn on no way of its own.
-  if (happening.step == nobody && graph_.conducts(emitters.front())) return;
   if (happening.step == nobody) {
     ++missing_;
     const auto edge = (cause < 0 ? std::string("nothing") : graph_.event(cause).short_name) + " -> " + event.source +
@@ -223,6 +223,13 @@ void Conformance::judge_pivot_and_undo(const Instance& instance, const std::stri
              led_to(undo, other);
     });
   };
+  const auto ledger = history::compensation_ledger(graph_, instance);
+  const auto has_had_effect = [&](const Happening& one) {
+    const auto& step = graph_.step(one.step);
+    if (step.kind == v1::COMPENSATION && step.null_safe)
+      return std::ranges::count(ledger, one.step, &history::Debt::compensation) > 0;
+    return checker::has_effect(step) && !graph_.event(one.event).failure;
+  };
   bool failed = false;
   for (const auto& happening : instance.happened) {
     if (happening.step < 0) continue;
@@ -232,14 +239,14 @@ void Conformance::judge_pivot_and_undo(const Instance& instance, const std::stri
       tally("QDR206", Severity::error,
             graph_.label(happening.step) + " undid something in a saga whose pivot had passed",
             "past the pivot a saga only goes forward: see QDR127 and QDR161", {happening.step}, instance.saga_id, saga);
-    if (happening.recorded_at > ended && step.kind != v1::OBSERVER &&
+    if (happening.recorded_at > ended && has_had_effect(happening) &&
         std::ranges::find(instance.ends, happening.event) == instance.ends.end())
       tally("QDR205", Severity::error,
             graph_.label(happening.step) + " emitted " + graph_.event(happening.event).short_name +
                 " after the saga had ended",
             "emit the END event last: see QDR112", {happening.step, happening.event}, instance.saga_id, saga);
   }
-  for (const auto& [done, undo, proof] : history::compensation_ledger(graph_, instance)) {
+  for (const auto& [done, undo, proof] : ledger) {
     const auto& happening = instance.happened[done];
     const auto* undone = proof ? &instance.happened[*proof] : nullptr;
     if (undone == nullptr) {
@@ -285,21 +292,29 @@ void Conformance::judge_repetition(const Instance& instance, const std::string& 
 }
 
 void Conformance::judge_loops(const Instance& instance, const std::string& saga) {
-  std::map<Graph::Node, std::uint32_t> runs;
-  for (const auto& happening : instance.happened)
-    if (happening.step >= 0) ++runs[happening.step];
-  for (const auto& [step, count] : runs) {
-    const auto& bound = graph_.step(step).bound;
-    if (bound && bound->max > 0 && !graph_.is_per_item(step) && count > bound->max + 1)  // the exit is said once more
+  std::map<std::string, std::uint32_t> rounds;  // by loop, as the runtime counts them
+  const Happening* last = nullptr;
+  for (const auto& happening : instance.happened) {
+    if (happening.step < 0 || graph_.is_per_item(happening.step)) continue;
+    const auto& step = graph_.step(happening.step);
+    if (!step.bound) continue;
+    const auto* before = std::exchange(last, &happening);
+    const bool same_run = before != nullptr && before->step == happening.step && before->cause == happening.cause;
+    auto& count = rounds[contract::loop_name(step)];
+    if (!same_run && ++count > step.bound->max + 1 && step.bound->max > 0)  // the exit is said once more
       tally("QDR208", Severity::error,
-            graph_.label(step) + " ran more often than its bound of " + std::to_string(bound->max),
-            "the loop has to be left by " + bound->exit, {step}, instance.saga_id, saga);
+            graph_.label(happening.step) + " ran more often than its bound of " + std::to_string(step.bound->max),
+            "the loop has to be left by " + step.bound->exit, {happening.step}, instance.saga_id, saga);
+    if (graph_.event(happening.event).name == step.loop_exit()) count = 0;
+    for (const auto& inner : step.bound->resets) rounds.erase(inner);
   }
   const auto limit = hop_limits_[static_cast<std::size_t>(instance.saga)];
   std::vector<std::uint64_t> hops(instance.happened.size(), 1);
   for (std::size_t i = 0; i < instance.happened.size(); ++i) {
     const auto& happening = instance.happened[i];
-    const bool anew = happening.step >= 0 && graph_.begins_anew(happening.step);
+    // An orchestrator's clock repeats a command without limit.
+    const bool anew = happening.step >= 0 && (graph_.begins_anew(happening.step) ||
+                                              (graph_.conducts(happening.step) && graph_.step(happening.step).timeout));
     if (!anew && happening.cause >= 0 && static_cast<std::size_t>(happening.cause) < i)
       hops[i] = hops[static_cast<std::size_t>(happening.cause)] + 1;
     // The limit counts the steps up to an end, and observers may follow that.
