@@ -3,6 +3,8 @@
 #include "core/envelope.hpp"
 #include "patterns/outside_calls.hpp"
 
+#include <atomic>
+
 namespace patterns {
 namespace {
 
@@ -71,6 +73,69 @@ TEST_F(InterruptedCalls, AnAnswerSurvivesACrashBetweenTwoRunsForALock) {
   world_.stop(*world_.instances()[0], false);
   world_.start(*world_.instances()[0]);
   expect_one_charge();
+}
+
+TEST_F(InterruptedCalls, ADeclineThatDoesNotCommitInTimeIsNotFinal) {
+  struct SlowClock final : Clock {
+    explicit SlowClock(TimePoint its_time) : time(its_time) {}
+    [[nodiscard]] TimePoint now() const override { return time; }
+    [[nodiscard]] runtime::Instant steady() const override { return has_called ? Clock::steady() + 11s : began; }
+    const TimePoint time;
+    const runtime::Instant began = std::chrono::steady_clock::now();
+    std::atomic<bool> has_called = false;
+  } clock(world_.clock().now());
+  order();
+  service_.after_confirm = [&](Step&) {
+    if (!clock.has_called.exchange(true)) throw Error(Disposition::park, "the hall is full");
+  };
+  world_.actor("fair").store.on_moment([&](memory::MemoryStore::Moment moment) {
+    if (moment == memory::MemoryStore::Moment::before_commit && clock.has_called) throw Contention("a deadlock");
+  });
+  // Only an engine with threads enforces the time limit of a command.
+  const auto& ports = world_.instances()[0]->loops->engine().context();
+  runtime::Engine engine(
+      {ports.part, ports.store, ports.leases, clock, ports.log, ports.instruments, ports.stopper, ports.publish}, {});
+  const runtime::RetryPolicy retry;
+  runtime::CommandRunner commands(engine, retry);
+  const auto confirm = make<fair::ConfirmVisit>("id: 'a' comes: true");
+  const auto response = commands.run(role_.part.step("Confirm"), confirm, runtime::library_request(confirm, "yes"));
+  engine.stop(0ms);
+  world_.actor("fair").store.on_moment({});
+  world_.advance(1min);
+  EXPECT_EQ(count("Confirmed"), 1U) << "its timer runs the command again";
+  EXPECT_EQ(response.status, 503);
+}
+
+TEST_F(InterruptedCalls, AMailDoesNotHoldUpWhatTheNextStepOfItsMessageWaitsFor) {
+  bool has_given = false;
+  service_.on_give = [&](Step&, std::int64_t) { has_given = true; };
+  service_.instead_of_pay = [&](Step& step) {
+    if (!has_given) throw NotYet("no donation has come");
+    service_.ask(step, "charge", "ticket", 1900);
+  };
+  order();
+  int refusals = 0;
+  for (; refusals < 40 && send("Give", make<fair::Donate>("id: 'a' cents: 1"), "gift").status == 503; ++refusals)
+    world_.advance(10s);
+  EXPECT_EQ(refusals, 0);
+  expect_one_charge();
+  EXPECT_EQ(keys_["welcome mail of a"].size(), 1U);
+}
+
+TEST_F(InterruptedCalls, AnOutageUsesUpNoAttemptsOfALaterFailure) {
+  int refusals = 2;
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "ticket", 1900);
+    static_cast<void>(step.outside(
+        "receipt", [&](const std::string&) { return refusals-- > 0 ? throw Error(Disposition::retry, "429") : true; }));
+  };
+  unanswered_ = "ticket";
+  order();
+  world_.advance(10min);
+  unanswered_.clear();
+  world_.advance(1h);
+  EXPECT_EQ(count("Paid"), 1U);
+  EXPECT_TRUE(store().begin()->inbox().look("fair", {}, 1).empty());
 }
 
 TEST(RolledBackBatch, ItsTimerDoesNotOvertakeAPivotThatHasCalledMeanwhile) {

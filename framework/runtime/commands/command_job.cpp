@@ -284,7 +284,8 @@ http::Response CommandJob::response() const {
   }
   if (state.failure) {
     auto failure = *state.failure;
-    if (has_open_call()) failure.kind = Failure::Kind::transient;  // the command is not over
+    // The command is not over. The calls of a cancelled job are still open in the database, so its timer runs it again.
+    if (has_open_call() || (state.cancelled && !state.calls.records.empty())) failure.kind = Failure::Kind::transient;
     return response_to(failure, shown(failure.reason), context_.log);
   }
   if (state.cancelled || !state.decision) {

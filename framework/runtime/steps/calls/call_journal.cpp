@@ -62,6 +62,13 @@ void CallJournal::check_none_is_left(const Part& part) const {
   }
 }
 
+// Such a call counts as one that has used up its time. It stays open, so the next attempt gets its answer.
+void CallJournal::let_others_pass(const Part& part, TimePoint now) {
+  for (auto& call : calls.records)
+    if (call.is_open() && call.has_answer() && !decides_saga(part, call))
+      call.started_at = std::min<TimePoint>(call.started_at, now - open_call_patience);
+}
+
 void CallJournal::end_command() {
   for (std::size_t i = 0; i < calls.records.size(); ++i)
     if (auto& call = calls.records[i]; may_stand(call) && (!reached.contains(i) || is_rejected(call)))

@@ -32,6 +32,8 @@ struct CallJournal {
 
   /// Throws Error(park) if an earlier attempt has made a call that this one has not reached.
   void check_none_is_left(const Part& part) const;
+  /// A step waits for other work, so the answered calls of the job's earlier steps hold that up no longer.
+  void let_others_pass(const Part& part, TimePoint now);
   /// The command commits, so no resend takes up the abandoned calls that it has left out.
   void end_command();
   /// Empties the journal. Returns the records as they commit with the job's steps.

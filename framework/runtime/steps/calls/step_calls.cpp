@@ -360,6 +360,7 @@ void StepCalls::step_threw(bool by_effect) {
     if (bare.status == Status::failed && run_.step.kind != v1::QUERY) bare.rejections = max_rejections;
   }
   if (declines) return decline();
+  if (thrown == Thrown::not_yet && !by_effect) run_.journal.let_others_pass(run_.part, run_.now);
   if (!last_ || bare_) return;
   auto& record = records_[*last_];
   const auto reject = [this](CallRecord& call) {
