@@ -8,6 +8,7 @@
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
+#include "history/order.hpp"
 #include "history/standing.hpp"
 #include "jetstream/stream_follower.hpp"
 #include "jetstream/tool_settings.hpp"
@@ -215,9 +216,10 @@ int follow_saga(const ReplayOptions& options) {
   const auto contracts = find_contracts(options);
   if (!contracts) std::cerr << "quadrille: the saga's end event is therefore unknown; stop with Ctrl-C\n";
   replay::Story story;
-  auto saga = newest_saga(options.saga, cases::SagaFinder(options.source).find_indexed(options.saga));
+  cases::SagaFinder finder(options.source);
+  auto saga = newest_saga(options.saga, finder.find_indexed(options.saga));
   if (options.format != "json") std::cout << replay::line_heading() << std::endl;
-  follow_events(options.source, [&](const Event& event) {
+  const auto tell = [&](const Event& event) {
     if (event.stream.key == saga) saga = event.saga_id;  // it had not started yet
     if (event.saga_id != saga || story.has(event.id)) return true;
     const auto entry = story.add(event);
@@ -227,7 +229,9 @@ int follow_saga(const ReplayOptions& options) {
       std::cout << replay::as_line(entry) << std::endl;
     const auto* type = contracts ? contracts->reading().model.find_event(event.type) : nullptr;
     return type == nullptr || !cases::ends_saga(*type);
-  });
+  };
+  // After an erasure, the stream can have a saga's end before the copies of its earlier events.
+  if (std::ranges::all_of(history::causal_order(finder.saga(saga)), tell)) follow_events(options.source, tell);
   return 0;
 }
 
