@@ -35,6 +35,15 @@ CREATE TRIGGER skip_expired BEFORE INSERT ON quadrille.inbox
 -- The references (FIELD=VALUE) of the archived saga that the row is about. Erasure finds the row's texts by them.
 ALTER TABLE quadrille.audit ADD COLUMN refers_to text[];
 
+-- Erasure finds an archived saga by the fingerprints of its references. Its values may still be in an aggregate that
+-- has stayed, in the tracker or in a backup.
+CREATE TABLE quadrille.archived_sagas (
+  saga_id    text COLLATE "C" PRIMARY KEY,
+  refers_to  bigint[] NOT NULL,
+  kept_until date     NOT NULL
+);
+GRANT SELECT ON quadrille.archived_sagas TO quadrille_service;
+
 -- Keys whose aggregates are archived. A step would take such a key for a new one, and do its work again.
 CREATE TABLE quadrille.archived_keys (
   fingerprint   bigint PRIMARY KEY,
@@ -69,7 +78,8 @@ BEGIN
       RETURN NEW;
     END IF;
   END IF;
-  RAISE check_violation USING MESSAGE = 'the aggregate of this key is archived and takes no further steps';
+  RAISE check_violation USING MESSAGE = 'the aggregate of this key is archived; use a new key, or free this one '
+    'as described under "Retention of events" in data.md';
 END
 $$;
 CREATE TRIGGER refuse_archived_key BEFORE INSERT ON quadrille.events

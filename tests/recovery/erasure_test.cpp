@@ -81,6 +81,27 @@ class Erasure : public PostSystem {
     EXPECT_TRUE(has("depot", "waiting WHERE consumer = 'depot' AND stuck"));
     return sql("SELECT message_id FROM quadrille.waiting WHERE consumer = 'depot' AND stuck", "depot");
   }
+  void expect_no_event_from_before_the_start(const std::function<void()>& before_erasure) {
+    open_post();
+    launch("front");
+    const auto partitions = jetstream::connect({.url = system_->nats().url()})->layout().partitions;
+    std::string early = "early";
+    while (lane_of(early, partitions) != lane_of("own", partitions)) early += "y";
+    ASSERT_EQ(command("Order", order_of(early, "c-2", bystander)), 201);
+    ASSERT_TRUE(has("front", "outbox", 0));
+    const std::size_t last = nats("STREAM.INFO.EVT")["state"]["last_seq"];
+    output_of(0, {"deploy", post_contracts, "--nats-url", system_->nats().url(), "--participant", "depot",
+                  "--from-message", std::to_string(last + 1)});
+    launch("depot");
+    ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+    ASSERT_TRUE(thanked(1));
+    ASSERT_TRUE(has("depot", "outbox", 0));
+    before_erasure();
+    const auto calls_before = calls();
+    output_of(0, erasing());
+    EXPECT_EQ(calls(), calls_before);
+    EXPECT_EQ(count("events WHERE key = '" + early + "'", "depot"), 0);
+  }
 };
 
 TEST_F(Erasure, LeavesAPlantedValueNowhereAndKeepsThoseOfOthers) {
@@ -217,26 +238,75 @@ TEST_F(Erasure, WaitsForAStepThatHasTheValueAndKeepsTheOrderInTheStream) {
   EXPECT_EQ(erasure.wait(std::chrono::minutes(2)), 0) << content(output);
   EXPECT_THAT(places_of(planted), IsEmpty());
   EXPECT_THAT(ahead_of_their_predecessors(), IsEmpty());
+
+  // The first message is purged, but the history is complete until its copy goes too.
+  const std::vector<std::string> rebuilding{"rebuild", "--participant", "depot", "--nats-url", system_->nats().url()};
+  EXPECT_THAT(tool(rebuilding).output, AllOf(HasSubstr("has caught up"), Not(HasSubstr("history is missing"))));
+  nats("STREAM.PURGE.EVT", {{"keep", 1}});
+  EXPECT_THAT(output_of(1, rebuilding), HasSubstr("history is missing"));
+}
+
+TEST_F(Erasure, WaitsForTheFirstStepOfAParticipantInAnEndedSaga) {
+  open_post();
+  launch("depot");
+  launch("front");
+  fail("Pack own");
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  const auto message = parked_at_depot();
+  // The saga counts as ended, as if Pack only observed it.
+  sql("INSERT INTO quadrille.archived_ends VALUES ('" + saga_of("own") + "', now() + interval '1 day')", "front");
+  empty_stream();  // otherwise the command would wait for the copy of that message
+  fail("slow");
+  mend("Pack own");
+  output_of(0, {"parked", "retry", "--nats-url", system_->nats().url(), "--participant", "depot", "--message", message,
+                "--why", "mended"});
+  ASSERT_TRUE(has("depot", "attempts WHERE key = 'own'"));
+  auto arguments = erasing();
+  arguments.insert(arguments.begin(), binaries() / "quadrille");
+  const auto output = folder_.path() / "out";
+  embedded::ChildProcess erasure({.arguments = arguments, .output = output, .directory = root()});
+  EXPECT_TRUE(in_time([&] { return !erasure.running() || content(output).find("is running") != std::string::npos; }));
+  mend("slow");
+  const auto exit_code = erasure.wait(std::chrono::minutes(2));
+  ASSERT_TRUE(in_time([&] { return count("calls WHERE step = 'Pack' AND status <> 1", "depot") > 0; }));
+  // The call may be open when the command looks again. It then refuses.
+  if (exit_code == 0)
+    EXPECT_THAT(places_of(planted), IsEmpty()) << content(output);
+  else
+    EXPECT_THAT(content(output), HasSubstr("has an open call"));
+}
+
+// A copy follows the events that were published meanwhile, and those of the aggregates that had no values.
+TEST_F(Erasure, ReplayAndTheTrackerDoNotDependOnTheOrderInTheStream) {
+  open_post({.services = {dev::tracker_service(binaries(), folder_.path())}});
+  launch("depot");
+  launch("front");
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1) && has("depot", "outbox", 0));
+  halt("depot");
+  halt("front");
+  auto messages = messages_in("EVT");
+  std::ranges::reverse(messages);
+  nats("STREAM.PURGE.EVT");
+  const auto broker = jetstream::connect({.url = system_->nats().url()});
+  for (auto& message : messages) {
+    message.headers["Nats-Msg-Id"] += "-again";
+    ASSERT_EQ(broker->publish(std::span(&message, 1)).at(0), Published::stored);
+  }
+  const auto saga = saga_of("own");
+  for (const auto* option : {"--personal", "--follow"})
+    EXPECT_THAT(output_of(0, {"replay", "--saga", saga, "--nats-url", system_->nats().url(), option}),
+                ::testing::ContainsRegex("front +Ordered .*depot +Packed .*front +Closed "));
+  launch("tracker");
+  EXPECT_TRUE(in_time([&] { return from_tracker("/api/sagas").find("COMPLETED") != std::string::npos; }));
 }
 
 TEST_F(Erasure, GivesAParticipantNoEventFromBeforeItsStart) {
-  open_post();
-  launch("front");
-  const auto partitions = jetstream::connect({.url = system_->nats().url()})->layout().partitions;
-  std::string early = "early";
-  while (lane_of(early, partitions) != lane_of("own", partitions)) early += "y";
-  ASSERT_EQ(command("Order", order_of(early, "c-2", bystander)), 201);
-  ASSERT_TRUE(has("front", "outbox", 0));
-  const std::size_t last = nats("STREAM.INFO.EVT")["state"]["last_seq"];
-  output_of(0, {"deploy", post_contracts, "--nats-url", system_->nats().url(), "--participant", "depot",
-                "--from-message", std::to_string(last + 1)});
-  launch("depot");
-  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
-  ASSERT_TRUE(thanked(1));
-  const auto calls_before = calls();
-  output_of(0, erasing());
-  EXPECT_EQ(calls(), calls_before);
-  EXPECT_EQ(count("events WHERE key = '" + early + "'", "depot"), 0);
+  expect_no_event_from_before_the_start([] {});
+}
+
+TEST_F(Erasure, GivesAParticipantNoEventFromBeforeItsStartAfterItsConsumersHaveMoved) {
+  expect_no_event_from_before_the_start([this] { add_stream(); });
 }
 
 // An event that is published during an erasure precedes the copies of its predecessors, by any distance.

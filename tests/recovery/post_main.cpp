@@ -1,5 +1,5 @@
 // Two participants that spread an email address as far as they can. A step fails while POST_FOLDER has a file that is
-// named after the step and the order, such as `Pack 7`. Rate waits while there is a file `slow`.
+// named after the step and the order, such as `Pack 7`. Rate and Pack wait while there is a file `slow`.
 #include "post/depot.quadrille.hpp"
 #include "post/front.quadrille.hpp"
 #include "quadrille/from.hpp"
@@ -21,6 +21,11 @@ struct Addressee {
   void apply(const google::protobuf::Message& /*event*/) {}
 };
 
+void wait_while_slow() {
+  while (std::filesystem::exists(std::filesystem::path(std::getenv("POST_FOLDER")) / "slow"))
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+}
+
 void call_provider(const std::string& name, const std::string& email, Step& step) {
   const std::filesystem::path folder = std::getenv("POST_FOLDER");
   if (std::filesystem::exists(folder / (name + " " + step.key())))
@@ -40,8 +45,7 @@ struct Front final : FrontSteps<Addressee> {
     return quadrille::from<Closed>(packed);
   }
   Rated rate(const RateOrder& /*command*/, const Addressee& state, Step& /*step*/) override {
-    while (std::filesystem::exists(std::filesystem::path(std::getenv("POST_FOLDER")) / "slow"))
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    wait_while_slow();
     Rated rated;
     rated.set_email(state.email);
     return rated;
@@ -50,6 +54,7 @@ struct Front final : FrontSteps<Addressee> {
 
 struct Depot final : DepotSteps<Addressee> {
   Packed pack(const Ordered& ordered, const Addressee& /*state*/, Step& step) override {
+    wait_while_slow();
     call_provider("Pack", ordered.email(), step);
     return quadrille::from<Packed>(ordered);
   }

@@ -46,6 +46,22 @@ class PostSystem : public RecoveryFixture {
     return sql("SELECT saga_id FROM quadrille.events WHERE key = '" + order + "' AND version = 1", "front");
   }
 
+  /// Removes all messages after both participants have confirmed them, as their expiry does.
+  void empty_stream() {
+    for (const auto* name : {"depot", "front"}) ASSERT_TRUE(has(name, "outbox", 0));
+    const auto last = nats("STREAM.INFO.EVT")["state"]["last_seq"].dump();
+    for (const auto* name : {"depot", "front"})
+      ASSERT_TRUE(in_time([&] { return count("checkpoints WHERE consumed >= " + last, name) > 0; }));
+    nats("STREAM.PURGE.EVT");
+  }
+
+  /// From now on, the participants read two streams, and `EVT` only copies them.
+  void add_stream() {
+    for (const auto* name : {"depot", "front"}) halt(name);
+    output_of(0, {"deploy", post_contracts, "--nats-url", system_->nats().url(), "--streams", "2"});
+    for (const auto* name : {"depot", "front"}) launch(name);
+  }
+
   /// From now on, commands get contracts in which this text of front_events.proto is replaced.
   void edit_contracts(const std::string& text, const std::string& replacement) {
     contracts_ = folder_.path() / "contracts" / new_uuid() / "post";

@@ -10,7 +10,7 @@ namespace {
 class EventRetention : public PostSystem {
  protected:
   void SetUp() override {
-    open_post();
+    open_post({.services = {dev::tracker_service(binaries(), folder_.path())}});
     ASSERT_FALSE(nats("STREAM.CREATE.CARRIER", {{"name", "CARRIER"}, {"subjects", {"carrier.>"}}}).contains("error"));
     launch("depot");
     launch("front");
@@ -18,19 +18,14 @@ class EventRetention : public PostSystem {
   void place(const std::string& order) { ASSERT_EQ(command("Order", {{"order_id", order}}), 201); }
   /// Forty days pass, in which the stream and the inboxes forget all that has happened.
   void grow_old() {
-    for (const auto* name : {"depot", "front"}) {
-      ASSERT_TRUE(has(name, "outbox", 0));
-      ASSERT_TRUE(has(name, "waiting WHERE NOT stuck", 0));
-    }
-    const auto last = nats("STREAM.INFO.EVT")["state"]["last_seq"].dump();
-    for (const auto* name : {"depot", "front"}) {
-      ASSERT_TRUE(in_time([&] { return count("checkpoints WHERE consumed >= " + last, name) > 0; }));
+    for (const auto* name : {"depot", "front"})
+      ASSERT_TRUE(has(name, "outbox", 0) && has(name, "waiting WHERE NOT stuck", 0));
+    empty_stream();
+    for (const auto* name : {"depot", "front"})
       sql("UPDATE quadrille.events SET recorded_at = recorded_at - interval '40 days'; "
           "UPDATE quadrille.arrivals SET arrived_at = arrived_at - interval '40 days'; "
           "UPDATE quadrille.calls SET started_at = started_at - interval '40 days'; DELETE FROM quadrille.inbox",
           name);
-    }
-    nats("STREAM.PURGE.EVT");
     nats("STREAM.PURGE.CARRIER");
   }
   std::vector<std::string> expiring(const std::vector<std::string>& arguments = {"--apply"}) {
@@ -149,7 +144,7 @@ TEST_F(EventRetention, RefusesWorkForAnArchivedKey) {
   late.id = new_uuid();
   late.saga_id = new_uuid();
   publish(*jetstream::connect({.url = system_->nats().url()}), late);
-  EXPECT_TRUE(has("depot", "waiting WHERE stuck AND reason LIKE '%is archived%'"));
+  EXPECT_TRUE(has("depot", "waiting WHERE stuck AND reason LIKE '%is archived; use a new key%'"));
   EXPECT_EQ(calls().size(), calls_before);
   EXPECT_EQ(count("calls WHERE aggregate = 'done'", "front") + count("deadlines", "front"), 0);
   place("next");
@@ -176,6 +171,10 @@ TEST_F(EventRetention, KeepsAKeyInAllDatabasesWhileAStepRunsOnItInOne) {
 TEST_F(EventRetention, LeavesNoValueThatErasureCannotFind) {
   const std::string email = "zelda.planted@example.com";
   nlohmann::json order{{"order_id", "own"}, {"customer_id", "c-1"}, {"email", email}};
+  const auto in_tracker = [&] {
+    return sql("SELECT count(*) FROM tracker_1.trail WHERE position('" + email + "' IN events) > 0", "tracker") != "0";
+  };
+  launch("tracker");
   fail("Pack own");
   ASSERT_EQ(command("Order", order), 201);
   ASSERT_TRUE(has("depot", "waiting WHERE stuck"));
@@ -186,10 +185,15 @@ TEST_F(EventRetention, LeavesNoValueThatErasureCannotFind) {
                 sql("SELECT message_id FROM quadrille.waiting WHERE stuck", "depot"), "--payload",
                 folder_.path() / "edit.json", "--why", "asked by " + email});
   ASSERT_TRUE(thanked(1));
+  ASSERT_TRUE(in_time(in_tracker));
   const auto saga = saga_of("own");
   grow_old();
   place("young");
   ASSERT_TRUE(thanked(2));
+  ASSERT_TRUE(has("depot", "outbox", 0));
+  halt("depot");
+  copy_database("depot", "backup");
+  launch("depot");
   output_of(0, expiring());
   ASSERT_EQ(keys("events", "front"), "young");
   for (const auto* name : {"depot", "front"}) {
@@ -202,6 +206,43 @@ TEST_F(EventRetention, LeavesNoValueThatErasureCannotFind) {
   output_of(0, on_deployment({"erase"}, {"--reference", "customer_id=c-1", "--apply", "--why", "request 4711"}));
   EXPECT_EQ(count(with_value, "depot"), 0);
   EXPECT_EQ(count("audit WHERE act = 'erase:customer_id=c-1'", "depot"), 1);
+  EXPECT_TRUE(eventually([&] { return !in_tracker(); }));
+
+  // No event in this backup has the reference.
+  halt("depot");
+  copy_database("backup", "depot");
+  output_of(0, on_deployment({"recover"}, {"--apply", "--accept"}));
+  EXPECT_EQ(count(with_value, "depot"), 0);
+  EXPECT_EQ(count("events WHERE position('" + email + "' IN payload) > 0", "depot"), 0);
+}
+
+TEST_F(EventRetention, ErasureFindsWhatAnArchivedSagaHasLeftInAnotherAggregate) {
+  ASSERT_EQ(command("Order", {{"order_id", "own"}, {"customer_id", "c-1"}, {"email", "zelda@example.com"}}), 201);
+  nlohmann::json with_guest{{"order_id", "with a guest"}, {"customer_id", "c-2"}, {"email", "yuri@example.com"}};
+  with_guest["guests"] = {{{"customer_id", "c-1"}, {"email", "zelda@example.com"}}};
+  ASSERT_EQ(command("Order", with_guest), 201);
+  ASSERT_TRUE(thanked(2));
+  grow_old();
+  // The depot has keys of its own, and timers of other sagas keep its aggregates.
+  sql("UPDATE quadrille.events SET key = 'parcel ' || key; INSERT INTO quadrille.deadlines (id, step, key, saga_id, "
+      "causation_id, hops, traceparent, due_at) SELECT id, 'Thank', key, 'other', '', 1, '', now() + interval '1 year' "
+      "FROM quadrille.events WHERE version = 1",
+      "depot");
+  place("young");
+  ASSERT_TRUE(thanked(3));
+  output_of(0, expiring());
+  EXPECT_EQ(keys("events", "front"), "with a guest, young");
+  EXPECT_EQ(count("archived_sagas WHERE kept_until = 'infinity'", "front"), 1);
+
+  output_of(0, on_deployment({"erase"}, {"--reference", "customer_id=c-1", "--apply", "--why", "request 4711"}));
+  EXPECT_EQ(count("events WHERE position('zelda@' IN payload) > 0", "depot"), 0);
+  EXPECT_EQ(count("events WHERE position('yuri@' IN payload) > 0", "depot"), 1);
+
+  sql("DELETE FROM quadrille.deadlines", "depot");
+  sql("UPDATE quadrille.events SET recorded_at = now() - interval '40 days' WHERE category = 'supervision'", "depot");
+  output_of(0, expiring());
+  EXPECT_EQ(keys("events", "depot"), "parcel with a guest, young");  // the front has noted its erasure just now
+  EXPECT_EQ(count("archived_sagas WHERE kept_until = 'infinity'", "front"), 0);
 }
 
 TEST_F(EventRetention, RefusesLikeErasureWhileAnInstanceOfAnOlderReleaseRuns) {
@@ -227,6 +268,19 @@ TEST_F(EventRetention, KeepsAggregatesThatOutliveTheirSagas) {
   EXPECT_THAT(output_of(0, expiring()), HasSubstr("may be needed again"));
   EXPECT_EQ(keys("events", "front"), "idle, without a saga, young");
   EXPECT_EQ(keys("events", "depot"), "idle, young");
+}
+
+TEST_F(EventRetention, WorksAfterTheNumberOfStreamsWasRaised) {
+  place("done");
+  ASSERT_TRUE(thanked(1));
+  grow_old();
+  add_stream();
+  place("young");
+  ASSERT_TRUE(thanked(2));
+  ASSERT_TRUE(in_time([&] { return nats("STREAM.INFO.EVT")["state"]["messages"] == 4; }));
+  nats("STREAM.PURGE.EVT", {{"keep", 1}});
+  output_of(0, expiring());
+  EXPECT_EQ(keys("events", "front"), "young");
 }
 
 TEST_F(EventRetention, RefusesWhileAStoppedParticipantHasMissedEvents) {

@@ -3,6 +3,7 @@
 #include "app/recovery/query.hpp"
 #include "core/republished.hpp"
 
+#include <cstdlib>
 #include <thread>
 
 namespace quadrille::recovery {
@@ -58,14 +59,20 @@ TimePoint retention_start(Store& store, std::chrono::seconds max_age) {
   return max_age.count() == 0 ? TimePoint{} : store.now() - max_age * 99 / 100;
 }
 
-void republish(Broker& broker, const Layout& layout, const std::vector<Event>& events) {
+std::uint64_t replaced_by(const Message& message) {
+  const auto header = message.headers.find(republished_header);
+  return header == message.headers.end() ? 0 : std::strtoull(header->second.c_str(), nullptr, 10);
+}
+
+void republish(Broker& broker, const Layout& layout, const std::vector<Event>& events,
+               const std::map<std::string, std::uint64_t>& replaced) {
   // The broker may store the messages of one call in any order, so a call has one event per aggregate.
   std::map<StreamName, std::size_t> depth;
   std::map<std::size_t, std::vector<Message>> waves;
   for (const auto& event : events) {
     auto& message = waves[depth[event.stream]++].emplace_back(to_message(event));
     message.subject = layout.route(message.subject, event.stream.key);
-    message.headers[republished_header] = "true";
+    message.headers[republished_header] = replaced.contains(event.id) ? std::to_string(replaced.at(event.id)) : "true";
     if (wire_bytes(message) > broker.max_message_bytes()) message.headers.erase(republished_header);
   }
   for (const auto& [number, messages] : waves) {

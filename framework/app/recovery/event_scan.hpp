@@ -29,6 +29,11 @@ class EventScan {
 [[nodiscard]] TimePoint retention_start(Store& store, std::chrono::seconds max_age);
 
 /// Publishes events again under their ids, each aggregate in order. Throws Error(retry) unless the broker confirms all.
-void republish(Broker& broker, const Layout& layout, const std::vector<Event>& events);
+/// `replaced` has, by event id, the number of earlier messages of the event that the caller is going to purge.
+void republish(Broker& broker, const Layout& layout, const std::vector<Event>& events,
+               const std::map<std::string, std::uint64_t>& replaced = {});
+
+/// That number; zero for any other message.
+[[nodiscard]] std::uint64_t replaced_by(const Message& message);
 
 }  // namespace quadrille::recovery

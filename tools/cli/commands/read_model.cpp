@@ -1,6 +1,8 @@
 #include "cli/commands/read_model.hpp"
 
+#include "app/recovery/event_scan.hpp"
 #include "jetstream/stream_admin.hpp"
+#include "jetstream/stream_follower.hpp"
 #include "operations/admin/survey.hpp"
 #include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"
@@ -35,13 +37,33 @@ std::optional<std::uint64_t> left(Broker& broker, const std::vector<std::string>
   });
 }
 
-/// Names the first stream that no longer has its first message.
+/// True if every message that has left the stream has a copy in it, which `quadrille erase` has published.
+bool has_only_replaced(const NatsArguments& nats, const jetstream::StreamState& stream) try {
+  const bool may_have_expired =
+      stream.max_age.count() > 0 && stream.created + stream.max_age < std::chrono::system_clock::now();
+  if (may_have_expired || stream.messages == 0) return false;
+  jetstream::StreamFollower follower(nats.settings(), stream.name, ">");
+  follower.start_at(stream.first);
+  std::uint64_t replaced = 0;
+  for (std::uint64_t read = 0; read < stream.last;) {
+    const auto batch = follower.receive(1'000, std::chrono::seconds(15));
+    if (batch.empty()) return false;
+    for (const auto& delivery : batch) replaced += recovery::replaced_by(delivery.message);
+    read = follower.drained() ? stream.last : batch.back().sequence;
+  }
+  return replaced == stream.last - stream.messages;
+} catch (const Error&) {
+  return false;  // this user may not read the stream
+}
+
+/// Names the first stream that has lost its first message.
 std::optional<std::string> missing_history(const NatsArguments& nats, const Layout& layout) {
   const jetstream::StreamAdmin admin(nats.settings());
   Topology topology;
   topology.layout = layout;
   for (std::uint32_t shard = 0; shard < layout.streams; ++shard)
-    if (const auto stream = admin.stream(topology, layout.stream_of(shard)); stream && stream->first > 1)
+    if (const auto stream = admin.stream(topology, layout.stream_of(shard));
+        stream && stream->first > 1 && !has_only_replaced(nats, *stream))
       return "stream " + stream->name + " no longer has its first " + std::to_string(stream->first - 1) + " messages";
   return std::nullopt;
 }

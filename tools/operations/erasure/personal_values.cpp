@@ -75,6 +75,22 @@ bool Reference::occurs_in(const std::string& bytes) const {
   return false;
 }
 
+std::set<v1::Field::Pii> marks_in(const pb::Descriptor* type) {
+  std::set<v1::Field::Pii> marks;
+  std::set<const pb::Descriptor*> seen{nullptr};
+  for (std::vector left{type}; !left.empty();) {
+    const auto* next = left.back();
+    left.pop_back();
+    if (!seen.insert(next).second) continue;
+    for (int i = 0; i < next->field_count(); ++i) {
+      const auto& field = *next->field(i);
+      marks.insert(contract::is_personal(field) ? v1::Field::DIRECT : contract::use_of(field).pii());
+      left.push_back(field.message_type());
+    }
+  }
+  return marks;
+}
+
 PersonalValues::PersonalValues(const pb::DescriptorPool& pool, Reference reference)
     : pool_(pool), reference_(std::move(reference)) {}
 

@@ -27,6 +27,9 @@ struct Reference {
   [[nodiscard]] bool occurs_in(const std::string& bytes) const;
 };
 
+/// The marks of personal data on the type's fields, at any depth. The type may be null.
+[[nodiscard]] std::set<v1::Field::Pii> marks_in(const google::protobuf::Descriptor* type);
+
 /// Finds and erases the DIRECT values of one person in the messages of that person's sagas. A value belongs to whom the
 /// nearest enclosing message refers. Without such a reference it is this person's, unless it is known as another's.
 class PersonalValues {

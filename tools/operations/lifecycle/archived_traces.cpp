@@ -8,36 +8,127 @@
 namespace quadrille::lifecycle {
 namespace {
 
-/// A later saga on an aggregate need not repeat the reference, so that of the other sagas counts too.
-std::set<std::string> references_near(const Deployment& deployment, const std::vector<StoredEvent>& events) {
-  erasure::PersonalValues values(*deployment.options.types, {});
-  std::set<std::string> references;
-  std::map<const Database*, std::set<StreamName>> streams;
-  for (const auto& [database, event] : events) {
-    references.merge(values.references_in(event));
-    const auto* type = deployment.model.find_event(event.type);
-    if (type != nullptr && !type->shared) streams[database].insert(event.stream);
-  }
-  for (const auto& [database, names] : streams)
-    for (const auto& [stream, history] :
-         database->store->begin()->events().load(std::vector(names.begin(), names.end())))
-      for (const auto& event : history) references.merge(values.references_in(event));
+/// By the database whose events have them, as FIELD=VALUE.
+using References = std::map<const Database*, std::set<std::string>>;
+using Histories = std::map<const Database*, std::map<StreamName, std::set<std::string>>>;
+
+std::string field_of(const std::string& reference) { return reference.substr(0, reference.find('=')); }
+
+/// The fields that have several values.
+std::set<std::string> ambiguous_fields(const References& references) {
+  std::map<std::string, std::string> first;
+  std::set<std::string> fields;
+  for (const auto& [database, texts] : references)
+    for (const auto& text : texts)
+      if (first.try_emplace(field_of(text), text).first->second != text) fields.insert(field_of(text));
+  return fields;
+}
+
+References own_references(erasure::PersonalValues& values, const std::vector<StoredEvent>& events) {
+  References references;
+  for (const auto& [database, event] : events) references[database].merge(values.references_in(event));
   return references;
+}
+
+/// The references in all events of the sagas' aggregates that are not shared.
+Histories read_histories(const Deployment& deployment, erasure::PersonalValues& values, const StoredSagas& sagas) {
+  constexpr std::size_t streams_per_query = 1'000;
+  Histories histories;
+  for (const auto& [id, events] : sagas)
+    for (const auto& [database, event] : events)
+      if (const auto* type = deployment.model.find_event(event.type); type != nullptr && !type->shared)
+        histories[database][event.stream];
+  for (auto& [database, streams] : histories)
+    for (auto next = streams.begin(); next != streams.end();) {
+      std::vector<StreamName> names;
+      for (; next != streams.end() && names.size() < streams_per_query; ++next) names.push_back(next->first);
+      for (const auto& [stream, history] : database->store->begin()->events().load(names))
+        for (const auto& event : history) streams[stream].merge(values.references_in(event));
+    }
+  return histories;
+}
+
+/// A later saga on an aggregate need not repeat the reference. That of the other sagas counts if it is the only one.
+References references_of(erasure::PersonalValues& values, const std::vector<StoredEvent>& events,
+                         Histories& histories) {
+  auto references = own_references(values, events);
+  auto nearby = references;
+  for (const auto& [database, event] : events) {
+    const auto& texts = histories[database][event.stream];
+    nearby[database].insert(texts.begin(), texts.end());
+  }
+  const auto ambiguous = ambiguous_fields(nearby);
+  for (const auto& [database, texts] : nearby)
+    for (const auto& text : texts)
+      if (!ambiguous.contains(field_of(text))) references[database].insert(text);
+  return references;
+}
+
+/// A row is in the database that loses the references, so a backup of it has either the row or the events.
+void add_to_index(const Database& database, const std::map<std::string, References>& sagas,
+                  const std::set<std::string>& leaving_values, std::chrono::days lifetime) {
+  Texts ids;
+  Texts texts;
+  Texts all;
+  for (const auto& [id, references] : sagas) {
+    all.push_back(id);
+    if (const auto own = references.find(&database); own != references.end())
+      for (const auto& text : own->second) {
+        ids.push_back(id);
+        texts.push_back(text);
+      }
+  }
+  const std::string kept_until =
+      "CASE WHEN saga_id IN (SELECT unnest($1::text[])) THEN 'infinity' ELSE CURRENT_DATE + $2::integer END";
+  const auto lasting = postgres::array_of(Texts(leaving_values.begin(), leaving_values.end()));
+  const auto days = std::to_string(lifetime.count());
+  query(*database.store,
+        "UPDATE quadrille.archived_sagas SET kept_until = " + kept_until + " WHERE saga_id = ANY ($3::text[])",
+        {lasting, days, postgres::array_of(all)});
+  query(*database.store,
+        "INSERT INTO quadrille.archived_sagas AS a SELECT saga_id, array_agg(quadrille.fingerprint(reference)), " +
+            kept_until +
+            " FROM unnest($3::text[], $4::text[]) AS r (saga_id, reference) GROUP BY saga_id ON CONFLICT (saga_id) DO "
+            "UPDATE SET refers_to = ARRAY(SELECT DISTINCT unnest(a.refers_to || excluded.refers_to))",
+        {lasting, days, postgres::array_of(ids), postgres::array_of(texts)});
 }
 
 }  // namespace
 
-void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas) {
+bool names_several_people(const Deployment& deployment, const std::vector<StoredEvent>& events) {
+  erasure::PersonalValues values(*deployment.options.types, {});
+  return !ambiguous_fields(own_references(values, events)).empty();
+}
+
+std::set<std::string> archived_sagas_of(const Database& database, const erasure::Reference& reference) {
+  const auto transaction = database.store->begin();
+  query(*transaction, "SET LOCAL statement_timeout = 0");
+  std::set<std::string> ids;
+  for (const auto& row :
+       query(*transaction,
+             "SELECT saga_id FROM quadrille.archived_sagas WHERE (SELECT quadrille.fingerprint($1)) = ANY (refers_to)",
+             {reference.text()}))
+    ids.insert(row[0]);
+  return ids;
+}
+
+void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas,
+                         const std::set<std::string>& leaving_values, std::chrono::days lifetime) {
+  erasure::PersonalValues values(*deployment.options.types, {});
+  auto histories = read_histories(deployment, values, sagas);
+  std::map<std::string, References> references;  // by saga id
   std::set<std::string> ids;
   std::map<std::string, std::string> saga_by_name;
   for (const auto& [id, events] : sagas) {
     ids.insert(id);
+    references[id] = references_of(values, events, histories);
     saga_by_name[id] = id;
     for (const auto& stored : events)
       for (auto& name : erasure::audit_names(stored.event)) saga_by_name[std::move(name)] = id;
   }
   for (const auto& entry : deployment.databases) {
     auto& store = *entry.second.store;
+    add_to_index(entry.second, references, leaving_values, lifetime);
     erasure::in_pieces(ids, 1'000, [&](const Texts& piece) {
       query(store, "DELETE FROM quadrille.step_records WHERE saga_id = ANY ($1::text[])", {postgres::array_of(piece)});
     });
@@ -48,9 +139,10 @@ void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas)
         if (const auto saga = saga_by_name.find(name); saga != saga_by_name.end())
           positions[saga->second].push_back(row[0]);
     for (const auto& [id, rows] : positions) {
-      const auto references = references_near(deployment, sagas.at(id));
+      Texts all;
+      for (const auto& [database, texts] : references.at(id)) all.insert(all.end(), texts.begin(), texts.end());
       query(store, "UPDATE quadrille.audit SET refers_to = $2::text[] WHERE position = ANY ($1::bigint[])",
-            {postgres::array_of(rows), postgres::array_of(Texts(references.begin(), references.end()))});
+            {postgres::array_of(rows), postgres::array_of(all)});
     }
   }
 }

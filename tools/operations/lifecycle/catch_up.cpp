@@ -37,6 +37,15 @@ std::string lagging_consumer(const jetstream::ServerApi& api, const std::string&
 
 }  // namespace
 
+std::optional<std::uint64_t> confirmed_sequence(const Deployment& deployment, const Database& database,
+                                                const std::string& stream) {
+  // With several streams, no participant reads EVT. Its checkpoints are then from earlier, and stand still.
+  const bool is_copy = deployment.topology.layout.streams > 1 && stream == deployment.topology.stream;
+  if (is_copy || database.participant.hears.empty()) return std::nullopt;
+  const auto saved = recovery::load_checkpoints(*database.store, stream, 1);
+  return saved.empty() ? std::nullopt : std::optional(saved.front().consumed);
+}
+
 void await_progress(const std::function<std::string()>& obstacle) {
   using std::chrono::steady_clock;
   std::string previous;
@@ -75,8 +84,8 @@ void require_no_losses(const Deployment& deployment) {
     // its checkpoint, so the checkpoint is read first.
     for (const auto& stream : deployment.streams()) {
       const auto state = deployment.admin.stream(deployment.topology, stream);
-      const auto saved = recovery::load_checkpoints(*database.store, stream, 1);
-      if (state && !saved.empty() && !database.participant.hears.empty() && state->first > saved.front().consumed + 1)
+      const auto confirmed = confirmed_sequence(deployment, database, stream);
+      if (state && confirmed && state->first > *confirmed + 1)
         throw Error(Disposition::stop, name + " may have missed messages that stream " + stream +
                                            " no longer has; run `quadrille recover` first");
     }

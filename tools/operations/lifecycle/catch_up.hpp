@@ -4,6 +4,10 @@
 
 namespace quadrille::lifecycle {
 
+/// The last message up to which the participant knows the stream to be handled. Empty if it does not read the stream.
+[[nodiscard]] std::optional<std::uint64_t> confirmed_sequence(const Deployment& deployment, const Database& database,
+                                                              const std::string& stream);
+
 /// Waits until `obstacle` returns an empty text. Throws Error(retry) with that text if it stays the same for a minute.
 void await_progress(const std::function<std::string()>& obstacle);
 

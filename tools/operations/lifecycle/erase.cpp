@@ -4,6 +4,7 @@
 #include "operations/lifecycle/catch_up.hpp"
 #include "operations/lifecycle/person_search.hpp"
 #include "operations/lifecycle/stream_erasure.hpp"
+#include "postgres/array_text.hpp"
 #include "runtime/steps/erased.hpp"
 #include "runtime/steps/folded.hpp"
 #include "runtime/steps/supervision.hpp"
@@ -90,14 +91,21 @@ class EraseCommand {
     return remains;
   }
 
-  /// A step that began before the erasure still has the values in its state. Waits until each key was free once.
+  /// A step that began before the erasure still has the values in its state or its message. It may be the
+  /// participant's first step in the saga. Waits until each key was free once.
   void await_running_steps(const Database& database) const {
     constexpr std::size_t keys_per_transaction = 200;  // each takes an advisory lock
     std::set<std::string> keys;
+    Texts event_ids;
     for (const auto& person : people_)
       for (const auto& [id, events] : person.sagas())
-        for (const auto& stored : events)
-          if (stored.database == &database) keys.insert(stored.event.stream.key);
+        for (const auto& stored : events) {
+          keys.insert(stored.event.stream.key);
+          event_ids.push_back(stored.event.id);
+        }
+    for (const auto& row : query(*database.store, "SELECT key FROM quadrille.attempts WHERE job = ANY ($1::text[])",
+                                 {postgres::array_of(event_ids)}))
+      keys.insert(row[0]);
     await_progress([&]() -> std::string {
       erasure::in_pieces(std::exchange(keys, {}), keys_per_transaction, [&](const Texts& piece) {
         const auto locks = database.store->begin()->key_locks().lock(piece);
@@ -150,6 +158,8 @@ class EraseCommand {
         const auto own = std::ranges::find_if(events, is_own);
         if (own != events.end() && (first_time.contains(id) || std::ranges::any_of(events, has_values)))
           runtime::say_act(*transaction, {name, ""}, {.cause = own->event}, action, hand_, now);
+        else if (events.empty() && person.is_archived(id) && first_time.contains(id))  // the tracker may still have it
+          runtime::say_act(*transaction, {name, ""}, {.cause = {.saga_id = id}}, action, hand_, now);
       }
       transaction->commit();
       database.store->ring();

@@ -1,7 +1,6 @@
 #include "operations/lifecycle/expire.hpp"
 
 #include "contract/external.hpp"
-#include "contract/personal.hpp"
 #include "core/time_text.hpp"
 #include "core/uuid.hpp"
 #include "operations/lifecycle/aggregates.hpp"
@@ -29,6 +28,10 @@ struct Candidates {
   };
   std::map<const Database*, std::map<std::string, Aggregate>> aggregates;
   StoredSagas sagas;
+
+  [[nodiscard]] bool includes(const StoredEvent& stored) const {
+    return aggregates.at(stored.database).contains(stored.event.stream.key);
+  }
 };
 
 /// True if these events were started by a command or an import, and no declared saga starts or ends with any of them.
@@ -43,22 +46,6 @@ bool is_outside_of_sagas(const contract::Model& model, const std::vector<StoredE
   return has_root;
 }
 
-/// The marks of personal data on the type's fields, at any depth.
-std::set<v1::Field::Pii> marks_in(const google::protobuf::Descriptor* type) {
-  std::set<v1::Field::Pii> marks;
-  std::set<const google::protobuf::Descriptor*> seen{nullptr};
-  for (std::vector left{type}; !left.empty();) {
-    const auto* next = left.back();
-    left.pop_back();
-    if (!seen.insert(next).second) continue;
-    for (int i = 0; i < next->field_count(); ++i) {
-      marks.insert(contract::use_of(*next->field(i)).pii());
-      left.push_back(next->field(i)->message_type());
-    }
-  }
-  return marks;
-}
-
 class Expiry {
  public:
   Expiry(const Deployment& deployment, const Retention& retention)
@@ -68,10 +55,9 @@ class Expiry {
       cutoff_ =
           std::min<TimePoint>(cutoff_, std::chrono::floor<std::chrono::days>(database.store->now() - retention.age));
     for (const auto& [name, type] : deployment.model.events) {
-      if (!type.shared) continue;
-      shared_categories_.insert(type.aggregate);
-      const auto marks = marks_in(deployment.options.types->FindMessageTypeByName(name));
-      if (marks.contains(v1::Field::DIRECT) && !marks.contains(v1::Field::INDIRECT)) found_by_saga_.insert(name);
+      if (type.shared) shared_categories_.insert(type.aggregate);
+      const auto marks = erasure::marks_in(deployment.options.types->FindMessageTypeByName(name));
+      if (marks.contains(v1::Field::DIRECT)) personal_types_[name] = marks.contains(v1::Field::INDIRECT);
     }
   }
 
@@ -90,7 +76,10 @@ class Expiry {
     for (const auto& [name, database] : deployment_.databases) search(database);
     for (const auto& [name, database] : deployment_.databases) {
       auto& counts = counts_[name];
-      if (apply_) query(*database.store, "DELETE FROM quadrille.archived_keys WHERE refused_until < CURRENT_DATE");
+      if (apply_)
+        query(*database.store,
+              "WITH sagas AS (DELETE FROM quadrille.archived_sagas WHERE kept_until < CURRENT_DATE) "
+              "DELETE FROM quadrille.archived_keys WHERE refused_until < CURRENT_DATE");
       counts.calls = prune_saga_rows(database, "calls", "saga_id",
                                      "started_at < $2::timestamptz AND NOT EXISTS (SELECT FROM quadrille.events e "
                                      "WHERE e.saga_id COLLATE \"C\" = t.saga_id OFFSET 0)");
@@ -245,9 +234,13 @@ class Expiry {
       const auto& event = stored.event;
       if (event.stream.category == "supervision") return false;
       // An unknown type may be shared, or start a saga.
-      if (model.find_event(event.type) == nullptr || found_by_saga_.contains(event.type)) return true;
+      if (model.find_event(event.type) == nullptr) return true;
+      if (candidates.includes(stored)) return false;
       // What continues the key in that participant can reach this one too.
-      return event.stream.key == key && !candidates.aggregates.at(stored.database).contains(key);
+      if (event.stream.key == key) return true;
+      const auto type = personal_types_.find(event.type);
+      return type != personal_types_.end() && !type->second &&
+             names_several_people(deployment_, candidates.sagas.at(event.saga_id));
     };
     return std::ranges::any_of(
         aggregate.sagas, [&](const std::string& id) { return std::ranges::any_of(candidates.sagas.at(id), keeps_it); });
@@ -289,7 +282,11 @@ class Expiry {
     if (apply_) {
       write_archive(candidates.sagas);
       note_ends(deployment_, candidates.sagas);
-      prepare_for_erasure(deployment_, candidates.sagas);
+      std::set<std::string> leaving_values;
+      for (const auto& [id, events] : candidates.sagas)
+        for (const auto& stored : events)
+          if (personal_types_.contains(stored.event.type) && !candidates.includes(stored)) leaving_values.insert(id);
+      prepare_for_erasure(deployment_, candidates.sagas, leaving_values, retention_.refusal());
     }
     remove(candidates);
   }
@@ -376,10 +373,9 @@ class Expiry {
   std::set<std::string> with_pending_;  ///< saga ids
   std::set<std::string> unfinished_;
   std::set<std::string> shared_categories_;
-  /// Types of shared events whose DIRECT values `quadrille erase` finds only through the other events of their saga.
-  std::set<std::string> found_by_saga_;
-  std::string lasting_;     ///< an old aggregate that stays although its sagas have ended
-  KeysByDatabase counted_;  ///< by a dry run, which would meet them again
+  std::map<std::string, bool> personal_types_;  ///< those with a DIRECT field, and whether they have an INDIRECT one
+  std::string lasting_;                         ///< an old aggregate that stays although its sagas have ended
+  KeysByDatabase counted_;                      ///< by a dry run, which would meet them again
   std::map<std::string, Counts> counts_;
 };
 

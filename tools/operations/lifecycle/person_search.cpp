@@ -1,6 +1,7 @@
 #include "operations/lifecycle/person_search.hpp"
 
 #include "core/envelope.hpp"
+#include "operations/lifecycle/archived_traces.hpp"
 #include "postgres/array_text.hpp"
 #include "quadrille/control/v1/history.pb.h"
 #include "runtime/common/import_headers.hpp"
@@ -24,11 +25,13 @@ void PersonSearch::update() {
   for (const auto& [name, database] : deployment_.databases) {
     search_events(database);
     search_commands(database);
+    archived_.merge(archived_sagas_of(database, values_.reference()));  // last, because an expiry may be running
   }
+  ids_.insert(archived_.begin(), archived_.end());
   sagas_.clear();
   load_sagas(deployment_, ids_, sagas_);
   add_sagas_of_own_aggregates();
-  // The audit rows of archived sagas are erased too, and that erasure is audited under this name.
+  // Audit rows outlive the index of archived sagas. They are erased too, and that erasure is audited under this name.
   if (sagas_.empty()) sagas_.try_emplace(no_saga);
   for (const auto& [id, events] : sagas_)
     for (const auto& stored : events) values_.learn(stored.event);

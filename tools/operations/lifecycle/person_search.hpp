@@ -20,6 +20,7 @@ class PersonSearch {
 
   [[nodiscard]] erasure::PersonalValues& values() { return values_; }
   [[nodiscard]] const StoredSagas& sagas() const { return sagas_; }
+  [[nodiscard]] bool is_archived(const std::string& saga_id) const { return archived_.contains(saga_id); }
   /// One sentence for each saga in flight, and each pending message of the person that cannot be rewritten.
   [[nodiscard]] Texts obstacles();
 
@@ -33,6 +34,7 @@ class PersonSearch {
   Texts other_types_;                              ///< of the events that lack the reference field
   std::map<std::string, std::uint64_t> searched_;  ///< position, by participant
   std::set<std::string> ids_;
+  std::set<std::string> archived_;
   std::map<const Database*, std::set<StreamName>> referring_streams_;
   StoredSagas sagas_;
 };

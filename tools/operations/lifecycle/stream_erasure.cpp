@@ -1,6 +1,5 @@
 #include "operations/lifecycle/stream_erasure.hpp"
 
-#include "app/recovery/checkpoints.hpp"
 #include "app/recovery/event_scan.hpp"
 #include "core/envelope.hpp"
 #include "core/subject.hpp"
@@ -11,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <unordered_map>
 #include <unordered_set>
 
 namespace quadrille::lifecycle {
@@ -67,10 +67,7 @@ class StreamErasure {
   void mark_skipped() const {
     for (const auto& cut : cuts_) {
       const auto& stream = cut.first;
-      std::map<std::string, std::string> starts;  // by consumer
-      for (const auto& consumer : deployment_.admin.consumers(deployment_.topology, stream))
-        if (!consumer.spec.from_beginning && consumer.progress.since.starts_with("message "))
-          starts[consumer.spec.name] = consumer.progress.since;
+      const auto starts = starts_by_message(stream);
       if (starts.empty()) continue;
       std::map<std::string, std::vector<Event>> skipped;  // by participant
       read(stream, [&](const Delivery& delivery, const Event& event) {
@@ -90,22 +87,27 @@ class StreamErasure {
   bool copy() {
     std::unordered_set<std::size_t> published;
     for (const auto& [stream, subjects] : cuts_) {
-      const auto safe = surviving_ids(stream);
+      const auto ids = count_ids(stream);
       // Otherwise repeated erasures would keep events in the stream for ever.
       const auto state = deployment_.admin.stream(deployment_.topology, stream);
       const auto expired = recovery::retention_start(*deployment_.databases.begin()->second.store,
                                                      state ? state->max_age : std::chrono::seconds(0));
       std::vector<Event> batch;
+      std::map<std::string, std::uint64_t> replaced;  // `quadrille rebuild` tells by these that no history is lost
       const auto publish = [&] {
-        recovery::republish(*deployment_.broker, deployment_.topology.layout, std::exchange(batch, {}));
+        recovery::republish(*deployment_.broker, deployment_.topology.layout, std::exchange(batch, {}),
+                            std::exchange(replaced, {}));
       };
       read(stream, [&](const Delivery& delivery, Event& event) {
         const auto id = hash_(event.id);
-        if (!is_cut(stream, delivery) || safe.contains(id) || (!erase_(event) && event.recorded_at < expired)) return;
+        if (!is_cut(stream, delivery) || ids.surviving.contains(id) || (!erase_(event) && event.recorded_at < expired))
+          return;
         if (published.empty())
           for (const auto& name : deployment_.streams())
             deployment_.admin.forget_message_ids(deployment_.topology, name);
-        if (published.insert(id).second) batch.push_back(std::move(event));
+        if (!published.insert(id).second) return;
+        replaced[event.id] = recovery::replaced_by(delivery.message) + (ids.cut.contains(id) ? ids.cut.at(id) : 0);
+        batch.push_back(std::move(event));
         if (batch.size() == batch_size) publish();
       });
       publish();
@@ -132,6 +134,23 @@ class StreamErasure {
   }
 
  private:
+  /// The starts that are a message of this stream, by consumer.
+  [[nodiscard]] std::map<std::string, std::string> starts_by_message(const std::string& stream) const {
+    const auto& topology = deployment_.topology;
+    std::map<std::string, std::string> starts;
+    const auto add = [&](const ConsumerSpec& consumer, const std::string& since) {
+      if (!consumer.from_beginning && since.starts_with("message ")) starts[consumer.name] = since;
+    };
+    for (const auto& consumer : deployment_.admin.consumers(topology, stream))
+      add(consumer.spec, consumer.progress.since);
+    // If the consumers have moved to other streams since, only their databases know where they began.
+    if (topology.layout.streams > 1 && stream == topology.stream)
+      if (const auto state = deployment_.admin.stream(topology, stream))
+        for (const auto& consumer : topology.consumers)
+          if (!jetstream::is_of_a_lost_stream(consumer.since, state->last)) add(consumer, consumer.since);
+    return starts;
+  }
+
   void read(const std::string& stream, const std::function<void(const Delivery&, Event&)>& take) const {
     deployment_.read_stream(stream, [&](std::span<const Delivery> batch) {
       for (const auto& delivery : batch) {
@@ -153,14 +172,22 @@ class StreamErasure {
     return cut != subjects->second.end() && delivery.sequence <= cut->second;
   }
 
-  /// Hashes of the ids that stay where readers of this stream look. A copy may belong to another partition by now.
-  [[nodiscard]] std::unordered_set<std::size_t> surviving_ids(const std::string& stream) const {
+  /// By the hash of the event id.
+  struct Ids {
+    std::unordered_set<std::size_t> surviving;
+    std::unordered_map<std::size_t, std::uint64_t> cut;  ///< number of messages
+  };
+  /// Reads where readers of this stream look. A copy may belong to another partition by now.
+  [[nodiscard]] Ids count_ids(const std::string& stream) const {
     const auto& root = deployment_.topology.stream;
-    std::unordered_set<std::size_t> ids;
+    Ids ids;
     for (const auto& name : deployment_.streams())
       if ((name == root) == (stream == root))
         read(name, [&](const Delivery& delivery, const Event& event) {
-          if (!is_cut(name, delivery)) ids.insert(hash_(event.id));
+          if (is_cut(name, delivery))
+            ++ids.cut[hash_(event.id)];
+          else
+            ids.surviving.insert(hash_(event.id));
         });
     return ids;
   }
@@ -169,10 +196,10 @@ class StreamErasure {
   void await_checkpoints(const std::string& stream, std::uint64_t sequence) const {
     for (const auto& entry : deployment_.databases)
       await_progress([&]() -> std::string {
-        const auto saved = recovery::load_checkpoints(*entry.second.store, stream, 1);
-        if (entry.second.participant.hears.empty() || saved.empty() || saved.front().consumed >= sequence) return "";
-        return entry.first + " has confirmed stream " + stream + " only up to message " +
-               std::to_string(saved.front().consumed) + "; start it, or see `quadrille status`";
+        const auto confirmed = confirmed_sequence(deployment_, entry.second, stream);
+        if (!confirmed || *confirmed >= sequence) return "";
+        return entry.first + " has confirmed stream " + stream + " only up to message " + std::to_string(*confirmed) +
+               "; start it, or see `quadrille status`";
       });
   }
 
