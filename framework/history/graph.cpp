@@ -77,13 +77,13 @@ Graph::Graph(const contract::Model& model) : model_(model) {
     if (const auto& timeout = step(node).timeout)
       if (const auto arming = step_of(step(node).service, timeout->armed_by); arming >= 0) connect(arming, node);
   }
-  for (const auto& participant : model.participants)
-    if (participant.orchestration) connect_transitions(participant);
+  for (const auto& participant : model.participants) connect_transitions(participant);
   trace_fan_outs();
 }
 
 /// Any command of the right direction can follow, because a saga that began under an older plan skips what it has done.
 void Graph::connect_transitions(const contract::Participant& orchestrator) {
+  if (!orchestrator.orchestration) return;
   const auto& saga = *orchestrator.orchestration;
   for (const auto& own : orchestrator.steps) {
     if (own.start == contract::Start::command) continue;
