@@ -86,10 +86,15 @@ class Judgement {
     const auto undoes = [&](Graph::Node step) { return step >= 0 && graph_.step(step).kind == v1::COMPENSATION; };
     const auto& happened = instance_.happened;
     if (instance_.has_ended()) return false;
-    // A reply does not turn an orchestrated saga round: the orchestrator does.
+    // An orchestrator turns round when it handles a refusal, even if it still waits for the rest of a group.
     if (std::ranges::any_of(happened, [&](const auto& one) { return one.step >= 0 && graph_.conducts(one.step); }))
-      return std::ranges::any_of(happened,
-                                 [&](const auto& one) { return one.event >= 0 && declared_.commands_undo(one.event); });
+      return std::ranges::any_of(happened, [&](const Happening& one) {
+        if (one.event >= 0 && declared_.commands_undo(one.event)) return true;
+        if (one.step < 0 || one.cause < 0 || !graph_.conducts(one.step) || standing.pivot == Pivot::passed)
+          return false;
+        const auto reply = happened[static_cast<std::size_t>(one.cause)].event;
+        return reply >= 0 && graph_.event(reply).failure;
+      });
     if (std::ranges::any_of(waits_, undoes, &Wait::step)) return true;
     if (waits_.empty() && undoes(happened.back().step)) return true;
     if (standing.pivot == Pivot::passed) return false;

@@ -1,11 +1,27 @@
 #include "runtime/commands/saga_result.hpp"
 
+#include "contract/orchestration.hpp"
 #include "core/key.hpp"
 #include "history/standing.hpp"
+#include "quadrille/v1/orchestration.pb.h"
 
+#include <algorithm>
 #include <thread>
 
 namespace quadrille::runtime {
+namespace {
+
+/// A refusal is another participant's event. An orchestrator's own transition shows that it has handled one.
+bool follows_refusal(const google::protobuf::Message& event) {
+  const auto* field =
+      contract::field_of_type(*event.GetDescriptor(), std::string(v1::SagaMove::descriptor()->full_name()));
+  v1::SagaMove move;
+  return field != nullptr &&
+         move.ParseFromString(event.GetReflection()->GetMessage(event, field).SerializeAsString()) &&
+         move.cause() == v1::SagaMove::NO && move.progress().state() == v1::SagaProgress::COMPENSATING;
+}
+
+}  // namespace
 
 SagaResult result_of(const Part& part, const std::vector<Event>& events) {
   std::vector<Event> current;  // as the contract names them today
@@ -22,10 +38,14 @@ SagaResult result_of(const Part& part, const std::vector<Event>& events) {
   // Another participant may have ended the saga, so its deadline says nothing here.
   const auto parts = history::standings(&declared, std::move(current), TimePoint{});
   const auto& standing = history::leading_part(parts);
+  auto verdict = standing.state;
+  if (verdict == history::State::running && part.orchestrates() &&
+      std::ranges::any_of(messages, [](const auto& entry) { return follows_refusal(*entry.second); }))
+    verdict = history::State::compensating;
   auto& end = messages[standing.end_event_id];
-  auto state = standing.state;
+  auto state = verdict;
   if (state == history::State::compensating) state = end ? history::State::cancelled : history::State::running;
-  return {true, std::string(history::name_of(state)), std::string(history::name_of(standing.state)), std::move(end)};
+  return {true, std::string(history::name_of(state)), std::string(history::name_of(verdict)), std::move(end)};
 }
 
 SagaResult await_result(const Part& part, Store& store, const std::string& key, const std::string& saga_id,
