@@ -126,6 +126,17 @@ TEST_F(CanDeploy, TakesAStepAwayWhereNoSagaWaits) {
   EXPECT_THAT(refused.output, HasSubstr("1 sagas in flight wait there"));
 }
 
+TEST_F(CanDeploy, KeepsATriggerThatIsStillEmittedAlthoughNoSagaWaitsForIt) {
+  const auto next = shop("next");
+  replace(next / "shipping/v1/shipping.proto", "v1.PaymentCaptured)", "v1.PaymentAuthorized)");
+  const auto traffic = folder_.path() / "traffic.ndjson";
+  std::ofstream(traffic) << "";
+  const auto answer = ask(next, "contracts/shop", {"--file", traffic.string()});
+  EXPECT_EQ(answer.exit_code, 1) << answer.output;
+  EXPECT_THAT(answer.output, HasSubstr("error QDR174: shipping.Book no longer consumes"));
+  EXPECT_THAT(answer.output, HasSubstr("PaymentCaptured is still emitted"));
+}
+
 TEST_F(CanDeploy, ComparesOnlyWhatTheCandidateDeclares) {
   EXPECT_EQ(ask("contracts/shop/payment", "contracts/shop").output,
             "nothing to deploy: no participant changed\nyes: it can be deployed\n");

@@ -80,6 +80,29 @@ bool harms_only_who_waits(const Finding& finding, const contract::Model& deploye
   return now == nullptr || (hears(*old) && !hears(*now));
 }
 
+bool is_said(const std::string& event, const contract::Model& model) {
+  return std::ranges::any_of(model.participants, [&](const contract::Participant& participant) {
+    return std::ranges::any_of(participant.steps, [&](const contract::Step& step) {
+      const auto said = step.emits();
+      return std::ranges::find(said, event) != said.end();
+    });
+  });
+}
+
+/// A trigger of the step that both versions emit, and that the step's participant gives up. While the versions run side
+/// by side, it may reach neither its old nor its new consumer.
+std::string abandoned_trigger(const Finding& finding, const contract::Model& deployed, const contract::Model& next) {
+  const auto* old = find_step(deployed, finding.about.front());
+  const auto* participant = old == nullptr ? nullptr : next.find_participant(old->participant);
+  if (participant == nullptr) return {};
+  for (const auto& trigger : old->triggers) {
+    const auto consumes = [&](const contract::Step& step) { return std::ranges::count(step.triggers, trigger) > 0; };
+    if (is_said(trigger, deployed) && is_said(trigger, next) && std::ranges::none_of(participant->steps, consumes))
+      return trigger;
+  }
+  return {};
+}
+
 /// Sagas in flight that stand where the change is: steps named by an error, and what they wait for. What strands only
 /// those that wait, and finds none, is no error.
 std::string stranded(const DiffOptions& options, const contract::Model& deployed, const contract::Model& next,
@@ -109,7 +132,13 @@ std::string stranded(const DiffOptions& options, const contract::Model& deployed
     finding.message += count == 0 ? "; no saga in flight waits there now"
                                   : "; " + std::to_string(count) + " sagas in flight wait there, the oldest, " +
                                         oldest->saga_id + ", since " + to_rfc3339(oldest->started);
-    if (count == 0 && harms_only_who_waits(finding, deployed, next)) finding.severity = checker::Severity::warning;
+    if (count > 0 || !harms_only_who_waits(finding, deployed, next)) continue;
+    if (const auto trigger = abandoned_trigger(finding, deployed, next); trigger.empty())
+      finding.severity = checker::Severity::warning;
+    else
+      finding.hint = trigger +
+                     " is still emitted, so sagas can get there during the roll-out; keep the trigger, and remove " +
+                     "it in a later deployment when its emitter has changed to a new event";
   }
   return std::to_string(running) + " sagas in flight\n";
 }
@@ -146,15 +175,6 @@ contract::Model replaced_by(const contract::Model& candidate, const contract::Mo
            });
   });
   return compared;
-}
-
-bool is_said(const std::string& event, const contract::Model& model) {
-  return std::ranges::any_of(model.participants, [&](const contract::Participant& participant) {
-    return std::ranges::any_of(participant.steps, [&](const contract::Step& step) {
-      const auto said = step.emits();
-      return std::ranges::find(said, event) != said.end();
-    });
-  });
 }
 
 /// Why a step may hear what nobody says for as long as a deployment takes; empty where it may not.
