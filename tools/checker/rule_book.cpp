@@ -212,7 +212,8 @@ const std::vector<RuleText>& rule_book() {
        "call drops the second call.",
        "If both call one provider, rename one of the steps."},
       {"QDR183", "a compensation on another aggregate",
-       "The step and its compensation take their keys from different fields, so the wrong aggregate is changed back.",
+       "The compensation's trigger has the step's key field, but another field is used, so the wrong aggregate is "
+       "changed.",
        "Give the compensation the same `key` as the step."},
       {"QDR190", "a short duplicate window",
        "The relay republishes unacknowledged events. After the window, the broker stores them twice.",

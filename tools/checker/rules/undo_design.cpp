@@ -63,12 +63,33 @@ void undo_that_sets_a_value(const Context& context) {
   }
 }
 
+/// QDR183: the step takes the key of its triggers, and the compensation passes over the same key in its own.
+void undo_with_a_key_of_its_own(const Context& context, Graph::Node node, Graph::Node undo) {
+  const auto& graph = context.graph;
+  const auto& step = graph.step(node);
+  for (const auto& name : graph.step(undo).triggers) {
+    const auto& trigger = graph.model().events.at(name);
+    const auto& used = graph.step(undo).key_in(trigger);
+    const auto has_same_key = [&](const auto& own) {
+      return step.key_in(graph.model().events.at(own)) == trigger.key_field;
+    };
+    if (used == trigger.key_field || step.triggers.empty() || !std::ranges::all_of(step.triggers, has_same_key))
+      continue;
+    context.add("QDR183", Severity::warning, {undo, node},
+                graph.label(undo) + " works on the aggregate that " + trigger.short_name + "." + used + " names, but " +
+                    graph.label(node) + ", which it undoes, on that of " + trigger.key_field,
+                "remove the key option from " + graph.step(undo).name);
+    return;
+  }
+}
+
 /// QDR183: the compensation's trigger has the field that named the step's aggregate, but another field is used.
 void undo_on_another_aggregate(const Context& context, Graph::Node node) {
   const auto& graph = context.graph;
   const auto& step = graph.step(node);
   const auto undo = compensation_of(graph, step);
-  if (undo < 0 || step.key.empty() || step.key_is_inferred) return;
+  if (undo < 0) return;
+  if (step.key.empty() || step.key_is_inferred) return undo_with_a_key_of_its_own(context, node, undo);
   for (const auto& name : graph.step(undo).triggers) {
     const auto& trigger = graph.model().events.at(name);
     const auto& used = graph.step(undo).key_in(trigger);
