@@ -1,5 +1,6 @@
 #include "core/envelope.hpp"
 #include "core/subject.hpp"
+#include "jetstream/server_api.hpp"
 #include "postgres/array_text.hpp"
 #include "recovery/post_system.hpp"
 
@@ -162,6 +163,14 @@ TEST_F(Erasure, LeavesAPlantedValueNowhereAndKeepsThoseOfOthers) {
     ASSERT_TRUE(eventually([&] { return count("audit WHERE who = 'ann'", "depot") > 0; }));
     interrupted.kill();
   }
+  const auto left_behind =
+      jetstream::ServerApi({.url = nats_url, .client_name = "tester"})
+          .answer({"$JS.API.CONSUMER.DURABLE.CREATE.EVT.depot-gone-0",
+                   {},
+                   R"({"stream_name": "EVT", "config": {"durable_name": "depot-gone-0", "ack_policy": "explicit"}})"});
+  ASSERT_THAT(left_behind, HasSubstr("num_pending"));
+  EXPECT_THAT(output_of(0, on_deployment({"erase"}, {"--reference", "customer_id=c-l", "--apply", "--why", "a typo"})),
+              AllOf(HasSubstr("Check its spelling"), Not(HasSubstr("The values are erased"))));
   EXPECT_THAT(output_of(0, erasing()), AllOf(HasSubstr("The values are erased"), Not(HasSubstr(planted))));
   EXPECT_TRUE(in_time([&] { return places_of(planted).empty(); })) << ::testing::PrintToString(places_of(planted));
   EXPECT_THAT(ids_in_stream(), IsSupersetOf(ids));

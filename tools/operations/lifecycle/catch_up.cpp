@@ -5,15 +5,23 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <thread>
 
 namespace quadrille::lifecycle {
 namespace {
 
+/// A participant leaves its consumers behind when it stops subscribing to a context, so that it can be rolled back.
+bool is_of_an_earlier_contract(const Deployment& deployment, const std::string& consumer) {
+  return std::ranges::count(deployment.topology.consumers, consumer, &ConsumerSpec::name) == 0 &&
+         std::ranges::any_of(deployment.databases,
+                             [&](const auto& entry) { return consumer.starts_with(entry.first + "-"); });
+}
+
 /// Describes the first consumer that has not reached `last`. Those in `done` are not judged again, because a consumer
 /// under load has nothing pending only for a moment.
-std::string lagging_consumer(const jetstream::ServerApi& api, const std::string& stream, std::uint64_t last,
-                             std::set<std::string>& done) {
+std::string lagging_consumer(const Deployment& deployment, const jetstream::ServerApi& api, const std::string& stream,
+                             std::uint64_t last, std::set<std::string>& done) {
   using nlohmann::json;
   std::string lagging;
   for (std::size_t offset = 0;;) {
@@ -24,7 +32,8 @@ std::string lagging_consumer(const jetstream::ServerApi& api, const std::string&
     for (const auto& consumer : consumers) {
       const auto name = consumer.value("name", "");
       const auto floor = consumer.value("/ack_floor/stream_seq"_json_pointer, std::uint64_t{0});
-      if (floor >= last || consumer.value("num_pending", 0ULL) + consumer.value("num_ack_pending", 0ULL) == 0)
+      if (floor >= last || consumer.value("num_pending", 0ULL) + consumer.value("num_ack_pending", 0ULL) == 0 ||
+          (consumer.value("num_waiting", 0) == 0 && is_of_an_earlier_contract(deployment, name)))
         done.insert(name);
       else if (lagging.empty() && !done.contains(name))
         lagging = "consumer " + name + " of stream " + stream + " is at message " + std::to_string(floor) + " of " +
@@ -74,7 +83,7 @@ void await_delivery(const Deployment& deployment) {
     const auto stream = deployment.admin.stream(deployment.topology, name);
     if (!stream) throw Error(Disposition::stop, "stream " + name + " is missing; run `quadrille recover` first");
     std::set<std::string> done;
-    await_progress([&] { return lagging_consumer(api, name, stream->last, done); });
+    await_progress([&] { return lagging_consumer(deployment, api, name, stream->last, done); });
   }
 }
 

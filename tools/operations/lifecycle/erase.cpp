@@ -186,6 +186,11 @@ class EraseCommand {
     deployment_.print("  the systems that steps have called");
     for (const auto& subject : outside_subjects_)
       deployment_.print("  the messages of external services on " + subject);
+    const auto is_unknown = [](const PersonSearch& person) { return person.sagas().contains(PersonSearch::no_saga); };
+    if (const auto unknown = std::ranges::count_if(people_, is_unknown); unknown > 0) {
+      deployment_.print("No saga has a reference that is listed above with `sagas: 0`. Check its spelling.");
+      if (std::cmp_equal(unknown, people_.size())) return;
+    }
     deployment_.print(deployment_.options.apply ? "The values are erased."
                                                 : "Nothing was changed. Repeat with --apply to erase this.");
   }
