@@ -15,6 +15,7 @@ quadrille_contract(patterns_contract PROTOS
   fees/fee-steps.proto
   trip/quotes.proto
   fair/fair.proto
+  gala/gala.proto
   hire/hire.proto
   market/market_events.proto
   market/packer.proto

@@ -1,7 +1,11 @@
 // The engine interrupts a step, or another instance acts, between a decision and its commit.
 #include "core/busy.hpp"
 #include "core/envelope.hpp"
+#include "core/needs_other_version.hpp"
+#include "gala/gala.quadrille.hpp"
 #include "patterns/outside_calls.hpp"
+#include "runtime/commands/command_job.hpp"
+#include "runtime/delivery/message_jobs.hpp"
 
 #include <atomic>
 
@@ -174,6 +178,89 @@ TEST(RolledBackBatch, ItsTimerDoesNotOvertakeAPivotThatHasCalledMeanwhile) {
   EXPECT_EQ(std::ranges::count(events, "fair.Confirmed", &Event::type), 1);
   EXPECT_EQ(std::ranges::count(events, "fair.Expired", &Event::type), 0);
   EXPECT_EQ(provider.balance(), fair::ticket_cents + fair::deposit_cents);
+}
+
+TEST(AnsweredPivot, HoldsUpItsRivalButNotWhatTheNextStepOfItsMessageWaitsFor) {
+  struct Tables : gala::TablesSteps<> {
+    int charges = 0;
+    gala::Asked ask(const gala::AskForTable&, const State&, Step&) override { return {}; }
+    gala::Paid pay(const gala::Asked&, const State&, Step& step) override {
+      static_cast<void>(step.outside("table", [&](const std::string&) { return ++charges; }));
+      return {};
+    }
+    gala::Printed print(const gala::Asked&, const State& state, Step&) override {
+      if (!state.has<gala::Named>()) throw NotYet("the guest has no name");
+      return {};
+    }
+    gala::Named name(const gala::NameGuest&, const State&, Step&) override { return {}; }
+  } service;
+  quadrille::testing::Role role(service);
+  quadrille::testing::World world;
+  world.add(role);
+  world.command(make<gala::AskForTable>("id: 'a'"));
+  world.advance(30s);
+  const auto name = make<gala::NameGuest>("id: 'a'");
+  auto& commands = world.instances()[0]->loops->commands();
+  EXPECT_EQ(commands.run(role.part.step("Name"), name, runtime::library_request(name, "ada")).status, 201);
+  world.advance(1h);
+  const auto events = world.recorded();
+  EXPECT_EQ(std::ranges::count(events, "gala.Paid", &Event::type), 1);
+  EXPECT_EQ(std::ranges::count(events, "gala.Lapsed", &Event::type), 0);
+  EXPECT_EQ(service.charges, 1);
+}
+
+TEST(ClaimInABatch, DoesNotEndTheCallOfItsMessage) {
+  using quadrille::testing::World;
+  struct Source : runtime::JobSource {
+    Source() : JobSource({"test", runtime::FaultPoint::timer_recorded, runtime::FaultPoint::timer_over}) {}
+    void finished(std::span<const runtime::JobPtr>) override {}
+  } source;
+  const runtime::RetryPolicy retry;
+  fair::Fair service;
+  FakeProvider provider;
+  service.provider = fair::provider_of(provider);
+  quadrille::testing::Role role(service);
+  World world(World::Settings{.trial_runs = 0, .relays = false});
+  world.add(role);
+  world.command(make<fair::OrderTickets>("id: 'a'"));
+  world.settle();
+  const auto event = world.recorded().at(0);
+  auto& store = world.actor("fair").store;
+  // Its step has ended the process again and again, so the next delivery is parked without a run.
+  static_cast<void>(store.start_call({.record = {.saga_id = event.saga_id,
+                                                 .name = "Pay:do",
+                                                 .step = "Pay",
+                                                 .aggregate = "a",
+                                                 .job = event.id,
+                                                 .started_at = world.clock().now() - 10min}}));
+  const runtime::MessageJob::Content content{event, "", runtime::Failure{runtime::Failure::Kind::crashed, "crashed"}};
+  const auto gift = make<fair::Donate>("id: 'a' cents: 1");
+  auto& engine = world.instances()[0]->loops->engine();
+  engine.submit({std::make_shared<runtime::CommandJob>(source, engine.context(), retry, role.part.step("Give"), "a",
+                                                       std::make_unique<fair::Donate>(gift),
+                                                       runtime::library_request(gift, "gift")),
+                 std::make_shared<runtime::DeliveryJob>(source, engine, retry, Delivery{.message = to_message(event)},
+                                                        content, "")});
+  engine.drain();
+  ASSERT_TRUE(store.begin()->inbox().find_waiting("fair", event.id));
+  EXPECT_TRUE(store.begin()->calls().of_saga(event.saga_id, "Pay", "").at(0).is_pending());
+}
+
+TEST(MessageForAnotherVersion, BecomesStuckAlsoAtItsLimitOfAttempts) {
+  using quadrille::testing::World;
+  struct Service : fair::Fair {
+    fair::PayOutcome pay(const fair::PayCause&, const fair::Visit&, Step&) override {
+      throw NeedsOtherVersion("an unknown event");
+    }
+  } service;
+  FakeProvider provider;
+  service.provider = fair::provider_of(provider);
+  quadrille::testing::Role role(service);
+  World world(World::Settings{.retry = {.max_attempts = 1}});
+  world.add(role);
+  world.command(make<fair::OrderTickets>("id: 'a'"));
+  world.advance(10min);
+  EXPECT_EQ(world.actor("fair").store.begin()->inbox().look("fair", {.stuck = true}, 1).size(), 1U);
 }
 
 }  // namespace

@@ -72,12 +72,13 @@ void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure f
   failure.reason = shown(std::move(failure.reason));
   const bool compensates = content_.event && !content_.crash && engine_.handler().compensates(event());
   const bool calls_again = !failure.hopeless() && std::ranges::any_of(state.calls.records, &CallRecord::is_unknown);
+  const bool left = failure.kind == Failure::Kind::left;
+  const bool counts = !left && failure.kind != Failure::Kind::waiting;
   // It has passed the limit while a call was unknown. Those attempts do not count against what fails next.
-  if (message.attempts >= retry_.max_attempts && !compensates && !calls_again && !failure.hopeless())
+  if (counts && message.attempts >= retry_.max_attempts && !compensates && !calls_again && !failure.hopeless())
     message.attempts = 0;
   const bool stuck = retry_.note_failure(message, failure, compensates || calls_again, rows.now);
-  const bool left = failure.kind == Failure::Kind::left;
-  if (failure.kind == Failure::Kind::waiting || (left && !stuck)) {
+  if (!counts && !stuck) {
     engine_.context().log.debug(failure.reason, about.log);
     return rows.new_pending.push_back(std::move(message));
   }

@@ -41,12 +41,13 @@ bool has_lost_its_job(const Part& part, Transaction& transaction, const CallReco
 }
 
 /// Ends such calls on the job's aggregates. They stay listed as unknown, and hold nothing up.
-void end_lost_calls(const Part& part, const Job& job, JobRows& rows) {
+/// The claims of the batch's own jobs are visible but not committed, so they say nothing about their steps.
+void end_lost_calls(const Part& part, const Job& job, std::span<const JobPtr> batch, JobRows& rows) {
   constexpr std::chrono::seconds usual_retry{30};
   for (auto& call : rows.calls) {
-    if (!call.is_open() || call.job == job.call_job() || rows.now < call.started_at + usual_retry ||
+    if (!call.is_open() || rows.now < call.started_at + usual_retry ||
         std::ranges::none_of(job.about.aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; }) ||
-        std::ranges::count(rows.new_pending, call.job, &WaitingMessage::message_id) > 0 ||
+        std::ranges::any_of(batch, [&](const JobPtr& other) { return other->call_job() == call.job; }) ||
         !has_lost_its_job(part, rows.transaction, call))
       continue;
     abandon(call, rows.now);
@@ -210,7 +211,7 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
   if (!admitted && state.provisional) return false;  // the step's own writes are in this transaction
   if (admitted) {
     job->load_calls(rows.calls, rows.now);
-    end_lost_calls(environment_.part, *job, rows);
+    end_lost_calls(environment_.part, *job, jobs_, rows);
     const auto* call = call_in_the_way(environment_.part, rows.calls, job->call_job(), job->saga_id(),
                                        job->about.aggregates, job->about.steps, rows.now);
     // Without an attempt, nothing has kept other jobs off the key since the decision, as after a batch has rolled back.

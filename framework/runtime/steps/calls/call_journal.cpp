@@ -22,6 +22,28 @@ bool decides_saga(const Part& part, const CallRecord& call) {
   return kind == v1::PIVOT || (kind == v1::COMPENSATABLE && call.is_unknown());
 }
 
+/// False if the step cannot turn the saga against its pivot, and leaves nothing that only a compensation would undo.
+bool may_oppose(const Part& part, const std::string& name, const contract::Step& pivot) {
+  const auto* step = part.declared().find_step(name);
+  if (step == nullptr || step->start == contract::Start::timer || step->is_rival_of(pivot) ||
+      (step->kind != v1::QUERY && step->kind != v1::OBSERVER && step->kind != v1::RETRIABLE))
+    return true;
+  return std::ranges::any_of(step->emits(), [&](const std::string& event) {
+    const auto& type = part.event_type(event);
+    return type.failure || type.is_end();
+  });
+}
+
+/// These steps of the call's saga wait for it without a time limit. Others may be what its job is waiting for.
+bool must_await(const Part& part, const CallRecord& call, const std::set<std::string>& steps) {
+  const auto* caller = part.declared().find_step(call.step);
+  if (caller == nullptr) return decides_saga(part, call);
+  // Its compensation may cancel it by its key, or wait for it in Step::calls().
+  if (!decides_saga(part, call) || steps.contains(caller->compensated_by)) return false;
+  return call.is_unknown() ||
+         std::ranges::any_of(steps, [&](const std::string& step) { return may_oppose(part, step, *caller); });
+}
+
 /// The key of a step's first call is also the beginning of its other keys.
 bool names_key(std::string_view request, const std::string& key) {
   for (auto at = request.find(key); at != std::string_view::npos; at = request.find(key, at + 1))
@@ -65,7 +87,7 @@ void CallJournal::check_none_is_left(const Part& part) const {
 // Such a call counts as one that has used up its time. It stays open, so the next attempt gets its answer.
 void CallJournal::let_others_pass(const Part& part, TimePoint now) {
   for (auto& call : calls.records)
-    if (call.is_open() && call.has_answer() && !decides_saga(part, call))
+    if (call.is_open() && call.has_answer() && kind_of_caller(part, call) != v1::QUERY)
       call.started_at = std::min<TimePoint>(call.started_at, now - open_call_patience);
 }
 
@@ -126,12 +148,8 @@ const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> 
   for (const auto& call : calls) {
     if (!call.is_open() || call.job == job) continue;
     if (std::ranges::none_of(aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; })) continue;
-    // Its compensation may cancel it by its key, or wait for it in Step::calls().
-    const auto* caller = part.declared().find_step(call.step);
-    const bool reverses_it = caller != nullptr && steps.contains(caller->compensated_by);
     const bool is_recent = kind_of_caller(part, call) != v1::QUERY && now < call.started_at + open_call_patience;
-    if ((call.saga_id == saga_id && !reverses_it && decides_saga(part, call)) || (is_recent && !has_open_call))
-      found = &call;
+    if ((call.saga_id == saga_id && must_await(part, call, steps)) || (is_recent && !has_open_call)) found = &call;
   }
   return found;
 }
