@@ -31,8 +31,9 @@ constexpr Statement forget_left{
 // An operator needs the request of an unknown or abandoned call.
 constexpr Statement erase_expired_calls{
     "erase expired calls",
-    IN_PIECES("UPDATE quadrille.calls SET request = '', answer = NULL, command = '', expires_at = NULL", "calls",
-              "expires_at < now() AND (handed_over OR (stage <> 2 AND status NOT IN (1, 3)))")};
+    IN_PIECES(
+        "UPDATE quadrille.calls SET request = '', answer = NULL, command = '', ended_command = '', expires_at = NULL",
+        "calls", "expires_at < now() AND (handed_over OR (stage <> 2 AND status NOT IN (1, 3)))")};
 // Locking rows needs the right to update them. Instead, one instance at a time deletes these.
 constexpr Statement delete_step_records{
     "delete expired step records",

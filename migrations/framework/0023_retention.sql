@@ -87,3 +87,20 @@ CREATE TRIGGER refuse_archived_key BEFORE INSERT ON quadrille.events
 -- The record of a call commits before the call is made.
 CREATE TRIGGER refuse_archived_key BEFORE INSERT ON quadrille.calls
   FOR EACH ROW WHEN (NEW.status = 1) EXECUTE FUNCTION quadrille.refuse_archived_key();
+
+-- Only its command tells erasure whom a call is about if the saga has no event. The runtime drops a command that will
+-- not run again, so it is kept here for as long as the request and the answer.
+ALTER TABLE quadrille.calls ADD COLUMN ended_command bytea NOT NULL DEFAULT '';
+
+CREATE FUNCTION quadrille.keep_ended_command() RETURNS trigger LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off AS $$
+BEGIN
+  UPDATE quadrille.calls SET ended_command = OLD.command
+  WHERE saga_id = NEW.saga_id AND name = NEW.name AND (request <> '' OR answer IS NOT NULL)
+    AND NOT EXISTS (SELECT FROM quadrille.events e WHERE e.saga_id COLLATE "C" = NEW.saga_id);
+  RETURN NULL;
+END
+$$;
+-- It waits for the commit, because a step stores its calls before its events.
+CREATE CONSTRAINT TRIGGER keep_ended_command AFTER UPDATE ON quadrille.calls INITIALLY DEFERRED
+  FOR EACH ROW WHEN (OLD.command <> '' AND NEW.command = '') EXECUTE FUNCTION quadrille.keep_ended_command();

@@ -39,6 +39,7 @@ void call_provider(const std::string& name, const std::string& email, Step& step
 struct Front final : FrontSteps<Addressee> {
   Ordered order(const PlaceOrder& command, const Addressee& /*state*/, Step& step) override {
     call_provider("Order", command.email(), step);
+    if (command.note() == "decline") throw quadrille::Error(quadrille::Disposition::park, "declined");
     return quadrille::from<Ordered>(command);
   }
   Closed close(const Packed& packed, const Addressee& /*state*/, Step& /*step*/) override {

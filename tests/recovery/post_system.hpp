@@ -62,12 +62,13 @@ class PostSystem : public RecoveryFixture {
     for (const auto* name : {"depot", "front"}) launch(name);
   }
 
-  /// From now on, commands get contracts in which this text of front_events.proto is replaced.
-  void edit_contracts(const std::string& text, const std::string& replacement) {
+  /// From now on, commands get contracts in which this text of one file is replaced.
+  void edit_contracts(const std::string& text, const std::string& replacement,
+                      const std::string& name = "front_events.proto") {
     contracts_ = folder_.path() / "contracts" / new_uuid() / "post";
     std::filesystem::create_directories(contracts_);
     std::filesystem::copy(root() / post_contracts, contracts_);
-    const auto file = std::filesystem::path(contracts_) / "front_events.proto";
+    const auto file = std::filesystem::path(contracts_) / name;
     auto source = content(file);
     std::ofstream(file) << source.replace(source.find(text), text.size(), replacement);
   }

@@ -230,6 +230,8 @@ TEST_F(EventRetention, ErasureFindsWhatAnArchivedSagaHasLeftInAnotherAggregate) 
       "depot");
   place("young");
   ASSERT_TRUE(thanked(3));
+  // A reference with another name does not tell whose the value is.
+  edit_contracts("key = true", "key = true, (quadrille.v1.field).pii = INDIRECT", "depot.proto");
   output_of(0, expiring());
   EXPECT_EQ(keys("events", "front"), "with a guest, young");
   EXPECT_EQ(count("archived_sagas WHERE kept_until = 'infinity'", "front"), 1);
@@ -268,6 +270,18 @@ TEST_F(EventRetention, KeepsAggregatesThatOutliveTheirSagas) {
   EXPECT_THAT(output_of(0, expiring()), HasSubstr("may be needed again"));
   EXPECT_EQ(keys("events", "front"), "idle, without a saga, young");
   EXPECT_EQ(keys("events", "depot"), "idle, young");
+}
+
+TEST_F(EventRetention, KeepsASagaThatHasStartedAgainUnderItsId) {
+  ASSERT_EQ(command("Order", {{"order_id", "renewed"}, {"customer_id", "c-1"}}), 201);
+  ASSERT_TRUE(thanked(1));
+  grow_old();
+  place("young");
+  ASSERT_TRUE(thanked(2));
+  edit_contracts("role: END_DONE }", R"(role: END_DONE }, role: { saga: "parcel", role: START })");
+  EXPECT_THAT(output_of(1, on_deployment({"erase"}, {"--reference", "customer_id=c-1"})), HasSubstr("is in flight"));
+  output_of(0, expiring());
+  EXPECT_EQ(keys("events", "front"), "renewed, young");
 }
 
 TEST_F(EventRetention, WorksAfterTheNumberOfStreamsWasRaised) {

@@ -32,14 +32,22 @@ std::vector<std::string> values_in(const pb::Message& message, const pb::FieldDe
   return values;
 }
 
+/// The other elements keep their order.
+void erase_element(pb::Message& message, const pb::FieldDescriptor& field, int index) {
+  const auto& reflection = *message.GetReflection();
+  if (field.type() == pb::FieldDescriptor::TYPE_STRING)
+    return reflection.SetRepeatedString(&message, &field, index, runtime::erased_text);
+  for (int i = index + 1; i < reflection.FieldSize(message, &field); ++i)
+    reflection.SwapElements(&message, &field, i - 1, i);
+  reflection.RemoveLast(&message, &field);
+}
+
 /// A singular field stays present, so that a oneof keeps its case and a required field its value.
-void erase_field(pb::Message& message, const pb::FieldDescriptor& field) {
+void erase_value(pb::Message& message, const pb::FieldDescriptor& field, int index) {
   const auto& reflection = *message.GetReflection();
   const bool is_text = field.type() == pb::FieldDescriptor::TYPE_STRING;
   if (field.is_repeated()) {
-    if (!is_text) return reflection.ClearField(&message, &field);
-    for (int i = 0; i < reflection.FieldSize(message, &field); ++i)
-      reflection.SetRepeatedString(&message, &field, i, runtime::erased_text);
+    erase_element(message, field, index);
   } else if (field.message_type() != nullptr) {
     reflection.MutableMessage(&message, &field)->Clear();
   } else if (field.cpp_type() == pb::FieldDescriptor::CPPTYPE_STRING) {
@@ -91,8 +99,8 @@ std::set<v1::Field::Pii> marks_in(const pb::Descriptor* type) {
   return marks;
 }
 
-PersonalValues::PersonalValues(const pb::DescriptorPool& pool, Reference reference)
-    : pool_(pool), reference_(std::move(reference)) {}
+PersonalValues::PersonalValues(const pb::DescriptorPool& pool, Reference reference, std::set<std::string> all)
+    : pool_(pool), reference_(std::move(reference)), all_(std::move(all)) {}
 
 const v1::Field& PersonalValues::marks_of(const ProtoField& field) {
   const auto [entry, is_new] = marks_.try_emplace(&field);
@@ -135,7 +143,9 @@ void PersonalValues::walk(Proto& message, Owner owner, bool direct, const Visito
     if (field->name() != reference_.field || (visitor.needs_mark && marks_of(*field).pii() != v1::Field::INDIRECT))
       continue;
     const auto values = values_in(message, *field);
-    owner = std::ranges::count(values, reference_.value) > 0 ? Owner::person : Owner::other;
+    const auto is_erased = [this](const std::string& value) { return all_.contains(reference_.field + "=" + value); };
+    owner = std::ranges::all_of(values, is_erased) ? Owner::also_erased : Owner::other;
+    if (std::ranges::count(values, reference_.value) > 0) owner = Owner::person;
     visitor.reference(owner);
   }
   for (const auto* field : fields) {
@@ -155,12 +165,17 @@ void PersonalValues::walk(Proto& message, Owner owner, bool direct, const Visito
   }
 }
 
-PersonalValues::Referred PersonalValues::referred_by(const Event& event) {
+PersonalValues::Referred PersonalValues::referred_by(const std::string& type, const std::string& payload,
+                                                     bool needs_mark) {
   Referred referred;
-  if (const auto message = parse(event.type, event.payload))
-    walk(*message, Owner::unknown, false,
-         {.reference = [&](Owner owner) { (owner == Owner::person ? referred.person : referred.others) = true; }});
+  const auto note = [&](Owner owner) { (owner == Owner::person ? referred.person : referred.others) = true; };
+  if (const auto message = parse(type, payload))
+    walk(*message, Owner::unknown, false, {.reference = note, .needs_mark = needs_mark});
   return referred;
+}
+
+PersonalValues::Referred PersonalValues::referred_by(const Event& event) {
+  return referred_by(event.type, event.payload, true);
 }
 
 std::set<std::string> PersonalValues::references_in(const Event& event) {
@@ -173,11 +188,14 @@ std::set<std::string> PersonalValues::references_in(const Event& event) {
   return references;
 }
 
-bool PersonalValues::is_command_of_person(const std::string& type, const std::string& payload) {
+PersonalValues::Referred PersonalValues::referred_by_command(const std::string& type, const std::string& payload) {
+  return referred_by(type, payload, false);
+}
+
+bool PersonalValues::has_unassigned_value(const Event& event) {
   bool found = false;
-  if (const auto message = parse(type, payload))
-    walk(*message, Owner::unknown, false,
-         {.reference = [&](Owner owner) { found |= owner == Owner::person; }, .needs_mark = false});
+  const auto note = [&](Proto&, const ProtoField&, Owner owner) { found |= owner == Owner::unknown; };
+  if (const auto message = parse(event.type, event.payload)) walk(*message, Owner::unknown, false, {.value = note});
   return found;
 }
 
@@ -193,13 +211,15 @@ std::optional<std::string> PersonalValues::erased(const std::string& type, const
   const auto message = parse(type, payload);
   if (!message) return std::nullopt;
   const auto erase = [this](Proto& holder, const ProtoField& field, Owner owner) {
+    if (owner != Owner::person && owner != Owner::unknown) return;
     const auto values = values_in(holder, field);
-    const auto is_of_another = [this](const std::string& value) { return of_others_.contains(value); };
-    if (owner == Owner::other || (owner == Owner::unknown && std::ranges::all_of(values, is_of_another))) return;
-    for (const auto& value : values)
+    for (auto index = values.size(); index-- > 0;) {
+      const auto& value = values[index];
+      if (owner == Owner::unknown && of_others_.contains(value)) continue;
       if (field.type() == ProtoField::TYPE_STRING && !value.empty() && value != runtime::erased_text)
         texts_.insert(value);
-    erase_field(holder, field);
+      erase_value(holder, field, static_cast<int>(index));
+    }
   };
   walk(*message, Owner::unknown, false, {.value = erase});
   // A NaN differs from itself, so the bytes decide first.

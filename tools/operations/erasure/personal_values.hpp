@@ -34,7 +34,8 @@ struct Reference {
 /// nearest enclosing message refers. Without such a reference it is this person's, unless it is known as another's.
 class PersonalValues {
  public:
-  PersonalValues(const google::protobuf::DescriptorPool& pool, Reference reference);
+  /// `all` has everybody who is erased at the same time, as FIELD=VALUE. Sharing a value with them does not keep it.
+  PersonalValues(const google::protobuf::DescriptorPool& pool, Reference reference, std::set<std::string> all = {});
 
   [[nodiscard]] const Reference& reference() const { return reference_; }
   /// True if the type has the marked reference field at any depth.
@@ -48,7 +49,9 @@ class PersonalValues {
   /// All references of the event, to anybody, as FIELD=VALUE.
   [[nodiscard]] std::set<std::string> references_in(const Event& event);
   /// A command need not mark the reference field.
-  [[nodiscard]] bool is_command_of_person(const std::string& type, const std::string& payload);
+  [[nodiscard]] Referred referred_by_command(const std::string& type, const std::string& payload);
+  /// True if the event has a DIRECT value that no enclosing message with the reference field assigns to anybody.
+  [[nodiscard]] bool has_unassigned_value(const Event& event);
 
   /// Notes whose values the event has. Call it for all events of the sagas before erasing any.
   void learn(const Event& event);
@@ -68,7 +71,7 @@ class PersonalValues {
   void find_unmarked(const google::protobuf::Message& message, std::set<std::string>& found, bool is_marked = false);
 
  private:
-  enum class Owner : std::uint8_t { unknown, person, other };
+  enum class Owner : std::uint8_t { unknown, person, also_erased, other };
   using Proto = google::protobuf::Message;
   using ProtoField = google::protobuf::FieldDescriptor;
   struct Visitor {
@@ -80,10 +83,12 @@ class PersonalValues {
 
   const v1::Field& marks_of(const ProtoField& field);
   bool has_reference(const google::protobuf::Descriptor& type, std::set<const google::protobuf::Descriptor*>& seen);
+  Referred referred_by(const std::string& type, const std::string& payload, bool needs_mark);
   void walk(Proto& message, Owner owner, bool direct, const Visitor& visitor);
 
   const google::protobuf::DescriptorPool& pool_;
   const Reference reference_;
+  const std::set<std::string> all_;
   google::protobuf::DynamicMessageFactory factory_;
   std::map<const ProtoField*, v1::Field> marks_;
   std::set<std::string> of_others_;

@@ -31,10 +31,11 @@ class RowErasure {
     erase_arrivals();
     erase_events();
     change("step records", "DELETE FROM quadrille.step_records WHERE saga_id = ANY ($1::text[])", {sagas_});
-    change("call records",
-           "UPDATE quadrille.calls SET request = '', answer = NULL, command = '', expires_at = NULL WHERE saga_id = "
-           "ANY ($1::text[]) AND (request <> '' OR answer <> '' OR command <> '')",
-           {sagas_});
+    change(
+        "call records",
+        "UPDATE quadrille.calls SET request = '', answer = NULL, command = '', ended_command = '', expires_at = NULL "
+        "WHERE saga_id = ANY ($1::text[]) AND (request <> '' OR answer <> '' OR command <> '' OR ended_command <> '')",
+        {sagas_});
     change("review items",
            R"(UPDATE quadrille.unproven SET subject = NULL, headers = NULL, payload = NULL, )"
            R"(reason = regexp_replace(reason, '".*"', $2) WHERE saga_id = ANY ($1::text[]) AND )"

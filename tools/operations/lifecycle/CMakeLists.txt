@@ -4,4 +4,4 @@ quadrille_library(lifecycle
           stream_erasure.cpp verified_archive.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::archive quadrille::erasure quadrille::recover
-  PRIVATE quadrille::terminal nlohmann_json::nlohmann_json QuadrilleDep::pq)
+  PRIVATE quadrille::history quadrille::terminal nlohmann_json::nlohmann_json QuadrilleDep::pq)

@@ -95,9 +95,11 @@ void add_to_index(const Database& database, const std::map<std::string, Referenc
 
 }  // namespace
 
-bool names_several_people(const Deployment& deployment, const std::vector<StoredEvent>& events) {
+bool needs_saga_for_erasure(const Deployment& deployment, const Event& event, const std::vector<StoredEvent>& saga) {
   erasure::PersonalValues values(*deployment.options.types, {});
-  return !ambiguous_fields(own_references(values, events)).empty();
+  return std::ranges::any_of(ambiguous_fields(own_references(values, saga)), [&](const std::string& field) {
+    return erasure::PersonalValues(*deployment.options.types, {field, ""}).has_unassigned_value(event);
+  });
 }
 
 std::set<std::string> archived_sagas_of(const Database& database, const erasure::Reference& reference) {

@@ -5,8 +5,10 @@
 
 namespace quadrille::lifecycle {
 
-/// True if the events have two references with the same field name. Only these events then tell whose a value is.
-[[nodiscard]] bool names_several_people(const Deployment& deployment, const std::vector<StoredEvent>& events);
+/// True if the saga has two references with the same field name, and the event has a value without that field. Only the
+/// saga's other events then tell whose the value is.
+[[nodiscard]] bool needs_saga_for_erasure(const Deployment& deployment, const Event& event,
+                                          const std::vector<StoredEvent>& saga);
 
 /// Erasure finds a person's rows through the events of their sagas. Call this before those events are deleted. It
 /// deletes the sagas' step records, and notes whom the sagas refer to: in their audit rows, and in an index that lasts

@@ -21,7 +21,8 @@ class EraseCommand {
   EraseCommand(const Deployment& deployment, const Texts& references, const runtime::Hand& hand)
       : deployment_(deployment), hand_(hand) {
     require_all_databases(deployment);
-    for (const auto& reference : references) people_.emplace_back(deployment, erasure::Reference::parse(reference));
+    for (const auto& reference : references)
+      people_.emplace_back(deployment, erasure::Reference::parse(reference), references);
   }
 
   bool run() {

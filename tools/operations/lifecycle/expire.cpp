@@ -56,8 +56,8 @@ class Expiry {
           std::min<TimePoint>(cutoff_, std::chrono::floor<std::chrono::days>(database.store->now() - retention.age));
     for (const auto& [name, type] : deployment.model.events) {
       if (type.shared) shared_categories_.insert(type.aggregate);
-      const auto marks = erasure::marks_in(deployment.options.types->FindMessageTypeByName(name));
-      if (marks.contains(v1::Field::DIRECT)) personal_types_[name] = marks.contains(v1::Field::INDIRECT);
+      if (erasure::marks_in(deployment.options.types->FindMessageTypeByName(name)).contains(v1::Field::DIRECT))
+        personal_types_.insert(name);
     }
   }
 
@@ -238,9 +238,8 @@ class Expiry {
       if (candidates.includes(stored)) return false;
       // What continues the key in that participant can reach this one too.
       if (event.stream.key == key) return true;
-      const auto type = personal_types_.find(event.type);
-      return type != personal_types_.end() && !type->second &&
-             names_several_people(deployment_, candidates.sagas.at(event.saga_id));
+      return personal_types_.contains(event.type) &&
+             needs_saga_for_erasure(deployment_, event, candidates.sagas.at(event.saga_id));
     };
     return std::ranges::any_of(
         aggregate.sagas, [&](const std::string& id) { return std::ranges::any_of(candidates.sagas.at(id), keeps_it); });
@@ -373,9 +372,9 @@ class Expiry {
   std::set<std::string> with_pending_;  ///< saga ids
   std::set<std::string> unfinished_;
   std::set<std::string> shared_categories_;
-  std::map<std::string, bool> personal_types_;  ///< those with a DIRECT field, and whether they have an INDIRECT one
-  std::string lasting_;                         ///< an old aggregate that stays although its sagas have ended
-  KeysByDatabase counted_;                      ///< by a dry run, which would meet them again
+  std::set<std::string> personal_types_;  ///< those with a DIRECT field
+  std::string lasting_;                   ///< an old aggregate that stays although its sagas have ended
+  KeysByDatabase counted_;                ///< by a dry run, which would meet them again
   std::map<std::string, Counts> counts_;
 };
 

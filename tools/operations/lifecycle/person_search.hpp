@@ -12,8 +12,9 @@ class PersonSearch {
   /// Stands in for the sagas of a person who has none left.
   static constexpr const char* no_saga = "(no saga)";
 
-  /// Throws Error(stop) if no event has the field with the mark INDIRECT.
-  PersonSearch(const Deployment& deployment, erasure::Reference reference);
+  /// `all` has the references of everybody who is erased at the same time. Throws Error(stop) if no event has the field
+  /// with the mark INDIRECT.
+  PersonSearch(const Deployment& deployment, erasure::Reference reference, const Texts& all);
 
   /// Searches what was recorded since the last call, and reads all sagas anew.
   void update();
@@ -25,9 +26,17 @@ class PersonSearch {
   [[nodiscard]] Texts obstacles();
 
  private:
+  /// Sagas that have worked on the person's aggregates. They count unless they refer to somebody else.
+  struct Nearby {
+    std::set<std::string> with_events;
+    std::set<std::string> with_calls;
+  };
+
   void search_events(const Database& database);
-  void search_commands(const Database& database);
-  void add_sagas_of_own_aggregates();
+  /// Returns the keys of the aggregates that belong to this person alone.
+  std::set<std::string> search_own_aggregates(const Database& database, Nearby& nearby);
+  void search_commands(const Database& database, const std::set<std::string>& own_keys, Nearby& nearby);
+  void add_sagas(const Nearby& nearby);
 
   const Deployment& deployment_;
   erasure::PersonalValues values_;

@@ -1,6 +1,7 @@
 #include "operations/lifecycle/stored_sagas.hpp"
 
 #include "core/time_text.hpp"
+#include "history/order.hpp"
 #include "postgres/array_text.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "runtime/engine/key_guard.hpp"
@@ -18,20 +19,31 @@ bool is_resolution(const Event& event) {
          action.act().starts_with("resolve:");
 }
 
-/// The name of a saga that these events start after `since`, and do not end. One saga id can cover several in a row.
-std::string unfinished_saga(const contract::Model& model, const std::vector<StoredEvent>& events, TimePoint since) {
-  std::set<std::string> started;
-  std::set<std::string> ended;
-  for (const auto& [database, event] : events) {
-    if (is_resolution(event)) return "";
-    if (const auto* type = model.find_event(event.type))
-      for (const auto& role : type->roles) {
-        if (role.role() == v1::SagaRole::START && event.recorded_at > since) started.insert(role.saga());
-        if (role.role() == v1::SagaRole::END_DONE || role.role() == v1::SagaRole::END_UNDONE) ended.insert(role.saga());
+/// The name of a saga that these events start after `since`, and do not end afterwards. One saga id can cover several
+/// in a row, also of the same name.
+std::string unfinished_saga(const contract::Model& model, const std::vector<StoredEvent>& stored, TimePoint since) {
+  std::vector<Event> events;
+  events.reserve(stored.size());
+  for (const auto& one : stored) events.push_back(one.event);
+  std::set<std::string> open;
+  std::set<std::string> begun;
+  for (const auto& event : history::causal_order(std::move(events))) {
+    if (is_resolution(event)) open.clear();
+    const auto* type = model.find_event(event.type);
+    if (type == nullptr) continue;
+    for (const auto& role : type->roles)
+      if (role.role() == v1::SagaRole::END_DONE || role.role() == v1::SagaRole::END_UNDONE) {
+        open.erase(role.saga());
+        begun.insert(role.saga());
       }
+    for (const auto& role : type->roles) {
+      if (role.role() != v1::SagaRole::START) continue;
+      // Each participant that imports an external START records a copy, possibly after the end.
+      const bool is_copy = !begun.insert(role.saga()).second && !type->subject.empty();
+      if (!is_copy && event.recorded_at > since) open.insert(role.saga());
+    }
   }
-  const auto open = std::ranges::find_if(started, [&](const auto& saga) { return !ended.contains(saga); });
-  return open == started.end() ? "" : *open;
+  return open.empty() ? "" : *open.begin();
 }
 
 }  // namespace
