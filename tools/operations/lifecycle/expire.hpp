@@ -11,7 +11,7 @@ struct Retention {
   /// The inbox checks only events older than a week against the day of the last expiry.
   static constexpr std::chrono::days shortest{8};
 
-  /// How long an archived key is refused. A key takes about a hundredth of the space of its saga.
+  /// How long an archived key is refused.
   [[nodiscard]] std::chrono::days refusal() const { return 10 * age; }
 
   std::chrono::days age{0};
