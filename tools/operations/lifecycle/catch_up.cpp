@@ -30,6 +30,7 @@ std::string lagging_consumer(const Deployment& deployment, const jetstream::Serv
       return "NATS cannot list the consumers of stream " + stream;
     const auto consumers = page.value("consumers", json());
     for (const auto& consumer : consumers) {
+      if (!consumer.is_object()) continue;  // it is being deleted, like the consumer of a finished read
       const auto name = consumer.value("name", "");
       const auto floor = consumer.value("/ack_floor/stream_seq"_json_pointer, std::uint64_t{0});
       if (floor >= last || consumer.value("num_pending", 0ULL) + consumer.value("num_ack_pending", 0ULL) == 0 ||
