@@ -13,6 +13,7 @@
 #include "quadrille/v1/options.pb.h"
 #include "support/terminal/table.hpp"
 #include "support/terminal/watch.hpp"
+#include "support/throttle/throttle.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -20,7 +21,6 @@
 #include <iterator>
 #include <memory>
 #include <optional>
-#include <thread>
 
 namespace quadrille::tool {
 namespace {
@@ -124,7 +124,7 @@ int act(const ParkedOptions& options, Ask asked, const std::string& done) {
   asked.set_who(options.person.name());
   asked.set_why(options.person.why);
   std::uint64_t count = 0;
-  const auto began = std::chrono::steady_clock::now();
+  Throttle throttle(options.dry_run ? 0 : options.rate);
   for (;;) {
     const auto answer = options.ask(asked);
     if (answer.has_failure()) return report(answer);
@@ -143,8 +143,7 @@ int act(const ParkedOptions& options, Ask asked, const std::string& done) {
       return 2;
     }
     *asked.mutable_retry_all()->mutable_after() = page.next();
-    if (options.rate > 0 && !options.dry_run)
-      std::this_thread::sleep_until(began + std::chrono::milliseconds(1000 * count / options.rate));
+    throttle.pace(page.message_id_size());
   }
   if (count > 0) return 0;
   std::cerr << "quadrille: nothing that matches is stuck at " << options.participant << "\n";
