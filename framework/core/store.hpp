@@ -135,6 +135,9 @@ struct WaitingMessage {
   /// versions handle it before what follows, at once unless it failed there, and to the others it is not there.
   std::string left_type;
   Message message;
+  /// Of a fan-out item that runs beside the others of its fan-out: the fan-out, a space, and the key of its aggregate.
+  /// Its stream has passed it too, so it has a `left_type`, but it runs as soon as it is due.
+  std::string item{};
 };
 
 /// Deduplication and order of what one consumer hears, and the room where deliveries wait in order of their stream.
@@ -194,6 +197,8 @@ class Inbox {
   /// The lowest version of the stream in the waiting room, but for what was left to newer versions.
   [[nodiscard]] virtual std::optional<std::uint64_t> oldest_waiting(std::string_view consumer,
                                                                     const StreamName& stream) = 0;
+  /// WaitingMessage::item of each message that the stream has passed.
+  [[nodiscard]] virtual std::set<std::string> passed_items(std::string_view consumer, const StreamName& stream) = 0;
   struct Count {
     Waiting state = Waiting::retry;
     bool stuck = false;

@@ -80,12 +80,12 @@ std::vector<WaitingMessage> MemoryInbox::take_due(std::string_view consumer, Tim
   const std::string name(consumer);
   std::vector<WaitingMessage> due;
   for (const auto& [place, message] : *tables_.waiting) {
-    if (place.first != name || message.state == Waiting::parked || is_hidden(message, reacts)) continue;
+    if (place.first != name || message.state == Waiting::parked) continue;
     if (std::ranges::count(skipped.steps, message.step) > 0 ||
         std::ranges::count(skipped.message_ids, message.message_id) > 0)
       continue;
-    if (!is_head(name, message, reacts)) continue;
-    const bool is_left = !message.left_type.empty() && message.attempts == 0;
+    if (message.item.empty() && (is_hidden(message, reacts) || !is_head(name, message, reacts))) continue;
+    const bool is_left = !message.left_type.empty() && message.item.empty() && message.attempts == 0;
     if (is_left || message.due_at <= now || (message.state == Waiting::gap && is_next(name, message)))
       due.push_back(message);
   }
@@ -136,6 +136,13 @@ std::optional<WaitingMessage> MemoryInbox::find_waiting(std::string_view consume
   const auto row = tables_.waiting->find({std::string(consumer), std::string(message_id)});
   if (row == tables_.waiting->end()) return std::nullopt;
   return row->second;
+}
+
+std::set<std::string> MemoryInbox::passed_items(std::string_view consumer, const StreamName& stream) {
+  std::set<std::string> items;
+  for (const auto& [place, message] : *tables_.waiting)
+    if (place.first == consumer && message.stream == stream && !message.left_type.empty()) items.insert(message.item);
+  return items;
 }
 
 std::optional<std::uint64_t> MemoryInbox::oldest_waiting(std::string_view consumer, const StreamName& stream) {

@@ -34,6 +34,7 @@ class PostgresInbox final : public Inbox {
                                                            std::string_view message_id) override;
   [[nodiscard]] std::optional<std::uint64_t> oldest_waiting(std::string_view consumer,
                                                             const StreamName& stream) override;
+  [[nodiscard]] std::set<std::string> passed_items(std::string_view consumer, const StreamName& stream) override;
   [[nodiscard]] std::map<std::string, std::string> note_durables(
       const std::map<std::string, std::string>& made) override;
   void note_version(std::string_view consumer, std::string_view fingerprint,

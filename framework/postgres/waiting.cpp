@@ -30,15 +30,16 @@ constexpr Statement put{
     "INSERT INTO quadrille.waiting AS w (consumer, message_id, category, key, version, state, reason, attempts, "
     "due_at, subject, headers, payload, reason_class, step, stuck, first_failed_at, sequence, left_type, "
     "left_category, left_key, "
-    "left_version) "
+    "left_version, item, since) "
     "SELECT $1, g.message_id, g.category, g.key, g.version, g.state, g.reason, g.attempts, to_timestamp(g.due / "
     "1000000.0), g.subject, g.headers, g.payload, g.reason_class, g.step, g.stuck, to_timestamp(g.failed / 1000000.0), "
-    "g.sequence, g.left_type, g.left_category, g.left_key, g.left_version "
+    "g.sequence, g.left_type, g.left_category, g.left_key, g.left_version, g.item, "
+    "CASE g.item WHEN '' THEN now() ELSE 'infinity' END "
     "FROM unnest($2::text[], $3::text[], $4::text[], $5::bigint[], $6::smallint[], $7::text[], $8::integer[], "
     "$9::bigint[], $10::bytea[], $11::bytea[], $12::bytea[], $13::smallint[], $14::text[], $15::boolean[], "
-    "$16::bigint[], $17::bigint[], $18::text[], $19::text[], $20::text[], $21::bigint[]) "
+    "$16::bigint[], $17::bigint[], $18::text[], $19::text[], $20::text[], $21::bigint[], $22::text[]) "
     "AS g (message_id, category, key, version, state, reason, attempts, due, subject, headers, payload, reason_class, "
-    "step, stuck, failed, sequence, left_type, left_category, left_key, left_version) "
+    "step, stuck, failed, sequence, left_type, left_category, left_key, left_version, item) "
     "ON CONFLICT (consumer, message_id) DO UPDATE SET state = excluded.state, reason = excluded.reason, attempts = "
     "excluded.attempts, due_at = excluded.due_at, reason_class = excluded.reason_class, step = excluded.step, stuck = "
     "excluded.stuck, first_failed_at = excluded.first_failed_at, headers = excluded.headers, payload = "
@@ -48,7 +49,7 @@ constexpr Statement put{
   "w.message_id, w.category, w.key, w.version, w.state, w.reason, w.attempts, (extract(epoch FROM w.due_at) * "       \
   "1000000)::bigint, w.subject, w.headers, w.payload, w.reason_class, w.step, w.stuck, "                              \
   "(extract(epoch FROM w.first_failed_at) * 1000000)::bigint, w.sequence, w.left_type, w.left_category, w.left_key, " \
-  "w.left_version "
+  "w.left_version, w.item "
 
 // Nothing before it waits: neither in its stream, nor of what was left to versions like this one, which reacts to $4.
 #define IS_HEAD \
@@ -70,9 +71,11 @@ constexpr Statement take{
     "FROM (SELECT name FROM steps WHERE name <> ALL ($5::text[]) OFFSET 0) AS s CROSS JOIN LATERAL "
     "(SELECT * FROM quadrille.waiting w WHERE " NOT_PARKED
     "AND w.step COLLATE \"C\" = s.name AND "
-    "w.left_type = '' AND w.due_at <= to_timestamp($2::bigint / 1000000.0) AND " IS_WANTED "AND " IS_HEAD
-    "ORDER BY w.due_at LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED) AS w "
-    "ORDER BY row_number() OVER (PARTITION BY w.step ORDER BY w.due_at, w.category, w.key), w.due_at, w.category, "
+    "w.due_at <= to_timestamp($2::bigint / 1000000.0) AND " IS_WANTED
+    "AND (w.item <> '' OR (w.left_type = '' AND " IS_HEAD
+    ")) ORDER BY w.due_at LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED) AS w "
+    "ORDER BY row_number() OVER (PARTITION BY w.step ORDER BY w.due_at, w.category, w.key, w.left_version), w.due_at, "
+    "w.category, "
     "w.key "
     "LIMIT $3::bigint"};
 
@@ -87,7 +90,8 @@ constexpr Statement find_following{
 constexpr Statement take_left{
     "take messages kept for this version",
     "SELECT " WAITING_COLUMNS
-    "FROM quadrille.waiting w WHERE " MINE("w") "AND w.left_type <> '' AND w.left_type = ANY ($4::text[]) AND "
+    "FROM quadrille.waiting w WHERE " MINE("w") "AND w.left_type <> '' AND w.item = '' AND "
+    "w.left_type = ANY ($4::text[]) AND "
     "(w.state = 4) IS FALSE AND (w.attempts = 0 OR w.due_at <= to_timestamp($2::bigint / 1000000.0)) AND " IS_WANTED
     "AND NOT EXISTS (SELECT FROM quadrille.waiting l WHERE " LEFT_TO_THIS_VERSION
     "AND l.left_category = w.left_category AND l.left_key = w.left_key AND "
@@ -125,6 +129,12 @@ constexpr Statement find_one{"find in the pending messages",
 
 constexpr Statement find_oldest{"find the head of a stream", "SELECT min(version) FROM quadrille.waiting w WHERE " MINE(
                                                                  "w") "AND category = $2 AND key = $3"};
+
+constexpr Statement find_items{
+    "find the items that a stream has passed",
+    "SELECT l.item FROM quadrille.waiting l WHERE " MINE("l") "AND (l.left_type <> '') IS TRUE AND "
+    "l.left_category = $2 AND l.left_key = $3",
+    Statement::Effect::reads};
 
 constexpr Statement count{"count the pending messages",
                           "SELECT w.state, w.stuck, w.reason_class, count(*) FROM (SELECT state, stuck, reason_class "
@@ -177,6 +187,7 @@ WaitingMessage to_waiting(const Rows& rows, std::size_t row) {
   message.first_failed_at = rows.time(row, 14);
   message.sequence = rows.count(row, 15);
   message.left_type = rows.text(row, 16);
+  message.item = rows.text(row, 20);
   if (!message.left_type.empty()) {
     message.stream = {rows.text(row, 17), rows.text(row, 18)};
     message.version = rows.count(row, 19);
@@ -208,7 +219,7 @@ std::map<StreamName, std::uint64_t> PostgresInbox::waiting_streams(std::string_v
 }
 
 void PostgresInbox::put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
-  std::array<ArrayText, 20> columns;
+  std::array<ArrayText, 21> columns;
   for (const auto& message : messages) {
     columns[0].add(message.message_id);
     // Its place is in one of two triples of columns; the other one is empty.
@@ -228,6 +239,7 @@ void PostgresInbox::put_waiting(std::string_view consumer, std::span<const Waiti
     columns[14].add(message.first_failed_at.time_since_epoch().count());
     columns[15].add(static_cast<std::int64_t>(message.sequence));
     columns[16].add(message.left_type);
+    columns[20].add(message.item);
   }
   std::vector<std::string> parameters{std::string(consumer)};
   append_to(parameters, columns);
@@ -287,6 +299,13 @@ std::optional<std::uint64_t> PostgresInbox::oldest_waiting(std::string_view cons
   const auto rows = session_.run(find_oldest, {std::string(consumer), stream.category, stream.key});
   if (rows.is_null(0, 0)) return std::nullopt;
   return rows.count(0, 0);
+}
+
+std::set<std::string> PostgresInbox::passed_items(std::string_view consumer, const StreamName& stream) {
+  const auto rows = session_.run(find_items, {std::string(consumer), stream.category, stream.key});
+  std::set<std::string> items;
+  for (std::size_t i = 0; i < rows.size(); ++i) items.insert(rows.text(i, 0));
+  return items;
 }
 
 std::vector<Inbox::Count> PostgresInbox::count_waiting(std::string_view consumer, std::uint64_t most) {

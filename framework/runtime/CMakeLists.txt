@@ -47,6 +47,7 @@ quadrille_library(runtime
     engine/failed_attempt.cpp
     engine/gate.cpp
     engine/job.cpp
+    engine/job_stage.cpp
     engine/key_guard.cpp
     engine/scheduler.cpp
     engine/step_profiles.cpp

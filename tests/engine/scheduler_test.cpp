@@ -1,10 +1,13 @@
 #include "runtime/engine/scheduler.hpp"
 
 #include "runtime/config/step_limit_text.hpp"
+#include "support/places.hpp"
 
 #include <gtest/gtest.h>
 
+#include <fstream>
 #include <random>
+#include <regex>
 
 namespace quadrille {
 namespace {
@@ -50,20 +53,47 @@ TEST(Scheduler, KeepsOrderExclusionAndLimitsUnderRandomSchedules) {
       for (const auto& [name, jobs] : taken)
         for (const auto& job : jobs) {
           if (job->step_name() == "Fast") continue;
-          ASSERT_EQ(job->state.plan, Job::Plan::launch);
+          ASSERT_EQ(job->stage(), Stage::launching);
           ASSERT_EQ(jobs.size(), 1U);
           ASSERT_LE(++launched, 2);
         }
       const auto settled = std::to_string(random() % 6);
       const bool commits = random() % 4 != 0;
       for (const auto& job : taken[settled]) {
-        if (commits) done[settled].emplace_back(job)->state.fate = Job::Fate::done;
+        if (commits) done[settled].push_back(job);
+        job->advance(commits ? Move::finish : Move::requeue);
         scheduler.settle(job);
       }
       taken.erase(settled);
     }
     ASSERT_EQ(done, added);
   }
+}
+
+TEST(JobStages, AreDrawnInTheManual) {
+  std::set<std::string> drawn;
+  std::ifstream page(root() / "framework/docs/architecture.md");
+  const std::regex arrow(R"(  ([a-z]+ --> [a-z]+).*)");
+  std::smatch found;
+  for (std::string line; std::getline(page, line);)
+    if (std::regex_match(line, found, arrow)) drawn.insert(found[1]);
+  // The picture has the usual way. Its text tells the rest: what is blocked, rolled back or cancelled.
+  std::set<std::string> possible;
+  for (int from = 0; from <= static_cast<int>(Stage::done); ++from)
+    for (int move = 0; move <= static_cast<int>(Move::finish); ++move)
+      if (const auto to = stage_after(static_cast<Stage>(from), static_cast<Move>(move)))
+        possible.insert(std::string(name_of(static_cast<Stage>(from))) + " --> " + std::string(name_of(*to)));
+  EXPECT_TRUE(std::ranges::includes(possible, drawn));
+  for (int stage = 1; stage <= static_cast<int>(Stage::done); ++stage) {
+    const auto name = name_of(static_cast<Stage>(stage));
+    EXPECT_TRUE(std::ranges::any_of(drawn, [&](const auto& edge) { return edge.ends_with(name); })) << name;
+  }
+}
+
+TEST(JobStages, RefuseToRunAJobThatHasLeft) {
+  const auto job = job_of(0, "a", "Charge");
+  job->advance(Move::finish);
+  EXPECT_THROW(job->advance(Move::batch), std::logic_error);
 }
 
 TEST(Scheduler, StartsAStepAtItsRate) {
@@ -95,9 +125,7 @@ TEST(Scheduler, KeepsABacklogForBatchesWhileItsStepIsOnTrial) {
   profiles.end_trial(*trials[0]);
   EXPECT_EQ(scheduler.take({100}, {}).size(), 1U) << "a trial run that takes long keeps no other waiting";
   for (const auto& job : trials) profiles.observe(*job, {});
-  EXPECT_EQ(
-      std::ranges::count(scheduler.take({100}, {}), Job::Plan::run, [](const auto& job) { return job->state.plan; }),
-      100);
+  EXPECT_EQ(std::ranges::count(scheduler.take({100}, {}), Stage::batched, &Job::stage), 100);
 }
 
 TEST(Scheduler, RunsCrashSuspectsOneAtATime) {

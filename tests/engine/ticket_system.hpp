@@ -46,14 +46,14 @@ class TicketSystem : public ::testing::Test {
     std::string retry_after;
   };
   /// Sends the command again if it has spent its 10 s in the queue. Any other 503 is returned.
-  Reply post(const std::string& step, const std::string& ticket, const std::string& key = new_uuid(),
-             int instance = 0) {
+  Reply post(const std::string& step, const std::string& ticket, const std::string& key = new_uuid(), int instance = 0,
+             const std::string& more_fields = "") {
     httplib::Client client("http://" + system_->http(step == "Open" ? "till" : "desk", instance));
     client.set_read_timeout(100);
     Reply reply;
     eventually([&] {
-      const auto answer =
-          client.Post("/" + step, {{"Idempotency-Key", key}}, R"({"ticket": ")" + ticket + "\"}", "application/json");
+      const auto answer = client.Post("/" + step, {{"Idempotency-Key", key}},
+                                      R"({"ticket": ")" + ticket + "\"" + more_fields + "}", "application/json");
       reply = answer ? Reply{answer->status, answer->get_header_value("Retry-After")} : Reply{};
       return reply.status != 503 || answer->body.find("waited too long") == std::string::npos;
     });

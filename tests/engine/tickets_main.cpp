@@ -57,6 +57,11 @@ Event perform(const std::string& name, Step& step) {
 
 struct Desk final : DeskSteps<NoState> {
   Ordered order(const DeskRequest&, const NoState&, Step& step) override { return perform<Ordered>("Order", step); }
+  SplitOutcome split(const SplitRequest& request, const NoState&, Step&) override {
+    SplitOutcome outcome;
+    for (const auto& seat : request.seats()) outcome.add_seats()->set_seat(seat);
+    return outcome;
+  }
   Withdrawn withdraw(const DeskRequest&, const NoState&, Step&) override { return {}; }
 };
 
@@ -64,6 +69,7 @@ struct Till final : TillSteps<NoState> {
   Opened open(const TillRequest&, const NoState&, Step&) override { return {}; }
   Charged charge(const Ordered&, const NoState&, Step& step) override { return perform<Charged>("Charge", step); }
   Refunded refund(const Withdrawn&, const NoState&, Step& step) override { return perform<Refunded>("Refund", step); }
+  Seated seat(const SeatWanted&, const NoState&, Step& step) override { return perform<Seated>("Seat", step); }
   Expired expire(const quadrille::v1::Timer&, const NoState&, Step& step) override {
     return perform<Expired>("Expire", step);
   }
@@ -88,7 +94,10 @@ quadrille::Edge routes(std::initializer_list<std::string> steps) {
 
 int main(int argc, char** argv) {
   using namespace tickets;
-  if (std::getenv("TICKETS_DESK") != nullptr)
-    return quadrille::run<Desk>(argc, argv, routes<DeskRequest>({"Order", "Withdraw"}));
+  if (std::getenv("TICKETS_DESK") != nullptr) {
+    auto edge = routes<DeskRequest>({"Order", "Withdraw"});
+    edge.command<SplitRequest>("/Split", "Split");
+    return quadrille::run<Desk>(argc, argv, edge);
+  }
   return quadrille::run<Till>(argc, argv, routes<TillRequest>({"Open"}));
 }

@@ -119,6 +119,9 @@ class WatchedInbox final : public Inbox {
                                                             const StreamName& stream) override {
     return inner_.oldest_waiting(consumer, stream);
   }
+  [[nodiscard]] std::set<std::string> passed_items(std::string_view consumer, const StreamName& stream) override {
+    return inner_.passed_items(consumer, stream);
+  }
   [[nodiscard]] std::map<std::string, std::string> note_durables(
       const std::map<std::string, std::string>& made) override {
     return inner_.note_durables(made);

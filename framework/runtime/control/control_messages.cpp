@@ -90,7 +90,8 @@ control::v1::StuckMessage summary_of(const WaitingMessage& message) {
   shown.set_reason(shown_error(message.reason));
   shown.set_attempts(message.attempts);
   *shown.mutable_first_failed_at() = to_timestamp(message.first_failed_at);
-  const bool is_left = !message.left_type.empty() && message.attempts == 0;  // for another version to try
+  const bool is_left =
+      !message.left_type.empty() && message.item.empty() && message.attempts == 0;  // for another version to try
   if (!is_left && (message.state == Waiting::retry || message.state == Waiting::gap))
     *shown.mutable_next_try() = to_timestamp(message.due_at);
   shown.set_step(to_text(message.step));

@@ -249,20 +249,21 @@ void Dispatcher::defer_held_up(bool has_room) {
   try {
     store_as_pending(jobs);
   } catch (const std::exception&) {
-    for (const auto& job : jobs) job->state.cancelled = true;  // the broker delivers them again
+    for (const auto& job : jobs) {
+      job->state.cancelled = true;  // the broker delivers it again
+      job->advance(Move::finish);
+    }
     finished(jobs);
     throw;
   }
+  for (const auto& job : jobs) job->advance(Move::store);
   finished(jobs);
 }
 
 void Dispatcher::store_as_pending(std::span<const JobPtr> jobs) {
   const auto& context = engine_.context();
   RowRequest request;
-  for (const auto& job : jobs) {
-    job->state.plan = Job::Plan::record;
-    job->request(request);
-  }
+  for (const auto& job : jobs) job->request(request);
   const std::vector<StreamName> streams(request.streams.begin(), request.streams.end());
   // No lease is needed: the claims exclude other instances, and no stream advances.
   const auto transaction = context.store.begin();

@@ -66,6 +66,7 @@ std::optional<std::string> newer_import(Engine& engine, const Message& message) 
 WaitingMessage left_to_newer(WaitingMessage message, const std::string& ability, TimePoint now) {
   constexpr std::chrono::days never{36'500};  // last in the order of what is due, so that no poll reads past it
   message.left_type = ability;
+  message.item.clear();
   message.state = Waiting::retry;
   message.reason = left_reason + ability;
   message.reason_class = ReasonClass::contract;

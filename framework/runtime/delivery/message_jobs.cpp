@@ -27,7 +27,9 @@ Job::Description with_event(Job::Description about, const EventHandler& handler,
   about.key = about.log.event = about.id;
   if (!event) return about;
   auto targets = content.crash ? EventHandler::Targets{} : handler.targets(*event);
-  about.key = event->stream.key;
+  const bool is_set_aside = !about.item.empty() && !targets.item.empty();
+  about.key = is_set_aside ? *targets.keys.begin() : event->stream.key;
+  about.item = std::move(targets.item);
   about.steps = std::move(targets.steps);
   about.aggregates = std::move(targets.keys);
   about.command_key = std::move(targets.command_key);
@@ -123,6 +125,16 @@ void MessageJob::record_command(JobRows& rows) const {
     rows.executed_commands[command_name()] = {event().id, 200, ""};
 }
 
+bool MessageJob::make_item(JobRows& rows, WaitingMessage& message) const {
+  if (!may_be_set_aside() || !rows.gate.pass_item(message.stream, message.version, about.item)) return false;
+  message.left_type = event().type;
+  message.item = about.item;
+  message.state = Waiting::behind;
+  message.reason = "is an item of a fan-out, and waits for its turn";
+  message.due_at = rows.now;
+  return true;
+}
+
 DeliveryJob::DeliveryJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Delivery delivery,
                          Content content, std::string lease)
     : MessageJob(its_source, engine, retry,
@@ -143,7 +155,7 @@ Delivery DeliveryJob::receipt() const {
 void DeliveryJob::request(RowRequest& rows) {
   if (content_.event) rows.streams.insert(event().stream);
   request_command(rows);
-  if (state.plan == Plan::launch) return;  // the claim commits with the result; the version check finds duplicates
+  if (stage() == Stage::launching) return;  // the claim commits with the result; the version check finds duplicates
   claim_ = rows.claims.size();
   rows.claims.push_back({about.id, content_.event ? event().recorded_at : TimePoint{}});
 }
@@ -153,7 +165,7 @@ bool DeliveryJob::admit(JobRows& rows) {
   replaces_copy_ = state.has_attempt && rows.gate.judge(stream(), version()) == Gate::Verdict::behind &&
                    rows.transaction.inbox().find_waiting(rows.speaker.participant, about.id);
   if (replaces_copy_) rows.gate.release(stream(), version());
-  return (state.plan == Plan::launch || is_claimed(rows)) && content_.event &&
+  return (stage() == Stage::launching || is_claimed(rows)) && content_.event &&
          rows.gate.judge(event().stream, event().version) == Gate::Verdict::next && !engine_.handler().leaves(event());
 }
 
@@ -183,10 +195,11 @@ void DeliveryJob::record(JobRows& rows, bool admitted) {
     return record_failure(rows, as_pending(rows.now),
                           {Failure::Kind::permanent, to_text(content_.unreadable), ReasonClass::contract});
   if (const auto verdict = rows.gate.judge(event().stream, event().version); verdict != Gate::Verdict::next)
-    return record_out_of_turn(rows, verdict);
+    return record_out_of_turn(rows, verdict, true);
   if (const auto& failure = state.failure; admitted && failure) {
-    rows.gate.hold_back(event().stream, event().version);
-    return record_failure(rows, as_pending(rows.now), *failure);
+    auto message = as_pending(rows.now);
+    if (!make_item(rows, message)) rows.gate.hold_back(message.stream, message.version);
+    return record_failure(rows, std::move(message), *failure);
   }
   if (admitted)
     record_command(rows);
@@ -195,11 +208,19 @@ void DeliveryJob::record(JobRows& rows, bool admitted) {
   rows.gate.pass(event().stream, event().version);
 }
 
+void DeliveryJob::set_aside(JobRows& rows) {
+  replaces_copy_ = false;
+  if (!is_claimed(rows) || rows.gate.judge(stream(), version()) != Gate::Verdict::next) return record(rows, false);
+  // An item that is next in its stream always passes.
+  static_cast<void>(make_item(rows, rows.new_pending.emplace_back(as_pending(rows.now))));
+}
+
 void DeliveryJob::defer(JobRows& rows) {
   replaces_copy_ = false;
   const auto verdict = rows.gate.judge(stream(), version());
-  if (!is_claimed(rows) || verdict == Gate::Verdict::old || verdict == Gate::Verdict::behind)
-    return record(rows, false);
+  if (!is_claimed(rows)) return record(rows, false);
+  if (verdict == Gate::Verdict::old || verdict == Gate::Verdict::behind)
+    return record_out_of_turn(rows, verdict, false);
   auto& message = rows.new_pending.emplace_back(as_pending(rows.now));
   rows.gate.hold_back(message.stream, message.version);
   if (verdict == Gate::Verdict::next) {
@@ -212,13 +233,14 @@ void DeliveryJob::defer(JobRows& rows) {
   }
 }
 
-void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict) {
+void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict, bool may_advance) {
   if (verdict == Gate::Verdict::old) {
     ++rows.tally.stale;
     return engine_.context().log.warn("dropped: this version of its stream was applied before", about.log);
   }
   auto& message = rows.new_pending.emplace_back(as_pending(rows.now));
   if (verdict == Gate::Verdict::behind) {
+    if (may_advance && make_item(rows, message)) return;
     message.state = Waiting::behind;
     message.reason = "an older message of stream " + message.stream.text() + " waits";
     return;
@@ -234,7 +256,10 @@ void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict) {
 PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message,
                        bool despite_gap, bool is_suspect)
     : MessageJob(its_source, engine, retry,
-                 {.id = message.message_id, .bytes = 2 * message.message.payload.size(), .isolate = is_suspect},
+                 {.id = message.message_id,
+                  .bytes = 2 * message.message.payload.size(),
+                  .isolate = is_suspect,
+                  .item = message.item},
                  read(engine, message.message, is_suspect)),
       message_(std::move(message)),
       despite_gap_(despite_gap) {
@@ -246,14 +271,25 @@ void PendingJob::request(RowRequest& rows) {
   request_command(rows);
 }
 
+bool PendingJob::is_unchanged(JobRows& rows) const {
+  const auto row = rows.transaction.inbox().find_waiting(rows.speaker.participant, about.id);
+  return row && row->state != Waiting::parked && row->attempts == message_.attempts && row->stuck == message_.stuck &&
+         row->left_type == message_.left_type && row->item == message_.item && row->message == message_.message;
+}
+
+void PendingJob::set_aside(JobRows& rows) {
+  if (!is_unchanged(rows)) return;
+  rows.gate.release(message_.stream, message_.version);
+  auto message = message_;
+  if (!make_item(rows, message)) return record(rows, admit(rows));  // it is stale or out of turn
+  rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  rows.new_pending.push_back(std::move(message));
+}
+
 bool PendingJob::admit(JobRows& rows) {
-  // Another instance or an operator may have acted since the poll.
   finding_ = Finding::changed;
   check_command(rows);
-  const auto row = rows.transaction.inbox().find_waiting(rows.speaker.participant, about.id);
-  if (!row || row->state == Waiting::parked || row->attempts != message_.attempts || row->stuck != message_.stuck ||
-      row->left_type != message_.left_type || row->message != message_.message)
-    return false;
+  if (!is_unchanged(rows)) return false;
   if (is_ordered(message_)) {
     rows.gate.release(message_.stream, message_.version);
     const auto verdict = rows.gate.judge(message_.stream, message_.version);
@@ -278,8 +314,12 @@ void PendingJob::decide(UnitOfWork& unit) const {
 void PendingJob::record(JobRows& rows, bool admitted) {
   if (finding_ == Finding::changed) return;
   if (admitted && state.failure) {
-    if (is_ordered(message_)) rows.gate.hold_back(message_.stream, message_.version);
-    return record_failure(rows, message_, *state.failure);
+    auto message = message_;
+    if (make_item(rows, message))  // a row keeps its place in the stream
+      rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+    else if (is_ordered(message))
+      rows.gate.hold_back(message.stream, message.version);
+    return record_failure(rows, std::move(message), *state.failure);
   }
   if (admitted) record_command(rows);
   rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));

@@ -34,6 +34,12 @@ class MessageJob : public Job {
   void check_command(const JobRows& rows);
   void record_command(JobRows& rows) const;
   [[nodiscard]] IdempotencyKeys::Name command_name() const;
+  /// An item that has begun under its stream's key stays there, because its attempt is stored under that key too.
+  [[nodiscard]] bool is_unstarted_item() const {
+    return !about.item.empty() && !state.has_attempt && state.interruptions == 0;
+  }
+  /// Makes the message a pending item and lets its stream pass it. False, and no change, if it has to stay in line.
+  [[nodiscard]] bool make_item(JobRows& rows, WaitingMessage& message) const;
 
   Engine& engine_;
   const RetryPolicy& retry_;
@@ -51,6 +57,8 @@ class DeliveryJob final : public MessageJob {
   [[nodiscard]] bool admit(JobRows& rows) override;
   void decide(UnitOfWork& unit) const override;
   void record(JobRows& rows, bool admitted) override;
+  [[nodiscard]] bool may_be_set_aside() const override { return is_unstarted_item(); }
+  void set_aside(JobRows& rows) override;
 
   /// In place of the engine: claims the message and stores it as pending. The transaction has read request()'s rows.
   void defer(JobRows& rows);
@@ -65,7 +73,8 @@ class DeliveryJob final : public MessageJob {
  private:
   [[nodiscard]] bool is_claimed(const JobRows& rows) const { return replaces_copy_ || rows.claimed[claim_]; }
   [[nodiscard]] WaitingMessage as_pending(TimePoint now);
-  void record_out_of_turn(JobRows& rows, Gate::Verdict verdict);
+  /// `may_advance`: the transaction has the key and the lease, and stores the gate.
+  void record_out_of_turn(JobRows& rows, Gate::Verdict verdict, bool may_advance);
 
   const Delivery delivery_;
   std::size_t claim_ = 0;  ///< index into JobRows::claimed
@@ -86,6 +95,10 @@ class PendingJob final : public MessageJob {
   [[nodiscard]] bool admit(JobRows& rows) override;
   void decide(UnitOfWork& unit) const override;
   void record(JobRows& rows, bool admitted) override;
+  [[nodiscard]] bool may_be_set_aside() const override {
+    return is_unstarted_item() && is_ordered(message_) && !despite_gap_ && message_.attempts == 0 && !message_.stuck;
+  }
+  void set_aside(JobRows& rows) override;
   [[nodiscard]] std::string polled_step() const override { return message_.step; }
 
   /// False for a message without a stream, and for one that its stream has passed.
@@ -94,6 +107,9 @@ class PendingJob final : public MessageJob {
   }
 
  private:
+  /// False if another instance or an operator has acted since the poll. Locks the row.
+  [[nodiscard]] bool is_unchanged(JobRows& rows) const;
+
   const WaitingMessage message_;
   const bool despite_gap_;
   enum class Finding { changed, stale, for_newer_version, due } finding_ = Finding::changed;

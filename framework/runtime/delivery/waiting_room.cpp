@@ -72,7 +72,7 @@ void WaitingRoom::add_following(std::map<StreamName, std::uint64_t> versions,
 JobPtr WaitingRoom::job_for(WaitingMessage message) {
   // A message that was stored before this process started may have crashed its predecessor.
   const bool is_suspect = message.attempts > 0 || message.stuck || message.first_failed_at <= started_at_ ||
-                          !PendingJob::is_ordered(message);
+                          (!PendingJob::is_ordered(message) && message.item.empty());
   return std::make_shared<PendingJob>(*this, engine_, retry_, std::move(message), false, is_suspect);
 }
 

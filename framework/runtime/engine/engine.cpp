@@ -159,12 +159,13 @@ void Engine::run_isolated(const TaskPtr& task) {
 }
 
 void Engine::conclude_isolated(StepSession& session, const JobPtr& job) {
-  job->state.plan = Job::Plan::record;
-  job->state.fate = Job::Fate::again;
-  if (job->state.provisional) return transact(session, std::span(&job, 1));
+  if (job->state.provisional) {
+    job->advance(Move::record);
+    return transact(session, std::span(&job, 1));
+  }
   session.close();
   if (job->needs_run()) store_answers(context_, *job);
-  settle(std::span(&job, 1), false);  // the next batch records the result
+  settle(std::span(&job, 1));  // the next batch records the result
 }
 
 void Engine::transact(StepSession& session, std::span<const JobPtr> jobs) {
@@ -180,7 +181,10 @@ void Engine::transact(StepSession& session, std::span<const JobPtr> jobs) {
     note_error(jobs, transaction.reached_commit());
   }
   if (result.abandoned) return;
-  if (result.evicted) return conclude_isolated(session, result.evicted);
+  if (result.evicted) {
+    result.evicted->advance(Move::call);
+    return conclude_isolated(session, result.evicted);
+  }
   session.close();
   if (result.committed) {
     context_.publish(std::move(result.recorded));
@@ -188,7 +192,7 @@ void Engine::transact(StepSession& session, std::span<const JobPtr> jobs) {
     if (const auto& spans = context_.instruments.spans) spans->add(step_spans(result.tally));
     metrics.observe(telemetry::Histogram::transaction_duration, watch.seconds(), {jobs.front()->source.traits.label});
   }
-  settle(jobs, result.committed);
+  settle(jobs, result);
 }
 
 void Engine::note_error(std::span<const JobPtr> jobs, bool at_commit) {
@@ -222,18 +226,18 @@ void Engine::note_error(std::span<const JobPtr> jobs, bool at_commit) {
   last_error_ = shown_error(shown);
 }
 
-void Engine::settle(std::span<const JobPtr> jobs, bool committed) {
+void Engine::settle(std::span<const JobPtr> jobs, const StepTransaction::Result& result) {
+  const bool committed = result.committed;
   std::vector<JobPtr> finished;
   std::vector<JobPtr> returned;
   std::vector<TaskPtr> launched;
   for (const auto& job : jobs) {
     auto& state = job->state;
     if (std::exchange(state.provisional, false) && !committed) state.decision.reset();
-    if (state.fate == Job::Fate::blocked)
+    const bool blocked = job->stage() == Stage::blocked;
+    if (blocked)
       state.not_before = context_.clock.steady() +
                          (job->source.traits.durable ? while_blocked : while_caller_waits).delay(++state.delays);
-    else if (!committed)
-      state.fate = Job::Fate::again;
     if (state.failure && state.failure->kind == Failure::Kind::fatal && job->source.traits.durable &&
         !state.cancelled) {
       context_.stopper.stop_because(state.failure->reason);
@@ -242,9 +246,14 @@ void Engine::settle(std::span<const JobPtr> jobs, bool committed) {
       phase_ = std::max(phase_, Phase::stopping);
     }
     if (state.cancelled) job->cancelled();
-    if (state.cancelled && !state.has_attempt) state.fate = Job::Fate::done;
-    if (state.fate == Job::Fate::done) finished.push_back(job);
-    if (state.fate == Job::Fate::launched)
+    if (state.cancelled && !state.has_attempt)
+      job->advance(Move::finish);
+    else if (committed && result.moves.contains(job.get()))
+      job->advance(result.moves.at(job.get()));
+    else if (!blocked)
+      job->advance(job->needs_run() ? Move::requeue : Move::decide);
+    if (job->has_left()) finished.push_back(job);
+    if (job->stage() == Stage::calling)
       launched.push_back(std::make_shared<Task>(*this, std::vector{job}, StepSession::Mode::isolated));
     else
       returned.push_back(job);

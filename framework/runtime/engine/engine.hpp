@@ -88,8 +88,8 @@ class Engine {
   void conclude_isolated(StepSession& session, const JobPtr& job);
   void transact(StepSession& session, std::span<const JobPtr> jobs);
   void note_error(std::span<const JobPtr> jobs, bool at_commit);
-  /// Passes each job on according to its fate.
-  void settle(std::span<const JobPtr> jobs, bool committed);
+  /// Moves each job on after its transaction or its run. `result` is that of a transaction.
+  void settle(std::span<const JobPtr> jobs, const StepTransaction::Result& result = {});
   static void notify_sources(std::vector<JobPtr> jobs);
 
   // watchdog.cpp

@@ -34,6 +34,24 @@ void Gate::release(const StreamName& stream, std::uint64_t version) {
     waiting_.erase(oldest);
 }
 
+bool Gate::pass_item(const StreamName& stream, std::uint64_t version, const std::string& item) {
+  const auto applied = applied_.find(stream);
+  if (version != (applied == applied_.end() ? 0 : applied->second) + 1) return false;
+  if (judge(stream, version) == Verdict::behind) {
+    if (!items_.contains(stream)) items_[stream] = inbox_.passed_items(consumer_, stream);
+    const auto& others = items_.at(stream);
+    const auto fan_out = item.substr(0, item.find(' ') + 1);
+    // The set is sorted, so its ends decide whether all of it has this prefix.
+    if (others.empty() || others.contains(item) || !others.begin()->starts_with(fan_out) ||
+        !others.rbegin()->starts_with(fan_out))
+      return false;
+  }
+  items_[stream].insert(item);
+  pass(stream, version);
+  hold_back(stream, version);
+  return true;
+}
+
 void Gate::store() {
   if (!moved_.empty()) inbox_.set_applied(consumer_, moved_);
   moved_.clear();

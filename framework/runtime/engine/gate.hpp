@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 namespace quadrille::runtime {
@@ -28,6 +29,9 @@ class Gate {
   void hold_back(const StreamName& stream, std::uint64_t version);
   /// A pending message is being judged itself. It stays behind an older one.
   void release(const StreamName& stream, std::uint64_t version);
+  /// Lets the stream pass an item (WaitingMessage::item) that becomes pending, and holds back what follows. False if a
+  /// message has to go first that is not an item of the same fan-out with another key.
+  [[nodiscard]] bool pass_item(const StreamName& stream, std::uint64_t version, const std::string& item);
   /// Writes the positions that have moved.
   void store();
 
@@ -37,6 +41,7 @@ class Gate {
   std::map<StreamName, std::uint64_t> applied_;
   std::map<StreamName, std::uint64_t> waiting_;  ///< the lowest version of each
   std::map<StreamName, std::uint64_t> moved_;
+  std::map<StreamName, std::set<std::string>> items_;  ///< that are pending; read at the first need
 };
 
 }  // namespace quadrille::runtime

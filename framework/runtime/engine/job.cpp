@@ -1,6 +1,16 @@
 #include "runtime/engine/job.hpp"
 
+#include <stdexcept>
+
 namespace quadrille::runtime {
+
+void Job::advance(Move move) {
+  const auto next = stage_after(stage(), move);
+  if (!next)
+    throw std::logic_error("job " + about.id + " cannot make move " + std::to_string(static_cast<int>(move)) +
+                           " while it is " + std::string(name_of(stage())));
+  stage_ = *next;
+}
 
 void Job::load_calls(std::span<const CallRecord> stored, TimePoint now) {
   auto& records = state.calls.records;

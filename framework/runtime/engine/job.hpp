@@ -2,12 +2,14 @@
 
 #include "runtime/common/fault_point.hpp"
 #include "runtime/engine/gate.hpp"
+#include "runtime/engine/job_stage.hpp"
 #include "runtime/steps/failure.hpp"
 #include "runtime/steps/supervision.hpp"
 #include "runtime/steps/unit_of_work.hpp"
 #include "telemetry/log.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <optional>
 
@@ -89,18 +91,10 @@ class Job {
     bool isolate = false;               ///< never runs in a batch
     Instant start_by = Instant::max();  ///< cancelled if it still waits then
     std::string command_key{};          ///< of an orchestrator's command
+    std::string item{};                 ///< WaitingMessage::item
   };
-  /// What the next transaction does with the job.
-  enum class Plan {
-    run,     ///< runs its steps and records the result
-    launch,  ///< commits an attempt; a worker then runs the steps
-    record,  ///< records what is known already
-  };
-  enum class Fate { again, blocked, launched, done };
-  /// Belongs to the thread that has taken the job from the scheduler.
+  /// What its runs have found. Belongs to the thread that has taken the job from the scheduler.
   struct State {
-    Plan plan = Plan::run;
-    Fate fate = Fate::again;
     std::optional<Decision> decision;
     std::optional<Failure> failure;
     bool provisional = false;  ///< the decision depends on the open transaction
@@ -128,6 +122,10 @@ class Job {
   virtual void decide(UnitOfWork& unit) const = 0;
   /// Writes the job's own rows: for state.decision or state.failure if it was admitted.
   virtual void record(JobRows& rows, bool admitted) = 0;
+  /// It is an item of a fan-out, and may leave its stream's queue for that of its own key.
+  [[nodiscard]] virtual bool may_be_set_aside() const { return false; }
+  /// In place of admit(), decide() and record(): moves it to the pending table.
+  virtual void set_aside(JobRows& /*rows*/) {}
   /// CallRecord::job, and the saga whose steps it runs. The saga is valid after admit().
   [[nodiscard]] virtual const std::string& call_job() const { return about.id; }
   [[nodiscard]] virtual const std::string& saga_id() const { return about.log.saga; }
@@ -141,6 +139,11 @@ class Job {
   [[nodiscard]] virtual std::string shown(std::string error) const { return error; }
   /// The job will not run. It may stay in the engine until its attempt is removed.
   virtual void cancelled() {}
+
+  [[nodiscard]] Stage stage() const { return stage_; }
+  /// The only way to change the stage. Throws std::logic_error for a move that stage_after() does not have.
+  void advance(Move move);
+  [[nodiscard]] bool has_left() const { return stage() == Stage::pending || stage() == Stage::done; }
 
   [[nodiscard]] std::string step_name() const { return about.steps.empty() ? "" : *about.steps.begin(); }
   /// The step under which its row is polled.
@@ -164,6 +167,9 @@ class Job {
   JobSource& source;
   const Description about;
   State state;
+
+ private:
+  std::atomic<Stage> stage_ = Stage::queued;  ///< a run that has timed out still reads it
 };
 
 }  // namespace quadrille::runtime

@@ -53,7 +53,7 @@ bool KeyGuard::admit(Job& job, Instant now) {
 bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
   auto& state = job.state;
   const auto block = [&](const std::string& by) {
-    state.fate = Job::Fate::blocked;
+    job.advance(Move::block);
     state.blocked_by = by;
     return false;
   };

@@ -66,7 +66,11 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
   for (auto& entry : queue.entries) {
     auto& job = *entry.job;
     if (jobs.size() == demand.max_jobs || job.state.not_before > now) break;
-    const bool launch = job.needs_run() && profiles_.isolates(job);
+    const auto move = !job.needs_run()           ? Move::record
+                      : !profiles_.isolates(job) ? Move::batch
+                      : job.may_be_set_aside()   ? Move::defer
+                                                 : Move::launch;
+    const bool launch = move == Move::launch;
     const bool suspect = launch && job.state.interruptions >= suspect_after_;
     if (!keys_are_free(entry, launch) || (launch && (queue.taken > 0 || !demand.may_launch))) break;
     if (suspect && suspect_ != nullptr && now < suspect_since_ + hanging_after) break;
@@ -76,13 +80,13 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
       suspect_since_ = now;
     }
     take_keys(entry, launch);
-    job.state.plan = launch ? Job::Plan::launch : job.needs_run() ? Job::Plan::run : Job::Plan::record;
-    job.state.fate = Job::Fate::again;
+    job.advance(move);
     entry.taken = true;
     entry.taken_at = now;
     entry.reserved = launch;
     ++queue.taken;
     jobs.push_back(entry.job);
+    if (move == Move::defer) continue;
     if (launch || job.state.has_attempt || job.about.isolate) break;  // later jobs depend on its commit
   }
   return true;
@@ -109,11 +113,10 @@ void Scheduler::settle(const JobPtr& job) {
   auto& queue = queues_.at(job->about.key);
   auto& entries = queue.entries;
   const auto entry = std::ranges::find(entries, job, &Entry::job);
-  if (std::exchange(entry->reserved, false))
-    profiles_.release(*job, job->state.plan != Job::Plan::launch || job->state.has_attempt);
+  if (std::exchange(entry->reserved, false)) profiles_.release(*job, job->state.has_attempt);
   entry->taken = false;
   if (!job->state.has_attempt) release_keys(*entry);
-  const bool done = job->state.fate == Job::Fate::done;
+  const bool done = job->has_left();
   // The next suspect waits for this one's commit, or its crash would be charged to both.
   if (suspect_ == job.get() && (done || job->needs_run())) suspect_ = nullptr;
   if (done) erase(queue, entry);
@@ -122,10 +125,10 @@ void Scheduler::settle(const JobPtr& job) {
     queues_.erase(job->about.key);
     return;
   }
-  if (const auto& head = entries.front().job->state; head.fate == Job::Fate::blocked) {
+  if (const auto& head = *entries.front().job; head.stage() == Stage::blocked) {
     // An interrupted job goes before the jobs that wait for it.
     const auto awaited =
-        std::ranges::find_if(entries, [&](const Entry& other) { return other.job->about.id == head.blocked_by; });
+        std::ranges::find_if(entries, [&](const Entry& other) { return other.job->about.id == head.state.blocked_by; });
     if (awaited != entries.end()) entries.splice(entries.begin(), entries, awaited);
   }
   make_idle(queue);
@@ -145,7 +148,7 @@ std::vector<JobPtr> Scheduler::remove_if(const std::function<bool(Job&)>& matche
   for (auto& [key, queue] : queues_)
     for (auto entry = queue.entries.begin(); entry != queue.entries.end();) {
       const bool remove = !entry->taken && matches(*entry->job);
-      if (remove) removed.push_back(entry->job);
+      if (remove) removed.emplace_back(entry->job)->advance(Move::finish);
       entry = remove ? erase(queue, entry) : std::next(entry);
     }
   if (!removed.empty()) rebuild_lanes();
@@ -162,13 +165,13 @@ std::vector<JobPtr> Scheduler::remove_held_up(Instant since, const std::function
     if (entry == queue.entries.end() || entry->added > since) continue;
     // A queue that only waits for the next batch moves on by itself.
     const auto& head = queue.entries.front();
-    if (head.taken ? !head.reserved && head.taken_at > since
-                   : !profiles_.isolates(*head.job) && head.job->state.fate != Job::Fate::blocked &&
-                         keys_are_free(head, false))
+    if (head.taken
+            ? !head.reserved && head.taken_at > since
+            : !profiles_.isolates(*head.job) && head.job->stage() != Stage::blocked && keys_are_free(head, false))
       continue;
     while (entry != queue.entries.end()) {
       const bool leaves = may_leave(*entry);
-      if (leaves) removed.push_back(entry->job);
+      if (leaves) removed.emplace_back(entry->job)->advance(Move::defer);
       entry = leaves ? erase(queue, entry) : std::next(entry);
     }
   }

@@ -25,9 +25,10 @@ class Scheduler {
     bool may_launch = true;
     std::string only_key;  ///< empty: any key
   };
-  /// The jobs for one transaction, each with its plan. They stay in their queues until settle().
+  /// The jobs for one transaction, each in the stage that says what it does there. They stay in their queues until
+  /// settle().
   [[nodiscard]] std::vector<JobPtr> take(const Demand& demand, Instant now);
-  /// Returns a job that was taken. It leaves its queue if its fate is `done`.
+  /// Returns a job that was taken. It leaves its queue if it has left the engine.
   void settle(const JobPtr& job);
   /// Removes the waiting jobs that match.
   [[nodiscard]] std::vector<JobPtr> remove_if(const std::function<bool(Job&)>& matches);

@@ -39,7 +39,7 @@ void StepProfiles::observe(const Job& job, const StepUsage& usage) {
     profile.average_cost += (cost - profile.average_cost) / recent_runs;
     if (usage.own_time >= batch_patience)
       profile.trials = after_eviction;
-    else if (profile.average_cost > StepUsage::max_cost || (usage.failed && job.state.plan == Job::Plan::run))
+    else if (profile.average_cost > StepUsage::max_cost || (usage.failed && job.stage() == Stage::batched))
       profile.trials = std::max(profile.trials, trials_after_trouble);
     else if (usage.failed)
       continue;

@@ -120,7 +120,7 @@ StepTransaction::Result StepTransaction::run() {
   for (const auto& job : jobs_) {
     if (!guard.admit(*job, environment_.clock.steady())) continue;
     admitted.push_back(job);
-    if (job->state.plan == Job::Plan::run) sagas.push_back(job->saga_id());
+    if (job->stage() == Stage::batched) sagas.push_back(job->saga_id());
     blames |= job->state.failed_commits >= commits_before_blame;
   }
   if (admitted.empty()) return {};
@@ -174,7 +174,8 @@ JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, Ti
     if (request.claims.size() > claims) claiming.insert(job->about.key);
     for (const auto& key : job->about.aggregates) call_keys.push_back(index_key(key));
     // The worker of a job that may crash loads its aggregates itself, after the attempt has committed.
-    const bool loads_later = job->state.plan == Job::Plan::launch && job->runs_alone();
+    const bool loads_later =
+        job->stage() == Stage::deferring || (job->stage() == Stage::launching && job->runs_alone());
     if (!job->state.failure && !loads_later) keys.insert(job->about.aggregates.begin(), job->about.aggregates.end());
   }
   std::unique_lock cache(environment_.cache_mutex);
@@ -204,6 +205,11 @@ JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, Ti
 
 bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& unit, KeyGuard& guard) {
   auto& state = job->state;
+  if (job->stage() == Stage::deferring && !state.cancelled) {
+    job->set_aside(rows);
+    result_.moves[job.get()] = Move::store;
+    return true;
+  }
   bool follows = false;
   for (const auto key : job->keys()) follows |= !keys_.emplace(key).second;
   const bool admitted = !state.cancelled && job->admit(rows);
@@ -221,12 +227,12 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
       if (state.provisional) return false;
     }
   }
-  if (state.plan == Job::Plan::launch && !state.cancelled) {
+  if (job->stage() == Stage::launching && !state.cancelled) {
     if (!job->needs_run()) return true;  // the next transaction claims and records it
     job->prepare_calls(rows.now);
     state.aggregates = unit.lend(job->about.aggregates);
     guard.begin_attempt(*job, rows.now + timeout_of(*job, environment_.step_limits) + Orphans::grace);
-    state.fate = Job::Fate::launched;
+    result_.moves[job.get()] = Move::call;
     return true;
   }
   if (admitted && !state.failure) {
@@ -234,7 +240,7 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
       reached_commit_ = true;
       unit.flush();  // a fault in the writes of earlier jobs is not this job's
     }
-    const bool runs = state.plan == Job::Plan::run;
+    const bool runs = job->stage() == Stage::batched;
     if ((runs && !run_inline(job, unit, follows)) || !adopt(*job, unit, runs)) return false;
     if (state.decision)
       for (const auto& change : state.decision->rows.timers.changes)  // a later job of this batch may be that timer
@@ -253,7 +259,7 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
     guard.reserve(*job, rows.now);
   else
     guard.end_attempt(*job, admitted);
-  state.fate = Job::Fate::done;
+  result_.moves[job.get()] = Move::finish;
   return true;
 }
 
@@ -326,7 +332,8 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
 
 void StepTransaction::reach(FaultPoint JobSource::Traits::*point) const {
   for (const auto& job : jobs_)
-    if (job->state.fate == Job::Fate::done && !job->state.cancelled)
+    if (const auto move = result_.moves.find(job.get());
+        move != result_.moves.end() && move->second != Move::call && !job->state.cancelled)
       fault_point(job->source.traits.*point, [&](const auto& key) { return key == job->about.key; });
 }
 

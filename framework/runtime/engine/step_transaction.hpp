@@ -40,13 +40,15 @@ class StepTransaction {
 
   struct Result {
     bool committed = false;  ///< false: the caller rolls back, and the jobs are planned again
+    /// What the commit means for a job. The others return to their queues.
+    std::map<const Job*, Move> moves;
     std::vector<Outbox::Entry> recorded;
     Tally tally;
     /// The watchdog took the transaction and all other jobs away while this job ran.
     JobPtr evicted;
     bool abandoned = false;  ///< it took that job too
   };
-  /// Sets the fate of each job. Throws what the store throws.
+  /// Throws what the store throws.
   [[nodiscard]] Result run();
   /// False if run() threw before the jobs had run, so that none of them can be the cause.
   [[nodiscard]] bool reached_commit() const { return reached_commit_; }

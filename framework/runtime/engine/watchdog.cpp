@@ -57,7 +57,7 @@ void Engine::watch_task(const TaskPtr& task) {
   }
   workers_.post([this, revoked = std::move(revoked), jobs = std::move(jobs)]() mutable {
     revoked.reset();  // the rollback waits for the server
-    settle(jobs, false);
+    settle(jobs);
   });
 }
 

@@ -3,6 +3,7 @@
 #include "contract/declared.hpp"
 #include "core/key.hpp"
 #include "core/needs_other_version.hpp"
+#include "core/scope.hpp"
 #include "core/trace_context.hpp"
 #include "runtime/steps/personal_text.hpp"
 
@@ -28,17 +29,23 @@ std::string command_key_of(const Part& part, const google::protobuf::Message& ev
 EventHandler::Targets EventHandler::targets(const Event& event) const {
   Targets targets;
   if (!may_start_something(event)) return targets;
+  bool gathers = false;
   try {
     for (const auto& message : part_.read(event.type, event.payload))
       for (const auto* step : part_.started_by(std::string(message->GetTypeName()))) {
         targets.command_key = command_key_of(part_, *message);
         targets.steps.insert(step->declared->name);
+        gathers |= !step->declared->gathers.empty();
         if (auto key = part_.key_for(*step, *message, event.stream.key); is_key(key))
           targets.keys.insert(std::move(key));
       }
   } catch (...) {  // an upcaster may throw anything
     return {};     // handle() says so, where it is isolated from the rest of its batch
   }
+  if (gathers || targets.keys.size() != 1 || targets.keys.contains(event.stream.key)) return targets;
+  auto scope = Scope::of(event.traceparent);
+  if (const auto item = scope.item(); item && item->number > 0 && item->count > 1)
+    targets.item = scope.leave_item() + " " + *targets.keys.begin();
   return targets;
 }
 
