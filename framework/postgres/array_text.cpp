@@ -11,9 +11,11 @@ namespace {
 constexpr std::string_view digits = "0123456789abcdef";
 
 void append_hex(std::string& text, std::string_view bytes) {
+  auto place = text.size();
+  text.resize(place + 2 * bytes.size());
   for (const unsigned char byte : bytes) {
-    text += digits[byte >> 4U];
-    text += digits[byte & 15U];
+    text[place++] = digits[byte >> 4U];
+    text[place++] = digits[byte & 15U];
   }
 }
 
@@ -33,10 +35,13 @@ void ArrayText::separate() {
 void ArrayText::add(std::string_view element) {
   separate();
   text_ += '"';
-  for (const char c : element) {
-    if (c == '"' || c == '\\') text_ += '\\';
-    text_ += c;
-  }
+  std::size_t copied = 0;
+  for (std::size_t i = 0; i < element.size(); ++i)
+    if (element[i] == '"' || element[i] == '\\') {
+      text_.append(element.substr(copied, i - copied)) += '\\';
+      copied = i;
+    }
+  text_ += element.substr(copied);
   text_ += '"';
 }
 

@@ -42,4 +42,4 @@ if(QUADRILLE_OPTIMISE AND NOT QUADRILLE_TESTS)  # an installed tracker has to ke
   set_target_properties(quadrille_tracker PROPERTIES QUADRILLE_PROFILE optimised)
 endif()
 
-quadrille_program(quadrille-tracker SOURCES main.cpp DEPS quadrille::tracker)
+quadrille_program(quadrille-tracker SOURCES main.cpp DEPS quadrille::tracker ${quadrille_allocator})

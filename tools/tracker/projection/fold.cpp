@@ -4,15 +4,19 @@
 #include "core/envelope.hpp"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 namespace quadrille::tracker {
 namespace {
 
-constexpr std::size_t batch = 2'000;
+constexpr std::size_t batch = 4'000;
 /// An ordered consumer that its server has lost says nothing. Longer than any pause of a living one.
 constexpr std::chrono::seconds silence{5};
 constexpr std::chrono::minutes between_forgetting{10};
+/// Each event of a write postpones the next one by this much. Below a hundred events per second, nothing accumulates.
+constexpr std::chrono::milliseconds pause_per_event{10};
+constexpr std::chrono::milliseconds longest_pause{2'000};
 
 }  // namespace
 
@@ -26,6 +30,7 @@ Fold::Fold(const EngineSettings& settings, std::shared_ptr<Tables> tables, Chore
 
 /// Where the tables are, if the stream is still the one they were filled from.
 void Fold::start() {
+  gathered_.reset();
   const auto stream = follower_.look();
   if (!stream) throw Error(Disposition::retry, "the broker does not respond");
   stream_created_ = stream->created;
@@ -48,15 +53,25 @@ void Fold::rewind() {
 
 bool Fold::step(std::chrono::milliseconds longest, TimePoint now) {
   if (!started_) start();
-  const auto deliveries = follower_.receive(batch, longest);
+  // Sleeping costs less than waking up for each event.
+  if (gathered_ && follower_.drained())
+    std::this_thread::sleep_until(std::min(next_write_, std::chrono::steady_clock::now() + longest));
+  const auto deliveries = follower_.receive(batch, gathered_ ? std::chrono::milliseconds(1) : longest);
   if (follower_.diverged()) {
     rewind();
     return false;
   }
-  if (deliveries.empty()) return false;
+  if (!deliveries.empty()) gather(deliveries, now);
+  if (!gathered_) return false;
+  const bool goes_on =
+      !deliveries.empty() && gathered_->events.size() < batch && std::chrono::steady_clock::now() < next_write_;
+  return !goes_on && write(now);
+}
+
+void Fold::gather(std::span<const Delivery> deliveries, TimePoint now) {
   heard_at_ = std::chrono::steady_clock::now();
-  std::vector<Recorded> events;
-  events.reserve(deliveries.size());
+  if (!gathered_) gathered_ = {.since = now};
+  auto& events = gathered_->events;
   const auto declared = choreographies_.newest();
   const contract::Model unknown;
   const auto& model = declared ? declared->model() : unknown;
@@ -74,7 +89,13 @@ bool Fold::step(std::chrono::milliseconds longest, TimePoint now) {
     }
   }
   read_up_to_ = deliveries.back().sequence;
-  if (!projection_.take(events, {read_up_to_, stream_created_, deliveries.back().published_at}, now)) {
+  gathered_->to = {read_up_to_, stream_created_, deliveries.back().published_at};
+}
+
+bool Fold::write(TimePoint now) {
+  const auto [since, events, to] = *std::exchange(gathered_, std::nullopt);
+  next_write_ = std::chrono::steady_clock::now() + std::min(longest_pause, pause_per_event * std::ssize(events));
+  if (!projection_.take(events, to, now)) {
     started_ = false;
     return false;
   }
@@ -83,6 +104,7 @@ bool Fold::step(std::chrono::milliseconds longest, TimePoint now) {
 }
 
 void Fold::tidy(TimePoint now) {
+  if (gathered_) now = gathered_->since;  // a saga may have ended in time since then
   while (projection_.judge_again(now)) {
   }
   while (projection_.sweep(now)) {
@@ -114,9 +136,9 @@ bool Fold::has_caught_up_with(const Fold& other) const {
 }
 
 std::chrono::milliseconds Fold::lag(TimePoint now) const {
-  if (follower_.drained() || newest_recorded_ == TimePoint{}) return std::chrono::milliseconds(0);
-  return std::max(std::chrono::milliseconds(0),
-                  std::chrono::duration_cast<std::chrono::milliseconds>(now - newest_recorded_));
+  const bool is_behind = !follower_.drained() && newest_recorded_ != TimePoint{};
+  const auto since = is_behind ? newest_recorded_ : gathered_ ? gathered_->since : now;
+  return std::max(std::chrono::milliseconds(0), std::chrono::duration_cast<std::chrono::milliseconds>(now - since));
 }
 
 }  // namespace quadrille::tracker

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -18,7 +19,8 @@ class Fold {
   /// `census` is null for tables that are not served yet.
   Fold(const EngineSettings& settings, std::shared_ptr<Tables> tables, Choreographies& choreographies, Census* census);
 
-  /// Folds what is there, waiting up to `longest` for the first event. Whether the tables have changed.
+  /// Folds what is there, waiting up to `longest` for the first event. Whether the tables have changed. While events
+  /// keep arriving it gathers them for up to two seconds, so that most sagas are written once.
   [[nodiscard]] bool step(std::chrono::milliseconds longest, TimePoint now);
   /// Chores of once a second: judges again, finds what is late, forgets what is old.
   void tidy(TimePoint now);
@@ -44,6 +46,15 @@ class Fold {
  private:
   void start();
   void rewind();
+  void gather(std::span<const Delivery> deliveries, TimePoint now);
+  [[nodiscard]] bool write(TimePoint now);
+
+  /// What was read and is not written yet.
+  struct Gathered {
+    TimePoint since;
+    std::vector<Recorded> events{};
+    Position to{};
+  };
 
   const std::chrono::milliseconds keep_finished_;
   const std::shared_ptr<Tables> tables_;
@@ -60,6 +71,8 @@ class Fold {
   TimePoint newest_recorded_{};
   TimePoint next_forgetting_{};
   std::chrono::steady_clock::time_point heard_at_;
+  std::optional<Gathered> gathered_;
+  std::chrono::steady_clock::time_point next_write_;
 };
 
 }  // namespace quadrille::tracker

@@ -22,6 +22,10 @@ constexpr Statement move_position{"move the position",
                                   "WITH moved AS (UPDATE position SET sequence = $1::bigint, stream_created = $2, "
                                   "published = $5::bigint WHERE sequence = $3::bigint AND "
                                   "stream_created = $4 RETURNING 1) SELECT count(*) FROM moved"};
+// A plan that was made while the tables were small would go on reading all of them.
+constexpr Statement use_indexes{"prefer indexes",
+                                "SELECT set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)",
+                                Statement::Effect::reads};
 constexpr Statement find_trails{"find saga histories",
                                 "SELECT saga_id, events FROM trail WHERE saga_id = ANY ($1::text[])"};
 constexpr Statement find_parts{
@@ -42,8 +46,9 @@ constexpr Statement put_parts{
     "= excluded.ended, deadline = excluded.deadline, stuck_class = excluded.stuck_class, error = excluded.error, "
     "resolved = excluded.resolved, summary = excluded.summary"};
 constexpr Statement remove_surplus{"remove obsolete parts",
-                                   "DELETE FROM saga s USING unnest($1::text[], $2::integer[]) AS n (saga_id, parts) "
-                                   "WHERE s.saga_id = n.saga_id AND s.part >= n.parts"};
+                                   "DELETE FROM saga WHERE ctid = ANY (ARRAY(SELECT s.ctid FROM unnest($1::text[], "
+                                   "$2::integer[]) AS n (saga_id, parts) CROSS JOIN LATERAL (SELECT ctid FROM saga "
+                                   "WHERE saga_id = n.saga_id AND part >= n.parts OFFSET 0) AS s))"};
 constexpr Statement remove_waiting{"remove pending steps", "DELETE FROM waiting WHERE saga_id = ANY ($1::text[])"};
 constexpr Statement put_waiting{"store pending steps",
                                 "INSERT INTO waiting (saga_id, part, step, since) SELECT * FROM unnest($1::text[], "
@@ -191,11 +196,12 @@ Position Tables::position() {
 std::map<std::string, Known> Tables::load(const std::vector<std::string>& saga_ids) {
   std::map<std::string, Known> known;
   Session session(pool_);
-  const auto ids = postgres::array_of(saga_ids);
-  const auto trails = session.run(find_trails, {ids});
+  session.later(use_indexes, {});
+  const auto trails = session.run(find_trails, {postgres::array_of(saga_ids)});
+  if (trails.empty()) return known;
   for (std::size_t i = 0; i < trails.size(); ++i)
     known.emplace(trails.text(i, 0), Known{Trail::unpack(postgres::from_bytea(trails.text(i, 1))), {}});
-  const auto parts = session.run(find_parts, {ids});
+  const auto parts = session.run(find_parts, {postgres::array_of(first_column(trails))});
   for (std::size_t i = 0; i < parts.size(); ++i) {
     Tallied counted{parts.text(i, 2), static_cast<State>(parts.number(i, 3)), "", words(parts.text(i, 5))};
     if (counted.state == State::stuck)
@@ -209,6 +215,7 @@ std::map<std::string, Known> Tables::load(const std::vector<std::string>& saga_i
 
 bool Tables::write(const Change& change) {
   Session session(pool_);
+  session.later(use_indexes, {});
   const auto moved = session.run(move_position, {std::to_string(change.to.sequence), change.to.stream_created,
                                                  std::to_string(change.from.sequence), change.from.stream_created,
                                                  postgres::micros(change.to.published_at)});
