@@ -1,0 +1,69 @@
+// The headline benchmark: the example of `quadrille init` under `quadrille dev run`, with the tracker and default settings.
+// usage: [INSTANCES=2] node tools/bench/example.mjs; see framework/docs/benchmarks.md.
+import {execFileSync} from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {ask, benchmark, databaseOf, host, latency, programs, saga, start, subscribe, throughput} from './saga_client.mjs';
+
+const participants = ['order', 'payment', 'shipping'];
+const accounts = 1000;
+const inFlight = 256;
+const instances = Number(process.env.INSTANCES ?? 1);
+if (!Number.isInteger(instances) || instances < 1 || instances > 16) throw new Error('INSTANCES is a number from 1 to 16');
+
+/**
+ * The bytes in each store so far.
+ * @param {string} database any of the server's databases
+ * @param {string} folder
+ * @returns {Record<string, number>}
+ */
+function sizes(database, folder) {
+  /** @param {string[]} names */
+  const stored = (names) => ask(database, `SELECT ${names.map((name) => `pg_database_size('${name}')`).join(' + ')}`);
+  return {
+    services: stored(participants),
+    tracker: stored(['tracker']),
+    stream: parseInt(execFileSync('du', ['-sb', `${folder}/nats`]).toString()),
+    WAL: ask(database, "SELECT pg_current_wal_lsn() - '0/0'"),
+  };
+}
+
+/** @param {string} folder */
+async function measure(folder) {
+  const output = await start(['quadrille', 'dev', 'run', '--folder', folder, '--migrations', 'tools/scaffold/example/migrations',
+    ...participants.map((name) => `--service=${name}=${programs}/webshop-${name}`)], /Ctrl-C/);
+  const natsPort = Number(/nats:\/\/[\d.]+:(\d+)/.exec(output)?.[1]);
+  const port = Number(/:(\d+)\s+\(order\)/.exec(output)?.[1]);
+  const password = fs.readFileSync(`${folder}/postgres/password`, 'utf8').trim();
+  /** @param {string} name */
+  const asOwner = (name) => databaseOf(output, name).replace(/user=.*/, `user=postgres password=${password}`);
+  const fill = 'INSERT INTO quadrille.quantities (resource, total)';
+  ask(asOwner('payment'), `${fill} SELECT 'balance/a' || n, 1e12 FROM generate_series(0, ${accounts}) AS n`);
+  ask(asOwner('shipping'), `${fill} VALUES ('stock/book', 1e12) ON CONFLICT (resource) DO UPDATE SET total = 1e12`);
+  for (let n = 1; n < instances; ++n)
+    for (const name of ['payment', 'shipping'])
+      await start([`webshop-${name}`, `--nats-url=nats://${host}:${natsPort}`, `--http=${host}:0`], /ready, /,
+          {QUADRILLE_DATABASE_URL: databaseOf(output, name)});
+  if (instances > 1) await sleep(12_000);  // the instances share the partitions
+  subscribe(natsPort, 'evt.*.order.*.OrderCompleted');
+
+  let sagas = 0;
+  const run = () => saga(port, '/orders', (key) => ({order_id: key, account: `a${++sagas % accounts}`, item: 'book', cents: 100}));
+  const before = sizes(asOwner('order'), folder);
+  const rate = await throughput(run, inFlight);
+  console.log(`${rate.toFixed(0)} sagas/s with ${inFlight} in flight | ${await latency(run, () => '', Math.ceil(rate / 10))}`);
+  const grown = Object.entries(sizes(asOwner('order'), folder)).map(([name, size]) => `${name} ${Math.round((size - before[name]) / sagas)}`);
+  console.log(`bytes per saga: ${grown.join(', ')} | deadlocks: ${ask(asOwner('order'), 'SELECT sum(deadlocks) FROM pg_stat_database')}`);
+  const events = participants.map((name) => ask(asOwner(name), 'SELECT count(*) FROM quadrille.events'));
+  if (String(events) !== String([2 * sagas, sagas, sagas])) throw new Error(`${sagas} sagas ran, but the participants stored ${events} events`);
+  console.log(`verified: 4 events for each of ${sagas} sagas`);
+}
+
+const scratch = fs.mkdtempSync(`${os.tmpdir()}/quadrille-example-`);
+try {
+  fs.chmodSync(scratch, 0o711);  // PostgreSQL runs as another user if this is root
+  await benchmark(() => measure(`${scratch}/system`));
+} finally {
+  fs.rmSync(scratch, {recursive: true, force: true});
+}
