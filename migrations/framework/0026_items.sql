@@ -3,4 +3,4 @@
 -- Their `since` is infinite, because housekeeping deletes the old ones among the other rows of this form.
 ALTER TABLE quadrille.waiting ADD COLUMN item text NOT NULL DEFAULT '';
 DROP INDEX quadrille.waiting_left_types;
-CREATE INDEX waiting_left_types ON quadrille.waiting (left_type) WHERE left_type <> '' AND item = '';
+CREATE INDEX waiting_left_types ON quadrille.waiting (left_type, item) WHERE left_type <> '';

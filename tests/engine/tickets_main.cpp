@@ -25,7 +25,7 @@ void crash_in(const std::string& place, const std::string& ticket) {
 struct NoState {
   template <class Event>
   void apply(const Event& event) {
-    if (std::is_same_v<Event, Opened>) crash_in("apply", event.ticket());
+    if constexpr (std::is_same_v<Event, Opened>) crash_in("apply", event.ticket());
   }
 };
 struct LibraryError {};
