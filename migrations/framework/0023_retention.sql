@@ -45,9 +45,9 @@ CREATE TABLE quadrille.archived_sagas (
 GRANT SELECT ON quadrille.archived_sagas TO quadrille_service;
 
 -- Keys whose aggregates are archived. A step would take such a key for a new one, and do its work again.
+-- The rows stay for ever, because nothing limits how late a command can be.
 CREATE TABLE quadrille.archived_keys (
-  fingerprint   bigint PRIMARY KEY,
-  refused_until date   NOT NULL
+  fingerprint bigint PRIMARY KEY
 );
 GRANT SELECT ON quadrille.archived_keys TO quadrille_service;
 
@@ -68,8 +68,7 @@ BEGIN
   ELSE
     target := NEW.key;
   END IF;
-  IF NOT EXISTS (SELECT FROM quadrille.archived_keys
-                 WHERE fingerprint = (SELECT quadrille.fingerprint(target)) AND refused_until >= CURRENT_DATE) THEN
+  IF NOT EXISTS (SELECT FROM quadrille.archived_keys WHERE fingerprint = (SELECT quadrille.fingerprint(target))) THEN
     RETURN NEW;
   END IF;
   -- An imported event is stored, so that it does not hold up other imports. The step that it starts is refused.

@@ -1,3 +1,4 @@
+#include "operations/lifecycle/catch_up.hpp"
 #include "recovery/planted_value.hpp"
 
 namespace quadrille {
@@ -16,6 +17,11 @@ class ErasureOwner : public PlantedValue {
     order["guests"] = {{{"customer_id", "c-1"}, {"email", planted}}};
     ASSERT_EQ(command("Order", order), 201);
     ASSERT_TRUE(thanked(1));
+  }
+  std::vector<std::string> erasing_with(const std::vector<std::string>& more, bool apply = true) {
+    auto arguments = erasing(apply);
+    arguments.insert(arguments.end(), more.begin(), more.end());
+    return arguments;
   }
 };
 
@@ -55,10 +61,98 @@ TEST_F(ErasureOwner, FindsASagaAgainAfterAnInterruptionHasDeletedItsCommand) {
 
 TEST_F(ErasureOwner, ErasesAValueThatTwoPeopleOfOneCommandShare) {
   place_with_guest(planted);
-  auto arguments = erasing();
-  arguments.insert(arguments.end(), {"--reference", "customer_id=c-2"});
-  output_of(0, arguments);
+  for (const auto* name : {"depot", "front"}) sql("CREATE TABLE public.backup AS TABLE quadrille.events", name);
+  const auto restore =
+      "UPDATE quadrille.events e SET payload = b.payload FROM public.backup b WHERE b.id = e.id; "
+      "DROP TABLE public.backup";
+  output_of(0, erasing_with({"--reference", "customer_id=c-2"}));
+  EXPECT_THAT(places_of(planted), ::testing::ElementsAre("depot public.backup", "front public.backup"));
+
+  for (const auto* name : {"depot", "front"}) sql(restore, name);
+  output_of(0, on_deployment({"recover"}, {"--apply"}));
   EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
+}
+
+TEST_F(ErasureOwner, AsksWhoseSagasAreWhenTheirCommandsHaveExpired) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_EQ(command("Order", order_of("other", "c-2", bystander)), 201);
+  ASSERT_TRUE(thanked(2));
+  ASSERT_EQ(command("Rate", {{"order_id", "own"}}), 201);
+  edit_contracts("customer_id = 2 [(quadrille.v1.field).pii = INDIRECT]", "channel = 2");
+  EXPECT_THAT(output_of(0, erasing(false)), HasSubstr("sagas: 2"));
+
+  sql("DELETE FROM quadrille.step_records", "front");
+  EXPECT_THAT(output_of(1, erasing()), ::testing::AllOf(HasSubstr("post.Ordered: 2"), HasSubstr("key own"),
+                                                        ::testing::Not(HasSubstr("The values are erased"))));
+  EXPECT_THAT(output_of(1, erasing_with({"--saga", "owm"})), HasSubstr("Nothing was erased"));
+  output_of(2, erasing_with({"--saga", "own", "--reference", "customer_id=c-2"}));
+  EXPECT_THAT(output_of(0, erasing_with({"--saga", "own"})), HasSubstr("The values are erased"));
+  EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
+  EXPECT_THAT(places_of(bystander),
+              ::testing::IsSupersetOf({"EVT", "front quadrille.events", "depot quadrille.events"}));
+  output_of(0, erasing_with({"--saga", "own"}, false));
+  EXPECT_THAT(output_of(1, erasing(false)), HasSubstr("post.Ordered: 1"));
+  output_of(0, erasing_with({"--no-saga"}, false));
+}
+
+TEST_F(ErasureOwner, FindsALaterSagaOnAnotherParticipantsAggregate) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  sql("INSERT INTO quadrille.events (id, type, source, subject, category, key, version, saga_id, causation_id, hops, "
+      "contract, traceparent, payload) SELECT gen_random_uuid(), type, source, subject, category, key, 3, 'later', '', "
+      "1, contract, '', payload FROM quadrille.events WHERE type = 'post.Packed'",
+      "depot");
+  EXPECT_THAT(output_of(0, erasing(false)), HasSubstr("sagas: 2"));
+}
+
+TEST_F(ErasureOwner, AsksWhoseALaterSagaIsOnAnAggregateOfTwoPeople) {
+  place_with_guest(bystander);
+  ASSERT_EQ(command("Rate", {{"order_id", "with a guest"}}), 201);
+  output_of(0, erasing(false));  // the rating has a value that is known as the customer's
+  EXPECT_THAT(output_of(1, on_deployment({"erase"}, {"--reference", "customer_id=c-2"})), HasSubstr("post.Rated: 1"));
+}
+
+TEST_F(ErasureOwner, KeepsALaterSagaWhoseCommandRefersToAnotherPerson) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  ASSERT_EQ(command("Order", order_of("own", "c-2", bystander)), 201);
+  ASSERT_TRUE(thanked(2));
+  edit_contracts("customer_id = 2 [(quadrille.v1.field).pii = INDIRECT]", "channel = 2");
+  // Only the first order records its reference, as a guest.
+  sql("UPDATE quadrille.events SET payload = payload || '\\x2a050a03632d31'::bytea WHERE version = 1", "front");
+  EXPECT_THAT(output_of(0, erasing(false)), HasSubstr("sagas: 1"));
+}
+
+TEST_F(ErasureOwner, LetsOneErasureOrExpiryRunAtATime) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  const auto start = [this](std::vector<std::string> arguments, const std::string& output) {
+    arguments.insert(arguments.begin(), binaries() / "quadrille");
+    return embedded::ChildProcess({.arguments = arguments, .output = folder_.path() / output, .directory = root()});
+  };
+  halt("depot");  // the first command waits for it to read the rating
+  ASSERT_EQ(command("Rate", {{"order_id", "own"}}), 201);
+  auto erasure = start(erasing(), "erasure");
+  auto expiry =
+      start(on_deployment({"archive", "expire"}, {"--days", "30", "--folder", folder_.path() / "archives", "--apply"}),
+            "expiry");
+  EXPECT_TRUE(eventually([&] {
+    return (content(folder_.path() / "erasure") + content(folder_.path() / "expiry")).find("another `quadrille") !=
+           std::string::npos;
+  }));
+  erasure.kill();
+  expiry.kill();
+}
+
+TEST(ConsumerCatchUp, PassesOverAConsumerThatIsBeingDeleted) {
+  const lifecycle::ConsumerList list{
+      [](std::size_t offset) {
+        return offset == 0 ? R"({"total": 2, "consumers": [null]})"
+                           : R"({"total": 2, "consumers": [{"name": "slow", "num_pending": 1}]})";
+      },
+      [](const std::string&) { return false; }};
+  std::set<std::string> done;
+  EXPECT_THAT(lifecycle::lagging_consumer(list, "EVT", 7, done), HasSubstr("consumer slow"));
 }
 
 TEST_F(ErasureOwner, KeepsTheValueOfAnotherPersonInAList) {

@@ -115,12 +115,10 @@ TEST_F(EventRetention, KeepsTheOrderOfAKeyThatIsUsedAgainOrWasHalfRemoved) {
   EXPECT_TRUE(has("depot", "applied WHERE key = 'half removed' AND version = 3"));
   EXPECT_EQ(count("applied WHERE key = 'gone'", "depot"), 0);
 
-  sql("UPDATE quadrille.archived_keys SET refused_until = CURRENT_DATE - 1", "front");
-  sql("UPDATE quadrille.archived_keys SET refused_until = CURRENT_DATE - 1", "depot");
+  for (const auto* name : {"depot", "front"})
+    sql("DELETE FROM quadrille.archived_keys WHERE fingerprint = quadrille.fingerprint('reused')", name);
   place("reused");
   EXPECT_TRUE(has("depot", "events WHERE key = 'reused' AND type = 'post.Thanked' AND version = 2"));
-  output_of(0, expiring());
-  EXPECT_EQ(count("archived_keys", "front"), 0);
   // An erasure publishes events again that are nearly as old as max_age.
   EXPECT_THAT(output_of(2, on_deployment({"archive", "expire"}, {"--days", "10", "--folder", archives()})),
               HasSubstr("twice the max_age"));
@@ -137,6 +135,14 @@ TEST_F(EventRetention, RefusesWorkForAnArchivedKey) {
   ASSERT_TRUE(thanked(2));
   output_of(0, expiring());
   const auto calls_before = calls().size();
+  // Years pass for every date that the table may have.
+  for (const auto* name : {"depot", "front"})
+    sql("DO $$ DECLARE c text; BEGIN FOR c IN SELECT column_name FROM information_schema.columns WHERE table_name = "
+        "'archived_keys' AND data_type = 'date' LOOP EXECUTE format('UPDATE quadrille.archived_keys SET %I = %I - "
+        "9999', "
+        "c, c); END LOOP; END $$",
+        name);
+  output_of(0, expiring());
 
   EXPECT_EQ(command("Order", {{"order_id", "done"}}), 422);
   EXPECT_EQ(command("Rate", {{"order_id", "done"}}), 422);

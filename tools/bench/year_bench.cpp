@@ -84,7 +84,6 @@ class Year {
         "UPDATE quadrille.step_records SET recorded_at = recorded_at - interval '14 days'; "
         "UPDATE quadrille.idempotency_keys SET expires_at = expires_at - interval '14 days'; "
         "UPDATE quadrille.calls SET started_at = started_at - interval '14 days'; "
-        "UPDATE quadrille.archived_keys SET refused_until = refused_until - 14; "
         "UPDATE quadrille.archived_sagas SET kept_until = kept_until - 14; "
         "UPDATE quadrille.inbox SET day = day - 14");
     std::vector<std::string> arguments{programs_ / "quadrille", "archive", "expire", contracts_, "--apply"};

@@ -11,7 +11,9 @@ namespace quadrille::tool {
 void add_erase(CLI::App& app, int& exit_code) {
   struct Arguments {
     DeploymentArguments deployment;
-    std::vector<std::string> references;
+    lifecycle::ErasureRequest request;
+    std::vector<std::string> sagas;
+    bool no_saga = false;
     Person person;
   };
   auto arguments = std::make_shared<Arguments>();
@@ -24,17 +26,26 @@ void add_erase(CLI::App& app, int& exit_code) {
       "  quadrille erase contracts --reference customer_id=c-17 --database-url dbname=order --database-url "
       "dbname=payment\n"
       "  quadrille erase contracts --reference customer_id=c-17 --database-url ... --apply --why \"request 4711\"\n\n"
-      "Exit code: 0 erased (or nothing prevents it), 1 refused, 2 the command failed.");
+      "Exit code: 0 erased (or nothing prevents it), 1 refused or incomplete, 2 the command failed.");
   arguments->deployment.add_to(*command, "Erase");
   command
-      ->add_option("--reference", arguments->references, "FIELD=VALUE that identifies a person; repeat it for others")
+      ->add_option("--reference", arguments->request.references,
+                   "FIELD=VALUE that identifies a person; repeat it for others")
       ->allow_extra_args(false)
       ->required();
+  auto* sagas =
+      command
+          ->add_option("--saga", arguments->sagas,
+                       "Id or key of a saga that refers to nobody and is this person's; repeat it to name them all")
+          ->allow_extra_args(false);
+  command->add_flag("--no-saga", arguments->no_saga, "None of the sagas that refer to nobody is this person's")
+      ->excludes(sagas);
   arguments->person.add_to(*command);
   command->callback([arguments, &exit_code] {
     if (arguments->deployment.options.apply) arguments->person.check();
+    if (arguments->no_saga || !arguments->sagas.empty()) arguments->request.sagas = arguments->sagas;
     exit_code = arguments->deployment.run([&](const checker::Contracts& contracts, const recover::Options& options) {
-      return lifecycle::erase(contracts.reading().model, options, arguments->references,
+      return lifecycle::erase(contracts.reading().model, options, arguments->request,
                               {arguments->person.name(), arguments->person.why}, std::cout);
     });
   });

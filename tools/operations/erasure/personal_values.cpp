@@ -111,21 +111,21 @@ const v1::Field& PersonalValues::marks_of(const ProtoField& field) {
   return entry->second;
 }
 
-bool PersonalValues::has_reference(const pb::Descriptor& type, std::set<const pb::Descriptor*>& seen) {
+bool PersonalValues::has_reference(const pb::Descriptor& type, bool needs_mark, std::set<const pb::Descriptor*>& seen) {
   if (!seen.insert(&type).second) return false;
   for (int i = 0; i < type.field_count(); ++i)
     if (const auto& field = *type.field(i);
         field.message_type() != nullptr
-            ? has_reference(*field.message_type(), seen)
-            : field.name() == reference_.field && marks_of(field).pii() == v1::Field::INDIRECT)
+            ? has_reference(*field.message_type(), needs_mark, seen)
+            : field.name() == reference_.field && (!needs_mark || marks_of(field).pii() == v1::Field::INDIRECT))
       return true;
   return false;
 }
 
-bool PersonalValues::can_refer(const std::string& type) {
+bool PersonalValues::can_refer(const std::string& type, bool needs_mark) {
   std::set<const pb::Descriptor*> seen;
   const auto* descriptor = pool_.FindMessageTypeByName(type);
-  return descriptor != nullptr && has_reference(*descriptor, seen);
+  return descriptor != nullptr && has_reference(*descriptor, needs_mark, seen);
 }
 
 std::unique_ptr<pb::Message> PersonalValues::parse(const std::string& type, const std::string& payload) {

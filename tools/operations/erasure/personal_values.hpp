@@ -38,8 +38,8 @@ class PersonalValues {
   PersonalValues(const google::protobuf::DescriptorPool& pool, Reference reference, std::set<std::string> all = {});
 
   [[nodiscard]] const Reference& reference() const { return reference_; }
-  /// True if the type has the marked reference field at any depth.
-  [[nodiscard]] bool can_refer(const std::string& type);
+  /// True if the type has the reference field at any depth. A command need not mark it.
+  [[nodiscard]] bool can_refer(const std::string& type, bool needs_mark = true);
 
   struct Referred {
     bool person = false;
@@ -82,7 +82,8 @@ class PersonalValues {
   };
 
   const v1::Field& marks_of(const ProtoField& field);
-  bool has_reference(const google::protobuf::Descriptor& type, std::set<const google::protobuf::Descriptor*>& seen);
+  bool has_reference(const google::protobuf::Descriptor& type, bool needs_mark,
+                     std::set<const google::protobuf::Descriptor*>& seen);
   Referred referred_by(const std::string& type, const std::string& payload, bool needs_mark);
   void walk(Proto& message, Owner owner, bool direct, const Visitor& visitor);
 

@@ -54,15 +54,14 @@ void delete_events(Transaction& transaction, const AggregateVersions& leaving) {
 }
 
 /// A key that had only imported events or those of supervision loses no state, and stays usable.
-void refuse_keys(Transaction& transaction, const std::string& category, const AggregateVersions& leaving,
-                 std::chrono::days refusal) {
+void refuse_keys(Transaction& transaction, const std::string& category, const AggregateVersions& leaving) {
   Texts keys;
   for (const auto& [key, versions] : leaving)
     if (versions.contains({category, key})) keys.insert(keys.end(), {key, index_key(key)});  // as in call records
   query(transaction,
-        "INSERT INTO quadrille.archived_keys SELECT DISTINCT quadrille.fingerprint(k), CURRENT_DATE + $2::integer FROM "
-        "unnest($1::text[]) AS k ON CONFLICT (fingerprint) DO UPDATE SET refused_until = excluded.refused_until",
-        {postgres::array_of(keys), std::to_string(refusal.count())});
+        "INSERT INTO quadrille.archived_keys SELECT quadrille.fingerprint(k) FROM unnest($1::text[]) AS k "
+        "ON CONFLICT DO NOTHING",
+        {postgres::array_of(keys)});
 }
 
 void delete_applied(Transaction& transaction, const std::string& consumer, const AggregateVersions& aggregates) {
@@ -98,7 +97,7 @@ AggregateVersions dormant_aggregates(Transaction& transaction, const Texts& keys
 }
 
 std::set<std::string> remove_aggregates(const Deployment& deployment, const AggregatesByDatabase& aggregates,
-                                        TimePoint cutoff, std::chrono::days refusal) {
+                                        TimePoint cutoff) {
   for (const auto& [database, own] : aggregates)
     query(*database->store, "INSERT INTO quadrille.expiring SELECT * FROM unnest($1::text[], $2::text[], $3::bigint[])",
           stream_columns(own));
@@ -115,7 +114,7 @@ std::set<std::string> remove_aggregates(const Deployment& deployment, const Aggr
   for (auto [database, leaving] : aggregates) {
     std::erase_if(leaving, [&](const auto& entry) { return staying.contains(entry.first); });
     delete_events(*transactions.at(database), leaving);
-    refuse_keys(*transactions.at(database), database->participant.aggregate, leaving, refusal);
+    refuse_keys(*transactions.at(database), database->participant.aggregate, leaving);
     for (const auto& [key, versions] : leaving) {
       removed.insert(key);
       all[key].insert(versions.begin(), versions.end());

@@ -16,9 +16,9 @@ using AggregateVersions = std::map<std::string, StreamVersions>;  ///< by key
 using AggregatesByDatabase = std::map<const Database*, AggregateVersions>;
 
 /// Deletes the keys whose aggregates are as given in all databases, and their applied versions. Steps on these keys are
-/// refused for `refusal`. Returns the keys.
+/// refused from then on. Returns the keys.
 std::set<std::string> remove_aggregates(const Deployment& deployment, const AggregatesByDatabase& aggregates,
-                                        TimePoint cutoff, std::chrono::days refusal);
+                                        TimePoint cutoff);
 
 /// Makes the applied versions match the aggregates that an interrupted removal has deleted or left in place.
 void settle_interrupted_removal(const Deployment& deployment);

@@ -18,14 +18,14 @@ bool is_of_an_earlier_contract(const Deployment& deployment, const std::string& 
                              [&](const auto& entry) { return consumer.starts_with(entry.first + "-"); });
 }
 
-/// Describes the first consumer that has not reached `last`. Those in `done` are not judged again, because a consumer
-/// under load has nothing pending only for a moment.
-std::string lagging_consumer(const Deployment& deployment, const jetstream::ServerApi& api, const std::string& stream,
-                             std::uint64_t last, std::set<std::string>& done) {
+}  // namespace
+
+std::string lagging_consumer(const ConsumerList& list, const std::string& stream, std::uint64_t last,
+                             std::set<std::string>& done) {
   using nlohmann::json;
   std::string lagging;
   for (std::size_t offset = 0;;) {
-    const auto page = json::parse(api.answer({"$JS.API.CONSUMER.LIST." + stream, {}, json{{"offset", offset}}.dump()}));
+    const auto page = json::parse(list.page(offset));
     if (page.contains("error") || !page.value("missing", json()).empty())
       return "NATS cannot list the consumers of stream " + stream;
     const auto consumers = page.value("consumers", json());
@@ -34,7 +34,7 @@ std::string lagging_consumer(const Deployment& deployment, const jetstream::Serv
       const auto name = consumer.value("name", "");
       const auto floor = consumer.value("/ack_floor/stream_seq"_json_pointer, std::uint64_t{0});
       if (floor >= last || consumer.value("num_pending", 0ULL) + consumer.value("num_ack_pending", 0ULL) == 0 ||
-          (consumer.value("num_waiting", 0) == 0 && is_of_an_earlier_contract(deployment, name)))
+          (consumer.value("num_waiting", 0) == 0 && list.is_abandoned(name)))
         done.insert(name);
       else if (lagging.empty() && !done.contains(name))
         lagging = "consumer " + name + " of stream " + stream + " is at message " + std::to_string(floor) + " of " +
@@ -44,8 +44,6 @@ std::string lagging_consumer(const Deployment& deployment, const jetstream::Serv
     if (consumers.empty() || offset >= page.value("total", std::size_t{0})) return lagging;
   }
 }
-
-}  // namespace
 
 std::optional<std::uint64_t> confirmed_sequence(const Deployment& deployment, const Database& database,
                                                 const std::string& stream) {
@@ -84,7 +82,12 @@ void await_delivery(const Deployment& deployment) {
     const auto stream = deployment.admin.stream(deployment.topology, name);
     if (!stream) throw Error(Disposition::stop, "stream " + name + " is missing; run `quadrille recover` first");
     std::set<std::string> done;
-    await_progress([&] { return lagging_consumer(deployment, api, name, stream->last, done); });
+    const ConsumerList list{
+        [&](std::size_t offset) {
+          return api.answer({"$JS.API.CONSUMER.LIST." + name, {}, nlohmann::json{{"offset", offset}}.dump()});
+        },
+        [&](const std::string& consumer) { return is_of_an_earlier_contract(deployment, consumer); }};
+    await_progress([&] { return lagging_consumer(list, name, stream->last, done); });
   }
 }
 

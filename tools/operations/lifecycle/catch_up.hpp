@@ -8,6 +8,16 @@ namespace quadrille::lifecycle {
 [[nodiscard]] std::optional<std::uint64_t> confirmed_sequence(const Deployment& deployment, const Database& database,
                                                               const std::string& stream);
 
+struct ConsumerList {
+  std::function<std::string(std::size_t offset)> page;  ///< the server's answer
+  std::function<bool(const std::string& name)> is_abandoned;
+};
+
+/// Describes the first consumer that has not reached `last`. Those in `done` are not judged again, because a consumer
+/// under load has nothing pending only for a moment.
+[[nodiscard]] std::string lagging_consumer(const ConsumerList& list, const std::string& stream, std::uint64_t last,
+                                           std::set<std::string>& done);
+
 /// Waits until `obstacle` returns an empty text. Throws Error(retry) with that text if it stays the same for a minute.
 void await_progress(const std::function<std::string()>& obstacle);
 

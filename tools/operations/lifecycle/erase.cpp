@@ -3,6 +3,7 @@
 #include "operations/erasure/row_erasure.hpp"
 #include "operations/lifecycle/catch_up.hpp"
 #include "operations/lifecycle/person_search.hpp"
+#include "operations/lifecycle/removal_lock.hpp"
 #include "operations/lifecycle/stream_erasure.hpp"
 #include "postgres/array_text.hpp"
 #include "runtime/steps/erased.hpp"
@@ -18,16 +19,20 @@ namespace {
 
 class EraseCommand {
  public:
-  EraseCommand(const Deployment& deployment, const Texts& references, const runtime::Hand& hand)
-      : deployment_(deployment), hand_(hand) {
+  EraseCommand(const Deployment& deployment, const ErasureRequest& request, const runtime::Hand& hand)
+      : deployment_(deployment), request_(request), hand_(hand) {
     require_all_databases(deployment);
-    for (const auto& reference : references)
-      people_.emplace_back(deployment, erasure::Reference::parse(reference), references);
+    if (request.sagas && !request.sagas->empty() && request.references.size() != 1)
+      throw Error(Disposition::stop, "--saga needs exactly one --reference, which tells whose saga it is");
+    for (const auto& reference : request.references)
+      people_.emplace_back(deployment, erasure::Reference::parse(reference), request.references);
   }
 
   bool run() {
     constexpr int max_rounds = 5;
     const bool apply = deployment_.options.apply;
+    std::optional<RemovalLock> lock;
+    if (apply) lock.emplace(deployment_);
     // A step may record a value once more, so rounds follow until one changes no event. The first round proves
     // nothing, because an interrupted command may have erased the events a moment ago.
     for (int round = 1;; ++round) {
@@ -44,16 +49,23 @@ class EraseCommand {
     if (const auto events = erase_in_streams(deployment_, [this](Event& event) { return erase_event(event); }))
       deployment_.print("stream: events: " + std::to_string(events));
     if (apply) await_delivery(deployment_);  // the tracker erases when it reads the action
-    conclude();
-    return true;
+    return conclude();
   }
 
  private:
   /// Returns false if something forbids the erasure.
   bool search(bool is_first) {
     bool allowed = true;
+    for (auto& person : people_) person.update();
+    if (is_first) {
+      // This follows the search, so that a step record which expires meanwhile is noticed by one of the two.
+      std::set<std::string> fields;
+      for (auto& person : people_) fields.insert(person.values().reference().field);
+      for (const auto& field : fields) of_expired_commands_.merge(sagas_of_expired_commands(deployment_, field));
+      for (const auto& name : request_.sagas.value_or(Texts())) allowed &= assign(name);
+      if (request_.sagas && !request_.sagas->empty()) people_.front().update();
+    }
     for (auto& person : people_) {
-      person.update();
       if (is_first)
         deployment_.print(person.values().reference().text() + ": sagas: " +
                           std::to_string(person.sagas().size() - person.sagas().count(PersonSearch::no_saga)));
@@ -66,6 +78,52 @@ class EraseCommand {
       deployment_.print(std::string(is_first ? "Nothing was erased." : "The erasure is incomplete.") +
                         " Repeat this command when that is resolved.");
     return allowed;
+  }
+
+  /// The sagas that may be of one of the people, although nothing says so.
+  [[nodiscard]] UnassignedSagas unassigned() const {
+    auto sagas = of_expired_commands_;
+    for (const auto& person : people_) sagas.insert(person.unassigned().begin(), person.unassigned().end());
+    for (const auto& person : people_)
+      std::erase_if(sagas, [&](const auto& saga) { return person.sagas().contains(saga.first); });
+    return sagas;
+  }
+
+  /// Gives the person the unassigned sagas with this id or key. Returns false if the name fits none of theirs.
+  bool assign(const std::string& name) {
+    const auto is_named = [&](const Event& event) {
+      const auto* type = deployment_.model.find_event(event.type);
+      return event.saga_id == name || (event.stream.key == name && type != nullptr && !type->shared);
+    };
+    auto& person = people_.front();
+    bool found = false;
+    for (const auto& [id, event] : unassigned())
+      if (is_named(event)) {
+        person.assign(id);
+        found = true;
+      }
+    for (const auto& [id, events] : person.sagas()) found |= std::ranges::any_of(events, is_named, &StoredEvent::event);
+    if (!found)
+      deployment_.print("--saga " + name + " is neither this person's nor among the sagas that refer to nobody; " +
+                        "a saga on a shared aggregate needs its id");
+    return found;
+  }
+
+  void print_unassigned(const UnassignedSagas& sagas) const {
+    constexpr std::size_t examples_per_type = 10;
+    std::map<std::string, std::vector<const Event*>> by_type;
+    for (const auto& [id, event] : sagas) by_type[event.type].push_back(&event);
+    deployment_.print("Sagas that have DIRECT values and refer to nobody, but may be this person's:");
+    for (const auto& [type, events] : by_type) {
+      deployment_.print("  " + type + ": " + std::to_string(events.size()));
+      for (const auto* event : std::span(events).first(std::min(events.size(), examples_per_type)))
+        deployment_.print("    saga " + event->saga_id + ", key " + event->stream.key);
+      if (events.size() > examples_per_type) deployment_.print("    and others");
+    }
+    deployment_.print(
+        std::string(deployment_.options.apply ? "The erasure may be incomplete." : "Nothing was changed.") +
+        " Look the person up in your own records. Repeat this command with --saga ID_OR_KEY for each of these sagas "
+        "that is theirs, or with --no-saga if none is.");
   }
 
   /// The places in which values would stay. They forbid the erasure, because nothing shows a copy once its original
@@ -179,7 +237,8 @@ class EraseCommand {
     return erased;
   }
 
-  void conclude() const {
+  /// Returns false if values may remain.
+  [[nodiscard]] bool conclude() const {
     deployment_.print("This command does not reach:");
     deployment_.print("  backups, and old row versions, WAL and NATS files until the servers reuse their space");
     deployment_.print("  exported files: archives, case files and NDJSON");
@@ -187,29 +246,36 @@ class EraseCommand {
     deployment_.print("  the systems that steps have called");
     for (const auto& subject : outside_subjects_)
       deployment_.print("  the messages of external services on " + subject);
+    if (const auto sagas = unassigned(); !sagas.empty() && !request_.sagas) {
+      print_unassigned(sagas);
+      return false;
+    }
     const auto is_unknown = [](const PersonSearch& person) { return person.sagas().contains(PersonSearch::no_saga); };
     if (const auto unknown = std::ranges::count_if(people_, is_unknown); unknown > 0) {
       deployment_.print("No saga has a reference that is listed above with `sagas: 0`. Check its spelling.");
-      if (std::cmp_equal(unknown, people_.size())) return;
+      if (std::cmp_equal(unknown, people_.size())) return true;
     }
     deployment_.print(deployment_.options.apply ? "The values are erased."
                                                 : "Nothing was changed. Repeat with --apply to erase this.");
+    return true;
   }
 
   const Deployment& deployment_;
+  const ErasureRequest& request_;
   const runtime::Hand& hand_;
   std::list<PersonSearch> people_;
+  UnassignedSagas of_expired_commands_;
   std::map<std::string, erasure::RowCounts> counts_;  ///< by participant
   std::set<std::string> outside_subjects_;
 };
 
 }  // namespace
 
-bool erase(const contract::Model& model, const recover::Options& options, const std::vector<std::string>& references,
+bool erase(const contract::Model& model, const recover::Options& options, const ErasureRequest& request,
            const runtime::Hand& hand, std::ostream& out) {
   if (options.apply) runtime::check(hand);
   const Deployment deployment(model, options, out);
-  return EraseCommand(deployment, references, hand).run();
+  return EraseCommand(deployment, request, hand).run();
 }
 
 }  // namespace quadrille::lifecycle

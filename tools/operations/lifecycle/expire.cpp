@@ -6,9 +6,9 @@
 #include "operations/lifecycle/aggregates.hpp"
 #include "operations/lifecycle/archived_traces.hpp"
 #include "operations/lifecycle/catch_up.hpp"
+#include "operations/lifecycle/removal_lock.hpp"
 #include "operations/lifecycle/verified_archive.hpp"
 #include "postgres/array_text.hpp"
-#include "postgres/plain_connection.hpp"
 #include "support/terminal/progress.hpp"
 
 #include <algorithm>
@@ -76,10 +76,7 @@ class Expiry {
     for (const auto& [name, database] : deployment_.databases) search(database);
     for (const auto& [name, database] : deployment_.databases) {
       auto& counts = counts_[name];
-      if (apply_)
-        query(*database.store,
-              "WITH sagas AS (DELETE FROM quadrille.archived_sagas WHERE kept_until < CURRENT_DATE) "
-              "DELETE FROM quadrille.archived_keys WHERE refused_until < CURRENT_DATE");
+      if (apply_) query(*database.store, "DELETE FROM quadrille.archived_sagas WHERE kept_until < CURRENT_DATE");
       counts.calls = prune_saga_rows(database, "calls", "saga_id",
                                      "started_at < $2::timestamptz AND NOT EXISTS (SELECT FROM quadrille.events e "
                                      "WHERE e.saga_id COLLATE \"C\" = t.saga_id OFFSET 0)");
@@ -121,12 +118,7 @@ class Expiry {
 
   /// From here on, the participants take every event from before the cutoff for a duplicate, and do not miss it.
   void begin() {
-    const auto& first = deployment_.databases.begin()->second;
-    exclusion_.emplace(postgres::PostgresSettings{.url = first.url, .application_name = "quadrille-expire"});
-    const auto locked = exclusion_->run("SELECT WHERE pg_try_advisory_lock(hashtext('quadrille.expire'))",
-                                        "exclude other runs", PGRES_TUPLES_OK);
-    if (PQcmdStatus(locked.get()) != std::string("SELECT 1"))
-      throw Error(Disposition::stop, "another `quadrille archive expire` is running");
+    exclusion_.emplace(deployment_);
     for (const auto& [name, database] : deployment_.databases)
       if (query_text(*database.store, "SELECT has_table_privilege('quadrille.events', 'DELETE')") != "t")
         throw Error(Disposition::stop, "expiry in the database of " + name + " needs its owner in --database-url");
@@ -285,7 +277,7 @@ class Expiry {
       for (const auto& [id, events] : candidates.sagas)
         for (const auto& stored : events)
           if (personal_types_.contains(stored.event.type) && !candidates.includes(stored)) leaving_values.insert(id);
-      prepare_for_erasure(deployment_, candidates.sagas, leaving_values, retention_.refusal());
+      prepare_for_erasure(deployment_, candidates.sagas, leaving_values, retention_.index_lifetime());
     }
     remove(candidates);
   }
@@ -314,8 +306,8 @@ class Expiry {
       for (const auto& [database, aggregates] : candidates.aggregates)
         for (const auto& key : piece)
           if (aggregates.contains(key)) versions[database][key] = aggregates.at(key).versions;
-      const auto removed = apply_ ? remove_aggregates(deployment_, versions, cutoff_, retention_.refusal())
-                                  : std::set(piece.begin(), piece.end());
+      const auto removed =
+          apply_ ? remove_aggregates(deployment_, versions, cutoff_) : std::set(piece.begin(), piece.end());
       std::uint64_t all_events = 0;
       for (const auto& [database, aggregates] : versions)
         for (const auto& [key, streams] : aggregates) {
@@ -368,7 +360,7 @@ class Expiry {
   const bool apply_;
   TimePoint cutoff_ = TimePoint::max();  ///< a midnight, because the inbox knows only the day of an event
   std::map<const Database*, TimePoint> imports_before_;
-  std::optional<postgres::PlainConnection> exclusion_;
+  std::optional<RemovalLock> exclusion_;
   std::set<std::string> with_pending_;  ///< saga ids
   std::set<std::string> unfinished_;
   std::set<std::string> shared_categories_;

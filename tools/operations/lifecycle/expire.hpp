@@ -11,8 +11,8 @@ struct Retention {
   /// The inbox checks only events older than a week against the day of the last expiry.
   static constexpr std::chrono::days shortest{8};
 
-  /// How long an archived key is refused.
-  [[nodiscard]] std::chrono::days refusal() const { return 10 * age; }
+  /// How long erasure can find an archived saga that has left no value in the databases.
+  [[nodiscard]] std::chrono::days index_lifetime() const { return 10 * age; }
 
   std::chrono::days age{0};
   std::filesystem::path folder;

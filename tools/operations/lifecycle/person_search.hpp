@@ -1,7 +1,6 @@
 #pragma once
 
-#include "operations/erasure/personal_values.hpp"
-#include "operations/lifecycle/stored_sagas.hpp"
+#include "operations/lifecycle/unassigned_sagas.hpp"
 
 namespace quadrille::lifecycle {
 
@@ -12,31 +11,32 @@ class PersonSearch {
   /// Stands in for the sagas of a person who has none left.
   static constexpr const char* no_saga = "(no saga)";
 
-  /// `all` has the references of everybody who is erased at the same time. Throws Error(stop) if no event has the field
-  /// with the mark INDIRECT.
+  /// `all` has the references of everybody who is erased at the same time. Throws Error(stop) if no event or command
+  /// has the field with the mark INDIRECT.
   PersonSearch(const Deployment& deployment, erasure::Reference reference, const Texts& all);
 
   /// Searches what was recorded since the last call, and reads all sagas anew.
   void update();
+  /// Counts the saga as the person's from the next update on.
+  void assign(const std::string& saga_id) { ids_.insert(saga_id); }
 
   [[nodiscard]] erasure::PersonalValues& values() { return values_; }
   [[nodiscard]] const StoredSagas& sagas() const { return sagas_; }
+  /// Sagas on aggregates that the person's sagas have used, but that are not known to be this person's alone.
+  [[nodiscard]] const UnassignedSagas& unassigned() const { return unassigned_; }
   [[nodiscard]] bool is_archived(const std::string& saga_id) const { return archived_.contains(saga_id); }
   /// One sentence for each saga in flight, and each pending message of the person that cannot be rewritten.
   [[nodiscard]] Texts obstacles();
 
  private:
-  /// Sagas that have worked on the person's aggregates. They count unless they refer to somebody else.
-  struct Nearby {
-    std::set<std::string> with_events;
-    std::set<std::string> with_calls;
-  };
+  using Histories = std::map<StreamName, std::vector<Event>>;
 
   void search_events(const Database& database);
-  /// Returns the keys of the aggregates that belong to this person alone.
-  std::set<std::string> search_own_aggregates(const Database& database, Nearby& nearby);
-  void search_commands(const Database& database, const std::set<std::string>& own_keys, Nearby& nearby);
-  void add_sagas(const Nearby& nearby);
+  void search_commands(const Database& database);
+  void follow_aggregates();
+  /// Adds the other sagas of the person's own aggregates, and puts those of the remaining ones into `nearby`.
+  void add_sagas_on(const Database& database, const Histories& histories, StoredSagas& nearby);
+  void search_failed_commands(const Database& database);
 
   const Deployment& deployment_;
   erasure::PersonalValues values_;
@@ -44,8 +44,9 @@ class PersonSearch {
   std::map<std::string, std::uint64_t> searched_;  ///< position, by participant
   std::set<std::string> ids_;
   std::set<std::string> archived_;
-  std::map<const Database*, std::set<StreamName>> referring_streams_;
+  std::map<const Database*, std::set<std::string>> own_keys_;  ///< of this person alone, as in call records
   StoredSagas sagas_;
+  UnassignedSagas unassigned_;
 };
 
 }  // namespace quadrille::lifecycle

@@ -17,9 +17,11 @@ ErasedSagas read_erasures(const Deployment& deployment) {
 bool keep_erased(const Deployment& deployment, const Database& database, const ErasedSagas& erasures) {
   const auto& name = database.participant.name;
   erasure::RowCounts returned;
+  std::set<std::string> everybody;  // a value that two of them share must not stay as the other's
+  for (const auto& [reference, sagas] : erasures) everybody.insert(reference);
   for (const auto& [reference, sagas] : erasures) {
     const Texts ids(sagas.begin(), sagas.end());
-    erasure::PersonalValues values(*deployment.options.types, erasure::Reference::parse(reference));
+    erasure::PersonalValues values(*deployment.options.types, erasure::Reference::parse(reference), everybody);
     std::vector<Event> events;
     for (const auto& [other, source] : deployment.databases)
       std::ranges::move(erasure::events_of_sagas(*source.store->begin(), ids), std::back_inserter(events));
