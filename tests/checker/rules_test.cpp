@@ -18,7 +18,7 @@ namespace fs = std::filesystem;
 
 fs::path rules() { return root() / "tools" / "checker" / "examples"; }
 
-std::vector<Finding> findings_of(const fs::path& folder) { return check(Contracts({folder}, {}).reading()); }
+std::vector<Finding> findings_of(const fs::path& folder) { return check(Contracts({folder}, {})); }
 
 std::vector<std::string> codes() {
   std::vector<std::string> names;

@@ -1,13 +1,17 @@
 #include "checker/check.hpp"
 
+#include "checker/load.hpp"
 #include "checker/rules.hpp"
 
 #include <algorithm>
 #include <tuple>
 
 namespace quadrille::checker {
+namespace {
 
-std::vector<Finding> check(const Graph& graph, const std::vector<SagaView>& views) {
+/// `types` may be null.
+std::vector<Finding> apply_rules(const Graph& graph, const std::vector<SagaView>& views,
+                                 const google::protobuf::DescriptorPool* types) {
   std::vector<Finding> findings;
   std::vector<SagaFlow> flows;
   flows.reserve(views.size());
@@ -30,11 +34,24 @@ std::vector<Finding> check(const Graph& graph, const std::vector<SagaView>& view
                           check_cycles,        check_races,       check_timing, check_data,       check_holds,
                           check_configuration, check_care,        check_waits,  check_gathers,    check_late_steps})
     rule(context);
+  if (types != nullptr) check_references(context, *types);
   std::ranges::stable_sort(findings, {}, [](const Finding& finding) {
     return std::tie(finding.location.file, finding.location.line, finding.location.column, finding.code,
                     finding.message);
   });
   return findings;
+}
+
+}  // namespace
+
+std::vector<Finding> check(const Graph& graph, const std::vector<SagaView>& views) {
+  return apply_rules(graph, views, nullptr);
+}
+
+std::vector<Finding> check(const Contracts& contracts) {
+  if (!contracts.reading().faults.empty()) return check(contracts.reading());
+  const Graph graph(contracts.reading().model);
+  return apply_rules(graph, sagas(graph), &contracts.pool());
 }
 
 std::vector<Finding> check(const contract::Reading& reading) {

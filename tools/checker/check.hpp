@@ -11,6 +11,10 @@ namespace quadrille::checker {
 /// Everything that is wrong, by file, line and code; faults of the reading as QDR100, and then nothing else.
 [[nodiscard]] std::vector<Finding> check(const contract::Reading& reading);
 
+class Contracts;
+/// The same, with the rule that needs the fields of nested messages (QDR184).
+[[nodiscard]] std::vector<Finding> check(const Contracts& contracts);
+
 /// The same for what has been read without a fault and made a graph of.
 [[nodiscard]] std::vector<Finding> check(const Graph& graph, const std::vector<SagaView>& sagas);
 

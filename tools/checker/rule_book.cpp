@@ -215,6 +215,10 @@ const std::vector<RuleText>& rule_book() {
        "The compensation's trigger has the step's key field, but another field is used, so the wrong aggregate is "
        "changed.",
        "Give the compensation the same `key` as the step."},
+      {"QDR184", "a reference that only the command has",
+       "The command is kept only as long as its step record. Afterwards `quadrille erase` cannot tell whose personal "
+       "data the saga's events hold.",
+       "Copy the reference into the event that the command records, and mark it INDIRECT."},
       {"QDR190", "a short duplicate window",
        "The relay republishes unacknowledged events. After the window, the broker stores them twice.",
        "Set duplicate_window to two minutes or more."},

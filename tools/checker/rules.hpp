@@ -55,5 +55,6 @@ void check_data(const Context& context);           // QDR150 QDR170 QDR171 QDR17
 void check_holds(const Context& context);          // QDR151 QDR152
 void check_configuration(const Context& context);  // QDR190 QDR191 QDR192
 void check_care(const Context& context);           // QDR178
+void check_references(const Context& context, const google::protobuf::DescriptorPool& types);  // QDR184
 
 }  // namespace quadrille::checker

@@ -145,8 +145,10 @@ int run(const CheckOptions& options) {
   const auto design = asyncapi::read_design(options.contracts.paths);
   if (design && !options.server.empty())
     throw std::runtime_error("--server needs Protobuf contracts; omit it for AsyncAPI documents");
-  const auto reading = design ? contract::Reading{design->model, {}} : options.contracts.load().reading();
-  const auto findings = judge(options, reading, design ? asyncapi::check_design(*design) : checker::check(reading));
+  const auto contracts = design ? std::nullopt : std::optional(options.contracts.load());
+  const auto reading = contracts ? contracts->reading() : contract::Reading{design->model, {}};
+  const auto findings =
+      judge(options, reading, contracts ? checker::check(*contracts) : asyncapi::check_design(*design));
   auto inputs = options.contracts.paths;
   inputs.push_back(options.policy);
   if (!options.write_baseline.empty()) {
