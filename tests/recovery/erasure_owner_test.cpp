@@ -95,6 +95,18 @@ TEST_F(ErasureOwner, AsksWhoseSagasAreWhenTheirCommandsHaveExpired) {
   output_of(0, erasing_with({"--no-saga"}, false));
 }
 
+TEST_F(ErasureOwner, DoesNotTakeAGuestForTheCustomerOfAnExpiredCommand) {
+  place_with_guest(bystander);
+  edit_contracts("customer_id = 2 [(quadrille.v1.field).pii = INDIRECT]", "channel = 2");
+  sql("DELETE FROM quadrille.step_records", "front");
+  auto arguments = on_deployment({"erase"}, {"--reference", "customer_id=c-2", "--apply", "--why", "request 4712"});
+  EXPECT_THAT(output_of(1, on_deployment({"erase"}, {"--reference", "customer_id=c-2"})), HasSubstr("post.Ordered: 1"));
+  arguments.insert(arguments.end(), {"--saga", saga_of("with a guest")});
+  output_of(0, arguments);
+  EXPECT_THAT(places_of(bystander), ::testing::IsEmpty());
+  EXPECT_THAT(places_of(planted), ::testing::Contains("front quadrille.events"));
+}
+
 TEST_F(ErasureOwner, FindsALaterSagaOnAnotherParticipantsAggregate) {
   ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
   ASSERT_TRUE(thanked(1));

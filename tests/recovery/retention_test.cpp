@@ -253,6 +253,38 @@ TEST_F(EventRetention, ErasureFindsWhatAnArchivedSagaHasLeftInAnotherAggregate) 
   EXPECT_EQ(count("archived_sagas WHERE kept_until = 'infinity'", "front"), 0);
 }
 
+TEST_F(EventRetention, KeepsASagaWithoutAReferenceThatLeavesAValueBehind) {
+  ASSERT_EQ(command("Order", {{"order_id", "nobody's"}, {"email", "zelda@example.com"}}), 201);
+  place("without a value");
+  ASSERT_TRUE(thanked(2));
+  grow_old();
+  sql("UPDATE quadrille.events SET key = 'parcel ' || key", "depot");
+  place("young");
+  ASSERT_TRUE(thanked(3));
+  edit_contracts(R"(context: "depot")", R"(context: "depot", shared: true)", "depot.proto");
+  output_of(0, expiring());
+  EXPECT_EQ(keys("events", "front"), "nobody's, young");
+}
+
+TEST_F(EventRetention, RunsAParkedEventThatIsOlderThanTheLastExpiry) {
+  place("model");
+  ASSERT_TRUE(thanked(1));
+  auto old = to_event(messages_in("EVT").front());
+  old.id = new_uuid();
+  old.saga_id = new_uuid();
+  old.version = 3;
+  old.recorded_at -= std::chrono::days(40);
+  fail("Pack model");
+  publish(*jetstream::connect({.url = system_->nats().url()}), old);
+  ASSERT_TRUE(has("depot", "waiting WHERE stuck"));
+  output_of(0, expiring());
+  sql("DELETE FROM quadrille.inbox", "depot");
+  mend("Pack model");
+  output_of(0, {"parked", "retry", "--nats-url", system_->nats().url(), "--participant", "depot", "--message", old.id,
+                "--why", "mended"});
+  EXPECT_TRUE(has("depot", "events WHERE type = 'post.Packed'", 2));
+}
+
 TEST_F(EventRetention, RefusesLikeErasureWhileAnInstanceOfAnOlderReleaseRuns) {
   sql("INSERT INTO quadrille.leases VALUES ('instance/old/1a2b3c4d', 'old/1a2b3c4d', 1, now() + interval '1 hour')",
       "depot");

@@ -95,9 +95,13 @@ void add_to_index(const Database& database, const std::map<std::string, Referenc
 
 }  // namespace
 
-bool needs_saga_for_erasure(const Deployment& deployment, const Event& event, const std::vector<StoredEvent>& saga) {
+bool needs_saga_for_erasure(const Deployment& deployment, const Event& event, const std::vector<StoredEvent>& saga,
+                            bool has_references) {
   erasure::PersonalValues values(*deployment.options.types, {});
-  return std::ranges::any_of(ambiguous_fields(own_references(values, saga)), [&](const std::string& field) {
+  const auto references = own_references(values, saga);
+  if (std::ranges::all_of(references, [](const auto& entry) { return entry.second.empty(); }))
+    return has_references && values.has_unassigned_value(event);
+  return std::ranges::any_of(ambiguous_fields(references), [&](const std::string& field) {
     return erasure::PersonalValues(*deployment.options.types, {field, ""}).has_unassigned_value(event);
   });
 }

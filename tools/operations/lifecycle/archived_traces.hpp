@@ -5,10 +5,11 @@
 
 namespace quadrille::lifecycle {
 
-/// True if the saga has two references with the same field name, and the event has a value without that field. Only the
-/// saga's other events then tell whose the value is.
+/// True if only the saga's other events lead to the owner of a value in this event. Either the saga has two references
+/// with the same field name, and the value has none of that name. Or it has no reference at all, although the contracts
+/// mark some (`has_references`).
 [[nodiscard]] bool needs_saga_for_erasure(const Deployment& deployment, const Event& event,
-                                          const std::vector<StoredEvent>& saga);
+                                          const std::vector<StoredEvent>& saga, bool has_references);
 
 /// Erasure finds a person's rows through the events of their sagas. Call this before those events are deleted. It
 /// deletes the sagas' step records, and notes whom the sagas refer to: in their audit rows, and in an index that lasts

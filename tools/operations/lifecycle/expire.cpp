@@ -54,11 +54,16 @@ class Expiry {
     for (const auto& [name, database] : deployment.databases)
       cutoff_ =
           std::min<TimePoint>(cutoff_, std::chrono::floor<std::chrono::days>(database.store->now() - retention.age));
+    const auto marks_of = [&](const std::string& type) {
+      return erasure::marks_in(deployment.options.types->FindMessageTypeByName(type));
+    };
     for (const auto& [name, type] : deployment.model.events) {
       if (type.shared) shared_categories_.insert(type.aggregate);
-      if (erasure::marks_in(deployment.options.types->FindMessageTypeByName(name)).contains(v1::Field::DIRECT))
-        personal_types_.insert(name);
+      if (marks_of(name).contains(v1::Field::DIRECT)) personal_types_.insert(name);
+      has_references_ |= marks_of(name).contains(v1::Field::INDIRECT);
     }
+    for (const auto& participant : deployment.model.participants)
+      for (const auto& step : participant.steps) has_references_ |= marks_of(step.input).contains(v1::Field::INDIRECT);
   }
 
   void run() {
@@ -231,7 +236,7 @@ class Expiry {
       // What continues the key in that participant can reach this one too.
       if (event.stream.key == key) return true;
       return personal_types_.contains(event.type) &&
-             needs_saga_for_erasure(deployment_, event, candidates.sagas.at(event.saga_id));
+             needs_saga_for_erasure(deployment_, event, candidates.sagas.at(event.saga_id), has_references_);
     };
     return std::ranges::any_of(
         aggregate.sagas, [&](const std::string& id) { return std::ranges::any_of(candidates.sagas.at(id), keeps_it); });
@@ -358,6 +363,7 @@ class Expiry {
   const Deployment& deployment_;
   const Retention& retention_;
   const bool apply_;
+  bool has_references_ = false;
   TimePoint cutoff_ = TimePoint::max();  ///< a midnight, because the inbox knows only the day of an event
   std::map<const Database*, TimePoint> imports_before_;
   std::optional<RemovalLock> exclusion_;

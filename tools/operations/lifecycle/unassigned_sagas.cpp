@@ -9,14 +9,63 @@
 namespace quadrille::lifecycle {
 namespace {
 
-/// The types of the events that the participant's commands with the reference field can record.
-Texts outcomes_of_referring_commands(const contract::Participant& participant, erasure::PersonalValues& values) {
-  Texts types;
-  for (const auto& step : participant.steps)
-    if (step.start == contract::Start::command && values.can_refer(step.input, false))
-      std::ranges::copy(step.emits(), std::back_inserter(types));
-  return types;
+/// True if the type has the field outside every list. It then names whom the whole message is about, and not a guest.
+bool can_name_owner(const google::protobuf::Descriptor& type, const std::string& name,
+                    std::set<const google::protobuf::Descriptor*> enclosing = {}) {
+  if (!enclosing.insert(&type).second) return false;
+  for (int i = 0; i < type.field_count(); ++i)
+    if (const auto& field = *type.field(i);
+        field.message_type() == nullptr
+            ? field.name() == name
+            : !field.is_repeated() && can_name_owner(*field.message_type(), name, enclosing))
+      return true;
+  return false;
 }
+
+void clear_lists(google::protobuf::Message& message) {
+  const auto& reflection = *message.GetReflection();
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  reflection.ListFields(message, &fields);
+  for (const auto* field : fields) {
+    if (field->message_type() == nullptr) continue;
+    if (field->is_repeated())
+      reflection.ClearField(&message, field);
+    else
+      clear_lists(*reflection.MutableMessage(&message, field));
+  }
+}
+
+/// The events that the participant's commands with the reference field can record.
+class CommandOutcomes {
+ public:
+  CommandOutcomes(const google::protobuf::DescriptorPool& pool, const contract::Participant& participant,
+                  const std::string& field)
+      : values_(pool, {field, ""}) {
+    for (const auto& step : participant.steps) {
+      if (step.start != contract::Start::command || !values_.can_refer(step.input, false)) continue;
+      for (const auto& type : step.emits()) {
+        types_.push_back(type);
+        if (can_name_owner(*pool.FindMessageTypeByName(step.input), field)) with_owner_.insert(type);
+      }
+    }
+  }
+
+  [[nodiscard]] const Texts& types() const { return types_; }
+
+  /// True if the event has a reference that can stand for that of the command which has recorded `outcome`.
+  bool has_reference(Event event, const std::string& outcome) {
+    if (const auto message = values_.parse(event.type, event.payload); message && with_owner_.contains(outcome)) {
+      clear_lists(*message);
+      event.payload = message->SerializeAsString();
+    }
+    return values_.referred_by(event).others;
+  }
+
+ private:
+  erasure::PersonalValues values_;
+  Texts types_;
+  std::set<std::string> with_owner_;
+};
 
 }  // namespace
 
@@ -24,7 +73,6 @@ void add_if_unassigned(erasure::PersonalValues& values, const std::vector<Stored
   const Event* first = nullptr;
   for (const auto& [database, event] : saga) {
     if (event.stream.category == "supervision") continue;
-    if (values.referred_by(event).others) return;
     if ((first == nullptr || event.hops < first->hops) && values.erased(event)) first = &event;
   }
   if (first != nullptr) found.try_emplace(first->saga_id, *first).first->second.payload = std::string();
@@ -60,24 +108,34 @@ UnassignedSagas sagas_of_expired_commands(const Deployment& deployment, const st
       }))
     return found;
   for (const auto& [name, database] : deployment.databases) {
-    erasure::PersonalValues marks(pool, {field, ""});
-    const auto types = outcomes_of_referring_commands(database.participant, marks);
-    if (types.empty()) continue;
+    CommandOutcomes outcomes(pool, database.participant, field);
+    if (outcomes.types().empty()) continue;
     const auto first = query_number(*database.store, "SELECT min(position) - 1 FROM quadrille.events");
     const auto last = query_number(*database.store, "SELECT max(position) FROM quadrille.events");
     terminal::Progress progress("commands of " + name, last, first);
     for (auto after = first; after < last; after += page) {
-      erasure::PersonalValues values(pool, {field, ""});  // it remembers texts, so each page has its own
+      std::map<std::string, std::string> outcome_of;  // by saga id
       std::set<std::string> ids;
       // A type that has the field now may have been recorded without it.
       for (const auto& event : erasure::select_events(
                *database.store->begin(), "position > $1::bigint AND position <= $2::bigint AND type = ANY ($3::text[])",
-               {std::to_string(after), std::to_string(after + page), postgres::array_of(types)}))
-        if (!values.referred_by(event).others) ids.insert(event.saga_id);
-      for (const auto& [id, referred] : referred_by_commands(deployment, values, ids)) ids.erase(id);
+               {std::to_string(after), std::to_string(after + page), postgres::array_of(outcomes.types())}))
+        if (!outcomes.has_reference(event, event.type)) {
+          ids.insert(event.saga_id);
+          outcome_of[event.saga_id] = event.type;
+        }
+      erasure::PersonalValues commands(pool, {field, ""});
+      for (const auto& [id, referred] : referred_by_commands(deployment, commands, ids)) ids.erase(id);
       StoredSagas sagas;
       load_sagas(deployment, std::move(ids), sagas);
-      for (const auto& [id, events] : sagas) add_if_unassigned(values, events, found);
+      for (const auto& [id, events] : sagas) {
+        const auto& outcome = outcome_of.at(id);
+        const auto refers = [&](const StoredEvent& stored) { return outcomes.has_reference(stored.event, outcome); };
+        if (std::ranges::any_of(events, refers)) continue;
+        erasure::PersonalValues values(pool, {field, ""});
+        for (const auto& stored : events) values.learn(stored.event);
+        add_if_unassigned(values, events, found);
+      }
       deployment.pace(std::min(page, last - after));
       progress.at(std::min(last, after + page));
     }

@@ -5,10 +5,11 @@
 
 namespace quadrille::lifecycle {
 
-/// Sagas that have DIRECT values and refer to nobody, by id. Each comes with its first event that has a value.
+/// Sagas that have DIRECT values which no reference assigns to anybody, by id. Each comes with its first event that has
+/// a value.
 using UnassignedSagas = std::map<std::string, Event>;
 
-/// Adds the saga if its events refer to nobody, and `values` would erase something in them.
+/// Adds the saga if `values` would erase something in its events.
 void add_if_unassigned(erasure::PersonalValues& values, const std::vector<StoredEvent>& saga, UnassignedSagas& found);
 
 /// Whom the commands of these sagas refer to. A saga is left out if no step record has a command of it.
