@@ -115,12 +115,10 @@ TEST_F(EventRetention, KeepsTheOrderOfAKeyThatIsUsedAgainOrWasHalfRemoved) {
   EXPECT_TRUE(has("depot", "applied WHERE key = 'half removed' AND version = 3"));
   EXPECT_EQ(count("applied WHERE key = 'gone'", "depot"), 0);
 
-  sql("UPDATE quadrille.archived_keys SET refused_until = CURRENT_DATE - 1", "front");
-  sql("UPDATE quadrille.archived_keys SET refused_until = CURRENT_DATE - 1", "depot");
+  for (const auto* name : {"depot", "front"})
+    sql("DELETE FROM quadrille.archived_keys WHERE fingerprint = quadrille.fingerprint('reused')", name);
   place("reused");
   EXPECT_TRUE(has("depot", "events WHERE key = 'reused' AND type = 'post.Thanked' AND version = 2"));
-  output_of(0, expiring());
-  EXPECT_EQ(count("archived_keys", "front"), 0);
   // An erasure publishes events again that are nearly as old as max_age.
   EXPECT_THAT(output_of(2, on_deployment({"archive", "expire"}, {"--days", "10", "--folder", archives()})),
               HasSubstr("twice the max_age"));
@@ -137,6 +135,14 @@ TEST_F(EventRetention, RefusesWorkForAnArchivedKey) {
   ASSERT_TRUE(thanked(2));
   output_of(0, expiring());
   const auto calls_before = calls().size();
+  // Years pass for every date that the table may have.
+  for (const auto* name : {"depot", "front"})
+    sql("DO $$ DECLARE c text; BEGIN FOR c IN SELECT column_name FROM information_schema.columns WHERE table_name = "
+        "'archived_keys' AND data_type = 'date' LOOP EXECUTE format('UPDATE quadrille.archived_keys SET %I = %I - "
+        "9999', "
+        "c, c); END LOOP; END $$",
+        name);
+  output_of(0, expiring());
 
   EXPECT_EQ(command("Order", {{"order_id", "done"}}), 422);
   EXPECT_EQ(command("Rate", {{"order_id", "done"}}), 422);
@@ -245,6 +251,38 @@ TEST_F(EventRetention, ErasureFindsWhatAnArchivedSagaHasLeftInAnotherAggregate) 
   output_of(0, expiring());
   EXPECT_EQ(keys("events", "depot"), "parcel with a guest, young");  // the front has noted its erasure just now
   EXPECT_EQ(count("archived_sagas WHERE kept_until = 'infinity'", "front"), 0);
+}
+
+TEST_F(EventRetention, KeepsASagaWithoutAReferenceThatLeavesAValueBehind) {
+  ASSERT_EQ(command("Order", {{"order_id", "nobody's"}, {"email", "zelda@example.com"}}), 201);
+  place("without a value");
+  ASSERT_TRUE(thanked(2));
+  grow_old();
+  sql("UPDATE quadrille.events SET key = 'parcel ' || key", "depot");
+  place("young");
+  ASSERT_TRUE(thanked(3));
+  edit_contracts(R"(context: "depot")", R"(context: "depot", shared: true)", "depot.proto");
+  output_of(0, expiring());
+  EXPECT_EQ(keys("events", "front"), "nobody's, young");
+}
+
+TEST_F(EventRetention, RunsAParkedEventThatIsOlderThanTheLastExpiry) {
+  place("model");
+  ASSERT_TRUE(thanked(1));
+  auto old = to_event(messages_in("EVT").front());
+  old.id = new_uuid();
+  old.saga_id = new_uuid();
+  old.version = 3;
+  old.recorded_at -= std::chrono::days(40);
+  fail("Pack model");
+  publish(*jetstream::connect({.url = system_->nats().url()}), old);
+  ASSERT_TRUE(has("depot", "waiting WHERE stuck"));
+  output_of(0, expiring());
+  sql("DELETE FROM quadrille.inbox", "depot");
+  mend("Pack model");
+  output_of(0, {"parked", "retry", "--nats-url", system_->nats().url(), "--participant", "depot", "--message", old.id,
+                "--why", "mended"});
+  EXPECT_TRUE(has("depot", "events WHERE type = 'post.Packed'", 2));
 }
 
 TEST_F(EventRetention, RefusesLikeErasureWhileAnInstanceOfAnOlderReleaseRuns) {
