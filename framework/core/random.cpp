@@ -4,7 +4,21 @@
 
 #include <openssl/rand.h>
 
+#include <array>
+#include <pthread.h>
+#include <utility>
+
 namespace quadrille {
+namespace {
+
+/// A call of OpenSSL's generator costs about as much for these bytes as for the sixteen of one id.
+struct RandomStock {
+  std::array<unsigned char, 512> bytes{};
+  std::size_t left = 0;
+};
+thread_local RandomStock random_stock;
+
+}  // namespace
 
 thread_local SeededRandom* SeededRandom::current = nullptr;
 
@@ -18,8 +32,16 @@ void fill_random(std::span<unsigned char> bytes) {
   }
   // OpenSSL's generator asks the kernel once in a while, also after a fork; libuuid makes half a dozen system calls for
   // each id.
-  if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
-    throw Error(Disposition::stop, "OpenSSL has no randomness; is its configuration restricted?");
+  static const bool is_fork_safe = pthread_atfork(nullptr, nullptr, [] { random_stock.left = 0; }) == 0;
+  auto& [stock, left] = random_stock;
+  for (auto& byte : bytes) {
+    if (left == 0) {
+      if (!is_fork_safe || RAND_bytes(stock.data(), static_cast<int>(stock.size())) != 1)
+        throw Error(Disposition::stop, "OpenSSL has no randomness; is its configuration restricted?");
+      left = stock.size();
+    }
+    byte = std::exchange(stock[--left], 0);
+  }
 }
 
 double random_fraction() {

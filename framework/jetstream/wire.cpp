@@ -20,6 +20,7 @@ constexpr std::array<std::string_view, 18> line_beginnings{
 /// Where nats.c finds an empty value, it takes the line behind it for the value. What begins as one of our headers does
 /// is such a line: this is where the name in it ends.
 std::size_t end_of_swallowed_name(std::string_view value) {
+  if (value.find(':') == std::string_view::npos) return std::string_view::npos;
   const auto found =
       std::ranges::find_if(line_beginnings, [&](auto beginning) { return value.starts_with(beginning); });
   return found == line_beginnings.end() ? std::string_view::npos : found->size() - 1;

@@ -11,8 +11,10 @@ BatchStart start_batch(Session& session, const BatchStart::Question& question) {
     commands.push_back(ask_applied(question.consumer, question.heard));
     commands.push_back(ask_waiting_streams(question.consumer, question.heard, question.reacts));
   }
-  commands.push_back(ask_histories(question.aggregates, question.shape));
-  commands.push_back(ask_calls(question.keys_of_calls, question.commands));
+  const bool asks_calls = !question.keys_of_calls.empty() || !question.commands.empty();
+  if (!question.aggregates.empty()) commands.push_back(ask_histories(question.aggregates, question.shape));
+  if (asks_calls) commands.push_back(ask_calls(question.keys_of_calls, question.commands));
+  if (commands.empty()) return {.leases_held = true};
   const auto answers = session.run_all(std::move(commands));
   auto answer = answers.begin();
   BatchStart start{.leases_held = question.leases.empty() || read_leases(*answer++, question.leases)};
@@ -21,8 +23,8 @@ BatchStart start_batch(Session& session, const BatchStart::Question& question) {
     start.applied = read_applied(*answer++);
     start.waiting = read_applied(*answer++);
   }
-  start.histories = read_histories(*answer++);
-  start.calls = read_calls(*answer);
+  if (!question.aggregates.empty()) start.histories = read_histories(*answer++);
+  if (asks_calls) start.calls = read_calls(*answer);
   return start;
 }
 

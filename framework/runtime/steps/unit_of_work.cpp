@@ -327,8 +327,12 @@ std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Messag
                     "between characters)",
                 ReasonClass::contract);
   const auto copy = type.publish_to.empty() ? std::nullopt : std::optional(export_of(type, event, message));
+  // Building the headers is slow, and no more than twenty of them, fully percent-encoded, can matter only near the
+  // limit.
+  const bool is_small = event.payload.size() + std::size_t{60} * longest_header < limits_.max_message_bytes;
   const auto external_bytes = copy ? wire_bytes(*copy) : 0;
-  if (const auto bytes = std::max(wire_bytes(to_message(event)), external_bytes); bytes > limits_.max_message_bytes)
+  if (const auto bytes = std::max(is_small ? 0 : wire_bytes(to_message(event)), external_bytes);
+      bytes > limits_.max_message_bytes)
     throw Error(Disposition::park,
                 "event " + type.name + " takes " + std::to_string(bytes) + " bytes, the broker's limit is " +
                     std::to_string(limits_.max_message_bytes) +
