@@ -5,6 +5,7 @@
 #include "postgres/coordination.hpp"
 
 #include <array>
+#include <set>
 
 namespace quadrille::postgres {
 namespace {
@@ -37,10 +38,15 @@ constexpr Statement read_named_calls{
     " FROM quadrille.calls WHERE saga_id = g.saga AND name = g.call OFFSET 0) AS c ORDER BY g.place",
     Statement::Effect::reads};
 // OFFSET 0: one index lookup each, although the plan is made while the table may be small.
+#define PENDING_CALLS                                                                      \
+  "SELECT c.* FROM unnest($1::text[]) AS g (key) CROSS JOIN LATERAL (SELECT " CALL_COLUMNS \
+  ", sequence FROM quadrille.calls WHERE stage = 1 AND aggregate = g.key OFFSET 0) AS c "
+constexpr Statement read_calls_of_keys{"read pending calls", PENDING_CALLS "ORDER BY sequence",
+                                       Statement::Effect::reads};
 constexpr Statement read_calls_of_jobs{
-    "read pending calls",
-    "SELECT c.* FROM unnest($1::text[]) AS g (key) CROSS JOIN LATERAL (SELECT " CALL_COLUMNS
-    ", sequence FROM quadrille.calls WHERE stage = 1 AND aggregate = g.key OFFSET 0) AS c UNION "
+    "read the calls of commands",
+    PENDING_CALLS
+    "UNION "
     "SELECT " CALL_COLUMNS
     ", sequence FROM unnest($2::text[]) AS g (id) CROSS JOIN LATERAL (SELECT *, "
     "bool_or(stage = 1 OR (stage = 2 AND NOT handed_over) OR started_at > now() - make_interval(hours => $3::integer)) "
@@ -110,6 +116,10 @@ Command queue_starts(Session& session, std::span<const CallRecord> records, std:
 }  // namespace
 
 Command ask_calls(std::span<const std::string> aggregates, std::span<const std::string> commands) {
+  if (commands.empty()) {
+    const std::set distinct(aggregates.begin(), aggregates.end());
+    return {.statement = &read_calls_of_keys, .parameters = {array_of(std::vector(distinct.begin(), distinct.end()))}};
+  }
   return {.statement = &read_calls_of_jobs,
           .parameters = {array_of(aggregates), array_of(commands), std::to_string(Calls::command_retention.count())}};
 }

@@ -58,31 +58,28 @@ $$;
 CREATE FUNCTION quadrille.refuse_archived_key() RETURNS trigger LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off AS $$
 DECLARE
-  target text;
+  targets text[];
 BEGIN
   IF (SELECT min(fingerprint) FROM quadrille.archived_keys) IS NULL THEN
     RETURN NEW;  -- without retention, nothing is hashed
   END IF;
   IF TG_TABLE_NAME = 'calls' THEN
-    target := NEW.aggregate;
+    targets := ARRAY[NEW.aggregate];
   ELSE
-    target := NEW.key;
+    -- An imported event is stored, so that it does not hold up other imports. The step that it starts is refused.
+    targets := ARRAY(SELECT e.key FROM added e WHERE e.version = 1 AND e.category <> 'supervision'
+                     AND (e.source <> (SELECT participant FROM quadrille.identity)) IS NOT TRUE);
   END IF;
-  IF NOT EXISTS (SELECT FROM quadrille.archived_keys WHERE fingerprint = (SELECT quadrille.fingerprint(target))) THEN
+  IF NOT EXISTS (SELECT FROM quadrille.archived_keys
+                 WHERE fingerprint = ANY (ARRAY(SELECT quadrille.fingerprint(k) FROM unnest(targets) AS k))) THEN
     RETURN NEW;
-  END IF;
-  -- An imported event is stored, so that it does not hold up other imports. The step that it starts is refused.
-  IF TG_TABLE_NAME = 'events' THEN
-    IF NEW.source <> (SELECT participant FROM quadrille.identity) THEN
-      RETURN NEW;
-    END IF;
   END IF;
   RAISE check_violation USING MESSAGE = 'the aggregate of this key is archived; use a new key, or free this one '
     'as described under "Retention of events" in data.md';
 END
 $$;
-CREATE TRIGGER refuse_archived_key BEFORE INSERT ON quadrille.events
-  FOR EACH ROW WHEN (NEW.version = 1 AND NEW.category <> 'supervision') EXECUTE FUNCTION quadrille.refuse_archived_key();
+CREATE TRIGGER refuse_archived_key AFTER INSERT ON quadrille.events REFERENCING NEW TABLE AS added
+  FOR EACH STATEMENT EXECUTE FUNCTION quadrille.refuse_archived_key();
 -- The record of a call commits before the call is made.
 CREATE TRIGGER refuse_archived_key BEFORE INSERT ON quadrille.calls
   FOR EACH ROW WHEN (NEW.status = 1) EXECUTE FUNCTION quadrille.refuse_archived_key();

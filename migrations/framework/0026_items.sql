@@ -4,3 +4,6 @@
 ALTER TABLE quadrille.waiting ADD COLUMN item text NOT NULL DEFAULT '';
 DROP INDEX quadrille.waiting_left_types;
 CREATE INDEX waiting_left_types ON quadrille.waiting (left_type, item) WHERE left_type <> '';
+
+-- Most rows are updated once at most, so they need little room for new versions.
+ALTER TABLE quadrille.applied SET (fillfactor = 90);
