@@ -170,6 +170,21 @@ TEST(StepProfiles, IsolateAStepThatIsSlowButNotOneThatWaitsOrIsInterrupted) {
   EXPECT_TRUE(is_ever_isolated({.database_time = 70ms, .sql_time = 70ms}, 1));
 }
 
+TEST(StepProfiles, BatchAgainSoonAfterAPauseOfTheProcess) {
+  const auto job = job_of(0, "a", "Ship");
+  const auto isolated_runs = [&](int long_every) {
+    StepProfiles profiles({}, 0);
+    int isolated = 0;
+    for (int run = 0; run < 2000; ++run) {
+      profiles.observe(*job, {.own_time = run % long_every < 2 ? 150ms : 0ms});
+      isolated += profiles.isolates(*job) ? 1 : 0;
+    }
+    return isolated;
+  };
+  EXPECT_LT(isolated_runs(1000), 60);
+  EXPECT_GT(isolated_runs(100), 1900) << "a step that often hangs stays out of batches";
+}
+
 TEST(StepLimitText, RefusesWhatItCannotRead) {
   StepLimits limits;
   for (const auto* text :

@@ -1,6 +1,7 @@
 #include "runtime/engine/step_profiles.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace quadrille::runtime {
 namespace {
@@ -30,16 +31,22 @@ bool StepProfiles::isolates(const Job& job) {
 void StepProfiles::observe(const Job& job, const StepUsage& usage) {
   // A busy machine makes fast steps look slow now and then, so the average of recent runs decides.
   constexpr int recent_runs = 16;
-  constexpr std::uint32_t after_eviction = 1000;
+  constexpr std::uint32_t after_evictions = 1000;
+  // So does a pause of the whole process, which hits the runs around it too. Only a second long run, some way after the
+  // first, shows that the step is at fault. Isolation can cost a commit per run, so the first must not end batching.
+  constexpr std::uint32_t same_pause = 20;
+  constexpr std::uint32_t unrelated = 300;
   end_trial(job);
   for (const auto& step : job.about.steps) {
     auto& profile = of(step);
     profile.always_isolated |= usage.called_outside;
     const auto cost = std::min<std::chrono::nanoseconds>(usage.cost(), batch_patience);
     profile.average_cost += (cost - profile.average_cost) / recent_runs;
-    if (usage.own_time >= batch_patience)
-      profile.trials = after_eviction;
-    else if (profile.average_cost > StepUsage::max_cost || (usage.failed && job.stage() == Stage::batched))
+    const bool is_long = usage.own_time >= batch_patience;
+    const auto since_long = std::exchange(profile.runs_since_long, is_long ? 0 : profile.runs_since_long + 1);
+    if (is_long && since_long >= same_pause && since_long < unrelated)
+      profile.trials = after_evictions;
+    else if (is_long || profile.average_cost > StepUsage::max_cost || (usage.failed && job.stage() == Stage::batched))
       profile.trials = std::max(profile.trials, trials_after_trouble);
     else if (usage.failed)
       continue;

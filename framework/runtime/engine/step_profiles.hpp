@@ -3,6 +3,8 @@
 #include "runtime/common/step_limits.hpp"
 #include "runtime/engine/job.hpp"
 
+#include <limits>
+
 namespace quadrille::runtime {
 
 /// How a run of a step behaved.
@@ -48,6 +50,7 @@ class StepProfiles {
     bool always_isolated = false;
     std::uint32_t trials = 0;  ///< fast runs until it joins batches
     std::chrono::nanoseconds average_cost{};
+    std::uint64_t runs_since_long = std::numeric_limits<std::uint32_t>::max();
     std::uint32_t running = 0;
     Instant next_start{};
     std::set<const Job*> on_trial{};

@@ -17,6 +17,7 @@ constexpr std::chrono::minutes between_forgetting{10};
 /// Each event of a write postpones the next one by this much. Below a hundred events per second, nothing accumulates.
 constexpr std::chrono::milliseconds pause_per_event{10};
 constexpr std::chrono::milliseconds longest_pause{2'000};
+constexpr std::chrono::milliseconds end_of_burst{400};
 
 }  // namespace
 
@@ -63,8 +64,8 @@ bool Fold::step(std::chrono::milliseconds longest, TimePoint now) {
   }
   if (!deliveries.empty()) gather(deliveries, now);
   if (!gathered_) return false;
-  const bool goes_on =
-      !deliveries.empty() && gathered_->events.size() < batch && std::chrono::steady_clock::now() < next_write_;
+  const bool goes_on = gathered_->events.size() < batch &&
+                       std::chrono::steady_clock::now() < std::min(next_write_, heard_at_ + end_of_burst);
   return !goes_on && write(now);
 }
 
