@@ -60,13 +60,21 @@ std::map<StreamName, std::uint64_t> MemoryInbox::waiting_streams(std::string_vie
 
 void MemoryInbox::put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
   for (const auto& message : messages) tables_.waiting.change()[{std::string(consumer), message.message_id}] = message;
+  for (const auto& item : messages) {
+    if (item.item.empty()) continue;
+    for (auto& [place, next] : tables_.waiting.change())
+      if (place.first == consumer && next.stream == item.stream && next.version == item.version + 1 &&
+          next.left_type.empty() && next.state == Waiting::behind)
+        next.state = Waiting::retry;
+  }
 }
 
 bool MemoryInbox::is_head(const std::string& consumer, const WaitingMessage& message,
                           std::span<const std::string> reacts) const {
+  const bool may_join_items = message.left_type.empty() && message.state != Waiting::behind;
   return std::ranges::none_of(*tables_.waiting, [&](const auto& row) {
     return row.first.first == consumer && row.second.stream == message.stream && row.second.version < message.version &&
-           !is_hidden(row.second, reacts);
+           !is_hidden(row.second, reacts) && (row.second.item.empty() || !may_join_items);
   });
 }
 

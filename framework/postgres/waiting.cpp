@@ -45,6 +45,11 @@ constexpr Statement put{
     "excluded.stuck, first_failed_at = excluded.first_failed_at, headers = excluded.headers, payload = "
     "excluded.payload"};
 
+constexpr Statement wake_after_item{"wake the message after an item",
+                                    "UPDATE quadrille.waiting w SET state = 1, due_at = first_failed_at WHERE " MINE(
+                                        "w") "AND category = $2 AND key = $3 AND version = $4::bigint + 1 AND "
+                                             "(state = 3) IS TRUE"};
+
 #define WAITING_COLUMNS                                                                                               \
   "w.message_id, w.category, w.key, w.version, w.state, w.reason, w.attempts, (extract(epoch FROM w.due_at) * "       \
   "1000000)::bigint, w.subject, w.headers, w.payload, w.reason_class, w.step, w.stuck, "                              \
@@ -52,11 +57,13 @@ constexpr Statement put{
   "w.left_version, w.item "
 
 // Nothing before it waits: neither in its stream, nor of what was left to versions like this one, which reacts to $4.
+// Pending items count only for a message in the state `behind`, because any other may be able to join them.
 #define IS_HEAD \
   "NOT EXISTS (SELECT FROM quadrille.waiting o WHERE " MINE("o") "AND o.category = w.category " \
   "AND o.key = w.key AND o.version < w.version OFFSET 0) " \
   "AND NOT EXISTS (SELECT FROM quadrille.waiting l WHERE " LEFT_TO_THIS_VERSION \
-  "AND l.left_category = w.category AND l.left_key = w.key AND l.left_version < w.version OFFSET 0) "
+  "AND l.left_category = w.category AND l.left_key = w.key AND l.left_version < w.version " \
+  "AND (l.item = '' OR w.state = 3) OFFSET 0) "
 
 #define IS_WANTED "w.step <> ALL ($5::text[]) AND w.message_id NOT IN (SELECT unnest($6::text[])) "
 
@@ -220,7 +227,9 @@ std::map<StreamName, std::uint64_t> PostgresInbox::waiting_streams(std::string_v
 
 void PostgresInbox::put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
   std::array<ArrayText, 21> columns;
+  std::map<StreamName, std::uint64_t> last_items;
   for (const auto& message : messages) {
+    if (!message.item.empty()) last_items[message.stream] = std::max(last_items[message.stream], message.version);
     columns[0].add(message.message_id);
     // Its place is in one of two triples of columns; the other one is empty.
     const bool left = !message.left_type.empty();
@@ -244,6 +253,8 @@ void PostgresInbox::put_waiting(std::string_view consumer, std::span<const Waiti
   std::vector<std::string> parameters{std::string(consumer)};
   append_to(parameters, columns);
   session_.later(put, std::move(parameters));
+  for (const auto& [stream, version] : last_items)
+    session_.later(wake_after_item, {std::string(consumer), stream.category, stream.key, std::to_string(version)});
 }
 
 std::vector<WaitingMessage> PostgresInbox::take_due(std::string_view consumer, TimePoint now, std::size_t limit,

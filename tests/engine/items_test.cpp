@@ -54,6 +54,44 @@ TEST_F(FanOutItems, AParkedOneHoldsUpNoOther) {
   EXPECT_TRUE(eventually([&] { return count("waiting") == 0; }));
 }
 
+TEST_F(FanOutItems, AParkedOneHoldsUpNoOtherThatWasPendingWithIt) {
+  start();
+  int handled = 0;
+  // The first fan-out is larger than a poll. The second one finds its step in batches.
+  for (const int size : {150, 20}) {
+    const auto ticket = std::to_string(size) + " Charge:park";
+    auto all = seats(size, std::to_string(size));
+    all[5] += " Seat:park";
+    const auto before = count("waiting");
+    send("Order", ticket);
+    split(ticket, all);
+    send("Withdraw", ticket);
+    ASSERT_TRUE(eventually([&] { return count("waiting") == before + size + 2; }));
+    sql("WITH discarded AS (DELETE FROM quadrille.waiting WHERE step = 'Charge' RETURNING *) INSERT INTO "
+        "quadrille.applied (consumer, category, key, version) SELECT consumer, category, key, version FROM discarded");
+    ASSERT_TRUE(recorded(handled += size - 1)) << count("events WHERE category = 'till'") << " of " << handled;
+    EXPECT_TRUE(eventually([&] { return count("waiting WHERE state = 3 AND key = '" + ticket + "'") == 1; }))
+        << "the event after the items rests until they are handled";
+  }
+  EXPECT_EQ(count("events WHERE type = 'tickets.Refunded'"), 0);
+  release();
+  sql("UPDATE quadrille.waiting SET state = 1, attempts = 0, due_at = now() WHERE state = 4");
+  EXPECT_TRUE(recorded(handled + 4));
+}
+
+TEST_F(FanOutItems, AVersionThatFindsAnotherKeyLeavesARunningOneAlone) {
+  start();
+  split("a", seats(4, "Seat:call Seat:wait"));
+  ASSERT_TRUE(called(4));
+  std::ofstream(folder_.path() / "renamed") << "yes";
+  system_->start("till", 1);
+  ASSERT_TRUE(eventually([&] { return metric("jobs_queued", "", 1) == 4; }));
+  release();
+  ASSERT_TRUE(recorded(4));
+  ASSERT_TRUE(eventually([&] { return metric("jobs_queued", "", 1) == 0; }));
+  EXPECT_EQ(calls().size(), 4U) << distinct_calls() << " idempotency keys";
+}
+
 TEST_F(FanOutItems, KeepTheOrderOfEachKeyThroughAKillAndOnTwoInstances) {
   start({{"QUADRILLE_LEASE_TIME", "3s"}});
   system_->start("till", 1);

@@ -74,6 +74,11 @@ struct Till final : TillSteps<NoState> {
     return perform<Expired>("Expire", step);
   }
   void upcasters(quadrille::Upcasters& all) const override {
+    if (std::filesystem::exists(std::filesystem::path(std::getenv("TICKETS_FOLDER")) / "renamed"))
+      all.split<SeatWanted>([](SeatWanted wanted, quadrille::Today& today) {
+        wanted.set_seat("renamed " + wanted.seat());
+        today.add(std::move(wanted));
+      });
     if (std::getenv("TICKETS_UPCAST") == nullptr) return;
     all.split<Ordered>([](const Ordered& old, quadrille::Today& today) {
       crash_in("upcast", old.ticket());

@@ -203,6 +203,24 @@ TEST_P(StoreContract, NeverHandsOutAParkedMessageNorWhatStandsBehindIt) {
             (std::map<StreamName, std::uint64_t>{{stream_a, 1}}));
 }
 
+TEST_P(StoreContract, OffersTheMessageAfterAnItemUntilItIsPutBehind) {
+  auto item = waiting("a1", stream_a, 1, Waiting::parked, now);
+  item.left_type = "some.v1.Type";
+  item.item = "fan-out key";
+  const auto next = waiting("a2", stream_a, 2, Waiting::behind, now);
+  const auto due_after = [&](const std::vector<WaitingMessage>& messages) {
+    commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, messages); });
+    return look([&](Transaction& transaction) {
+      std::string ids;
+      for (const auto& due : transaction.inbox().take_due(consumer, now, 10, std::span(&item.left_type, 1)))
+        ids += due.message_id;
+      return ids;
+    });
+  };
+  EXPECT_EQ(due_after({item, next, waiting("a3", stream_a, 3, Waiting::retry, now)}), "a2");
+  EXPECT_EQ(due_after({next}), "");
+}
+
 TEST_P(StoreContract, KeepsThePlaceOfWhatIsLeftToNewerVersionsForThemOnly) {
   auto left = waiting("a1", stream_a, 1, Waiting::retry, now);
   left.left_type = "new.v1.Type";

@@ -27,8 +27,8 @@ Job::Description with_event(Job::Description about, const EventHandler& handler,
   about.key = about.log.event = about.id;
   if (!event) return about;
   auto targets = content.crash ? EventHandler::Targets{} : handler.targets(*event);
-  const bool is_set_aside = !about.item.empty() && !targets.item.empty();
-  about.key = is_set_aside ? *targets.keys.begin() : event->stream.key;
+  // All instances lock the stored key of an item, even if their versions of the step name different aggregates.
+  about.key = about.item.empty() ? event->stream.key : about.item.substr(about.item.find(' ') + 1);
   about.item = std::move(targets.item);
   about.steps = std::move(targets.steps);
   about.aggregates = std::move(targets.keys);
@@ -238,10 +238,12 @@ void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict, bool 
     ++rows.tally.stale;
     return engine_.context().log.warn("dropped: this version of its stream was applied before", about.log);
   }
+  const bool is_first = rows.new_pending.empty() || rows.new_pending.back().stream != stream();
   auto& message = rows.new_pending.emplace_back(as_pending(rows.now));
   if (verdict == Gate::Verdict::behind) {
     if (may_advance && make_item(rows, message)) return;
-    message.state = Waiting::behind;
+    const bool may_join_items = !may_advance && is_first && may_be_set_aside();
+    message.state = may_join_items ? Waiting::retry : Waiting::behind;
     message.reason = "an older message of stream " + message.stream.text() + " waits";
     return;
   }
@@ -278,12 +280,8 @@ bool PendingJob::is_unchanged(JobRows& rows) const {
 }
 
 void PendingJob::set_aside(JobRows& rows) {
-  if (!is_unchanged(rows)) return;
-  rows.gate.release(message_.stream, message_.version);
-  auto message = message_;
-  if (!make_item(rows, message)) return record(rows, admit(rows));  // it is stale or out of turn
-  rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
-  rows.new_pending.push_back(std::move(message));
+  if (admit(rows)) finding_ = Finding::behind;  // an item that is next in its stream always passes
+  record(rows, false);
 }
 
 bool PendingJob::admit(JobRows& rows) {
@@ -294,6 +292,7 @@ bool PendingJob::admit(JobRows& rows) {
     rows.gate.release(message_.stream, message_.version);
     const auto verdict = rows.gate.judge(message_.stream, message_.version);
     if (verdict == Gate::Verdict::old) finding_ = Finding::stale;
+    if (verdict == Gate::Verdict::behind) finding_ = Finding::behind;
     if (verdict != (despite_gap_ ? Gate::Verdict::gap : Gate::Verdict::next)) return false;
     if (despite_gap_ &&
         rows.transaction.inbox().oldest_waiting(rows.speaker.participant, message_.stream) != message_.version)
@@ -311,8 +310,21 @@ void PendingJob::decide(UnitOfWork& unit) const {
   if (!executed_before_) engine_.handler().handle(event(), unit, message_.attempts + 1);
 }
 
+void PendingJob::join_items_or_wait(JobRows& rows) const {
+  auto message = message_;
+  if (make_item(rows, message)) {
+    rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  } else {
+    if (message.state == Waiting::behind) return;
+    message.state = Waiting::behind;
+    message.due_at = rows.now;
+  }
+  rows.new_pending.push_back(std::move(message));
+}
+
 void PendingJob::record(JobRows& rows, bool admitted) {
   if (finding_ == Finding::changed) return;
+  if (finding_ == Finding::behind) return join_items_or_wait(rows);
   if (admitted && state.failure) {
     auto message = message_;
     if (make_item(rows, message))  // a row keeps its place in the stream

@@ -109,10 +109,12 @@ class PendingJob final : public MessageJob {
  private:
   /// False if another instance or an operator has acted since the poll. Locks the row.
   [[nodiscard]] bool is_unchanged(JobRows& rows) const;
+  /// Makes it a pending item if it can be one. Otherwise it is not polled again while items before it are pending.
+  void join_items_or_wait(JobRows& rows) const;
 
   const WaitingMessage message_;
   const bool despite_gap_;
-  enum class Finding { changed, stale, for_newer_version, due } finding_ = Finding::changed;
+  enum class Finding { changed, stale, behind, for_newer_version, due } finding_ = Finding::changed;
 };
 
 }  // namespace quadrille::runtime
