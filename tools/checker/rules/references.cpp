@@ -15,6 +15,7 @@ using FieldPlace = std::pair<std::string, bool>;
 struct PersonalFields {
   std::set<FieldPlace> all;
   std::set<FieldPlace> references;
+  std::set<const google::protobuf::FieldDescriptor*> outside_lists;
   bool has_direct_value = false;
 };
 
@@ -29,6 +30,7 @@ PersonalFields personal_fields_of(const google::protobuf::Descriptor* type) {
       const auto& field = *next->field(i);
       fields.all.emplace(field.name(), in_list);
       if (contract::use_of(field).pii() == v1::Field::INDIRECT) fields.references.emplace(field.name(), in_list);
+      if (!in_list) fields.outside_lists.insert(&field);
       fields.has_direct_value |= contract::is_personal(field);
       left.emplace_back(field.message_type(), in_list || field.is_repeated());
     }
@@ -45,6 +47,15 @@ std::set<FieldPlace> references_of(const PersonalFields& command, const std::set
   if (!std::ranges::all_of(references, &FieldPlace::second))
     std::erase_if(references, [](const FieldPlace& field) { return field.second; });
   return references;
+}
+
+/// True if the command has the field itself, and the event has it only in a part of the command, such as a recipient.
+bool is_only_in_a_part(const google::protobuf::Descriptor& type, const PersonalFields& command,
+                       const PersonalFields& event, const std::string& name) {
+  const auto* own = type.FindFieldByName(name);
+  return own != nullptr && std::ranges::all_of(event.outside_lists, [&](const auto* field) {
+           return field->name() != name || (field != own && command.outside_lists.contains(field));
+         });
 }
 
 /// What can share a saga id with this outcome of the command.
@@ -74,7 +85,9 @@ void check_references(const Context& context, const google::protobuf::Descriptor
   for (const auto command : graph.all_steps()) {
     const auto& step = graph.step(command);
     if (step.start != contract::Start::command) continue;
-    const auto references = references_of(personal_fields_of(types.FindMessageTypeByName(step.input)), marked);
+    const auto* input = types.FindMessageTypeByName(step.input);
+    const auto input_fields = personal_fields_of(input);
+    const auto references = references_of(input_fields, marked);
     if (references.empty()) continue;
     for (const auto& outcome : step.emits()) {
       auto nodes = nodes_around(graph, command, outcome);
@@ -84,7 +97,8 @@ void check_references(const Context& context, const google::protobuf::Descriptor
       const auto refers = [&](Graph::Node node) {
         const auto& recorded = events.at(node).references;
         return std::ranges::any_of(references, [&](const FieldPlace& field) {
-          return recorded.contains(field) || recorded.contains({field.first, false});
+          return (recorded.contains(field) || recorded.contains({field.first, false})) &&
+                 !is_only_in_a_part(*input, input_fields, events.at(node), field.first);
         });
       };
       if (personal == nodes.end() || std::ranges::any_of(nodes, refers)) continue;
