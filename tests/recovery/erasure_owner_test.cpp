@@ -132,7 +132,32 @@ TEST_F(ErasureOwner, KeepsALaterSagaWhoseCommandRefersToAnotherPerson) {
   edit_contracts("customer_id = 2 [(quadrille.v1.field).pii = INDIRECT]", "channel = 2");
   // Only the first order records its reference, as a guest.
   sql("UPDATE quadrille.events SET payload = payload || '\\x2a050a03632d31'::bytea WHERE version = 1", "front");
-  EXPECT_THAT(output_of(0, erasing(false)), HasSubstr("sagas: 1"));
+  EXPECT_THAT(output_of(0, erasing_with({"--no-saga"}, false)), HasSubstr("sagas: 1"));
+}
+
+// The order has no customer, like one that was recorded before the event had that field.
+TEST_F(ErasureOwner, KeepsTheValuesOfAnUnnamedCustomerUnlessTheGuestClaimsThem) {
+  auto order = order_of("with a guest", "", bystander);
+  order["guests"] = {{{"customer_id", "c-1"}, {"email", planted}}};
+  ASSERT_EQ(command("Order", order), 201);
+  ASSERT_TRUE(thanked(1));
+  ASSERT_EQ(command("Rate", {{"order_id", "with a guest"}}), 201);
+  sql("CREATE TABLE public.backup AS TABLE quadrille.events", "front");
+  const auto with_customer = "events WHERE position('" + std::string(bystander) + "' IN payload) > 0";
+  EXPECT_THAT(output_of(1, erasing()), HasSubstr("key with a guest"));
+  EXPECT_THAT(places_of(planted), ::testing::ElementsAre("front public.backup"));
+  output_of(0, on_deployment({"recover"}, {"--apply"}));
+  EXPECT_EQ(count(with_customer, "front"), 3);
+  EXPECT_EQ(count(with_customer, "depot"), 1);
+
+  edit_contracts("repeated Guest", "Guest");
+  EXPECT_THAT(output_of(1, erasing(false)), HasSubstr("post.Ordered: 1"));
+  output_of(0, erasing_with({"--saga", "with a guest"}));
+  sql("UPDATE quadrille.events e SET payload = b.payload FROM public.backup b WHERE b.id = e.id; "
+      "DROP TABLE public.backup",
+      "front");
+  output_of(0, on_deployment({"recover"}, {"--apply"}));
+  EXPECT_THAT(places_of(bystander), ::testing::IsEmpty());
 }
 
 TEST_F(ErasureOwner, LetsOneErasureOrExpiryRunAtATime) {

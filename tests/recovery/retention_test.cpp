@@ -255,15 +255,46 @@ TEST_F(EventRetention, ErasureFindsWhatAnArchivedSagaHasLeftInAnotherAggregate) 
 
 TEST_F(EventRetention, KeepsASagaWithoutAReferenceThatLeavesAValueBehind) {
   ASSERT_EQ(command("Order", {{"order_id", "nobody's"}, {"email", "zelda@example.com"}}), 201);
+  nlohmann::json with_guest{{"order_id", "with a guest"}, {"email", "yuri@example.com"}};
+  with_guest["guests"] = {{{"customer_id", "c-1"}}};
+  ASSERT_EQ(command("Order", with_guest), 201);
   place("without a value");
-  ASSERT_TRUE(thanked(2));
+  ASSERT_TRUE(thanked(3));
   grow_old();
   sql("UPDATE quadrille.events SET key = 'parcel ' || key", "depot");
   place("young");
-  ASSERT_TRUE(thanked(3));
+  ASSERT_TRUE(thanked(4));
   edit_contracts(R"(context: "depot")", R"(context: "depot", shared: true)", "depot.proto");
   output_of(0, expiring());
-  EXPECT_EQ(keys("events", "front"), "nobody's, young");
+  EXPECT_EQ(keys("events", "front"), "nobody's, with a guest, young");
+}
+
+TEST_F(EventRetention, ErasureAsksAboutAnArchivedSagaWithoutAReference) {
+  launch("tracker");
+  fail("Pack own");
+  ASSERT_EQ(command("Order", {{"order_id", "own"}, {"email", "zelda@example.com"}}), 201);
+  ASSERT_TRUE(has("depot", "waiting WHERE stuck"));
+  mend("Pack own");
+  output_of(0, {"parked", "retry", "--nats-url", system_->nats().url(), "--participant", "depot", "--message",
+                sql("SELECT message_id FROM quadrille.waiting WHERE stuck", "depot"), "--why", "zelda@example.com"});
+  const auto in_tracker = [&] {
+    return sql("SELECT count(*) FROM tracker_1.trail WHERE position('zelda@' IN events) > 0", "tracker") != "0";
+  };
+  ASSERT_TRUE(thanked(1) && in_time(in_tracker));
+  const auto saga = saga_of("own");
+  grow_old();
+  ASSERT_EQ(command("Order", {{"order_id", "young"}, {"customer_id", "c-1"}}), 201);
+  ASSERT_TRUE(thanked(2));
+  output_of(0, expiring());
+  ASSERT_EQ(keys("events", "front"), "young");
+  EXPECT_EQ(count("archived_sagas WHERE kept_until = 'infinity'", "front"), 1);
+
+  auto erasing = on_deployment({"erase"}, {"--reference", "customer_id=c-1"});
+  EXPECT_THAT(output_of(1, erasing), HasSubstr(saga + ", archived"));
+  erasing.insert(erasing.end(), {"--saga", "own", "--apply", "--why", "request 4711"});
+  output_of(0, erasing);
+  ASSERT_EQ(count("audit WHERE why LIKE 'zelda@%'", "depot"), 0);
+  EXPECT_TRUE(eventually([&] { return !in_tracker(); }));
 }
 
 TEST_F(EventRetention, RunsAParkedEventThatIsOlderThanTheLastExpiry) {

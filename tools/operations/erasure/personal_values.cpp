@@ -83,6 +83,21 @@ bool Reference::occurs_in(const std::string& bytes) const {
   return false;
 }
 
+void clear_guests(pb::Message& message, const std::string& reference_field) {
+  const auto* own = message.GetDescriptor()->FindFieldByName(reference_field);
+  const bool names_owner = own != nullptr && contract::use_of(*own).pii() == v1::Field::INDIRECT;
+  const auto& reflection = *message.GetReflection();
+  std::vector<const pb::FieldDescriptor*> fields;
+  reflection.ListFields(message, &fields);
+  for (const auto* field : fields) {
+    if (field->message_type() == nullptr) continue;
+    if (field->is_repeated() || (names_owner && field != own))
+      reflection.ClearField(&message, field);
+    else
+      clear_guests(*reflection.MutableMessage(&message, field), reference_field);
+  }
+}
+
 std::set<v1::Field::Pii> marks_in(const pb::Descriptor* type) {
   std::set<v1::Field::Pii> marks;
   std::set<const pb::Descriptor*> seen{nullptr};
@@ -200,11 +215,37 @@ bool PersonalValues::has_unassigned_value(const Event& event) {
 }
 
 void PersonalValues::learn(const Event& event) {
-  const auto note = [this](Proto& holder, const ProtoField& field, Owner owner) {
-    if (owner != Owner::other) return;
-    for (auto& value : values_in(holder, field)) of_others_.insert(std::move(value));
+  const auto message = parse(event.type, event.payload);
+  if (!message) return;
+  bool refers_to_person = false;
+  std::set<std::string> unassigned;
+  const auto note_reference = [&](Owner owner) { refers_to_person |= owner == Owner::person; };
+  const auto note_value = [&](Proto& holder, const ProtoField& field, Owner owner) {
+    for (const auto& value : values_in(holder, field)) {
+      if (owner == Owner::other) of_others_.insert(value);
+      if (owner == Owner::person) of_person_.insert(value);
+      if (owner == Owner::unknown) unassigned.insert(value);
+    }
   };
-  if (const auto message = parse(event.type, event.payload)) walk(*message, Owner::unknown, false, {.value = note});
+  walk(*message, Owner::unknown, false, {.reference = note_reference, .value = note_value});
+  // Only the values beside the reference count. One in another event may be a copy of the person's erased value.
+  if (refers_to_person && !unassigned.empty()) {
+    sagas_with_unassigned_value_.insert(event.saga_id);
+    for (const auto& value : unassigned) sagas_by_unassigned_value_[value].insert(event.saga_id);
+  }
+  clear_guests(*message, reference_.field);
+  walk(*message, Owner::unknown, false, {.reference = [&](Owner) { sagas_with_owner_.insert(event.saga_id); }});
+}
+
+bool PersonalValues::is_only_a_guest(const std::string& saga_id) const {
+  return sagas_with_unassigned_value_.contains(saga_id) && !sagas_with_owner_.contains(saga_id) && !is_claimed(saga_id);
+}
+
+bool PersonalValues::may_be_anothers(const std::string& value) const {
+  if (of_others_.contains(value)) return true;
+  const auto sagas = sagas_by_unassigned_value_.find(value);
+  return !of_person_.contains(value) && sagas != sagas_by_unassigned_value_.end() &&
+         std::ranges::any_of(sagas->second, [this](const std::string& id) { return is_only_a_guest(id); });
 }
 
 std::optional<std::string> PersonalValues::erased(const std::string& type, const std::string& payload) {
@@ -215,7 +256,7 @@ std::optional<std::string> PersonalValues::erased(const std::string& type, const
     const auto values = values_in(holder, field);
     for (auto index = values.size(); index-- > 0;) {
       const auto& value = values[index];
-      if (owner == Owner::unknown && of_others_.contains(value)) continue;
+      if (owner == Owner::unknown && may_be_anothers(value)) continue;
       if (field.type() == ProtoField::TYPE_STRING && !value.empty() && value != runtime::erased_text)
         texts_.insert(value);
       erase_value(holder, field, static_cast<int>(index));

@@ -27,11 +27,16 @@ struct Reference {
   [[nodiscard]] bool occurs_in(const std::string& bytes) const;
 };
 
+/// Removes the messages in which the reference field names a guest, and not the owner of the whole: those in lists, and
+/// those inside a message that has this field itself.
+void clear_guests(google::protobuf::Message& message, const std::string& reference_field);
+
 /// The marks of personal data on the type's fields, at any depth. The type may be null.
 [[nodiscard]] std::set<v1::Field::Pii> marks_in(const google::protobuf::Descriptor* type);
 
 /// Finds and erases the DIRECT values of one person in the messages of that person's sagas. A value belongs to whom the
-/// nearest enclosing message refers. Without such a reference it is this person's, unless it is known as another's.
+/// nearest enclosing message refers. Without such a reference it is this person's, unless it is known as another's,
+/// or stands in an event that names the person only as a guest.
 class PersonalValues {
  public:
   /// `all` has everybody who is erased at the same time, as FIELD=VALUE. Sharing a value with them does not keep it.
@@ -52,6 +57,13 @@ class PersonalValues {
   [[nodiscard]] Referred referred_by_command(const std::string& type, const std::string& payload);
   /// True if the event has a DIRECT value that no enclosing message with the reference field assigns to anybody.
   [[nodiscard]] bool has_unassigned_value(const Event& event);
+
+  /// The values without a reference in this saga are the person's, even if its events name them only as a guest.
+  void claim(const std::string& saga_id) { claimed_.insert(saga_id); }
+  [[nodiscard]] bool is_claimed(const std::string& saga_id) const { return claimed_.contains(saga_id); }
+  /// True if the saga is not claimed and names only guests, and a learned event has both the person's
+  /// reference and a value without one.
+  [[nodiscard]] bool is_only_a_guest(const std::string& saga_id) const;
 
   /// Notes whose values the event has. Call it for all events of the sagas before erasing any.
   void learn(const Event& event);
@@ -85,6 +97,7 @@ class PersonalValues {
   bool has_reference(const google::protobuf::Descriptor& type, bool needs_mark,
                      std::set<const google::protobuf::Descriptor*>& seen);
   Referred referred_by(const std::string& type, const std::string& payload, bool needs_mark);
+  [[nodiscard]] bool may_be_anothers(const std::string& value) const;
   void walk(Proto& message, Owner owner, bool direct, const Visitor& visitor);
 
   const google::protobuf::DescriptorPool& pool_;
@@ -93,6 +106,11 @@ class PersonalValues {
   google::protobuf::DynamicMessageFactory factory_;
   std::map<const ProtoField*, v1::Field> marks_;
   std::set<std::string> of_others_;
+  std::set<std::string> of_person_;
+  std::map<std::string, std::set<std::string>> sagas_by_unassigned_value_;
+  std::set<std::string> sagas_with_unassigned_value_;
+  std::set<std::string> sagas_with_owner_;
+  std::set<std::string> claimed_;
   std::set<std::string> texts_;
 };
 

@@ -13,6 +13,9 @@ namespace {
 
 using postgres::array_of;
 
+/// Follows a saga id in the audit row which says that the person has claimed the saga.
+constexpr std::string_view claim_suffix = ":claimed";
+
 class RowErasure {
  public:
   RowErasure(Transaction& transaction, const contract::Participant& participant, const ErasureScope& scope)
@@ -95,7 +98,7 @@ class RowErasure {
         "audit rows",
         "UPDATE quadrille.audit SET why = $4, original = NULL WHERE NOT starts_with(act, $5) AND (why <> $4 OR "
         "original <> '') AND (message_id = ANY ($1::text[]) OR position = ANY ($3::bigint[]) OR $6 = ANY (refers_to) "
-        "OR " +
+        "OR refers_to && $2::text[] OR " +
             std::string(saga_of_audit_row) + " = ANY ($2::text[]))",
         {array_of(ids), sagas_, array_of(positions), runtime::erased_text, std::string(runtime::erase_action),
          scope_.values.reference().text()});
@@ -157,6 +160,9 @@ RowCounts erase_rows(Transaction& transaction, const contract::Participant& part
 
 std::set<std::string> audit_erasure(Transaction& transaction, const std::string& participant, const ErasureScope& scope,
                                     const runtime::Hand& hand) {
+  auto names = scope.saga_ids;
+  for (const auto& id : scope.saga_ids)
+    if (scope.values.is_claimed(id)) names.push_back(id + std::string(claim_suffix));
   std::set<std::string> added;
   for (const auto& row :
        query(transaction,
@@ -164,9 +170,17 @@ std::set<std::string> audit_erasure(Transaction& transaction, const std::string&
              "(SELECT unnest($5::text[]) EXCEPT SELECT message_id FROM quadrille.audit WHERE act = $2) AS s (id) "
              "RETURNING message_id",
              {hand.who, std::string(runtime::erase_action) + scope.values.reference().text(), participant, hand.why,
-              array_of(scope.saga_ids)}))
+              array_of(names)}))
     added.insert(row[0]);
   return added;
+}
+
+std::string read_audited_saga(std::string name, PersonalValues& values) {
+  if (name.ends_with(claim_suffix)) {
+    name.resize(name.size() - claim_suffix.size());
+    values.claim(name);
+  }
+  return name;
 }
 
 }  // namespace quadrille::erasure

@@ -33,8 +33,10 @@ struct ErasureScope {
 [[nodiscard]] RowCounts erase_rows(Transaction& transaction, const contract::Participant& participant,
                                    const ErasureScope& scope);
 
-/// Adds an audit row for each saga that has none yet. Returns those sagas.
+/// Adds an audit row for each saga that has none yet, and a second one for a claim. Returns their message ids.
 std::set<std::string> audit_erasure(Transaction& transaction, const std::string& participant, const ErasureScope& scope,
                                     const runtime::Hand& hand);
+/// Returns the saga id in the message id of such a row, and passes a claim on to `values`.
+[[nodiscard]] std::string read_audited_saga(std::string name, PersonalValues& values);
 
 }  // namespace quadrille::erasure

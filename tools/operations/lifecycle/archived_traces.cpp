@@ -1,5 +1,6 @@
 #include "operations/lifecycle/archived_traces.hpp"
 
+#include "core/utf8.hpp"
 #include "operations/erasure/row_erasure.hpp"
 #include "postgres/array_text.hpp"
 
@@ -28,6 +29,18 @@ References own_references(erasure::PersonalValues& values, const std::vector<Sto
   References references;
   for (const auto& [database, event] : events) references[database].merge(values.references_in(event));
   return references;
+}
+
+/// True if each of the references, if there is any, is only that of a guest in the saga.
+bool lacks_owner(const Deployment& deployment, const std::vector<StoredEvent>& saga, const References& references) {
+  for (const auto& [database, texts] : references)
+    for (const auto& text : texts) {
+      const auto field = field_of(text);
+      erasure::PersonalValues values(*deployment.options.types, {field, text.substr(field.size() + 1)});
+      for (const auto& stored : saga) values.learn(stored.event);
+      if (!values.is_only_a_guest(saga.front().event.saga_id)) return false;
+    }
+  return true;
 }
 
 /// The references in all events of the sagas' aggregates that are not shared.
@@ -62,6 +75,22 @@ References references_of(erasure::PersonalValues& values, const std::vector<Stor
     for (const auto& text : texts)
       if (!ambiguous.contains(field_of(text))) references[database].insert(text);
   return references;
+}
+
+/// Returns false if the saga names its owner or has no DIRECT value without a reference.
+bool mark_if_unassigned(const Deployment& deployment, erasure::PersonalValues& values,
+                        const std::vector<StoredEvent>& events, References& references) {
+  if (!lacks_owner(deployment, events, references) || std::ranges::none_of(events, [&](const StoredEvent& stored) {
+        return values.has_unassigned_value(stored.event);
+      }))
+    return false;
+  for (const auto& [database, event] : events)
+    if (const auto* type = deployment.model.find_event(event.type); type != nullptr && !type->said_by_framework()) {
+      references[database].insert(unassigned_with_type(event.type).text());
+      if (!type->shared && is_text(event.stream.key))
+        references[database].insert(unassigned_with_key(event.stream.key).text());
+    }
+  return true;
 }
 
 /// A row is in the database that loses the references, so a backup of it has either the row or the events.
@@ -99,8 +128,7 @@ bool needs_saga_for_erasure(const Deployment& deployment, const Event& event, co
                             bool has_references) {
   erasure::PersonalValues values(*deployment.options.types, {});
   const auto references = own_references(values, saga);
-  if (std::ranges::all_of(references, [](const auto& entry) { return entry.second.empty(); }))
-    return has_references && values.has_unassigned_value(event);
+  if (lacks_owner(deployment, saga, references)) return has_references && values.has_unassigned_value(event);
   return std::ranges::any_of(ambiguous_fields(references), [&](const std::string& field) {
     return erasure::PersonalValues(*deployment.options.types, {field, ""}).has_unassigned_value(event);
   });
@@ -124,10 +152,13 @@ void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas,
   auto histories = read_histories(deployment, values, sagas);
   std::map<std::string, References> references;  // by saga id
   std::set<std::string> ids;
+  std::set<std::string> unassigned;
+  Texts unassigned_with_audit_rows;
   std::map<std::string, std::string> saga_by_name;
   for (const auto& [id, events] : sagas) {
     ids.insert(id);
     references[id] = references_of(values, events, histories);
+    if (mark_if_unassigned(deployment, values, events, references[id])) unassigned.insert(id);
     saga_by_name[id] = id;
     for (const auto& stored : events)
       for (auto& name : erasure::audit_names(stored.event)) saga_by_name[std::move(name)] = id;
@@ -138,19 +169,26 @@ void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas,
     erasure::in_pieces(ids, 1'000, [&](const Texts& piece) {
       query(store, "DELETE FROM quadrille.step_records WHERE saga_id = ANY ($1::text[])", {postgres::array_of(piece)});
     });
-    std::map<std::string, Texts> positions;  // by saga id
+    std::map<std::string, Texts> positions;  // by saga id, of the rows that have no reference yet
     for (const auto& row : query(store, std::string("SELECT position, message_id, ") + erasure::saga_of_audit_row +
-                                            " FROM quadrille.audit WHERE refers_to IS NULL"))
+                                            " FROM quadrille.audit WHERE coalesce(cardinality(refers_to), 0) < 2"))
       for (const auto& name : {row[1], row[2]})
         if (const auto saga = saga_by_name.find(name); saga != saga_by_name.end())
           positions[saga->second].push_back(row[0]);
     for (const auto& [id, rows] : positions) {
-      Texts all;
-      for (const auto& [database, texts] : references.at(id)) all.insert(all.end(), texts.begin(), texts.end());
+      Texts all{id};
+      if (unassigned.contains(id))
+        unassigned_with_audit_rows.push_back(id);
+      else
+        for (const auto& [database, texts] : references.at(id)) all.insert(all.end(), texts.begin(), texts.end());
       query(store, "UPDATE quadrille.audit SET refers_to = $2::text[] WHERE position = ANY ($1::bigint[])",
             {postgres::array_of(rows), postgres::array_of(all)});
     }
   }
+  for (const auto& [name, database] : deployment.databases)  // only the index leads to these rows, which stay for ever
+    query(*database.store,
+          "UPDATE quadrille.archived_sagas SET kept_until = 'infinity' WHERE saga_id = ANY ($1::text[])",
+          {postgres::array_of(unassigned_with_audit_rows)});
 }
 
 }  // namespace quadrille::lifecycle

@@ -1,6 +1,7 @@
 #include "operations/lifecycle/erase.hpp"
 
 #include "operations/erasure/row_erasure.hpp"
+#include "operations/lifecycle/archived_traces.hpp"
 #include "operations/lifecycle/catch_up.hpp"
 #include "operations/lifecycle/person_search.hpp"
 #include "operations/lifecycle/removal_lock.hpp"
@@ -85,15 +86,20 @@ class EraseCommand {
     auto sagas = of_expired_commands_;
     for (const auto& person : people_) sagas.insert(person.unassigned().begin(), person.unassigned().end());
     for (const auto& person : people_)
-      std::erase_if(sagas, [&](const auto& saga) { return person.sagas().contains(saga.first); });
+      std::erase_if(sagas, [&](const auto& saga) {
+        return person.sagas().contains(saga.first) && !person.unassigned().contains(saga.first);
+      });
     return sagas;
   }
 
   /// Gives the person the unassigned sagas with this id or key. Returns false if the name fits none of theirs.
   bool assign(const std::string& name) {
+    std::set<std::string> ids{name};
+    for (const auto& entry : deployment_.databases)
+      ids.merge(archived_sagas_of(entry.second, unassigned_with_key(name)));
     const auto is_named = [&](const Event& event) {
       const auto* type = deployment_.model.find_event(event.type);
-      return event.saga_id == name || (event.stream.key == name && type != nullptr && !type->shared);
+      return ids.contains(event.saga_id) || (event.stream.key == name && type != nullptr && !type->shared);
     };
     auto& person = people_.front();
     bool found = false;
@@ -102,7 +108,8 @@ class EraseCommand {
         person.assign(id);
         found = true;
       }
-    for (const auto& [id, events] : person.sagas()) found |= std::ranges::any_of(events, is_named, &StoredEvent::event);
+    for (const auto& [id, events] : person.sagas())
+      found |= ids.contains(id) || std::ranges::any_of(events, is_named, &StoredEvent::event);
     if (!found)
       deployment_.print("--saga " + name + " is neither this person's nor among the sagas that refer to nobody; " +
                         "a saga on a shared aggregate needs its id");
@@ -117,7 +124,8 @@ class EraseCommand {
     for (const auto& [type, events] : by_type) {
       deployment_.print("  " + type + ": " + std::to_string(events.size()));
       for (const auto* event : std::span(events).first(std::min(events.size(), examples_per_type)))
-        deployment_.print("    saga " + event->saga_id + ", key " + event->stream.key);
+        deployment_.print("    saga " + event->saga_id +
+                          (event->id.empty() ? ", archived" : ", key " + event->stream.key));
       if (events.size() > examples_per_type) deployment_.print("    and others");
     }
     deployment_.print(

@@ -2,6 +2,7 @@
 
 #include "core/envelope.hpp"
 #include "core/key.hpp"
+#include "operations/erasure/row_erasure.hpp"
 #include "operations/lifecycle/archived_traces.hpp"
 #include "postgres/array_text.hpp"
 #include "quadrille/control/v1/history.pb.h"
@@ -72,16 +73,39 @@ void PersonSearch::update() {
     // An interrupted erasure has deleted the commands that led to a saga, but has audited the saga with that.
     for (const auto& row : query(*database.store, "SELECT message_id FROM quadrille.audit WHERE act = $1",
                                  {std::string(runtime::erase_action) + values_.reference().text()}))
-      if (row[0] != no_saga) ids_.insert(row[0]);
+      if (row[0] != no_saga) ids_.insert(erasure::read_audited_saga(row[0], values_));
     archived_.merge(archived_sagas_of(database, values_.reference()));  // last, because an expiry may be running
   }
   ids_.insert(archived_.begin(), archived_.end());
   sagas_.clear();
   load_sagas(deployment_, ids_, sagas_);
+  for (const auto& [id, events] : sagas_)
+    if (events.empty() && values_.is_claimed(id)) archived_.insert(id);
+  learn_values();
   follow_aggregates();
   for (const auto& [name, database] : deployment_.databases) search_failed_commands(database);
   // Audit rows outlive the index of archived sagas. They are erased too, and that erasure is audited under this name.
   if (sagas_.empty()) sagas_.try_emplace(no_saga);
+  learn_values();
+  for (const auto& [id, events] : sagas_) {
+    if (!values_.is_only_a_guest(id)) continue;
+    erasure::PersonalValues as_owner(*deployment_.options.types, values_.reference());
+    as_owner.claim(id);
+    auto remains = events;
+    for (auto& [database, event] : remains) {
+      as_owner.learn(event);
+      event.payload = values_.erased(event).value_or(event.payload);
+    }
+    add_if_unassigned(as_owner, remains, unassigned_);
+  }
+}
+
+void PersonSearch::assign(const std::string& saga_id) {
+  ids_.insert(saga_id);
+  values_.claim(saga_id);
+}
+
+void PersonSearch::learn_values() {
   for (const auto& [id, events] : sagas_)
     for (const auto& stored : events) values_.learn(stored.event);
 }
@@ -183,7 +207,7 @@ void PersonSearch::add_sagas_on(const Database& database, const Histories& histo
       if (values_.referred_by(stored.event).others) of_others.insert(id);
   const auto is_own = [&](const std::vector<Event>& events) {
     const auto& first = events.front();
-    if (std::ranges::any_of(events, to_others)) return false;
+    if (std::ranges::any_of(events, to_others) || values_.is_only_a_guest(first.saga_id)) return false;
     if (is_on_shared_aggregate(model, first)) return to_person(first);
     if (std::ranges::any_of(events, to_person)) return true;
     // Only its sagas tell whose it is. The rest of an archived one does not show whom else it refers to.

@@ -17,12 +17,13 @@ class PersonSearch {
 
   /// Searches what was recorded since the last call, and reads all sagas anew.
   void update();
-  /// Counts the saga as the person's from the next update on.
-  void assign(const std::string& saga_id) { ids_.insert(saga_id); }
+  /// Counts the saga and its values without a reference as the person's from the next update on.
+  void assign(const std::string& saga_id);
 
   [[nodiscard]] erasure::PersonalValues& values() { return values_; }
   [[nodiscard]] const StoredSagas& sagas() const { return sagas_; }
-  /// Sagas on aggregates that the person's sagas have used, but that are not known to be this person's alone.
+  /// Sagas on aggregates that the person's sagas have used, but that are not known to be this person's alone, and
+  /// sagas in which the person is only a guest and values of an unknown owner stay.
   [[nodiscard]] const UnassignedSagas& unassigned() const { return unassigned_; }
   [[nodiscard]] bool is_archived(const std::string& saga_id) const { return archived_.contains(saga_id); }
   /// One sentence for each saga in flight, and each pending message of the person that cannot be rewritten.
@@ -31,6 +32,7 @@ class PersonSearch {
  private:
   using Histories = std::map<StreamName, std::vector<Event>>;
 
+  void learn_values();
   void search_events(const Database& database);
   void search_commands(const Database& database);
   void follow_aggregates();

@@ -1,5 +1,6 @@
 #include "operations/lifecycle/unassigned_sagas.hpp"
 
+#include "operations/lifecycle/archived_traces.hpp"
 #include "postgres/array_text.hpp"
 #include "quadrille/control/v1/history.pb.h"
 #include "support/terminal/progress.hpp"
@@ -22,19 +23,6 @@ bool can_name_owner(const google::protobuf::Descriptor& type, const std::string&
   return false;
 }
 
-void clear_lists(google::protobuf::Message& message) {
-  const auto& reflection = *message.GetReflection();
-  std::vector<const google::protobuf::FieldDescriptor*> fields;
-  reflection.ListFields(message, &fields);
-  for (const auto* field : fields) {
-    if (field->message_type() == nullptr) continue;
-    if (field->is_repeated())
-      reflection.ClearField(&message, field);
-    else
-      clear_lists(*reflection.MutableMessage(&message, field));
-  }
-}
-
 /// The events that the participant's commands with the reference field can record.
 class CommandOutcomes {
  public:
@@ -55,7 +43,7 @@ class CommandOutcomes {
   /// True if the event has a reference that can stand for that of the command which has recorded `outcome`.
   bool has_reference(Event event, const std::string& outcome) {
     if (const auto message = values_.parse(event.type, event.payload); message && with_owner_.contains(outcome)) {
-      clear_lists(*message);
+      erasure::clear_guests(*message, values_.reference().field);
       event.payload = message->SerializeAsString();
     }
     return values_.referred_by(event).others;
@@ -139,6 +127,9 @@ UnassignedSagas sagas_of_expired_commands(const Deployment& deployment, const st
       deployment.pace(std::min(page, last - after));
       progress.at(std::min(last, after + page));
     }
+    for (const auto& type : outcomes.types())
+      for (const auto& id : archived_sagas_of(database, unassigned_with_type(type)))
+        found.try_emplace(id, Event{.type = type, .saga_id = id});
   }
   return found;
 }

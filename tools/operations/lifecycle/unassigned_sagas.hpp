@@ -6,7 +6,7 @@
 namespace quadrille::lifecycle {
 
 /// Sagas that have DIRECT values which no reference assigns to anybody, by id. Each comes with its first event that has
-/// a value.
+/// a value. That of an archived saga has only a type and the saga id.
 using UnassignedSagas = std::map<std::string, Event>;
 
 /// Adds the saga if `values` would erase something in its events.

@@ -20,8 +20,10 @@ bool keep_erased(const Deployment& deployment, const Database& database, const E
   std::set<std::string> everybody;  // a value that two of them share must not stay as the other's
   for (const auto& [reference, sagas] : erasures) everybody.insert(reference);
   for (const auto& [reference, sagas] : erasures) {
-    const Texts ids(sagas.begin(), sagas.end());
     erasure::PersonalValues values(*deployment.options.types, erasure::Reference::parse(reference), everybody);
+    std::set<std::string> distinct;
+    for (const auto& audited : sagas) distinct.insert(erasure::read_audited_saga(audited, values));
+    const Texts ids(distinct.begin(), distinct.end());
     std::vector<Event> events;
     for (const auto& [other, source] : deployment.databases)
       std::ranges::move(erasure::events_of_sagas(*source.store->begin(), ids), std::back_inserter(events));
