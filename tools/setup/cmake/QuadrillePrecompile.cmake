@@ -45,7 +45,10 @@ function(quadrille_apply_profiles folder)
     target_compile_options(${target} BEFORE PRIVATE ${flags})
     # g++ uses the header only with the same macros, and -Wpedantic changes one.
     target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:quadrille_${profile}_headers,COMPILE_DEFINITIONS>)
-    target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-pedantic>)
+    if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)  # GoogleTest passes a macro as an option
+      target_compile_options(${target} PRIVATE -Wno-pedantic
+        "$<FILTER:$<TARGET_PROPERTY:quadrille_${profile}_headers,COMPILE_OPTIONS>,INCLUDE,^-D>")
+    endif()
     target_precompile_headers(${target} REUSE_FROM quadrille_${profile}_headers)
     # The flags have -fPIC. A program's -fPIE would not match the header.
     set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
