@@ -79,6 +79,15 @@ TEST_F(FanOutItems, AParkedOneHoldsUpNoOtherThatWasPendingWithIt) {
   EXPECT_TRUE(recorded(handled + 4));
 }
 
+TEST_F(FanOutItems, OneWhoseKeyIsTooLongForAnIndexIsParkedAlone) {
+  start();
+  auto all = seats(4, "plain");
+  while (all[1].size() < 4000) all[1] += new_uuid();  // random, because PostgreSQL compresses what it indexes
+  split("a", all);
+  ASSERT_TRUE(recorded(3));
+  EXPECT_TRUE(eventually([&] { return count("waiting WHERE state = 4") == 1 && count("attempts") == 0; }));
+}
+
 TEST_F(FanOutItems, AVersionThatFindsAnotherKeyLeavesARunningOneAlone) {
   start();
   split("a", seats(4, "Seat:call Seat:wait"));

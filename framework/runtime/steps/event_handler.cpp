@@ -45,7 +45,7 @@ EventHandler::Targets EventHandler::targets(const Event& event) const {
   if (gathers || targets.keys.size() != 1 || targets.keys.contains(event.stream.key)) return targets;
   auto scope = Scope::of(event.traceparent);
   if (const auto item = scope.item(); item && item->number > 0 && item->count > 1)
-    targets.item = scope.leave_item() + " " + *targets.keys.begin();
+    targets.item = scope.leave_item() + " " + index_key(*targets.keys.begin());
   return targets;
 }
 
