@@ -1,5 +1,6 @@
 #include "runtime/engine/scheduler.hpp"
 
+#include "runtime/common/item_name.hpp"
 #include "runtime/config/step_limit_text.hpp"
 #include "support/places.hpp"
 
@@ -88,6 +89,14 @@ TEST(JobStages, AreDrawnInTheManual) {
     const auto name = name_of(static_cast<Stage>(stage));
     EXPECT_TRUE(std::ranges::any_of(drawn, [&](const auto& edge) { return edge.ends_with(name); })) << name;
   }
+}
+
+TEST(FanOutItem, OvertakesOnlyOtherItemsOfItsFanOutWithOtherKeys) {
+  const auto item = ItemName::of("f 2 account b");
+  EXPECT_EQ(item.key, "account b");
+  EXPECT_TRUE(item.may_overtake(ItemName::of("f 1 account a")));
+  for (const auto* earlier : {"f 2 account a", "f 1 account b", "g 1 account a", ""})
+    EXPECT_FALSE(item.may_overtake(ItemName::of(earlier))) << earlier;
 }
 
 TEST(JobStages, RefuseToRunAJobThatHasLeft) {

@@ -206,7 +206,7 @@ TEST_P(StoreContract, NeverHandsOutAParkedMessageNorWhatStandsBehindIt) {
 TEST_P(StoreContract, OffersTheMessageAfterAnItemUntilItIsPutBehind) {
   auto item = waiting("a1", stream_a, 1, Waiting::parked, now);
   item.left_type = "some.v1.Type";
-  item.item = "fan-out key";
+  item.item = "fan-out 1 key";
   const auto next = waiting("a2", stream_a, 2, Waiting::behind, now);
   const auto due_after = [&](const std::vector<WaitingMessage>& messages) {
     commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, messages); });

@@ -4,6 +4,7 @@
 #include "core/sha256.hpp"
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
+#include "runtime/common/item_name.hpp"
 #include "runtime/delivery/left_to_newer.hpp"
 #include "runtime/delivery/upcast_guard.hpp"
 #include "runtime/steps/edited_retry.hpp"
@@ -28,7 +29,7 @@ Job::Description with_event(Job::Description about, const EventHandler& handler,
   if (!event) return about;
   auto targets = content.crash ? EventHandler::Targets{} : handler.targets(*event);
   // All instances lock the stored key of an item, even if their versions of the step name different aggregates.
-  about.key = about.item.empty() ? event->stream.key : about.item.substr(about.item.find(' ') + 1);
+  about.key = about.item.empty() ? event->stream.key : ItemName::of(about.item).key;
   about.item = std::move(targets.item);
   about.steps = std::move(targets.steps);
   about.aggregates = std::move(targets.keys);

@@ -1,5 +1,7 @@
 #include "runtime/engine/gate.hpp"
 
+#include "runtime/common/item_name.hpp"
+
 #include <algorithm>
 #include <cstdint>
 #include <utility>
@@ -40,10 +42,9 @@ bool Gate::pass_item(const StreamName& stream, std::uint64_t version, const std:
   if (judge(stream, version) == Verdict::behind) {
     if (!items_.contains(stream)) items_[stream] = inbox_.passed_items(consumer_, stream);
     const auto& others = items_.at(stream);
-    const auto fan_out = item.substr(0, item.find(' ') + 1);
-    // The set is sorted, so its ends decide whether all of it has this prefix.
-    if (others.empty() || others.contains(item) || !others.begin()->starts_with(fan_out) ||
-        !others.rbegin()->starts_with(fan_out))
+    const auto name = ItemName::of(item);
+    if (others.empty() ||
+        !std::ranges::all_of(others, [&](const std::string& other) { return name.may_overtake(ItemName::of(other)); }))
       return false;
   }
   items_[stream].insert(item);

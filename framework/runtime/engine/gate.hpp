@@ -30,7 +30,7 @@ class Gate {
   /// A pending message is being judged itself. It stays behind an older one.
   void release(const StreamName& stream, std::uint64_t version);
   /// Lets the stream pass an item (WaitingMessage::item) that becomes pending, and holds back what follows. False if a
-  /// message has to go first that is not an item of the same fan-out with another key.
+  /// message has to go first that is not another item of the same fan-out with another key.
   [[nodiscard]] bool pass_item(const StreamName& stream, std::uint64_t version, const std::string& item);
   /// Writes the positions that have moved.
   void store();
