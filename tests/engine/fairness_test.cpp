@@ -1,6 +1,8 @@
 #include "core/subject.hpp"
 #include "engine/ticket_system.hpp"
 
+#include <thread>
+
 namespace quadrille {
 namespace {
 
@@ -109,6 +111,17 @@ TEST_F(SharedResources, OneSettingRunsOneStepAtATime) {
   EXPECT_EQ(calls().size(), 1U);
   release();
   EXPECT_TRUE(eventually([&] { return count("events") == 7; }));
+}
+
+TEST_F(SharedResources, WaitingForTheServiceObjectIsNoFailedAttempt) {
+  start({{"QUADRILLE_STEP_LIMIT", "*.concurrency=1,Charge.timeout=1s"}});
+  order(1, "Charge:note Charge:wait");
+  ASSERT_TRUE(eventually([&] { return called(1) && count("waiting WHERE attempts > 0") == 1; }));
+  order(1);
+  std::this_thread::sleep_for(std::chrono::seconds(3));  // time for two more timeouts
+  EXPECT_EQ(count("waiting WHERE attempts > 0 AND key LIKE '%plain'"), 0);
+  release();
+  EXPECT_TRUE(charged(2));
 }
 
 }  // namespace

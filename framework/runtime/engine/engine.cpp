@@ -114,8 +114,11 @@ Engine::TaskPtr Engine::next_batch(const std::string& only_key) {
   if (phase_ == Phase::aborting || batches_.size() > 1 ||
       (!batches_.empty() && now < batches_.front()->began + held_up))
     return nullptr;
-  auto jobs =
-      scheduler_.take({settings_.batch, phase_ == Phase::running && tasks_.size() < max_step_threads, only_key}, now);
+  // A step that has timed out still has the service object. Another would wait for it, and time out as well.
+  const auto all = settings_.step_limits.find(all_steps);
+  const bool is_taken = !abandoned_.empty() && all != settings_.step_limits.end() && all->second.concurrency == 1;
+  const bool may_launch = phase_ == Phase::running && tasks_.size() < max_step_threads && !is_taken;
+  auto jobs = scheduler_.take({settings_.batch, may_launch, only_key}, now);
   saturating_.clear();
   if (jobs.size() == settings_.batch)
     for (const auto& job : jobs) saturating_.insert(&job->source);
