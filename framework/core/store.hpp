@@ -135,7 +135,7 @@ struct WaitingMessage {
   /// versions handle it before what follows, at once unless it failed there, and to the others it is not there.
   std::string left_type;
   Message message;
-  /// Of a fan-out item that runs beside the others of its fan-out: the fan-out, a space, and the key of its aggregate.
+  /// Of a fan-out item that runs beside the others of its fan-out: the fan-out, its number and its key, with spaces.
   /// Its stream has passed it too, so it has a `left_type`, but it runs as soon as it is due.
   std::string item{};
 };
