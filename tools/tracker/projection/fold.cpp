@@ -10,7 +10,7 @@
 namespace quadrille::tracker {
 namespace {
 
-constexpr std::size_t batch = 4'000;
+constexpr std::size_t batch = 2'000;
 /// An ordered consumer that its server has lost says nothing. Longer than any pause of a living one.
 constexpr std::chrono::seconds silence{5};
 constexpr std::chrono::minutes between_forgetting{10};
