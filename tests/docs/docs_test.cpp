@@ -29,7 +29,7 @@ using docs::shell;
 TEST(Pages, HaveSnippetsOfFilesThatAreBuiltOrRun) {
   std::size_t count = 0;
   for (const auto& block : blocks()) {
-    if (block.is("sh") || block.is("output")) continue;
+    if (block.is("sh") || block.is("output") || block.is("mermaid")) continue;
     ASSERT_FALSE(block.file.empty()) << block.page << ": which file has this?\n" << block.text;
     EXPECT_NE(content(source / block.file).find(block.text), std::string::npos)
         << block.page << ": " << block.file << " has no\n"

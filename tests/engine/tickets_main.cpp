@@ -74,7 +74,8 @@ struct Till final : TillSteps<NoState> {
     return perform<Expired>("Expire", step);
   }
   void upcasters(quadrille::Upcasters& all) const override {
-    if (std::filesystem::exists(std::filesystem::path(std::getenv("TICKETS_FOLDER")) / "renamed"))
+    if (const char* folder = std::getenv("TICKETS_FOLDER");
+        folder != nullptr && std::filesystem::exists(std::filesystem::path(folder) / "renamed"))
       all.split<SeatWanted>([](SeatWanted wanted, quadrille::Today& today) {
         wanted.set_seat("renamed " + wanted.seat());
         today.add(std::move(wanted));
