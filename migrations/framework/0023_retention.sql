@@ -34,6 +34,26 @@ CREATE TRIGGER skip_expired BEFORE INSERT ON quadrille.inbox
 
 -- The references (FIELD=VALUE) of the archived saga that the row is about. Erasure finds the row's texts by them.
 ALTER TABLE quadrille.audit ADD COLUMN refers_to text[];
+-- Of an erasure: quadrille.v1.ActTaken.Erasure.
+ALTER TABLE quadrille.audit ADD COLUMN erasure bytea;
+
+-- After an erasure, an aggregate gets no snapshot until every instance has read its events again.
+CREATE TABLE quadrille.snapshot_pauses (
+  category text COLLATE "C" NOT NULL,
+  key      text COLLATE "C" NOT NULL,
+  until    timestamptz      NOT NULL,
+  PRIMARY KEY (category, key)
+);
+GRANT SELECT ON quadrille.snapshot_pauses TO quadrille_service;
+
+CREATE FUNCTION quadrille.skip_paused_snapshot() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  RETURN CASE WHEN EXISTS (SELECT FROM quadrille.snapshot_pauses p WHERE p.category = NEW.category COLLATE "C"
+                           AND p.key = NEW.key COLLATE "C" AND p.until > clock_timestamp()) THEN NULL ELSE NEW END;
+END
+$$;
+CREATE TRIGGER skip_paused_snapshot BEFORE INSERT ON quadrille.snapshots
+  FOR EACH ROW EXECUTE FUNCTION quadrille.skip_paused_snapshot();
 
 -- Erasure finds an archived saga by the fingerprints of its references. Its values may still be in an aggregate that
 -- has stayed, in the tracker or in a backup.

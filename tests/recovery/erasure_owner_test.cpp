@@ -86,12 +86,11 @@ TEST_F(ErasureOwner, AsksWhoseSagasAreWhenTheirCommandsHaveExpired) {
                                                         ::testing::Not(HasSubstr("The values are erased"))));
   EXPECT_THAT(output_of(1, erasing_with({"--saga", "owm"})), HasSubstr("Nothing was erased"));
   output_of(2, erasing_with({"--saga", "own", "--reference", "customer_id=c-2"}));
-  EXPECT_THAT(output_of(0, erasing_with({"--saga", "own"})), HasSubstr("The values are erased"));
+  EXPECT_THAT(output_of(1, erasing_with({"--saga", "own"})), HasSubstr("key other"));
   EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
   EXPECT_THAT(places_of(bystander),
               ::testing::IsSupersetOf({"EVT", "front quadrille.events", "depot quadrille.events"}));
-  output_of(0, erasing_with({"--saga", "own"}, false));
-  EXPECT_THAT(output_of(1, erasing(false)), HasSubstr("post.Ordered: 1"));
+  EXPECT_THAT(output_of(1, erasing_with({"--saga", "own"}, false)), HasSubstr("post.Ordered: 1"));
   output_of(0, erasing_with({"--no-saga"}, false));
 }
 
@@ -121,7 +120,9 @@ TEST_F(ErasureOwner, AsksWhoseALaterSagaIsOnAnAggregateOfTwoPeople) {
   place_with_guest(bystander);
   ASSERT_EQ(command("Rate", {{"order_id", "with a guest"}}), 201);
   output_of(0, erasing(false));  // the rating has a value that is known as the customer's
-  EXPECT_THAT(output_of(1, on_deployment({"erase"}, {"--reference", "customer_id=c-2"})), HasSubstr("post.Rated: 1"));
+  sql("UPDATE quadrille.events SET payload = payload || '\\x1203616263'::bytea WHERE type = 'post.Rated'", "front");
+  EXPECT_THAT(output_of(1, erasing(false)),
+              ::testing::AllOf(HasSubstr("post.Rated: 1"), HasSubstr("post.Rated.email")));
 }
 
 TEST_F(ErasureOwner, KeepsALaterSagaWhoseCommandRefersToAnotherPerson) {
@@ -152,12 +153,84 @@ TEST_F(ErasureOwner, KeepsTheValuesOfAnUnnamedCustomerUnlessTheGuestClaimsThem) 
 
   edit_contracts("repeated Guest", "Guest");
   EXPECT_THAT(output_of(1, erasing(false)), HasSubstr("post.Ordered: 1"));
-  output_of(0, erasing_with({"--saga", "with a guest"}));
+  EXPECT_THAT(output_of(1, erasing_with({"--saga", "with a guest"})), HasSubstr("give their ids"));
+  output_of(0, erasing_with({"--saga", saga_of("with a guest")}));
   sql("UPDATE quadrille.events e SET payload = b.payload FROM public.backup b WHERE b.id = e.id; "
       "DROP TABLE public.backup",
       "front");
+  for (const auto* name : {"depot", "front"})
+    sql("DELETE FROM quadrille.audit", name);  // only the stream has the claim
   output_of(0, on_deployment({"recover"}, {"--apply"}));
   EXPECT_THAT(places_of(bystander), ::testing::IsEmpty());
+}
+
+TEST_F(ErasureOwner, ErasesTheCopiesThatOtherSagasHaveMadeOnASharedAggregate) {
+  ASSERT_EQ(command("Order", order_of("account", "c-1", planted)), 201);
+  ASSERT_EQ(command("Order", order_of("payment", "c-2", bystander)), 201);
+  ASSERT_TRUE(thanked(2));
+  // The second saga passes through the first one's aggregate, and copies a value from its state.
+  sql("INSERT INTO quadrille.events (id, type, source, subject, category, key, version, saga_id, causation_id, hops, "
+      "contract, traceparent, payload) SELECT gen_random_uuid(), 'post.Credited', source, subject, category, key, 3, "
+      "'" +
+          saga_of("payment") +
+          "', '', 5, contract, '', payload FROM quadrille.events WHERE type = 'post.Packed' AND "
+          "key = 'account'",
+      "depot");
+  edit_contracts(R"(context: "depot" };)", R"(context: "depot", shared: true };
+      message Credited {
+        option (quadrille.v1.event) = {};
+        string order_id = 1 [(quadrille.v1.field).key = true];
+        string holder = 2 [(quadrille.v1.field).pii = DIRECT];
+      })",
+                 "depot.proto");
+  const auto copies = "events WHERE position('" + std::string(planted) + "' IN payload) > 0";
+  EXPECT_THAT(output_of(0, on_deployment({"erase"}, {"--reference", "customer_id=c-2"})),
+              ::testing::ContainsRegex("depot: [^\n]*events: 1,"));
+  output_of(0, erasing());
+  EXPECT_EQ(count(copies, "depot"), 0);
+  EXPECT_THAT(places_of(bystander), ::testing::Contains("depot quadrille.events"));
+}
+
+TEST_F(ErasureOwner, NoSnapshotOrRestoredStreamKeepsAValueUnnoticed) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  auto original = messages_in("EVT").front();
+  output_of(0, erasing());
+  const auto save_snapshot = [&](const std::string& pause) {
+    sql("UPDATE quadrille.snapshot_pauses SET until = now() + interval '" + pause +
+            "'; INSERT INTO "
+            "quadrille.snapshots VALUES ('front', 'own', 1, 'unused', 'state')",
+        "front");
+    return count("snapshots", "front");
+  };
+  EXPECT_EQ(save_snapshot("1 hour"), 0);
+  EXPECT_EQ(save_snapshot("-1 hour"), 1);
+
+  original.headers["Nats-Msg-Id"] += "-restored";
+  const auto broker = jetstream::connect({.url = system_->nats().url()});
+  ASSERT_EQ(broker->publish(std::span(&original, 1)).at(0), Published::stored);
+  EXPECT_THAT(output_of(1, on_deployment({"recover"}, {})),
+              HasSubstr("repeat `quadrille erase --reference customer_id=c-1`"));
+  output_of(0, erasing());
+  EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
+}
+
+TEST_F(ErasureOwner, RecoveryKeepsWhatWasRecordedAfterTheErasure) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  const auto saga = saga_of("own");
+  output_of(0, erasing());
+  // The customer returns, under the same saga id.
+  ASSERT_EQ(command("Order", order_of("later", "c-1", bystander)), 201);
+  ASSERT_TRUE(thanked(2));
+  const auto later = saga_of("later");
+  for (const auto* name : {"depot", "front"})
+    for (const std::string table : {"events", "arrivals", "step_records"})
+      sql("UPDATE quadrille." + table + " SET saga_id = '" + saga + "' WHERE saga_id = '" + later + "'", name);
+  sql("DELETE FROM quadrille.audit", "depot");
+  const auto before = places_of(bystander);
+  output_of(0, on_deployment({"recover"}, {"--apply"}));
+  EXPECT_EQ(places_of(bystander), before);
 }
 
 TEST_F(ErasureOwner, LetsOneErasureOrExpiryRunAtATime) {

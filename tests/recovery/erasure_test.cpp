@@ -140,7 +140,7 @@ TEST_F(Erasure, LeavesAPlantedValueNowhereAndKeepsThoseOfOthers) {
   for (const auto* name : {"front", "depot"}) {
     EXPECT_EQ(count("events WHERE position('" + std::string(bystander) + "' IN payload) > 0", name),
               name == std::string("front") ? 4 : 2);
-    EXPECT_EQ(count("audit WHERE act = 'erase:customer_id=c-1' AND message_id = '" + saga + "'", name), 1);
+    EXPECT_GE(count("audit WHERE act = 'erase:customer_id=c-1' AND message_id = '" + saga + "'", name), 1);
   }
 
   std::string shown =

@@ -193,6 +193,7 @@ TEST_F(EventRetention, LeavesNoValueThatErasureCannotFind) {
   ASSERT_TRUE(thanked(1));
   ASSERT_TRUE(in_time(in_tracker));
   const auto saga = saga_of("own");
+  ASSERT_EQ(command("Rate", {{"order_id", "own"}}), 201);  // a later saga without a reference
   grow_old();
   place("young");
   ASSERT_TRUE(thanked(2));
@@ -211,7 +212,7 @@ TEST_F(EventRetention, LeavesNoValueThatErasureCannotFind) {
 
   output_of(0, on_deployment({"erase"}, {"--reference", "customer_id=c-1", "--apply", "--why", "request 4711"}));
   EXPECT_EQ(count(with_value, "depot"), 0);
-  EXPECT_EQ(count("audit WHERE act = 'erase:customer_id=c-1'", "depot"), 1);
+  EXPECT_EQ(count("audit WHERE act = 'erase:customer_id=c-1'", "depot"), 2);
   EXPECT_TRUE(eventually([&] { return !in_tracker(); }));
 
   // No event in this backup has the reference.
@@ -238,6 +239,8 @@ TEST_F(EventRetention, ErasureFindsWhatAnArchivedSagaHasLeftInAnotherAggregate) 
   ASSERT_TRUE(thanked(3));
   // A reference with another name does not tell whose the value is.
   edit_contracts("key = true", "key = true, (quadrille.v1.field).pii = INDIRECT", "depot.proto");
+  EXPECT_THAT(output_of(0, expiring({})), HasSubstr("front: aggregates: 0"));
+  edit_contracts("tests", "others", "depot.proto");
   output_of(0, expiring());
   EXPECT_EQ(keys("events", "front"), "with a guest, young");
   EXPECT_EQ(count("archived_sagas WHERE kept_until = 'infinity'", "front"), 1);

@@ -116,8 +116,9 @@ void say_resumed(Transaction& transaction, const Speaker& speaker, const StuckSt
 }
 
 void say_act(Transaction& transaction, const Speaker& speaker, const StuckStep& about, const std::string& act,
-             const Hand& hand, TimePoint now) {
+             const Hand& hand, TimePoint now, const v1::ActTaken::Erasure* erasure) {
   v1::ActTaken said;
+  if (erasure != nullptr) *said.mutable_erasure() = *erasure;
   said.set_stuck_id(speaker.participant + "-" + (about.message_id.empty() ? about.cause.saga_id : about.message_id));
   said.set_act(act);
   said.set_who(hand.who);

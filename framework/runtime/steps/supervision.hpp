@@ -42,7 +42,7 @@ void say_resumed(Transaction& transaction, const Speaker& speaker, const StuckSt
                  const std::string& because, TimePoint now);
 /// Records ActTaken: what a person did about the step, or about the saga where there is no message.
 void say_act(Transaction& transaction, const Speaker& speaker, const StuckStep& about, const std::string& act,
-             const Hand& hand, TimePoint now);
+             const Hand& hand, TimePoint now, const v1::ActTaken::Erasure* erasure = nullptr);
 /// The same where a message says which saga it belongs to; otherwise false, and nothing recorded.
 void say_stuck(Transaction& transaction, const Speaker& speaker, const WaitingMessage& message, TimePoint now);
 void say_resumed(Transaction& transaction, const Speaker& speaker, const WaitingMessage& message,

@@ -15,7 +15,6 @@ using FieldPlace = std::pair<std::string, bool>;
 struct PersonalFields {
   std::set<FieldPlace> all;
   std::set<FieldPlace> references;
-  std::set<const google::protobuf::FieldDescriptor*> outside_lists;
   bool has_direct_value = false;
 };
 
@@ -30,7 +29,6 @@ PersonalFields personal_fields_of(const google::protobuf::Descriptor* type) {
       const auto& field = *next->field(i);
       fields.all.emplace(field.name(), in_list);
       if (contract::use_of(field).pii() == v1::Field::INDIRECT) fields.references.emplace(field.name(), in_list);
-      if (!in_list) fields.outside_lists.insert(&field);
       fields.has_direct_value |= contract::is_personal(field);
       left.emplace_back(field.message_type(), in_list || field.is_repeated());
     }
@@ -47,15 +45,6 @@ std::set<FieldPlace> references_of(const PersonalFields& command, const std::set
   if (!std::ranges::all_of(references, &FieldPlace::second))
     std::erase_if(references, [](const FieldPlace& field) { return field.second; });
   return references;
-}
-
-/// True if the command has the field itself, and the event has it only in a part of the command, such as a recipient.
-bool is_only_in_a_part(const google::protobuf::Descriptor& type, const PersonalFields& command,
-                       const PersonalFields& event, const std::string& name) {
-  const auto* own = type.FindFieldByName(name);
-  return own != nullptr && std::ranges::all_of(event.outside_lists, [&](const auto* field) {
-           return field->name() != name || (field != own && command.outside_lists.contains(field));
-         });
 }
 
 /// What can share a saga id with this outcome of the command.
@@ -94,19 +83,21 @@ void check_references(const Context& context, const google::protobuf::Descriptor
       std::erase_if(nodes, [&](Graph::Node node) { return graph.is_step(node); });
       const auto personal =
           std::ranges::find_if(nodes, [&](Graph::Node node) { return events.at(node).has_direct_value; });
-      const auto refers = [&](Graph::Node node) {
-        const auto& recorded = events.at(node).references;
-        return std::ranges::any_of(references, [&](const FieldPlace& field) {
-          return (recorded.contains(field) || recorded.contains({field.first, false})) &&
-                 !is_only_in_a_part(*input, input_fields, events.at(node), field.first);
-        });
-      };
-      if (personal == nodes.end() || std::ranges::any_of(nodes, refers)) continue;
       const auto recorded = graph.event_node(outcome);
+      const auto* type = types.FindMessageTypeByName(graph.event(recorded).name);
+      // A reference in a part of the event, such as a recipient's, does not stand for the command's own.
+      const auto is_recorded = [&](const FieldPlace& field) {
+        const auto& places = events.at(recorded).references;
+        if (input->FindFieldByName(field.first) == nullptr)
+          return places.contains(field) || places.contains({field.first, false});
+        const auto* own = type == nullptr ? nullptr : type->FindFieldByName(field.first);
+        return own != nullptr && contract::use_of(*own).pii() == v1::Field::INDIRECT;
+      };
+      if (personal == nodes.end() || std::ranges::any_of(references, is_recorded)) continue;
       context.add("QDR184", Severity::warning, {command, recorded},
-                  graph.label(*personal) + " has direct personal data, but only the command of " +
-                      graph.label(command) + " has " + references.begin()->first +
-                      ": erasure cannot find the saga once its step record has expired",
+                  graph.label(*personal) + " has direct personal data, but " + graph.label(recorded) + " lacks the " +
+                      references.begin()->first +
+                      " of its command: erasure cannot tell whose the saga is once its step record has expired",
                   "add " + references.begin()->first + " to " + graph.label(recorded) +
                       " with [(quadrille.v1.field).pii = INDIRECT]");
     }

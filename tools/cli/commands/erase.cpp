@@ -12,8 +12,6 @@ void add_erase(CLI::App& app, int& exit_code) {
   struct Arguments {
     DeploymentArguments deployment;
     lifecycle::ErasureRequest request;
-    std::vector<std::string> sagas;
-    bool no_saga = false;
     Person person;
   };
   auto arguments = std::make_shared<Arguments>();
@@ -33,17 +31,15 @@ void add_erase(CLI::App& app, int& exit_code) {
                    "FIELD=VALUE that identifies a person; repeat it for others")
       ->allow_extra_args(false)
       ->required();
-  auto* sagas =
-      command
-          ->add_option("--saga", arguments->sagas,
-                       "Id or key of a saga that refers to nobody and is this person's; repeat it to name them all")
-          ->allow_extra_args(false);
-  command->add_flag("--no-saga", arguments->no_saga, "None of the sagas that refer to nobody is this person's")
+  auto* sagas = command
+                    ->add_option("--saga", arguments->request.sagas,
+                                 "Id or key of a listed saga whose values are this person's; repeat it for others")
+                    ->allow_extra_args(false);
+  command->add_flag("--no-saga", arguments->request.no_saga, "None of the sagas that are still listed is this person's")
       ->excludes(sagas);
   arguments->person.add_to(*command);
   command->callback([arguments, &exit_code] {
     if (arguments->deployment.options.apply) arguments->person.check();
-    if (arguments->no_saga || !arguments->sagas.empty()) arguments->request.sagas = arguments->sagas;
     exit_code = arguments->deployment.run([&](const checker::Contracts& contracts, const recover::Options& options) {
       return lifecycle::erase(contracts.reading().model, options, arguments->request,
                               {arguments->person.name(), arguments->person.why}, std::cout);

@@ -2,14 +2,13 @@
 
 #include "contract/personal.hpp"
 #include "core/utf8.hpp"
-#include "quadrille/error.hpp"
+#include "postgres/array_text.hpp"
 #include "runtime/steps/erased.hpp"
 
 #include <google/protobuf/text_format.h>
-#include <google/protobuf/util/message_differencer.h>
+#include <google/protobuf/unknown_field_set.h>
 
 #include <algorithm>
-#include <cctype>
 
 namespace quadrille::erasure {
 namespace {
@@ -32,13 +31,38 @@ std::vector<std::string> values_in(const pb::Message& message, const pb::FieldDe
   return values;
 }
 
-/// The other elements keep their order.
+std::string as_storable_text(const std::string& bytes) { return is_text(bytes) ? bytes : postgres::to_bytea(bytes); }
+
+std::string place_of(const std::string& enclosing, int number) {
+  return enclosing + (enclosing.empty() ? "" : ".") + std::to_string(number);
+}
+
+/// The entries of a map have no stable order, so their keys name them.
+std::string place_of_element(const std::string& place, const pb::Message& message, const pb::FieldDescriptor& field,
+                             int index) {
+  if (!field.is_repeated()) return place;
+  if (!field.is_map()) return place + "[" + std::to_string(index) + "]";
+  const auto& entry = message.GetReflection()->GetRepeatedMessage(message, &field, index);
+  return place + "[" + as_storable_text(values_in(entry, *entry.GetDescriptor()->field(0)).front()) + "]";
+}
+
+bool is_blank(const pb::FieldDescriptor& field, const std::string& content) {
+  if (field.cpp_type() == pb::FieldDescriptor::CPPTYPE_STRING)
+    return content.empty() || content == runtime::erased_text;
+  if (field.enum_type() != nullptr) return content == field.default_value_enum()->name();
+  return content.find_first_not_of(" \n{}") == std::string::npos || content == "0" || content == "false";
+}
+
 void erase_element(pb::Message& message, const pb::FieldDescriptor& field, int index) {
   const auto& reflection = *message.GetReflection();
-  if (field.type() == pb::FieldDescriptor::TYPE_STRING)
-    return reflection.SetRepeatedString(&message, &field, index, runtime::erased_text);
-  for (int i = index + 1; i < reflection.FieldSize(message, &field); ++i)
-    reflection.SwapElements(&message, &field, i - 1, i);
+  if (field.message_type() != nullptr) return reflection.MutableRepeatedMessage(&message, &field, index)->Clear();
+  if (field.cpp_type() == pb::FieldDescriptor::CPPTYPE_STRING)
+    return reflection.SetRepeatedString(&message, &field, index,
+                                        field.type() == pb::FieldDescriptor::TYPE_STRING ? runtime::erased_text : "");
+  if (field.enum_type() != nullptr)
+    return reflection.SetRepeatedEnum(&message, &field, index, field.default_value_enum());
+  if (!pb::TextFormat::ParseFieldValueFromString("0", &field, &message)) return;  // appends a zero of any type
+  reflection.SwapElements(&message, &field, index, reflection.FieldSize(message, &field) - 1);
   reflection.RemoveLast(&message, &field);
 }
 
@@ -59,43 +83,78 @@ void erase_value(pb::Message& message, const pb::FieldDescriptor& field, int ind
   }
 }
 
-}  // namespace
-
-Reference Reference::parse(const std::string& text) {
-  const auto separator = text.find('=');
-  if (separator == std::string::npos || separator == 0 || separator + 1 == text.size())
-    throw Error(Disposition::stop, "a reference is FIELD=VALUE, such as customer_id=c-17, not '" + text + "'");
-  return {text.substr(0, separator), text.substr(separator + 1)};
+bool has_place_within(const Places& places, const std::string& prefix) {
+  const auto next = places.lower_bound(prefix);
+  return next != places.end() && next->starts_with(prefix);
 }
 
-std::string Reference::search_bytes() const {
-  return value.find_first_not_of("-0123456789") == std::string::npos ? "" : value;
-}
-
-bool Reference::occurs_in(const std::string& bytes) const {
-  const auto in_word = [&](std::size_t place) {
-    return place < bytes.size() && std::isalnum(static_cast<unsigned char>(bytes[place])) != 0;
-  };
-  for (auto at = bytes.find(value); at != std::string::npos; at = bytes.find(value, at + 1))
-    if ((!in_word(at - 1) && !in_word(at + value.size())) ||
-        (at > 0 && static_cast<unsigned char>(bytes[at - 1]) == value.size()))
-      return true;
-  return false;
-}
-
-void clear_guests(pb::Message& message, const std::string& reference_field) {
-  const auto* own = message.GetDescriptor()->FindFieldByName(reference_field);
-  const bool names_owner = own != nullptr && contract::use_of(*own).pii() == v1::Field::INDIRECT;
+/// Returns true if a value was there.
+bool erase_places(pb::Message& message, const std::string& enclosing, const Places& places) {
   const auto& reflection = *message.GetReflection();
+  bool changed = false;
+  // The erasure may have run with a copy of the contracts that has more fields.
+  auto& unknown = *reflection.MutableUnknownFields(&message);
+  for (int i = unknown.field_count(); i-- > 0;) {
+    const auto place = place_of(enclosing, unknown.field(i).number());
+    if (!places.contains(place)) continue;
+    const auto& field = unknown.field(i);
+    if (field.type() == pb::UnknownField::TYPE_LENGTH_DELIMITED && field.length_delimited() == runtime::erased_text)
+      continue;
+    unknown.DeleteSubrange(i, 1);
+    changed = true;
+  }
   std::vector<const pb::FieldDescriptor*> fields;
   reflection.ListFields(message, &fields);
   for (const auto* field : fields) {
-    if (field->message_type() == nullptr) continue;
-    if (field->is_repeated() || (names_owner && field != own))
+    const auto place = place_of(enclosing, field->number());
+    if (!has_place_within(places, place)) continue;
+    if (field->is_map() && places.contains(place)) {
       reflection.ClearField(&message, field);
-    else
-      clear_guests(*reflection.MutableMessage(&message, field), reference_field);
+      changed = true;
+      continue;
+    }
+    int index = 0;
+    for (const auto& content : values_in(message, *field)) {
+      const auto element = place_of_element(place, message, *field, index);
+      if (places.contains(element) && !is_blank(*field, content)) {
+        erase_value(message, *field, index);
+        changed = true;
+      } else if (field->message_type() != nullptr && has_place_within(places, element + ".")) {
+        changed |= erase_places(field->is_repeated() ? *reflection.MutableRepeatedMessage(&message, field, index)
+                                                     : *reflection.MutableMessage(&message, field),
+                                element, places);
+      }
+      ++index;
+    }
   }
+  return changed;
+}
+
+void add_values(const pb::Message& message, const pb::FieldDescriptor& field, const std::string& place,
+                const References& references, Contents& contents) {
+  constexpr std::size_t shortest_distinctive = 6;
+  auto values = values_in(message, field);
+  if (field.is_map()) {
+    std::ranges::sort(values);
+    std::string all;
+    for (const auto& entry : values) all += entry;
+    contents.values.push_back({place, std::string(field.full_name()), std::move(all), false, references});
+    return;
+  }
+  for (int index = 0; const auto& content : values) {
+    const bool is_distinctive =
+        field.cpp_type() == pb::FieldDescriptor::CPPTYPE_STRING && content.size() >= shortest_distinctive;
+    if (!is_blank(field, content))
+      contents.values.push_back({place_of_element(place, message, field, index), std::string(field.full_name()),
+                                 content, is_distinctive, references});
+    ++index;
+  }
+}
+
+}  // namespace
+
+bool has_text(const std::string& bytes, const std::set<std::string>& texts) {
+  return std::ranges::any_of(texts, [&](const std::string& text) { return bytes.find(text) != std::string::npos; });
 }
 
 std::set<v1::Field::Pii> marks_in(const pb::Descriptor* type) {
@@ -114,9 +173,6 @@ std::set<v1::Field::Pii> marks_in(const pb::Descriptor* type) {
   return marks;
 }
 
-PersonalValues::PersonalValues(const pb::DescriptorPool& pool, Reference reference, std::set<std::string> all)
-    : pool_(pool), reference_(std::move(reference)), all_(std::move(all)) {}
-
 const v1::Field& PersonalValues::marks_of(const ProtoField& field) {
   const auto [entry, is_new] = marks_.try_emplace(&field);
   if (is_new) {
@@ -126,21 +182,22 @@ const v1::Field& PersonalValues::marks_of(const ProtoField& field) {
   return entry->second;
 }
 
-bool PersonalValues::has_reference(const pb::Descriptor& type, bool needs_mark, std::set<const pb::Descriptor*>& seen) {
+bool PersonalValues::has_reference(const pb::Descriptor& type, const std::string& name, bool needs_mark,
+                                   std::set<const pb::Descriptor*>& seen) {
   if (!seen.insert(&type).second) return false;
   for (int i = 0; i < type.field_count(); ++i)
     if (const auto& field = *type.field(i);
         field.message_type() != nullptr
-            ? has_reference(*field.message_type(), needs_mark, seen)
-            : field.name() == reference_.field && (!needs_mark || marks_of(field).pii() == v1::Field::INDIRECT))
+            ? has_reference(*field.message_type(), name, needs_mark, seen)
+            : field.name() == name && (!needs_mark || marks_of(field).pii() == v1::Field::INDIRECT))
       return true;
   return false;
 }
 
-bool PersonalValues::can_refer(const std::string& type, bool needs_mark) {
+bool PersonalValues::can_refer(const std::string& type, const std::string& field, bool needs_mark) {
   std::set<const pb::Descriptor*> seen;
   const auto* descriptor = pool_.FindMessageTypeByName(type);
-  return descriptor != nullptr && has_reference(*descriptor, needs_mark, seen);
+  return descriptor != nullptr && has_reference(*descriptor, field, needs_mark, seen);
 }
 
 std::unique_ptr<pb::Message> PersonalValues::parse(const std::string& type, const std::string& payload) {
@@ -150,133 +207,69 @@ std::unique_ptr<pb::Message> PersonalValues::parse(const std::string& type, cons
   return message->ParseFromString(payload) ? std::move(message) : nullptr;
 }
 
-void PersonalValues::walk(Proto& message, Owner owner, bool direct, const Visitor& visitor) {
+References PersonalValues::references_in(const Proto& message, const std::set<std::string>& unmarked, bool is_nested) {
+  References given;
+  References missing;
+  const auto& type = *message.GetDescriptor();
+  for (int i = 0; i < type.field_count(); ++i) {
+    const auto& field = *type.field(i);
+    const std::string name(field.name());
+    if (field.message_type() != nullptr || (marks_of(field).pii() != v1::Field::INDIRECT && !unmarked.contains(name)))
+      continue;
+    missing.insert(name + "=");
+    if (!field.is_repeated() && !message.GetReflection()->HasField(message, &field)) continue;
+    for (const auto& value : values_in(message, field))
+      if (!value.empty()) given.insert(name + "=" + as_storable_text(value));
+  }
+  // A part whose reference is empty is about somebody too, who need not be the person around it.
+  return given.empty() && is_nested ? missing : given;
+}
+
+void PersonalValues::walk(const Proto& message, Enclosing enclosing, const std::set<std::string>& unmarked,
+                          Contents& contents) {
   const auto& reflection = *message.GetReflection();
+  if (auto own = references_in(message, unmarked, !enclosing.place.empty()); !own.empty()) {
+    contents.references.insert(own.begin(), own.end());
+    if (enclosing.place.empty()) contents.top_level = own;
+    enclosing.references = std::move(own);
+  }
   std::vector<const ProtoField*> fields;
   reflection.ListFields(message, &fields);
   for (const auto* field : fields) {
-    if (field->name() != reference_.field || (visitor.needs_mark && marks_of(*field).pii() != v1::Field::INDIRECT))
-      continue;
-    const auto values = values_in(message, *field);
-    const auto is_erased = [this](const std::string& value) { return all_.contains(reference_.field + "=" + value); };
-    owner = std::ranges::all_of(values, is_erased) ? Owner::also_erased : Owner::other;
-    if (std::ranges::count(values, reference_.value) > 0) owner = Owner::person;
-    visitor.reference(owner);
-  }
-  for (const auto* field : fields) {
     const auto& marks = marks_of(*field);
-    if (marks.pii() == v1::Field::INDIRECT && field->message_type() == nullptr) visitor.indirect(message, *field);
-    const bool is_direct = marks.pii() == v1::Field::DIRECT || (direct && marks.pii() != v1::Field::INDIRECT);
+    const bool is_direct =
+        marks.pii() == v1::Field::DIRECT || (enclosing.is_direct && marks.pii() != v1::Field::INDIRECT);
     const auto* type = field->message_type();
+    const auto place = place_of(enclosing.place, field->number());
     // The keys of a map and the parts of a well-known type, such as Any, cannot be erased one by one.
     if (type == nullptr || (is_direct && (field->is_map() || type->file()->package() == "google.protobuf"))) {
-      if (is_direct && !marks.key()) visitor.value(message, *field, owner);
+      if (is_direct && !marks.key()) add_values(message, *field, place, enclosing.references, contents);
     } else if (field->is_repeated()) {
       for (int i = 0; i < reflection.FieldSize(message, field); ++i)
-        walk(*reflection.MutableRepeatedMessage(&message, field, i), owner, is_direct, visitor);
+        walk(reflection.GetRepeatedMessage(message, field, i),
+             {place_of_element(place, message, *field, i), enclosing.references, is_direct}, unmarked, contents);
     } else {
-      walk(*reflection.MutableMessage(&message, field), owner, is_direct, visitor);
+      walk(reflection.GetMessage(message, field), {place, enclosing.references, is_direct}, unmarked, contents);
     }
   }
 }
 
-PersonalValues::Referred PersonalValues::referred_by(const std::string& type, const std::string& payload,
-                                                     bool needs_mark) {
-  Referred referred;
-  const auto note = [&](Owner owner) { (owner == Owner::person ? referred.person : referred.others) = true; };
-  if (const auto message = parse(type, payload))
-    walk(*message, Owner::unknown, false, {.reference = note, .needs_mark = needs_mark});
-  return referred;
+Contents PersonalValues::read(const std::string& type, const std::string& payload,
+                              const std::set<std::string>& unmarked) {
+  Contents contents;
+  if (const auto message = parse(type, payload)) walk(*message, {}, unmarked, contents);
+  return contents;
 }
 
-PersonalValues::Referred PersonalValues::referred_by(const Event& event) {
-  return referred_by(event.type, event.payload, true);
+std::optional<std::string> PersonalValues::erased(const std::string& type, const std::string& payload,
+                                                  const Places& places) {
+  const auto message = places.empty() ? nullptr : parse(type, payload);
+  if (!message || !erase_places(*message, "", places)) return std::nullopt;
+  return message->SerializeAsString();
 }
 
-std::set<std::string> PersonalValues::references_in(const Event& event) {
-  std::set<std::string> references;
-  const auto note = [&](const Proto& holder, const ProtoField& field) {
-    for (auto& value : values_in(holder, field))
-      if (is_text(value)) references.insert(Reference{std::string(field.name()), std::move(value)}.text());
-  };
-  if (const auto message = parse(event.type, event.payload)) walk(*message, Owner::unknown, false, {.indirect = note});
-  return references;
-}
-
-PersonalValues::Referred PersonalValues::referred_by_command(const std::string& type, const std::string& payload) {
-  return referred_by(type, payload, false);
-}
-
-bool PersonalValues::has_unassigned_value(const Event& event) {
-  bool found = false;
-  const auto note = [&](Proto&, const ProtoField&, Owner owner) { found |= owner == Owner::unknown; };
-  if (const auto message = parse(event.type, event.payload)) walk(*message, Owner::unknown, false, {.value = note});
-  return found;
-}
-
-void PersonalValues::learn(const Event& event) {
-  const auto message = parse(event.type, event.payload);
-  if (!message) return;
-  bool refers_to_person = false;
-  std::set<std::string> unassigned;
-  const auto note_reference = [&](Owner owner) { refers_to_person |= owner == Owner::person; };
-  const auto note_value = [&](Proto& holder, const ProtoField& field, Owner owner) {
-    for (const auto& value : values_in(holder, field)) {
-      if (owner == Owner::other) of_others_.insert(value);
-      if (owner == Owner::person) of_person_.insert(value);
-      if (owner == Owner::unknown) unassigned.insert(value);
-    }
-  };
-  walk(*message, Owner::unknown, false, {.reference = note_reference, .value = note_value});
-  // Only the values beside the reference count. One in another event may be a copy of the person's erased value.
-  if (refers_to_person && !unassigned.empty()) {
-    sagas_with_unassigned_value_.insert(event.saga_id);
-    for (const auto& value : unassigned) sagas_by_unassigned_value_[value].insert(event.saga_id);
-  }
-  clear_guests(*message, reference_.field);
-  walk(*message, Owner::unknown, false, {.reference = [&](Owner) { sagas_with_owner_.insert(event.saga_id); }});
-}
-
-bool PersonalValues::is_only_a_guest(const std::string& saga_id) const {
-  return sagas_with_unassigned_value_.contains(saga_id) && !sagas_with_owner_.contains(saga_id) && !is_claimed(saga_id);
-}
-
-bool PersonalValues::may_be_anothers(const std::string& value) const {
-  if (of_others_.contains(value)) return true;
-  const auto sagas = sagas_by_unassigned_value_.find(value);
-  return !of_person_.contains(value) && sagas != sagas_by_unassigned_value_.end() &&
-         std::ranges::any_of(sagas->second, [this](const std::string& id) { return is_only_a_guest(id); });
-}
-
-std::optional<std::string> PersonalValues::erased(const std::string& type, const std::string& payload) {
-  const auto message = parse(type, payload);
-  if (!message) return std::nullopt;
-  const auto erase = [this](Proto& holder, const ProtoField& field, Owner owner) {
-    if (owner != Owner::person && owner != Owner::unknown) return;
-    const auto values = values_in(holder, field);
-    for (auto index = values.size(); index-- > 0;) {
-      const auto& value = values[index];
-      if (owner == Owner::unknown && may_be_anothers(value)) continue;
-      if (field.type() == ProtoField::TYPE_STRING && !value.empty() && value != runtime::erased_text)
-        texts_.insert(value);
-      erase_value(holder, field, static_cast<int>(index));
-    }
-  };
-  walk(*message, Owner::unknown, false, {.value = erase});
-  // A NaN differs from itself, so the bytes decide first.
-  auto bytes = message->SerializeAsString();
-  if (bytes == payload || pb::util::MessageDifferencer::Equals(*message, *parse(type, payload))) return std::nullopt;
-  return bytes;
-}
-
-bool PersonalValues::has_text(const std::string& bytes) const {
-  constexpr std::size_t shortest = 6;
-  return std::ranges::any_of(texts_, [&](const std::string& text) {
-    return text.size() >= shortest && bytes.find(text) != std::string::npos && !of_others_.contains(text);
-  });
-}
-
-void PersonalValues::find_unmarked(const Proto& message, std::set<std::string>& found, bool is_marked) {
+void PersonalValues::find_unmarked(const Proto& message, const std::set<std::string>& texts,
+                                   std::set<std::string>& found, bool is_marked) {
   const auto& reflection = *message.GetReflection();
   const auto& unknown = reflection.GetUnknownFields(message);
   for (int i = 0; i < unknown.field_count(); ++i)
@@ -287,20 +280,16 @@ void PersonalValues::find_unmarked(const Proto& message, std::set<std::string>& 
   for (const auto* field : fields) {
     const bool marked = is_marked || marks_of(*field).pii() != v1::Field::PII_UNSPECIFIED;
     if (field->message_type() == nullptr) {
-      if (!marked && std::ranges::any_of(values_in(message, *field), [this](auto& text) { return has_text(text); }))
+      if (!marked && std::ranges::any_of(values_in(message, *field), [&](auto& text) { return has_text(text, texts); }))
         found.insert(std::string(field->full_name()) +
                      " has a copy of a value; mark it DIRECT, or NONE if the copy may stay");
     } else if (field->is_repeated()) {
       for (int i = 0; i < reflection.FieldSize(message, field); ++i)
-        find_unmarked(reflection.GetRepeatedMessage(message, field, i), found, marked);
+        find_unmarked(reflection.GetRepeatedMessage(message, field, i), texts, found, marked);
     } else {
-      find_unmarked(reflection.GetMessage(message, field), found, marked);
+      find_unmarked(reflection.GetMessage(message, field), texts, found, marked);
     }
   }
-}
-
-std::optional<std::string> PersonalValues::erased(const Event& event) {
-  return event.stream.category == "supervision" ? runtime::without_free_text(event) : erased(event.type, event.payload);
 }
 
 }  // namespace quadrille::erasure

@@ -1,9 +1,7 @@
 #pragma once
 
 #include "contract/model.hpp"
-#include "operations/erasure/personal_values.hpp"
-#include "operations/erasure/stored_rows.hpp"
-#include "runtime/steps/hand.hpp"
+#include "operations/erasure/decisions.hpp"
 
 namespace quadrille::erasure {
 
@@ -25,18 +23,17 @@ inline constexpr const char* saga_of_audit_row =
 struct ErasureScope {
   const contract::Model& model;
   PersonalValues& values;
+  const Decisions& decisions;
+  const Pass& pass;
   const Texts& saga_ids;
   const std::vector<Event>& events;  ///< of these sagas, from all databases
 };
 
+/// Throws Error(stop) if the user may not change events.
+void require_owner(Transaction& transaction, const std::string& participant);
+
 /// Erases the values from every framework table of the participant's database, which needs its owner.
 [[nodiscard]] RowCounts erase_rows(Transaction& transaction, const contract::Participant& participant,
                                    const ErasureScope& scope);
-
-/// Adds an audit row for each saga that has none yet, and a second one for a claim. Returns their message ids.
-std::set<std::string> audit_erasure(Transaction& transaction, const std::string& participant, const ErasureScope& scope,
-                                    const runtime::Hand& hand);
-/// Returns the saga id in the message id of such a row, and passes a claim on to `values`.
-[[nodiscard]] std::string read_audited_saga(std::string name, PersonalValues& values);
 
 }  // namespace quadrille::erasure

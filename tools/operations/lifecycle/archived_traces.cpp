@@ -2,6 +2,7 @@
 
 #include "core/utf8.hpp"
 #include "operations/erasure/row_erasure.hpp"
+#include "operations/lifecycle/surroundings.hpp"
 #include "postgres/array_text.hpp"
 
 #include <algorithm>
@@ -9,79 +10,44 @@
 namespace quadrille::lifecycle {
 namespace {
 
-/// By the database whose events have them, as FIELD=VALUE.
+/// What the index has of a saga, by the databases with its events.
 using References = std::map<const Database*, std::set<std::string>>;
-using Histories = std::map<const Database*, std::map<StreamName, std::set<std::string>>>;
 
-std::string field_of(const std::string& reference) { return reference.substr(0, reference.find('=')); }
-
-/// The fields that have several values.
-std::set<std::string> ambiguous_fields(const References& references) {
-  std::map<std::string, std::string> first;
-  std::set<std::string> fields;
-  for (const auto& [database, texts] : references)
-    for (const auto& text : texts)
-      if (first.try_emplace(field_of(text), text).first->second != text) fields.insert(field_of(text));
-  return fields;
-}
-
-References own_references(erasure::PersonalValues& values, const std::vector<StoredEvent>& events) {
-  References references;
-  for (const auto& [database, event] : events) references[database].merge(values.references_in(event));
-  return references;
-}
-
-/// True if each of the references, if there is any, is only that of a guest in the saga.
-bool lacks_owner(const Deployment& deployment, const std::vector<StoredEvent>& saga, const References& references) {
-  for (const auto& [database, texts] : references)
-    for (const auto& text : texts) {
-      const auto field = field_of(text);
-      erasure::PersonalValues values(*deployment.options.types, {field, text.substr(field.size() + 1)});
-      for (const auto& stored : saga) values.learn(stored.event);
-      if (!values.is_only_a_guest(saga.front().event.saga_id)) return false;
-    }
-  return true;
-}
-
-/// The references in all events of the sagas' aggregates that are not shared.
-Histories read_histories(const Deployment& deployment, erasure::PersonalValues& values, const StoredSagas& sagas) {
-  constexpr std::size_t streams_per_query = 1'000;
-  Histories histories;
+/// Whom these sagas refer to, together with the other sagas of their aggregates that are not shared.
+erasure::Referents referents_of(const Deployment& deployment, erasure::PersonalValues& values,
+                                const StoredSagas& sagas) {
+  std::map<const Database*, std::set<StreamName>> streams;
   for (const auto& [id, events] : sagas)
     for (const auto& [database, event] : events)
       if (const auto* type = deployment.model.find_event(event.type); type != nullptr && !type->shared)
-        histories[database][event.stream];
-  for (auto& [database, streams] : histories)
-    for (auto next = streams.begin(); next != streams.end();) {
-      std::vector<StreamName> names;
-      for (; next != streams.end() && names.size() < streams_per_query; ++next) names.push_back(next->first);
-      for (const auto& [stream, history] : database->store->begin()->events().load(names))
-        for (const auto& event : history) streams[stream].merge(values.references_in(event));
-    }
-  return histories;
+        streams[database].insert(event.stream);
+  std::set<std::string> ids;
+  for (const auto& [database, names] : streams) ids.merge(sagas_on(*database, names));
+  std::erase_if(ids, [&](const std::string& id) { return sagas.contains(id); });
+  StoredSagas around;
+  load_sagas(deployment, std::move(ids), around);
+  erasure::Referents referents;
+  for (const auto* some : {&sagas, &std::as_const(around)})
+    for (const auto& [id, events] : *some)
+      for (const auto& stored : events)
+        if (stored.event.stream.category != "supervision")
+          referents.add(personal_event(deployment.model, stored, values.read(stored.event.type, stored.event.payload)));
+  referents.resolve();
+  return referents;
 }
 
-/// A later saga on an aggregate need not repeat the reference. That of the other sagas counts if it is the only one.
-References references_of(erasure::PersonalValues& values, const std::vector<StoredEvent>& events,
-                         Histories& histories) {
-  auto references = own_references(values, events);
-  auto nearby = references;
-  for (const auto& [database, event] : events) {
-    const auto& texts = histories[database][event.stream];
-    nearby[database].insert(texts.begin(), texts.end());
-  }
-  const auto ambiguous = ambiguous_fields(nearby);
-  for (const auto& [database, texts] : nearby)
-    for (const auto& text : texts)
-      if (!ambiguous.contains(field_of(text))) references[database].insert(text);
-  return references;
+bool has_one_reference(const erasure::PersonalValue& value) {
+  return value.references.size() == 1 &&
+         erasure::field_of(*value.references.begin()) + "=" != *value.references.begin();
 }
 
-/// Returns false if the saga names its owner or has no DIRECT value without a reference.
+/// Returns false if the saga has an owner, or no DIRECT value without a reference.
 bool mark_if_unassigned(const Deployment& deployment, erasure::PersonalValues& values,
-                        const std::vector<StoredEvent>& events, References& references) {
-  if (!lacks_owner(deployment, events, references) || std::ranges::none_of(events, [&](const StoredEvent& stored) {
-        return values.has_unassigned_value(stored.event);
+                        const std::vector<StoredEvent>& events, const erasure::References& of_saga,
+                        References& references) {
+  if (std::ranges::any_of(of_saga, erasure::is_owner_mark) ||
+      std::ranges::all_of(events, [&](const StoredEvent& stored) {
+        return std::ranges::all_of(values.read(stored.event.type, stored.event.payload).values, has_one_reference);
       }))
     return false;
   for (const auto& [database, event] : events)
@@ -93,7 +59,7 @@ bool mark_if_unassigned(const Deployment& deployment, erasure::PersonalValues& v
   return true;
 }
 
-/// A row is in the database that loses the references, so a backup of it has either the row or the events.
+/// A row is in each database that loses events of the saga, so a backup of it has either the row or the events.
 void add_to_index(const Database& database, const std::map<std::string, References>& sagas,
                   const std::set<std::string>& leaving_values, std::chrono::days lifetime) {
   Texts ids;
@@ -124,14 +90,37 @@ void add_to_index(const Database& database, const std::map<std::string, Referenc
 
 }  // namespace
 
-bool needs_saga_for_erasure(const Deployment& deployment, const Event& event, const std::vector<StoredEvent>& saga,
-                            bool has_references) {
-  erasure::PersonalValues values(*deployment.options.types, {});
-  const auto references = own_references(values, saga);
-  if (lacks_owner(deployment, saga, references)) return has_references && values.has_unassigned_value(event);
-  return std::ranges::any_of(ambiguous_fields(references), [&](const std::string& field) {
-    return erasure::PersonalValues(*deployment.options.types, {field, ""}).has_unassigned_value(event);
+bool needs_saga_for_erasure(const Deployment& deployment, const Event& event, const std::vector<StoredEvent>& saga) {
+  erasure::PersonalValues values(*deployment.options.types);
+  erasure::References references;
+  for (const auto& stored : saga) {
+    auto contents = values.read(stored.event.type, stored.event.payload);
+    references.merge(stored.event.hops <= 1 ? erasure::with_owner_marks(contents) : contents.references);
+  }
+  if (std::erase_if(references, erasure::is_owner_mark) > 0 && references.size() == 1) return false;
+  std::set<std::string> fields;
+  for (const auto& reference : references) fields.insert(erasure::field_of(reference));
+  return std::ranges::any_of(values.read(event.type, event.payload).values,
+                             [&](const auto& value) { return fields.size() > 1 || !has_one_reference(value); });
+}
+
+std::map<std::string, erasure::References> archived_references(const Deployment& deployment,
+                                                               const std::set<std::string>& saga_ids,
+                                                               const erasure::References& people) {
+  auto known = people;
+  for (const auto& person : people) known.insert(erasure::owner_mark(erasure::field_of(person)));
+  std::map<std::string, erasure::References> sagas;
+  erasure::in_pieces(saga_ids, 1'000, [&](const Texts& piece) {
+    for (const auto& [name, database] : deployment.databases)
+      for (const auto& row :
+           query(*database.store,
+                 "SELECT DISTINCT saga_id, coalesce(k.text, '(unknown)=') FROM quadrille.archived_sagas CROSS JOIN "
+                 "unnest(refers_to) AS r (fingerprint) LEFT JOIN unnest($2::text[]) AS k (text) ON "
+                 "quadrille.fingerprint(k.text) = r.fingerprint WHERE saga_id = ANY ($1::text[])",
+                 {postgres::array_of(piece), postgres::array_of(Texts(known.begin(), known.end()))}))
+        sagas[row[0]].insert(row[1]);
   });
+  return sagas;
 }
 
 std::set<std::string> archived_sagas_of(const Database& database, const erasure::Reference& reference) {
@@ -148,8 +137,8 @@ std::set<std::string> archived_sagas_of(const Database& database, const erasure:
 
 void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas,
                          const std::set<std::string>& leaving_values, std::chrono::days lifetime) {
-  erasure::PersonalValues values(*deployment.options.types, {});
-  auto histories = read_histories(deployment, values, sagas);
+  erasure::PersonalValues values(*deployment.options.types);
+  const auto referents = referents_of(deployment, values, sagas);
   std::map<std::string, References> references;  // by saga id
   std::set<std::string> ids;
   std::set<std::string> unassigned;
@@ -157,8 +146,9 @@ void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas,
   std::map<std::string, std::string> saga_by_name;
   for (const auto& [id, events] : sagas) {
     ids.insert(id);
-    references[id] = references_of(values, events, histories);
-    if (mark_if_unassigned(deployment, values, events, references[id])) unassigned.insert(id);
+    auto& indexed = references[id];
+    for (const auto& stored : events) indexed.try_emplace(stored.database, referents.of_saga(id));
+    if (mark_if_unassigned(deployment, values, events, referents.of_saga(id), indexed)) unassigned.insert(id);
     saga_by_name[id] = id;
     for (const auto& stored : events)
       for (auto& name : erasure::audit_names(stored.event)) saga_by_name[std::move(name)] = id;
@@ -177,10 +167,8 @@ void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas,
           positions[saga->second].push_back(row[0]);
     for (const auto& [id, rows] : positions) {
       Texts all{id};
-      if (unassigned.contains(id))
-        unassigned_with_audit_rows.push_back(id);
-      else
-        for (const auto& [database, texts] : references.at(id)) all.insert(all.end(), texts.begin(), texts.end());
+      std::ranges::remove_copy_if(referents.of_saga(id), std::back_inserter(all), erasure::is_owner_mark);
+      if (unassigned.contains(id)) unassigned_with_audit_rows.push_back(id);
       query(store, "UPDATE quadrille.audit SET refers_to = $2::text[] WHERE position = ANY ($1::bigint[])",
             {postgres::array_of(rows), postgres::array_of(all)});
     }

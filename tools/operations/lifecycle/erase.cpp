@@ -18,15 +18,22 @@
 namespace quadrille::lifecycle {
 namespace {
 
+constexpr std::size_t sagas_per_transaction = 200;
+
 class EraseCommand {
  public:
   EraseCommand(const Deployment& deployment, const ErasureRequest& request, const runtime::Hand& hand)
-      : deployment_(deployment), request_(request), hand_(hand) {
+      : deployment_(deployment),
+        request_(request),
+        hand_(hand),
+        values_(*deployment.options.types),
+        decisions_(values_),
+        evidence_{deployment, values_, decisions_, {request.references.begin(), request.references.end()}} {
     require_all_databases(deployment);
-    if (request.sagas && !request.sagas->empty() && request.references.size() != 1)
+    if (!request.sagas.empty() && request.references.size() != 1)
       throw Error(Disposition::stop, "--saga needs exactly one --reference, which tells whose saga it is");
-    for (const auto& reference : request.references)
-      people_.emplace_back(deployment, erasure::Reference::parse(reference), request.references);
+    for (const auto& reference : evidence_.people)
+      people_.emplace_back(evidence_, erasure::Reference::parse(reference));
   }
 
   bool run() {
@@ -34,12 +41,16 @@ class EraseCommand {
     const bool apply = deployment_.options.apply;
     std::optional<RemovalLock> lock;
     if (apply) lock.emplace(deployment_);
+    for (const auto& [name, database] : deployment_.databases) decisions_.read(*database.store, evidence_.people);
     // A step may record a value once more, so rounds follow until one changes no event. The first round proves
     // nothing, because an interrupted command may have erased the events a moment ago.
     for (int round = 1;; ++round) {
       require_current_instances(deployment_);
       if (apply) await_delivery(deployment_);
-      if (!search(round == 1)) return false;
+      const bool allowed = search(round == 1);
+      // Only this command still recognizes a copy of what its first round has erased.
+      if (apply && (allowed || round > 1)) store_decisions();
+      if (!allowed) return false;
       const bool changed_events = erase_in_databases();
       if (!apply || (round > 1 && !changed_events)) break;
       if (round == max_rounds) throw Error(Disposition::retry, "new values keep being recorded; repeat this command");
@@ -57,18 +68,20 @@ class EraseCommand {
   /// Returns false if something forbids the erasure.
   bool search(bool is_first) {
     bool allowed = true;
+    until_ = {};
+    for (const auto& [name, database] : deployment_.databases) until_ = std::max(until_, database.store->now());
     for (auto& person : people_) person.update();
     if (is_first) {
       // This follows the search, so that a step record which expires meanwhile is noticed by one of the two.
-      std::set<std::string> fields;
-      for (auto& person : people_) fields.insert(person.values().reference().field);
-      for (const auto& field : fields) of_expired_commands_.merge(sagas_of_expired_commands(deployment_, field));
-      for (const auto& name : request_.sagas.value_or(Texts())) allowed &= assign(name);
-      if (request_.sagas && !request_.sagas->empty()) people_.front().update();
+      for (const auto& field : evidence_.fields())
+        of_expired_commands_.merge(sagas_of_expired_commands(deployment_, field));
+      for (const auto& name : request_.sagas) allowed &= claim(name);
+      if (!request_.sagas.empty()) people_.front().update();
     }
+    for (auto& person : people_) decide(person, is_first);
     for (auto& person : people_) {
       if (is_first)
-        deployment_.print(person.values().reference().text() + ": sagas: " +
+        deployment_.print(person.reference().text() + ": sagas: " +
                           std::to_string(person.sagas().size() - person.sagas().count(PersonSearch::no_saga)));
       auto obstacles = person.obstacles();
       std::ranges::copy(find_remains(person), std::back_inserter(obstacles));
@@ -81,80 +94,101 @@ class EraseCommand {
     return allowed;
   }
 
-  /// The sagas that may be of one of the people, although nothing says so.
-  [[nodiscard]] UnassignedSagas unassigned() const {
+  /// Adds a decision for each saga in the first round, and later for those that have changed.
+  void decide(const PersonSearch& person, bool is_first) {
+    auto& pass = passes_[&person] = {person.reference().text(), until_};
+    for (const auto& [id, events] : person.sagas())
+      for (const auto& stored : events) pass.until = std::max(pass.until, stored.event.recorded_at);
+    for (const auto& [id, events] : person.sagas()) {
+      auto decision = person.assessment().decision(id);
+      const bool has_free_text = std::ranges::any_of(
+          events, [](const StoredEvent& stored) { return runtime::without_free_text(stored.event).has_value(); });
+      const auto [last, is_new] = last_decided_.try_emplace({&person, id}, decision.events);
+      if (!is_first && !is_new && !has_free_text && last->second == decision.events) continue;
+      last->second = decision.events;
+      decisions_.add(id, pass, std::move(decision));
+    }
+  }
+
+  /// The sagas around the people's own that have undecided values.
+  [[nodiscard]] UnassignedSagas unassigned_nearby() const {
+    UnassignedSagas sagas;
+    for (const auto& person : people_)
+      sagas.insert(person.assessment().unassigned().begin(), person.assessment().unassigned().end());
+    return sagas;
+  }
+
+  /// The other sagas that may be of one of the people, although nothing says so.
+  [[nodiscard]] UnassignedSagas unassigned_elsewhere() const {
     auto sagas = of_expired_commands_;
-    for (const auto& person : people_) sagas.insert(person.unassigned().begin(), person.unassigned().end());
     for (const auto& person : people_)
       std::erase_if(sagas, [&](const auto& saga) {
-        return person.sagas().contains(saga.first) && !person.unassigned().contains(saga.first);
+        return person.sagas().contains(saga.first) || person.assessment().unassigned().contains(saga.first);
       });
     return sagas;
   }
 
-  /// Gives the person the unassigned sagas with this id or key. Returns false if the name fits none of theirs.
-  bool assign(const std::string& name) {
+  /// Gives the person the unassigned saga with this id or key. Returns false unless the name fits exactly one.
+  bool claim(const std::string& name) {
+    auto& person = people_.front();
     std::set<std::string> ids{name};
     for (const auto& entry : deployment_.databases)
       ids.merge(archived_sagas_of(entry.second, unassigned_with_key(name)));
-    const auto is_named = [&](const Event& event) {
-      const auto* type = deployment_.model.find_event(event.type);
-      return ids.contains(event.saga_id) || (event.stream.key == name && type != nullptr && !type->shared);
-    };
-    auto& person = people_.front();
-    bool found = false;
-    for (const auto& [id, event] : unassigned())
-      if (is_named(event)) {
-        person.assign(id);
-        found = true;
-      }
-    for (const auto& [id, events] : person.sagas())
-      found |= ids.contains(id) || std::ranges::any_of(events, is_named, &StoredEvent::event);
-    if (!found)
-      deployment_.print("--saga " + name + " is neither this person's nor among the sagas that refer to nobody; " +
-                        "a saga on a shared aggregate needs its id");
-    return found;
+    auto listed = unassigned_nearby();
+    listed.merge(unassigned_elsewhere());
+    std::erase_if(listed, [&](const auto& saga) { return !ids.contains(saga.first) && saga.second.key != name; });
+    bool is_own = false;
+    for (const auto& [id, events] : person.sagas()) {
+      if (!ids.contains(id) &&
+          std::ranges::none_of(events, [&](const StoredEvent& stored) { return stored.event.stream.key == name; }))
+        continue;
+      // The command is being repeated, and must not claim the next saga with this key.
+      if (person.assessment().is_claimed(id)) return true;
+      is_own = true;
+    }
+    if (listed.size() == 1) person.claim(listed.begin()->first);
+    if (listed.size() == 1 || (listed.empty() && is_own)) return true;
+    deployment_.print("--saga " + name +
+                      (listed.empty() ? " is neither this person's nor among the listed sagas"
+                                      : " is the key of several listed sagas; give their ids"));
+    return false;
   }
 
-  void print_unassigned(const UnassignedSagas& sagas) const {
-    constexpr std::size_t examples_per_type = 10;
-    std::map<std::string, std::vector<const Event*>> by_type;
-    for (const auto& [id, event] : sagas) by_type[event.type].push_back(&event);
-    deployment_.print("Sagas that have DIRECT values and refer to nobody, but may be this person's:");
-    for (const auto& [type, events] : by_type) {
-      deployment_.print("  " + type + ": " + std::to_string(events.size()));
-      for (const auto* event : std::span(events).first(std::min(events.size(), examples_per_type)))
-        deployment_.print("    saga " + event->saga_id +
-                          (event->id.empty() ? ", archived" : ", key " + event->stream.key));
-      if (events.size() > examples_per_type) deployment_.print("    and others");
+  void print_unassigned(const std::string& heading, const UnassignedSagas& sagas, std::size_t most_per_type) const {
+    if (sagas.empty()) return;
+    std::map<std::string, Texts> by_type;
+    for (const auto& [id, saga] : sagas) {
+      auto line = "    saga " + id + (saga.fields.empty() ? ", archived" : ", key " + saga.key);
+      for (const auto& field : saga.fields) line += (field == *saga.fields.begin() ? ": " : ", ") + field;
+      by_type[saga.type].push_back(std::move(line));
     }
-    deployment_.print(
-        std::string(deployment_.options.apply ? "The erasure may be incomplete." : "Nothing was changed.") +
-        " Look the person up in your own records. Repeat this command with --saga ID_OR_KEY for each of these sagas "
-        "that is theirs, or with --no-saga if none is.");
+    deployment_.print(heading);
+    for (const auto& [type, lines] : by_type) {
+      deployment_.print("  " + type + ": " + std::to_string(lines.size()));
+      for (const auto& line : std::span(lines).first(std::min(lines.size(), most_per_type))) deployment_.print(line);
+      if (lines.size() > most_per_type) deployment_.print("    and others");
+    }
   }
 
   /// The places in which values would stay. They forbid the erasure, because nothing shows a copy once its original
   /// is gone.
-  std::set<std::string> find_remains(PersonSearch& person) {
-    auto& values = person.values();
-    std::vector<std::pair<const Event*, std::string>> results;
-    for (const auto& [id, events] : person.sagas())
-      for (const auto& [database, event] : events)
-        if (event.stream.category != "supervision")
-          results.emplace_back(&event, values.erased(event).value_or(event.payload));
-    if (values.has_text(hand_.who + "\n" + hand_.why))
+  std::set<std::string> find_remains(const PersonSearch& person) {
+    const auto texts = person.assessment().texts();
+    if (erasure::has_text(hand_.who + "\n" + hand_.why, texts))
       throw Error(Disposition::stop, "--who and --why are kept, so they must not contain a value that is to be erased");
     std::set<std::string> remains;
-    for (const auto& [event, payload] : results) {
-      if (const auto message = values.parse(event->type, payload))
-        values.find_unmarked(*message, remains);
-      else
-        remains.insert("the contracts cannot read events of type " + event->type + "; add that type");
-      if (const auto* type = deployment_.model.find_event(event->type); type != nullptr && payload != event->payload)
-        for (const auto& subject : {type->publish_to, type->subject})
-          if (!subject.empty()) outside_subjects_.insert(subject);
-    }
+    for (const auto& [id, events] : person.sagas())
+      for (const auto& [database, event] : events) {
+        if (event.stream.category == "supervision") continue;
+        const auto erased = decisions_.erased(event);
+        if (const auto message = values_.parse(event.type, erased.value_or(event.payload)))
+          values_.find_unmarked(*message, texts, remains);
+        else
+          remains.insert("the contracts cannot read events of type " + event.type + "; add that type");
+        if (const auto* type = deployment_.model.find_event(event.type); type != nullptr && erased)
+          for (const auto& subject : {type->publish_to, type->subject})
+            if (!subject.empty()) outside_subjects_.insert(subject);
+      }
     return remains;
   }
 
@@ -187,9 +221,29 @@ class EraseCommand {
     });
   }
 
+  [[nodiscard]] bool is_decided_now(const PersonSearch& person, const std::string& saga_id) const {
+    return decisions_.of(saga_id).contains(passes_.at(&person));
+  }
+
+  /// Stores all decisions before the first value goes, because that value may be the evidence for others.
+  void store_decisions() {
+    for (const auto& person : people_) {
+      std::set<std::string> ids;
+      for (const auto& [id, events] : person.sagas())
+        if (is_decided_now(person, id)) ids.insert(id);
+      for (const auto& entry : deployment_.databases) {
+        const auto transaction = entry.second.store->begin();
+        erasure::require_owner(*transaction, entry.first);
+        erasure::in_pieces(ids, sagas_per_transaction, [&](const Texts& piece) {
+          decisions_.audit(*transaction, entry.first, passes_.at(&person), piece, hand_);
+        });
+        transaction->commit();
+      }
+    }
+  }
+
   /// Returns true if an event had values.
   bool erase_in_databases() {
-    constexpr std::size_t sagas_per_transaction = 200;
     bool changed_events = false;
     for (auto& person : people_) {
       std::set<std::string> ids;
@@ -198,8 +252,8 @@ class EraseCommand {
         std::vector<Event> events;
         for (const auto& id : piece)
           for (const auto& stored : person.sagas().at(id)) events.push_back(stored.event);
-        for (const auto& [name, database] : deployment_.databases)
-          changed_events |= erase_in(database, person, {deployment_.model, person.values(), piece, events});
+        const erasure::ErasureScope scope{deployment_.model, values_, decisions_, passes_.at(&person), piece, events};
+        for (const auto& [name, database] : deployment_.databases) changed_events |= erase_in(database, person, scope);
         deployment_.pace(events.size());
       });
     }
@@ -208,41 +262,43 @@ class EraseCommand {
 
   /// A dry run rolls back.
   bool erase_in(const Database& database, const PersonSearch& person, const erasure::ErasureScope& scope) {
-    const auto& name = database.participant.name;
     const auto now = database.store->now();
     const auto transaction = database.store->begin();
     const auto counts = erasure::erase_rows(*transaction, database.participant, scope);
-    for (const auto& [kind, count] : counts) counts_[name][kind] += count;
+    for (const auto& [kind, count] : counts) counts_[database.participant.name][kind] += count;
     if (deployment_.options.apply) {
-      const auto action = std::string(runtime::erase_action) + scope.values.reference().text();
-      const auto is_own = [&](const StoredEvent& stored) { return stored.database == &database; };
-      const auto has_values = [&](const StoredEvent& stored) {
-        return is_own(stored) && scope.values.erased(stored.event).has_value();
-      };
-      const auto first_time = erasure::audit_erasure(*transaction, name, scope, hand_);
-      for (const auto& id : scope.saga_ids) {
-        const auto& events = person.sagas().at(id);
-        const auto own = std::ranges::find_if(events, is_own);
-        if (own != events.end() && (first_time.contains(id) || std::ranges::any_of(events, has_values)))
-          runtime::say_act(*transaction, {name, ""}, {.cause = own->event}, action, hand_, now);
-        else if (events.empty() && person.is_archived(id) && first_time.contains(id))  // the tracker may still have it
-          runtime::say_act(*transaction, {name, ""}, {.cause = {.saga_id = id}}, action, hand_, now);
-      }
+      for (const auto& id : scope.saga_ids)
+        if (id != PersonSearch::no_saga && is_decided_now(person, id))
+          record_action(*transaction, database, person, id, now);
       transaction->commit();
       database.store->ring();
     }
     return counts.contains(erasure::event_rows);
   }
 
-  bool erase_event(Event& event) {
-    bool erased = false;
-    for (auto& person : people_) {
-      if (!person.sagas().contains(event.saga_id)) continue;
-      auto payload = person.values().erased(event);
-      if (payload) event.payload = std::move(*payload);
-      erased |= payload.has_value();
+  /// The event tells the tracker, and keeps the decision when all databases are restored.
+  void record_action(Transaction& transaction, const Database& database, const PersonSearch& person,
+                     const std::string& saga_id, TimePoint now) const {
+    const auto& pass = passes_.at(&person);
+    const auto& events = person.sagas().at(saga_id);
+    Event cause{.saga_id = saga_id};
+    std::set<std::string> own;
+    for (const auto& stored : events) {
+      if (stored.database != &database) continue;
+      if (own.empty()) cause = stored.event;
+      own.insert(stored.event.id);
     }
-    return erased;
+    if (own.empty() && !events.empty()) return;
+    for (const auto& part : decisions_.of(saga_id).at(pass).parts(pass.until, own))
+      runtime::say_act(transaction, {database.participant.name, ""}, {.cause = cause},
+                       std::string(runtime::erase_action) + pass.reference, hand_, now, &part);
+  }
+
+  bool erase_event(Event& event) const {
+    auto payload = decisions_.erased(event);
+    if (!payload) return false;
+    event.payload = std::move(*payload);
+    return true;
   }
 
   /// Returns false if values may remain.
@@ -254,8 +310,15 @@ class EraseCommand {
     deployment_.print("  the systems that steps have called");
     for (const auto& subject : outside_subjects_)
       deployment_.print("  the messages of external services on " + subject);
-    if (const auto sagas = unassigned(); !sagas.empty() && !request_.sagas) {
-      print_unassigned(sagas);
+    const auto nearby = unassigned_nearby();
+    const auto elsewhere = unassigned_elsewhere();
+    if (!request_.no_saga && (!nearby.empty() || !elsewhere.empty())) {
+      print_unassigned("Sagas with DIRECT values that may be this person's or somebody else's:", nearby, SIZE_MAX);
+      print_unassigned("Sagas that have DIRECT values and refer to nobody, but may be this person's:", elsewhere, 10);
+      deployment_.print(
+          std::string(deployment_.options.apply ? "The erasure may be incomplete." : "Nothing was changed.") +
+          " Look the person up in your own records. Repeat this command with --saga ID_OR_KEY for each of these sagas "
+          "whose listed values are theirs, or with --no-saga if there is none.");
       return false;
     }
     const auto is_unknown = [](const PersonSearch& person) { return person.sagas().contains(PersonSearch::no_saga); };
@@ -271,7 +334,13 @@ class EraseCommand {
   const Deployment& deployment_;
   const ErasureRequest& request_;
   const runtime::Hand& hand_;
+  erasure::PersonalValues values_;
+  erasure::Decisions decisions_;
+  Evidence evidence_;
   std::list<PersonSearch> people_;
+  TimePoint until_;                                      ///< the start of this round
+  std::map<const PersonSearch*, erasure::Pass> passes_;  ///< of this round
+  std::map<std::pair<const PersonSearch*, std::string>, std::map<std::string, erasure::Places>> last_decided_;
   UnassignedSagas of_expired_commands_;
   std::map<std::string, erasure::RowCounts> counts_;  ///< by participant
   std::set<std::string> outside_subjects_;

@@ -7,8 +7,8 @@ namespace quadrille::lifecycle {
 
 struct ErasureRequest {
   std::vector<std::string> references;  ///< FIELD=VALUE
-  /// All of the person's sagas among those that refer to nobody, by id or key. Not set if the operator has not said.
-  std::optional<std::vector<std::string>> sagas;
+  std::vector<std::string> sagas;       ///< ids or keys of unassigned sagas that are the person's
+  bool no_saga = false;                 ///< none of the unassigned sagas is the person's
 };
 
 /// `quadrille erase`. Returns false if it refuses, or if values may remain.

@@ -3,6 +3,7 @@
 #include "contract/external.hpp"
 #include "core/time_text.hpp"
 #include "core/uuid.hpp"
+#include "operations/erasure/personal_values.hpp"
 #include "operations/lifecycle/aggregates.hpp"
 #include "operations/lifecycle/archived_traces.hpp"
 #include "operations/lifecycle/catch_up.hpp"
@@ -235,8 +236,8 @@ class Expiry {
       if (candidates.includes(stored)) return false;
       // What continues the key in that participant can reach this one too.
       if (event.stream.key == key) return true;
-      return personal_types_.contains(event.type) &&
-             needs_saga_for_erasure(deployment_, event, candidates.sagas.at(event.saga_id), has_references_);
+      return has_references_ && personal_types_.contains(event.type) &&
+             needs_saga_for_erasure(deployment_, event, candidates.sagas.at(event.saga_id));
     };
     return std::ranges::any_of(
         aggregate.sagas, [&](const std::string& id) { return std::ranges::any_of(candidates.sagas.at(id), keeps_it); });

@@ -1,20 +1,21 @@
 #pragma once
 
-#include "operations/erasure/personal_values.hpp"
+#include "operations/erasure/ownership.hpp"
 #include "operations/lifecycle/stored_sagas.hpp"
 
 namespace quadrille::lifecycle {
 
-/// Sagas that have DIRECT values which no reference assigns to anybody, by id. Each comes with its first event that has
-/// a value. That of an archived saga has only a type and the saga id.
-using UnassignedSagas = std::map<std::string, Event>;
+/// A saga with DIRECT values that may or may not be the person's.
+struct UnassignedSaga {
+  std::string type;  ///< of its first event with such a value
+  std::string key;   ///< of that event; empty if the saga is archived
+  std::uint32_t hops = UINT32_MAX;
+  std::set<std::string> fields{};  ///< those with such values
+};
+using UnassignedSagas = std::map<std::string, UnassignedSaga>;  ///< by id
 
-/// Adds the saga if `values` would erase something in its events.
-void add_if_unassigned(erasure::PersonalValues& values, const std::vector<StoredEvent>& saga, UnassignedSagas& found);
-
-/// Whom the commands of these sagas refer to. A saga is left out if no step record has a command of it.
-[[nodiscard]] std::map<std::string, erasure::PersonalValues::Referred> referred_by_commands(
-    const Deployment& deployment, erasure::PersonalValues& values, const std::set<std::string>& saga_ids);
+void add_if_undecided(const Event& event, const erasure::PersonalEvent& personal,
+                      const std::vector<erasure::Verdict>& verdicts, UnassignedSagas& found);
 
 /// The unassigned sagas that began with a command which has this field and is no longer stored. They may be anybody's.
 [[nodiscard]] UnassignedSagas sagas_of_expired_commands(const Deployment& deployment, const std::string& field);

@@ -56,7 +56,10 @@ struct DatabaseFindings {
 
 DatabaseFindings check_databases(const Deployment& deployment) {
   const auto& options = deployment.options;
-  auto erasures = read_erasures(deployment);
+  erasure::PersonalValues values(*options.types);
+  erasure::Decisions erasures(values);
+  // Every database has all erasures, so one restore loses none.
+  for (const auto& [name, database] : deployment.databases) erasures.read(*database.store);
   auto unrecorded = find_unrecorded(deployment, erasures);
   DatabaseFindings findings;
   for (const auto& [name, database] : deployment.databases) {
@@ -75,6 +78,7 @@ DatabaseFindings check_databases(const Deployment& deployment) {
     if (options.apply && options.programs.contains(name)) rerun_steps(database, options.programs.at(name));
     if (!review(deployment, database)) findings.open_review = true;
   }
+  findings.rows_intact &= check_erasures_in_streams(deployment, erasures);
   findings.rows_intact &= catch_up_with_expiry(deployment);
   return findings;
 }

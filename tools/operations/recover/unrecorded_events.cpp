@@ -1,13 +1,12 @@
 #include "operations/recover/unrecorded_events.hpp"
 
 #include "operations/recover/saga_rows.hpp"
-#include "runtime/steps/erased.hpp"
 
 #include <regex>
 
 namespace quadrille::recover {
 
-std::map<std::string, std::vector<Event>> find_unrecorded(const Deployment& deployment, ErasedSagas& erasures) {
+std::map<std::string, std::vector<Event>> find_unrecorded(const Deployment& deployment, erasure::Decisions& erasures) {
   static const std::regex uuid("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
   std::map<std::string, std::vector<Event>> unrecorded;
   std::map<std::string, std::vector<Event>> batches;
@@ -26,7 +25,7 @@ std::map<std::string, std::vector<Event>> find_unrecorded(const Deployment& depl
         unrecorded[participant].push_back(event);
   };
   deployment.read_copies([&](const Event& event) {
-    if (const auto reference = runtime::erased_reference(event)) erasures[*reference].insert(event.saga_id);
+    erasures.read(event);
     const auto recorder = recorder_of(deployment.model, event);
     if (!deployment.databases.contains(recorder)) return;
     batches[recorder].push_back(event);

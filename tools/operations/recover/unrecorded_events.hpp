@@ -7,6 +7,6 @@ namespace quadrille::recover {
 /// The events in the streams and archives that their participant's database lacks, by participant.
 /// Adds the erasures that the streams and archives record.
 [[nodiscard]] std::map<std::string, std::vector<Event>> find_unrecorded(const Deployment& deployment,
-                                                                        ErasedSagas& erasures);
+                                                                        erasure::Decisions& erasures);
 
 }  // namespace quadrille::recover

@@ -1,0 +1,206 @@
+#include "operations/erasure/ownership.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace quadrille::erasure {
+namespace {
+
+const References& references_or_none(const std::map<std::string, References>& all, const std::string& name) {
+  static const References none;
+  const auto found = all.find(name);
+  return found == all.end() ? none : found->second;
+}
+
+References without_owner_marks(References references) {
+  std::erase_if(references, is_owner_mark);
+  return references;
+}
+
+/// A saga with an owner takes only the owner of another kind, as a clerk's correction takes the customer of an order.
+bool inherits(const References& own, const References& of_aggregate, const std::string& reference) {
+  if (std::ranges::none_of(own, is_owner_mark)) return true;
+  const auto mark = is_owner_mark(reference) ? reference : owner_mark(field_of(reference));
+  return !own.contains(mark) && of_aggregate.contains(mark);
+}
+
+/// What is known of a value. Only a reference proves that it is another's; the context merely fails to name the people.
+enum class Finding : std::uint8_t { anothers, erase, undecided, unrelated };
+
+class ValueJudge {
+ public:
+  ValueJudge(const Referents& referents, const ErasedPerson& person, const std::set<std::string>& claimed)
+      : referents_(referents), person_(person), people_(person.together_with), claimed_(claimed) {}
+
+  Verdicts run(const std::vector<PersonalEvent>& events) {
+    std::vector<const PersonalEvent*> in_order;
+    in_order.reserve(events.size());
+    for (const auto& event : events) in_order.push_back(&event);
+    std::ranges::sort(in_order, {}, [](const auto* one) { return std::tie(one->recorded_at, one->version, one->id); });
+    for (const auto* event : in_order) collect(*event);
+    for (const auto* copies : in_order_) {
+      auto finding = copies->referenced ? *copies->referenced : by_surroundings(*copies);
+      if (finding == Finding::undecided && claimed_.contains(copies->saga_id)) finding = Finding::erase;
+      for (const auto& occurrence : copies->open) note(occurrence, finding);
+    }
+    return std::move(verdicts_);
+  }
+
+ private:
+  struct Occurrence {
+    const PersonalEvent* event;
+    std::size_t index;
+  };
+  /// The occurrences of one value in one saga. Those without a clear reference get one verdict.
+  struct Copies {
+    std::string saga_id;
+    std::optional<Finding> referenced;
+    std::vector<Occurrence> open;
+  };
+  /// The occurrences of one distinctive value on one aggregate.
+  struct History {
+    const PersonalEvent* origin = nullptr;
+    std::string origin_field;
+    std::array<std::uint64_t, 4> first_version{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX};  ///< by Finding
+  };
+
+  History* history_of(const Occurrence& occurrence) {
+    const auto& value = occurrence.event->contents.values[occurrence.index];
+    return value.is_distinctive ? &histories_[{occurrence.event->aggregate, value.content}] : nullptr;
+  }
+
+  void note(const Occurrence& occurrence, Finding finding) {
+    auto& verdict = verdicts_[occurrence.event->id][occurrence.index];
+    if (finding == Finding::erase) verdict = Verdict::erase;
+    if (finding == Finding::undecided) verdict = Verdict::undecided;
+    if (auto* history = history_of(occurrence)) {
+      auto& first = history->first_version.at(static_cast<std::size_t>(finding));
+      first = std::min(first, occurrence.event->version);
+    }
+  }
+
+  void collect(const PersonalEvent& event) {
+    const auto& values = event.contents.values;
+    verdicts_[event.id].assign(values.size(), Verdict::keep);
+    for (std::size_t index = 0; index < values.size(); ++index) {
+      const Occurrence occurrence{&event, index};
+      if (auto* history = history_of(occurrence);
+          history != nullptr && (history->origin == nullptr || event.version < history->origin->version)) {
+        history->origin = &event;
+        history->origin_field = values[index].field;
+      }
+      const auto [entry, is_new] = copies_.try_emplace({event.saga_id, values[index].identity()});
+      auto& copies = entry->second;
+      if (is_new) in_order_.push_back(&copies);
+      copies.saga_id = event.saga_id;
+      const bool is_anothers = person_.excludes(values[index].references);
+      if (!is_anothers && !name_only(values[index].references, people_)) {
+        copies.open.push_back(occurrence);
+        continue;
+      }
+      const auto finding = is_anothers ? Finding::anothers : Finding::erase;
+      note(occurrence, finding);
+      copies.referenced = std::min(copies.referenced.value_or(finding), finding);
+    }
+  }
+
+  /// What is known of the value if the saga has copied it from the state of an aggregate. It has not if it brought the
+  /// value along, or has only filled the same field as another saga before it.
+  std::optional<Finding> inherited(const Copies& copies) {
+    if (copies.open.empty()) return std::nullopt;
+    const auto& first = copies.open.front();
+    const auto* history = history_of(first);
+    if (history == nullptr || history->origin->saga_id == copies.saga_id ||
+        history->origin_field == first.event->contents.values[first.index].field)
+      return std::nullopt;
+    for (const auto finding : {Finding::anothers, Finding::erase, Finding::undecided})
+      if (history->first_version.at(static_cast<std::size_t>(finding)) < first.event->version) return finding;
+    return Finding::unrelated;
+  }
+
+  Finding by_surroundings(const Copies& copies) {
+    const auto earlier = inherited(copies);
+    if (earlier && *earlier != Finding::unrelated) return *earlier;
+    const auto& of_saga = referents_.of_saga(copies.saga_id);
+    auto around = of_saga;
+    for (const auto& occurrence : copies.open) {
+      const auto& of_aggregate = referents_.of_aggregate(occurrence.event->aggregate);
+      around.insert(of_aggregate.begin(), of_aggregate.end());
+    }
+    if (!name_any(around, people_)) return Finding::unrelated;
+    const bool has_owner = std::ranges::any_of(of_saga, is_owner_mark);
+    return !earlier && has_owner && name_only(without_owner_marks(std::move(around)), people_) ? Finding::erase
+                                                                                               : Finding::undecided;
+  }
+
+  const Referents& referents_;
+  const ErasedPerson& person_;
+  const References& people_;
+  const std::set<std::string>& claimed_;
+  std::map<std::pair<std::string, std::string>, Copies> copies_;      ///< by saga id and identity
+  std::vector<const Copies*> in_order_;                               ///< by first occurrence
+  std::map<std::pair<std::string, std::string>, History> histories_;  ///< by aggregate and content
+  Verdicts verdicts_;
+};
+
+}  // namespace
+
+References with_owner_marks(const Contents& contents) {
+  auto references = contents.references;
+  for (const auto& reference : contents.top_level) references.insert(owner_mark(field_of(reference)));
+  return references;
+}
+
+void Referents::merge(References& into, const References& references) const {
+  for (const auto& reference : references)
+    into.insert(people_.empty() || people_.contains(reference) || is_owner_mark(reference)
+                    ? reference
+                    : field_of(reference) + "=(another)");
+}
+
+void Referents::add(const PersonalEvent& event) {
+  add_to_saga(event.saga_id, event.starts_saga ? with_owner_marks(event.contents) : event.contents.references);
+  const bool continues = !event.is_shared || event.starts_saga;
+  if (!continues && event.version > 1) return;
+  auto& link = links_[{event.saga_id, event.aggregate}];
+  link.continues |= continues;
+  link.opens |= continues && event.version == 1 && !event.is_imported;
+}
+
+void Referents::add_to_saga(const std::string& saga_id, const References& references) {
+  merge(own_[saga_id], references);
+  merge(sagas_[saga_id], references);
+}
+
+void Referents::add_to_aggregate(const std::string& aggregate, const References& references) {
+  merge(aggregates_[aggregate], references);
+}
+
+void Referents::resolve() {
+  for (bool grown = true; std::exchange(grown, false);)
+    for (const auto& [names, link] : links_) {
+      auto& of_saga = sagas_[names.first];
+      auto& of_aggregate = aggregates_[names.second];
+      // Only the saga that opens an aggregate tells whose it is.
+      for (const auto& reference : of_saga)
+        if (link.opens || !is_owner_mark(reference)) grown |= of_aggregate.insert(reference).second;
+      if (!link.continues) continue;
+      const auto& own = own_[names.first];
+      for (const auto& reference : of_aggregate)
+        if (!of_saga.contains(reference) && inherits(own, of_aggregate, reference))
+          grown |= of_saga.insert(reference).second;
+    }
+}
+
+const References& Referents::of_saga(const std::string& saga_id) const { return references_or_none(sagas_, saga_id); }
+
+const References& Referents::of_aggregate(const std::string& aggregate) const {
+  return references_or_none(aggregates_, aggregate);
+}
+
+Verdicts judge(const std::vector<PersonalEvent>& events, const Referents& referents, const ErasedPerson& person,
+               const std::set<std::string>& claimed) {
+  return ValueJudge(referents, person, claimed).run(events);
+}
+
+}  // namespace quadrille::erasure

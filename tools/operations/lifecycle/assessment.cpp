@@ -1,0 +1,168 @@
+#include "operations/lifecycle/assessment.hpp"
+
+#include "operations/lifecycle/archived_traces.hpp"
+
+#include <algorithm>
+
+namespace quadrille::lifecycle {
+
+using erasure::Verdict;
+
+std::set<std::string> Evidence::fields() const {
+  std::set<std::string> names;
+  for (const auto& person : people) names.insert(erasure::field_of(person));
+  return names;
+}
+
+Assessment::Assessment(Evidence& evidence, std::string person, std::set<std::string> known,
+                       std::set<std::string> claimed)
+    : evidence_(evidence),
+      person_(std::move(person)),
+      known_(std::move(known)),
+      claimed_(std::move(claimed)),
+      referents_(evidence.people) {
+  load(known_);
+  // Followers come last, because a source may show that a value is somebody else's.
+  for (bool grown = true; grown;) {
+    evaluate();
+    const auto opened_before = opened_.size();
+    grown = load(sources()) || opened_.size() > opened_before || load(followers());
+  }
+}
+
+const erasure::Contents& Assessment::contents_of(const Event& event) {
+  const auto [entry, is_new] = evidence_.contents.try_emplace(event.id);
+  if (!is_new) return entry->second;
+  entry->second = evidence_.values.read(event.type, event.payload);
+  const auto decided = evidence_.decisions.places_in(event);  // by a command that was interrupted
+  for (auto& value : entry->second.values)
+    if (decided.contains(value.place)) value.references = evidence_.people;
+  return entry->second;
+}
+
+bool Assessment::load(std::set<std::string> ids) {
+  const auto& deployment = evidence_.deployment;
+  std::erase_if(ids, [this](const std::string& id) { return loaded_.contains(id); });
+  if (ids.empty()) return false;
+  load_sagas(deployment, ids, loaded_);
+  commands_.merge(references_of_commands(deployment, evidence_.values, evidence_.fields(), ids));
+  for (const auto& [id, references] : archived_references(deployment, ids, evidence_.people))
+    referents_.add_to_saga(id, references);
+  for (const auto& id : ids) {
+    auto& commands = commands_[id];
+    for (const auto& [pass, decision] : evidence_.decisions.of(id)) {
+      commands.insert(decision.references.begin(), decision.references.end());
+      if (decision.claimed && pass.reference == person_) claimed_.insert(id);
+    }
+    referents_.add_to_saga(id, commands);
+    if (is_claimed(id)) referents_.add_to_saga(id, {person_, erasure::owner_mark(erasure::field_of(person_))});
+    auto& indexes = by_saga_[id];
+    for (const auto& stored : loaded_.at(id)) {
+      if (stored.event.stream.category == "supervision") continue;
+      indexes.push_back(events_.size());
+      stored_.push_back(&stored);
+      referents_.add(events_.emplace_back(personal_event(deployment.model, stored, contents_of(stored.event))));
+    }
+  }
+  return true;
+}
+
+void Assessment::evaluate() {
+  referents_.resolve();
+  verdicts_ = erasure::judge(events_, referents_, {person_, evidence_.people}, claimed_);
+  involved_ = known_;
+  unassigned_.clear();
+  for (const auto& [id, indexes] : by_saga_) {
+    if (referents_.of_saga(id).contains(person_)) involved_.insert(id);
+    for (const auto index : indexes) {
+      const auto& verdicts = verdicts_.at(events_[index].id);
+      if (std::ranges::count(verdicts, Verdict::erase) > 0) involved_.insert(id);
+      add_if_undecided(stored_[index]->event, events_[index], verdicts, unassigned_);
+    }
+  }
+}
+
+bool Assessment::is_concerned(const std::string& saga_id) const {
+  return involved_.contains(saga_id) || unassigned_.contains(saga_id);
+}
+
+std::set<std::string> Assessment::sources() {
+  std::set<std::string> ids;
+  std::map<const Database*, std::set<StreamName>> fresh;
+  for (std::size_t index = 0; index < events_.size(); ++index) {
+    const auto& event = events_[index];
+    const auto& stored = *stored_[index];
+    if (!is_concerned(event.saga_id)) continue;
+    if (!event.is_shared) {
+      if (opened_.insert(event.aggregate).second) fresh[stored.database].insert(stored.event.stream);
+      continue;
+    }
+    if (!event.starts_saga && event.version > 1 && event.contents.values.empty()) continue;
+    const auto [entry, is_new] = shared_.try_emplace(event.aggregate, evidence_.deployment, evidence_.values,
+                                                     erasure::ErasedPerson{person_, evidence_.people}, stored);
+    const auto& history = entry->second;
+    if (is_new) {
+      opened_.insert(event.aggregate);
+      referents_.add_to_aggregate(event.aggregate, history.references());
+      if (!history.opening_saga().empty()) ids.insert(history.opening_saga());
+    }
+    for (const auto& value : event.contents.values) ids.merge(history.sources_of(value.content));
+  }
+  for (const auto& [database, streams] : fresh) ids.merge(sagas_on(*database, streams));
+  return ids;
+}
+
+std::set<std::string> Assessment::followers() {
+  std::set<std::string> ids;
+  for (const auto& [aggregate, history] : shared_)
+    if (referents_.of_aggregate(aggregate).contains(person_))
+      ids.insert(history.unclear_sagas().begin(), history.unclear_sagas().end());
+  std::set<std::pair<std::string, std::string>> searched;  // by aggregate and content
+  for (const auto& event : events_) {
+    const auto history = shared_.find(event.aggregate);
+    if (history == shared_.end()) continue;
+    for (std::size_t i = 0; const auto& value : event.contents.values)
+      if (verdicts_.at(event.id)[i++] != Verdict::keep && searched.emplace(event.aggregate, value.content).second)
+        ids.merge(history->second.copies_of(value.content));
+  }
+  return ids;
+}
+
+StoredSagas Assessment::sagas() const {
+  StoredSagas sagas;
+  for (const auto& id : involved_) sagas.emplace(id, loaded_.at(id));
+  return sagas;
+}
+
+erasure::Decision Assessment::decision(const std::string& saga_id) const {
+  if (!loaded_.contains(saga_id)) return {};
+  erasure::Decision decision{.references = commands_.at(saga_id), .claimed = is_claimed(saga_id)};
+  for (const auto index : by_saga_.at(saga_id)) {
+    const auto& event = events_[index];
+    auto& places = decision.events[event.id];
+    for (std::size_t i = 0; const auto& value : event.contents.values)
+      if (verdicts_.at(event.id)[i++] == Verdict::erase) places.insert(value.place);
+  }
+  return decision;
+}
+
+std::set<std::string> Assessment::texts() const {
+  std::set<std::string> erased;
+  std::set<std::string> kept;
+  for (const auto& event : events_)
+    for (std::size_t i = 0; const auto& value : event.contents.values)
+      if (const auto verdict = verdicts_.at(event.id)[i++]; value.is_distinctive && involved_.contains(event.saga_id))
+        (verdict == Verdict::erase ? erased : kept).insert(value.content);
+  std::erase_if(erased, [&](const std::string& text) { return kept.contains(text); });
+  return erased;
+}
+
+std::set<std::string> Assessment::keys_in(const Database& database) const {
+  std::set<std::string> keys;
+  for (std::size_t index = 0; index < events_.size(); ++index)
+    if (stored_[index]->database == &database && referents_.of_aggregate(events_[index].aggregate).contains(person_))
+      keys.insert(stored_[index]->event.stream.key);
+  return keys;
+}
+
+}  // namespace quadrille::lifecycle
