@@ -191,6 +191,29 @@ TEST_F(ErasureOwner, ErasesTheCopiesThatOtherSagasHaveMadeOnASharedAggregate) {
   EXPECT_THAT(places_of(bystander), ::testing::Contains("depot quadrille.events"));
 }
 
+TEST_F(ErasureOwner, ErasesACallWithAValueFromTheStateOfASharedAggregate) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_EQ(command("Order", order_of("other", "c-2", bystander)), 201);
+  ASSERT_TRUE(thanked(2));
+  // The person only passes through the aggregate, and the other saga sends their value from there.
+  sql("UPDATE quadrille.events SET version = version + 10 WHERE key = 'own'; UPDATE quadrille.calls SET aggregate = "
+      "'own', request = '" +
+          std::string(planted) + "' WHERE step = 'Thank'",
+      "depot");
+  edit_contracts(R"(context: "depot")", R"(context: "depot", shared: true)", "depot.proto");
+  EXPECT_THAT(output_of(0, erasing(false)),
+              ::testing::AllOf(HasSubstr("sagas: 2"), HasSubstr("depot: call records: 4, events: 1,")));
+}
+
+TEST_F(ErasureOwner, AsksAboutAnExpiredCommandOnThePersonsAggregate) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  ASSERT_EQ(command("Order", order_of("own", "", bystander)), 201);
+  ASSERT_TRUE(thanked(2));
+  sql("DELETE FROM quadrille.step_records", "front");
+  EXPECT_THAT(output_of(1, erasing(false)), HasSubstr("post.Ordered: 1"));
+}
+
 TEST_F(ErasureOwner, NoSnapshotOrRestoredStreamKeepsAValueUnnoticed) {
   ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
   ASSERT_TRUE(thanked(1));

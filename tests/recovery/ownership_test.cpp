@@ -21,8 +21,9 @@ class ValueOwnership : public ::testing::Test {
     References references{};
   };
   std::string record(const std::string& saga, const std::string& aggregate, const References& top_level,
-                     const std::vector<Value>& values, const std::string& field = "") {
+                     const std::vector<Value>& values, const std::string& type = "") {
     PersonalEvent event{.id = std::to_string(events_.size()),
+                        .type = type.empty() ? "type " + std::to_string(events_.size()) : type,
                         .saga_id = saga,
                         .aggregate = aggregate,
                         .version = ++versions_[aggregate],
@@ -32,8 +33,8 @@ class ValueOwnership : public ::testing::Test {
                         .contents = {.references = top_level, .top_level = top_level}};
     for (const auto& [content, references] : values) {
       event.contents.references.insert(references.begin(), references.end());
-      event.contents.values.push_back({"1", field.empty() ? "field " + event.id : field, content, true,
-                                       references.empty() ? top_level : references});
+      event.contents.values.push_back(
+          {"1", "Address.street", content, content.size() >= 6, references.empty() ? top_level : references});
     }
     return events_.emplace_back(std::move(event)).id;
   }
@@ -85,17 +86,35 @@ TEST_F(ValueOwnership, AnUnnamedHolderKeepsTheValueThatAPayerHasCopied) {
 }
 
 TEST_F(ValueOwnership, CustomersWithEqualValuesOnASharedAggregateKeepTheirOwn) {
+  record("opening", "shared depot", {}, {});
   std::map<std::string, std::string> routed;
   for (const std::string customer : {"a", "b", "c"}) {
     record(customer, "order " + customer, {"id=" + customer}, {});
-    routed[customer] = record(customer, "shared depot", {}, {{"Berlin"}}, "Routed.city");
+    routed[customer] = record(customer, "shared depot", {}, {{"Berlin"}}, "Routed");
   }
   record("d", "order d", {"id=d"}, {});
   record("d", "address d", {}, {{"Berlin"}});
-  routed["d"] = record("d", "shared depot", {}, {{"Berlin"}}, "Rerouted.city");
+  routed["d"] = record("d", "shared depot", {}, {{"Berlin"}}, "Rerouted");
   auto verdicts = verdicts_for({"id=a"}, {"a"});
   for (const auto* customer : {"b", "c", "d"}) EXPECT_THAT(verdicts[routed[customer]], ElementsAre(Verdict::keep));
   EXPECT_THAT(verdicts[routed["a"]], ElementsAre(Verdict::erase));
+}
+
+TEST_F(ValueOwnership, ShortValuesFollowTheLongOneThatIsCopiedWithThem) {
+  record("opening", "shared list", {}, {});
+  record("waiting", "order a", {"id=a"}, {});
+  record("waiting", "shared list", {"id=a"}, {{"Anna"}, {"Long Road"}});
+  record("offer", "order b", {"id=b"}, {});
+  const auto offered = record("offer", "shared list", {}, {{"Anna"}, {"Long Road"}, {"Bob"}});
+  EXPECT_THAT(verdicts_for({"id=a"})[offered], ElementsAre(Verdict::erase, Verdict::erase, Verdict::keep));
+  EXPECT_THAT(verdicts_for({"id=b"})[offered], ElementsAre(Verdict::keep, Verdict::keep, Verdict::erase));
+}
+
+TEST_F(ValueOwnership, APassengerDoesNotTakeTheReferencesOfAFlight) {
+  record("first", "shared flight", {}, {{"Alice A.", {"id=a"}}});
+  record("second", "shared flight", {}, {{"Bob B.", {"id=b"}}});
+  const auto ticket = record("second", "ticket", {}, {{"passport"}});
+  EXPECT_THAT(verdicts_for({"id=a"})[ticket], ElementsAre(Verdict::keep));
 }
 
 TEST_F(ValueOwnership, AnUnrelatedPersonInTheCommandKeepsNoValue) {

@@ -18,10 +18,23 @@ References without_owner_marks(References references) {
 }
 
 /// A saga with an owner takes only the owner of another kind, as a clerk's correction takes the customer of an order.
-bool inherits(const References& own, const References& of_aggregate, const std::string& reference) {
-  if (std::ranges::none_of(own, is_owner_mark)) return true;
-  const auto mark = is_owner_mark(reference) ? reference : owner_mark(field_of(reference));
-  return !own.contains(mark) && of_aggregate.contains(mark);
+/// From a shared aggregate, it takes nobody in a field that it has itself.
+bool inherits(const References& own, const References& of_aggregate, bool is_shared, const std::string& reference) {
+  const auto field = is_owner_mark(reference) ? reference.substr(owner_mark("").size()) : field_of(reference);
+  if (is_shared && std::ranges::any_of(own, [&](const std::string& other) { return field_of(other) == field; }))
+    return false;
+  return std::ranges::none_of(own, is_owner_mark) ||
+         (!own.contains(owner_mark(field)) && of_aggregate.contains(owner_mark(field)));
+}
+
+/// The event type and the field numbers that lead to a value, without list indexes and map keys.
+std::string slot_of(const PersonalEvent& event, std::size_t index) {
+  auto slot = event.type + " ";
+  for (bool in_brackets = false; const char next : event.contents.values[index].place) {
+    if (next == '[' || next == ']') in_brackets = next == '[';
+    if (!in_brackets) slot += next;
+  }
+  return slot;
 }
 
 /// What is known of a value. Only a reference proves that it is another's; the context merely fails to name the people.
@@ -60,7 +73,7 @@ class ValueJudge {
   /// The occurrences of one distinctive value on one aggregate.
   struct History {
     const PersonalEvent* origin = nullptr;
-    std::string origin_field;
+    std::string origin_slot;
     std::array<std::uint64_t, 4> first_version{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX};  ///< by Finding
   };
 
@@ -87,7 +100,7 @@ class ValueJudge {
       if (auto* history = history_of(occurrence);
           history != nullptr && (history->origin == nullptr || event.version < history->origin->version)) {
         history->origin = &event;
-        history->origin_field = values[index].field;
+        history->origin_slot = slot_of(event, index);
       }
       const auto [entry, is_new] = copies_.try_emplace({event.saga_id, values[index].identity()});
       auto& copies = entry->second;
@@ -104,17 +117,34 @@ class ValueJudge {
     }
   }
 
-  /// What is known of the value if the saga has copied it from the state of an aggregate. It has not if it brought the
-  /// value along, or has only filled the same field as another saga before it.
+  /// False if another saga has not recorded the value on the aggregate before, or has only filled the same field.
+  bool is_copy(const Occurrence& occurrence) {
+    const auto* history = history_of(occurrence);
+    return history != nullptr && history->origin->saga_id != occurrence.event->saga_id &&
+           history->origin_slot != slot_of(*occurrence.event, occurrence.index);
+  }
+
+  /// The distinctive copy in the same event whose original stands beside a value equal to this one.
+  std::optional<Occurrence> copied_along_with(const Occurrence& occurrence) {
+    const auto* event = occurrence.event;
+    const auto [entry, is_new] = copied_along_.try_emplace(event);
+    std::set<const PersonalEvent*> origins;
+    for (std::size_t index = 0; is_new && index < event->contents.values.size(); ++index)
+      if (const Occurrence copy{event, index}; is_copy(copy) && origins.insert(history_of(copy)->origin).second)
+        for (const auto& value : history_of(copy)->origin->contents.values)
+          entry->second.try_emplace(value.content, copy);
+    const auto copy = entry->second.find(event->contents.values[occurrence.index].content);
+    return copy == entry->second.end() ? std::nullopt : std::optional(copy->second);
+  }
+
+  /// What is known of the value if the saga has taken it from the state of an aggregate, and not brought it along.
   std::optional<Finding> inherited(const Copies& copies) {
     if (copies.open.empty()) return std::nullopt;
     const auto& first = copies.open.front();
-    const auto* history = history_of(first);
-    if (history == nullptr || history->origin->saga_id == copies.saga_id ||
-        history->origin_field == first.event->contents.values[first.index].field)
-      return std::nullopt;
+    const auto copy = history_of(first) == nullptr ? copied_along_with(first) : first;
+    if (!copy || !is_copy(*copy)) return std::nullopt;
     for (const auto finding : {Finding::anothers, Finding::erase, Finding::undecided})
-      if (history->first_version.at(static_cast<std::size_t>(finding)) < first.event->version) return finding;
+      if (history_of(*copy)->first_version.at(static_cast<std::size_t>(finding)) < first.event->version) return finding;
     return Finding::unrelated;
   }
 
@@ -137,9 +167,10 @@ class ValueJudge {
   const ErasedPerson& person_;
   const References& people_;
   const std::set<std::string>& claimed_;
-  std::map<std::pair<std::string, std::string>, Copies> copies_;      ///< by saga id and identity
-  std::vector<const Copies*> in_order_;                               ///< by first occurrence
-  std::map<std::pair<std::string, std::string>, History> histories_;  ///< by aggregate and content
+  std::map<std::pair<std::string, std::string>, Copies> copies_;                    ///< by saga id and identity
+  std::vector<const Copies*> in_order_;                                             ///< by first occurrence
+  std::map<std::pair<std::string, std::string>, History> histories_;                ///< by aggregate and content
+  std::map<const PersonalEvent*, std::map<std::string, Occurrence>> copied_along_;  ///< by content
   Verdicts verdicts_;
 };
 
@@ -163,6 +194,7 @@ void Referents::add(const PersonalEvent& event) {
   const bool continues = !event.is_shared || event.starts_saga;
   if (!continues && event.version > 1) return;
   auto& link = links_[{event.saga_id, event.aggregate}];
+  link.is_shared = event.is_shared;
   link.continues |= continues;
   link.opens |= continues && event.version == 1 && !event.is_imported;
 }
@@ -187,7 +219,7 @@ void Referents::resolve() {
       if (!link.continues) continue;
       const auto& own = own_[names.first];
       for (const auto& reference : of_aggregate)
-        if (!of_saga.contains(reference) && inherits(own, of_aggregate, reference))
+        if (!of_saga.contains(reference) && inherits(own, of_aggregate, link.is_shared, reference))
           grown |= of_saga.insert(reference).second;
     }
 }

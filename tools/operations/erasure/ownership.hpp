@@ -9,6 +9,7 @@ namespace quadrille::erasure {
 /// What these rules need to know of an event.
 struct PersonalEvent {
   std::string id;
+  std::string type;
   std::string saga_id;
   std::string aggregate;  ///< unique across all databases
   std::uint64_t version = 0;
@@ -46,6 +47,7 @@ class Referents {
   struct Link {
     bool continues = false;  ///< the saga does more than open a shared aggregate in passing
     bool opens = false;
+    bool is_shared = false;
   };
   void merge(References& into, const References& references) const;
 

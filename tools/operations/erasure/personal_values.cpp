@@ -46,6 +46,10 @@ std::string place_of_element(const std::string& place, const pb::Message& messag
   return place + "[" + as_storable_text(values_in(entry, *entry.GetDescriptor()->field(0)).front()) + "]";
 }
 
+bool is_indivisible(const pb::Descriptor& type) {
+  return type.file()->package() == "google.protobuf" && type.file()->name() != "google/protobuf/wrappers.proto";
+}
+
 bool is_blank(const pb::FieldDescriptor& field, const std::string& content) {
   if (field.cpp_type() == pb::FieldDescriptor::CPPTYPE_STRING)
     return content.empty() || content == runtime::erased_text;
@@ -242,7 +246,7 @@ void PersonalValues::walk(const Proto& message, Enclosing enclosing, const std::
     const auto* type = field->message_type();
     const auto place = place_of(enclosing.place, field->number());
     // The keys of a map and the parts of a well-known type, such as Any, cannot be erased one by one.
-    if (type == nullptr || (is_direct && (field->is_map() || type->file()->package() == "google.protobuf"))) {
+    if (type == nullptr || (is_direct && (field->is_map() || is_indivisible(*type)))) {
       if (is_direct && !marks.key()) add_values(message, *field, place, enclosing.references, contents);
     } else if (field->is_repeated()) {
       for (int i = 0; i < reflection.FieldSize(message, field); ++i)

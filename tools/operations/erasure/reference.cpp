@@ -15,7 +15,7 @@ Reference Reference::parse(const std::string& text) {
 }
 
 std::string Reference::search_bytes() const {
-  return value.find_first_not_of("-0123456789") == std::string::npos ? "" : value;
+  return value.find_first_not_of("-0123456789") == std::string::npos || value.starts_with("\\x") ? "" : value;
 }
 
 bool Reference::occurs_in(const std::string& bytes) const {

@@ -13,7 +13,7 @@ struct Reference {
   /// Reads FIELD=VALUE. Throws Error(stop) if a part is missing.
   [[nodiscard]] static Reference parse(const std::string& text);
   [[nodiscard]] std::string text() const { return field + "=" + value; }
-  /// Bytes that every Protobuf message with this reference contains. Empty for a number, which may be binary.
+  /// Bytes that every Protobuf message with this reference contains. Empty for a number or hexadecimal bytes.
   [[nodiscard]] std::string search_bytes() const;
   /// True if bytes of unknown format hold the value, as a whole word or as a Protobuf string.
   [[nodiscard]] bool occurs_in(const std::string& bytes) const;

@@ -56,6 +56,9 @@ bool Assessment::load(std::set<std::string> ids) {
     }
     referents_.add_to_saga(id, commands);
     if (is_claimed(id)) referents_.add_to_saga(id, {person_, erasure::owner_mark(erasure::field_of(person_))});
+    // Its command may have named anybody, so it does not take the owner of an aggregate.
+    if (!is_claimed(id) && commands.empty() && evidence_.of_expired_commands.contains(id))
+      referents_.add_to_saga(id, {erasure::field_of(person_) + "="});
     auto& indexes = by_saga_[id];
     for (const auto& stored : loaded_.at(id)) {
       if (stored.event.stream.category == "supervision") continue;
@@ -73,7 +76,8 @@ void Assessment::evaluate() {
   involved_ = known_;
   unassigned_.clear();
   for (const auto& [id, indexes] : by_saga_) {
-    if (referents_.of_saga(id).contains(person_)) involved_.insert(id);
+    if (auto others = referents_.of_saga(id); others.erase(person_) > 0 && !erasure::name_another(others, person_))
+      involved_.insert(id);
     for (const auto index : indexes) {
       const auto& verdicts = verdicts_.at(events_[index].id);
       if (std::ranges::count(verdicts, Verdict::erase) > 0) involved_.insert(id);
@@ -83,7 +87,7 @@ void Assessment::evaluate() {
 }
 
 bool Assessment::is_concerned(const std::string& saga_id) const {
-  return involved_.contains(saga_id) || unassigned_.contains(saga_id);
+  return involved_.contains(saga_id) || unassigned_.contains(saga_id) || referents_.of_saga(saga_id).contains(person_);
 }
 
 std::set<std::string> Assessment::sources() {
@@ -157,11 +161,14 @@ std::set<std::string> Assessment::texts() const {
   return erased;
 }
 
-std::set<std::string> Assessment::keys_in(const Database& database) const {
-  std::set<std::string> keys;
-  for (std::size_t index = 0; index < events_.size(); ++index)
-    if (stored_[index]->database == &database && referents_.of_aggregate(events_[index].aggregate).contains(person_))
-      keys.insert(stored_[index]->event.stream.key);
+std::map<std::string, bool> Assessment::keys_in(const Database& database) const {
+  std::map<std::string, bool> keys;
+  for (std::size_t index = 0; index < events_.size(); ++index) {
+    if (stored_[index]->database != &database) continue;
+    const bool refers = referents_.of_aggregate(events_[index].aggregate).contains(person_);
+    if (refers || std::ranges::count(verdicts_.at(events_[index].id), Verdict::erase) > 0)
+      keys[stored_[index]->event.stream.key] |= refers;
+  }
   return keys;
 }
 

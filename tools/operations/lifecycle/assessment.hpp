@@ -14,6 +14,7 @@ struct Evidence {
   erasure::References people;  ///< everybody who is erased with this command
   /// By event id, as first read. A later pass thus recognizes a new copy of a value that is erased by then.
   std::map<std::string, erasure::Contents> contents{};
+  UnassignedSagas of_expired_commands{};
 
   [[nodiscard]] std::set<std::string> fields() const;
 };
@@ -30,8 +31,9 @@ class Assessment {
   [[nodiscard]] erasure::Decision decision(const std::string& saga_id) const;
   /// The distinctive values to erase, except those that stay elsewhere in these sagas.
   [[nodiscard]] std::set<std::string> texts() const;
-  /// The keys of the aggregates that refer to the person.
-  [[nodiscard]] std::set<std::string> keys_in(const Database& database) const;
+  /// The keys of the aggregates that have a value to erase or refer to the person. True for the latter.
+  [[nodiscard]] std::map<std::string, bool> keys_in(const Database& database) const;
+  [[nodiscard]] bool is_known(const std::string& saga_id) const { return known_.contains(saga_id); }
   [[nodiscard]] bool is_claimed(const std::string& saga_id) const { return claimed_.contains(saga_id); }
 
  private:

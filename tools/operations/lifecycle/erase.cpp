@@ -48,8 +48,7 @@ class EraseCommand {
       require_current_instances(deployment_);
       if (apply) await_delivery(deployment_);
       const bool allowed = search(round == 1);
-      // Only this command still recognizes a copy of what its first round has erased.
-      if (apply && (allowed || round > 1)) store_decisions();
+      if (apply && (allowed || round > 1)) store_decisions(allowed);
       if (!allowed) return false;
       const bool changed_events = erase_in_databases();
       if (!apply || (round > 1 && !changed_events)) break;
@@ -74,7 +73,9 @@ class EraseCommand {
     if (is_first) {
       // This follows the search, so that a step record which expires meanwhile is noticed by one of the two.
       for (const auto& field : evidence_.fields())
-        of_expired_commands_.merge(sagas_of_expired_commands(deployment_, field));
+        evidence_.of_expired_commands.merge(sagas_of_expired_commands(deployment_, field));
+      if (!evidence_.of_expired_commands.empty())
+        for (auto& person : people_) person.update();
       for (const auto& name : request_.sagas) allowed &= claim(name);
       if (!request_.sagas.empty()) people_.front().update();
     }
@@ -120,7 +121,7 @@ class EraseCommand {
 
   /// The other sagas that may be of one of the people, although nothing says so.
   [[nodiscard]] UnassignedSagas unassigned_elsewhere() const {
-    auto sagas = of_expired_commands_;
+    auto sagas = evidence_.of_expired_commands;
     for (const auto& person : people_)
       std::erase_if(sagas, [&](const auto& saga) {
         return person.sagas().contains(saga.first) || person.assessment().unassigned().contains(saga.first);
@@ -225,12 +226,13 @@ class EraseCommand {
     return decisions_.of(saga_id).contains(passes_.at(&person));
   }
 
-  /// Stores all decisions before the first value goes, because that value may be the evidence for others.
-  void store_decisions() {
+  /// Stores all decisions before the first value goes, because that value may be the evidence for others. After a
+  /// refusal it stores those about copies, which only this command still recognizes.
+  void store_decisions(bool allowed) {
     for (const auto& person : people_) {
       std::set<std::string> ids;
       for (const auto& [id, events] : person.sagas())
-        if (is_decided_now(person, id)) ids.insert(id);
+        if (is_decided_now(person, id) && (allowed || !person.assessment().is_known(id))) ids.insert(id);
       for (const auto& entry : deployment_.databases) {
         const auto transaction = entry.second.store->begin();
         erasure::require_owner(*transaction, entry.first);
@@ -341,7 +343,6 @@ class EraseCommand {
   TimePoint until_;                                      ///< the start of this round
   std::map<const PersonSearch*, erasure::Pass> passes_;  ///< of this round
   std::map<std::pair<const PersonSearch*, std::string>, std::map<std::string, erasure::Places>> last_decided_;
-  UnassignedSagas of_expired_commands_;
   std::map<std::string, erasure::RowCounts> counts_;  ///< by participant
   std::set<std::string> outside_subjects_;
 };

@@ -140,34 +140,44 @@ void PersonSearch::search_commands(const Database& database) {
                 });
 }
 
-/// Two kinds of saga leave a value only in the calls of the person's aggregate: a command that has failed, and a saga
-/// that passes through and takes the value from the state.
+/// Two kinds of saga have a value in their calls but in no event: a command for the person's aggregate that has failed,
+/// and a saga that takes the value from the state of an aggregate.
 bool PersonSearch::search_calls(const Database& database) {
-  Texts keys;
-  for (const auto& key : assessment_->keys_in(database)) keys.push_back(index_key(key));
-  if (keys.empty()) return false;
-  const auto known_before = ids_.size();
   const auto texts = assessment_->texts();
-  std::set<std::string> without_reference;
-  for_each_call(database, values_, reference_.field, "aggregate = ANY ($3::text[])", postgres::array_of(keys),
-                [&](const std::string& id, const erasure::References& references, const std::string& bytes) {
-                  if (sagas_.contains(id)) return;
-                  if (erasure::has_text(bytes, texts))
-                    ids_.insert(id);
-                  else if (!erasure::name_another(references, reference_.text()))
-                    without_reference.insert(id);
+  std::map<std::string, std::set<std::string>> texts_of;  // by saga id
+  Texts all_keys;
+  Texts own_keys;
+  for (const auto& [key, refers] : assessment_->keys_in(database)) {
+    all_keys.push_back(index_key(key));
+    if (refers) own_keys.push_back(index_key(key));
+  }
+  if (all_keys.empty()) return false;
+  for_each_call(database, values_, reference_.field, "aggregate = ANY ($3::text[])", postgres::array_of(all_keys),
+                [&](const std::string& id, const erasure::References&, const std::string& bytes) {
+                  for (const auto& text : texts)
+                    if (bytes.find(text) != std::string::npos) texts_of[id].insert(text);
                 });
   std::set<std::string> of_commands;
-  for (const auto& row : query(*database.store,
-                               "SELECT saga_id FROM quadrille.calls WHERE saga_id = ANY ($1::text[]) AND (command <> "
-                               "'' OR ended_command <> '')",
-                               {postgres::array_of(Texts(without_reference.begin(), without_reference.end()))}))
-    of_commands.insert(row[0]);
+  for_each_call(database, values_, reference_.field, "aggregate = ANY ($3::text[]) AND sent <> ''",
+                postgres::array_of(own_keys),
+                [&](const std::string& id, const erasure::References& references, const std::string&) {
+                  if (!erasure::name_another(references, reference_.text())) of_commands.insert(id);
+                });
+  auto candidates = of_commands;
+  for (const auto& entry : texts_of) candidates.insert(entry.first);
+  std::erase_if(candidates, [this](const std::string& id) { return sagas_.contains(id); });
   StoredSagas callers;
-  load_sagas(deployment_, std::move(of_commands), callers);
-  for (const auto& [id, events] : callers)
-    if (std::ranges::all_of(events, is_of_supervision)) ids_.insert(id);
-  return ids_.size() > known_before;
+  load_sagas(deployment_, std::move(candidates), callers);
+  bool found = false;
+  for (const auto& [id, events] : callers) {
+    auto& only_in_calls = texts_of[id];
+    for (const auto& stored : events)
+      std::erase_if(only_in_calls,
+                    [&](const auto& text) { return stored.event.payload.find(text) != std::string::npos; });
+    if (!only_in_calls.empty() || (of_commands.contains(id) && std::ranges::all_of(events, is_of_supervision)))
+      found |= ids_.insert(id).second;
+  }
+  return found;
 }
 
 Texts PersonSearch::obstacles() {

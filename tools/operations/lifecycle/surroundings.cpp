@@ -10,6 +10,7 @@ erasure::PersonalEvent personal_event(const contract::Model& model, const Stored
   const auto& event = stored.event;
   const auto* type = model.find_event(event.type);
   return {.id = event.id,
+          .type = event.type,
           .saga_id = event.saga_id,
           .aggregate = stored.database->participant.name + "/" + event.stream.category + "/" + event.stream.key,
           .version = event.version,
