@@ -191,6 +191,24 @@ TEST_F(ErasureOwner, ErasesTheCopiesThatOtherSagasHaveMadeOnASharedAggregate) {
   EXPECT_THAT(places_of(bystander), ::testing::Contains("depot quadrille.events"));
 }
 
+TEST_F(ErasureOwner, KeepsAskingAboutAPossibleCopyAfterItsOriginalIsErased) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_EQ(command("Order", order_of("other", "c-2", bystander)), 201);
+  ASSERT_TRUE(thanked(2));
+  // Both sagas only pass through the aggregate, and record the same value in the same field.
+  sql("UPDATE quadrille.events SET version = version + 10 WHERE key = 'own'; INSERT INTO quadrille.events (id, type, "
+      "source, subject, category, key, version, saga_id, causation_id, hops, contract, traceparent, payload) SELECT "
+      "gen_random_uuid(), type, source, subject, category, key, 13, '" +
+          saga_of("other") +
+          "', '', 5, contract, '', payload FROM quadrille.events WHERE type = 'post.Packed' AND key = 'own'",
+      "depot");
+  edit_contracts(R"(context: "depot")", R"(context: "depot", shared: true)", "depot.proto");
+  for (const bool apply : {true, false}) EXPECT_THAT(output_of(1, erasing(apply)), HasSubstr(saga_of("other")));
+  output_of(0, erasing_with({"--saga", saga_of("other")}));
+  EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
+  EXPECT_THAT(places_of(bystander), ::testing::IsSupersetOf({"front quadrille.events", "depot quadrille.events"}));
+}
+
 TEST_F(ErasureOwner, ErasesACallWithAValueFromTheStateOfASharedAggregate) {
   ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
   ASSERT_EQ(command("Order", order_of("other", "c-2", bystander)), 201);

@@ -96,7 +96,8 @@ TEST_F(ValueOwnership, CustomersWithEqualValuesOnASharedAggregateKeepTheirOwn) {
   record("d", "address d", {}, {{"Berlin"}});
   routed["d"] = record("d", "shared depot", {}, {{"Berlin"}}, "Rerouted");
   auto verdicts = verdicts_for({"id=a"}, {"a"});
-  for (const auto* customer : {"b", "c", "d"}) EXPECT_THAT(verdicts[routed[customer]], ElementsAre(Verdict::keep));
+  for (const auto* customer : {"b", "c"}) EXPECT_THAT(verdicts[routed[customer]], ElementsAre(Verdict::undecided));
+  EXPECT_THAT(verdicts[routed["d"]], ElementsAre(Verdict::keep));
   EXPECT_THAT(verdicts[routed["a"]], ElementsAre(Verdict::erase));
 }
 
@@ -108,6 +109,27 @@ TEST_F(ValueOwnership, ShortValuesFollowTheLongOneThatIsCopiedWithThem) {
   const auto offered = record("offer", "shared list", {}, {{"Anna"}, {"Long Road"}, {"Bob"}});
   EXPECT_THAT(verdicts_for({"id=a"})[offered], ElementsAre(Verdict::erase, Verdict::erase, Verdict::keep));
   EXPECT_THAT(verdicts_for({"id=b"})[offered], ElementsAre(Verdict::keep, Verdict::keep, Verdict::erase));
+}
+
+TEST_F(ValueOwnership, ARosterKeepsNoNameSilentlyAndLosesNoOther) {
+  std::vector<Value> names;
+  std::string roster;
+  for (const std::string member : {"a", "b", "c"}) {
+    names.push_back({"name of " + member});
+    record(member, "request " + member, {"id=" + member}, {names.back()});
+    roster = record(member, "shared team", {}, names, "RosterUpdated");
+  }
+  EXPECT_THAT(verdicts_for({"id=b"})[roster], ElementsAre(Verdict::keep, Verdict::undecided, Verdict::keep));
+  EXPECT_THAT(verdicts_for({"id=b"}, {"c"})[roster], ElementsAre(Verdict::keep, Verdict::erase, Verdict::keep));
+  record("again", "request", {"id=a"}, {});
+  roster = record("again", "shared team", {}, names, "RosterUpdated");
+  EXPECT_THAT(verdicts_for({"id=a"})[roster], ElementsAre(Verdict::erase, Verdict::keep, Verdict::keep));
+}
+
+TEST_F(ValueOwnership, TheCreatorOfASharedAggregateDoesNotOwnItsContributions) {
+  record("create", "shared party", {"id=a"}, {});
+  const auto reply = record("reply", "shared party", {}, {{"a guest"}});
+  EXPECT_THAT(verdicts_for({"id=a"})[reply], ElementsAre(Verdict::undecided));
 }
 
 TEST_F(ValueOwnership, APassengerDoesNotTakeTheReferencesOfAFlight) {

@@ -59,6 +59,8 @@ void Decisions::add(const std::string& saga_id, const std::string& reference, co
   for (const auto& event : stored.event())
     decision.events[event.id()].insert(event.place().begin(), event.place().end());
   decision.references.insert(stored.reference().begin(), stored.reference().end());
+  for (const auto& event : stored.undecided())
+    decision.undecided[{event.saga_id(), event.id()}].insert(event.place().begin(), event.place().end());
   decision.claimed |= stored.claimed();
 }
 
@@ -104,6 +106,12 @@ bool Decisions::audit(Transaction& transaction, const std::string& participant, 
     for (const auto& event : decision.events) ids.insert(event.first);
     v1::ActTaken::Erasure whole;
     for (const auto& part : decision.parts(pass.until, ids)) whole.MergeFrom(part);
+    for (const auto& [names, places] : decision.undecided) {
+      auto& event = *whole.add_undecided();
+      event.set_saga_id(names.first);
+      event.set_id(names.second);
+      event.mutable_place()->Add(places.begin(), places.end());
+    }
     records.push_back(postgres::to_bytea(whole.SerializeAsString()));
   }
   return !query(transaction,

@@ -20,6 +20,10 @@ struct Decision {
   std::map<std::string, Places> events;  ///< the values to erase, for the id of each event that was judged
   References references;                 ///< in the saga's commands
   bool claimed = false;
+  /// By saga id and event id. They stay in question after the erasure of the value that they may be a copy of.
+  std::map<std::pair<std::string, std::string>, Places> undecided{};
+
+  bool operator==(const Decision&) const = default;
 
   /// The parts for the ActTaken events of a participant that has recorded these events. Each fits into a message.
   [[nodiscard]] std::vector<v1::ActTaken::Erasure> parts(TimePoint until, const std::set<std::string>& ids) const;

@@ -18,10 +18,11 @@ References without_owner_marks(References references) {
 }
 
 /// A saga with an owner takes only the owner of another kind, as a clerk's correction takes the customer of an order.
-/// From a shared aggregate, it takes nobody in a field that it has itself.
+/// From a shared aggregate, it takes no owner, and nobody in a field that it has itself.
 bool inherits(const References& own, const References& of_aggregate, bool is_shared, const std::string& reference) {
   const auto field = is_owner_mark(reference) ? reference.substr(owner_mark("").size()) : field_of(reference);
-  if (is_shared && std::ranges::any_of(own, [&](const std::string& other) { return field_of(other) == field; }))
+  if (is_shared && (is_owner_mark(reference) ||
+                    std::ranges::any_of(own, [&](const std::string& other) { return field_of(other) == field; })))
     return false;
   return std::ranges::none_of(own, is_owner_mark) ||
          (!own.contains(owner_mark(field)) && of_aggregate.contains(owner_mark(field)));
@@ -38,6 +39,7 @@ std::string slot_of(const PersonalEvent& event, std::size_t index) {
 }
 
 /// What is known of a value. Only a reference proves that it is another's; the context merely fails to name the people.
+/// The order matters.
 enum class Finding : std::uint8_t { anothers, erase, undecided, unrelated };
 
 class ValueJudge {
@@ -69,6 +71,10 @@ class ValueJudge {
     std::string saga_id;
     std::optional<Finding> referenced;
     std::vector<Occurrence> open;
+  };
+  struct Source {
+    Finding finding;
+    bool is_same_field;  ///< the value may then be repeated from the state, or equal by chance
   };
   /// The occurrences of one distinctive value on one aggregate.
   struct History {
@@ -117,11 +123,10 @@ class ValueJudge {
     }
   }
 
-  /// False if another saga has not recorded the value on the aggregate before, or has only filled the same field.
+  /// True if another saga has recorded the value on the aggregate before.
   bool is_copy(const Occurrence& occurrence) {
     const auto* history = history_of(occurrence);
-    return history != nullptr && history->origin->saga_id != occurrence.event->saga_id &&
-           history->origin_slot != slot_of(*occurrence.event, occurrence.index);
+    return history != nullptr && history->origin->saga_id != occurrence.event->saga_id;
   }
 
   /// The distinctive copy in the same event whose original stands beside a value equal to this one.
@@ -138,29 +143,43 @@ class ValueJudge {
   }
 
   /// What is known of the value if the saga has taken it from the state of an aggregate, and not brought it along.
-  std::optional<Finding> inherited(const Copies& copies) {
+  std::optional<Source> inherited(const Copies& copies) {
     if (copies.open.empty()) return std::nullopt;
     const auto& first = copies.open.front();
     const auto copy = history_of(first) == nullptr ? copied_along_with(first) : first;
     if (!copy || !is_copy(*copy)) return std::nullopt;
+    const auto& history = *history_of(*copy);
+    const bool is_same_field = history.origin_slot == slot_of(*copy->event, copy->index);
     for (const auto finding : {Finding::anothers, Finding::erase, Finding::undecided})
-      if (history_of(*copy)->first_version.at(static_cast<std::size_t>(finding)) < first.event->version) return finding;
-    return Finding::unrelated;
+      if (history.first_version.at(static_cast<std::size_t>(finding)) < first.event->version)
+        return Source{finding, is_same_field};
+    return Source{Finding::unrelated, is_same_field};
   }
 
   Finding by_surroundings(const Copies& copies) {
-    const auto earlier = inherited(copies);
-    if (earlier && *earlier != Finding::unrelated) return *earlier;
+    const auto source = inherited(copies);
+    const auto in_context = by_context(copies);
+    if (!source) return in_context;
+    if (source->finding == Finding::unrelated) return std::max(in_context, Finding::undecided);
+    if (source->finding == Finding::erase && source->is_same_field) return std::min(in_context, Finding::undecided);
+    return source->finding;
+  }
+
+  [[nodiscard]] Finding by_context(const Copies& copies) const {
     const auto& of_saga = referents_.of_saga(copies.saga_id);
     auto around = of_saga;
     for (const auto& occurrence : copies.open) {
       const auto& of_aggregate = referents_.of_aggregate(occurrence.event->aggregate);
       around.insert(of_aggregate.begin(), of_aggregate.end());
     }
-    if (!name_any(around, people_)) return Finding::unrelated;
+    const auto is_in_question = [](const Occurrence& one) {
+      return one.event->in_question.contains(one.event->contents.values[one.index].place);
+    };
+    if (!name_any(around, people_))
+      return std::ranges::any_of(copies.open, is_in_question) ? Finding::undecided : Finding::unrelated;
     const bool has_owner = std::ranges::any_of(of_saga, is_owner_mark);
-    return !earlier && has_owner && name_only(without_owner_marks(std::move(around)), people_) ? Finding::erase
-                                                                                               : Finding::undecided;
+    return has_owner && name_only(without_owner_marks(std::move(around)), people_) ? Finding::erase
+                                                                                   : Finding::undecided;
   }
 
   const Referents& referents_;

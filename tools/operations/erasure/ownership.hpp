@@ -18,6 +18,7 @@ struct PersonalEvent {
   bool is_shared = false;
   bool is_imported = false;
   Contents contents;
+  Places in_question{};  ///< left undecided by an earlier pass
 };
 
 /// Stands among the references of a saga if its first event or its command has this field at the top level. The saga

@@ -21,7 +21,15 @@ Assessment::Assessment(Evidence& evidence, std::string person, std::set<std::str
       known_(std::move(known)),
       claimed_(std::move(claimed)),
       referents_(evidence.people) {
-  load(known_);
+  auto ids = known_;
+  for (const auto& id : known_)
+    for (const auto& [pass, decision] : evidence.decisions.of(id))
+      if (pass.reference == person_)
+        for (const auto& [names, places] : decision.undecided) {
+          ids.insert(names.first);
+          in_question_[names.second].insert(places.begin(), places.end());
+        }
+  load(std::move(ids));
   // Followers come last, because a source may show that a value is somebody else's.
   for (bool grown = true; grown;) {
     evaluate();
@@ -55,7 +63,6 @@ bool Assessment::load(std::set<std::string> ids) {
       if (decision.claimed && pass.reference == person_) claimed_.insert(id);
     }
     referents_.add_to_saga(id, commands);
-    if (is_claimed(id)) referents_.add_to_saga(id, {person_, erasure::owner_mark(erasure::field_of(person_))});
     // Its command may have named anybody, so it does not take the owner of an aggregate.
     if (!is_claimed(id) && commands.empty() && evidence_.of_expired_commands.contains(id))
       referents_.add_to_saga(id, {erasure::field_of(person_) + "="});
@@ -65,7 +72,12 @@ bool Assessment::load(std::set<std::string> ids) {
       indexes.push_back(events_.size());
       stored_.push_back(&stored);
       referents_.add(events_.emplace_back(personal_event(deployment.model, stored, contents_of(stored.event))));
+      events_.back().in_question = in_question_[stored.event.id];
     }
+    // A claim on the values in somebody else's saga does not make that saga the person's.
+    if (const auto mark = erasure::owner_mark(erasure::field_of(person_));
+        is_claimed(id) && !referents_.of_saga(id).contains(mark))
+      referents_.add_to_saga(id, {person_, mark});
   }
   return true;
 }
@@ -147,6 +159,11 @@ erasure::Decision Assessment::decision(const std::string& saga_id) const {
     for (std::size_t i = 0; const auto& value : event.contents.values)
       if (verdicts_.at(event.id)[i++] == Verdict::erase) places.insert(value.place);
   }
+  if (involved_.empty() || saga_id != *involved_.begin()) return decision;
+  for (const auto& event : events_)  // the first saga's decision has those of all
+    for (std::size_t i = 0; const auto& value : event.contents.values)
+      if (verdicts_.at(event.id)[i++] == Verdict::undecided)
+        decision.undecided[{event.saga_id, event.id}].insert(value.place);
   return decision;
 }
 

@@ -57,6 +57,7 @@ class Assessment {
   std::vector<const StoredEvent*> stored_;                   ///< in the order of events_
   std::map<std::string, std::vector<std::size_t>> by_saga_;  ///< indexes into these
   std::map<std::string, erasure::References> commands_;      ///< by saga id
+  std::map<std::string, erasure::Places> in_question_;       ///< by event id
   erasure::Referents referents_;
   erasure::Verdicts verdicts_;
   UnassignedSagas unassigned_;

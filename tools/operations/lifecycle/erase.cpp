@@ -104,9 +104,9 @@ class EraseCommand {
       auto decision = person.assessment().decision(id);
       const bool has_free_text = std::ranges::any_of(
           events, [](const StoredEvent& stored) { return runtime::without_free_text(stored.event).has_value(); });
-      const auto [last, is_new] = last_decided_.try_emplace({&person, id}, decision.events);
-      if (!is_first && !is_new && !has_free_text && last->second == decision.events) continue;
-      last->second = decision.events;
+      const auto [last, is_new] = last_decided_.try_emplace({&person, id}, decision);
+      if (!is_first && !is_new && !has_free_text && last->second == decision) continue;
+      last->second = decision;
       decisions_.add(id, pass, std::move(decision));
     }
   }
@@ -342,7 +342,7 @@ class EraseCommand {
   std::list<PersonSearch> people_;
   TimePoint until_;                                      ///< the start of this round
   std::map<const PersonSearch*, erasure::Pass> passes_;  ///< of this round
-  std::map<std::pair<const PersonSearch*, std::string>, std::map<std::string, erasure::Places>> last_decided_;
+  std::map<std::pair<const PersonSearch*, std::string>, erasure::Decision> last_decided_;
   std::map<std::string, erasure::RowCounts> counts_;  ///< by participant
   std::set<std::string> outside_subjects_;
 };
