@@ -34,7 +34,7 @@ class ValueOwnership : public ::testing::Test {
     for (const auto& [content, references] : values) {
       event.contents.references.insert(references.begin(), references.end());
       event.contents.values.push_back(
-          {"1", "Address.street", content, content.size() >= 6, references.empty() ? top_level : references});
+          {"1", "Address.street", content, true, references.empty() ? top_level : references});
     }
     return events_.emplace_back(std::move(event)).id;
   }
@@ -130,6 +130,22 @@ TEST_F(ValueOwnership, TheCreatorOfASharedAggregateDoesNotOwnItsContributions) {
   record("create", "shared party", {"id=a"}, {});
   const auto reply = record("reply", "shared party", {}, {{"a guest"}});
   EXPECT_THAT(verdicts_for({"id=a"})[reply], ElementsAre(Verdict::undecided));
+}
+
+TEST_F(ValueOwnership, AsksAboutATextThatContainsThePersonsValue) {
+  record("open", "shared wallet", {"id=a"}, {{"Ada Lovelace"}});
+  record("pay", "transfer", {"id=b"}, {{"Bob Builder"}});
+  record("pay", "shared wallet", {}, {{"Ada Lovelace"}});
+  const auto receipt = record("pay", "transfer", {"id=b"}, {{"From Bob Builder to Ada Lovelace"}, {"Bob Builder"}});
+  EXPECT_THAT(verdicts_for({"id=a"})[receipt], ElementsAre(Verdict::undecided, Verdict::keep));
+  EXPECT_THAT(verdicts_for({"id=a"}, {"pay"})[receipt], ElementsAre(Verdict::erase, Verdict::keep));
+}
+
+TEST_F(ValueOwnership, AsksAboutTheNameOfANamesake) {
+  record("open", "shared wallet", {"id=b"}, {{"Sam Samename"}});
+  record("pay", "transfer", {"id=a"}, {{"Sam Samename"}});
+  const auto credited = record("pay", "shared wallet", {}, {{"Sam Samename"}});
+  EXPECT_THAT(verdicts_for({"id=a"})[credited], ElementsAre(Verdict::undecided));
 }
 
 TEST_F(ValueOwnership, APassengerDoesNotTakeTheReferencesOfAFlight) {

@@ -54,10 +54,11 @@ class ValueJudge {
     std::ranges::sort(in_order, {}, [](const auto* one) { return std::tie(one->recorded_at, one->version, one->id); });
     for (const auto* event : in_order) collect(*event);
     for (const auto* copies : in_order_) {
-      auto finding = copies->referenced ? *copies->referenced : by_surroundings(*copies);
+      auto finding = copies->referenced ? by_references(*copies) : by_surroundings(*copies);
       if (finding == Finding::undecided && claimed_.contains(copies->saga_id)) finding = Finding::erase;
       for (const auto& occurrence : copies->open) note(occurrence, finding);
     }
+    question_composed_values(events);
     return std::move(verdicts_);
   }
 
@@ -85,7 +86,7 @@ class ValueJudge {
 
   History* history_of(const Occurrence& occurrence) {
     const auto& value = occurrence.event->contents.values[occurrence.index];
-    return value.is_distinctive ? &histories_[{occurrence.event->aggregate, value.content}] : nullptr;
+    return value.is_distinctive() ? &histories_[{occurrence.event->aggregate, value.content}] : nullptr;
   }
 
   void note(const Occurrence& occurrence, Finding finding) {
@@ -156,6 +157,45 @@ class ValueJudge {
     return Source{Finding::unrelated, is_same_field};
   }
 
+  /// A namesake's aggregate may have supplied the same value.
+  Finding by_references(const Copies& copies) {
+    const auto is_also_anothers = [this](const Occurrence& occurrence) {
+      const auto* history = history_of(occurrence);
+      return history != nullptr &&
+             history->first_version.at(static_cast<std::size_t>(Finding::anothers)) < occurrence.event->version;
+    };
+    const auto finding = copies.referenced.value_or(Finding::unrelated);
+    return finding == Finding::erase && std::ranges::any_of(copies.open, is_also_anothers) ? Finding::undecided
+                                                                                           : finding;
+  }
+
+  /// A kept value, such as the text of a receipt, may contain an erased one of its saga or aggregate.
+  void question_composed_values(const std::vector<PersonalEvent>& events) {
+    std::map<std::string, std::set<std::string>> by_saga;
+    std::map<std::string, std::set<std::string>> by_aggregate;
+    std::set<std::pair<std::string, std::string>> kept;  // by saga id
+    for (const auto& event : events)
+      for (std::size_t index = 0; const auto& value : event.contents.values) {
+        if (verdicts_[event.id][index++] != Verdict::erase) {
+          kept.emplace(event.saga_id, value.content);
+        } else if (value.is_distinctive()) {
+          by_saga[event.saga_id].insert(value.content);
+          by_aggregate[event.aggregate].insert(value.content);
+        }
+      }
+    for (const auto& event : events)
+      for (std::size_t index = 0; const auto& value : event.contents.values) {
+        auto& verdict = verdicts_[event.id][index++];
+        const auto is_part = [&](const std::string& text) {
+          return value.content.find(text) != std::string::npos && !kept.contains({event.saga_id, text});
+        };
+        if (verdict == Verdict::keep &&
+            (event.in_question.contains(value.place) || std::ranges::any_of(by_saga[event.saga_id], is_part) ||
+             std::ranges::any_of(by_aggregate[event.aggregate], is_part)))
+          verdict = claimed_.contains(event.saga_id) ? Verdict::erase : Verdict::undecided;
+      }
+  }
+
   Finding by_surroundings(const Copies& copies) {
     const auto source = inherited(copies);
     const auto in_context = by_context(copies);
@@ -172,11 +212,7 @@ class ValueJudge {
       const auto& of_aggregate = referents_.of_aggregate(occurrence.event->aggregate);
       around.insert(of_aggregate.begin(), of_aggregate.end());
     }
-    const auto is_in_question = [](const Occurrence& one) {
-      return one.event->in_question.contains(one.event->contents.values[one.index].place);
-    };
-    if (!name_any(around, people_))
-      return std::ranges::any_of(copies.open, is_in_question) ? Finding::undecided : Finding::unrelated;
+    if (!name_any(around, people_)) return Finding::unrelated;
     const bool has_owner = std::ranges::any_of(of_saga, is_owner_mark);
     return has_owner && name_only(without_owner_marks(std::move(around)), people_) ? Finding::erase
                                                                                    : Finding::undecided;

@@ -136,7 +136,6 @@ bool erase_places(pb::Message& message, const std::string& enclosing, const Plac
 
 void add_values(const pb::Message& message, const pb::FieldDescriptor& field, const std::string& place,
                 const References& references, Contents& contents) {
-  constexpr std::size_t shortest_distinctive = 6;
   auto values = values_in(message, field);
   if (field.is_map()) {
     std::ranges::sort(values);
@@ -146,11 +145,9 @@ void add_values(const pb::Message& message, const pb::FieldDescriptor& field, co
     return;
   }
   for (int index = 0; const auto& content : values) {
-    const bool is_distinctive =
-        field.cpp_type() == pb::FieldDescriptor::CPPTYPE_STRING && content.size() >= shortest_distinctive;
     if (!is_blank(field, content))
       contents.values.push_back({place_of_element(place, message, field, index), std::string(field.full_name()),
-                                 content, is_distinctive, references});
+                                 content, field.cpp_type() == pb::FieldDescriptor::CPPTYPE_STRING, references});
     ++index;
   }
 }

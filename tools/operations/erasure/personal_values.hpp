@@ -20,13 +20,17 @@ struct PersonalValue {
   std::string place;
   std::string field;    ///< its full name
   std::string content;  ///< a string as it is, and anything else in text format
-  /// True for a string that is too long to be equal to another by chance.
-  bool is_distinctive = false;
+  bool is_string = false;
   References references;  ///< of the nearest enclosing message that has any
 
-  /// Equal for a value and its copies. A short value or a number is a copy only in a field of the same name.
+  /// True for a string that is too long to be often equal to another by chance.
+  [[nodiscard]] bool is_distinctive() const {
+    constexpr std::size_t shortest = 6;
+    return is_string && content.size() >= shortest;
+  }
+  /// Equal for a value and its copies. A number is a copy only in a field of the same name.
   [[nodiscard]] std::string identity() const {
-    return (is_distinctive ? "" : field.substr(field.rfind('.') + 1)) + "=" + content;
+    return (is_string ? "" : field.substr(field.rfind('.') + 1)) + "=" + content;
   }
 };
 

@@ -172,7 +172,7 @@ std::set<std::string> Assessment::texts() const {
   std::set<std::string> kept;
   for (const auto& event : events_)
     for (std::size_t i = 0; const auto& value : event.contents.values)
-      if (const auto verdict = verdicts_.at(event.id)[i++]; value.is_distinctive && involved_.contains(event.saga_id))
+      if (const auto verdict = verdicts_.at(event.id)[i++]; value.is_distinctive() && involved_.contains(event.saga_id))
         (verdict == Verdict::erase ? erased : kept).insert(value.content);
   std::erase_if(erased, [&](const std::string& text) { return kept.contains(text); });
   return erased;

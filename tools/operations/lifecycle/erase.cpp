@@ -135,6 +135,9 @@ class EraseCommand {
     std::set<std::string> ids{name};
     for (const auto& entry : deployment_.databases)
       ids.merge(archived_sagas_of(entry.second, unassigned_with_key(name)));
+    for (const auto& [id, events] : person.sagas())
+      for (const auto& [database, event] : events)
+        if (event.hops <= 1 && event.stream.key == name) ids.insert(id);
     auto listed = unassigned_nearby();
     listed.merge(unassigned_elsewhere());
     std::erase_if(listed, [&](const auto& saga) { return !ids.contains(saga.first) && saga.second.key != name; });

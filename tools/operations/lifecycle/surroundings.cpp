@@ -84,7 +84,7 @@ void SharedHistory::add(const Event& event, const erasure::Contents& contents, c
     const bool is_clear =
         person.excludes(value.references) || erasure::name_only(value.references, person.together_with);
     if (!is_clear) unclear_sagas_.insert(event.saga_id);
-    if (!value.is_distinctive) continue;
+    if (!value.is_distinctive()) continue;
     auto& recorders = by_content_[value.content];
     if (recorders.first.empty()) recorders.first = event.saga_id;
     if (!is_clear)

@@ -16,8 +16,9 @@ namespace quadrille::recover {
 namespace {
 
 void rerun_steps(const Database& database, const std::string& program) {
-  embedded::ChildProcess child(
-      {.arguments = {program, "restore-effects"}, .environment = {{"QUADRILLE_DATABASE_URL", database.url}}});
+  embedded::ChildProcess child({.arguments = {program, "restore-effects"},
+                                .environment = {{"QUADRILLE_DATABASE_URL", database.url},
+                                                {"QUADRILLE_PARTICIPANT", database.participant.name}}});
   if (child.wait(std::chrono::days(7)) != 0)
     throw Error(Disposition::stop,
                 program + " restore-effects failed; --program must name the program of " + database.participant.name);
