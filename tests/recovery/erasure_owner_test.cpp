@@ -195,7 +195,7 @@ TEST_F(ErasureOwner, KeepsAskingAboutAPossibleCopyAfterItsOriginalIsErased) {
   ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
   ASSERT_EQ(command("Order", order_of("other", "c-2", bystander)), 201);
   ASSERT_TRUE(thanked(2));
-  // Both sagas only pass through the aggregate, and record the same value in the same field.
+  // Both sagas only pass through the aggregate, and the second records a text that contains the value.
   sql("UPDATE quadrille.events SET version = version + 10 WHERE key = 'own'; INSERT INTO quadrille.events (id, type, "
       "source, subject, category, key, version, saga_id, causation_id, hops, contract, traceparent, payload) SELECT "
       "gen_random_uuid(), type, source, subject, category, key, 13, '" +
@@ -203,6 +203,11 @@ TEST_F(ErasureOwner, KeepsAskingAboutAPossibleCopyAfterItsOriginalIsErased) {
           "', '', 5, contract, '', payload FROM quadrille.events WHERE type = 'post.Packed' AND key = 'own'",
       "depot");
   edit_contracts(R"(context: "depot")", R"(context: "depot", shared: true)", "depot.proto");
+  const auto text = "to " + std::string(planted);
+  sql("UPDATE quadrille.events SET payload = payload || '" +
+          postgres::to_bytea(std::string{'\x12', static_cast<char>(text.size())} + text) +
+          "'::bytea WHERE version = 13",
+      "depot");
   for (const bool apply : {true, false}) EXPECT_THAT(output_of(1, erasing(apply)), HasSubstr(saga_of("other")));
   output_of(0, erasing_with({"--saga", saga_of("other")}));
   EXPECT_THAT(places_of(planted), ::testing::IsEmpty());

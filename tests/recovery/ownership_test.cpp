@@ -107,7 +107,7 @@ TEST_F(ValueOwnership, ShortValuesFollowTheLongOneThatIsCopiedWithThem) {
   record("waiting", "shared list", {"id=a"}, {{"Anna"}, {"Long Road"}});
   record("offer", "order b", {"id=b"}, {});
   const auto offered = record("offer", "shared list", {}, {{"Anna"}, {"Long Road"}, {"Bob"}});
-  EXPECT_THAT(verdicts_for({"id=a"})[offered], ElementsAre(Verdict::erase, Verdict::erase, Verdict::keep));
+  EXPECT_THAT(verdicts_for({"id=a"})[offered], ElementsAre(Verdict::undecided, Verdict::undecided, Verdict::keep));
   EXPECT_THAT(verdicts_for({"id=b"})[offered], ElementsAre(Verdict::keep, Verdict::keep, Verdict::erase));
 }
 

@@ -210,7 +210,9 @@ TEST_F(EventRetention, LeavesNoValueThatErasureCannotFind) {
   const auto with_value = "audit WHERE why LIKE '%" + email + "' OR position('" + email + "' IN original) > 0";
   EXPECT_EQ(count(with_value, "depot"), 1);
 
-  output_of(0, on_deployment({"erase"}, {"--reference", "customer_id=c-1", "--apply", "--why", "request 4711"}));
+  EXPECT_THAT(
+      output_of(1, on_deployment({"erase"}, {"--reference", "customer_id=c-1", "--apply", "--why", "request 4711"})),
+      HasSubstr("key young: its calls"));
   EXPECT_EQ(count(with_value, "depot"), 0);
   EXPECT_EQ(count("audit WHERE act = 'erase:customer_id=c-1'", "depot"), 2);
   EXPECT_TRUE(eventually([&] { return !in_tracker(); }));

@@ -75,7 +75,8 @@ class ValueJudge {
   };
   struct Source {
     Finding finding;
-    bool is_same_field;  ///< the value may then be repeated from the state, or equal by chance
+    /// True if it is in the same field as before, or on an aggregate that does not refer to the person.
+    bool may_be_chance;
   };
   /// The occurrences of one distinctive value on one aggregate.
   struct History {
@@ -150,11 +151,12 @@ class ValueJudge {
     const auto copy = history_of(first) == nullptr ? copied_along_with(first) : first;
     if (!copy || !is_copy(*copy)) return std::nullopt;
     const auto& history = *history_of(*copy);
-    const bool is_same_field = history.origin_slot == slot_of(*copy->event, copy->index);
+    const bool may_be_chance = history.origin_slot == slot_of(*copy->event, copy->index) ||
+                               !name_any(referents_.of_aggregate(first.event->aggregate), people_);
     for (const auto finding : {Finding::anothers, Finding::erase, Finding::undecided})
       if (history.first_version.at(static_cast<std::size_t>(finding)) < first.event->version)
-        return Source{finding, is_same_field};
-    return Source{Finding::unrelated, is_same_field};
+        return Source{finding, may_be_chance};
+    return Source{Finding::unrelated, may_be_chance};
   }
 
   /// A namesake's aggregate may have supplied the same value.
@@ -201,7 +203,7 @@ class ValueJudge {
     const auto in_context = by_context(copies);
     if (!source) return in_context;
     if (source->finding == Finding::unrelated) return std::max(in_context, Finding::undecided);
-    if (source->finding == Finding::erase && source->is_same_field) return std::min(in_context, Finding::undecided);
+    if (source->finding == Finding::erase && source->may_be_chance) return std::min(in_context, Finding::undecided);
     return source->finding;
   }
 

@@ -86,6 +86,7 @@ void SharedHistory::add(const Event& event, const erasure::Contents& contents, c
     if (!is_clear) unclear_sagas_.insert(event.saga_id);
     if (!value.is_distinctive()) continue;
     auto& recorders = by_content_[value.content];
+    recorders.all.insert(event.saga_id);
     if (recorders.first.empty()) recorders.first = event.saga_id;
     if (!is_clear)
       recorders.without_reference.insert(event.saga_id);
@@ -103,8 +104,14 @@ std::set<std::string> SharedHistory::sources_of(const std::string& content) cons
 }
 
 std::set<std::string> SharedHistory::copies_of(const std::string& content) const {
-  const auto recorders = by_content_.find(content);
-  return recorders == by_content_.end() ? std::set<std::string>() : recorders->second.without_reference;
+  std::set<std::string> ids;
+  if (!by_content_.contains(content)) return ids;
+  for (const auto& [other, recorders] : by_content_) {
+    if (other.find(content) == std::string::npos) continue;
+    const auto& sagas = other == content ? recorders.without_reference : recorders.all;
+    ids.insert(sagas.begin(), sagas.end());
+  }
+  return ids;
 }
 
 }  // namespace quadrille::lifecycle

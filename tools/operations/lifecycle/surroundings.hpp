@@ -31,7 +31,7 @@ class SharedHistory {
   [[nodiscard]] const std::set<std::string>& unclear_sagas() const { return unclear_sagas_; }
   /// The first saga that has recorded the value, and the first that has done so with a reference.
   [[nodiscard]] std::set<std::string> sources_of(const std::string& content) const;
-  /// The sagas that have recorded the value without a clear reference.
+  /// The sagas that have recorded the value without a clear reference, or as a part of a longer one.
   [[nodiscard]] std::set<std::string> copies_of(const std::string& content) const;
 
  private:
@@ -39,6 +39,7 @@ class SharedHistory {
     std::string first;
     std::string first_with_reference;
     std::set<std::string> without_reference;
+    std::set<std::string> all;
   };
   void add(const Event& event, const erasure::Contents& contents, const erasure::ErasedPerson& person);
 

@@ -24,13 +24,20 @@ class ExpiredCommands {
     terminal::Progress progress("commands of " + database.participant.name, last, first);
     for (auto after = first; after < last; after += page) {
       std::set<std::string> ids;
+      std::map<std::string, Event> with_direct_command;  // by saga id
       // A type that has the field now may have been recorded without it.
       for (const auto& event : erasure::select_events(
                *database.store->begin(), "position > $1::bigint AND position <= $2::bigint AND type = ANY ($3::text[])",
                {std::to_string(after), std::to_string(after + page), postgres::array_of(types)}))
-        if (!has_reference(event)) ids.insert(event.saga_id);
-      for (const auto& [id, references] : references_of_commands(deployment_, values_, {field_}, ids))
+        if (!has_reference(event)) {
+          ids.insert(event.saga_id);
+          if (event.hops <= 1 && of_direct_commands_.contains(event.type)) with_direct_command[event.saga_id] = event;
+        }
+      for (const auto& [id, references] : references_of_commands(deployment_, values_, {field_}, ids)) {
+        with_direct_command.erase(id);
         if (erasure::name_another(references, anybody())) ids.erase(id);
+      }
+      add_if_called(database, with_direct_command, found);
       StoredSagas sagas;
       load_sagas(deployment_, std::move(ids), sagas);
       for (const auto& [id, events] : sagas) examine(id, events, found);
@@ -53,6 +60,8 @@ class ExpiredCommands {
       if (step.start != contract::Start::command || !values_.can_refer(step.input, field_, false)) continue;
       for (const auto& type : step.emits()) {
         types.push_back(type);
+        if (erasure::marks_in(deployment_.options.types->FindMessageTypeByName(step.input)).contains(v1::Field::DIRECT))
+          of_direct_commands_.insert(type);
         if (deployment_.options.types->FindMessageTypeByName(step.input)->FindFieldByName(field_) != nullptr)
           with_owner_.insert(type);
       }
@@ -65,6 +74,21 @@ class ExpiredCommands {
     const auto contents = values_.read(event.type, event.payload);
     return erasure::name_another(with_owner_.contains(event.type) ? contents.top_level : contents.references,
                                  anybody());
+  }
+
+  /// A call can have a value of the command that no event has, and outlasts the command's step record.
+  static void add_if_called(const Database& database, const std::map<std::string, Event>& outcomes,
+                            UnassignedSagas& found) {
+    Texts ids;
+    for (const auto& outcome : outcomes) ids.push_back(outcome.first);
+    for (const auto& row :
+         query(*database.store,
+               "SELECT saga_id FROM quadrille.calls WHERE saga_id = ANY ($1::text[]) AND (request <> '' "
+               "OR answer <> '')",
+               {postgres::array_of(ids)})) {
+      const auto& event = outcomes.at(row[0]);
+      found.try_emplace(row[0], UnassignedSaga{event.type, event.stream.key, event.hops, {"its calls"}});
+    }
   }
 
   void examine(const std::string& id, const std::vector<StoredEvent>& saga, UnassignedSagas& found) {
@@ -84,7 +108,8 @@ class ExpiredCommands {
   const Deployment& deployment_;
   const std::string field_;
   erasure::PersonalValues values_;
-  std::set<std::string> with_owner_;  ///< outcomes of commands that have the field at the top level
+  std::set<std::string> with_owner_;          ///< outcomes of commands that have the field at the top level
+  std::set<std::string> of_direct_commands_;  ///< outcomes of commands that have a DIRECT field
 };
 
 }  // namespace
@@ -104,10 +129,14 @@ void add_if_undecided(const Event& event, const erasure::PersonalEvent& personal
 
 UnassignedSagas sagas_of_expired_commands(const Deployment& deployment, const std::string& field) {
   UnassignedSagas found;
-  if (std::ranges::none_of(deployment.model.events, [&](const auto& type) {
-        return erasure::marks_in(deployment.options.types->FindMessageTypeByName(type.first))
-            .contains(v1::Field::DIRECT);
-      }))
+  const auto is_personal = [&](const std::string& type) {
+    return erasure::marks_in(deployment.options.types->FindMessageTypeByName(type)).contains(v1::Field::DIRECT);
+  };
+  const auto has_personal_input = [&](const contract::Participant& participant) {
+    return std::ranges::any_of(participant.steps, [&](const auto& step) { return is_personal(step.input); });
+  };
+  if (std::ranges::none_of(deployment.model.events, [&](const auto& type) { return is_personal(type.first); }) &&
+      std::ranges::none_of(deployment.model.participants, has_personal_input))
     return found;
   ExpiredCommands commands(deployment, field);
   for (const auto& [name, database] : deployment.databases) commands.search(database, found);

@@ -52,7 +52,8 @@ bool check_erasures_in_streams(const Deployment& deployment, const erasure::Deci
       }
     });
   for (const auto& person : people)
-    deployment.print("stream: has values that were erased; repeat `quadrille erase --reference " + person + "`");
+    deployment.print("stream: has values that were erased; repeat `quadrille erase --reference " + person +
+                     "`, which also erases the person's later sagas");
   return people.empty();
 }
 
