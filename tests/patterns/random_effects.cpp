@@ -245,7 +245,13 @@ class EffectsTrial {
       const auto rows = stage_.rows(step.substr(0, step.find('.')), path);
       const bool committed = poked_.contains(path) || std::ranges::count(all, path, &Seen::path) > 0;
       const bool may_have = step.starts_with("p0.Poke") || step.starts_with("p0.Notify");
-      expect(committed ? rows == 1 : rows <= (may_have ? 1 : 0), path + " has " + std::to_string(rows) + " rows");
+      // An orchestrator resends a command whose reply is late, and a rejected command runs again.
+      const auto rejections = std::ranges::count_if(all, [&](const Seen& event) {
+        return event.path == path && event.name.starts_with("Failed") && patterns_.contains("orchestration");
+      });
+      const auto runs =
+          rejections + (rejections == 0 || rejections < std::ranges::count(all, path, &Seen::path) ? 1 : 0);
+      expect(committed ? rows == runs : rows <= (may_have ? 1 : 0), path + " has " + std::to_string(rows) + " rows");
     }
   }
 
