@@ -113,7 +113,7 @@ SET search_path = pg_catalog, pg_temp SET enable_seqscan = off AS $$
 BEGIN
   UPDATE quadrille.calls SET ended_command = OLD.command
   WHERE saga_id = NEW.saga_id AND name = NEW.name AND (request <> '' OR answer IS NOT NULL)
-    AND NOT EXISTS (SELECT FROM quadrille.events e WHERE e.saga_id COLLATE "C" = NEW.saga_id);
+    AND NOT EXISTS (SELECT FROM quadrille.events e WHERE e.saga_id COLLATE "C" = NEW.saga_id AND e.category <> 'supervision');
   RETURN NULL;
 END
 $$;

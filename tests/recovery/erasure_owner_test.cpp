@@ -44,6 +44,16 @@ TEST_F(ErasureOwner, ErasesTheCallsOfDeclinedCommandsUnlessTheyAreAnothers) {
   EXPECT_TRUE(has("front", "calls WHERE ended_command <> ''", 0));
 }
 
+TEST_F(ErasureOwner, ErasesTheStepRecordOfAFailedCommandWithoutACall) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", "old@example.com")), 201);
+  ASSERT_TRUE(thanked(1));
+  fail("Order own");
+  ASSERT_EQ(command("Order", order_of("own", "", planted)), 422);
+  ASSERT_TRUE(in_time([&] { return places_of(planted).contains("front quadrille.step_records"); }));
+  output_of(0, erasing());
+  EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
+}
+
 TEST_F(ErasureOwner, FindsASagaAgainAfterAnInterruptionHasDeletedItsCommand) {
   ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
   ASSERT_TRUE(thanked(1));

@@ -123,7 +123,7 @@ TEST_F(ValueOwnership, ARosterKeepsNoNameSilentlyAndLosesNoOther) {
   EXPECT_THAT(verdicts_for({"id=b"}, {"c"})[roster], ElementsAre(Verdict::keep, Verdict::erase, Verdict::keep));
   record("again", "request", {"id=a"}, {});
   roster = record("again", "shared team", {}, names, "RosterUpdated");
-  EXPECT_THAT(verdicts_for({"id=a"})[roster], ElementsAre(Verdict::erase, Verdict::keep, Verdict::keep));
+  EXPECT_THAT(verdicts_for({"id=a"})[roster], ElementsAre(Verdict::erase, Verdict::undecided, Verdict::undecided));
 }
 
 TEST_F(ValueOwnership, TheCreatorOfASharedAggregateDoesNotOwnItsContributions) {
@@ -148,6 +148,13 @@ TEST_F(ValueOwnership, AsksAboutTheNameOfANamesake) {
   EXPECT_THAT(verdicts_for({"id=a"})[credited], ElementsAre(Verdict::undecided));
 }
 
+TEST_F(ValueOwnership, ACompanionKeepsAnEqualValue) {
+  const auto booked = record("s", "booking", {"account=9"}, {{"Miller", {"id=a"}}, {"Miller", {"id="}}});
+  EXPECT_THAT(verdicts_for({"id=a"})[booked], ElementsAre(Verdict::erase, Verdict::undecided));
+  const auto later = record("s", "booking", {}, {{"Miller", {"id=b"}}});
+  EXPECT_THAT(verdicts_for({"account=9", "id=a"})[later], ElementsAre(Verdict::undecided));
+}
+
 TEST_F(ValueOwnership, APassengerDoesNotTakeTheReferencesOfAFlight) {
   record("first", "shared flight", {}, {{"Alice A.", {"id=a"}}});
   record("second", "shared flight", {}, {{"Bob B.", {"id=b"}}});
@@ -158,7 +165,7 @@ TEST_F(ValueOwnership, APassengerDoesNotTakeTheReferencesOfAFlight) {
 TEST_F(ValueOwnership, AnUnrelatedPersonInTheCommandKeepsNoValue) {
   record("s", "order", {"customer=a"}, {{"address"}});
   const auto assigned = record("s", "tour", {"driver=x"}, {{"address"}});
-  EXPECT_THAT(verdicts_for({"customer=a", "driver=y"})[assigned], ElementsAre(Verdict::erase));
+  EXPECT_THAT(verdicts_for({"customer=a", "driver=y"})[assigned], ElementsAre(Verdict::undecided));
 }
 
 TEST_F(ValueOwnership, AClerksSagaContinuesTheCustomersOrder) {

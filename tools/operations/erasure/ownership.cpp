@@ -54,9 +54,8 @@ class ValueJudge {
     std::ranges::sort(in_order, {}, [](const auto* one) { return std::tie(one->recorded_at, one->version, one->id); });
     for (const auto* event : in_order) collect(*event);
     for (const auto* copies : in_order_) {
-      auto finding = copies->referenced ? by_references(*copies) : by_surroundings(*copies);
-      if (finding == Finding::undecided && claimed_.contains(copies->saga_id)) finding = Finding::erase;
-      for (const auto& occurrence : copies->open) note(occurrence, finding);
+      const auto finding = copies->referenced ? by_references(*copies) : by_surroundings(*copies);
+      for (const auto& occurrence : copies->open) note(occurrence, settled(occurrence, finding));
     }
     question_composed_values(events);
     return std::move(verdicts_);
@@ -75,8 +74,7 @@ class ValueJudge {
   };
   struct Source {
     Finding finding;
-    /// True if it is in the same field as before, or on an aggregate that does not refer to the person.
-    bool may_be_chance;
+    bool is_same_field;  ///< the value may then be repeated from the state, or equal by chance
   };
   /// The occurrences of one distinctive value on one aggregate.
   struct History {
@@ -98,6 +96,16 @@ class ValueJudge {
       auto& first = history->first_version.at(static_cast<std::size_t>(finding));
       first = std::min(first, occurrence.event->version);
     }
+  }
+
+  /// A companion can have an equal value of their own, so one with another reference is not erased without a claim.
+  /// Nor is one that an earlier pass has asked about.
+  [[nodiscard]] Finding settled(const Occurrence& occurrence, Finding finding) const {
+    const auto& value = occurrence.event->contents.values[occurrence.index];
+    const bool has_other_reference = !value.references.empty() && !name_any(value.references, people_);
+    if (finding == Finding::erase && (has_other_reference || occurrence.event->in_question.contains(value.place)))
+      finding = Finding::undecided;
+    return finding == Finding::undecided && claimed_.contains(occurrence.event->saga_id) ? Finding::erase : finding;
   }
 
   void collect(const PersonalEvent& event) {
@@ -151,12 +159,11 @@ class ValueJudge {
     const auto copy = history_of(first) == nullptr ? copied_along_with(first) : first;
     if (!copy || !is_copy(*copy)) return std::nullopt;
     const auto& history = *history_of(*copy);
-    const bool may_be_chance = history.origin_slot == slot_of(*copy->event, copy->index) ||
-                               !name_any(referents_.of_aggregate(first.event->aggregate), people_);
+    const bool is_same_field = history.origin_slot == slot_of(*copy->event, copy->index);
     for (const auto finding : {Finding::anothers, Finding::erase, Finding::undecided})
       if (history.first_version.at(static_cast<std::size_t>(finding)) < first.event->version)
-        return Source{finding, may_be_chance};
-    return Source{Finding::unrelated, may_be_chance};
+        return Source{finding, is_same_field};
+    return Source{Finding::unrelated, is_same_field};
   }
 
   /// A namesake's aggregate may have supplied the same value.
@@ -203,7 +210,11 @@ class ValueJudge {
     const auto in_context = by_context(copies);
     if (!source) return in_context;
     if (source->finding == Finding::unrelated) return std::max(in_context, Finding::undecided);
-    if (source->finding == Finding::erase && source->may_be_chance) return std::min(in_context, Finding::undecided);
+    if (source->finding == Finding::anothers && source->is_same_field && in_context != Finding::unrelated)
+      return Finding::undecided;
+    const bool is_persons = name_any(referents_.of_aggregate(copies.open.front().event->aggregate), people_);
+    if (source->finding == Finding::erase && (source->is_same_field || !is_persons))
+      return std::min(in_context, Finding::undecided);
     return source->finding;
   }
 

@@ -178,13 +178,17 @@ std::set<std::string> Assessment::texts() const {
   return erased;
 }
 
-std::map<std::string, bool> Assessment::keys_in(const Database& database) const {
-  std::map<std::string, bool> keys;
+Assessment::Keys Assessment::keys_in(const Database& database) const {
+  Keys keys;
   for (std::size_t index = 0; index < events_.size(); ++index) {
     if (stored_[index]->database != &database) continue;
-    const bool refers = referents_.of_aggregate(events_[index].aggregate).contains(person_);
-    if (refers || std::ranges::count(verdicts_.at(events_[index].id), Verdict::erase) > 0)
-      keys[stored_[index]->event.stream.key] |= refers;
+    const auto& event = events_[index];
+    const bool refers = referents_.of_aggregate(event.aggregate).contains(person_);
+    if (!refers && std::ranges::count(verdicts_.at(event.id), Verdict::erase) == 0) continue;
+    const auto& key = stored_[index]->event.stream.key;
+    keys.all.insert(key);
+    if (refers) keys.own.insert(key);
+    if (event.is_shared) keys.shared.insert(key);
   }
   return keys;
 }

@@ -31,8 +31,12 @@ class Assessment {
   [[nodiscard]] erasure::Decision decision(const std::string& saga_id) const;
   /// The distinctive values to erase, except those that stay elsewhere in these sagas.
   [[nodiscard]] std::set<std::string> texts() const;
-  /// The keys of the aggregates that have a value to erase or refer to the person. True for the latter.
-  [[nodiscard]] std::map<std::string, bool> keys_in(const Database& database) const;
+  struct Keys {
+    std::set<std::string> all;     ///< of the aggregates that have a value to erase or refer to the person
+    std::set<std::string> own;     ///< those that refer to the person
+    std::set<std::string> shared;  ///< those that are shared
+  };
+  [[nodiscard]] Keys keys_in(const Database& database) const;
   [[nodiscard]] bool is_known(const std::string& saga_id) const { return known_.contains(saga_id); }
   [[nodiscard]] bool is_claimed(const std::string& saga_id) const { return claimed_.contains(saga_id); }
 

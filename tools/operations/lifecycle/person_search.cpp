@@ -82,7 +82,7 @@ void PersonSearch::update() {
   for (bool grown = true; std::exchange(grown, false);) {
     assessment_ = std::make_unique<Assessment>(evidence_, reference_.text(), ids_, claimed_);
     sagas_ = assessment_->sagas();
-    for (const auto& [name, database] : deployment_.databases) grown |= search_calls(database);
+    for (const auto& [name, database] : deployment_.databases) grown |= search_records(database);
   }
   // Audit rows outlive the index of archived sagas. They are erased too, and that erasure is audited under this name.
   if (sagas_.empty()) sagas_.try_emplace(no_saga);
@@ -140,29 +140,48 @@ void PersonSearch::search_commands(const Database& database) {
                 });
 }
 
-/// Two kinds of saga have a value in their calls but in no event: a command for the person's aggregate that has failed,
-/// and a saga that takes the value from the state of an aggregate.
-bool PersonSearch::search_calls(const Database& database) {
+/// Two kinds of saga have a value in their call and step records but in no event: a command for the person's aggregate
+/// that has failed, and a saga that takes the value from the state of an aggregate.
+bool PersonSearch::search_records(const Database& database) {
   const auto texts = assessment_->texts();
+  const auto keys = assessment_->keys_in(database);
+  if (keys.all.empty()) return false;
   std::map<std::string, std::set<std::string>> texts_of;  // by saga id
-  Texts all_keys;
-  Texts own_keys;
-  for (const auto& [key, refers] : assessment_->keys_in(database)) {
-    all_keys.push_back(index_key(key));
-    if (refers) own_keys.push_back(index_key(key));
-  }
-  if (all_keys.empty()) return false;
-  for_each_call(database, values_, reference_.field, "aggregate = ANY ($3::text[])", postgres::array_of(all_keys),
-                [&](const std::string& id, const erasure::References&, const std::string& bytes) {
-                  for (const auto& text : texts)
-                    if (bytes.find(text) != std::string::npos) texts_of[id].insert(text);
-                });
   std::set<std::string> of_commands;
+  const auto note_texts = [&](const std::string& id, const erasure::References&, const std::string& bytes) {
+    for (const auto& text : texts)
+      if (bytes.find(text) != std::string::npos) texts_of[id].insert(text);
+  };
+  const auto note_command = [&](const std::string& id, const erasure::References& references, const std::string&) {
+    if (!erasure::name_another(references, reference_.text())) of_commands.insert(id);
+  };
+  const auto array_of = [](const std::set<std::string>& some, auto encode) {
+    Texts items;
+    for (const auto& key : some) items.push_back(encode(key));
+    return postgres::array_of(items);
+  };
+  const auto indexed = [](const std::string& key) { return index_key(key); };
+  const auto binary = [](const std::string& key) { return postgres::to_bytea(key); };
+  for_each_call(database, values_, reference_.field, "aggregate = ANY ($3::text[])", array_of(keys.all, indexed),
+                note_texts);
   for_each_call(database, values_, reference_.field, "aggregate = ANY ($3::text[]) AND sent <> ''",
-                postgres::array_of(own_keys),
-                [&](const std::string& id, const erasure::References& references, const std::string&) {
-                  if (!erasure::name_another(references, reference_.text())) of_commands.insert(id);
-                });
+                array_of(keys.own, indexed), note_command);
+  // A step record has no column for its key. Only the few without events are searched for all of the person's keys.
+  for_each_row(
+      database,
+      "SELECT saga_id, position, record FROM quadrille.step_records r WHERE (saga_id, position) > ($1, $2::bigint) "
+      "AND EXISTS (SELECT FROM unnest(CASE WHEN EXISTS (SELECT FROM quadrille.events e WHERE e.saga_id COLLATE "
+      "\"C\" = r.saga_id AND e.category <> 'supervision') THEN $3::text[] ELSE $4::text[] END) AS k WHERE "
+      "position(k::bytea IN record) > 0)",
+      {array_of(keys.shared, binary), array_of(keys.all, binary)}, [&](const Texts& row) {
+        const auto bytes = postgres::from_bytea(row[2]);
+        control::v1::StepRecord record;
+        if (!record.ParseFromString(bytes) || !keys.all.contains(record.key())) return;
+        note_texts(row[0], {}, bytes);
+        const auto* step = database.participant.find_step(record.step());
+        if (step != nullptr && record.has_command() && keys.own.contains(record.key()))
+          note_command(row[0], values_.read(step->input, record.command(), {reference_.field}).references, bytes);
+      });
   auto candidates = of_commands;
   for (const auto& entry : texts_of) candidates.insert(entry.first);
   std::erase_if(candidates, [this](const std::string& id) { return sagas_.contains(id); });
@@ -170,11 +189,11 @@ bool PersonSearch::search_calls(const Database& database) {
   load_sagas(deployment_, std::move(candidates), callers);
   bool found = false;
   for (const auto& [id, events] : callers) {
-    auto& only_in_calls = texts_of[id];
+    auto& only_in_records = texts_of[id];
     for (const auto& stored : events)
-      std::erase_if(only_in_calls,
+      std::erase_if(only_in_records,
                     [&](const auto& text) { return stored.event.payload.find(text) != std::string::npos; });
-    if (!only_in_calls.empty() || (of_commands.contains(id) && std::ranges::all_of(events, is_of_supervision)))
+    if (!only_in_records.empty() || (of_commands.contains(id) && std::ranges::all_of(events, is_of_supervision)))
       found |= ids_.insert(id).second;
   }
   return found;

@@ -28,7 +28,7 @@ class PersonSearch {
   void search_events(const Database& database);
   void search_commands(const Database& database);
   /// Returns true if it finds further sagas.
-  bool search_calls(const Database& database);
+  bool search_records(const Database& database);
 
   Evidence& evidence_;
   const Deployment& deployment_;
