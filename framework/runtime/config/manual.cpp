@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <sstream>
 
 namespace quadrille::runtime {
@@ -191,8 +192,10 @@ void write_option(Writer& writer, const CLI::Option& option) {
   if (option.get_required()) add("Required");
   if (!option.get_default_str().empty()) add("Default: " + option.get_default_str());
   if (option.get_items_expected_max() > 1) add("May be repeated");
-  for (const auto* needed : option.get_needs()) add("Needs " + needed->get_name());
-  for (const auto* excluded : option.get_excludes()) add("Not together with " + excluded->get_name());
+  std::set<std::string> relations;  // CLI11 orders them by address
+  for (const auto* needed : option.get_needs()) relations.insert("Needs " + needed->get_name());
+  for (const auto* excluded : option.get_excludes()) relations.insert("Not together with " + excluded->get_name());
+  for (const auto& relation : relations) add(relation);
   if (!option.get_envname().empty()) add("Environment: " + option.get_envname());
   auto name = option.get_positional() ? option.get_name(true) : option.get_name(false, true);
   if (const auto comma = name.find(','); comma != std::string::npos) name.insert(comma + 1, " ");
