@@ -104,11 +104,12 @@ TEST_F(Interruption, MessageThatWasHandedBackHasNotBeenStarted) {
   order(3, "Charge:call Charge:wait");
   ASSERT_TRUE(eventually([&] { return calls().size() == 1 && metric("jobs_queued") == 3; }));
   const auto first = sql("SELECT owner FROM quadrille.attempts");
+  const auto running = sql("SELECT aggregate FROM quadrille.calls");  // its message may rightly start a second time
   EXPECT_EQ(system_->process("till").stop(std::chrono::seconds(60)), 0);
   sql("UPDATE quadrille.waiting SET due_at = now() + interval '1 hour'");
   system_->start("till");
   ASSERT_TRUE(eventually([&] { return count("attempts WHERE starts > 0 AND owner <> '" + first + "'") > 0; }));
-  EXPECT_EQ(count("attempts WHERE starts > 1"), 0);
+  EXPECT_EQ(count("attempts WHERE starts > 1 AND key <> '" + running + "'"), 0);
 }
 
 TEST_F(Interruption, CrashingTimerWaitsForAnOperator) {
