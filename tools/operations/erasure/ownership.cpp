@@ -99,11 +99,9 @@ class ValueJudge {
   }
 
   /// A companion can have an equal value of their own, so one with another reference is not erased without a claim.
-  /// Nor is one that an earlier pass has asked about.
   [[nodiscard]] Finding settled(const Occurrence& occurrence, Finding finding) const {
-    const auto& value = occurrence.event->contents.values[occurrence.index];
-    const bool has_other_reference = !value.references.empty() && !name_any(value.references, people_);
-    if (finding == Finding::erase && (has_other_reference || occurrence.event->in_question.contains(value.place)))
+    const auto& references = occurrence.event->contents.values[occurrence.index].references;
+    if (finding == Finding::erase && !references.empty() && !name_any(references, people_))
       finding = Finding::undecided;
     return finding == Finding::undecided && claimed_.contains(occurrence.event->saga_id) ? Finding::erase : finding;
   }
@@ -226,6 +224,11 @@ class ValueJudge {
       around.insert(of_aggregate.begin(), of_aggregate.end());
     }
     if (!name_any(around, people_)) return Finding::unrelated;
+    // The reason for an earlier question may be erased by now.
+    if (std::ranges::any_of(copies.open, [](const Occurrence& one) {
+          return one.event->in_question.contains(one.event->contents.values[one.index].place);
+        }))
+      return Finding::undecided;
     const bool has_owner = std::ranges::any_of(of_saga, is_owner_mark);
     return has_owner && name_only(without_owner_marks(std::move(around)), people_) ? Finding::erase
                                                                                    : Finding::undecided;
