@@ -55,6 +55,14 @@ void fill(google::protobuf::Message& message) {
   const auto* reflection = message.GetReflection();
   for (int i = 0; i < message.GetDescriptor()->field_count(); ++i) {
     const auto* field = message.GetDescriptor()->field(i);
+    if (field->is_repeated() && field->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE) {
+      fill(*reflection->AddMessage(&message, field));
+      continue;
+    }
+    if (field->is_repeated() && field->cpp_type() == FieldDescriptor::CPPTYPE_STRING) {
+      reflection->AddString(&message, field, std::string(field->name()));
+      continue;
+    }
     ASSERT_FALSE(field->is_repeated()) << field->full_name() << ": teach this test repeated fields";
     switch (field->cpp_type()) {
       case FieldDescriptor::CPPTYPE_STRING:
