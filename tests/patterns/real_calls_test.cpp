@@ -183,6 +183,11 @@ TEST_F(RealCalls, EveryCallOfASubmitThatDidNotCommitIsListed) {
   EXPECT_EQ(listed("busy"), 1);
   EXPECT_EQ(listed("changed"), 1);
   EXPECT_EQ(listed("committed"), 0);
+  for (const std::string id : {"busy", "changed"})
+    EXPECT_GT(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE position('" + id +
+                              "' IN command || ended_command) > 0 AND aggregate = '" + id + "'"),
+              0)
+        << "only the command tells erasure whom the calls are about";
   submit("busy", false);
   EXPECT_EQ(listed("busy"), 1);
 }

@@ -82,7 +82,7 @@ JobPtr CommandJob::resume(JobSource& its_source, const Engine::Context& context,
   const auto transaction = context.store.begin();
   for (const auto& call : transaction->calls().of_jobs({}, std::span(&timer.id, 1))) {
     control::v1::StoredCommand stored;
-    if (call.saga_id != timer.saga_id || call.command.empty() || !stored.ParseFromString(call.command)) continue;
+    if (call.saga_id != timer.saga_id || !stored.ParseFromString(call.command) || stored.key().empty()) continue;
     const auto& step = context.part.step(call.step);
     auto command = context.part.parse(step.declared->input, "");
     if (!command->ParseFromString(stored.payload())) continue;
@@ -174,6 +174,13 @@ void CommandJob::prepare_calls(TimePoint now) {
                        .hops = cause_.hops,
                        .traceparent = cause_.traceparent,
                        .due_at = now + for_the_client};
+}
+
+void CommandJob::leave_to_caller() {
+  // Without a key it is not resumed. Erasure needs the payload to tell whom the calls are about.
+  control::v1::StoredCommand stored;
+  stored.set_payload(command_->SerializeAsString());
+  state.calls.command = stored.SerializeAsString();
 }
 
 bool CommandJob::join_saga(Transaction& transaction) {

@@ -32,6 +32,8 @@ class CommandJob final : public Job {
   [[nodiscard]] const std::string& saga_id() const override { return cause_.saga_id; }
   [[nodiscard]] Cause cause() const override { return cause_; }
   void prepare_calls(TimePoint now) override;
+  /// Follows prepare_calls() if the command belongs to a transaction of its caller, who alone can run it again.
+  void leave_to_caller();
   [[nodiscard]] bool takes_up(const CallRecord& call) const override;
   void cancelled() override {
     if (state.has_attempt) answer();  // the caller does not wait for the database to come back

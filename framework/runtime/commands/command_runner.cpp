@@ -92,8 +92,7 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
 
   job.load_calls(rows.calls, now);
   job.prepare_calls(now);
-  // Only the caller can run the command again, because it belongs to the caller's transaction.
-  job.state.calls.command.clear();
+  job.leave_to_caller();
   auto& journal = unit.journal();
   journal.calls = job.state.calls;
   // It is armed and removed outside the caller's transaction.

@@ -205,8 +205,8 @@ std::size_t StepCalls::begin_new(const std::string& request) {
   const auto position =
       static_cast<std::uint32_t>(std::ranges::count_if(records_, [this](const auto& call) { return is_own(call); })) +
       1;
-  const bool has_command =
-      std::ranges::any_of(records_, [this](const auto& call) { return is_own(call) && !call.command.empty(); });
+  const bool has_command = std::ranges::any_of(
+      records_, [this](const auto& call) { return is_own(call) && call.command == run_.journal.calls.command; });
   CallRecord record{.saga_id = cause.saga_id,
                     .name = name,
                     .identity = sha256(name + "\n" + trigger_of(request, position)).substr(0, 16),
