@@ -81,9 +81,13 @@ void check_references(const Context& context, const google::protobuf::Descriptor
     for (const auto& outcome : step.emits()) {
       auto nodes = nodes_around(graph, command, outcome);
       std::erase_if(nodes, [&](Graph::Node node) { return graph.is_step(node); });
+      const auto recorded = graph.event_node(outcome);
+      // A later saga that has no reference takes that of the aggregate.
+      for (const auto& [node, fields] : events)
+        if (graph.event(node).aggregate == graph.event(recorded).aggregate && fields.references.empty())
+          nodes.push_back(node);
       const auto personal =
           std::ranges::find_if(nodes, [&](Graph::Node node) { return events.at(node).has_direct_value; });
-      const auto recorded = graph.event_node(outcome);
       const auto* type = types.FindMessageTypeByName(graph.event(recorded).name);
       // A reference in a part of the event, such as a recipient's, does not stand for the command's own.
       const auto is_recorded = [&](const FieldPlace& field) {
