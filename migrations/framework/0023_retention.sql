@@ -36,6 +36,7 @@ CREATE TRIGGER skip_expired BEFORE INSERT ON quadrille.inbox
 ALTER TABLE quadrille.audit ADD COLUMN refers_to text[];
 -- Of an erasure: quadrille.v1.ActTaken.Erasure.
 ALTER TABLE quadrille.audit ADD COLUMN erasure bytea;
+CREATE INDEX audit_erasures ON quadrille.audit (at) WHERE erasure IS NOT NULL;
 
 -- After an erasure, an aggregate gets no snapshot until every instance has read its events again.
 CREATE TABLE quadrille.snapshot_pauses (

@@ -1,4 +1,4 @@
-#include "operations/lifecycle/catch_up.hpp"
+#include "operations/recover/catch_up.hpp"
 #include "recovery/planted_value.hpp"
 
 namespace quadrille {
@@ -104,6 +104,27 @@ TEST_F(ErasureOwner, AsksWhoseSagasAreWhenTheirCommandsHaveExpired) {
               ::testing::IsSupersetOf({"EVT", "front quadrille.events", "depot quadrille.events"}));
   EXPECT_THAT(output_of(1, erasing_with({"--saga", "own"}, false)), HasSubstr("post.Ordered: 1"));
   output_of(0, erasing_with({"--no-saga"}, false));
+}
+
+TEST_F(ErasureOwner, AsksAboutAnExpiredCommandIfALaterSagaHasRecordedTheValue) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  ASSERT_EQ(command("Rate", {{"order_id", "own"}}), 201);
+  // The first saga has recorded nothing but its key.
+  for (const auto* name : {"depot", "front"})
+    sql("UPDATE quadrille.events SET payload = '\\x0a036f776e' WHERE type <> 'post.Rated'; DELETE FROM "
+        "quadrille.step_records; DELETE FROM quadrille.calls",
+        name);
+  const auto with_value = "events WHERE position('" + std::string(planted) + "' IN payload) > 0";
+  for (const bool is_shared : {false, true}) {
+    if (is_shared) declare_front_shared();
+    EXPECT_THAT(output_of(1, erasing(false)), HasSubstr(saga_of("own") + ", key own: post.Rated.email"));
+  }
+  // A shared aggregate does not tell whose the later saga is, so that is a second question.
+  const auto later = sql("SELECT saga_id FROM quadrille.events WHERE type = 'post.Rated'", "front");
+  EXPECT_THAT(output_of(1, erasing_with({"--saga", "own"})), HasSubstr(later));
+  output_of(0, erasing_with({"--saga", later}));
+  EXPECT_EQ(count(with_value, "front"), 0);
 }
 
 TEST_F(ErasureOwner, DoesNotTakeAGuestForTheCustomerOfAnExpiredCommand) {
@@ -249,7 +270,7 @@ TEST_F(ErasureOwner, AsksAboutAnExpiredCommandOnThePersonsAggregate) {
   EXPECT_THAT(output_of(1, erasing(false)), HasSubstr("post.Ordered: 1"));
 }
 
-TEST_F(ErasureOwner, NoSnapshotOrRestoredStreamKeepsAValueUnnoticed) {
+TEST_F(ErasureOwner, NoSnapshotOrRestoredStreamKeepsAValue) {
   ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
   ASSERT_TRUE(thanked(1));
   auto original = messages_in("EVT").front();
@@ -267,10 +288,13 @@ TEST_F(ErasureOwner, NoSnapshotOrRestoredStreamKeepsAValueUnnoticed) {
   original.headers["Nats-Msg-Id"] += "-restored";
   const auto broker = jetstream::connect({.url = system_->nats().url()});
   ASSERT_EQ(broker->publish(std::span(&original, 1)).at(0), Published::stored);
-  EXPECT_THAT(output_of(1, on_deployment({"recover"}, {})),
-              HasSubstr("repeat `quadrille erase --reference customer_id=c-1`"));
-  output_of(0, erasing());
+  ASSERT_EQ(command("Order", order_of("later", "c-1", bystander)), 201);
+  ASSERT_TRUE(thanked(2));
+  const auto before = places_of(bystander);
+  EXPECT_THAT(output_of(1, on_deployment({"recover"}, {})), HasSubstr("stream: has values that were erased"));
+  output_of(0, on_deployment({"recover"}, {"--apply"}));
   EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
+  EXPECT_EQ(places_of(bystander), before) << "the person's later saga stays";
 }
 
 TEST_F(ErasureOwner, RecoveryKeepsWhatWasRecordedAfterTheErasure) {
@@ -313,14 +337,14 @@ TEST_F(ErasureOwner, LetsOneErasureOrExpiryRunAtATime) {
 }
 
 TEST(ConsumerCatchUp, PassesOverAConsumerThatIsBeingDeleted) {
-  const lifecycle::ConsumerList list{
-      [](std::size_t offset) {
-        return offset == 0 ? R"({"total": 2, "consumers": [null]})"
-                           : R"({"total": 2, "consumers": [{"name": "slow", "num_pending": 1}]})";
-      },
-      [](const std::string&) { return false; }};
+  const recover::ConsumerList list{[](std::size_t offset) {
+                                     return offset == 0
+                                                ? R"({"total": 2, "consumers": [null]})"
+                                                : R"({"total": 2, "consumers": [{"name": "slow", "num_pending": 1}]})";
+                                   },
+                                   [](const std::string&) { return false; }};
   std::set<std::string> done;
-  EXPECT_THAT(lifecycle::lagging_consumer(list, "EVT", 7, done), HasSubstr("consumer slow"));
+  EXPECT_THAT(recover::lagging_consumer(list, "EVT", 7, done), HasSubstr("consumer slow"));
 }
 
 TEST_F(ErasureOwner, KeepsTheValueOfAnotherPersonInAList) {

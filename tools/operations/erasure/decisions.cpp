@@ -117,7 +117,8 @@ bool Decisions::audit(Transaction& transaction, const std::string& participant, 
   return !query(transaction,
                 "INSERT INTO quadrille.audit (at, who, act, consumer, message_id, why, erasure) SELECT "
                 "$7::timestamptz, $1, $2, $3, id, $4, record::bytea FROM unnest($5::text[], $6::text[]) AS s (id, "
-                "record) WHERE id NOT IN (SELECT message_id FROM quadrille.audit WHERE act = $2 AND at = "
+                "record) WHERE id NOT IN (SELECT message_id FROM quadrille.audit WHERE erasure IS NOT NULL AND act = "
+                "$2 AND at = "
                 "$7::timestamptz) RETURNING 1",
                 {hand.who, std::string(runtime::erase_action) + pass.reference, participant, hand.why,
                  postgres::array_of(saga_ids), postgres::array_of(records), to_rfc3339(pass.until)})

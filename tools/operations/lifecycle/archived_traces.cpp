@@ -13,9 +13,8 @@ namespace {
 /// What the index has of a saga, by the databases with its events.
 using References = std::map<const Database*, std::set<std::string>>;
 
-/// Whom these sagas refer to, together with the other sagas of their aggregates that are not shared.
-erasure::Referents referents_of(const Deployment& deployment, erasure::PersonalValues& values,
-                                const StoredSagas& sagas) {
+/// The other sagas of those aggregates of these sagas that are not shared.
+StoredSagas sagas_around(const Deployment& deployment, const StoredSagas& sagas) {
   std::map<const Database*, std::set<StreamName>> streams;
   for (const auto& [id, events] : sagas)
     for (const auto& [database, event] : events)
@@ -26,14 +25,31 @@ erasure::Referents referents_of(const Deployment& deployment, erasure::PersonalV
   std::erase_if(ids, [&](const std::string& id) { return sagas.contains(id); });
   StoredSagas around;
   load_sagas(deployment, std::move(ids), around);
+  return around;
+}
+
+erasure::Referents referents_of(const Deployment& deployment, erasure::PersonalValues& values, const StoredSagas& sagas,
+                                const StoredSagas& around) {
   erasure::Referents referents;
-  for (const auto* some : {&sagas, &std::as_const(around)})
+  for (const auto* some : {&sagas, &around})
     for (const auto& [id, events] : *some)
       for (const auto& stored : events)
         if (stored.event.stream.category != "supervision")
           referents.add(personal_event(deployment.model, stored, values.read(stored.event.type, stored.event.payload)));
   referents.resolve();
   return referents;
+}
+
+/// The type of the first event of each aggregate.
+using OpeningTypes = std::map<std::pair<const Database*, StreamName>, std::string>;
+
+OpeningTypes opening_types(const StoredSagas& sagas, const StoredSagas& around) {
+  OpeningTypes types;
+  for (const auto* some : {&sagas, &around})
+    for (const auto& [id, events] : *some)
+      for (const auto& [database, event] : events)
+        if (event.version == 1) types[{database, event.stream}] = event.type;
+  return types;
 }
 
 bool has_one_reference(const erasure::PersonalValue& value) {
@@ -44,7 +60,7 @@ bool has_one_reference(const erasure::PersonalValue& value) {
 /// Returns false if the saga has an owner, or no DIRECT value without a reference.
 bool mark_if_unassigned(const Deployment& deployment, erasure::PersonalValues& values,
                         const std::vector<StoredEvent>& events, const erasure::References& of_saga,
-                        References& references) {
+                        const OpeningTypes& openings, References& references) {
   if (std::ranges::any_of(of_saga, erasure::is_owner_mark) ||
       std::ranges::all_of(events, [&](const StoredEvent& stored) {
         return std::ranges::all_of(values.read(stored.event.type, stored.event.payload).values, has_one_reference);
@@ -53,6 +69,9 @@ bool mark_if_unassigned(const Deployment& deployment, erasure::PersonalValues& v
   for (const auto& [database, event] : events)
     if (const auto* type = deployment.model.find_event(event.type); type != nullptr && !type->said_by_framework()) {
       references[database].insert(unassigned_with_type(event.type).text());
+      // The command that has opened the aggregate may have named its owner.
+      if (const auto opening = openings.find({database, event.stream}); opening != openings.end() && !type->shared)
+        references[database].insert(unassigned_with_type(opening->second).text());
       if (!type->shared && is_text(event.stream.key))
         references[database].insert(unassigned_with_key(event.stream.key).text());
     }
@@ -138,7 +157,9 @@ std::set<std::string> archived_sagas_of(const Database& database, const erasure:
 void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas,
                          const std::set<std::string>& leaving_values, std::chrono::days lifetime) {
   erasure::PersonalValues values(*deployment.options.types);
-  const auto referents = referents_of(deployment, values, sagas);
+  const auto around = sagas_around(deployment, sagas);
+  const auto referents = referents_of(deployment, values, sagas, around);
+  const auto openings = opening_types(sagas, around);
   std::map<std::string, References> references;  // by saga id
   std::set<std::string> ids;
   std::set<std::string> unassigned;
@@ -148,7 +169,7 @@ void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas,
     ids.insert(id);
     auto& indexed = references[id];
     for (const auto& stored : events) indexed.try_emplace(stored.database, referents.of_saga(id));
-    if (mark_if_unassigned(deployment, values, events, referents.of_saga(id), indexed)) unassigned.insert(id);
+    if (mark_if_unassigned(deployment, values, events, referents.of_saga(id), openings, indexed)) unassigned.insert(id);
     saga_by_name[id] = id;
     for (const auto& stored : events)
       for (auto& name : erasure::audit_names(stored.event)) saga_by_name[std::move(name)] = id;

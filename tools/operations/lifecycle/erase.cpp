@@ -2,10 +2,10 @@
 
 #include "operations/erasure/row_erasure.hpp"
 #include "operations/lifecycle/archived_traces.hpp"
-#include "operations/lifecycle/catch_up.hpp"
 #include "operations/lifecycle/person_search.hpp"
-#include "operations/lifecycle/removal_lock.hpp"
-#include "operations/lifecycle/stream_erasure.hpp"
+#include "operations/recover/catch_up.hpp"
+#include "operations/recover/removal_lock.hpp"
+#include "operations/recover/stream_erasure.hpp"
 #include "postgres/array_text.hpp"
 #include "runtime/steps/erased.hpp"
 #include "runtime/steps/folded.hpp"
@@ -39,14 +39,14 @@ class EraseCommand {
   bool run() {
     constexpr int max_rounds = 5;
     const bool apply = deployment_.options.apply;
-    std::optional<RemovalLock> lock;
+    std::optional<recover::RemovalLock> lock;
     if (apply) lock.emplace(deployment_);
     for (const auto& [name, database] : deployment_.databases) decisions_.read(*database.store, evidence_.people);
     // A step may record a value once more, so rounds follow until one changes no event. The first round proves
     // nothing, because an interrupted command may have erased the events a moment ago.
     for (int round = 1;; ++round) {
       require_current_instances(deployment_);
-      if (apply) await_delivery(deployment_);
+      if (apply) recover::await_delivery(deployment_);
       const bool allowed = search(round == 1);
       if (apply && (allowed || round > 1)) store_decisions(allowed);
       if (!allowed) return false;
@@ -57,9 +57,9 @@ class EraseCommand {
       for (const auto& [name, database] : deployment_.databases) await_running_steps(database);
     }
     for (const auto& [name, counts] : counts_) deployment_.print(name + ": " + erasure::counts_text(counts));
-    if (const auto events = erase_in_streams(deployment_, [this](Event& event) { return erase_event(event); }))
+    if (const auto events = recover::erase_in_streams(deployment_, decisions_))
       deployment_.print("stream: events: " + std::to_string(events));
-    if (apply) await_delivery(deployment_);  // the tracker erases when it reads the action
+    if (apply) recover::await_delivery(deployment_);  // the tracker erases when it reads the action
     return conclude();
   }
 
@@ -211,7 +211,7 @@ class EraseCommand {
     for (const auto& row : query(*database.store, "SELECT key FROM quadrille.attempts WHERE job = ANY ($1::text[])",
                                  {postgres::array_of(event_ids)}))
       keys.insert(row[0]);
-    await_progress([&]() -> std::string {
+    recover::await_progress([&]() -> std::string {
       erasure::in_pieces(std::exchange(keys, {}), keys_per_transaction, [&](const Texts& piece) {
         const auto locks = database.store->begin()->key_locks().lock(piece);
         keys.insert(locks.busy.begin(), locks.busy.end());
@@ -299,13 +299,6 @@ class EraseCommand {
                        std::string(runtime::erase_action) + pass.reference, hand_, now, &part);
   }
 
-  bool erase_event(Event& event) const {
-    auto payload = decisions_.erased(event);
-    if (!payload) return false;
-    event.payload = std::move(*payload);
-    return true;
-  }
-
   /// Returns false if values may remain.
   [[nodiscard]] bool conclude() const {
     deployment_.print("This command does not reach:");
@@ -319,7 +312,8 @@ class EraseCommand {
     const auto elsewhere = unassigned_elsewhere();
     if (!request_.no_saga && (!nearby.empty() || !elsewhere.empty())) {
       print_unassigned("Sagas with DIRECT values that may be this person's or somebody else's:", nearby, SIZE_MAX);
-      print_unassigned("Sagas that have DIRECT values and refer to nobody, but may be this person's:", elsewhere, 10);
+      print_unassigned("Sagas that lead to DIRECT values and refer to nobody, but may be this person's:", elsewhere,
+                       10);
       deployment_.print(
           std::string(deployment_.options.apply ? "The erasure may be incomplete." : "Nothing was changed.") +
           " Look the person up in your own records. Repeat this command with --saga ID_OR_KEY for each of these sagas "

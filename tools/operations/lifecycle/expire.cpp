@@ -6,9 +6,9 @@
 #include "operations/erasure/personal_values.hpp"
 #include "operations/lifecycle/aggregates.hpp"
 #include "operations/lifecycle/archived_traces.hpp"
-#include "operations/lifecycle/catch_up.hpp"
-#include "operations/lifecycle/removal_lock.hpp"
 #include "operations/lifecycle/verified_archive.hpp"
+#include "operations/recover/catch_up.hpp"
+#include "operations/recover/removal_lock.hpp"
 #include "postgres/array_text.hpp"
 #include "support/terminal/progress.hpp"
 
@@ -70,7 +70,7 @@ class Expiry {
   void run() {
     require_current_instances(deployment_);
     check_streams();
-    require_no_losses(deployment_);
+    recover::require_no_losses(deployment_);
     if (apply_) begin();
     for (const auto& [name, database] : deployment_.databases)
       erasure::for_each_pending(*database.store->begin(), name, [this](const std::string&, const WaitingMessage& row) {
@@ -130,8 +130,8 @@ class Expiry {
         throw Error(Disposition::stop, "expiry in the database of " + name + " needs its owner in --database-url");
     std::filesystem::create_directories(retention_.folder);
     settle_interrupted_removal(deployment_);
-    await_delivery(deployment_);
-    require_no_losses(deployment_);
+    recover::await_delivery(deployment_);
+    recover::require_no_losses(deployment_);
     for (const auto& [name, database] : deployment_.databases)
       query(*database.store,
             "UPDATE quadrille.identity SET expired_before = greatest(expired_before, $1::date), "
@@ -367,7 +367,7 @@ class Expiry {
   bool has_references_ = false;
   TimePoint cutoff_ = TimePoint::max();  ///< a midnight, because the inbox knows only the day of an event
   std::map<const Database*, TimePoint> imports_before_;
-  std::optional<RemovalLock> exclusion_;
+  std::optional<recover::RemovalLock> exclusion_;
   std::set<std::string> with_pending_;  ///< saga ids
   std::set<std::string> unfinished_;
   std::set<std::string> shared_categories_;

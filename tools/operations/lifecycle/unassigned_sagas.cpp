@@ -1,7 +1,7 @@
 #include "operations/lifecycle/unassigned_sagas.hpp"
 
 #include "operations/lifecycle/archived_traces.hpp"
-#include "operations/lifecycle/surroundings.hpp"
+#include "operations/lifecycle/assessment.hpp"
 #include "postgres/array_text.hpp"
 #include "support/terminal/progress.hpp"
 
@@ -38,9 +38,7 @@ class ExpiredCommands {
         if (erasure::name_another(references, anybody())) ids.erase(id);
       }
       add_if_called(database, with_direct_command, found);
-      StoredSagas sagas;
-      load_sagas(deployment_, std::move(ids), sagas);
-      for (const auto& [id, events] : sagas) examine(id, events, found);
+      for (auto& [id, saga] : examine(std::move(ids))) found[id] = std::move(saga);
       deployment_.pace(std::min(page, last - after));
       progress.at(std::min(last, after + page));
     }
@@ -91,18 +89,18 @@ class ExpiredCommands {
     }
   }
 
-  void examine(const std::string& id, const std::vector<StoredEvent>& saga, UnassignedSagas& found) {
-    std::vector<erasure::PersonalEvent> events;
-    erasure::Referents referents;
-    referents.add_to_saga(id, {anybody()});
-    for (const auto& stored : saga) {
-      if (stored.event.hops <= 1 && has_reference(stored.event)) return;
-      events.push_back(
-          personal_event(deployment_.model, stored, values_.read(stored.event.type, stored.event.payload)));
-    }
-    const auto verdicts = erasure::judge(events, referents, {anybody(), {anybody()}}, {});
-    for (std::size_t i = 0; i < saga.size(); ++i)
-      add_if_undecided(saga[i].event, events[i], verdicts.at(events[i].id), found);
+  /// The sagas that would lead to a value if somebody claimed them.
+  UnassignedSagas examine(std::set<std::string> ids) {
+    StoredSagas sagas;
+    load_sagas(deployment_, ids, sagas);
+    for (const auto& [id, events] : sagas)
+      if (std::ranges::any_of(events, [this](const StoredEvent& stored) {
+            return stored.event.hops <= 1 && has_reference(stored.event);
+          }))
+        ids.erase(id);
+    const erasure::Decisions none(values_);
+    Evidence evidence{deployment_, values_, none, {anybody()}};
+    return Assessment(evidence, anybody(), ids, ids).fruitful_claims();
   }
 
   const Deployment& deployment_;
@@ -114,17 +112,11 @@ class ExpiredCommands {
 
 }  // namespace
 
-void add_if_undecided(const Event& event, const erasure::PersonalEvent& personal,
-                      const std::vector<erasure::Verdict>& verdicts, UnassignedSagas& found) {
-  for (std::size_t i = 0; i < verdicts.size(); ++i) {
-    if (verdicts[i] != erasure::Verdict::undecided) continue;
-    auto& saga = found[event.saga_id];
-    saga.fields.insert(personal.contents.values[i].field);
-    if (event.hops >= saga.hops) continue;
-    saga.type = event.type;
-    saga.key = event.stream.key;
-    saga.hops = event.hops;
-  }
+void UnassignedSaga::name_after(const Event& event) {
+  if (event.hops >= hops) return;
+  type = event.type;
+  key = event.stream.key;
+  hops = event.hops;
 }
 
 UnassignedSagas sagas_of_expired_commands(const Deployment& deployment, const std::string& field) {

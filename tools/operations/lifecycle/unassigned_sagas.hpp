@@ -1,6 +1,5 @@
 #pragma once
 
-#include "operations/erasure/ownership.hpp"
 #include "operations/lifecycle/stored_sagas.hpp"
 
 namespace quadrille::lifecycle {
@@ -11,11 +10,11 @@ struct UnassignedSaga {
   std::string key;   ///< of that event; empty if the saga is archived
   std::uint32_t hops = UINT32_MAX;
   std::set<std::string> fields{};  ///< those with such values
+
+  /// Takes type and key from the event, unless it has those of an earlier one.
+  void name_after(const Event& event);
 };
 using UnassignedSagas = std::map<std::string, UnassignedSaga>;  ///< by id
-
-void add_if_undecided(const Event& event, const erasure::PersonalEvent& personal,
-                      const std::vector<erasure::Verdict>& verdicts, UnassignedSagas& found);
 
 /// The unassigned sagas that began with a command which has this field and is no longer stored. They may be anybody's.
 [[nodiscard]] UnassignedSagas sagas_of_expired_commands(const Deployment& deployment, const std::string& field);

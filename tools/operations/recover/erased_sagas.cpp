@@ -1,7 +1,9 @@
 #include "operations/recover/erased_sagas.hpp"
 
-#include "core/envelope.hpp"
 #include "operations/erasure/row_erasure.hpp"
+#include "operations/recover/catch_up.hpp"
+#include "operations/recover/removal_lock.hpp"
+#include "operations/recover/stream_erasure.hpp"
 
 #include <algorithm>
 
@@ -36,25 +38,21 @@ bool keep_erased(const Deployment& deployment, const Database& database, const e
   return deployment.options.apply;
 }
 
-bool check_erasures_in_streams(const Deployment& deployment, const erasure::Decisions& decisions) {
-  if (decisions.all().empty()) return true;
-  erasure::References people;
-  for (const auto& stream : deployment.streams())
-    deployment.read_stream(stream, [&](std::span<const Delivery> batch) {
-      for (const auto& delivery : batch) {
-        const auto& passes = decisions.of(decoded_header(delivery.message, "ce-sagaid"));
-        try {
-          if (passes.empty() || !decisions.erased(to_event(delivery.message))) continue;
-        } catch (const Error&) {
-          continue;  // not an event
-        }
-        for (const auto& entry : passes) people.insert(entry.first.reference);
-      }
-    });
-  for (const auto& person : people)
-    deployment.print("stream: has values that were erased; repeat `quadrille erase --reference " + person +
-                     "`, which also erases the person's later sagas");
-  return people.empty();
+bool keep_erased_in_streams(const Deployment& deployment, const erasure::Decisions& decisions, bool may_repair) {
+  const auto found = decisions.all().empty() ? 0 : count_in_streams(deployment, decisions);
+  if (found == 0) return true;
+  deployment.print("stream: has values that were erased (events: " + std::to_string(found) + ")");
+  if (!deployment.options.apply || !may_repair) return false;
+  if (deployment.databases.size() < static_cast<std::size_t>(std::ranges::count(deployment.model.participants, false,
+                                                                                &contract::Participant::external))) {
+    deployment.print("stream: erasing them needs a --database-url for each participant");
+    return false;
+  }
+  deployment.print("stream: erasing them again; the participants must run for this");
+  const RemovalLock lock(deployment);
+  await_delivery(deployment);
+  erase_in_streams(deployment, decisions);
+  return true;
 }
 
 }  // namespace quadrille::recover

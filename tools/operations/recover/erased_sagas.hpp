@@ -10,7 +10,8 @@ namespace quadrille::recover {
 [[nodiscard]] bool keep_erased(const Deployment& deployment, const Database& database,
                                const erasure::Decisions& decisions);
 
-/// Names the erasures whose values a restored stream has brought back. Returns true if there is none.
-[[nodiscard]] bool check_erasures_in_streams(const Deployment& deployment, const erasure::Decisions& decisions);
+/// The same for a restored stream. Its repair needs running participants, so it `may_repair` only after all others.
+[[nodiscard]] bool keep_erased_in_streams(const Deployment& deployment, const erasure::Decisions& decisions,
+                                          bool may_repair);
 
 }  // namespace quadrille::recover

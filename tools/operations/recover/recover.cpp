@@ -55,10 +55,8 @@ struct DatabaseFindings {
   bool rows_intact = true;  ///< no export is missing, and nothing erased or expired is back
 };
 
-DatabaseFindings check_databases(const Deployment& deployment) {
+DatabaseFindings check_databases(const Deployment& deployment, erasure::Decisions& erasures) {
   const auto& options = deployment.options;
-  erasure::PersonalValues values(*options.types);
-  erasure::Decisions erasures(values);
   // Every database has all erasures, so one restore loses none.
   for (const auto& [name, database] : deployment.databases) erasures.read(*database.store);
   auto unrecorded = find_unrecorded(deployment, erasures);
@@ -79,7 +77,6 @@ DatabaseFindings check_databases(const Deployment& deployment) {
     if (options.apply && options.programs.contains(name)) rerun_steps(database, options.programs.at(name));
     if (!review(deployment, database)) findings.open_review = true;
   }
-  findings.rows_intact &= check_erasures_in_streams(deployment, erasures);
   findings.rows_intact &= catch_up_with_expiry(deployment);
   return findings;
 }
@@ -143,9 +140,12 @@ bool run(const contract::Model& model, const Options& options, std::ostream& out
     const Deployment deployment(model, options, out);
     // The databases come first: rewinding the consumers of a restored one would repeat its steps.
     deployment.print("Checking the databases");
-    const auto [lost_commits, open_review, rows_intact] = check_databases(deployment);
+    erasure::PersonalValues values(*options.types);
+    erasure::Decisions erasures(values);
+    const auto [lost_commits, open_review, rows_intact] = check_databases(deployment, erasures);
     deployment.print("Checking the streams and consumers");
-    const bool intact = check_streams(deployment, !lost_commits && !open_review) && !lost_commits && rows_intact;
+    bool intact = check_streams(deployment, !lost_commits && !open_review) && !lost_commits && rows_intact;
+    intact &= keep_erased_in_streams(deployment, erasures, intact && !open_review);
     deployment.print(conclusion(deployment, intact, open_review));
     return intact && !open_review;
   } catch (const jetstream::Forbidden& error) {

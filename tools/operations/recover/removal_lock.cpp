@@ -1,9 +1,9 @@
-#include "operations/lifecycle/removal_lock.hpp"
+#include "operations/recover/removal_lock.hpp"
 
-#include "operations/lifecycle/catch_up.hpp"
+#include "operations/recover/catch_up.hpp"
 #include "postgres/plain_connection.hpp"
 
-namespace quadrille::lifecycle {
+namespace quadrille::recover {
 
 RemovalLock::RemovalLock(const Deployment& deployment)
     : connection_(std::make_unique<postgres::PlainConnection>(postgres::PostgresSettings{
@@ -20,4 +20,4 @@ RemovalLock::RemovalLock(const Deployment& deployment)
 
 RemovalLock::~RemovalLock() = default;
 
-}  // namespace quadrille::lifecycle
+}  // namespace quadrille::recover

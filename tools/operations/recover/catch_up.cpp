@@ -1,4 +1,4 @@
-#include "operations/lifecycle/catch_up.hpp"
+#include "operations/recover/catch_up.hpp"
 
 #include "app/recovery/checkpoints.hpp"
 #include "jetstream/server_api.hpp"
@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <thread>
 
-namespace quadrille::lifecycle {
+namespace quadrille::recover {
 namespace {
 
 /// A participant leaves its consumers behind when it stops subscribing to a context, so that it can be rolled back.
@@ -109,4 +109,4 @@ void require_no_losses(const Deployment& deployment) {
   }
 }
 
-}  // namespace quadrille::lifecycle
+}  // namespace quadrille::recover

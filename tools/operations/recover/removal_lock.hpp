@@ -1,12 +1,12 @@
 #pragma once
 
-#include "operations/lifecycle/stored_sagas.hpp"
+#include "operations/recover/deployment.hpp"
 
 namespace quadrille::postgres {
 class PlainConnection;
 }
 
-namespace quadrille::lifecycle {
+namespace quadrille::recover {
 
 /// Lets one erasure or expiry run at a time. Each writes copies of events that it has read earlier, and would bring
 /// back what another has erased meanwhile.
@@ -20,4 +20,4 @@ class RemovalLock {
   std::unique_ptr<postgres::PlainConnection> connection_;
 };
 
-}  // namespace quadrille::lifecycle
+}  // namespace quadrille::recover

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "operations/lifecycle/stored_sagas.hpp"
+#include "operations/recover/deployment.hpp"
 
-namespace quadrille::lifecycle {
+namespace quadrille::recover {
 
 /// The last message up to which the participant knows the stream to be handled. Empty if it does not read the stream.
 [[nodiscard]] std::optional<std::uint64_t> confirmed_sequence(const Deployment& deployment, const Database& database,
@@ -28,4 +28,4 @@ void await_delivery(const Deployment& deployment);
 /// count as duplicates.
 void require_no_losses(const Deployment& deployment);
 
-}  // namespace quadrille::lifecycle
+}  // namespace quadrille::recover

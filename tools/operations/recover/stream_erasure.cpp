@@ -1,11 +1,11 @@
-#include "operations/lifecycle/stream_erasure.hpp"
+#include "operations/recover/stream_erasure.hpp"
 
 #include "app/recovery/event_scan.hpp"
 #include "core/envelope.hpp"
 #include "core/subject.hpp"
 #include "jetstream/consumer_begin.hpp"
 #include "jetstream/server_api.hpp"
-#include "operations/lifecycle/catch_up.hpp"
+#include "operations/recover/catch_up.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -13,7 +13,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
-namespace quadrille::lifecycle {
+namespace quadrille::recover {
 namespace {
 
 constexpr std::size_t batch_size = 500;
@@ -42,7 +42,8 @@ void mark_handled(const Database& database, const std::vector<Event>& events) {
 
 class StreamErasure {
  public:
-  StreamErasure(const Deployment& deployment, const EraseEvent& erase) : deployment_(deployment), erase_(erase) {}
+  StreamErasure(const Deployment& deployment, const erasure::Decisions& decisions)
+      : deployment_(deployment), decisions_(decisions) {}
 
   /// Returns the number of events with values.
   std::size_t find_cuts() {
@@ -53,7 +54,7 @@ class StreamErasure {
       std::set<std::string> affected;
       read(stream, [&](const Delivery& delivery, Event& event) {
         ends[family_of(delivery)] = delivery.sequence;
-        if (!erase_(event)) return;
+        if (!erase(event)) return;
         ids.insert(event.id);
         affected.insert(family_of(delivery));
       });
@@ -100,7 +101,7 @@ class StreamErasure {
       };
       read(stream, [&](const Delivery& delivery, Event& event) {
         const auto id = hash_(event.id);
-        if (!is_cut(stream, delivery) || ids.surviving.contains(id) || (!erase_(event) && event.recorded_at < expired))
+        if (!is_cut(stream, delivery) || ids.surviving.contains(id) || (!erase(event) && event.recorded_at < expired))
           return;
         if (published.empty())
           for (const auto& name : deployment_.streams())
@@ -134,6 +135,13 @@ class StreamErasure {
   }
 
  private:
+  /// Returns false if the event has no value to erase.
+  bool erase(Event& event) const {
+    auto payload = decisions_.erased(event);
+    if (payload) event.payload = std::move(*payload);
+    return payload.has_value();
+  }
+
   /// The starts that are a message of this stream, by consumer.
   [[nodiscard]] std::map<std::string, std::string> starts_by_message(const std::string& stream) const {
     const auto& topology = deployment_.topology;
@@ -204,16 +212,20 @@ class StreamErasure {
   }
 
   const Deployment& deployment_;
-  const EraseEvent& erase_;
+  const erasure::Decisions& decisions_;
   const std::hash<std::string> hash_{};
   std::map<std::string, std::map<std::string, std::uint64_t>> cuts_;  ///< last sequence to purge, by stream and family
 };
 
 }  // namespace
 
-std::size_t erase_in_streams(const Deployment& deployment, const EraseEvent& erase) {
+std::size_t count_in_streams(const Deployment& deployment, const erasure::Decisions& decisions) {
+  return StreamErasure(deployment, decisions).find_cuts();
+}
+
+std::size_t erase_in_streams(const Deployment& deployment, const erasure::Decisions& decisions) {
   constexpr int max_tries = 8;
-  StreamErasure erasure(deployment, erase);
+  StreamErasure erasure(deployment, decisions);
   const auto found = erasure.find_cuts();
   if (!deployment.options.apply || found == 0) return found;
   // The broker confirms a message that it drops as a duplicate, so only reading the copies proves that they exist.
@@ -226,4 +238,4 @@ std::size_t erase_in_streams(const Deployment& deployment, const EraseEvent& era
   throw Error(Disposition::retry, "the stream still has the values; repeat this command");
 }
 
-}  // namespace quadrille::lifecycle
+}  // namespace quadrille::recover

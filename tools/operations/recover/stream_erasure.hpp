@@ -1,0 +1,17 @@
+#pragma once
+
+#include "operations/erasure/decisions.hpp"
+#include "operations/recover/deployment.hpp"
+
+namespace quadrille::recover {
+
+/// The number of events in the streams that have values which the decisions erase.
+[[nodiscard]] std::size_t count_in_streams(const Deployment& deployment, const erasure::Decisions& decisions);
+
+/// Returns that number, and replaces the events if the options ask for it. The participants must run.
+///
+/// The streams forbid deleting single messages, so the subjects of an aggregate's kind and partition are purged.
+/// Before that, everything to be purged is published again, in order, without the values and under its id.
+std::size_t erase_in_streams(const Deployment& deployment, const erasure::Decisions& decisions);
+
+}  // namespace quadrille::recover
