@@ -127,6 +127,18 @@ TEST_F(ErasureOwner, AsksAboutAnExpiredCommandIfALaterSagaHasRecordedTheValue) {
   EXPECT_EQ(count(with_value, "front"), 0);
 }
 
+TEST_F(ErasureOwner, DoesNotAskAboutAnExpiredCommandThatOnlyFollowsAnOrder) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_EQ(command("Order", order_of("other", "c-2", bystander)), 201);
+  ASSERT_TRUE(thanked(2));
+  ASSERT_EQ(command("Rate", {{"order_id", "other"}}), 201);
+  sql("UPDATE quadrille.events SET payload = '\\x0a056f74686572' WHERE type = 'post.Rated'; DELETE FROM "
+      "quadrille.step_records",
+      "front");
+  edit_contracts("message RateOrder {", "message RateOrder { string customer_id = 2;", "front.proto");
+  output_of(0, erasing(false));
+}
+
 TEST_F(ErasureOwner, DoesNotTakeAGuestForTheCustomerOfAnExpiredCommand) {
   place_with_guest(bystander);
   edit_contracts("customer_id = 2 [(quadrille.v1.field).pii = INDIRECT]", "channel = 2");
@@ -295,6 +307,17 @@ TEST_F(ErasureOwner, NoSnapshotOrRestoredStreamKeepsAValue) {
   output_of(0, on_deployment({"recover"}, {"--apply"}));
   EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
   EXPECT_EQ(places_of(bystander), before) << "the person's later saga stays";
+
+  // This time a step has handled the restored message, as after the restore of its database.
+  original.headers["Nats-Msg-Id"] += "-again";
+  ASSERT_EQ(broker->publish(std::span(&original, 1)).at(0), Published::stored);
+  sql("UPDATE quadrille.calls SET request = '" + std::string(planted) + "', started_at = now() WHERE aggregate = 'own'",
+      "depot");
+  for (int run = 0; run < 2; ++run)
+    EXPECT_THAT(output_of(1, on_deployment({"recover"}, {"--apply"})),
+                HasSubstr("repeat `quadrille erase --reference customer_id=c-1`"));
+  output_of(0, erasing());
+  EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
 }
 
 TEST_F(ErasureOwner, RecoveryKeepsWhatWasRecordedAfterTheErasure) {

@@ -67,9 +67,11 @@ void check_references(const Context& context, const google::protobuf::Descriptor
   const auto& graph = context.graph;
   std::map<Graph::Node, PersonalFields> events;
   std::set<std::string> marked;
+  std::set<std::string> with_reference;  // aggregates
   for (const auto node : graph.all_events()) {
     const auto& fields = events[node] = personal_fields_of(types.FindMessageTypeByName(graph.event(node).name));
     for (const auto& [name, in_list] : fields.references) marked.insert(name);
+    if (!fields.references.empty()) with_reference.insert(graph.event(node).aggregate);
   }
   for (const auto command : graph.all_steps()) {
     const auto& step = graph.step(command);
@@ -83,9 +85,9 @@ void check_references(const Context& context, const google::protobuf::Descriptor
       std::erase_if(nodes, [&](Graph::Node node) { return graph.is_step(node); });
       const auto recorded = graph.event_node(outcome);
       // A later saga that has no reference takes that of the aggregate.
-      for (const auto& [node, fields] : events)
-        if (graph.event(node).aggregate == graph.event(recorded).aggregate && fields.references.empty())
-          nodes.push_back(node);
+      if (const auto& aggregate = graph.event(recorded).aggregate; !with_reference.contains(aggregate))
+        for (const auto node : graph.all_events())
+          if (graph.event(node).aggregate == aggregate) nodes.push_back(node);
       const auto personal =
           std::ranges::find_if(nodes, [&](Graph::Node node) { return events.at(node).has_direct_value; });
       const auto* type = types.FindMessageTypeByName(graph.event(recorded).name);

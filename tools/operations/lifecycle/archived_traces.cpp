@@ -40,15 +40,19 @@ erasure::Referents referents_of(const Deployment& deployment, erasure::PersonalV
   return referents;
 }
 
-/// The type of the first event of each aggregate.
+/// For each aggregate, the type of the first event of the saga that has opened it.
 using OpeningTypes = std::map<std::pair<const Database*, StreamName>, std::string>;
 
 OpeningTypes opening_types(const StoredSagas& sagas, const StoredSagas& around) {
+  const auto place_in_saga = [](const StoredEvent& stored) {
+    return std::pair(stored.event.stream.category == "supervision", stored.event.hops);
+  };
   OpeningTypes types;
   for (const auto* some : {&sagas, &around})
     for (const auto& [id, events] : *some)
       for (const auto& [database, event] : events)
-        if (event.version == 1) types[{database, event.stream}] = event.type;
+        if (event.version == 1)
+          types[{database, event.stream}] = std::ranges::min_element(events, {}, place_in_saga)->event.type;
   return types;
 }
 

@@ -93,51 +93,12 @@ void Assessment::evaluate() {
     for (const auto index : indexes) {
       const auto& verdicts = verdicts_.at(events_[index].id);
       if (std::ranges::count(verdicts, Verdict::erase) > 0) involved_.insert(id);
-      if (auto fields = fields_with(events_[index], Verdict::undecided); !fields.empty()) {
+      if (auto fields = undecided_fields(events_[index], verdicts); !fields.empty()) {
         unassigned_[id].name_after(stored_[index]->event);
         unassigned_[id].fields.merge(fields);
       }
     }
   }
-}
-
-std::set<std::string> Assessment::fields_with(const erasure::PersonalEvent& event, Verdict verdict) const {
-  std::set<std::string> fields;
-  for (std::size_t i = 0; const auto& value : event.contents.values)
-    if (verdicts_.at(event.id)[i++] == verdict) fields.insert(value.field);
-  return fields;
-}
-
-UnassignedSagas Assessment::fruitful_claims() const {
-  // Sagas and aggregates form groups. A saga that only passes through a shared aggregate does not join its group.
-  std::map<std::string, std::string> parents;
-  const auto group_of = [&](const std::string& member) {
-    auto root = member;
-    while (parents.contains(root)) root = parents.at(root);
-    if (root != member) parents[member] = root;
-    return root;
-  };
-  for (const auto& event : events_)
-    if (!event.is_shared || event.starts_saga || event.version == 1 || !event.contents.values.empty())
-      if (const auto group = group_of(event.saga_id), other = group_of(event.aggregate); group != other)
-        parents[group] = other;
-  UnassignedSagas claims;
-  std::map<std::string, std::set<std::string>> of_other_sagas;  // fields, by group
-  for (std::size_t index = 0; index < events_.size(); ++index) {
-    const auto& event = events_[index];
-    auto fields = fields_with(event, Verdict::erase);
-    fields.merge(fields_with(event, Verdict::undecided));
-    if (fields.empty()) continue;
-    if (is_claimed(event.saga_id)) claims[event.saga_id].name_after(stored_[index]->event);
-    (is_claimed(event.saga_id) ? claims[event.saga_id].fields : of_other_sagas[group_of(event.saga_id)]).merge(fields);
-  }
-  for (const auto& id : claimed_) {
-    const auto fields = of_other_sagas.find(group_of(id));
-    if (fields == of_other_sagas.end() || claims.contains(id)) continue;
-    claims[id].fields = fields->second;
-    for (const auto index : by_saga_.at(id)) claims[id].name_after(stored_[index]->event);
-  }
-  return claims;
 }
 
 bool Assessment::is_concerned(const std::string& saga_id) const {

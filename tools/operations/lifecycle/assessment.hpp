@@ -28,8 +28,6 @@ class Assessment {
   /// The sagas that refer to the person or have a value to erase.
   [[nodiscard]] StoredSagas sagas() const;
   [[nodiscard]] const UnassignedSagas& unassigned() const { return unassigned_; }
-  /// The claimed sagas that have a value to erase or to ask about, or lead to another saga that has.
-  [[nodiscard]] UnassignedSagas fruitful_claims() const;
   [[nodiscard]] erasure::Decision decision(const std::string& saga_id) const;
   /// The distinctive values to erase, except those that stay elsewhere in these sagas.
   [[nodiscard]] std::set<std::string> texts() const;
@@ -47,7 +45,6 @@ class Assessment {
   bool load(std::set<std::string> ids);
   const erasure::Contents& contents_of(const Event& event);
   void evaluate();
-  [[nodiscard]] std::set<std::string> fields_with(const erasure::PersonalEvent& event, erasure::Verdict verdict) const;
   /// The sagas that can tell whose the values of the concerned sagas are.
   std::set<std::string> sources();
   /// The sagas that may have copied these values, or continue the person's shared aggregates.

@@ -1,7 +1,7 @@
 #include "operations/lifecycle/unassigned_sagas.hpp"
 
 #include "operations/lifecycle/archived_traces.hpp"
-#include "operations/lifecycle/assessment.hpp"
+#include "operations/lifecycle/surroundings.hpp"
 #include "postgres/array_text.hpp"
 #include "support/terminal/progress.hpp"
 
@@ -9,6 +9,10 @@
 
 namespace quadrille::lifecycle {
 namespace {
+
+bool has_direct_field(const Deployment& deployment, const std::string& type) {
+  return erasure::marks_in(deployment.options.types->FindMessageTypeByName(type)).contains(v1::Field::DIRECT);
+}
 
 class ExpiredCommands {
  public:
@@ -38,7 +42,7 @@ class ExpiredCommands {
         if (erasure::name_another(references, anybody())) ids.erase(id);
       }
       add_if_called(database, with_direct_command, found);
-      for (auto& [id, saga] : examine(std::move(ids))) found[id] = std::move(saga);
+      examine(ids, found);
       deployment_.pace(std::min(page, last - after));
       progress.at(std::min(last, after + page));
     }
@@ -58,8 +62,7 @@ class ExpiredCommands {
       if (step.start != contract::Start::command || !values_.can_refer(step.input, field_, false)) continue;
       for (const auto& type : step.emits()) {
         types.push_back(type);
-        if (erasure::marks_in(deployment_.options.types->FindMessageTypeByName(step.input)).contains(v1::Field::DIRECT))
-          of_direct_commands_.insert(type);
+        if (has_direct_field(deployment_, step.input)) of_direct_commands_.insert(type);
         if (deployment_.options.types->FindMessageTypeByName(step.input)->FindFieldByName(field_) != nullptr)
           with_owner_.insert(type);
       }
@@ -89,18 +92,74 @@ class ExpiredCommands {
     }
   }
 
-  /// The sagas that would lead to a value if somebody claimed them.
-  UnassignedSagas examine(std::set<std::string> ids) {
-    StoredSagas sagas;
-    load_sagas(deployment_, ids, sagas);
-    for (const auto& [id, events] : sagas)
-      if (std::ranges::any_of(events, [this](const StoredEvent& stored) {
-            return stored.event.hops <= 1 && has_reference(stored.event);
-          }))
-        ids.erase(id);
-    const erasure::Decisions none(values_);
-    Evidence evidence{deployment_, values_, none, {anybody()}};
-    return Assessment(evidence, anybody(), ids, ids).fruitful_claims();
+  /// By saga id: the saga with an expired command whose owner it has, or takes from an aggregate.
+  using Origins = std::map<std::string, std::string>;
+
+  /// Lists each of these sagas that has a value without an owner, or passes its unknown owner on to a saga that has.
+  void examine(const std::set<std::string>& ids, UnassignedSagas& found) {
+    UnassignedSagas names;
+    Origins origins;
+    for (const auto& id : ids) origins[id] = id;
+    for (auto next = ids; !next.empty();)
+      erasure::in_pieces(std::exchange(next, {}), 5'000, [&](const Texts& piece) {
+        StoredSagas sagas;
+        load_sagas(deployment_, {piece.begin(), piece.end()}, sagas);
+        std::map<const Database*, std::map<StreamName, std::string>> opened;  // with the origin
+        for (const auto& [id, events] : sagas) {
+          if (std::ranges::any_of(events, [this](const StoredEvent& stored) {
+                return stored.event.hops <= 1 && has_reference(stored.event);
+              }))
+            continue;
+          const auto& origin = origins.at(id);
+          for (const auto& [database, event] : events) {
+            if (event.stream.category == "supervision") continue;
+            if (origin == id) names[id].name_after(event);
+            if (event.version == 1) opened[database][event.stream] = origin;
+          }
+          if (auto saga = with_values(id, events); !saga.fields.empty())
+            found.try_emplace(origin, origin == id ? saga : names.at(origin)).first->second.fields.merge(saga.fields);
+        }
+        for (const auto& [database, streams] : opened)
+          for (const auto& [id, origin] : later_sagas(*database, streams))
+            if (origins.try_emplace(id, origin).second) next.insert(id);
+      });
+  }
+
+  UnassignedSaga with_values(const std::string& id, const std::vector<StoredEvent>& stored) {
+    std::vector<erasure::PersonalEvent> events;
+    for (const auto& one : stored)
+      events.push_back(personal_event(deployment_.model, one, values_.read(one.event.type, one.event.payload)));
+    erasure::Referents referents;
+    referents.add_to_saga(id, {anybody()});
+    const auto verdicts = erasure::judge(events, referents, {anybody(), {anybody()}}, {});
+    UnassignedSaga saga;
+    for (std::size_t i = 0; i < events.size(); ++i)
+      if (auto fields = undecided_fields(events[i], verdicts.at(events[i].id)); !fields.empty()) {
+        saga.name_after(stored[i].event);
+        saga.fields.merge(fields);
+      }
+    return saga;
+  }
+
+  /// Leaves out the sagas that search() finds by their own command, and those that only pass a shared aggregate.
+  Origins later_sagas(const Database& database, const std::map<StreamName, std::string>& opened) {
+    std::vector<StreamName> streams;
+    for (const auto& entry : opened) streams.push_back(entry.first);
+    Texts passing;
+    for (const auto& [name, type] : deployment_.model.events)
+      if (type.shared && !has_direct_field(deployment_, name)) passing.push_back(name);
+    auto parameters = postgres::columns_of(streams);
+    parameters.push_back(postgres::array_of(outcomes_of(database.participant)));
+    parameters.push_back(postgres::array_of(passing));
+    Origins origins;
+    for (const auto& row :
+         query(*database.store,
+               "SELECT DISTINCT saga_id, category, key FROM quadrille.events WHERE (category, key) IN (SELECT * FROM "
+               "unnest($1::text[], $2::text[])) AND version > 1 AND type <> ALL (CASE WHEN hops <= 1 THEN $3::text[] "
+               "ELSE $4::text[] END)",
+               parameters))
+      origins[row[0]] = opened.at({row[1], row[2]});
+    return origins;
   }
 
   const Deployment& deployment_;
@@ -119,11 +178,17 @@ void UnassignedSaga::name_after(const Event& event) {
   hops = event.hops;
 }
 
+std::set<std::string> undecided_fields(const erasure::PersonalEvent& event,
+                                       const std::vector<erasure::Verdict>& verdicts) {
+  std::set<std::string> fields;
+  for (std::size_t i = 0; i < verdicts.size(); ++i)
+    if (verdicts[i] == erasure::Verdict::undecided) fields.insert(event.contents.values[i].field);
+  return fields;
+}
+
 UnassignedSagas sagas_of_expired_commands(const Deployment& deployment, const std::string& field) {
   UnassignedSagas found;
-  const auto is_personal = [&](const std::string& type) {
-    return erasure::marks_in(deployment.options.types->FindMessageTypeByName(type)).contains(v1::Field::DIRECT);
-  };
+  const auto is_personal = [&](const std::string& type) { return has_direct_field(deployment, type); };
   const auto has_personal_input = [&](const contract::Participant& participant) {
     return std::ranges::any_of(participant.steps, [&](const auto& step) { return is_personal(step.input); });
   };

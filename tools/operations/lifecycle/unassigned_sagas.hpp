@@ -1,5 +1,6 @@
 #pragma once
 
+#include "operations/erasure/ownership.hpp"
 #include "operations/lifecycle/stored_sagas.hpp"
 
 namespace quadrille::lifecycle {
@@ -15,6 +16,9 @@ struct UnassignedSaga {
   void name_after(const Event& event);
 };
 using UnassignedSagas = std::map<std::string, UnassignedSaga>;  ///< by id
+
+[[nodiscard]] std::set<std::string> undecided_fields(const erasure::PersonalEvent& event,
+                                                     const std::vector<erasure::Verdict>& verdicts);
 
 /// The unassigned sagas that began with a command which has this field and is no longer stored. They may be anybody's.
 [[nodiscard]] UnassignedSagas sagas_of_expired_commands(const Deployment& deployment, const std::string& field);

@@ -20,7 +20,7 @@ void end_restored_calls(const contract::Step& step, const Event& event, Transact
     call.status = CallRecord::Status::answered;
     call.stage = CallRecord::Stage::concluded;
     control::v1::StoredCommand command;
-    if (call.command.empty() || !command.ParseFromString(call.command)) continue;
+    if (!command.ParseFromString(call.command) || command.key().empty()) continue;
     transaction.deadlines().remove(call.job);
     responses[{step.name, command.idempotency_key()}] = {
         call.command_hash, 201, http::json_object({{"key", command.key()}, {"saga_id", event.saga_id}})};

@@ -48,6 +48,7 @@ class StreamErasure {
   /// Returns the number of events with values.
   std::size_t find_cuts() {
     cuts_.clear();
+    sagas_.clear();
     std::set<std::string> ids;
     for (const auto& stream : deployment_.streams()) {
       std::map<std::string, std::uint64_t> ends;
@@ -56,12 +57,15 @@ class StreamErasure {
         ends[family_of(delivery)] = delivery.sequence;
         if (!erase(event)) return;
         ids.insert(event.id);
+        sagas_.insert(event.saga_id);
         affected.insert(family_of(delivery));
       });
       for (const auto& family : affected) cuts_[stream][family] = ends.at(family);
     }
     return ids.size();
   }
+  /// Of those events.
+  [[nodiscard]] const std::set<std::string>& sagas() const { return sagas_; }
 
   /// A consumer that was deployed with --from-message cannot tell that a copy is from before its start. Its participant
   /// therefore gets these events as handled.
@@ -214,13 +218,16 @@ class StreamErasure {
   const Deployment& deployment_;
   const erasure::Decisions& decisions_;
   const std::hash<std::string> hash_{};
+  std::set<std::string> sagas_;
   std::map<std::string, std::map<std::string, std::uint64_t>> cuts_;  ///< last sequence to purge, by stream and family
 };
 
 }  // namespace
 
-std::size_t count_in_streams(const Deployment& deployment, const erasure::Decisions& decisions) {
-  return StreamErasure(deployment, decisions).find_cuts();
+std::set<std::string> unerased_in_streams(const Deployment& deployment, const erasure::Decisions& decisions) {
+  StreamErasure erasure(deployment, decisions);
+  erasure.find_cuts();
+  return erasure.sagas();
 }
 
 std::size_t erase_in_streams(const Deployment& deployment, const erasure::Decisions& decisions) {

@@ -5,10 +5,11 @@
 
 namespace quadrille::recover {
 
-/// The number of events in the streams that have values which the decisions erase.
-[[nodiscard]] std::size_t count_in_streams(const Deployment& deployment, const erasure::Decisions& decisions);
+/// The sagas whose events in the streams have values that the decisions erase.
+[[nodiscard]] std::set<std::string> unerased_in_streams(const Deployment& deployment,
+                                                        const erasure::Decisions& decisions);
 
-/// Returns that number, and replaces the events if the options ask for it. The participants must run.
+/// Returns the number of such events, and replaces them if the options ask for it. The participants must run.
 ///
 /// The streams forbid deleting single messages, so the subjects of an aggregate's kind and partition are purged.
 /// Before that, everything to be purged is published again, in order, without the values and under its id.
