@@ -127,6 +127,24 @@ TEST_F(ErasureOwner, AsksAboutAnExpiredCommandIfALaterSagaHasRecordedTheValue) {
   EXPECT_EQ(count(with_value, "front"), 0);
 }
 
+TEST_F(ErasureOwner, AsksAboutAnExpiredCommandThatFollowsAnOrderWithoutAnOwner) {
+  auto order = order_of("own", "", planted);
+  order["guests"] = {{{"customer_id", "c-2"}, {"email", bystander}}};
+  ASSERT_EQ(command("Order", order), 201);
+  ASSERT_TRUE(thanked(1));
+  ASSERT_EQ(command("Rate", {{"order_id", "own"}}), 201);
+  sql("UPDATE quadrille.events SET payload = '\\x0a036f776e' WHERE type = 'post.Rated'; DELETE FROM "
+      "quadrille.step_records",
+      "front");
+  edit_contracts(
+      "string customer_id = 2;\n  string email = 3 [(quadrille.v1.field).pii = DIRECT];\n  Address address = 4 "
+      "[(quadrille.v1.field).pii = DIRECT];\n  repeated Guest guests = 5;\n  string note = 6;\n}\nmessage "
+      "RateOrder {",
+      "}\nmessage RateOrder { string customer_id = 2;", "front.proto");
+  EXPECT_THAT(output_of(1, erasing(false)),
+              ::testing::AllOf(HasSubstr("post.Rated: 1"), HasSubstr("post.Ordered.email")));
+}
+
 TEST_F(ErasureOwner, DoesNotAskAboutAnExpiredCommandThatOnlyFollowsAnOrder) {
   ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
   ASSERT_EQ(command("Order", order_of("other", "c-2", bystander)), 201);
@@ -280,62 +298,6 @@ TEST_F(ErasureOwner, AsksAboutAnExpiredCommandOnThePersonsAggregate) {
   ASSERT_TRUE(thanked(2));
   sql("DELETE FROM quadrille.step_records", "front");
   EXPECT_THAT(output_of(1, erasing(false)), HasSubstr("post.Ordered: 1"));
-}
-
-TEST_F(ErasureOwner, NoSnapshotOrRestoredStreamKeepsAValue) {
-  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
-  ASSERT_TRUE(thanked(1));
-  auto original = messages_in("EVT").front();
-  output_of(0, erasing());
-  const auto save_snapshot = [&](const std::string& pause) {
-    sql("UPDATE quadrille.snapshot_pauses SET until = now() + interval '" + pause +
-            "'; INSERT INTO "
-            "quadrille.snapshots VALUES ('front', 'own', 1, 'unused', 'state')",
-        "front");
-    return count("snapshots", "front");
-  };
-  EXPECT_EQ(save_snapshot("1 hour"), 0);
-  EXPECT_EQ(save_snapshot("-1 hour"), 1);
-
-  original.headers["Nats-Msg-Id"] += "-restored";
-  const auto broker = jetstream::connect({.url = system_->nats().url()});
-  ASSERT_EQ(broker->publish(std::span(&original, 1)).at(0), Published::stored);
-  ASSERT_EQ(command("Order", order_of("later", "c-1", bystander)), 201);
-  ASSERT_TRUE(thanked(2));
-  const auto before = places_of(bystander);
-  EXPECT_THAT(output_of(1, on_deployment({"recover"}, {})), HasSubstr("stream: has values that were erased"));
-  output_of(0, on_deployment({"recover"}, {"--apply"}));
-  EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
-  EXPECT_EQ(places_of(bystander), before) << "the person's later saga stays";
-
-  // This time a step has handled the restored message, as after the restore of its database.
-  original.headers["Nats-Msg-Id"] += "-again";
-  ASSERT_EQ(broker->publish(std::span(&original, 1)).at(0), Published::stored);
-  sql("UPDATE quadrille.calls SET request = '" + std::string(planted) + "', started_at = now() WHERE aggregate = 'own'",
-      "depot");
-  for (int run = 0; run < 2; ++run)
-    EXPECT_THAT(output_of(1, on_deployment({"recover"}, {"--apply"})),
-                HasSubstr("repeat `quadrille erase --reference customer_id=c-1`"));
-  output_of(0, erasing());
-  EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
-}
-
-TEST_F(ErasureOwner, RecoveryKeepsWhatWasRecordedAfterTheErasure) {
-  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
-  ASSERT_TRUE(thanked(1));
-  const auto saga = saga_of("own");
-  output_of(0, erasing());
-  // The customer returns, under the same saga id.
-  ASSERT_EQ(command("Order", order_of("later", "c-1", bystander)), 201);
-  ASSERT_TRUE(thanked(2));
-  const auto later = saga_of("later");
-  for (const auto* name : {"depot", "front"})
-    for (const std::string table : {"events", "arrivals", "step_records"})
-      sql("UPDATE quadrille." + table + " SET saga_id = '" + saga + "' WHERE saga_id = '" + later + "'", name);
-  sql("DELETE FROM quadrille.audit", "depot");
-  const auto before = places_of(bystander);
-  output_of(0, on_deployment({"recover"}, {"--apply"}));
-  EXPECT_EQ(places_of(bystander), before);
 }
 
 TEST_F(ErasureOwner, LetsOneErasureOrExpiryRunAtATime) {

@@ -40,19 +40,19 @@ erasure::Referents referents_of(const Deployment& deployment, erasure::PersonalV
   return referents;
 }
 
-/// For each aggregate, the type of the first event of the saga that has opened it.
-using OpeningTypes = std::map<std::pair<const Database*, StreamName>, std::string>;
+/// For each aggregate, the types of the first events of its sagas.
+using FirstTypes = std::map<std::pair<const Database*, StreamName>, std::set<std::string>>;
 
-OpeningTypes opening_types(const StoredSagas& sagas, const StoredSagas& around) {
+FirstTypes first_types(const StoredSagas& sagas, const StoredSagas& around) {
   const auto place_in_saga = [](const StoredEvent& stored) {
     return std::pair(stored.event.stream.category == "supervision", stored.event.hops);
   };
-  OpeningTypes types;
+  FirstTypes types;
   for (const auto* some : {&sagas, &around})
-    for (const auto& [id, events] : *some)
-      for (const auto& [database, event] : events)
-        if (event.version == 1)
-          types[{database, event.stream}] = std::ranges::min_element(events, {}, place_in_saga)->event.type;
+    for (const auto& [id, events] : *some) {
+      const auto first = std::ranges::min_element(events, {}, place_in_saga);
+      for (const auto& [database, event] : events) types[{database, event.stream}].insert(first->event.type);
+    }
   return types;
 }
 
@@ -64,7 +64,7 @@ bool has_one_reference(const erasure::PersonalValue& value) {
 /// Returns false if the saga has an owner, or no DIRECT value without a reference.
 bool mark_if_unassigned(const Deployment& deployment, erasure::PersonalValues& values,
                         const std::vector<StoredEvent>& events, const erasure::References& of_saga,
-                        const OpeningTypes& openings, References& references) {
+                        const FirstTypes& firsts, References& references) {
   if (std::ranges::any_of(of_saga, erasure::is_owner_mark) ||
       std::ranges::all_of(events, [&](const StoredEvent& stored) {
         return std::ranges::all_of(values.read(stored.event.type, stored.event.payload).values, has_one_reference);
@@ -73,9 +73,10 @@ bool mark_if_unassigned(const Deployment& deployment, erasure::PersonalValues& v
   for (const auto& [database, event] : events)
     if (const auto* type = deployment.model.find_event(event.type); type != nullptr && !type->said_by_framework()) {
       references[database].insert(unassigned_with_type(event.type).text());
-      // The command that has opened the aggregate may have named its owner.
-      if (const auto opening = openings.find({database, event.stream}); opening != openings.end() && !type->shared)
-        references[database].insert(unassigned_with_type(opening->second).text());
+      // The command of another saga on the aggregate may have named its owner.
+      if (!type->shared)
+        for (const auto& first : firsts.at({database, event.stream}))
+          references[database].insert(unassigned_with_type(first).text());
       if (!type->shared && is_text(event.stream.key))
         references[database].insert(unassigned_with_key(event.stream.key).text());
     }
@@ -163,7 +164,7 @@ void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas,
   erasure::PersonalValues values(*deployment.options.types);
   const auto around = sagas_around(deployment, sagas);
   const auto referents = referents_of(deployment, values, sagas, around);
-  const auto openings = opening_types(sagas, around);
+  const auto firsts = first_types(sagas, around);
   std::map<std::string, References> references;  // by saga id
   std::set<std::string> ids;
   std::set<std::string> unassigned;
@@ -173,7 +174,7 @@ void prepare_for_erasure(const Deployment& deployment, const StoredSagas& sagas,
     ids.insert(id);
     auto& indexed = references[id];
     for (const auto& stored : events) indexed.try_emplace(stored.database, referents.of_saga(id));
-    if (mark_if_unassigned(deployment, values, events, referents.of_saga(id), openings, indexed)) unassigned.insert(id);
+    if (mark_if_unassigned(deployment, values, events, referents.of_saga(id), firsts, indexed)) unassigned.insert(id);
     saga_by_name[id] = id;
     for (const auto& stored : events)
       for (auto& name : erasure::audit_names(stored.event)) saga_by_name[std::move(name)] = id;

@@ -104,25 +104,58 @@ class ExpiredCommands {
       erasure::in_pieces(std::exchange(next, {}), 5'000, [&](const Texts& piece) {
         StoredSagas sagas;
         load_sagas(deployment_, {piece.begin(), piece.end()}, sagas);
-        std::map<const Database*, std::map<StreamName, std::string>> opened;  // with the origin
+        std::map<const Database*, std::map<StreamName, std::string>> reached;  // with the origin
         for (const auto& [id, events] : sagas) {
-          if (std::ranges::any_of(events, [this](const StoredEvent& stored) {
-                return stored.event.hops <= 1 && has_reference(stored.event);
-              }))
-            continue;
           const auto& origin = origins.at(id);
+          if (has_owner(events, origin == id)) continue;
           for (const auto& [database, event] : events) {
             if (event.stream.category == "supervision") continue;
             if (origin == id) names[id].name_after(event);
-            if (event.version == 1) opened[database][event.stream] = origin;
+            const auto* type = deployment_.model.find_event(event.type);
+            if (event.version == 1 || (type != nullptr && !type->shared)) reached[database][event.stream] = origin;
           }
           if (auto saga = with_values(id, events); !saga.fields.empty())
             found.try_emplace(origin, origin == id ? saga : names.at(origin)).first->second.fields.merge(saga.fields);
         }
-        for (const auto& [database, streams] : opened)
-          for (const auto& [id, origin] : later_sagas(*database, streams))
+        for (auto& [database, streams] : reached) {
+          remove_owned(*database, streams, sagas);
+          for (const auto& [id, origin] : other_sagas(*database, streams))
             if (origins.try_emplace(id, origin).second) next.insert(id);
+        }
       });
+  }
+
+  /// Of a command that has the field in a part only, that part stands for the owner.
+  bool has_owner(const std::vector<StoredEvent>& events, bool command_has_field) {
+    return std::ranges::any_of(events, [&](const StoredEvent& stored) {
+      const auto& event = stored.event;
+      return event.hops <= 1 &&
+             (command_has_field ? has_reference(event)
+                                : erasure::name_another(values_.read(event.type, event.payload).top_level, anybody()));
+    });
+  }
+
+  /// Removes the aggregates that a saga with a recorded owner has opened.
+  void remove_owned(const Database& database, std::map<StreamName, std::string>& streams, const StoredSagas& loaded) {
+    const auto rows =
+        query(*database.store,
+              "SELECT saga_id, category, key FROM quadrille.events WHERE (category, key) IN (SELECT * FROM "
+              "unnest($1::text[], $2::text[])) AND version = 1",
+              columns_of(streams));
+    std::set<std::string> ids;
+    for (const auto& row : rows)
+      if (!loaded.contains(row[0])) ids.insert(row[0]);
+    StoredSagas openers;
+    load_sagas(deployment_, std::move(ids), openers);
+    for (const auto& row : rows)
+      if (has_owner((loaded.contains(row[0]) ? loaded : openers).at(row[0]), false)) streams.erase({row[1], row[2]});
+  }
+
+  static Texts columns_of(const std::map<StreamName, std::string>& streams) {
+    std::vector<StreamName> names;
+    names.reserve(streams.size());
+    for (const auto& entry : streams) names.push_back(entry.first);
+    return postgres::columns_of(names);
   }
 
   UnassignedSaga with_values(const std::string& id, const std::vector<StoredEvent>& stored) {
@@ -142,23 +175,21 @@ class ExpiredCommands {
   }
 
   /// Leaves out the sagas that search() finds by their own command, and those that only pass a shared aggregate.
-  Origins later_sagas(const Database& database, const std::map<StreamName, std::string>& opened) {
-    std::vector<StreamName> streams;
-    for (const auto& entry : opened) streams.push_back(entry.first);
+  Origins other_sagas(const Database& database, const std::map<StreamName, std::string>& streams) {
     Texts passing;
     for (const auto& [name, type] : deployment_.model.events)
       if (type.shared && !has_direct_field(deployment_, name)) passing.push_back(name);
-    auto parameters = postgres::columns_of(streams);
+    auto parameters = columns_of(streams);
     parameters.push_back(postgres::array_of(outcomes_of(database.participant)));
     parameters.push_back(postgres::array_of(passing));
     Origins origins;
     for (const auto& row :
          query(*database.store,
                "SELECT DISTINCT saga_id, category, key FROM quadrille.events WHERE (category, key) IN (SELECT * FROM "
-               "unnest($1::text[], $2::text[])) AND version > 1 AND type <> ALL (CASE WHEN hops <= 1 THEN $3::text[] "
+               "unnest($1::text[], $2::text[])) AND type <> ALL (CASE WHEN hops <= 1 THEN $3::text[] "
                "ELSE $4::text[] END)",
                parameters))
-      origins[row[0]] = opened.at({row[1], row[2]});
+      origins[row[0]] = streams.at({row[1], row[2]});
     return origins;
   }
 

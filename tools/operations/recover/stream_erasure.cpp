@@ -46,26 +46,23 @@ class StreamErasure {
       : deployment_(deployment), decisions_(decisions) {}
 
   /// Returns the number of events with values.
-  std::size_t find_cuts() {
+  std::size_t find_cuts(const std::function<void(const Event&)>& take = {}) {
     cuts_.clear();
-    sagas_.clear();
     std::set<std::string> ids;
     for (const auto& stream : deployment_.streams()) {
       std::map<std::string, std::uint64_t> ends;
       std::set<std::string> affected;
       read(stream, [&](const Delivery& delivery, Event& event) {
         ends[family_of(delivery)] = delivery.sequence;
-        if (!erase(event)) return;
+        if (!decisions_.erased(event)) return;
+        if (take) take(event);
         ids.insert(event.id);
-        sagas_.insert(event.saga_id);
         affected.insert(family_of(delivery));
       });
       for (const auto& family : affected) cuts_[stream][family] = ends.at(family);
     }
     return ids.size();
   }
-  /// Of those events.
-  [[nodiscard]] const std::set<std::string>& sagas() const { return sagas_; }
 
   /// A consumer that was deployed with --from-message cannot tell that a copy is from before its start. Its participant
   /// therefore gets these events as handled.
@@ -218,16 +215,14 @@ class StreamErasure {
   const Deployment& deployment_;
   const erasure::Decisions& decisions_;
   const std::hash<std::string> hash_{};
-  std::set<std::string> sagas_;
   std::map<std::string, std::map<std::string, std::uint64_t>> cuts_;  ///< last sequence to purge, by stream and family
 };
 
 }  // namespace
 
-std::set<std::string> unerased_in_streams(const Deployment& deployment, const erasure::Decisions& decisions) {
-  StreamErasure erasure(deployment, decisions);
-  erasure.find_cuts();
-  return erasure.sagas();
+std::size_t count_in_streams(const Deployment& deployment, const erasure::Decisions& decisions,
+                             const std::function<void(const Event&)>& take) {
+  return StreamErasure(deployment, decisions).find_cuts(take);
 }
 
 std::size_t erase_in_streams(const Deployment& deployment, const erasure::Decisions& decisions) {

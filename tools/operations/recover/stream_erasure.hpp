@@ -5,9 +5,9 @@
 
 namespace quadrille::recover {
 
-/// The sagas whose events in the streams have values that the decisions erase.
-[[nodiscard]] std::set<std::string> unerased_in_streams(const Deployment& deployment,
-                                                        const erasure::Decisions& decisions);
+/// Passes on the events in the streams that have values which the decisions erase, and returns their number.
+[[nodiscard]] std::size_t count_in_streams(const Deployment& deployment, const erasure::Decisions& decisions,
+                                           const std::function<void(const Event&)>& take);
 
 /// Returns the number of such events, and replaces them if the options ask for it. The participants must run.
 ///

@@ -1,0 +1,35 @@
+#pragma once
+
+#include "operations/erasure/decisions.hpp"
+#include "operations/recover/deployment.hpp"
+
+namespace quadrille::recover {
+
+/// The erased values that a restore has brought back. Steps may have copied them since, and no decision covers a copy.
+class ReturnedValues {
+ public:
+  ReturnedValues(const Deployment& deployment, const erasure::Decisions& decisions)
+      : deployment_(deployment), decisions_(decisions), values_(*deployment.options.types) {}
+
+  /// Ignores an event without such values.
+  void add(const Event& event);
+  [[nodiscard]] bool empty() const { return people_.empty(); }
+
+  /// Searches all databases for later rows with the values. If the options ask for it, each saga that has one becomes a
+  /// review item, in `keeper` or else in its own database, and so outlasts the repair. Returns true if there is none.
+  [[nodiscard]] bool review_copies(const Database* keeper = nullptr);
+
+ private:
+  struct Person {
+    TimePoint erased_at;
+    std::set<std::string> values;
+  };
+
+  const Deployment& deployment_;
+  const erasure::Decisions& decisions_;
+  erasure::PersonalValues values_;
+  std::map<std::string, Person> people_;                  ///< by reference
+  std::set<std::pair<std::string, std::string>> listed_;  ///< references with saga ids
+};
+
+}  // namespace quadrille::recover
