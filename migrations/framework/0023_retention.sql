@@ -82,10 +82,10 @@ DECLARE
   targets text[];
 BEGIN
   IF (SELECT min(fingerprint) FROM quadrille.archived_keys) IS NULL THEN
-    RETURN NEW;  -- without retention, nothing is hashed
+    RETURN NULL;  -- without retention, nothing is hashed
   END IF;
   IF TG_TABLE_NAME = 'calls' THEN
-    targets := ARRAY[NEW.aggregate];
+    targets := ARRAY(SELECT c.aggregate FROM added c WHERE c.status = 1);
   ELSE
     -- An imported event is stored, so that it does not hold up other imports. The step that it starts is refused.
     targets := ARRAY(SELECT e.key FROM added e WHERE e.version = 1 AND e.category <> 'supervision'
@@ -93,7 +93,7 @@ BEGIN
   END IF;
   IF NOT EXISTS (SELECT FROM quadrille.archived_keys
                  WHERE fingerprint = ANY (ARRAY(SELECT quadrille.fingerprint(k) FROM unnest(targets) AS k))) THEN
-    RETURN NEW;
+    RETURN NULL;
   END IF;
   RAISE check_violation USING MESSAGE = 'the aggregate of this key is archived; use a new key, or free this one '
     'as described under "Retention of events" in data.md';
@@ -102,8 +102,8 @@ $$;
 CREATE TRIGGER refuse_archived_key AFTER INSERT ON quadrille.events REFERENCING NEW TABLE AS added
   FOR EACH STATEMENT EXECUTE FUNCTION quadrille.refuse_archived_key();
 -- The record of a call commits before the call is made.
-CREATE TRIGGER refuse_archived_key BEFORE INSERT ON quadrille.calls
-  FOR EACH ROW WHEN (NEW.status = 1) EXECUTE FUNCTION quadrille.refuse_archived_key();
+CREATE TRIGGER refuse_archived_key AFTER INSERT ON quadrille.calls REFERENCING NEW TABLE AS added
+  FOR EACH STATEMENT EXECUTE FUNCTION quadrille.refuse_archived_key();
 
 -- Only its command tells erasure whom a call is about if the saga has no event. The runtime drops a command that will
 -- not run again, so it is kept here for as long as the request and the answer.
