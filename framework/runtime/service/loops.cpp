@@ -30,8 +30,10 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
   leases_.emplace(store, log, lease_owner(settings_.instance), std::vector<std::string>{Relay::lease_name},
                   settings_.lease_time, &instruments, lane_leases(settings_.layout), settings_.drive, clock);
   exporter_.emplace(part, store, measured, clock, log);
+  // Each removal is a transaction, so the relay gathers entries. Exports wait for it, and get a shorter time.
+  const std::chrono::milliseconds until_removal(exporter_->expects_work() ? 20 : 100);
   relay_.emplace(store, source, measured, *leases_, clock, log, stopper,
-                 Relay::Settings{.until_removal = std::chrono::milliseconds(settings_.drive == Drive::threads ? 20 : 0),
+                 Relay::Settings{.until_removal = settings_.drive == Drive::threads ? until_removal : 0 * until_removal,
                                  .beat = [&instruments] { instruments.heartbeats.beat(telemetry::Loop::relay); },
                                  .drive = settings_.drive,
                                  .layout = settings_.layout,
