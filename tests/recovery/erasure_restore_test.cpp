@@ -67,6 +67,26 @@ TEST_F(ErasureAfterRestore, NamesASagaThatHasCopiedAValueFromARestoredAggregate)
   expect_erasure_to_be_repeated();
 }
 
+TEST_F(ErasureAfterRestore, NamesTheCopyOfAShortValueOnceAndNoOtherCustomer) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", "Zelda")), 201);
+  ASSERT_TRUE(thanked(1));
+  const auto backup = sql("SELECT payload FROM quadrille.events WHERE type = 'post.Ordered'", "front");
+  auto original = messages_in("EVT").front();
+  output_of(0, erasing());
+  halt("front");
+  sql("UPDATE quadrille.events SET payload = '" + backup + "' WHERE type = 'post.Ordered'", "front");
+  launch("front");
+  original.headers["Nats-Msg-Id"] += "-restored";
+  ASSERT_EQ(jetstream::connect({.url = system_->nats().url()})->publish(std::span(&original, 1)).at(0),
+            Published::stored);
+  ASSERT_EQ(command("Rate", {{"order_id", "own"}}), 201);
+  ASSERT_EQ(command("Order", order_of("other", "c-2", "Zelda")), 201);
+  const auto rating = sql("SELECT saga_id FROM quadrille.events WHERE type = 'post.Rated'", "front");
+  EXPECT_THAT(output_of(1, on_deployment({"recover"}, {"--apply"})),
+              ::testing::AllOf(HasSubstr(rating), ::testing::Not(HasSubstr(saga_of("other")))));
+  output_of(0, on_deployment({"recover"}, {"--apply", "--accept"}));
+}
+
 TEST_F(ErasureAfterRestore, RecoveryKeepsWhatWasRecordedAfterTheErasure) {
   ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
   ASSERT_TRUE(thanked(1));

@@ -67,11 +67,14 @@ void check_references(const Context& context, const google::protobuf::Descriptor
   const auto& graph = context.graph;
   std::map<Graph::Node, PersonalFields> events;
   std::set<std::string> marked;
-  std::set<std::string> with_reference;  // aggregates
+  std::set<std::string> with_owner;  // aggregates
   for (const auto node : graph.all_events()) {
     const auto& fields = events[node] = personal_fields_of(types.FindMessageTypeByName(graph.event(node).name));
     for (const auto& [name, in_list] : fields.references) marked.insert(name);
-    if (!fields.references.empty()) with_reference.insert(graph.event(node).aggregate);
+    const auto* type = types.FindMessageTypeByName(graph.event(node).name);
+    for (int i = 0; type != nullptr && i < type->field_count(); ++i)
+      if (contract::use_of(*type->field(i)).pii() == v1::Field::INDIRECT)
+        with_owner.insert(graph.event(node).aggregate);
   }
   for (const auto command : graph.all_steps()) {
     const auto& step = graph.step(command);
@@ -85,7 +88,7 @@ void check_references(const Context& context, const google::protobuf::Descriptor
       std::erase_if(nodes, [&](Graph::Node node) { return graph.is_step(node); });
       const auto recorded = graph.event_node(outcome);
       // A later saga that has no reference takes that of the aggregate.
-      if (const auto& aggregate = graph.event(recorded).aggregate; !with_reference.contains(aggregate))
+      if (const auto& aggregate = graph.event(recorded).aggregate; !with_owner.contains(aggregate))
         for (const auto node : graph.all_events())
           if (graph.event(node).aggregate == aggregate) nodes.push_back(node);
       const auto personal =

@@ -180,7 +180,9 @@ class ExpiredCommands {
     for (const auto& [name, type] : deployment_.model.events)
       if (type.shared && !has_direct_field(deployment_, name)) passing.push_back(name);
     auto parameters = columns_of(streams);
-    parameters.push_back(postgres::array_of(outcomes_of(database.participant)));
+    auto with_owner = outcomes_of(database.participant);
+    std::erase_if(with_owner, [this](const std::string& type) { return !with_owner_.contains(type); });
+    parameters.push_back(postgres::array_of(with_owner));
     parameters.push_back(postgres::array_of(passing));
     Origins origins;
     for (const auto& row :

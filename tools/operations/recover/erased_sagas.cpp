@@ -73,7 +73,12 @@ bool keep_erased_in_streams(const Deployment& deployment, const erasure::Decisio
     deployment.print("stream: erasing them needs a --database-url for each participant");
     return false;
   }
-  deployment.print("stream: erasing them again; the participants must run for this");
+  for (const auto& [name, database] : deployment.databases) {
+    if (is_running(database)) continue;
+    deployment.print("stream: to erase them again, start " + name + " and repeat this command");
+    return false;
+  }
+  deployment.print("stream: erasing them again");
   const RemovalLock lock(deployment);
   await_delivery(deployment);
   const bool is_clean = originals.review_copies();

@@ -1,5 +1,6 @@
 #include "operations/recover/returned_values.hpp"
 
+#include "core/key.hpp"
 #include "core/time_text.hpp"
 #include "core/uuid.hpp"
 #include "postgres/array_text.hpp"
@@ -7,56 +8,77 @@
 #include <algorithm>
 
 namespace quadrille::recover {
-namespace {
-
-std::set<std::string> sagas_with_copies(const Database& database, const std::set<std::string>& values,
-                                        TimePoint after) {
-  postgres::ArrayText array;
-  for (const auto& value : values) array.add_bytes(value);
-  std::set<std::string> ids;
-  for (const auto& row : query(
-           *database.store,
-           "SELECT DISTINCT saga_id FROM (SELECT saga_id, payload FROM quadrille.events WHERE recorded_at > "
-           "$2::timestamptz UNION ALL SELECT saga_id, request || coalesce(answer, '') FROM quadrille.calls WHERE "
-           "started_at > $2 UNION ALL SELECT saga_id, trigger FROM quadrille.arrivals WHERE arrived_at > $2 UNION ALL "
-           "SELECT saga_id, record FROM quadrille.step_records WHERE recorded_at > $2) AS later WHERE EXISTS (SELECT "
-           "FROM unnest($1::bytea[]) AS value WHERE position(value IN payload) > 0)",
-           {array.str(), to_rfc3339(after)}))
-    ids.insert(row[0]);
-  const auto add_if_copy = [&](const std::string&, const WaitingMessage& pending) {
-    const auto occurs = [&](const std::string& value) {
-      return pending.message.payload.find(value) != std::string::npos;
-    };
-    if (pending.first_failed_at > after && std::ranges::any_of(values, occurs)) ids.insert(erasure::saga_of(pending));
-  };
-  erasure::for_each_pending(*database.store->begin(), database.participant.name, add_if_copy);
-  return ids;
-}
-
-}  // namespace
 
 void ReturnedValues::add(const Event& event) {
   const auto places = decisions_.places_in(event);
   if (places.empty()) return;
   for (const auto& value : values_.read(event.type, event.payload).values) {
-    if (!places.contains(value.place) || !value.is_distinctive()) continue;
+    if (!places.contains(value.place)) continue;
     for (const auto& entry : decisions_.of(event.saga_id)) {
-      auto& person = people_.try_emplace(entry.first.reference, Person{entry.first.until, {}}).first->second;
+      auto& person = people_.try_emplace(entry.first.reference, Person{entry.first.until}).first->second;
       person.erased_at = std::min(person.erased_at, entry.first.until);
+      person.sagas.insert(event.saga_id);
+      person.keys.insert(event.stream.key);
       person.values.insert(value.content);
+      if (value.is_distinctive()) person.texts.insert(value.content);
     }
   }
+}
+
+std::set<std::string> ReturnedValues::sagas_with_copies(const Database& database, const std::string& reference,
+                                                        const Person& person) {
+  const auto sagas = postgres::array_of(Texts(person.sagas.begin(), person.sagas.end()));
+  const auto since = to_rfc3339(person.erased_at);
+  const auto is_copy = [&](const erasure::PersonalValue& value) {
+    const auto is_part = [&](const std::string& text) { return value.content.find(text) != std::string::npos; };
+    return !erasure::name_another(value.references, reference) &&
+           (person.values.contains(value.content) || std::ranges::any_of(person.texts, is_part));
+  };
+  std::set<std::string> ids;
+  for (const auto& event : erasure::select_events(
+           *database.store->begin(),
+           "recorded_at > $1::timestamptz AND (saga_id = ANY ($2::text[]) OR key = ANY ($3::text[]))",
+           {since, sagas, postgres::array_of(Texts(person.keys.begin(), person.keys.end()))}))
+    if (std::ranges::any_of(values_.read(event.type, event.payload).values, is_copy)) ids.insert(event.saga_id);
+  postgres::ArrayText keys;
+  for (const auto& key : person.keys) keys.add(index_key(key));
+  postgres::ArrayText values;
+  for (const auto& value : person.values) values.add_bytes(value);
+  // These sagas had ended, so whatever they have done since follows from the restore.
+  for (const auto& row : query(
+           *database.store,
+           "SELECT saga_id FROM (SELECT saga_id, started_at AS at FROM quadrille.calls UNION ALL SELECT saga_id, "
+           "arrived_at FROM quadrille.arrivals UNION ALL SELECT saga_id, recorded_at FROM quadrille.step_records) AS "
+           "steps WHERE saga_id = ANY ($2::text[]) AND at > $1::timestamptz UNION SELECT saga_id FROM quadrille.calls "
+           "WHERE started_at > $1 AND aggregate = ANY ($3::text[]) AND EXISTS (SELECT FROM unnest($4::bytea[]) AS "
+           "value WHERE position(value IN request) > 0)",
+           {since, sagas, keys.str(), values.str()}))
+    ids.insert(row[0]);
+  const auto add_if_later = [&](const std::string&, const WaitingMessage& pending) {
+    const auto id = erasure::saga_of(pending);
+    if (pending.first_failed_at > person.erased_at && person.sagas.contains(id)) ids.insert(id);
+  };
+  erasure::for_each_pending(*database.store->begin(), database.participant.name, add_if_later);
+  return ids;
+}
+
+bool ReturnedValues::is_accepted(const std::string& saga_id, const std::string& reason) const {
+  return std::ranges::any_of(deployment_.databases, [&](const auto& entry) {
+    return !query(*entry.second.store, "SELECT 1 FROM quadrille.audit WHERE act = 'accept' AND why = $1",
+                  {"erasure of saga " + saga_id + ": " + reason})
+                .empty();
+  });
 }
 
 bool ReturnedValues::review_copies(const Database* keeper) {
   for (const auto& [reference, person] : people_)
     for (const auto& [name, database] : deployment_.databases)
-      for (const auto& id : sagas_with_copies(database, person.values, person.erased_at)) {
-        if (!listed_.emplace(reference, id).second) continue;
+      for (const auto& id : sagas_with_copies(database, reference, person)) {
         const auto reason =
-            "it has a value that was erased and then restored; after this review, repeat `quadrille "
+            "it may have a value that was erased and then restored; after this review, repeat `quadrille "
             "erase --reference " +
             reference + "`, which also erases the person's later sagas";
+        if (is_accepted(id, reason) || !listed_.emplace(reference, id).second) continue;
         deployment_.print(std::string("saga ").append(id).append(": ").append(reason));
         if (deployment_.options.apply)
           query(*(keeper != nullptr ? keeper : &database)->store,

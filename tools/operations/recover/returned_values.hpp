@@ -15,15 +15,21 @@ class ReturnedValues {
   void add(const Event& event);
   [[nodiscard]] bool empty() const { return people_.empty(); }
 
-  /// Searches all databases for later rows with the values. If the options ask for it, each saga that has one becomes a
+  /// Searches all databases for later sagas that have copied the values. If the options ask for it, each becomes a
   /// review item, in `keeper` or else in its own database, and so outlasts the repair. Returns true if there is none.
   [[nodiscard]] bool review_copies(const Database* keeper = nullptr);
 
  private:
   struct Person {
     TimePoint erased_at;
-    std::set<std::string> values;
+    std::set<std::string> sagas{};
+    std::set<std::string> keys{};
+    std::set<std::string> values{};
+    std::set<std::string> texts{};  ///< the distinctive ones, which also count as a part of another value
   };
+  [[nodiscard]] std::set<std::string> sagas_with_copies(const Database& database, const std::string& reference,
+                                                        const Person& person);
+  [[nodiscard]] bool is_accepted(const std::string& saga_id, const std::string& reason) const;
 
   const Deployment& deployment_;
   const erasure::Decisions& decisions_;
