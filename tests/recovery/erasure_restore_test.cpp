@@ -101,7 +101,9 @@ TEST_F(ErasureAfterRestore, RecoveryKeepsWhatWasRecordedAfterTheErasure) {
       sql("UPDATE quadrille." + table + " SET saga_id = '" + saga + "' WHERE saga_id = '" + later + "'", name);
   sql("DELETE FROM quadrille.audit", "depot");
   const auto before = places_of(bystander);
-  output_of(0, on_deployment({"recover"}, {"--apply"}));
+  // No event has an erased value, but a pending message of the restored database may have had one.
+  EXPECT_THAT(output_of(1, on_deployment({"recover"}, {"--apply"})), HasSubstr("review erasure of saga " + saga));
+  output_of(0, on_deployment({"recover"}, {"--apply", "--accept"}));
   EXPECT_EQ(places_of(bystander), before);
 }
 

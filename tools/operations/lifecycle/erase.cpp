@@ -5,15 +5,13 @@
 #include "operations/lifecycle/person_search.hpp"
 #include "operations/recover/catch_up.hpp"
 #include "operations/recover/removal_lock.hpp"
+#include "operations/recover/running_steps.hpp"
 #include "operations/recover/stream_erasure.hpp"
-#include "postgres/array_text.hpp"
 #include "runtime/steps/erased.hpp"
-#include "runtime/steps/folded.hpp"
 #include "runtime/steps/supervision.hpp"
 
 #include <algorithm>
 #include <list>
-#include <thread>
 
 namespace quadrille::lifecycle {
 namespace {
@@ -45,7 +43,7 @@ class EraseCommand {
     // A step may record a value once more, so rounds follow until one changes no event. The first round proves
     // nothing, because an interrupted command may have erased the events a moment ago.
     for (int round = 1;; ++round) {
-      require_current_instances(deployment_);
+      recover::require_current_instances(deployment_);
       if (apply) recover::await_delivery(deployment_);
       const bool allowed = search(round == 1);
       if (apply && (allowed || round > 1)) store_decisions(allowed);
@@ -53,8 +51,7 @@ class EraseCommand {
       const bool changed_events = erase_in_databases();
       if (!apply || (round > 1 && !changed_events)) break;
       if (round == max_rounds) throw Error(Disposition::retry, "new values keep being recorded; repeat this command");
-      std::this_thread::sleep_for(runtime::aggregate_lifetime + std::chrono::seconds(1));
-      for (const auto& [name, database] : deployment_.databases) await_running_steps(database);
+      await_running_steps();
     }
     for (const auto& [name, counts] : counts_) deployment_.print(name + ": " + erasure::counts_text(counts));
     if (const auto events = recover::erase_in_streams(deployment_, decisions_))
@@ -196,10 +193,7 @@ class EraseCommand {
     return remains;
   }
 
-  /// A step that began before the erasure still has the values in its state or its message. It may be the
-  /// participant's first step in the saga. Waits until each key was free once.
-  void await_running_steps(const Database& database) const {
-    constexpr std::size_t keys_per_transaction = 200;  // each takes an advisory lock
+  void await_running_steps() const {
     std::set<std::string> keys;
     Texts event_ids;
     for (const auto& person : people_)
@@ -208,21 +202,7 @@ class EraseCommand {
           keys.insert(stored.event.stream.key);
           event_ids.push_back(stored.event.id);
         }
-    for (const auto& row : query(*database.store, "SELECT key FROM quadrille.attempts WHERE job = ANY ($1::text[])",
-                                 {postgres::array_of(event_ids)}))
-      keys.insert(row[0]);
-    recover::await_progress([&]() -> std::string {
-      erasure::in_pieces(std::exchange(keys, {}), keys_per_transaction, [&](const Texts& piece) {
-        const auto locks = database.store->begin()->key_locks().lock(piece);
-        keys.insert(locks.busy.begin(), locks.busy.end());
-        for (const auto& [key, attempt] : locks.attempts)
-          if (attempt.running) keys.insert(key);
-      });
-      if (keys.empty()) return "";
-      const auto running = database.participant.name + " is running a step on " + *keys.begin();
-      deployment_.print_once(running);
-      return running + "; wait for its end";
-    });
+    recover::await_running_steps(deployment_, keys, event_ids);
   }
 
   [[nodiscard]] bool is_decided_now(const PersonSearch& person, const std::string& saga_id) const {

@@ -9,6 +9,7 @@
 #include "operations/lifecycle/verified_archive.hpp"
 #include "operations/recover/catch_up.hpp"
 #include "operations/recover/removal_lock.hpp"
+#include "operations/recover/running_steps.hpp"
 #include "postgres/array_text.hpp"
 #include "support/terminal/progress.hpp"
 
@@ -68,7 +69,7 @@ class Expiry {
   }
 
   void run() {
-    require_current_instances(deployment_);
+    recover::require_current_instances(deployment_);
     check_streams();
     recover::require_no_losses(deployment_);
     if (apply_) begin();

@@ -4,7 +4,6 @@
 #include "history/order.hpp"
 #include "postgres/array_text.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
-#include "runtime/engine/key_guard.hpp"
 
 #include <algorithm>
 
@@ -56,15 +55,6 @@ void require_all_databases(const Deployment& deployment) {
   if (!omitted.empty())
     throw Error(Disposition::stop,
                 "this command needs the database of every participant: add a --database-url for " + omitted);
-}
-
-void require_current_instances(const Deployment& deployment) {
-  for (const auto& [name, database] : deployment.databases)
-    for (const auto& row :
-         query(*database.store, "SELECT owner FROM quadrille.leases WHERE expires_at > clock_timestamp()"))
-      if (const auto& owner = row[0]; !owner.ends_with(runtime::keeps_call_records))
-        throw Error(Disposition::stop, "instance " + owner.substr(0, owner.rfind('/')) + " of " + name +
-                                           " runs an earlier release of Quadrille; upgrade or stop it first");
 }
 
 void load_sagas(const Deployment& deployment, std::set<std::string> ids, StoredSagas& sagas) {

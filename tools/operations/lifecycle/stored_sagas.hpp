@@ -22,10 +22,6 @@ using StoredSagas = std::map<std::string, std::vector<StoredEvent>>;
 /// Throws Error(stop) unless every participant's database is given: only all together tell whether a saga has ended.
 void require_all_databases(const Deployment& deployment);
 
-/// Throws Error(stop) while an instance of an earlier release runs. It would repeat the outside call of a late
-/// duplicate, and keep erased values in the aggregates that it has in memory.
-void require_current_instances(const Deployment& deployment);
-
 /// Adds the sagas that `sagas` lacks, with their events from all databases.
 void load_sagas(const Deployment& deployment, std::set<std::string> ids, StoredSagas& sagas);
 

@@ -4,22 +4,12 @@
 #include "operations/recover/catch_up.hpp"
 #include "operations/recover/removal_lock.hpp"
 #include "operations/recover/returned_values.hpp"
+#include "operations/recover/running_steps.hpp"
 #include "operations/recover/stream_erasure.hpp"
-#include "runtime/steps/folded.hpp"
 
 #include <algorithm>
-#include <thread>
 
 namespace quadrille::recover {
-namespace {
-
-bool is_running(const Database& database) {
-  return query_number(*database.store,
-                      "SELECT count(*) FROM quadrille.leases WHERE starts_with(name, 'instance/') AND "
-                      "expires_at > now()") > 0;
-}
-
-}  // namespace
 
 bool keep_erased(const Deployment& deployment, const Database& database, const erasure::Decisions& decisions) {
   const auto& name = database.participant.name;
@@ -27,38 +17,40 @@ bool keep_erased(const Deployment& deployment, const Database& database, const e
   for (const auto& [id, of_saga] : decisions.all())
     for (const auto& entry : of_saga) passes[entry.first].push_back(id);
   erasure::PersonalValues values(*deployment.options.types);
-  erasure::RowCounts returned;
+  const runtime::Hand hand{"quadrille recover", "erased before"};
   ReturnedValues originals(deployment, decisions);
-  for (const auto& [pass, ids] : passes)
-    for (const auto& event : erasure::events_of_sagas(*database.store->begin(), ids)) originals.add(event);
-  // The repair removes the evidence, so the search for copies comes first.
-  bool is_clean = originals.review_copies(&database);
+  std::map<erasure::Pass, std::vector<Event>> undone;  // with the events of its sagas, from all databases
   for (const auto& [pass, ids] : passes) {
     std::vector<Event> events;
     for (const auto& [other, source] : deployment.databases)
       std::ranges::move(erasure::events_of_sagas(*source.store->begin(), ids), std::back_inserter(events));
-    const auto transaction = database.store->begin();
-    const bool predates_erasure =
-        decisions.audit(*transaction, name, pass, ids, {"quadrille recover", "erased before"});
+    const bool predates_erasure = decisions.audit(*database.store->begin(), name, pass, ids, hand);  // rolled back
     if (!predates_erasure &&
         std::ranges::none_of(events, [&](const Event& event) { return decisions.erased(event).has_value(); }))
       continue;
+    for (const auto& event : events) originals.add(event);
+    undone[pass] = std::move(events);
+  }
+  // The repair removes the evidence, so the search for copies comes first.
+  const bool is_clean = originals.review_copies(&database);
+  erasure::RowCounts returned;
+  for (const auto& [pass, events] : undone) {
+    const auto& ids = passes.at(pass);
+    const auto transaction = database.store->begin();
+    decisions.audit(*transaction, name, pass, ids, hand);
     for (const auto& [kind, count] : erasure::erase_rows(*transaction, database.participant,
                                                          {deployment.model, values, decisions, pass, ids, events}))
       returned[kind] += count;
     if (deployment.options.apply) transaction->commit();
   }
   returned.erase(erasure::snapshot_rows);
-  if (returned.empty()) return true;
+  if (returned.empty()) return is_clean;
   deployment.print(name + (deployment.options.apply ? ": erased values again (" : ": has values that were erased (") +
                    erasure::counts_text(returned) + ")");
   if (!deployment.options.apply) return false;
-  // A running instance keeps the values in memory for a while.
-  if (!originals.empty() && is_running(database)) {
-    std::this_thread::sleep_for(runtime::aggregate_lifetime + std::chrono::seconds(1));
-    is_clean = originals.review_copies(&database);
-  }
-  return is_clean;
+  if (!is_running(database)) return is_clean;
+  originals.await_steps();
+  return originals.review_copies(&database);
 }
 
 bool keep_erased_in_streams(const Deployment& deployment, const erasure::Decisions& decisions, bool may_repair) {
@@ -80,7 +72,9 @@ bool keep_erased_in_streams(const Deployment& deployment, const erasure::Decisio
   }
   deployment.print("stream: erasing them again");
   const RemovalLock lock(deployment);
+  require_current_instances(deployment);
   await_delivery(deployment);
+  originals.await_steps();
   const bool is_clean = originals.review_copies();
   erase_in_streams(deployment, decisions);
   return is_clean;
