@@ -15,7 +15,10 @@ class ErasureAfterRestore : public PlantedValue {
     for (int run = 0; run < 2; ++run)
       EXPECT_THAT(output_of(1, on_deployment({"recover"}, {"--apply"})),
                   HasSubstr("repeat `quadrille erase --reference customer_id=c-1`"));
-    output_of(0, on_deployment({"recover"}, {"--apply", "--accept"}));
+    halt("depot");
+    launch("depot");
+    EXPECT_THAT(output_of(0, on_deployment({"recover"}, {"--apply", "--accept"})),
+                ::testing::AllOf(HasSubstr("accepted 1 items"), HasSubstr("erased values may remain")));
     output_of(0, erasing());
     EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
   }
@@ -85,6 +88,19 @@ TEST_F(ErasureAfterRestore, NamesTheCopyOfAShortValueOnceAndNoOtherCustomer) {
   EXPECT_THAT(output_of(1, on_deployment({"recover"}, {"--apply"})),
               ::testing::AllOf(HasSubstr(rating), ::testing::Not(HasSubstr(saga_of("other")))));
   output_of(0, on_deployment({"recover"}, {"--apply", "--accept"}));
+}
+
+TEST_F(ErasureAfterRestore, FinishesAnErasureThatABackupHasOnlyTheDecisionOf) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  output_of(0, erasing());
+  halt("depot");
+  sql("UPDATE quadrille.calls SET request = '" + std::string(planted) +
+          "'; UPDATE quadrille.identity SET lost_commits = true",
+      "depot");
+  EXPECT_THAT(output_of(0, on_deployment({"recover"}, {"--apply", "--accept"})),
+              HasSubstr("depot: erased values again"));
+  EXPECT_EQ(count("calls WHERE request <> ''", "depot"), 0);
 }
 
 TEST_F(ErasureAfterRestore, RecoveryKeepsWhatWasRecordedAfterTheErasure) {

@@ -50,7 +50,8 @@ void refuse_restored_database(Store& store, const runtime::Part& part, const jet
                               const Topology& topology) {
   if (query_text(store, "SELECT lost_commits FROM quadrille.identity") == "t")
     throw Error(Disposition::stop, restored_because(commits_vanished));
-  if (const auto open = query_number(store, "SELECT count(*) FROM quadrille.unproven"); open > 0)
+  if (const auto open = query_number(store, "SELECT count(*) FROM quadrille.unproven WHERE step <> 'erasure'");
+      open > 0)
     throw Error(Disposition::stop, "the recovery of this database has " + std::to_string(open) +
                                        " items to review: list them with `quadrille recover`, then confirm with "
                                        "--apply --accept");

@@ -11,7 +11,8 @@
 
 namespace quadrille::recover {
 
-bool keep_erased(const Deployment& deployment, const Database& database, const erasure::Decisions& decisions) {
+bool keep_erased(const Deployment& deployment, const Database& database, const erasure::Decisions& decisions,
+                 bool was_restored) {
   const auto& name = database.participant.name;
   std::map<erasure::Pass, Texts> passes;
   for (const auto& [id, of_saga] : decisions.all())
@@ -25,14 +26,19 @@ bool keep_erased(const Deployment& deployment, const Database& database, const e
     for (const auto& [other, source] : deployment.databases)
       std::ranges::move(erasure::events_of_sagas(*source.store->begin(), ids), std::back_inserter(events));
     const bool predates_erasure = decisions.audit(*database.store->begin(), name, pass, ids, hand);  // rolled back
-    if (!predates_erasure &&
-        std::ranges::none_of(events, [&](const Event& event) { return decisions.erased(event).has_value(); }))
-      continue;
-    for (const auto& event : events) originals.add(event);
-    undone[pass] = std::move(events);
+    const auto has_values = [&](const Event& event) { return decisions.erased(event).has_value(); };
+    const bool is_undone = predates_erasure || std::ranges::any_of(events, has_values);
+    if (is_undone)
+      for (const auto& event : events) originals.add(event);
+    // A backup from the middle of an erasure has its decision, and rows that it has not reached yet.
+    if (is_undone || was_restored) undone[pass] = std::move(events);
   }
-  // The repair removes the evidence, so the search for copies comes first.
-  const bool is_clean = originals.review_copies(&database);
+  // The repair removes the evidence, so the search for copies comes first. A new review item keeps the recovery
+  // open, unless this run would accept it unread.
+  const auto list_copies = [&] {
+    return originals.review_copies(&database) || (deployment.options.apply && !deployment.options.accept);
+  };
+  const bool is_clean = list_copies();
   erasure::RowCounts returned;
   for (const auto& [pass, events] : undone) {
     const auto& ids = passes.at(pass);
@@ -50,7 +56,7 @@ bool keep_erased(const Deployment& deployment, const Database& database, const e
   if (!deployment.options.apply) return false;
   if (!is_running(database)) return is_clean;
   originals.await_steps();
-  return originals.review_copies(&database);
+  return list_copies();
 }
 
 bool keep_erased_in_streams(const Deployment& deployment, const erasure::Decisions& decisions, bool may_repair) {
@@ -77,6 +83,7 @@ bool keep_erased_in_streams(const Deployment& deployment, const erasure::Decisio
   originals.await_steps();
   const bool is_clean = originals.review_copies();
   erase_in_streams(deployment, decisions);
+  if (!is_clean) deployment.print("stream: review the sagas above, then repeat with --apply --accept");
   return is_clean;
 }
 

@@ -46,6 +46,8 @@ bool review(const Deployment& deployment, const Database& database) {
         "FROM accepted",
         {name});
   deployment.print(name + ": accepted " + std::to_string(items.size()) + " items");
+  if (std::ranges::any_of(items, [](const auto& item) { return item[1] == "erasure"; }))
+    deployment.print(name + ": erased values may remain until you repeat the erasures that these items name");
   return true;
 }
 
@@ -65,14 +67,15 @@ DatabaseFindings check_databases(const Deployment& deployment, erasure::Decision
     auto& events = unrecorded[name];
     std::set<std::string> restored;
     for (const auto& event : events) restored.insert(event.id);
-    if (!events.empty() || has_lost_commits(deployment, database)) {
+    const bool was_restored = !events.empty() || has_lost_commits(deployment, database);
+    if (was_restored) {
       deployment.print(name + ": the database has lost commits; " + std::to_string(events.size()) +
                        " of its missing events are in the streams or archives");
       if (options.apply) restore(deployment, database, std::move(events));
       findings.lost_commits = !options.apply;
     }
     // Exports and reruns would spread the values again.
-    findings.rows_intact &= keep_erased(deployment, database, erasures);
+    findings.rows_intact &= keep_erased(deployment, database, erasures, was_restored);
     findings.rows_intact &= check_copies(deployment, database, std::move(restored));
     if (options.apply && options.programs.contains(name)) rerun_steps(database, options.programs.at(name));
     if (!review(deployment, database)) findings.open_review = true;

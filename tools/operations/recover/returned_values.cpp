@@ -71,7 +71,7 @@ std::set<std::string> ReturnedValues::sagas_with_copies(const Database& database
         "unnest($2::text[]) AS key WHERE position(convert_to(key, 'UTF8') IN record) > 0) AND EXISTS (SELECT FROM "
         "unnest($3::bytea[]) AS value WHERE position(value IN record) > 0)",
         {since, keys.str(), texts.str()});
-  // These sagas had ended, so whatever they have done since follows from the restore.
+  // These sagas had ended, so whatever they have done since may follow from the restore.
   add_sagas(
       "SELECT saga_id FROM (SELECT saga_id, started_at AS at FROM quadrille.calls UNION ALL SELECT saga_id, "
       "arrived_at FROM quadrille.arrivals UNION ALL SELECT saga_id, recorded_at FROM quadrille.step_records) AS "
@@ -85,10 +85,12 @@ std::set<std::string> ReturnedValues::sagas_with_copies(const Database& database
   return ids;
 }
 
-bool ReturnedValues::is_accepted(const std::string& saga_id, const std::string& reason) const {
+bool ReturnedValues::has_review_item(const std::string& saga_id, const std::string& reason) const {
   return std::ranges::any_of(deployment_.databases, [&](const auto& entry) {
-    return !query(*entry.second.store, "SELECT 1 FROM quadrille.audit WHERE act = 'accept' AND why = $1",
-                  {"erasure of saga " + saga_id + ": " + reason})
+    return !query(*entry.second.store,
+                  "SELECT 1 FROM quadrille.unproven WHERE saga_id = $1 AND reason = $2 UNION ALL SELECT 1 FROM "
+                  "quadrille.audit WHERE act = 'accept' AND why = 'erasure of saga ' || $1 || ': ' || $2",
+                  {saga_id, reason})
                 .empty();
   });
 }
@@ -101,7 +103,7 @@ bool ReturnedValues::review_copies(const Database* keeper) {
             "it may have a value that was erased and then restored; after this review, repeat `quadrille "
             "erase --reference " +
             pass.reference + "`, which also erases the person's later sagas";
-        if (is_accepted(id, reason) || !listed_.emplace(pass.reference, id).second) continue;
+        if (has_review_item(id, reason) || !listed_.emplace(pass.reference, id).second) continue;
         deployment_.print(std::string("saga ").append(id).append(": ").append(reason));
         if (deployment_.options.apply)
           query(*(keeper != nullptr ? keeper : &database)->store,

@@ -29,7 +29,7 @@ class ReturnedValues {
   };
   [[nodiscard]] std::set<std::string> sagas_with_copies(const Database& database, const erasure::Pass& pass,
                                                         const Returned& returned);
-  [[nodiscard]] bool is_accepted(const std::string& saga_id, const std::string& reason) const;
+  [[nodiscard]] bool has_review_item(const std::string& saga_id, const std::string& reason) const;
 
   const Deployment& deployment_;
   const erasure::Decisions& decisions_;
