@@ -1,4 +1,4 @@
-// bench-year CONTRACTS [SAGAS]: runs the shop for 26 simulated fortnights with a retention of 30 days, and prints the
+// bench-year CONTRACTS [SAGAS]: runs the shop for 33 simulated fortnights with a retention of 30 days, and prints the
 // size of each table and the step rate. Time passes by moving every stored time back.
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
@@ -15,7 +15,8 @@
 namespace quadrille::bench {
 namespace {
 
-constexpr int fortnights = 26;
+/// A year, and some time beyond it, because quadrille.archived_sagas keeps its rows for 300 days.
+constexpr int fortnights = 33;
 constexpr int clients = 4;
 
 struct Fortnight {
@@ -112,7 +113,7 @@ class Year {
 void print(const std::vector<Fortnight>& year, std::size_t sagas) {
   const auto row = [&](const std::string& title, const std::function<long(int)>& value) {
     std::cout << std::left << std::setw(24) << title << std::right;
-    for (const int fortnight : {0, 3, 6, 12, 19, fortnights - 1}) std::cout << std::setw(8) << value(fortnight);
+    for (const int fortnight : {0, 3, 6, 12, 19, 25, fortnights - 1}) std::cout << std::setw(8) << value(fortnight);
     std::cout << "\n";
   };
   row("week", [](int fortnight) { return 2 * fortnight; });
