@@ -89,23 +89,26 @@ void Deployment::read_stream(const std::string& name,
   } while (!follower.drained());
 }
 
+void Deployment::read_events(const std::string& name, const std::function<void(const Delivery&, Event&)>& take) const {
+  read_stream(name, [&](std::span<const Delivery> batch) {
+    for (const auto& delivery : batch) {
+      Event event;
+      try {
+        event = to_event(delivery.message);
+      } catch (const Error&) {
+        continue;
+      }
+      take(delivery, event);
+    }
+  });
+}
+
 void Deployment::read_copies(const std::function<void(const Event&)>& take) const {
   const auto take_valid = [&](const Event& event) {
     if (!contract::wrong_origin(model, event)) take(event);
   };
   for (const auto& archive : options.archives) traffic::read({.archive = archive}, take_valid);
-  for (const auto& name : streams())
-    read_stream(name, [&](std::span<const Delivery> batch) {
-      for (const auto& delivery : batch) {
-        Event event;
-        try {
-          event = to_event(delivery.message);
-        } catch (const Error&) {
-          continue;
-        }
-        take_valid(event);
-      }
-    });
+  for (const auto& name : streams()) read_events(name, [&](const Delivery&, const Event& event) { take_valid(event); });
 }
 
 void Deployment::pace(std::uint64_t events) const { throttle_.pace(events); }

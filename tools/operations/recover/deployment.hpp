@@ -29,6 +29,8 @@ struct Deployment {
   [[nodiscard]] Texts streams() const;
   /// Passes the messages of a stream in batches, and shows progress. A missing stream has none.
   void read_stream(const std::string& name, const std::function<void(std::span<const Delivery>)>& take) const;
+  /// Passes those of its messages that are events.
+  void read_events(const std::string& name, const std::function<void(const Delivery&, Event&)>& take) const;
   /// Passes the valid events of all streams and archives. An event may come more than once.
   void read_copies(const std::function<void(const Event&)>& take) const;
   /// Waits as long as the rate demands after this many events.

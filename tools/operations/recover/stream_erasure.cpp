@@ -52,7 +52,7 @@ class StreamErasure {
     for (const auto& stream : deployment_.streams()) {
       std::map<std::string, std::uint64_t> ends;
       std::set<std::string> affected;
-      read(stream, [&](const Delivery& delivery, Event& event) {
+      deployment_.read_events(stream, [&](const Delivery& delivery, Event& event) {
         ends[family_of(delivery)] = delivery.sequence;
         if (!decisions_.erased(event)) return;
         if (take) take(event);
@@ -72,7 +72,7 @@ class StreamErasure {
       const auto starts = starts_by_message(stream);
       if (starts.empty()) continue;
       std::map<std::string, std::vector<Event>> skipped;  // by participant
-      read(stream, [&](const Delivery& delivery, const Event& event) {
+      deployment_.read_events(stream, [&](const Delivery& delivery, const Event& event) {
         if (!is_cut(stream, delivery)) return;
         for (const auto& [name, database] : deployment_.databases) {
           const auto start = starts.find(consumer_of(name, delivery.message.subject));
@@ -100,7 +100,7 @@ class StreamErasure {
         recovery::republish(*deployment_.broker, deployment_.topology.layout, std::exchange(batch, {}),
                             std::exchange(replaced, {}));
       };
-      read(stream, [&](const Delivery& delivery, Event& event) {
+      deployment_.read_events(stream, [&](const Delivery& delivery, Event& event) {
         const auto id = hash_(event.id);
         if (!is_cut(stream, delivery) || ids.surviving.contains(id) || (!erase(event) && event.recorded_at < expired))
           return;
@@ -160,20 +160,6 @@ class StreamErasure {
     return starts;
   }
 
-  void read(const std::string& stream, const std::function<void(const Delivery&, Event&)>& take) const {
-    deployment_.read_stream(stream, [&](std::span<const Delivery> batch) {
-      for (const auto& delivery : batch) {
-        Event event;
-        try {
-          event = to_event(delivery.message);
-        } catch (const Error&) {
-          continue;
-        }
-        take(delivery, event);
-      }
-    });
-  }
-
   [[nodiscard]] bool is_cut(const std::string& stream, const Delivery& delivery) const {
     const auto subjects = cuts_.find(stream);
     if (subjects == cuts_.end()) return false;
@@ -192,7 +178,7 @@ class StreamErasure {
     Ids ids;
     for (const auto& name : deployment_.streams())
       if ((name == root) == (stream == root))
-        read(name, [&](const Delivery& delivery, const Event& event) {
+        deployment_.read_events(name, [&](const Delivery& delivery, const Event& event) {
           if (is_cut(name, delivery))
             ++ids.cut[hash_(event.id)];
           else
