@@ -17,7 +17,8 @@ function(quadrille_profile name)
   file(CONFIGURE OUTPUT ${source} CONTENT "")
   add_library(${target} OBJECT EXCLUDE_FROM_ALL ${source})
   # A precompiled header records the paths of its build folder, so ccache must not hand it to another one.
-  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "" QUADRILLE_FLAGS "${arg_FLAGS}")
+  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "" QUADRILLE_FLAGS "${arg_FLAGS}"
+    QUADRILLE_DEPS "${arg_DEPS}")
   target_compile_options(${target} PRIVATE ${arg_FLAGS} "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
   target_link_libraries(${target} PRIVATE protobuf::libprotobuf nlohmann_json::nlohmann_json ${arg_DEPS})
   set(headers ${quadrille_library_headers} ${arg_HEADERS})
@@ -50,6 +51,12 @@ function(quadrille_apply_profiles folder)
         "$<FILTER:$<TARGET_PROPERTY:quadrille_${profile}_headers,COMPILE_OPTIONS>,INCLUDE,^-D>")
     endif()
     target_precompile_headers(${target} REUSE_FROM quadrille_${profile}_headers)
+    # A header-only library in the precompiled header can put code that calls its own dependencies into every object.
+    if(type STREQUAL EXECUTABLE)
+      get_target_property(libraries quadrille_${profile}_headers QUADRILLE_DEPS)
+      list(TRANSFORM libraries REPLACE ".+" "$<LINK_ONLY:\\0>")
+      target_link_libraries(${target} PRIVATE ${libraries})
+    endif()
     # The flags have -fPIC. A program's -fPIE would not match the header.
     set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
   endforeach()
