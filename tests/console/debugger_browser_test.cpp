@@ -204,8 +204,8 @@ TEST_F(SagaDebugger, KeepsMarkupInPayloadsAndStateAsText) {
   const nlohmann::json order{
       {"order_id", "<b>o</b>"}, {"customer_id", markup}, {"item", markup}, {"quantity", 1}, {"amount_cents", 1}};
   pqxx::connection payment(system_.system().owner_url("payment"));
-  pqxx::nontransaction(payment).exec_params("INSERT INTO quadrille.quantities (resource, total) VALUES ($1, 1)",
-                                            "account/" + markup);
+  pqxx::nontransaction(payment).exec("INSERT INTO quadrille.quantities (resource, total) VALUES (" +
+                                     payment.quote("account/" + markup) + ", 1)");
   ASSERT_TRUE(embedded::await(
       [&] {
         const auto answer = edge.Post("/orders", {{"Idempotency-Key", "markup"}}, order.dump(), "application/json");

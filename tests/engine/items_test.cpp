@@ -131,14 +131,17 @@ TEST_F(FanOutItems, KeepTheOrderOfEachKeyThroughAKillAndOnTwoInstances) {
   const auto place = [&](std::size_t event) { return std::ranges::find(handled, sent.at(event)) - handled.begin(); };
   for (std::size_t later = 0; later < keys.size(); ++later)
     for (std::size_t earlier = 0; earlier < later; ++earlier)
-      if (keys[earlier] == keys[later]) ASSERT_LT(place(earlier), place(later)) << earlier << " and " << later;
+      if (keys[earlier] == keys[later]) {
+        ASSERT_LT(place(earlier), place(later)) << earlier << " and " << later;
+      }
   // A batch appends its events in the order of their keys, so across keys only the commits have an order.
   const auto commits = ids("tx", "category = 'till'", "till");
   const auto commit_of = [&](std::size_t event) { return std::ranges::find(commits, commits.at(place(event))); };
   for (std::size_t later = 0; later < keys.size(); ++later)
     for (std::size_t earlier = 0; earlier < later; ++earlier)
-      if (keys[earlier].empty() || keys[later].empty())
+      if (keys[earlier].empty() || keys[later].empty()) {
         ASSERT_LE(commit_of(earlier), commit_of(later)) << earlier << " and " << later;
+      }
 }
 
 }  // namespace
