@@ -8,6 +8,7 @@
 #include "personal_field.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
+#include "support/raw_client.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>
@@ -103,8 +104,17 @@ TEST_F(EdgeTest, TakesTheSameCommandInAnotherSpellingForTheSame) {
 
 TEST_F(EdgeTest, AnswersAProblemToWhatIsNotValid) {
   expect_problem(post(good, {}), 400);
-  for (const auto& key : {std::string(256, 'k'), std::string("k\xff"), std::string("k\x7f")})
+  for (const auto& key : {std::string(256, 'k'), std::string("k\xff")})
     expect_problem(post(good, {{"Idempotency-Key", key}}), 400);
+  // Current releases of cpp-httplib refuse to send a control character in a header.
+  support::RawClient raw(service_.http_port());
+  ASSERT_TRUE(
+      raw.say("POST /orders HTTP/1.1\r\nHost: shop\r\nConnection: close\r\nIdempotency-Key: k\x7f\r\n"
+              "Content-Type: application/json\r\nContent-Length: " +
+              std::to_string(std::string_view(good).size()) + "\r\n\r\n" + good));
+  const auto refusal = raw.hear();
+  EXPECT_TRUE(refusal.starts_with("HTTP/1.1 400 ")) << refusal;
+  EXPECT_NE(refusal.find("application/problem+json"), std::string::npos) << refusal;
   for (const auto* body :
        {"", "no json", "[]", R"({"customer_id": "ada"})",
         R"({"customer_id": "ada", "item": "clock", "quantity": -1, "amount_cents": 1})",

@@ -55,9 +55,14 @@ class SpanExport : public ::testing::Test {
 };
 
 TEST_F(SpanExport, RepeatsTheSameRequestAfterEachRetryableStatusOnOneConnection) {
-  const MockCollector collector([](std::size_t number, httplib::Response& response) {
-    response.status = std::array{429, 502, 503, 504, 200}.at(number);
-  });
+  // Current releases of cpp-httplib add "Connection: close" to every error response.
+  auto server = std::make_unique<httplib::Server>();
+  server->set_post_routing_handler([](const auto&, auto& response) { response.headers.erase("Connection"); });
+  const MockCollector collector(
+      [](std::size_t number, httplib::Response& response) {
+        response.status = std::array{429, 502, 503, 504, 200}.at(number);
+      },
+      std::move(server));
   auto exporter = exporter_for(collector.url());
   exporter->add({span_named("first")});
   ASSERT_TRUE(collector.await("first", 5));
