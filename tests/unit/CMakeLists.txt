@@ -20,9 +20,10 @@ quadrille_tests(runtime_tests IN runtime_test
           runtime/vitals_test.cpp
   DEPS quadrille::asking quadrille::memory quadrille::runtime quadrille::shop_order quadrille::shop_payment quadrille::test_support
        CLI11::CLI11 QuadrilleDep::httplib nlohmann_json::nlohmann_json)
+find_package(ZLIB REQUIRED)
 quadrille_tests(otlp_tests IN runtime_test
   SOURCES runtime/otel_variables_test.cpp runtime/span_exporter_test.cpp
-  DEPS quadrille::certificates quadrille::runtime QuadrilleDep::httplib)
+  DEPS quadrille::certificates quadrille::runtime QuadrilleDep::httplib ZLIB::ZLIB)
 quadrille_tests(tool_tests IN tools_test
   SOURCES saga/act_test.cpp saga/tracker_client_test.cpp replay/progress_test.cpp replay/timeline_test.cpp
           scaffold/scaffold_test.cpp terminal/table_test.cpp embedded/free_port_test.cpp temporary/temporary_path_test.cpp
