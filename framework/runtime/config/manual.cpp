@@ -211,8 +211,10 @@ void write_synopsis(Writer& writer, const CLI::App& app) {
 }
 
 void write_options(Writer& writer, const CLI::App& app) {
+  // Older releases of CLI11 give each option group a copy of its command's help flag.
+  const bool is_group = app.get_parent() != nullptr && app.get_name().empty();
   for (const auto* option : app.get_options())
-    if (!option->get_group().empty()) write_option(writer, *option);
+    if (!option->get_group().empty() && !(is_group && option == app.get_help_ptr())) write_option(writer, *option);
   for (const auto* group : app.get_subcommands([](const CLI::App* command) { return command->get_name().empty(); }))
     write_options(writer, *group);
 }
