@@ -116,8 +116,9 @@ std::optional<std::string> read_json_message(std::string_view text, google::prot
   if (text.starts_with(utf8_bom)) text.remove_prefix(utf8_bom.size());
   if (text.empty()) return "expected a JSON object, found nothing";
   const auto normalized = normalize_json(text);
+  json document;
   try {
-    const auto document = parse_strict_json(normalized);
+    document = parse_strict_json(normalized);
     if (!document.is_object()) return std::string("expected a JSON object, found a JSON ") + document.type_name();
     if (contains_nul(document)) return "a string contains \\u0000, which cannot be stored; remove it";
     check_json_object(document, *message.GetDescriptor(), "");
@@ -126,6 +127,9 @@ std::optional<std::string> read_json_message(std::string_view text, google::prot
   }
   const auto status = google::protobuf::util::JsonStringToMessage(normalized, &message);
   if (status.ok()) return std::nullopt;
+  // Newer Protobuf releases refuse an integer such as 1e18. The document has it in plain digits.
+  message.Clear();
+  if (google::protobuf::util::JsonStringToMessage(document.dump(), &message).ok()) return std::nullopt;
   return std::string(status.message());
 }
 

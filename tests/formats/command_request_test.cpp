@@ -7,6 +7,7 @@
 #include "runtime/commands/openapi.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
+#include "support/raw_client.hpp"
 #include "support/validators.hpp"
 
 #include <httplib.h>
@@ -140,10 +141,13 @@ TEST_F(CommandRequests, KeyThatWasStoredWithQuotesStillReplays) {
 }
 
 TEST_F(CommandRequests, TracestateReachesTheEvent) {
-  post(body_, "k",
-       {{"traceparent", "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"},
-        {"tracestate", "a=1"},
-        {"tracestate", "b=2"}});
+  support::RawClient client(service_.http_port());  // httplib may reorder headers
+  ASSERT_TRUE(
+      client.say("POST /orders HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nIdempotency-Key: k\r\n"
+                 "traceparent: 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\r\n"
+                 "tracestate: a=1\r\ntracestate: b=2\r\nContent-Length: " +
+                 std::to_string(body_.size()) + "\r\n\r\n" + body_));
+  ASSERT_TRUE(client.hear().starts_with("HTTP/1.1 201"));
   EXPECT_EQ(to_message(events().at(0).second).headers["tracestate"], "a=1,b=2");
 }
 

@@ -44,6 +44,11 @@ list(JOIN quadrille_archives " " quadrille_archives)
 if(QUADRILLE_JEMALLOC)
   set(quadrille_pc_allocator jemalloc)
 endif()
+if(QUADRILLE_NATS_LIBRARY)  # the host's nats.c, which the pkg-config of a separate toolchain does not find
+  set(quadrille_pc_nats_flags "${QUADRILLE_NATS_LIBRARY} -Wl,--allow-shlib-undefined")
+else()
+  set(quadrille_pc_nats_module libnats)
+endif()
 # Paths from where the file is: it may be installed anywhere.
 file(RELATIVE_PATH quadrille_up /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 configure_file(${PROJECT_SOURCE_DIR}/tools/setup/cmake/quadrille.pc.in ${PROJECT_BINARY_DIR}/quadrille.pc @ONLY)
