@@ -29,9 +29,6 @@ class ArrayText {
 
 [[nodiscard]] std::string array_of(std::span<const std::string> elements);
 
-/// The text of each array, as further parameters of a statement.
-void append_to(std::vector<std::string>& parameters, std::span<const ArrayText> columns);
-
 /// Two arrays, categories and keys: what statements join streams by.
 [[nodiscard]] std::vector<std::string> columns_of(std::span<const StreamName> streams);
 

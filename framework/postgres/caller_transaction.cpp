@@ -41,9 +41,10 @@ std::vector<Rows> CallerTransaction::exchange(std::span<const Command> commands)
   std::vector<Rows> answers;
   for (const auto& command : commands) {
     SqlRow parameters;
-    for (const auto& text : command.parameters)
-      parameters.push_back(
-          command.statement == nullptr && text == sql_null ? std::nullopt : std::optional(sql_detail::parameter(text)));
+    for (const auto& parameter : command.parameters)
+      parameters.push_back(command.statement == nullptr && parameter.bytes() == sql_null
+                               ? std::nullopt
+                               : std::optional(sql_detail::parameter(parameter.text())));
     answers.push_back(
         as_result(execute_(command.statement == nullptr ? command.text : command.statement->text, parameters)));
   }

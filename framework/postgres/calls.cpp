@@ -1,6 +1,5 @@
 #include "postgres/calls.hpp"
 
-#include "postgres/array_text.hpp"
 #include "postgres/batch_start.hpp"
 #include "postgres/coordination.hpp"
 
@@ -18,8 +17,8 @@ namespace {
 #define UPSERT_CALLS                                                                                               \
   "INSERT INTO quadrille.calls AS c (" CALL_FIELDS ", started_at, expires_at) SELECT " CALL_FIELDS                 \
   ", to_timestamp(started / 1000000.0), to_timestamp(expires / 1000000.0) FROM unnest($1::text[], $2::text[], "    \
-  "$3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::bigint[], $10::integer[], "         \
-  "$11::integer[], $12::bytea[], $13::bytea[], $14::smallint[], $15::integer[], $16::smallint[], $17::boolean[], " \
+  "$3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::bigint[], $10::bigint[], "         \
+  "$11::bigint[], $12::bytea[], $13::bytea[], $14::bigint[], $15::bigint[], $16::bigint[], $17::text[]::boolean[], " \
   "$18::text[], $19::bytea[], $20::bigint[], $21::bigint[]) AS g (" CALL_FIELDS                                    \
   ", started, expires) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET "                \
   "job = excluded.job, cause_id = excluded.cause_id, version = excluded.version, position = excluded.position, "   \
@@ -76,8 +75,8 @@ constexpr Statement shorten_calls{
     "FROM unnest($1::text[]) AS g (id) CROSS JOIN LATERAL (SELECT ctid FROM quadrille.calls WHERE saga_id = g.id AND "
     "stage <> 1 AND (expires_at > to_timestamp($2::bigint / 1000000.0)) IS TRUE FOR UPDATE SKIP LOCKED) AS c))"};
 
-std::vector<std::string> columns_of_calls(std::span<const CallRecord> records) {
-  std::array<ArrayText, 21> columns;
+ParameterList columns_of_calls(std::span<const CallRecord> records) {
+  std::array<BinaryArray, 21> columns;
   for (const auto& call : records) {
     auto* column = columns.data();
     for (const auto* text : {&call.saga_id, &call.name, &call.identity, &call.step, &call.aggregate, &call.job,
@@ -87,7 +86,7 @@ std::vector<std::string> columns_of_calls(std::span<const CallRecord> records) {
     column++->add(call.position);
     column++->add(call.shared);
     column++->add_bytes(call.request);
-    call.answer ? column++->add_bytes(*call.answer) : column++->add_null();
+    call.answer ? column++->add_bytes(*call.answer) : column++->add_null_bytes();
     column++->add(static_cast<std::int64_t>(call.status));
     column++->add(call.rejections);
     column++->add(static_cast<std::int64_t>(call.stage));
@@ -97,9 +96,7 @@ std::vector<std::string> columns_of_calls(std::span<const CallRecord> records) {
     column++->add(call.started_at.time_since_epoch().count());
     column->add(call.expires_at.time_since_epoch().count());
   }
-  std::vector<std::string> parameters;
-  append_to(parameters, columns);
-  return parameters;
+  return {columns.begin(), columns.end()};
 }
 
 std::string full_name(const CallRecord& call) { return call.saga_id + ":" + call.name; }
@@ -108,7 +105,7 @@ std::string full_name(const CallRecord& call) { return call.saga_id + ":" + call
 Command queue_starts(Session& session, std::span<const CallRecord> records, std::span<const std::string> reopened) {
   auto parameters = columns_of_calls(records);
   Command read{.statement = &read_named_calls, .parameters = {parameters[0], parameters[1]}};
-  parameters.push_back(array_of(reopened));
+  parameters.emplace_back(BinaryArray(reopened));
   session.later(start_calls, std::move(parameters));
   return read;
 }
@@ -118,10 +115,10 @@ Command queue_starts(Session& session, std::span<const CallRecord> records, std:
 Command ask_calls(std::span<const std::string> aggregates, std::span<const std::string> commands) {
   if (commands.empty()) {
     const std::set distinct(aggregates.begin(), aggregates.end());
-    return {.statement = &read_calls_of_keys, .parameters = {array_of(std::vector(distinct.begin(), distinct.end()))}};
+    return {.statement = &read_calls_of_keys, .parameters = {BinaryArray(std::vector(distinct.begin(), distinct.end()))}};
   }
   return {.statement = &read_calls_of_jobs,
-          .parameters = {array_of(aggregates), array_of(commands), std::to_string(Calls::command_retention.count())}};
+          .parameters = {BinaryArray(aggregates), BinaryArray(commands), std::to_string(Calls::command_retention.count())}};
 }
 
 std::vector<CallRecord> read_calls(const Rows& rows) {
@@ -175,7 +172,7 @@ std::vector<CallRecord> PostgresCalls::unknown(TimePoint overdue, std::size_t li
 }
 
 void PostgresCalls::shorten(std::span<const std::string> saga_ids, TimePoint expires_at) {
-  session_.later(shorten_calls, {array_of(saga_ids), micros(expires_at)});
+  session_.later(shorten_calls, {BinaryArray(saga_ids), micros(expires_at)});
 }
 
 CallRecord CallStarter::start(const CallStart& start) {

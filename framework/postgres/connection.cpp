@@ -21,10 +21,11 @@ constexpr std::string_view read_only_transaction = "25006";
 /// libpq takes a text up to its first NUL: `ada<NUL>x` would be ada.
 void refuse_nul(const Command& command) {
   for (const auto& parameter : command.parameters)
-    if (parameter.find('\0') != std::string::npos && (command.statement != nullptr || parameter != sql_null))
+    if (const auto& text = parameter.bytes(); !parameter.is_binary() && text.find('\0') != std::string::npos &&
+                                              (command.statement != nullptr || text != sql_null))
       throw Error(Disposition::park, std::string("PostgreSQL, ") + command.doing() +
                                          ": a text holds a NUL, which PostgreSQL cannot store: \"" +
-                                         parameter.substr(0, parameter.find('\0')) + "\"...");
+                                         text.substr(0, text.find('\0')) + "\"...");
 }
 
 const char* Command::doing() const { return statement == nullptr ? "a statement of the service" : statement->name; }
@@ -105,12 +106,17 @@ void Connection::send_off(const Command& command) {
 
 bool Connection::send(const Command& command) {
   std::vector<const char*> values;
-  for (const auto& parameter : command.parameters)
-    values.push_back(parameter == sql_null ? nullptr : parameter.c_str());
+  std::vector<int> lengths;
+  std::vector<int> formats;
+  for (const auto& parameter : command.parameters) {
+    values.push_back(parameter.bytes() == sql_null ? nullptr : parameter.bytes().c_str());
+    lengths.push_back(static_cast<int>(parameter.bytes().size()));
+    formats.push_back(parameter.is_binary() ? 1 : 0);
+  }
   const auto count = static_cast<int>(values.size());
   if (command.statement == nullptr || shared_session_) {
     const char* text = command.statement == nullptr ? command.text.c_str() : command.statement->text;
-    if (PQsendQueryParams(handle_.get(), text, count, nullptr, values.data(), nullptr, nullptr, 0) != 1)
+    if (PQsendQueryParams(handle_.get(), text, count, nullptr, values.data(), lengths.data(), formats.data(), 0) != 1)
       throw lost(command.doing());
     return false;
   }
@@ -118,7 +124,7 @@ bool Connection::send(const Command& command) {
   const bool prepares = prepared_.insert(&statement).second;
   if (prepares && PQsendPrepare(handle_.get(), statement.name, statement.text, 0, nullptr) != 1)
     throw lost(statement.name);
-  if (PQsendQueryPrepared(handle_.get(), statement.name, count, values.data(), nullptr, nullptr, 0) != 1)
+  if (PQsendQueryPrepared(handle_.get(), statement.name, count, values.data(), lengths.data(), formats.data(), 0) != 1)
     throw lost(statement.name);
   return prepares;
 }

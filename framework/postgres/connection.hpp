@@ -2,6 +2,7 @@
 
 #include "postgres/conninfo.hpp"
 #include "postgres/handshake.hpp"
+#include "postgres/parameter.hpp"
 #include "postgres/postgres_store.hpp"
 #include "postgres/rows.hpp"
 #include "quadrille/error.hpp"
@@ -35,7 +36,7 @@ struct Statement {
 struct Command {
   const Statement* statement = nullptr;
   std::string text{};
-  std::vector<std::string> parameters{};
+  ParameterList parameters{};
 
   /// What it does, for messages.
   [[nodiscard]] const char* doing() const;

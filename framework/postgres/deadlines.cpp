@@ -12,7 +12,7 @@ constexpr Statement arm_deadlines{
     "arm deadlines",
     "INSERT INTO quadrille.deadlines (id, step, key, saga_id, causation_id, hops, traceparent, due_at) "
     "SELECT g.id, g.step, g.key, g.saga_id, g.causation_id, g.hops, g.traceparent, to_timestamp(g.due / 1000000.0) "
-    "FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::integer[], $7::text[], $8::bigint[]) "
+    "FROM unnest($1::text[]::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::bigint[], $7::text[], $8::bigint[]) "
     "AS g (id, step, key, saga_id, causation_id, hops, traceparent, due) ON CONFLICT DO NOTHING"};
 
 constexpr Statement put_deadline_off{
@@ -85,7 +85,7 @@ std::vector<Deadline> to_deadlines(const Rows& rows) {
 }  // namespace
 
 void PostgresDeadlines::arm(std::span<const Deadline> deadlines) {
-  std::array<ArrayText, 8> columns;
+  std::array<BinaryArray, 8> columns;
   for (const auto& deadline : deadlines) {
     columns[0].add(deadline.id);
     columns[1].add(deadline.step);
@@ -96,9 +96,7 @@ void PostgresDeadlines::arm(std::span<const Deadline> deadlines) {
     columns[6].add(deadline.traceparent);
     columns[7].add(deadline.due_at.time_since_epoch().count());
   }
-  std::vector<std::string> parameters;
-  append_to(parameters, columns);
-  session_.later(arm_deadlines, std::move(parameters));
+  session_.later(arm_deadlines, {columns.begin(), columns.end()});
 }
 
 bool PostgresDeadlines::put_off(const Deadline& deadline) {
@@ -121,16 +119,15 @@ void PostgresDeadlines::remove(std::string_view id) { session_.later(remove_dead
 void PostgresDeadlines::change(std::span<const TimerChange> changes) {
   for (auto next = changes.begin(); next != changes.end();) {
     const auto due_at = next->due_at;
-    std::array<ArrayText, 4> columns;
+    std::array<BinaryArray, 4> columns;
     for (; next != changes.end() && next->due_at == due_at; ++next) {
       columns[0].add(next->step);
       columns[1].add(next->key);
       columns[2].add(next->saga_id);
       columns[3].add(next->item);
     }
-    std::vector<std::string> parameters;
-    append_to(parameters, columns);
-    parameters.push_back(due_at ? micros(*due_at) : std::string(cancelled_timer_prefix));
+    ParameterList parameters(columns.begin(), columns.end());
+    parameters.emplace_back(due_at ? micros(*due_at) : std::string(cancelled_timer_prefix));
     session_.later(due_at ? move_timers : cancel_timers, std::move(parameters));
   }
 }

@@ -46,8 +46,8 @@ constexpr Statement keep_snapshot{
     "excluded.state WHERE n.version < excluded.version OR n.shape <> excluded.shape"};
 
 #define COLUMNS_OF_EVENTS                                                                                          \
-  "$1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::bigint[], $8::text[], $9::text[], " \
-  "$10::integer[], $11::text[], $12::text[], $13::bytea[], $14::integer[]"
+  "$1::text[]::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::bigint[], $8::text[], $9::text[], " \
+  "$10::bigint[]::integer[], $11::text[], $12::text[], $13::bytea[], $14::bigint[]::integer[]"
 #define TIME_OF_TRANSACTION "(extract(epoch FROM now()) * 1000000)::bigint"
 
 constexpr Statement append_events{"append events",
@@ -110,10 +110,10 @@ constexpr Statement find_gone{
     "WHERE NOT EXISTS (SELECT FROM quadrille.outbox o WHERE o.position = e.position OFFSET 0)",
     Statement::Effect::reads};
 
-std::string array_of(std::span<const std::uint64_t> positions) {
-  ArrayText array;
+BinaryArray array_of(std::span<const std::uint64_t> positions) {
+  BinaryArray array;
   for (const auto position : positions) array.add(static_cast<std::int64_t>(position));
-  return array.str();
+  return array;
 }
 
 constexpr Statement measure_outbox{
@@ -144,8 +144,8 @@ Event to_event(const Rows& rows, std::size_t row) {
   return event;
 }
 
-std::vector<std::string> columns_of_events(std::span<const Event> events) {
-  std::array<ArrayText, 14> columns;
+ParameterList columns_of_events(std::span<const Event> events) {
+  std::array<BinaryArray, 14> columns;
   const bool repeated = std::ranges::any_of(events, [](const Event& event) { return event.attempt > 1; });
   for (const auto& event : events) {
     columns[0].add(event.id);
@@ -163,23 +163,21 @@ std::vector<std::string> columns_of_events(std::span<const Event> events) {
     columns[12].add_bytes(event.payload);
     if (repeated) columns[13].add(static_cast<std::int64_t>(event.attempt));  // empty: all at the first
   }
-  std::vector<std::string> parameters;
-  append_to(parameters, columns);
-  return parameters;
+  return {columns.begin(), columns.end()};
 }
 
 }  // namespace
 
 Command ask_histories(std::span<const StreamRest> streams, std::string_view shape) {
-  std::array<ArrayText, 3> columns;
+  std::array<BinaryArray, 3> columns;
   for (const auto& [stream, after] : streams) {
     columns[0].add(stream.category);
     columns[1].add(stream.key);
     columns[2].add(static_cast<std::int64_t>(after));
   }
-  Command command{.statement = shape.empty() ? &load_streams : &load_from_snapshots};
-  append_to(command.parameters, columns);
-  if (!shape.empty()) command.parameters.emplace_back(shape);
+  Command command{.statement = shape.empty() ? &load_streams : &load_from_snapshots,
+                  .parameters = {columns.begin(), columns.end()}};
+  if (!shape.empty()) command.parameters.emplace_back(std::string(shape));
   return command;
 }
 

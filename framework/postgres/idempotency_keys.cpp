@@ -1,4 +1,3 @@
-#include "postgres/array_text.hpp"
 #include "postgres/coordination.hpp"
 
 #include <array>
@@ -19,7 +18,7 @@ constexpr Statement write_responses{
     "write idempotency keys",
     "INSERT INTO quadrille.idempotency_keys AS k (scope, key, request_hash, status, response, expires_at) "
     "SELECT g.*, clock_timestamp() + $1::bigint * interval '1 millisecond' "
-    "FROM unnest($2::text[], $3::text[], $4::text[], $5::integer[], $6::text[]) AS g "
+    "FROM unnest($2::text[], $3::text[], $4::text[], $5::bigint[], $6::text[]) AS g "
     "ON CONFLICT (scope, key) DO UPDATE SET status = excluded.status, response = excluded.response, "
     "expires_at = excluded.expires_at, "
     "request_hash = CASE WHEN k.expires_at <= clock_timestamp() THEN excluded.request_hash END"};
@@ -27,13 +26,13 @@ constexpr Statement write_responses{
 }  // namespace
 
 IdempotencyKeys::Entries PostgresIdempotencyKeys::find(std::span<const Name> names) {
-  ArrayText scopes;
-  ArrayText keys;
+  BinaryArray scopes;
+  BinaryArray keys;
   for (const auto& name : names) {
     scopes.add(name.scope);
     keys.add(name.key);
   }
-  const auto rows = session_.run(read_responses, {scopes.str(), keys.str()});
+  const auto rows = session_.run(read_responses, {scopes, keys});
   Entries found;
   for (std::size_t i = 0; i < rows.size(); ++i)
     found[{rows.text(i, 0), rows.text(i, 1)}] = {rows.text(i, 2), static_cast<int>(rows.number(i, 3)), rows.text(i, 4)};
@@ -41,7 +40,7 @@ IdempotencyKeys::Entries PostgresIdempotencyKeys::find(std::span<const Name> nam
 }
 
 void PostgresIdempotencyKeys::put(const Entries& entries, std::chrono::milliseconds retention) {
-  std::array<ArrayText, 5> columns;
+  std::array<BinaryArray, 5> columns;
   for (const auto& [name, entry] : entries) {
     columns[0].add(name.scope);
     columns[1].add(name.key);
@@ -49,8 +48,8 @@ void PostgresIdempotencyKeys::put(const Entries& entries, std::chrono::milliseco
     columns[3].add(entry.status);
     columns[4].add(entry.response);
   }
-  std::vector<std::string> parameters{std::to_string(retention.count())};
-  append_to(parameters, columns);
+  ParameterList parameters{std::to_string(retention.count())};
+  parameters.insert(parameters.end(), columns.begin(), columns.end());
   session_.later(write_responses, std::move(parameters));
 }
 

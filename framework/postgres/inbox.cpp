@@ -15,7 +15,7 @@ namespace {
 constexpr Statement claim_messages{
     "claim messages",
     "INSERT INTO quadrille.inbox AS i (consumer, message_id, day) "
-    "SELECT $1, g.message_id, g.day FROM unnest($2::text[], $3::date[]) AS g (message_id, day) ORDER BY 2, 3 "
+    "SELECT $1, g.message_id, g.day FROM unnest($2::text[], $3::text[]::date[]) AS g (message_id, day) ORDER BY 2, 3 "
     "ON CONFLICT DO NOTHING RETURNING i.message_id"};
 
 // Sorted, as they are written, and each looked up for itself: a join may be planned to read all there are.
@@ -60,13 +60,13 @@ constexpr Statement find_newer{
 }  // namespace
 
 Command ask_claims(std::string_view consumer, std::span<const Inbox::Key> keys) {
-  ArrayText ids;
-  ArrayText days;
+  BinaryArray ids;
+  BinaryArray days;
   for (const auto& key : keys) {
     ids.add(key.message_id);
     days.add(to_rfc3339(key.recorded_at).substr(0, 10));
   }
-  return {.statement = &claim_messages, .parameters = {std::string(consumer), ids.str(), days.str()}};
+  return {.statement = &claim_messages, .parameters = {std::string(consumer), ids, days}};
 }
 
 std::vector<bool> read_claims(const Rows& rows, std::span<const Inbox::Key> keys) {
@@ -91,9 +91,7 @@ std::set<std::string> PostgresInbox::claimed(std::string_view consumer, std::spa
 }
 
 Command ask_applied(std::string_view consumer, std::span<const StreamName> streams) {
-  auto parameters = columns_of(streams);
-  parameters.insert(parameters.begin(), std::string(consumer));
-  return {.statement = &lock_applied, .parameters = std::move(parameters)};
+  return {.statement = &lock_applied, .parameters = consumer_and_streams(consumer, streams)};
 }
 
 std::map<StreamName, std::uint64_t> read_applied(const Rows& rows) {
@@ -110,15 +108,15 @@ std::map<StreamName, std::uint64_t> PostgresInbox::applied(std::string_view cons
 
 void PostgresInbox::set_applied(std::string_view consumer, const std::map<StreamName, std::uint64_t>& versions) {
   if (versions.empty()) return;
-  ArrayText categories;
-  ArrayText keys;
-  ArrayText numbers;
+  BinaryArray categories;
+  BinaryArray keys;
+  BinaryArray numbers;
   for (const auto& [stream, version] : versions) {
     categories.add(stream.category);
     keys.add(stream.key);
     numbers.add(static_cast<std::int64_t>(version));
   }
-  session_.later(write_applied, {std::string(consumer), categories.str(), keys.str(), numbers.str()});
+  session_.later(write_applied, {std::string(consumer), categories, keys, numbers});
 }
 
 std::map<std::string, std::string> PostgresInbox::note_durables(const std::map<std::string, std::string>& made) {

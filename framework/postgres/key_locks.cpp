@@ -1,4 +1,3 @@
-#include "postgres/array_text.hpp"
 #include "postgres/coordination.hpp"
 
 #include <array>
@@ -22,7 +21,7 @@ constexpr Statement write_attempts{
     "begin attempts",
     "INSERT INTO quadrille.attempts (key, job, owner, starts, expires_at) "
     "SELECT g.key, g.job, g.owner, g.starts, to_timestamp(g.expires / 1000000.0) "
-    "FROM unnest($1::text[], $2::text[], $3::text[], $4::integer[], $5::bigint[]) AS g (key, job, owner, starts, "
+    "FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::bigint[]) AS g (key, job, owner, starts, "
     "expires) "
     "ON CONFLICT (key) DO UPDATE SET job = excluded.job, owner = excluded.owner, starts = excluded.starts, "
     "expires_at = excluded.expires_at"};
@@ -33,7 +32,7 @@ constexpr Statement delete_attempts{"end attempts",
 }  // namespace
 
 KeyLocks::State PostgresKeyLocks::lock(std::span<const std::string> keys) {
-  const auto array = array_of(keys);
+  const BinaryArray array(keys);
   const auto answers = session_.run_all(
       {{.statement = &try_key_locks, .parameters = {array}}, {.statement = &read_attempts, .parameters = {array}}});
   State state;
@@ -50,7 +49,7 @@ KeyLocks::State PostgresKeyLocks::lock(std::span<const std::string> keys) {
 }
 
 void PostgresKeyLocks::begin(std::span<const Attempt> attempts) {
-  std::array<ArrayText, 5> columns;
+  std::array<BinaryArray, 5> columns;
   for (const auto& attempt : attempts) {
     columns[0].add(attempt.key);
     columns[1].add(attempt.job);
@@ -58,15 +57,13 @@ void PostgresKeyLocks::begin(std::span<const Attempt> attempts) {
     columns[3].add(attempt.starts);
     columns[4].add(attempt.expires_at.time_since_epoch().count());
   }
-  std::vector<std::string> parameters;
-  append_to(parameters, columns);
-  session_.later(write_attempts, std::move(parameters));
+  session_.later(write_attempts, {columns.begin(), columns.end()});
 }
 
 void PostgresKeyLocks::end(std::span<const Attempt> attempts) {
-  std::map<std::string, ArrayText> by_owner;
+  std::map<std::string, BinaryArray> by_owner;
   for (const auto& attempt : attempts) by_owner[attempt.owner].add(attempt.key);
-  for (const auto& [owner, keys] : by_owner) session_.later(delete_attempts, {keys.str(), owner});
+  for (const auto& [owner, keys] : by_owner) session_.later(delete_attempts, {keys, owner});
 }
 
 }  // namespace quadrille::postgres

@@ -55,13 +55,13 @@ std::map<std::uint64_t, Event> read_event_page(Session& session, const std::stri
 
 void PostgresHistory::append(std::span<const Record> records) {
   if (!recording_ || records.empty()) return;
-  ArrayText sagas;
-  ArrayText bytes;
+  BinaryArray sagas;
+  BinaryArray bytes;
   for (const auto& record : records) {
     sagas.add(record.saga_id);
     bytes.add_bytes(record.bytes);
   }
-  session_.later(insert_step_records, {sagas.str(), bytes.str()});
+  session_.later(insert_step_records, {sagas, bytes});
 }
 
 std::map<std::uint64_t, std::string> PostgresHistory::records(std::span<const std::string> saga_ids,

@@ -137,7 +137,7 @@ void PostgresQuantities::write(const Settlement& settlement) {
     columns[9].add(change.after);
     columns[10].add(change.expires_at.time_since_epoch().count());
   }
-  std::vector<std::string> parameters;
+  ParameterList parameters;
   append_to(parameters, columns);
   session_.later(settle_resources, std::move(parameters));
 }

@@ -29,7 +29,7 @@ Session::~Session() {
   if (connection_) roll_back();
 }
 
-Rows Session::run(const Statement& statement, std::vector<std::string> parameters) {
+Rows Session::run(const Statement& statement, ParameterList parameters) {
   return run(Command{.statement = &statement, .parameters = std::move(parameters)});
 }
 
@@ -50,7 +50,7 @@ std::vector<Rows> Session::run_all(std::vector<Command> commands) {
   return answers;
 }
 
-void Session::later(const Statement& statement, std::vector<std::string> parameters, Answered answered) {
+void Session::later(const Statement& statement, ParameterList parameters, Answered answered) {
   waiting_.push_back({{.statement = &statement, .parameters = std::move(parameters)}, std::move(answered)});
 }
 

@@ -27,7 +27,7 @@ class Session {
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  Rows run(const Statement& statement, std::vector<std::string> parameters = {});
+  Rows run(const Statement& statement, ParameterList parameters = {});
   Rows run(Command command);
   /// A statement of the service's own; not prepared.
   Rows run_once(std::string_view text, std::span<const std::string> parameters);
@@ -36,7 +36,7 @@ class Session {
   using Answered = std::function<void(const Rows&)>;
   /// One whose answer nobody waits for: carried out with whatever comes next, the commit at the latest, which then
   /// throws what it would have thrown.
-  void later(const Statement& statement, std::vector<std::string> parameters, Answered answered = {});
+  void later(const Statement& statement, ParameterList parameters, Answered answered = {});
   /// For the statements that are run from now on, but not for those of later(). See Transaction::limit_lock_waits().
   void limit_lock_waits(std::chrono::milliseconds longest) { lock_timeout_ = longest; }
   void commit();

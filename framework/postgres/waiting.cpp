@@ -212,9 +212,8 @@ std::vector<WaitingMessage> to_waiting(const Rows& rows) {
 
 Command ask_waiting_streams(std::string_view consumer, std::span<const StreamName> streams,
                             std::span<const std::string> reacts) {
-  auto parameters = columns_of(streams);
-  parameters.insert(parameters.begin(), std::string(consumer));
-  parameters.push_back(array_of(reacts));
+  auto parameters = consumer_and_streams(consumer, streams);
+  parameters.emplace_back(BinaryArray(reacts));
   return {.statement = &find_streams, .parameters = std::move(parameters)};
 }
 
@@ -250,7 +249,7 @@ void PostgresInbox::put_waiting(std::string_view consumer, std::span<const Waiti
     columns[16].add(message.left_type);
     columns[20].add(message.item);
   }
-  std::vector<std::string> parameters{std::string(consumer)};
+  ParameterList parameters{std::string(consumer)};
   append_to(parameters, columns);
   session_.later(put, std::move(parameters));
   for (const auto& [stream, version] : last_items)
@@ -259,7 +258,7 @@ void PostgresInbox::put_waiting(std::string_view consumer, std::span<const Waiti
 
 std::vector<WaitingMessage> PostgresInbox::take_due(std::string_view consumer, TimePoint now, std::size_t limit,
                                                     std::span<const std::string> reacts, const Skipped& skipped) {
-  const std::vector<std::string> parameters{std::string(consumer),   micros(now),
+  const ParameterList parameters{std::string(consumer),   micros(now),
                                             std::to_string(limit),   array_of(reacts),
                                             array_of(skipped.steps), array_of(skipped.message_ids)};
   std::vector<Command> commands;
@@ -282,9 +281,9 @@ std::vector<WaitingMessage> PostgresInbox::following(std::string_view consumer,
                                                      std::size_t limit) {
   std::array<ArrayText, 3> columns;
   for (const auto& [stream, version] : versions) add_place(columns, {stream, version});
-  std::vector<std::string> parameters{std::string(consumer)};
+  ParameterList parameters{std::string(consumer)};
   append_to(parameters, columns);
-  parameters.push_back(std::to_string(limit));
+  parameters.emplace_back(std::to_string(limit));
   return to_waiting(session_.run(find_following, std::move(parameters)));
 }
 

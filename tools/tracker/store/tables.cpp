@@ -125,7 +125,7 @@ void write_parts(Session& session, const Change& change) {
       waiting[3].add(waited.since.time_since_epoch().count());
     }
   }
-  std::vector<std::string> parameters;
+  postgres::ParameterList parameters;
   append_to(parameters, columns);
   session.run(put_parts, parameters);
   std::array<ArrayText, 2> counts;
@@ -144,14 +144,12 @@ void write_parts(Session& session, const Change& change) {
 }
 
 void write_trails(Session& session, const Change& change) {
-  std::array<ArrayText, 2> columns;
+  std::array<postgres::BinaryArray, 2> columns;
   for (const auto* trail : change.trails) {
     columns[0].add(trail->saga_id());
     columns[1].add_bytes(trail->pack());
   }
-  std::vector<std::string> parameters;
-  append_to(parameters, columns);
-  session.run(put_trails, parameters);
+  session.run(put_trails, {columns.begin(), columns.end()});
 }
 
 void write_passed(Session& session, const Change& change) {
@@ -162,7 +160,7 @@ void write_passed(Session& session, const Change& change) {
     columns[2].add(static_cast<std::int64_t>(passed.count));
     columns[3].add(passed.latest.time_since_epoch().count());
   }
-  std::vector<std::string> parameters;
+  postgres::ParameterList parameters;
   append_to(parameters, columns);
   session.run(count_passed, parameters);
 }
