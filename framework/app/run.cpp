@@ -11,6 +11,7 @@
 
 #include <atomic>
 #include <csignal>
+#include <sched.h>
 #include <thread>
 #include <unistd.h>
 
@@ -76,6 +77,13 @@ rerun::Scratch scratch_stores(const std::string& url) {
   return [copies] { return copies->next(); };
 }
 
+/// Under SCHED_BATCH, a thread that wakes does not interrupt a running one, so on busy cores it finds more work at once.
+/// Threads inherit the policy. One that the operator has chosen stays, and so does the default if the call is refused.
+void prefer_batch_scheduling() {
+  const sched_param no_priority{};
+  if (::sched_getscheduler(0) == SCHED_OTHER) ::sched_setscheduler(0, SCHED_BATCH, &no_priority);
+}
+
 }  // namespace
 
 int run(int argc, char** argv, Participant& participant, const Edge& edge) {
@@ -89,6 +97,7 @@ int run(int argc, char** argv, Participant& participant, const Edge& edge) {
   const StopSignals signals;
   const auto [settings, exit_code] = runtime::parse_settings(argc, argv, name);
   if (exit_code) return *exit_code;
+  prefer_batch_scheduling();
   const telemetry::Log log(name, settings.log_level, settings.log_format);
   ProcessHost host(signals, log);
   try {

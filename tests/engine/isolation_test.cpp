@@ -1,5 +1,7 @@
 #include "engine/ticket_system.hpp"
 
+#include <sched.h>
+
 #include <csignal>
 
 namespace quadrille {
@@ -17,6 +19,17 @@ TEST_F(Isolation, CallsOverlapAndHoldNoConnection) {
   EXPECT_EQ(calls().size(), 100U);
   EXPECT_EQ(count("quantities WHERE total = 1"), 100);
   EXPECT_EQ(count("attempts"), 0);
+}
+
+TEST_F(Isolation, ThreadsUseBatchScheduling) {
+  start();
+  warm_up();
+  const auto expected = ::sched_getscheduler(0) == SCHED_OTHER ? SCHED_BATCH : ::sched_getscheduler(0);
+  std::multiset<int> policies;
+  const auto process = std::to_string(system_->process("till").pid());
+  for (const auto& thread : std::filesystem::directory_iterator("/proc/" + process + "/task"))
+    policies.insert(::sched_getscheduler(std::stoi(thread.path().filename())));
+  EXPECT_GE(policies.count(expected), 5U);  // a library may have started a thread before run()
 }
 
 TEST_F(Isolation, HangingStepStopsNoOtherSagaAndIsNamed) {
