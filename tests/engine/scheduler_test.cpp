@@ -30,7 +30,8 @@ JobPtr job_of(int id, const std::string& key, const std::string& step) {
     Source() : JobSource({}) {}
     void finished(std::span<const JobPtr>) override {}
   } source;
-  return std::make_shared<PlainJob>(source, Job::Description{.id = std::to_string(id), .key = key, .steps = {step}});
+  return std::make_shared<PlainJob>(
+      source, Job::Description{.id = std::to_string(id), .key = key, .steps = {step}, .may_wait = step.empty()});
 }
 
 TEST(Scheduler, KeepsOrderExclusionAndLimitsUnderRandomSchedules) {
@@ -68,6 +69,25 @@ TEST(Scheduler, KeepsOrderExclusionAndLimitsUnderRandomSchedules) {
       taken.erase(settled);
     }
     ASSERT_EQ(done, added);
+  }
+}
+
+TEST(Scheduler, EventsWithoutAStepWaitBrieflyForAnotherJobOrAFullBatch) {
+  StepProfiles profiles({}, 0);
+  const auto with_jobs = [&](int count) {
+    auto scheduler = std::make_unique<Scheduler>(profiles, 2);
+    for (int id = 0; id < count; ++id) scheduler->add(job_of(id, std::to_string(id % 3), ""), Instant{});
+    return scheduler;
+  };
+  EXPECT_FALSE(with_jobs(31)->needs_batch(100, Instant{} + 49ms));
+  EXPECT_TRUE(with_jobs(1)->needs_batch(100, Instant{} + 50ms));
+  EXPECT_TRUE(with_jobs(32)->needs_batch(100, {}));
+  EXPECT_TRUE(with_jobs(1)->needs_batch(1, {}));
+  for (const auto* key : {"0", "another"}) {
+    const auto scheduler = with_jobs(2);
+    scheduler->add(job_of(2, key, "Charge"));
+    EXPECT_TRUE(scheduler->needs_batch(100, {})) << key;
+    EXPECT_EQ(scheduler->take({100}, {}).size(), 3U) << key;
   }
 }
 

@@ -114,6 +114,10 @@ Engine::TaskPtr Engine::next_batch(const std::string& only_key) {
   if (phase_ == Phase::aborting || batches_.size() > 1 ||
       (!batches_.empty() && now < batches_.front()->began + held_up))
     return nullptr;
+  if (settings_.drive == Drive::threads && !scheduler_.needs_batch(settings_.batch, now)) {
+    saturating_.clear();
+    return nullptr;  // the watchdog asks again
+  }
   // A step that has timed out still has the service object. Another would wait for it, and time out as well.
   const auto all = settings_.step_limits.find(all_steps);
   const bool is_taken = !abandoned_.empty() && all != settings_.step_limits.end() && all->second.concurrency == 1;

@@ -92,6 +92,7 @@ class Job {
     Instant start_by = Instant::max();  ///< cancelled if it still waits then
     std::string command_key{};          ///< of an orchestrator's command
     std::string item{};                 ///< WaitingMessage::item
+    bool may_wait = false;              ///< it only advances a stream's version, so it can wait for another job's batch
   };
   /// What its runs have found. Belongs to the thread that has taken the job from the scheduler.
   struct State {

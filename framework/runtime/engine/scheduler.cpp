@@ -189,6 +189,19 @@ void Scheduler::rebuild_lanes() {
   std::erase_if(queues_, [](const auto& queue) { return queue.second.entries.empty(); });
 }
 
+bool Scheduler::needs_batch(std::size_t batch_size, Instant now) const {
+  constexpr std::chrono::milliseconds longest_wait{50};
+  constexpr std::size_t enough_jobs = 32;  // fewer than a consumer's window, so that a backlog never waits
+  std::size_t jobs = 0;
+  for (const auto& lane : lanes_)
+    for (const auto* queue : lane.queues)
+      for (const auto& entry : queue->entries)
+        if (!entry.job->about.may_wait || now >= entry.added + longest_wait ||
+            ++jobs >= std::min(batch_size, enough_jobs))
+          return true;
+  return false;
+}
+
 std::optional<Instant> Scheduler::next_start() const {
   std::optional<Instant> next;
   for (const auto& lane : lanes_)

@@ -36,6 +36,8 @@ class Scheduler {
   /// limit or for its key. Each queue's jobs stay in order.
   [[nodiscard]] std::vector<JobPtr> remove_held_up(Instant since, const std::function<bool(const Job&)>& matches);
 
+  /// False while only a few jobs could start, and all of them may still wait for a batch that is needed anyway.
+  [[nodiscard]] bool needs_batch(std::size_t batch_size, Instant now) const;
   /// When the next waiting job may start, apart from limits.
   [[nodiscard]] std::optional<Instant> next_start() const;
   [[nodiscard]] std::size_t size() const { return size_; }
