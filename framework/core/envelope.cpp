@@ -86,25 +86,28 @@ std::uint64_t counted(const HeaderOf& header_of, const std::string& name, std::u
 
 Message to_message(const Event& event) {
   Message message{event.subject, {}, event.payload};
-  auto& headers = message.headers;
-  headers["Nats-Msg-Id"] = event.id;
-  headers["ce-specversion"] = "1.0";
-  headers["ce-id"] = event.id;
-  headers["ce-type"] = event.type;
-  headers["ce-source"] = event.source;
-  headers["ce-subject"] = event.stream.key;
-  headers["ce-time"] = to_rfc3339(event.recorded_at);
-  headers["ce-datacontenttype"] = "application/protobuf";
-  headers["ce-sagaid"] = event.saga_id;
-  if (!event.causation_id.empty()) headers["ce-causationid"] = event.causation_id;
-  headers["ce-stream"] = event.stream.text();
-  headers["ce-version"] = std::to_string(event.version);
-  headers["ce-hops"] = std::to_string(event.hops);
-  headers["ce-contract"] = event.contract;
+  // In the order of the names, each insertion takes one comparison.
+  const auto add = [&headers = message.headers](std::string_view name, auto&& value) {
+    headers.emplace_hint(headers.end(), name, std::forward<decltype(value)>(value));
+  };
+  add("Nats-Msg-Id", event.id);
+  if (event.attempt > 1) add("ce-attempt", std::to_string(event.attempt));
+  if (!event.causation_id.empty()) add("ce-causationid", event.causation_id);
+  add("ce-contract", event.contract);
+  add("ce-datacontenttype", "application/protobuf");
+  add("ce-hops", std::to_string(event.hops));
+  add("ce-id", event.id);
+  add("ce-sagaid", event.saga_id);
+  add("ce-source", event.source);
+  add("ce-specversion", "1.0");
+  add("ce-stream", event.stream.text());
+  add("ce-subject", event.stream.key);
+  add("ce-time", to_rfc3339(event.recorded_at));
+  add("ce-type", event.type);
+  add("ce-version", std::to_string(event.version));
   const auto trace = split_trace_context(event.traceparent);
-  if (!trace.traceparent.empty()) headers["traceparent"] = trace.traceparent;
-  if (!trace.tracestate.empty()) headers["tracestate"] = trace.tracestate;
-  if (event.attempt > 1) headers["ce-attempt"] = std::to_string(event.attempt);
+  if (!trace.traceparent.empty()) add("traceparent", trace.traceparent);
+  if (!trace.tracestate.empty()) add("tracestate", trace.tracestate);
   encode_attributes(message);
   return message;
 }

@@ -192,7 +192,7 @@ void PullReceiver::take(natsMsg* message) {
   pull->second.usual_bytes = (15 * pull->second.usual_bytes + content.payload.size()) / 16;
   queue_.push_back({std::move(content), parsed->consumer, parsed->sequence, parsed->deliveries, reply, parsed->pending,
                     TimePoint(std::chrono::microseconds(parsed->published_ns / 1000))});
-  arrived_.notify_one();
+  if (queue_.size() == 1) arrived_.notify_one();
 }
 
 void PullReceiver::take_status(const std::string& subject, const std::string& status, const std::string& description) {

@@ -74,9 +74,11 @@ Msg to_nats(const Message& message, const char* reply_to) {
                        static_cast<int>(message.payload.size())),
         "make a message");
   Msg result(raw);
-  for (const auto& [name, value] : message.headers)
-    if (!value.empty())  // which is read as one that is not there; nats.c would lose the next one
-      check(natsMsgHeader_Set(raw, name.c_str(), value.c_str()), "set header " + name);
+  for (const auto& [name, value] : message.headers) {
+    if (value.empty()) continue;  // which is read as one that is not there; nats.c would lose the next one
+    if (const auto status = natsMsgHeader_Set(raw, name.c_str(), value.c_str()); status != NATS_OK)
+      check(status, "set header " + name);
+  }
   return result;
 }
 

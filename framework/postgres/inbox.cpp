@@ -62,9 +62,12 @@ constexpr Statement find_newer{
 Command ask_claims(std::string_view consumer, std::span<const Inbox::Key> keys) {
   BinaryArray ids;
   BinaryArray days;
+  std::map<std::chrono::sys_days, std::string> texts;
   for (const auto& key : keys) {
     ids.add(key.message_id);
-    days.add(to_rfc3339(key.recorded_at).substr(0, 10));
+    auto& day = texts[std::chrono::floor<std::chrono::days>(key.recorded_at)];
+    if (day.empty()) day = to_rfc3339(key.recorded_at).substr(0, 10);
+    days.add(day);
   }
   return {.statement = &claim_messages, .parameters = {std::string(consumer), ids, days}};
 }
