@@ -304,7 +304,7 @@ std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Messag
                 ReasonClass::contract);
   auto& target = loaded(cause.key);
   Event event;
-  event.id = new_uuid();
+  event.id = new_time_uuid(now_);  // so that the indexes of events and inboxes grow at their ends
   event.type = type.name;
   event.source = part_.name();
   event.subject = event_subject(cause.key, type.context, type.aggregate, type.short_name);
