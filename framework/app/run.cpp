@@ -77,8 +77,9 @@ rerun::Scratch scratch_stores(const std::string& url) {
   return [copies] { return copies->next(); };
 }
 
-/// Under SCHED_BATCH, a thread that wakes does not interrupt a running one, so on busy cores it finds more work at once.
-/// Threads inherit the policy. One that the operator has chosen stays, and so does the default if the call is refused.
+/// Under SCHED_BATCH, a thread that wakes does not interrupt a running one, so on busy cores it finds more work at
+/// once. Threads inherit the policy. One that the operator has chosen stays, and so does the default if the call is
+/// refused.
 void prefer_batch_scheduling() {
   const sched_param no_priority{};
   if (::sched_getscheduler(0) == SCHED_OTHER) ::sched_setscheduler(0, SCHED_BATCH, &no_priority);

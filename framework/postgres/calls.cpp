@@ -14,17 +14,17 @@ namespace {
   "status, rejections, stage, handed_over, command_hash, command"
 #define CALL_COLUMNS CALL_FIELDS ", (extract(epoch FROM started_at) * 1000000)::bigint"
 // Sorted, so that transactions lock their rows in one order.
-#define UPSERT_CALLS                                                                                               \
-  "INSERT INTO quadrille.calls AS c (" CALL_FIELDS ", started_at, expires_at) SELECT " CALL_FIELDS                 \
-  ", to_timestamp(started / 1000000.0), to_timestamp(expires / 1000000.0) FROM unnest($1::text[], $2::text[], "    \
-  "$3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::bigint[], $10::bigint[], "         \
+#define UPSERT_CALLS                                                                                                 \
+  "INSERT INTO quadrille.calls AS c (" CALL_FIELDS ", started_at, expires_at) SELECT " CALL_FIELDS                   \
+  ", to_timestamp(started / 1000000.0), to_timestamp(expires / 1000000.0) FROM unnest($1::text[], $2::text[], "      \
+  "$3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::bigint[], $10::bigint[], "            \
   "$11::bigint[], $12::bytea[], $13::bytea[], $14::bigint[], $15::bigint[], $16::bigint[], $17::text[]::boolean[], " \
-  "$18::text[], $19::bytea[], $20::bigint[], $21::bigint[]) AS g (" CALL_FIELDS                                    \
-  ", started, expires) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET "                \
-  "job = excluded.job, cause_id = excluded.cause_id, version = excluded.version, position = excluded.position, "   \
-  "request = excluded.request, answer = excluded.answer, status = excluded.status, "                               \
-  "rejections = excluded.rejections, stage = excluded.stage, handed_over = excluded.handed_over, "                 \
-  "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "           \
+  "$18::text[], $19::bytea[], $20::bigint[], $21::bigint[]) AS g (" CALL_FIELDS                                      \
+  ", started, expires) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET "                  \
+  "job = excluded.job, cause_id = excluded.cause_id, version = excluded.version, position = excluded.position, "     \
+  "request = excluded.request, answer = excluded.answer, status = excluded.status, "                                 \
+  "rejections = excluded.rejections, stage = excluded.stage, handed_over = excluded.handed_over, "                   \
+  "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "             \
   "expires_at = excluded.expires_at WHERE c.identity = excluded.identity AND "
 
 constexpr Statement start_calls{"start calls",
@@ -115,10 +115,12 @@ Command queue_starts(Session& session, std::span<const CallRecord> records, std:
 Command ask_calls(std::span<const std::string> aggregates, std::span<const std::string> commands) {
   if (commands.empty()) {
     const std::set distinct(aggregates.begin(), aggregates.end());
-    return {.statement = &read_calls_of_keys, .parameters = {BinaryArray(std::vector(distinct.begin(), distinct.end()))}};
+    return {.statement = &read_calls_of_keys,
+            .parameters = {BinaryArray(std::vector(distinct.begin(), distinct.end()))}};
   }
-  return {.statement = &read_calls_of_jobs,
-          .parameters = {BinaryArray(aggregates), BinaryArray(commands), std::to_string(Calls::command_retention.count())}};
+  return {
+      .statement = &read_calls_of_jobs,
+      .parameters = {BinaryArray(aggregates), BinaryArray(commands), std::to_string(Calls::command_retention.count())}};
 }
 
 std::vector<CallRecord> read_calls(const Rows& rows) {

@@ -12,7 +12,8 @@ constexpr Statement arm_deadlines{
     "arm deadlines",
     "INSERT INTO quadrille.deadlines (id, step, key, saga_id, causation_id, hops, traceparent, due_at) "
     "SELECT g.id, g.step, g.key, g.saga_id, g.causation_id, g.hops, g.traceparent, to_timestamp(g.due / 1000000.0) "
-    "FROM unnest($1::text[]::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::bigint[], $7::text[], $8::bigint[]) "
+    "FROM unnest($1::text[]::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::bigint[], $7::text[], "
+    "$8::bigint[]) "
     "AS g (id, step, key, saga_id, causation_id, hops, traceparent, due) ON CONFLICT DO NOTHING"};
 
 constexpr Statement put_deadline_off{

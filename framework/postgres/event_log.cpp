@@ -45,8 +45,9 @@ constexpr Statement keep_snapshot{
     "$5::bytea) ON CONFLICT (category, key) DO UPDATE SET version = excluded.version, shape = excluded.shape, state = "
     "excluded.state WHERE n.version < excluded.version OR n.shape <> excluded.shape"};
 
-#define COLUMNS_OF_EVENTS                                                                                          \
-  "$1::text[]::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::bigint[], $8::text[], $9::text[], " \
+#define COLUMNS_OF_EVENTS                                                                                      \
+  "$1::text[]::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::bigint[], $8::text[], " \
+  "$9::text[], "                                                                                               \
   "$10::bigint[]::integer[], $11::text[], $12::text[], $13::bytea[], $14::bigint[]::integer[]"
 #define TIME_OF_TRANSACTION "(extract(epoch FROM now()) * 1000000)::bigint"
 

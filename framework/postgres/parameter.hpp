@@ -13,7 +13,8 @@
 namespace quadrille::postgres {
 
 /// Builds a one-dimensional array in PostgreSQL's binary form, which the server reads without parsing. The elements
-/// decide the type: `text[]`, `bigint[]` or `bytea[]`. The statement must declare that type, and may cast it from there.
+/// decide the type: `text[]`, `bigint[]` or `bytea[]`. The statement must declare that type, and may cast it from
+/// there.
 class BinaryArray {
  public:
   BinaryArray() = default;

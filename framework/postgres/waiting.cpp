@@ -259,8 +259,8 @@ void PostgresInbox::put_waiting(std::string_view consumer, std::span<const Waiti
 std::vector<WaitingMessage> PostgresInbox::take_due(std::string_view consumer, TimePoint now, std::size_t limit,
                                                     std::span<const std::string> reacts, const Skipped& skipped) {
   const ParameterList parameters{std::string(consumer),   micros(now),
-                                            std::to_string(limit),   array_of(reacts),
-                                            array_of(skipped.steps), array_of(skipped.message_ids)};
+                                 std::to_string(limit),   array_of(reacts),
+                                 array_of(skipped.steps), array_of(skipped.message_ids)};
   std::vector<Command> commands;
   for (const auto* statement : {&take, &take_left, &take_gaps})
     commands.push_back({.statement = statement, .parameters = parameters});

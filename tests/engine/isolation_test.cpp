@@ -1,8 +1,7 @@
 #include "engine/ticket_system.hpp"
 
-#include <sched.h>
-
 #include <csignal>
+#include <sched.h>
 
 namespace quadrille {
 namespace {

@@ -32,7 +32,8 @@ Job::Description with_event(Job::Description about, const EventHandler& handler,
   about.key = about.item.empty() ? event->stream.key : ItemName::of(about.item).key;
   about.item = std::move(targets.item);
   about.steps = std::move(targets.steps);
-  about.may_wait = !about.lease.empty() && about.steps.empty();  // a pending message has no lease, and others wait for it
+  // Only a delivery has a lease. A pending message holds up the rest of its stream, so it runs at once.
+  about.may_wait = !about.lease.empty() && about.steps.empty();
   about.aggregates = std::move(targets.keys);
   about.command_key = std::move(targets.command_key);
   about.log = {.saga = event->saga_id, .event = event->id, .type = event->type, .trace = trace_id(event->traceparent)};
