@@ -1,6 +1,7 @@
 #include "jetstream/receiver.hpp"
 
 #include "jetstream/ack_subject.hpp"
+#include "jetstream/inquiry.hpp"
 #include "jetstream/translate.hpp"
 #include "jetstream/wire.hpp"
 #include "quadrille/error.hpp"
@@ -39,23 +40,53 @@ PullReceiver::PullReceiver(Connection& connection, Connection& acknowledging, st
       layout_(layout),
       restore_(std::move(restore)),
       warn_(std::move(warn)),
-      inbox_(connection.new_inbox()),
       generation_(connection.generation()) {
-  subscription_ = connection.subscribe(inbox_ + ".*", on_message, this);
-  auto* raw = subscription_.get();
-  check(natsSubscription_SetOnCompleteCB(raw, on_complete, this), "set a handler");
+  subscribe();
+}
+
+void PullReceiver::subscribe() {
+  inbox_ = connection_.new_inbox();
+  auto subscription = connection_.subscribe(inbox_ + ".*", on_message, this);
+  auto* raw = subscription.get();
   check(natsSubscription_SetPendingLimits(raw, -1, -1), "lift the pending limits");  // what we ask for bounds it
+  const std::scoped_lock lock(mutex_);
+  check(natsSubscription_SetOnCompleteCB(raw, on_complete, this), "set a handler");
+  ++open_subscriptions_;
+  subscription_ = std::move(subscription);
+}
+
+void PullReceiver::end_requests() {
+  constexpr std::chrono::milliseconds longest{1000};
+  const auto subscription = std::move(subscription_);
+  // Unlike an unsubscribe, a drain hands over what the server has sent. That would otherwise wait for its ack deadline.
+  if (!subscription || pulls_.empty() || !connection_.connected() ||
+      natsSubscription_DrainTimeout(subscription.get(), longest.count()) != NATS_OK)
+    return;
+  std::unique_lock lock(mutex_);
+  if (!arrived_.wait_for(lock, longest, [this] { return open_subscriptions_ == 0; })) return;
+  lock.unlock();
+  // nats-server 2.9 postpones a redelivery to the ack deadline if it finds only requests that nobody listens to.
+  // It drops them when it is asked about the consumer.
+  try {
+    Inquiry inquiry(connection_, longest);
+    for (const auto& [consumer, pull] : pulls_)
+      inquiry.send({"$JS.API.CONSUMER.INFO." + layout_.stream_of_consumer(consumer, stream_) + "." + consumer, {}, ""});
+    for (auto left = pulls_.size(); left > 0 && inquiry.next();) --left;
+  } catch (const Error& error) {
+    warn_(std::string("messages that are given back may wait for their ack deadline: ") + error.what());
+  }
 }
 
 PullReceiver::~PullReceiver() {
-  natsSubscription_Unsubscribe(subscription_.get());
+  end_requests();
   // Callbacks of what has arrived may still run; they use this object.
   std::unique_lock lock(mutex_);
-  arrived_.wait_for(lock, std::chrono::seconds(10), [this] { return complete_; });
+  arrived_.wait_for(lock, std::chrono::seconds(10), [this] { return open_subscriptions_ == 0; });
   for (const auto& delivery : queue_) give_back(std::span(&delivery, 1));  // nobody has to wait for their time
 }
 
 void PullReceiver::listen(std::vector<std::string> consumers) {
+  if (consumers.empty()) end_requests();
   const std::scoped_lock lock(mutex_);
   const std::set<std::string> wanted(consumers.begin(), consumers.end());
   std::erase_if(pulls_, [&](const auto& pull) { return !wanted.contains(pull.first); });
@@ -72,6 +103,7 @@ void PullReceiver::listen(std::vector<std::string> consumers) {
 
 std::vector<Delivery> PullReceiver::receive(std::size_t most, std::chrono::milliseconds longest) {
   restore_what_is_gone();
+  if (!subscription_ && !pulls_.empty()) subscribe();
   std::unique_lock lock(mutex_);
   pull_where_needed();
   const auto deadline = std::chrono::steady_clock::now() + longest;
@@ -165,7 +197,7 @@ void PullReceiver::on_message(natsConnection*, natsSubscription*, natsMsg* messa
 void PullReceiver::on_complete(void* self) {
   auto& us = *static_cast<PullReceiver*>(self);
   const std::scoped_lock lock(us.mutex_);
-  us.complete_ = true;
+  --us.open_subscriptions_;
   us.arrived_.notify_all();
 }
 

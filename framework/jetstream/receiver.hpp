@@ -52,6 +52,9 @@ class PullReceiver final : public Receiver {
 
   static void on_message(natsConnection* connection, natsSubscription* subscription, natsMsg* message, void* self);
   static void on_complete(void* self);
+  void subscribe();
+  /// Ends the subscription and with it the open requests, so that what is given back next goes to another receiver.
+  void end_requests();
   void take(natsMsg* message);
   void take_status(const std::string& subject, const std::string& status, const std::string& description);
   void restore_what_is_gone();
@@ -72,7 +75,7 @@ class PullReceiver final : public Receiver {
   std::map<std::uint64_t, std::string> consumer_of_request_;
   std::deque<Delivery> queue_;
   std::size_t queued_bytes_ = 0;
-  bool complete_ = false;  ///< no callback will come any more
+  int open_subscriptions_ = 0;  ///< whose callbacks may still come
   std::uint64_t requests_ = 0;
   std::uint64_t generation_ = 0;
   SafeSubscription subscription_;

@@ -106,6 +106,22 @@ TEST_P(BrokerContract, GivesMoreTimeToWhatIsKept) {
   EXPECT_TRUE(redelivered == 0 || stood_still) << redelivered << " redeliveries";
 }
 
+// A message that went to a stopping process again would wait there for its ack deadline.
+TEST_P(BrokerContract, SendsNothingToAReceiverThatHasStoppedListening) {
+  ensure({consumer("a", "evt.>")});
+  publish({message("evt.1.order.order.E", "only")});
+  const std::array receivers{listening({"a"}), listening({})};
+  for (std::uint32_t attempt = 1; attempt <= 6; ++attempt) {
+    auto& receiver = *receivers[(attempt - 1) % 2];
+    receiver.listen({"a"});
+    const auto got = receive(receiver, 1);
+    ASSERT_EQ(got.size(), 1U);
+    ASSERT_EQ(got.front().attempt, attempt);
+    receiver.listen({});
+    receiver.give_back(got);
+  }
+}
+
 TEST_P(BrokerContract, LetsAnotherHaveAtOnceWhatIsGivenBackOrNoLongerRead) {
   ensure({consumer("a", "evt.>")});
   std::vector<std::string> all;

@@ -24,8 +24,11 @@ class Dispatcher final : public JobSource {
 
   /// Goes round once; how long to wait before the next time. Nothing once it has stopped for good.
   std::optional<std::chrono::milliseconds> step();
-  /// Submits nothing more.
-  void stop() { threads_.clear(); }
+  /// Submits nothing more. It also stops listening, or the broker would send it the jobs that the engine cancels.
+  void stop() {
+    threads_.clear();
+    receiver_->listen({});
+  }
   void finished(std::span<const JobPtr> jobs) override;
   /// Why messages of an external service are not imported; empty if they are. Thread-safe.
   [[nodiscard]] std::string import_failure() const;
