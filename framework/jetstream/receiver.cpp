@@ -63,7 +63,7 @@ void PullReceiver::end_requests() {
       natsSubscription_DrainTimeout(subscription.get(), longest.count()) != NATS_OK)
     return;
   std::unique_lock lock(mutex_);
-  if (!arrived_.wait_for(lock, longest, [this] { return open_subscriptions_ == 0; })) return;
+  arrived_.wait_for(lock, longest, [this] { return open_subscriptions_ == 0; });
   lock.unlock();
   // nats-server 2.9 postpones a redelivery to the ack deadline if it finds only requests that nobody listens to.
   // It drops them when it is asked about the consumer.
@@ -71,7 +71,8 @@ void PullReceiver::end_requests() {
     Inquiry inquiry(connection_, longest);
     for (const auto& [consumer, pull] : pulls_)
       inquiry.send({"$JS.API.CONSUMER.INFO." + layout_.stream_of_consumer(consumer, stream_) + "." + consumer, {}, ""});
-    for (auto left = pulls_.size(); left > 0 && inquiry.next();) --left;
+    for (auto left = pulls_.size(); left > 0; --left)
+      if (!inquiry.next()) throw Error(Disposition::retry, "NATS has not answered");
   } catch (const Error& error) {
     warn_(std::string("messages that are given back may wait for their ack deadline: ") + error.what());
   }
