@@ -17,8 +17,9 @@
 
 /// jemalloc reads it, where it is linked; the environment's MALLOC_CONF goes before. A participant's few threads need
 /// few arenas, and what a burst has taken goes back within a second: a quarter less memory at the peak.
+/// Each of the HTTP server's many threads has a cache, which is limited to small blocks.
 extern "C" {
-const char* malloc_conf = "narenas:2,dirty_decay_ms:1000,muzzy_decay_ms:0";
+const char* malloc_conf = "narenas:2,dirty_decay_ms:1000,muzzy_decay_ms:0,lg_tcache_max:10";
 }
 
 namespace quadrille {
