@@ -26,6 +26,7 @@ constexpr std::chrono::milliseconds patience{5'000};
 // A cluster that has just started elects leaders, and counts its servers: longer on busy disks.
 constexpr std::chrono::milliseconds patience_with_clusters{45'000};
 constexpr std::chrono::milliseconds answer_within{2'000};
+constexpr int name_in_use = 10058;
 constexpr int stream_not_found = 10059;
 constexpr int subjects_overlap = 10065;
 constexpr int consumer_not_found = 10014;
@@ -148,6 +149,19 @@ json await_others(const std::function<json()>& look, json refused) {
   return refused;
 }
 
+/// Another instance may be creating the same stream. Until the servers of a cluster have it, they can even reply to the
+/// second request with "stream not found".
+json create_stream(const Connection& connection, const json& config, const std::function<json()>& look) {
+  const auto deadline = std::chrono::steady_clock::now() + patience_with_clusters;
+  for (;;) {
+    auto answer = call(connection, "STREAM.CREATE." + config["name"].get<std::string>(), config);
+    if (const auto code = error_code(answer);
+        code == subjects_overlap || code == name_in_use || code == stream_not_found)
+      answer = await_others(look, std::move(answer));
+    if (error_code(answer) != stream_not_found || std::chrono::steady_clock::now() >= deadline) return answer;
+  }
+}
+
 Stream ensure_stream(const Connection& connection, const Topology& topology, json wanted) {
   const auto name = wanted["name"].get<std::string>();
   const auto what = "stream " + name;
@@ -155,8 +169,7 @@ Stream ensure_stream(const Connection& connection, const Topology& topology, jso
   auto answer = look();
   const bool missing = error_code(answer) == stream_not_found;
   if (missing) check_domain(connection, topology);
-  if (missing) answer = call(connection, "STREAM.CREATE." + name, wanted);
-  if (error_code(answer) == subjects_overlap) answer = await_others(look, std::move(answer));
+  if (missing) answer = create_stream(connection, wanted, look);
   if (const auto code = error_code(answer); code == no_suitable_peers || code == not_clustered)
     throw Error(Disposition::stop,
                 what + " cannot have " + wanted["num_replicas"].dump() +

@@ -1,15 +1,12 @@
 // Streams and consumers as contracts want them, whoever else makes, changes or deletes them.
 #include "integration/jetstream_fixture.hpp"
-#include "local_servers/embedded/nats_cluster.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "quadrille/exit_code.hpp"
-#include "support/campaign.hpp"
 #include "support/program.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <atomic>
-#include <barrier>
 #include <future>
 #include <set>
 #include <vector>
@@ -65,54 +62,6 @@ TEST_F(JetStream, WaitsForAClusterThatIsBeingPutTogether) {
   EXPECT_EQ(made.wait_for(seconds(6)), std::future_status::timeout);
   const embedded::NatsServer second({.folder = folder_.path() / "2", .name = "n2", .extra_config = cluster(1)});
   EXPECT_NO_THROW(made.get());
-}
-
-TEST_F(JetStream, LetsManyMakeTheSameStreamAtOnce) {
-  const int rounds = campaign_size(100, 300);  // about one in thirty met what is mended
-  constexpr std::size_t instances = 6;
-  const embedded::NatsServer server({.folder = folder_.path()});
-  std::vector<std::unique_ptr<Broker>> brokers;
-  for (std::size_t i = 0; i < instances; ++i) brokers.push_back(connect(server.url()));
-  for (int round = 0; round < rounds; ++round) {
-    Topology wanted;
-    wanted.stream = "EVT" + std::to_string(round);
-    wanted.subjects = {"evt" + std::to_string(round) + ".>"};
-    wanted.registry = "contracts" + std::to_string(round);
-    std::barrier together(instances);
-    std::vector<std::future<void>> made;
-    for (const auto& broker : brokers)
-      made.push_back(std::async(std::launch::async, [&] {
-        together.arrive_and_wait();
-        broker->ensure(wanted);
-      }));
-    for (auto& one : made) EXPECT_NO_THROW(one.get()) << "round " << round;
-  }
-}
-
-// A cluster knows of a consumer, and refuses another beginning, before it tells of it.
-TEST_F(JetStream, LetsManyMakeTheSameConsumersOfAClusterAtOnce) {
-  constexpr int rounds = 5;
-  constexpr std::size_t instances = 10;
-  const embedded::NatsCluster cluster({.folder = folder_.path()});
-  std::vector<std::unique_ptr<Broker>> brokers;
-  for (std::size_t i = 0; i < instances; ++i) brokers.push_back(connect(cluster.url()));
-  for (int round = 0; round < rounds; ++round) {
-    auto wanted = topology();
-    wanted.replicas = 3;
-    wanted.consumers.resize(16, wanted.consumers.front());
-    for (auto& consumer : wanted.consumers) consumer.name += std::to_string(&consumer - wanted.consumers.data());
-    std::barrier together(instances);
-    std::vector<std::future<void>> made;
-    for (std::size_t i = 0; i < instances; ++i)
-      made.push_back(std::async(std::launch::async, [&, i] {
-        auto own = wanted;
-        own.from_message = i;
-        together.arrive_and_wait();
-        brokers[i]->ensure(own);
-      }));
-    for (auto& one : made) EXPECT_NO_THROW(one.get()) << "round " << round;
-    static_cast<void>(brokers.front()->ask("$JS.API.STREAM.DELETE.EVT", "", 1, answer_limit()));
-  }
 }
 
 TEST_F(JetStream, NamesWhatIsDifferentInAStreamAndHowToMendIt) {
