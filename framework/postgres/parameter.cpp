@@ -1,5 +1,7 @@
 #include "postgres/parameter.hpp"
 
+#include "postgres/replication/bytes.hpp"
+
 #include <array>
 
 namespace quadrille::postgres {
@@ -11,35 +13,18 @@ constexpr std::uint32_t bigint_type = 20;
 constexpr std::uint32_t text_type = 25;
 constexpr std::uint32_t null_length = 0xffff'ffff;
 
-template <class Unsigned>
-std::array<char, sizeof(Unsigned)> big_endian(Unsigned number) {
-  std::array<char, sizeof(Unsigned)> bytes{};
-  for (auto byte = bytes.rbegin(); byte != bytes.rend(); ++byte, number >>= 8U) *byte = static_cast<char>(number);
-  return bytes;
-}
-
-void append_word(std::string& bytes, std::uint32_t word) { bytes.append(big_endian(word).data(), sizeof word); }
-
-template <class Unsigned>
-Unsigned take_big_endian(std::string_view& bytes) {
-  Unsigned number = 0;
-  for (const unsigned char byte : bytes.substr(0, sizeof number)) number = number << 8U | byte;
-  bytes.remove_prefix(sizeof number);
-  return number;
-}
-
-std::string elements_as_text(std::uint32_t type, std::string_view elements) {
+std::string elements_as_text(std::uint32_t type, ByteReader elements) {
   ArrayText text;
-  while (!elements.empty()) {
-    const auto length = take_big_endian<std::uint32_t>(elements);
-    if (length == null_length) {
+  while (!elements.rest().empty()) {
+    const auto length = elements.u32();
+    if (length == null_length)
       text.add_null();
-    } else if (type == bigint_type) {
-      text.add(static_cast<std::int64_t>(take_big_endian<std::uint64_t>(elements)));
-    } else {
-      type == text_type ? text.add(elements.substr(0, length)) : text.add_bytes(elements.substr(0, length));
-      elements.remove_prefix(length);
-    }
+    else if (type == bigint_type)
+      text.add(static_cast<std::int64_t>(elements.u64()));
+    else if (type == text_type)
+      text.add(elements.bytes(length));
+    else
+      text.add_bytes(elements.bytes(length));
   }
   return text.str();
 }
@@ -53,7 +38,7 @@ BinaryArray::BinaryArray(std::span<const std::string> texts) {
 void BinaryArray::add_element(std::uint32_t type, std::string_view bytes) {
   type_ = type;
   ++count_;
-  append_word(elements_, static_cast<std::uint32_t>(bytes.size()));
+  put_u32(elements_, static_cast<std::uint32_t>(bytes.size()));
   elements_ += bytes;
 }
 
@@ -63,7 +48,9 @@ void BinaryArray::add(std::string_view text) {
 }
 
 void BinaryArray::add(std::int64_t number) {
-  add_element(bigint_type, {big_endian(static_cast<std::uint64_t>(number)).data(), sizeof number});
+  std::string bytes;
+  put_u64(bytes, static_cast<std::uint64_t>(number));
+  add_element(bigint_type, bytes);
 }
 
 void BinaryArray::add_bytes(std::string_view bytes) { add_element(bytea_type, bytes); }
@@ -72,27 +59,27 @@ void BinaryArray::add_null_bytes() {
   type_ = bytea_type;
   has_null_ = true;
   ++count_;
-  append_word(elements_, null_length);
+  put_u32(elements_, null_length);
 }
 
 Parameter::Parameter(const BinaryArray& array) : is_binary_(array.count_ > 0 && !array.has_nul_in_text_) {
   if (!is_binary_) {
-    bytes_ = elements_as_text(array.type_, array.elements_);
+    bytes_ = elements_as_text(array.type_, ByteReader(array.elements_));
     return;
   }
   // Dimensions, whether it has nulls, the type, the length and the first index.
   const std::array header{1U, array.has_null_ ? 1U : 0U, array.type_, array.count_, 1U};
   bytes_.reserve(sizeof header + array.elements_.size());
-  for (const auto word : header) append_word(bytes_, word);
+  for (const auto word : header) put_u32(bytes_, word);
   bytes_ += array.elements_;
 }
 
 std::string Parameter::text() const {
   if (!is_binary_) return bytes_;
   constexpr std::size_t two_words = 8;
-  auto rest = std::string_view(bytes_).substr(two_words);
-  const auto type = take_big_endian<std::uint32_t>(rest);
-  return elements_as_text(type, rest.substr(two_words));
+  ByteReader array(std::string_view(bytes_).substr(two_words));
+  const auto type = array.u32();
+  return elements_as_text(type, ByteReader(array.rest().substr(two_words)));
 }
 
 void append_to(ParameterList& parameters, std::span<const ArrayText> columns) {

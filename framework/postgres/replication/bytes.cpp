@@ -2,6 +2,8 @@
 
 #include "quadrille/error.hpp"
 
+#include <array>
+
 namespace quadrille::postgres {
 namespace {
 
@@ -42,9 +44,15 @@ void ByteReader::expect_end() const {
   if (!rest_.empty()) malformed("is longer than it should be");
 }
 
+void put_u32(std::string& bytes, std::uint32_t value) {
+  const std::array word{static_cast<char>(value >> 24U), static_cast<char>(value >> 16U),
+                        static_cast<char>(value >> 8U), static_cast<char>(value)};
+  bytes.append(word.data(), word.size());
+}
+
 void put_u64(std::string& bytes, std::uint64_t value) {
-  for (int shift = 56; shift >= 0; shift -= 8)
-    bytes += static_cast<char>(value >> static_cast<unsigned>(shift) & 0xffU);
+  put_u32(bytes, static_cast<std::uint32_t>(value >> 32U));
+  put_u32(bytes, static_cast<std::uint32_t>(value));
 }
 
 }  // namespace quadrille::postgres

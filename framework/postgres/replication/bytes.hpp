@@ -31,6 +31,7 @@ class ByteReader {
 };
 
 /// Appends a number, big-endian.
+void put_u32(std::string& bytes, std::uint32_t value);
 void put_u64(std::string& bytes, std::uint64_t value);
 
 }  // namespace quadrille::postgres
