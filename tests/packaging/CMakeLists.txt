@@ -1,6 +1,6 @@
 quadrille_tests(packaging_tests IN system_test
   SOURCES checks_test.cpp setup_test.cpp shared_servers_test.cpp tutorial_test.cpp first_use_test.cpp
-  DEPS quadrille::embedded quadrille::validators nlohmann_json::nlohmann_json)
+  DEPS quadrille::embedded quadrille::validators QuadrilleDep::pqxx nlohmann_json::nlohmann_json)
 target_compile_definitions(packaging_tests PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
 
 add_test(NAME QuickStart.RunsChangesRepairsAndExtendsTheExample COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/quickstart ${PROJECT_BINARY_DIR})

@@ -2,8 +2,10 @@
 #include "local_servers/embedded/probe.hpp"
 #include "support/program.hpp"
 #include "support/shared_postgres.hpp"
+#include "support/temporary_database.hpp"
 
 #include <gtest/gtest.h>
+#include <pqxx/pqxx>
 
 #include <cstdlib>
 #include <fstream>
@@ -65,6 +67,19 @@ TEST_F(SharedServers, KilledOrReconfiguredServerIsReplaced) {
   lease()->kill();
   EXPECT_EQ(psql(*lease(), "ALTER SYSTEM SET work_mem = '77MB'"), "");
   EXPECT_EQ(psql(*lease(), "SELECT count(*) FROM pg_file_settings WHERE name = 'work_mem'"), "0\n");
+}
+
+TEST(GeneratedPasswords, NeedOneIterationAndStillKeepOthersOut) {
+  const support::TemporaryDatabase database;
+  for (const auto& url : {database.owner_url(), database.service_url()}) {
+    EXPECT_NO_THROW(pqxx::connection{url});
+    EXPECT_THROW(pqxx::connection{url + "0"}, pqxx::broken_connection);
+  }
+  pqxx::connection owner(database.owner_url());
+  EXPECT_EQ(pqxx::nontransaction(owner)
+                .exec("SELECT count(*) FROM pg_authid WHERE rolpassword LIKE 'SCRAM-SHA-256$1:%'")[0][0]
+                .as<int>(),
+            2);
 }
 
 }  // namespace

@@ -7,7 +7,7 @@ quadrille_library(test_support
   SOURCES shared_postgres.cpp temporary_database.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tests
   DEPS quadrille::core quadrille::embedded
-  PRIVATE quadrille::migrate QuadrilleDep::pqxx)
+  PRIVATE quadrille::dev quadrille::migrate QuadrilleDep::pqxx)
 quadrille_program(with-shared-servers SOURCES with_shared_servers.cpp DEPS quadrille::test_support QuadrilleDep::pqxx)
 
 quadrille_library(tcp_link SOURCES tcp_link.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tests DEPS Threads::Threads)

@@ -1,5 +1,7 @@
 #include "support/temporary_database.hpp"
 
+#include "core/uuid.hpp"
+#include "local_servers/dev/provision.hpp"
 #include "migrate/migrate.hpp"
 #include "support/shared_postgres.hpp"
 
@@ -8,12 +10,9 @@
 namespace quadrille::support {
 namespace {
 
-constexpr const char* password = "of-a-temporary-server";
-
-void execute(const std::string& url, const std::string& statement) {
-  pqxx::connection connection(url);
-  pqxx::nontransaction work(connection);
-  work.exec(statement);
+const std::string& password() {
+  static const auto generated = new_uuid();
+  return generated;
 }
 
 }  // namespace
@@ -26,12 +25,15 @@ embedded::PostgresServer& postgres() {
 TemporaryDatabase::TemporaryDatabase() {
   static int count = 0;
   name_ = "test_" + std::to_string(++count);
-  execute(postgres().conninfo("postgres"), "CREATE DATABASE " + name_ + " TEMPLATE " + migrated_template);
-  migrate::grant_service_role(owner_url(), role, password);
+  pqxx::connection connection(postgres().conninfo("postgres"));
+  pqxx::nontransaction work(connection);
+  dev::ensure_database(work, name_, migrated_template);
+  dev::ensure_role(work, role, password());
+  migrate::admit_service_role(owner_url(), role);
 }
 
 std::string TemporaryDatabase::owner_url() const { return postgres().conninfo(name_); }
 
-std::string TemporaryDatabase::service_url() const { return postgres().conninfo(name_, role, password); }
+std::string TemporaryDatabase::service_url() const { return postgres().conninfo(name_, role, password()); }
 
 }  // namespace quadrille::support

@@ -1,6 +1,7 @@
 #include "local_servers/dev/system.hpp"
 
 #include "core/uuid.hpp"
+#include "local_servers/dev/provision.hpp"
 #include "local_servers/embedded/private_file.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "migrate/log_tailing.hpp"
@@ -15,17 +16,6 @@
 
 namespace quadrille::dev {
 namespace {
-
-/// Its role owns the database, so that the program can make what it needs.
-void own_database(const std::string& server_url, const std::string& name, const std::string& password) {
-  pqxx::connection connection(server_url);
-  pqxx::nontransaction work(connection);
-  const auto role = work.quote_name(name);
-  if (work.exec("SELECT FROM pg_roles WHERE rolname = " + work.quote(name)).empty())
-    work.exec("CREATE ROLE " + role + " LOGIN");
-  work.exec("ALTER ROLE " + role + " PASSWORD " + work.quote(password));
-  work.exec("ALTER DATABASE " + role + " OWNER TO " + role);
-}
 
 /// The address with another port, where the participant has one. `before_port` is what stands before it: the digits
 /// alone may be part of a password.
@@ -65,19 +55,20 @@ System::System(Options options) : options_(std::move(options)) {
 
 void System::prepare_database(const ServiceSpec& service) {
   const auto& name = service.participant;
-  {
-    pqxx::connection connection(postgres_->conninfo("postgres"));
-    pqxx::nontransaction work(connection);
-    if (work.exec("SELECT FROM pg_database WHERE datname = " + work.quote(name)).empty())
-      work.exec("CREATE DATABASE " + work.quote_name(name) + " TEMPLATE " +
-                work.quote_name(service.owns_schema ? "template1" : options_.database_template));
-  }
+  pqxx::connection connection(postgres_->conninfo("postgres"));
+  pqxx::nontransaction work(connection);
+  ensure_database(work, name, service.owns_schema ? "template1" : options_.database_template);
   passwords_[name] = options_.password(name);
-  if (service.owns_schema) return own_database(postgres_->conninfo("postgres"), name, passwords_[name]);
+  if (service.owns_schema) {
+    ensure_role(work, name, passwords_[name]);
+    work.exec("ALTER DATABASE " + work.quote_name(name) + " OWNER TO " + work.quote_name(name));
+    return;
+  }
   const auto url = owner_url(name);
   migrate::apply(
       url, migrate::find(options_.migrations.empty() ? migrate::default_folder() : options_.migrations, name), false);
-  migrate::grant_service_role(url, name, passwords_[name]);
+  ensure_role(work, name, passwords_[name]);
+  migrate::admit_service_role(url, name);
   if (options_.log_tailing) migrate::prepare_log_tailing(url, name);
 }
 

@@ -1,5 +1,6 @@
 quadrille_library(embedded
   SOURCES child_process.cpp nats_cluster.cpp nats_server.cpp postgres_server.cpp private_file.cpp probe.cpp reserve_port.cpp
+          scram_secret.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::core quadrille::temporary
-  PRIVATE QuadrilleDep::pq QuadrilleDep::httplib)
+  PRIVATE OpenSSL::Crypto QuadrilleDep::pq QuadrilleDep::httplib)

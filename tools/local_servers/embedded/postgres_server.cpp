@@ -3,6 +3,7 @@
 #include "core/uuid.hpp"
 #include "local_servers/embedded/private_file.hpp"
 #include "local_servers/embedded/probe.hpp"
+#include "local_servers/embedded/scram_secret.hpp"
 
 #include <libpq-fe.h>
 
@@ -197,10 +198,14 @@ void PostgresServer::make_cluster() {
 }
 
 void PostgresServer::initialize() const {
-  const auto password_file = options_.folder / "password";
+  const auto secret_file = options_.folder / "scram-secret";
+  write_private(secret_file, scram_secret(password_));
+  if (user_) give_to(secret_file, *user_);
   auto initdb = run({"initdb", "-D", (options_.folder / "data").string(), "-U", "postgres", "-A", "scram-sha-256",
-                     "--pwfile", password_file.string(), "-E", "UTF8", "--no-locale", "--no-sync"});
-  if (initdb.wait(patience) != 0) throw std::runtime_error("initdb failed:\n" + tail(log()));
+                     "--pwfile", secret_file.string(), "-E", "UTF8", "--no-locale", "--no-sync"});
+  const auto exit_code = initdb.wait(patience);
+  std::filesystem::remove(secret_file);
+  if (exit_code != 0) throw std::runtime_error("initdb failed:\n" + tail(log()));
 }
 
 void PostgresServer::start() {
