@@ -54,3 +54,7 @@ function(quadrille_checkout_variant target)
   quadrille_library(${target} SOURCES ${PROJECT_SOURCE_DIR}/services/orchestrated/checkout.cpp
     INCLUDE ${PROJECT_SOURCE_DIR}/services DEPS ${target}_contract quadrille::api quadrille::orchestrator)
 endfunction()
+
+add_library(precompiled_instances OBJECT EXCLUDE_FROM_ALL precompiled.cpp)
+target_link_libraries(precompiled_instances PRIVATE quadrille::test_support GTest::gmock nlohmann_json::nlohmann_json)
+set_target_properties(precompiled_instances PROPERTIES QUADRILLE_PROFILE plain)

@@ -9,11 +9,14 @@ set(quadrille_library_headers
   google/protobuf/generated_message_reflection.h google/protobuf/reflection_ops.h google/protobuf/text_format.h
   google/protobuf/timestamp.pb.h google/protobuf/util/json_util.h google/protobuf/wire_format.h nlohmann/json.hpp)
 
-# quadrille_profile(NAME FLAGS ... [HEADERS ...] [DEPS ...]): compiler flags and a header precompiled with them.
+# quadrille_profile(NAME FLAGS ... [HEADERS ...] [INSTANCES ...] [DEPS ...]): compiler flags and a header precompiled with them.
+# INSTANCES are files like common_instances.hpp.
 function(quadrille_profile name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "FLAGS;HEADERS;DEPS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "FLAGS;HEADERS;INSTANCES;DEPS")
   set(target quadrille_${name}_headers)
   set(source ${CMAKE_CURRENT_BINARY_DIR}/${target}.cpp)
+  set(folder ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir)
+  file(MAKE_DIRECTORY ${folder})
   file(CONFIGURE OUTPUT ${source} CONTENT "")
   add_library(${target} OBJECT EXCLUDE_FROM_ALL ${source})
   # A precompiled header records the paths of its build folder, so ccache must not hand it to another one.
@@ -23,9 +26,17 @@ function(quadrille_profile name)
   target_link_libraries(${target} PRIVATE protobuf::libprotobuf nlohmann_json::nlohmann_json ${arg_DEPS})
   set(headers ${quadrille_library_headers} ${arg_HEADERS})
   list(TRANSFORM headers REPLACE ".+" "<\\0>")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)  # g++ would instantiate the templates again in every unit
+    foreach(file ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/common_instances.hpp ${arg_INSTANCES})
+      # Including a copy by its name keeps the path of the checkout out of ccache's hash.
+      configure_file(${file} ${folder}/ COPYONLY)
+      cmake_path(GET file FILENAME copy)
+      list(APPEND headers "\"${copy}\"")
+    endforeach()
+  endif()
   target_precompile_headers(${target} PRIVATE ${headers})
   # ccache hashes this file in place of the precompiled header. It hashes the included headers by itself.
-  file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx${CMAKE_PCH_EXTENSION}.sum CONTENT "${headers}")
+  file(CONFIGURE OUTPUT ${folder}/cmake_pch.hxx${CMAKE_PCH_EXTENSION}.sum CONTENT "${headers}")
 endfunction()
 
 # Gives each target in FOLDER and below the profile in its QUADRILLE_PROFILE property, or else that of its folder.
@@ -74,6 +85,7 @@ function(quadrille_precompile)
   quadrille_profile(unoptimised FLAGS -O0 -fPIC)
   if(QUADRILLE_TESTS)
     quadrille_profile(test FLAGS -O0 -fPIC HEADERS gmock/gmock.h gtest/gtest.h httplib.h pqxx/pqxx
+      INSTANCES ${PROJECT_SOURCE_DIR}/tests/support/common_assertions.hpp
       DEPS GTest::gmock QuadrilleDep::httplib QuadrilleDep::pqxx)
   endif()
   quadrille_apply_profiles(${PROJECT_SOURCE_DIR})
