@@ -69,6 +69,12 @@ TEST_F(SharedServers, KilledOrReconfiguredServerIsReplaced) {
   EXPECT_EQ(psql(*lease(), "SELECT count(*) FROM pg_file_settings WHERE name = 'work_mem'"), "0\n");
 }
 
+TEST(TestServers, KeepSharedMemoryInTheirFolderWhereItIsRemovedAfterAKill) {
+  const auto server = support::lease_postgres();
+  pqxx::connection connection(server->conninfo("postgres"));
+  EXPECT_FALSE(pqxx::nontransaction(connection).exec("SELECT pg_ls_dir('pg_dynshmem')").empty());
+}
+
 TEST(GeneratedPasswords, NeedOneIterationAndStillKeepOthersOut) {
   const support::TemporaryDatabase database;
   for (const auto& url : {database.owner_url(), database.service_url()}) {

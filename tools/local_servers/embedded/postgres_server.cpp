@@ -217,6 +217,8 @@ void PostgresServer::start() {
     // What a test writes outlives every process, but need not outlive the machine.
     if (template_folder(binaries_)) settings["fsync"] = "off";
   }
+  // Tests kill servers, which then leave the default kind of segment in /dev/shm until the machine restarts.
+  if (template_folder(binaries_)) settings["dynamic_shared_memory_type"] = "mmap";
   settings["listen_addresses"] = "127.0.0.1";
   settings["unix_socket_directories"] = "";  // its path would have to be short
   for (const auto& [name, value] : options_.settings) settings[name] = value;
