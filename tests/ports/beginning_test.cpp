@@ -216,6 +216,20 @@ TEST_P(BeginsWithNewEvents, AndItsConsumersAreTheSameAfterTheBrokerWasRestarted)
   EXPECT_TRUE(eventually([&] { return version_applied(stream_) == 2; }));
 }
 
+TEST_P(BeginsWithNewEvents, AndMissesNothingIfItsConsumerIsLostBeforeItHasReceivedAnything) {
+  const auto topology = contract::topology_of(part().declared());
+  runtime::subscribe_durably(ports_->store(), ports_->broker(), topology);
+  send(placed("a", 1));
+  ports_->delete_durable(durable_);
+  runtime::subscribe_durably(ports_->store(), ports_->broker(), topology);
+  const auto progress = ports_->broker().progress(std::span(&durable_, 1));
+  ASSERT_EQ(progress.size(), 1U);
+  ASSERT_EQ(progress.front().pending, 1U);
+  run();
+  EXPECT_TRUE(eventually([&] { return version_applied(stream_) == 1; }));
+  EXPECT_EQ(payment_.calls, 1);
+}
+
 TEST_P(BeginsWithNewEvents, AndMissesNothingWhereItMakesItsConsumerAgain) {
   deploy();
   run();

@@ -3,6 +3,7 @@
 #include "core/republished.hpp"
 #include "core/subject.hpp"
 #include "core/time_text.hpp"
+#include "quadrille/error.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -23,14 +24,46 @@ bool same_begin(const std::string& first, const std::string& other) {
   return one && two && std::chrono::abs(*one - *two) < std::chrono::seconds(1);
 }
 
+/// Empty for a consumer without a record.
+std::map<std::string, std::string> recorded_beginnings(Store& store, std::span<const std::string> consumers) {
+  std::map<std::string, std::string> unknown;
+  for (const auto& name : consumers) unknown[name] = "";
+  return store.begin()->inbox().note_durables(unknown);  // not committed: nothing is noted
+}
+
+/// Returns the beginnings that the broker reports, which may not be all. An earlier record stays.
+std::map<std::string, std::string> record_beginnings(Store& store, Broker& broker,
+                                                     std::span<const std::string> consumers) {
+  std::map<std::string, std::string> made;
+  for (const auto& progress : broker.progress(consumers)) made[progress.name] = progress.since;
+  if (made.empty()) return made;
+  const auto transaction = store.begin();
+  static_cast<void>(transaction->inbox().note_durables(made));
+  transaction->commit();
+  return made;
+}
+
 }  // namespace
 
 void begin_where_it_did(Store& store, Topology& topology) {
-  std::map<std::string, std::string> unknown;
-  for (const auto& consumer : topology.consumers) unknown[consumer.name] = "";
-  const auto transaction = store.begin();  // not committed: nothing is noted
-  const auto since = transaction->inbox().note_durables(unknown);
+  std::vector<std::string> names;
+  names.reserve(topology.consumers.size());
+  for (const auto& consumer : topology.consumers) names.push_back(consumer.name);
+  const auto since = recorded_beginnings(store, names);
   for (auto& consumer : topology.consumers) consumer.since = since.at(consumer.name);
+}
+
+void subscribe_durably(Store& store, Broker& broker, Topology topology) {
+  constexpr int most_inquiries = 20;
+  for (int inquiries = 0; inquiries < most_inquiries; ++inquiries) {
+    begin_where_it_did(store, topology);
+    broker.ensure(topology);
+    std::vector<std::string> unrecorded;
+    for (const auto& consumer : topology.consumers)
+      if (!consumer.from_beginning && consumer.since.empty()) unrecorded.push_back(consumer.name);
+    if (unrecorded.empty() || record_beginnings(store, broker, unrecorded).size() == unrecorded.size()) return;
+  }
+  throw Error(Disposition::retry, "NATS does not report the consumers of stream " + topology.stream);
 }
 
 void Beginning::note(const Layout& layout) {
@@ -39,18 +72,12 @@ void Beginning::note(const Layout& layout) {
   for (const auto& context : part_.declared().hears)
     for (std::uint32_t lane = 0; lane < layout.partitions; ++lane)
       names.push_back(consumer_name(part_.name(), context, lane));
-  std::map<std::string, std::string> made;
-  for (const auto& progress : broker_.progress(names)) made[progress.name] = progress.since;
-  if (!made.empty()) {
-    const auto transaction = store_.begin();
-    const auto first = transaction->inbox().note_durables(made);
-    transaction->commit();
-    since_ = first;
-    for (const auto& [name, time] : made)
-      if (!same_begin(first.at(name), time))
-        log_.warn("consumer " + name + " begins at " + time + ", and this participant began at " + first.at(name) +
-                  ": events published in between are not consumed, and streams that begin with a gap there are parked");
-  }
+  const auto made = record_beginnings(store_, broker_, names);
+  since_ = recorded_beginnings(store_, names);
+  for (const auto& [name, first] : since_)
+    if (const auto time = made.find(name); time != made.end() && !same_begin(first, time->second))
+      log_.warn("consumer " + name + " begins at " + time->second + ", and this participant began at " + first +
+                ": events published in between are not consumed, and streams that begin with a gap there are parked");
   noted_ = true;
 }
 

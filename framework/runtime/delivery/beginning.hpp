@@ -10,6 +10,11 @@ namespace quadrille::runtime {
 /// A consumer that somebody has deleted is made again where the participant began: the inbox drops what comes twice.
 void begin_where_it_did(Store& store, Topology& topology);
 
+/// Creates what is missing of the topology, and returns once the store has recorded where each consumer began. Without
+/// that record, a lost consumer would be created again after the events that it has not delivered. Throws what the
+/// store and the broker throw, and Error(retry) if the broker does not report its consumers.
+void subscribe_durably(Store& store, Broker& broker, Topology topology);
+
 /// Where the streams begin for a participant that starts with new events. That the first version it sees of a stream is
 /// not the first tells nothing: the older ones may have been published before it listened, or may be in the hands of a
 /// process that is frozen. So it asks the broker. One thread notes; any may ask.

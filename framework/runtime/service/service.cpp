@@ -13,8 +13,7 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
     : settings_(settings), metered_(broker, instruments.metrics) {
   auto topology = contract::topology_of(part.declared(), broker.layout());
   topology.replicas = settings.replicas;
-  begin_where_it_did(store, topology);
-  broker.ensure(topology);
+  subscribe_durably(store, broker, topology);
   loops_.emplace(
       part, Loops::Ports{store, source, broker, metered_, clock}, log, instruments, stopper,
       Loops::Settings{.instance = settings.instance,
