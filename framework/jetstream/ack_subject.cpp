@@ -29,7 +29,8 @@ std::optional<AckSubject> parse_ack_subject(std::string_view subject) {
   const std::size_t consumer = tokens.size() == tokens_of_first_form ? 3 : 5;
   AckSubject parsed{std::string(tokens[consumer])};
   if (!read(tokens[consumer + 1], parsed.deliveries) || !read(tokens[consumer + 2], parsed.sequence) ||
-      !read(tokens[consumer + 4], parsed.published_ns) || !read(tokens[consumer + 5], parsed.pending))
+      !read(tokens[consumer + 3], parsed.consumer_sequence) || !read(tokens[consumer + 4], parsed.published_ns) ||
+      !read(tokens[consumer + 5], parsed.pending))
     return std::nullopt;
   return parsed;
 }

@@ -14,6 +14,7 @@ struct AckSubject {
   std::string consumer;
   std::uint32_t deliveries = 0;
   std::uint64_t sequence = 0;
+  std::uint64_t consumer_sequence = 0;
   std::uint64_t pending = 0;      ///< behind it, not delivered then
   std::int64_t published_ns = 0;  ///< when the server stored it, since 1970
 };

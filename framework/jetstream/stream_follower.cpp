@@ -2,15 +2,21 @@
 
 #include "jetstream/ack_subject.hpp"
 #include "jetstream/connection.hpp"
-#include "jetstream/translate.hpp"
+#include "jetstream/push_consumer.hpp"
 #include "jetstream/wire.hpp"
 
 #include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <thread>
 
 namespace quadrille::jetstream {
 namespace {
 
 constexpr std::chrono::milliseconds info_patience{5'000};
+constexpr std::chrono::milliseconds between_attempts{100};
+constexpr std::chrono::seconds shortest_silence = 4 * PushConsumer::heartbeat;
+constexpr std::chrono::seconds longest_silence{64};
 
 TimePoint time_of(const AckSubject& place) {
   return TimePoint(std::chrono::duration_cast<TimePoint::duration>(std::chrono::nanoseconds(place.published_ns)));
@@ -19,63 +25,45 @@ TimePoint time_of(const AckSubject& place) {
 }  // namespace
 
 struct StreamFollower::Parts {
-  /// A connection with what is received over it.
-  struct Line {
-    explicit Line(const JetStreamSettings& settings) : connection(settings, "read", true) {
-      jsOptions options;
-      check(jsOptions_Init(&options), "make JetStream options");
-      if (!settings.domain.empty()) options.Domain = settings.domain.c_str();
-      jsCtx* raw = nullptr;
-      check(natsConnection_JetStream(&raw, connection.get(), &options), "use JetStream");
-      context = JetStreamContext(raw);
-    }
+  using Clock = std::chrono::steady_clock;
 
-    // Ends after its connection, and so does not ask the server to delete its consumer, which who may only read may
-    // not, and would wait for in vain: a consumer without a name vanishes by itself.
-    Subscription subscription;
-    Connection connection;
-    JetStreamContext context;
-  };
-
-  Parts(const JetStreamSettings& given, std::string stream_name, std::string subject_filter, std::size_t most)
+  Parts(const JetStreamSettings& given, std::string stream_name, std::string subject_filter)
       : settings(given),
         stream(std::move(stream_name)),
         filter(std::move(subject_filter)),
-        buffer(most),
-        line(std::make_unique<Line>(settings)) {}
+        connection(std::make_unique<Connection>(settings, "read", true)) {}
 
   void subscribe() {
-    // Over a new line: the library does not bear a subscription to end while much comes in for it.
-    if (line->subscription) line = std::make_unique<Line>(settings);
-    generation = line->connection.generation();
-    jsSubOptions options;
-    check(jsSubOptions_Init(&options), "make options");
-    options.Stream = stream.c_str();
-    options.Ordered = true;
-    options.Config.DeliverPolicy = js_DeliverByStartSequence;
-    options.Config.OptStartSeq = last_time && next > 1 ? next - 1 : next;
-    natsSubscription* raw = nullptr;
-    check(js_SubscribeSync(&raw, line->context.get(), filter.c_str(), nullptr, &options, nullptr),
-          "read stream " + stream);
-    line->subscription = Subscription(raw);
-    // Bounded by the server's flow control and is_full(), not by dropping what does not fit.
-    check(natsSubscription_SetPendingLimits(line->subscription.get(), -1, -1), "read without limits");
+    consumer.reset();
+    if (natsConnection_IsClosed(connection->get())) connection = std::make_unique<Connection>(settings, "read", true);
+    consumer.emplace(*connection, stream, filter, last_time && next > 1 ? next - 1 : next);
   }
 
-  /// The server waits when much is on the way, but every heartbeat that finds it waiting has the client let it go on:
-  /// for a reader that is slower than that, the whole stream would pile up here.
-  [[nodiscard]] bool is_full() const {
-    int messages = 0;
-    int bytes = 0;
-    return natsSubscription_GetPending(line->subscription.get(), &messages, &bytes) == NATS_OK &&
-           static_cast<std::size_t>(bytes) > buffer;
+  /// Replaces a consumer that is broken or lost. Returns false if there is none until `end`.
+  [[nodiscard]] bool has_consumer(Clock::time_point end) {
+    if (consumer && consumer->silence() > tolerated_silence && connection->connected()) {
+      // One large message on a slow link looks like silence too, so the next consumer gets more time.
+      tolerated_silence = std::min(tolerated_silence * 2, longest_silence);
+      consumer.reset();
+    }
+    while (!consumer || consumer->broken()) {
+      std::this_thread::sleep_until(std::min(next_attempt, end));
+      if (Clock::now() < next_attempt) return false;
+      try {
+        if (!natsConnection_IsReconnecting(connection->get())) subscribe();
+      } catch (const Error&) {
+        consumer.reset();
+      }
+      next_attempt = Clock::now() + between_attempts;
+    }
+    return true;
   }
 
   /// Nothing where the server does not answer, or only in part; Error(stop) where it says no.
   [[nodiscard]] std::optional<nlohmann::json> stream_info(const std::string& question) const {
     nlohmann::json answer;
     try {
-      const auto text = line->connection.request("$JS.API.STREAM.INFO." + stream, question, info_patience);
+      const auto text = connection->request("$JS.API.STREAM.INFO." + stream, question, info_patience);
       answer = nlohmann::json::parse(text, nullptr, false);
     } catch (const Error&) {
       return std::nullopt;
@@ -89,19 +77,19 @@ struct StreamFollower::Parts {
   const JetStreamSettings settings;
   const std::string stream;
   const std::string filter;
-  const std::size_t buffer;
-  std::unique_ptr<Line> line;
+  std::unique_ptr<Connection> connection;
+  std::optional<PushConsumer> consumer;
+  std::chrono::seconds tolerated_silence = shortest_silence;
+  Clock::time_point next_attempt;
   std::uint64_t next = 1;
-  std::uint64_t generation = 0;
   std::optional<TimePoint> last_time;  ///< of the message before `next`, after resume_after()
   bool diverged = false;
   bool drained = false;
   std::uint64_t left_out = 0;
 };
 
-StreamFollower::StreamFollower(const JetStreamSettings& settings, std::string stream, std::string filter,
-                               std::size_t buffer)
-    : parts_(std::make_unique<Parts>(settings, std::move(stream), std::move(filter), buffer)) {}
+StreamFollower::StreamFollower(const JetStreamSettings& settings, std::string stream, std::string filter)
+    : parts_(std::make_unique<Parts>(settings, std::move(stream), std::move(filter))) {}
 
 StreamFollower::~StreamFollower() = default;
 
@@ -142,41 +130,30 @@ bool StreamFollower::diverged() const { return parts_->diverged; }
 /// Hands over up to `most` messages with their places.
 template <class Hand>
 void StreamFollower::each(std::size_t most, std::chrono::milliseconds longest, const Hand& hand) {
-  std::size_t taken = 0;
   auto& parts = *parts_;
-  if (parts.generation != parts.line->connection.generation() || parts.is_full()) {
-    try {
-      parts.subscribe();
-    } catch (const Error&) {
-      parts.generation = ~parts.line->connection.generation();  // not yet: again next time
-      return;
+  auto end = Parts::Clock::now() + longest;
+  for (std::size_t taken = 0; taken < most && !parts.diverged && parts.has_consumer(end);) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - Parts::Clock::now());
+    const auto received = parts.consumer->next(std::min<std::chrono::milliseconds>(left, PushConsumer::heartbeat));
+    if (!received) {
+      // After a control message, more may be waiting.
+      if (parts.consumer->silence() > Parts::Clock::duration::zero() && Parts::Clock::now() >= end) return;
+      continue;
     }
-  }
-  while (taken < most && !parts.diverged) {
-    natsMsg* raw = nullptr;
-    const auto status =
-        natsSubscription_NextMsg(&raw, parts.line->subscription.get(), taken == 0 ? longest.count() : 1);
-    if (status == NATS_TIMEOUT || status == NATS_CONNECTION_DISCONNECTED) break;
-    if (status != NATS_OK) {  // the subscription has ended: the server has lost what was behind it
-      parts.generation = ~parts.line->connection.generation();
-      break;
-    }
-    const Msg message(raw);
-    const auto place = parse_ack_subject(natsMsg_GetReply(raw));
-    if (!place) continue;
+    parts.tolerated_silence = shortest_silence;
+    const auto& place = received->place;
     if (parts.last_time) {
-      if (parts.generation != parts.line->connection.generation()) break;  // the next call checks first
-      if (place->sequence + 1 == parts.next) {
-        parts.diverged = *parts.last_time != TimePoint{} && *parts.last_time != time_of(*place);
-        parts.drained = place->pending == 0;
+      if (place.sequence + 1 == parts.next) {
+        parts.diverged = *parts.last_time != TimePoint{} && *parts.last_time != time_of(place);
+        parts.drained = place.pending == 0;
       }
-      if (place->sequence + 1 >= parts.next) parts.last_time = time_of(*place);
+      if (place.sequence + 1 >= parts.next) parts.last_time = time_of(place);
     }
-    if (place->sequence < parts.next) continue;
-    parts.next = place->sequence + 1;
-    parts.drained = place->pending == 0;
-    hand(raw, *place);
-    ++taken;
+    if (place.sequence < parts.next) continue;
+    parts.next = place.sequence + 1;
+    parts.drained = place.pending == 0;
+    hand(received->message.get(), place);
+    if (taken++ == 0) end = Parts::Clock::now();
   }
 }
 

@@ -18,11 +18,8 @@ namespace quadrille::jetstream {
 /// server, and who reads remembers how far. For tools and projections. Used by one thread.
 class StreamFollower {
  public:
-  static constexpr std::size_t usual_buffer = 128 << 20;
-  /// `buffer`: bytes that were received and not handed out yet, about; however slow the reader. Throws Error(stop) that
-  /// names the server, without its password, when it cannot be reached.
-  StreamFollower(const JetStreamSettings& settings, std::string stream, std::string filter,
-                 std::size_t buffer = usual_buffer);
+  /// Throws Error(stop) that names the server, without its password, when it cannot be reached.
+  StreamFollower(const JetStreamSettings& settings, std::string stream, std::string filter);
   ~StreamFollower();
   StreamFollower(const StreamFollower&) = delete;
   StreamFollower& operator=(const StreamFollower&) = delete;
@@ -47,8 +44,8 @@ class StreamFollower {
   void resume_after(std::uint64_t sequence, TimePoint published_at);
   /// True if that check found another message. Nothing is received until the next start.
   [[nodiscard]] bool diverged() const;
-  /// Up to `most`, waiting up to `longest` for the first. Empty also while the server is away. After a reconnect it
-  /// goes on behind the last one handed out.
+  /// Up to `most`, waiting up to `longest` for the first. Empty also while the server is away. After a reconnect, a
+  /// lost message or a lost consumer it goes on behind the last one handed out.
   [[nodiscard]] std::vector<Delivery> receive(std::size_t most, std::chrono::milliseconds longest);
   /// The same as events, one after the other without keeping any, which is quicker; messages that are no events are
   /// left out, and counted. The sequence of the last message, whatever it was; nothing where there was none.

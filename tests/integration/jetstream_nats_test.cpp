@@ -1,6 +1,5 @@
 #include "integration/jetstream_fixture.hpp"
 #include "jetstream/ack_subject.hpp"
-#include "jetstream/stream_follower.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/raw_client.hpp"
 
@@ -172,24 +171,6 @@ TEST_F(JetStream, ReadsAStreamForToolsAndLeavesNothingBehind) {
   EXPECT_EQ(read.size(), 3U);
 }
 
-TEST_F(JetStream, KeepsLittleForASlowReaderAndLeavesNothingOut) {
-  const embedded::NatsServer server({.folder = folder_.path()});
-  const auto broker = connect(server.url());
-  broker->ensure({});
-  constexpr int all = 3'000;
-  std::vector<Message> messages;
-  for (int i = 0; i < all; ++i)
-    messages.push_back({"evt.1.order.order.E", {{"Nats-Msg-Id", std::to_string(i)}}, std::string(1'000, 'x')});
-  for (const auto answer : broker->publish(messages)) ASSERT_EQ(answer, Published::stored);
-  constexpr std::size_t buffer = 100'000;  // of three megabytes
-  jetstream::StreamFollower follower({.url = server.url(), .client_name = "tester"}, "EVT", "evt.>", buffer);
-  follower.start_at(1);
-  std::uint64_t next = 1;
-  while (next <= all)
-    for (const auto& delivery : follower.receive(500, seconds(10))) EXPECT_EQ(delivery.sequence, next++);
-  EXPECT_TRUE(follower.drained());
-}
-
 TEST_F(JetStream, HasNoMoreInItsHandsThanThereIsRoomForHoweverLargeTheMessages) {
   const embedded::NatsServer server({.folder = folder_.path()});
   const auto broker = connect(server.url());
@@ -252,6 +233,7 @@ TEST(AckSubject, IsReadInBothItsForms) {
   EXPECT_EQ(first->consumer, "payment-order-3");
   EXPECT_EQ(first->deliveries, 2U);
   EXPECT_EQ(first->sequence, 17U);
+  EXPECT_EQ(first->consumer_sequence, 9U);
   EXPECT_EQ(first->published_ns, 1'796'122'091'000'000'000);
   const auto second =
       jetstream::parse_ack_subject("$JS.ACK._.hash.EVT.payment-order-3.2.17.9.1796122091000000000.5.random");

@@ -90,7 +90,7 @@ TcpLink::~TcpLink() {
   ::close(listener_);
 }
 
-void TcpLink::run(const std::stop_token& stopping) const {
+void TcpLink::run(const std::stop_token& stopping) {
   constexpr int between_looks = 20;
   std::list<Pair> pairs;
   while (!stopping.stop_requested()) {
@@ -111,8 +111,12 @@ void TcpLink::run(const std::stop_token& stopping) const {
       const auto status = ::connect(pair.far.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address);
       if (status != 0 && errno != EINPROGRESS) pairs.pop_back();
     }
-    std::erase_if(pairs, [](Pair& pair) {
-      return !pump(pair.near, pair.far, pair.to_far) || !pump(pair.far, pair.near, pair.to_near);
+    std::erase_if(pairs, [&](Pair& pair) {
+      if (!pump(pair.near, pair.far, pair.to_far)) return true;
+      if (state != State::losing) return !pump(pair.far, pair.near, pair.to_near);
+      const auto dropped = ::recv(pair.far.fd(), nullptr, piece, MSG_TRUNC);
+      if (dropped > 0) lost_ += static_cast<std::size_t>(dropped);
+      return dropped == 0;
     });
     std::vector<pollfd> waiting{{listener_, POLLIN, 0}};
     for (const auto& pair : pairs) {

@@ -23,17 +23,20 @@ class TcpLink {
     cut,      ///< what is there is closed, and nothing new gets through
     stalled,  ///< nobody is told anything: connections stay, and no byte moves
     slow,     ///< every piece takes `slowness` longer
+    losing,   ///< connections stay, and what the server sends is dropped
   };
   static constexpr std::chrono::milliseconds slowness{40};
   void set(State state) { state_ = state; }
+  [[nodiscard]] std::size_t bytes_lost() const { return lost_; }
 
  private:
-  void run(const std::stop_token& stopping) const;
+  void run(const std::stop_token& stopping);
 
   int listener_ = -1;
   int port_ = 0;
   std::atomic<int> target_{0};
   std::atomic<State> state_{State::open};
+  std::atomic<std::size_t> lost_{0};
   std::jthread thread_;
 };
 

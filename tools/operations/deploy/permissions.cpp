@@ -122,7 +122,7 @@ Lines says(const contract::Model& model, const contract::Participant& participan
 /// lets whoever may make those change a durable by naming it there (secure.md).
 Lines reads(const Layout& layout) {
   const Topology topology;
-  Lines subjects{"$JS.FC.>"};  // flow control of an ordered consumer
+  Lines subjects{"$JS.FC.>"};  // flow control of a push consumer
   for (const auto& stream : {topology.stream, "KV_" + topology.registry}) {
     for (const auto* call :
          {"STREAM.INFO.", "STREAM.MSG.GET.", "DIRECT.GET.", "CONSUMER.CREATE.", "CONSUMER.NAMES.", "CONSUMER.LIST."})

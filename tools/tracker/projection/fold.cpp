@@ -11,7 +11,7 @@ namespace quadrille::tracker {
 namespace {
 
 constexpr std::size_t batch = 2'000;
-/// An ordered consumer that its server has lost says nothing. Longer than any pause of a living one.
+/// A consumer that delivers nothing for this long, although the stream has more, is replaced.
 constexpr std::chrono::seconds silence{5};
 constexpr std::chrono::minutes between_forgetting{10};
 /// Each event of a write postpones the next one by this much. Below a hundred events per second, nothing accumulates.
