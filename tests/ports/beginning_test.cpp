@@ -7,6 +7,7 @@
 #include "local_servers/embedded/probe.hpp"
 #include "postgres/postgres_store.hpp"
 #include "runtime/service/loops.hpp"
+#include "support/scripted_broker.hpp"
 #include "support/temporary_database.hpp"
 #include "unit/runtime/payment_bench.hpp"
 
@@ -228,6 +229,31 @@ TEST_P(BeginsWithNewEvents, AndMissesNothingIfItsConsumerIsLostBeforeItHasReceiv
   run();
   EXPECT_TRUE(eventually([&] { return version_applied(stream_) == 1; }));
   EXPECT_EQ(payment_.calls, 1);
+}
+
+TEST_P(BeginsWithNewEvents, AndMissesNothingIfOneLaneIsLostBeforeItsFirstStart) {
+  const auto topology = contract::topology_of(part().declared());
+  ports_->broker().ensure(topology);
+  send(placed("a", 1));
+  ports_->delete_durable(durable_);
+  runtime::subscribe_durably(ports_->store(), ports_->broker(), topology);
+  const auto progress = ports_->broker().progress(std::span(&durable_, 1));
+  ASSERT_EQ(progress.size(), 1U);
+  EXPECT_EQ(progress.front().pending, 1U);
+}
+
+TEST_P(BeginsWithNewEvents, OnlyAfterTheBrokerHasReportedEveryConsumer) {
+  auto topology = contract::topology_of(part().declared());
+  ports_->broker().ensure(topology);
+  support::ScriptedBroker reticent;
+  EXPECT_THROW(runtime::subscribe_durably(ports_->store(), reticent, topology), Error);
+  reticent.report = [&](auto consumers) {
+    return ports_->broker().progress(consumers.last((consumers.size() + 1) / 2));
+  };
+  runtime::subscribe_durably(ports_->store(), reticent, topology);
+  runtime::begin_where_it_did(ports_->store(), topology);
+  ASSERT_GT(topology.consumers.size(), 2U);
+  for (const auto& consumer : topology.consumers) EXPECT_NE(consumer.since, "") << consumer.name;
 }
 
 TEST_P(BeginsWithNewEvents, AndMissesNothingWhereItMakesItsConsumerAgain) {

@@ -35,7 +35,9 @@ class ScriptedBroker final : public Broker {
                                              std::chrono::milliseconds) override {
     return {};
   }
-  [[nodiscard]] std::vector<ConsumerProgress> progress(std::span<const std::string>) override { return {}; }
+  [[nodiscard]] std::vector<ConsumerProgress> progress(std::span<const std::string> consumers) override {
+    return report ? report(consumers) : std::vector<ConsumerProgress>{};
+  }
   [[nodiscard]] std::size_t max_message_bytes() const override { return 1 << 20; }
   [[nodiscard]] bool connected() const override { return true; }
 
@@ -53,6 +55,7 @@ class ScriptedBroker final : public Broker {
   }
 
   std::function<Published(const Message&)> answer = [](const Message&) { return Published::stored; };
+  std::function<std::vector<ConsumerProgress>(std::span<const std::string>)> report;
 
  private:
   std::mutex publishing_;
