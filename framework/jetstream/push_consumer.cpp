@@ -79,6 +79,7 @@ void PushConsumer::handle_control(natsMsg* message) {
       control_header(message, "Status") != "100" || (!last_sent.empty() && last_sent != std::to_string(delivered_));
   const char* reply = natsMsg_GetReply(message);
   const std::string answer_to(reply != nullptr ? reply : control_header(message, "Nats-Consumer-Stalled"));
+  has_been_idle_ = has_been_idle_ || (!broken_ && answer_to.empty());
   if (!broken_ && answer_to.starts_with("$JS.FC."))
     static_cast<void>(natsConnection_Publish(connection_.get(), answer_to.c_str(), nullptr, 0));
 }

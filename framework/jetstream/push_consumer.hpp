@@ -38,6 +38,8 @@ class PushConsumer {
   [[nodiscard]] bool broken() const { return broken_ || generation_ != connection_.generation(); }
   /// How long the last call of next() found the server silent. A server does not announce that it has lost a consumer.
   [[nodiscard]] std::chrono::steady_clock::duration silence() const { return silence_; }
+  /// True once a heartbeat has said that nothing more is on the way.
+  [[nodiscard]] bool has_been_idle() const { return has_been_idle_; }
 
  private:
   void handle_control(natsMsg* message);
@@ -49,6 +51,7 @@ class PushConsumer {
   std::chrono::steady_clock::time_point heard_at_;
   std::chrono::steady_clock::duration silence_{};
   bool broken_ = false;
+  bool has_been_idle_ = false;
 };
 
 }  // namespace quadrille::jetstream

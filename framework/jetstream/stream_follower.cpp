@@ -34,13 +34,16 @@ struct StreamFollower::Parts {
         connection(std::make_unique<Connection>(settings, "read", true)) {}
 
   void subscribe() {
+    // On the old connection, the server's answer would queue behind everything that it has sent ahead.
+    const bool reconnect = consumer || natsConnection_IsClosed(connection->get());
     consumer.reset();
-    if (natsConnection_IsClosed(connection->get())) connection = std::make_unique<Connection>(settings, "read", true);
+    if (reconnect) connection = std::make_unique<Connection>(settings, "read", true);
     consumer.emplace(*connection, stream, filter, last_time && next > 1 ? next - 1 : next);
   }
 
   /// Replaces a consumer that is broken or lost. Returns false if there is none until `end`.
   [[nodiscard]] bool has_consumer(Clock::time_point end) {
+    if (consumer && consumer->has_been_idle()) tolerated_silence = shortest_silence;
     if (consumer && consumer->silence() > tolerated_silence && connection->connected()) {
       // One large message on a slow link looks like silence too, so the next consumer gets more time.
       tolerated_silence = std::min(tolerated_silence * 2, longest_silence);
@@ -82,7 +85,7 @@ struct StreamFollower::Parts {
   std::chrono::seconds tolerated_silence = shortest_silence;
   Clock::time_point next_attempt;
   std::uint64_t next = 1;
-  std::optional<TimePoint> last_time;  ///< of the message before `next`, after resume_after()
+  std::optional<TimePoint> last_time;  ///< of the message before `next`
   bool diverged = false;
   bool drained = false;
   std::uint64_t left_out = 0;
@@ -140,16 +143,15 @@ void StreamFollower::each(std::size_t most, std::chrono::milliseconds longest, c
       if (parts.consumer->silence() > Parts::Clock::duration::zero() && Parts::Clock::now() >= end) return;
       continue;
     }
-    parts.tolerated_silence = shortest_silence;
     const auto& place = received->place;
-    if (parts.last_time) {
-      if (place.sequence + 1 == parts.next) {
-        parts.diverged = *parts.last_time != TimePoint{} && *parts.last_time != time_of(place);
-        parts.drained = place.pending == 0;
-      }
-      if (place.sequence + 1 >= parts.next) parts.last_time = time_of(place);
+    if (parts.last_time && place.sequence + 1 == parts.next) {
+      parts.diverged = *parts.last_time != TimePoint{} && *parts.last_time != time_of(place);
+      parts.drained = place.pending == 0 && !parts.diverged;
+      parts.last_time = time_of(place);
     }
     if (place.sequence < parts.next) continue;
+    parts.tolerated_silence = shortest_silence;
+    parts.last_time = time_of(place);
     parts.next = place.sequence + 1;
     parts.drained = place.pending == 0;
     hand(received->message.get(), place);

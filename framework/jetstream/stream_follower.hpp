@@ -39,10 +39,11 @@ class StreamFollower {
   /// Reads from this sequence on; what was received before and not handed out yet is dropped. Throws Error(retry) when
   /// the server does not answer.
   void start_at(std::uint64_t sequence);
-  /// Like start_at(sequence + 1), but checks now and after each reconnect that the last message read is still in its
-  /// place. `published_at` is that message's time; the epoch if it is unknown.
+  /// Like start_at(sequence + 1), but first checks that the message at `sequence` is the one that was read.
+  /// `published_at` is that message's time; the epoch if it is unknown.
   void resume_after(std::uint64_t sequence, TimePoint published_at);
-  /// True if that check found another message. Nothing is received until the next start.
+  /// True if that check, which is repeated after every interruption, found another message: the stream was replaced.
+  /// Nothing is received until the next start.
   [[nodiscard]] bool diverged() const;
   /// Up to `most`, waiting up to `longest` for the first. Empty also while the server is away. After a reconnect, a
   /// lost message or a lost consumer it goes on behind the last one handed out.

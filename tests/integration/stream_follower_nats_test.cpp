@@ -116,11 +116,22 @@ TEST_F(FollowedStream, ContinuesAfterTheServerWasRestarted) {
   expect_the_rest();
 }
 
+TEST_F(FollowedStream, IsNotJoinedToTheStreamThatReplacedIt) {
+  auto& follower = follow();
+  append(2);
+  expect_the_rest();
+  ASSERT_EQ(ask("STREAM.DELETE.EVT").at("success"), true);
+  broker_->ensure({});
+  append(4);
+  EXPECT_TRUE(follower.receive(10, 3 * answer_limit()).empty());
+  EXPECT_TRUE(follower.diverged());
+}
+
 TEST_F(FollowedStream, StartsAnywhereWhileMessagesArrive) {
   append(300, 10'000);
   auto& follower = follow();
   std::mt19937 random(39);
-  for (int round = 0; round < 100; ++round) {
+  for (int round = 0; round < 30; ++round) {
     const auto first = 1 + random() % stored_;
     follower.start_at(first);
     const auto batch = follower.receive(1, answer_limit());

@@ -77,6 +77,26 @@ TEST_F(Hostile, AContractThatIsBrokenOrFromTheFutureKeepsNobodyFromBeingTold) {
   EXPECT_EQ(stored.newest()->fingerprints.at("shipping"), "honest");
 }
 
+TEST_F(Hostile, ARegistryThatWasRecreatedIsReadFromItsStart) {
+  for (const auto* participant : {"order", "payment", "inventory"}) say(support::shop_registration(participant));
+  Choreographies choreographies;
+  ContractWatch watch(settings_.nats, pool_, choreographies, log_);
+  const auto learns = [&](std::size_t participants) {
+    return embedded::await(
+        [&] {
+          static_cast<void>(watch.look());
+          return choreographies.newest_fingerprints().size() == participants;
+        },
+        std::chrono::seconds(20));
+  };
+  ASSERT_TRUE(learns(3));
+  ASSERT_EQ(broker_->ask("$JS.API.STREAM.DELETE.KV_" + Topology{}.registry, "", 1, std::chrono::seconds(60)).size(),
+            1U);
+  broker_->ensure({});
+  say(support::shop_registration("shipping"));
+  EXPECT_TRUE(learns(4));
+}
+
 TEST_F(Hostile, AnEventThatCameByAnothersSubjectEndsNoSagaAndShowsNothingUnderAnotherName) {
   Choreographies choreographies;
   for (const auto* participant : {"order", "payment", "inventory", "shipping"})

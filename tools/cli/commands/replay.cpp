@@ -60,9 +60,12 @@ void follow_events(const traffic::Source& source, const std::function<bool(const
   jetstream::StreamFollower follower(jetstream::settings_of_tool(source.nats), "EVT", "evt.>");
   static_cast<void>(follower.look());  // says so where there is no such stream
   follower.start_at(source.first_sequence);
-  for (bool on = true; on;)
+  for (bool on = true; on;) {
     static_cast<void>(follower.read(500, std::chrono::milliseconds(500),
                                     [&](std::uint64_t, const Event& event) { on = on && go_on(event); }));
+    if (on && follower.diverged())
+      throw std::runtime_error("stream EVT was replaced or restored; run the command again");
+  }
 }
 
 /// The case, and the contracts it brings along.

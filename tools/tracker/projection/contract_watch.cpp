@@ -58,19 +58,31 @@ ContractWatch::ContractWatch(const jetstream::JetStreamSettings& settings, postg
   load_contracts(pool_, choreographies_);
 }
 
-bool ContractWatch::look() {
-  if (!follower_) {
-    const auto bucket = Topology{}.registry;
-    auto follower = std::make_unique<jetstream::StreamFollower>(settings_, "KV_" + bucket, bucket_subject(bucket, ">"));
-    try {
-      follower->start_at(1);
-    } catch (const Error&) {
-      return false;  // no participant has started yet
+/// Starts again with a registry that was recreated or restored. Returns false while there is none.
+bool ContractWatch::follow_registry() {
+  const auto bucket = Topology{}.registry;
+  if (!follower_)
+    follower_ = std::make_unique<jetstream::StreamFollower>(settings_, "KV_" + bucket, bucket_subject(bucket, ">"));
+  try {
+    const auto state = follower_->look();
+    if (!state) return false;
+    if (state->created != created_ || state->last < read_up_to_ || follower_->diverged()) {
+      follower_->start_at(1);
+      created_ = state->created;
+      read_up_to_ = 0;
     }
-    follower_ = std::move(follower);
+    return true;
+  } catch (const Error&) {
+    created_.clear();
+    return false;
   }
+}
+
+bool ContractWatch::look() {
+  if (!follow_registry()) return false;
   bool changed = false;
   for (const auto& delivery : follower_->receive(100, std::chrono::milliseconds(1))) {
+    read_up_to_ = delivery.sequence;
     if (const auto participant = deploy::retired_in(delivery)) {
       changed = retire(*participant) || changed;
       continue;

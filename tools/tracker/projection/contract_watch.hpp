@@ -26,6 +26,7 @@ class ContractWatch {
   [[nodiscard]] bool look();
 
  private:
+  [[nodiscard]] bool follow_registry();
   bool retire(const std::string& participant);
   void keep(const v1::Registration& registration);
 
@@ -34,6 +35,8 @@ class ContractWatch {
   Choreographies& choreographies_;
   const telemetry::Log& log_;
   std::unique_ptr<jetstream::StreamFollower> follower_;
+  std::string created_;  ///< of the registry that is being read
+  std::uint64_t read_up_to_ = 0;
 };
 
 }  // namespace quadrille::tracker

@@ -180,16 +180,6 @@ void Engine::work(const std::stop_token& stopping) {
     }
     if (std::chrono::steady_clock::now() < next_look) continue;
     next_look = std::chrono::steady_clock::now() + look_every;
-    if (contracts.look()) {
-      advance([](Progress& progress) { ++progress.contracts; });
-      live->contracts_changed();
-      if (shadow) shadow->contracts_changed();
-    }
-    std::erase_if(retired, [&](const std::shared_ptr<Tables>& tables) {
-      return tables.use_count() == 1 && drop_generation(pool_, tables->generation());
-    });
-    if (const auto told = live->passed_over(); !told.empty()) log_.warn(told);
-    live->tidy(clock_.now());
     // This comes before the look, which then says what the stream still holds.
     const auto wanted = shadow ? 0 : rebuild_from_.exchange(0);
     const auto last = live->look();
@@ -199,6 +189,16 @@ void Engine::work(const std::stop_token& stopping) {
     });
     if (shadow) static_cast<void>(shadow->look());
     if (wanted != 0) shadow = begin_wanted_rebuild(wanted, choreographies, *live);
+    if (last && contracts.look()) {
+      advance([](Progress& progress) { ++progress.contracts; });
+      live->contracts_changed();
+      if (shadow) shadow->contracts_changed();
+    }
+    std::erase_if(retired, [&](const std::shared_ptr<Tables>& tables) {
+      return tables.use_count() == 1 && drop_generation(pool_, tables->generation());
+    });
+    if (const auto told = live->passed_over(); !told.empty()) log_.warn(told);
+    live->tidy(clock_.now());
   }
 }
 
