@@ -41,6 +41,13 @@ struct StreamFollower::Parts {
     consumer.emplace(*connection, stream, filter, last_time && next > 1 ? next - 1 : next);
   }
 
+  void resubscribe() {
+    subscribe();
+    // A stream that has become too short delivers no message to compare.
+    const auto info = last_time ? stream_info("") : std::nullopt;
+    diverged = info && (*info)["state"].value("last_seq", std::uint64_t{0}) + 1 < next;
+  }
+
   /// Replaces a consumer that is broken or lost. Returns false if there is none until `end`.
   [[nodiscard]] bool has_consumer(Clock::time_point end) {
     if (consumer && consumer->has_been_idle()) tolerated_silence = shortest_silence;
@@ -53,13 +60,13 @@ struct StreamFollower::Parts {
       std::this_thread::sleep_until(std::min(next_attempt, end));
       if (Clock::now() < next_attempt) return false;
       try {
-        if (!natsConnection_IsReconnecting(connection->get())) subscribe();
+        if (!natsConnection_IsReconnecting(connection->get())) resubscribe();
       } catch (const Error&) {
         consumer.reset();
       }
       next_attempt = Clock::now() + between_attempts;
     }
-    return true;
+    return !diverged;
   }
 
   /// Nothing where the server does not answer, or only in part; Error(stop) where it says no.

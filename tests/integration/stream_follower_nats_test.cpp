@@ -127,6 +127,17 @@ TEST_F(FollowedStream, IsNotJoinedToTheStreamThatReplacedIt) {
   EXPECT_TRUE(follower.diverged());
 }
 
+TEST_F(FollowedStream, DivergesFromAShorterStreamThatReplacedIt) {
+  auto& follower = follow();
+  append(3);
+  expect_the_rest();
+  ASSERT_EQ(ask("STREAM.DELETE.EVT").at("success"), true);
+  broker_->ensure({});
+  append(1);
+  EXPECT_TRUE(follower.receive(10, 3 * answer_limit()).empty());
+  EXPECT_TRUE(follower.diverged());
+}
+
 TEST_F(FollowedStream, StartsAnywhereWhileMessagesArrive) {
   append(300, 10'000);
   auto& follower = follow();

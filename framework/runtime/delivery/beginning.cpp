@@ -43,30 +43,6 @@ std::map<std::string, std::string> record_beginnings(Store& store, Broker& broke
   return made;
 }
 
-/// Fills in the recorded beginnings, after recording those of consumers that exist. Returns true if none is missing.
-bool complete_beginnings(Store& store, Broker& broker, Topology& topology) {
-  begin_where_it_did(store, topology);
-  std::vector<std::string> unrecorded;
-  for (const auto& consumer : topology.consumers)
-    if (!consumer.from_beginning && consumer.since.empty()) unrecorded.push_back(consumer.name);
-  if (unrecorded.empty()) return true;
-  const auto reported = record_beginnings(store, broker, unrecorded);
-  begin_where_it_did(store, topology);
-  return reported.size() == unrecorded.size();
-}
-
-/// The lanes of a context are created together, so one that was lost before it had a record begins with the others.
-void begin_with_other_lanes(Topology& topology) {
-  const auto group_of = [&](const std::string& name) {
-    return topology.layout.stream_of_consumer(name, topology.stream) + " " + name.substr(0, name.rfind('-'));
-  };
-  std::map<std::string, std::string> since;
-  for (const auto& consumer : topology.consumers)
-    if (!consumer.since.empty()) since.emplace(group_of(consumer.name), consumer.since);
-  for (auto& consumer : topology.consumers)
-    if (consumer.since.empty()) consumer.since = since[group_of(consumer.name)];
-}
-
 }  // namespace
 
 void begin_where_it_did(Store& store, Topology& topology) {
@@ -80,10 +56,12 @@ void begin_where_it_did(Store& store, Topology& topology) {
 void subscribe_durably(Store& store, Broker& broker, Topology topology) {
   constexpr int most_inquiries = 20;
   for (int inquiries = 0; inquiries < most_inquiries; ++inquiries) {
-    const bool complete = complete_beginnings(store, broker, topology);
-    begin_with_other_lanes(topology);
+    begin_where_it_did(store, topology);
     broker.ensure(topology);
-    if (complete) return;
+    std::vector<std::string> unrecorded;
+    for (const auto& consumer : topology.consumers)
+      if (!consumer.from_beginning && consumer.since.empty()) unrecorded.push_back(consumer.name);
+    if (unrecorded.empty() || record_beginnings(store, broker, unrecorded).size() == unrecorded.size()) return;
   }
   throw Error(Disposition::retry, "NATS does not report the consumers of stream " + topology.stream);
 }
