@@ -22,6 +22,12 @@ namespace quadrille::jetstream {
 /// True if the stream stored the message before that start.
 [[nodiscard]] bool precedes(const Delivery& delivery, const std::string& since);
 
+/// True for a start that is a sequence, not a time.
+[[nodiscard]] bool names_a_message(const std::string& since);
+
+/// Orders starts. Sequences come before times, because only a deployment chooses one, and an empty start comes last.
+[[nodiscard]] bool begins_earlier(const std::string& since, const std::string& other);
+
 /// `since` names a message that a stream whose last one is `last` has not had: it was of another, which is lost.
 [[nodiscard]] bool is_of_a_lost_stream(const std::string& since, std::uint64_t last);
 

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <future>
+#include <map>
 #include <thread>
 #include <vector>
 
@@ -228,23 +229,47 @@ Consumer ensure_consumer(const Connection& connection, const std::string& stream
   return {where_it_began(answer), missing};
 }
 
-/// Several at once: in a cluster each new consumer waits for the election of its own leader.
-void ensure_consumers(const Connection& connection, Topology& topology) {
+/// Sets each consumer's `since` to what `ask` returns for it and its stream. Several are asked at once: in a cluster
+/// each new consumer waits for the election of its own leader.
+void update_beginnings(Topology& topology,
+                       const std::function<std::string(const ConsumerSpec&, const std::string&)>& ask) {
   constexpr std::size_t at_once = 16;
   struct ThreadMemory {
     ~ThreadMemory() { nats_ReleaseThreadMemory(); }
   };
   for (std::size_t begin = 0; begin < topology.consumers.size(); begin += at_once) {
-    std::vector<std::future<Consumer>> asked;
+    std::vector<std::future<std::string>> asked;
     for (std::size_t i = begin; i < std::min(begin + at_once, topology.consumers.size()); ++i)
-      asked.push_back(std::async(std::launch::async, [&connection, &topology, i] {
+      asked.push_back(std::async(std::launch::async, [&ask, &topology, &consumer = topology.consumers[i]] {
         const ThreadMemory released_at_the_end;
-        return ensure_consumer(connection,
-                               topology.layout.stream_of_consumer(topology.consumers[i].name, topology.stream),
-                               topology.consumers[i], topology.from_message);
+        return ask(consumer, topology.layout.stream_of_consumer(consumer.name, topology.stream));
       }));
-    for (std::size_t i = 0; i < asked.size(); ++i) topology.consumers[begin + i].since = asked[i].get().since;
+    for (std::size_t i = 0; i < asked.size(); ++i) topology.consumers[begin + i].since = asked[i].get();
   }
+}
+
+/// The lanes of a context are created together, so a lost one whose beginning is unknown begins with the others.
+void begin_with_other_lanes(const Connection& connection, Topology& topology) {
+  const auto unknown = [](const ConsumerSpec& consumer) { return !consumer.from_beginning && consumer.since.empty(); };
+  if (topology.from_message > 0 || std::ranges::none_of(topology.consumers, unknown)) return;
+  update_beginnings(topology, [&](const ConsumerSpec& consumer, const std::string& stream) {
+    if (!unknown(consumer)) return consumer.since;
+    const auto answer = call(connection, "CONSUMER.INFO." + stream + "." + consumer.name, json());
+    return error_code(answer) == 0 ? where_it_began(answer) : std::string();
+  });
+  const auto context_of = [](const ConsumerSpec& consumer) {
+    return consumer.name.substr(0, consumer.name.rfind('-'));
+  };
+  std::map<std::string, std::string> earliest;
+  for (const auto& consumer : topology.consumers)
+    if (auto& since = earliest[context_of(consumer)]; begins_earlier(consumer.since, since)) since = consumer.since;
+  for (auto& consumer : topology.consumers)
+    if (unknown(consumer)) consumer.since = earliest[context_of(consumer)];
+}
+
+/// False if `since` names a message of a stream that was lost, or that was split afterwards.
+bool is_still_valid(const std::string& since, const Layout& layout, std::uint64_t last) {
+  return !is_of_a_lost_stream(since, last) && (layout.streams == 1 || !names_a_message(since));
 }
 
 void ensure_all(const Connection& connection, Topology& topology) {
@@ -257,9 +282,12 @@ void ensure_all(const Connection& connection, Topology& topology) {
   if (stream.made || (topology.begin_with_young_stream && younger_than(stream, topology.duplicate_window)))
     for (auto& consumer : topology.consumers)
       if (consumer.since.empty()) consumer.since = stream.created;
+  begin_with_other_lanes(connection, topology);
   for (auto& consumer : topology.consumers)
-    if (is_of_a_lost_stream(consumer.since, stream.last)) consumer.since = stream.created;
-  ensure_consumers(connection, topology);
+    if (!is_still_valid(consumer.since, topology.layout, stream.last)) consumer.since = stream.created;
+  update_beginnings(topology, [&](const ConsumerSpec& consumer, const std::string& its_stream) {
+    return ensure_consumer(connection, its_stream, consumer, topology.from_message).since;
+  });
 }
 
 }  // namespace
@@ -324,7 +352,7 @@ bool restore_consumer(const Connection& connection, const Topology& topology, co
   const auto stream = call(connection, "STREAM.INFO." + topology.stream, json(), Patience::none);
   if (error_code(stream) == 0 && Layout::from_text(stream["config"].value("description", "")) != topology.layout)
     return false;  // it has moved
-  if (error_code(stream) == 0 && is_of_a_lost_stream(again.since, last_of(stream)))
+  if (error_code(stream) == 0 && !is_still_valid(again.since, topology.layout, last_of(stream)))
     again.since = stream.value("created", "");
   return ensure_consumer(connection, topology.layout.stream_of_consumer(name, topology.stream), again, where_it_was,
                          Patience::none)

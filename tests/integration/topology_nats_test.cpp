@@ -109,6 +109,41 @@ TEST_F(JetStream, LetsAConsumerBeginWithTheStreamWhereTheMessageItBeganAtWasOfAL
   EXPECT_NE(progress.front().since, "message 1200000") << "so its participant learns of it";
 }
 
+TEST_F(JetStream, BeginsALostLaneWithTheEarliestOtherLaneOfItsContext) {
+  const embedded::NatsServer server({.folder = folder_.path()});
+  const auto broker = connect(server.url());
+  const auto lanes = [](const std::vector<std::string>& names) {
+    Topology topology;
+    for (const auto& name : names) topology.consumers.push_back({.name = name, .filter = "evt.1.order.>"});
+    return topology;
+  };
+  broker->ensure({});
+  ASSERT_EQ(publish(*broker, "before the deployment"), Published::stored);
+  broker->ensure(lanes({"tester-order-2"}));
+  ASSERT_EQ(publish(*broker, "after it"), Published::stored);
+  broker->ensure(lanes({"tester-order-0"}));
+  broker->ensure(lanes({"tester-order-0", "tester-order-1", "tester-order-2", "other-order-1"}));
+  const std::vector<std::string> created{"tester-order-1", "other-order-1"};
+  const auto progress = broker->progress(created);
+  ASSERT_EQ(progress.size(), 2U);
+  for (const auto& one : progress) EXPECT_EQ(one.pending, one.name == "tester-order-1" ? 1U : 0U) << one.name;
+}
+
+TEST_F(JetStream, DoesNotUseASequenceOfTheUnsplitStreamForAShard) {
+  const embedded::NatsServer server({.folder = folder_.path()});
+  const auto broker = connect(server.url());
+  Topology split;
+  split.layout = {.partitions = 2, .streams = 2};
+  broker->ensure(split);
+  for (const auto* payload : {"1", "2"}) ASSERT_EQ(publish(*broker, payload), Published::stored);
+  split.consumers = {{.name = "tester-order-1", .filter = "evt.1.order.>", .since = "message 1"}};
+  broker->ensure(split);
+  const auto progress = broker->progress(std::span(&split.consumers[0].name, 1));
+  ASSERT_EQ(progress.size(), 1U);
+  EXPECT_EQ(progress[0].pending, 2U);
+  EXPECT_FALSE(progress[0].since.starts_with("message")) << progress[0].since;
+}
+
 TEST_F(JetStream, MakesAConsumerAgainThatWasDeletedAndMissesNothing) {
   const embedded::NatsServer server({.folder = folder_.path()});
   const auto broker = connect(server.url());

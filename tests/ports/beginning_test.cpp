@@ -191,7 +191,9 @@ TEST_P(BeginsWithNewEvents, ButParksWhatMayHaveBeenPublishedWhileItsConsumerWasG
   std::this_thread::sleep_for(std::chrono::seconds(1));  // two that are made within that time count as one
   ports_->delete_durable(durable_);
   send(placed("a", 1));
-  deploy();
+  auto alone = contract::topology_of(part().declared());
+  std::erase_if(alone.consumers, [&](const auto& consumer) { return consumer.name != durable_; });
+  ports_->broker().ensure(alone);
   run();
   send(confirmed("a", 2));
   ASSERT_TRUE(eventually([&] { return waiting() && waiting()->state == Waiting::parked; }));
@@ -229,17 +231,6 @@ TEST_P(BeginsWithNewEvents, AndMissesNothingIfItsConsumerIsLostBeforeItHasReceiv
   run();
   EXPECT_TRUE(eventually([&] { return version_applied(stream_) == 1; }));
   EXPECT_EQ(payment_.calls, 1);
-}
-
-TEST_P(BeginsWithNewEvents, AndMissesNothingIfOneLaneIsLostBeforeItsFirstStart) {
-  const auto topology = contract::topology_of(part().declared());
-  ports_->broker().ensure(topology);
-  send(placed("a", 1));
-  ports_->delete_durable(durable_);
-  runtime::subscribe_durably(ports_->store(), ports_->broker(), topology);
-  const auto progress = ports_->broker().progress(std::span(&durable_, 1));
-  ASSERT_EQ(progress.size(), 1U);
-  EXPECT_EQ(progress.front().pending, 1U);
 }
 
 TEST_P(BeginsWithNewEvents, OnlyAfterTheBrokerHasReportedEveryConsumer) {
