@@ -1,6 +1,5 @@
-# Everything from conda-forge that builds Quadrille and runs its demo, without root:
-#   micromamba create -f tools/setup/environment.yml && micromamba activate quadrille
-# conda-forge has neither nats.c nor nats-server; see framework/docs/installation.md.
+# Everything from conda-forge that builds Quadrille and runs its demo, without root.
+# It has neither nats.c nor nats-server. The steps are in framework/docs/installation.md.
 name: quadrille
 channels:
   - conda-forge
