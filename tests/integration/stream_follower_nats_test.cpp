@@ -28,7 +28,8 @@ class FollowedStream : public JetStream {
 
   /// Subscribes through the link.
   jetstream::StreamFollower& follow() {
-    follower_.emplace(settings_for(link_.port()), "EVT", "evt.>").start_at(1);
+    follower_ = std::make_unique<jetstream::StreamFollower>(settings_for(link_.port()), "EVT", "evt.>");
+    follower_->start_at(1);
     return *follower_;
   }
 
@@ -66,7 +67,7 @@ class FollowedStream : public JetStream {
   embedded::NatsServer server_{{.folder = folder_.path()}};
   std::unique_ptr<Broker> broker_ = connect(server_.url());
   support::TcpLink link_;
-  std::optional<jetstream::StreamFollower> follower_;
+  std::unique_ptr<jetstream::StreamFollower> follower_;
   std::uint64_t stored_ = 0;
   std::uint64_t read_ = 0;
 };
