@@ -1,5 +1,6 @@
 #include "jetstream/stream_follower.hpp"
 
+#include "core/time_text.hpp"
 #include "jetstream/ack_subject.hpp"
 #include "jetstream/connection.hpp"
 #include "jetstream/push_consumer.hpp"
@@ -37,6 +38,7 @@ struct StreamFollower::Parts {
     // On the old connection, the server's answer would queue behind everything that it has sent ahead.
     const bool reconnect = consumer || natsConnection_IsClosed(connection->get());
     consumer.reset();
+    newer_than_last_read = false;
     if (reconnect) connection = std::make_unique<Connection>(settings, "read", true);
     consumer.emplace(*connection, stream, filter, last_time && next > 1 ? next - 1 : next);
   }
@@ -46,6 +48,7 @@ struct StreamFollower::Parts {
     // A stream that has become too short delivers no message to compare.
     const auto info = last_time ? stream_info("") : std::nullopt;
     diverged = info && (*info)["state"].value("last_seq", std::uint64_t{0}) + 1 < next;
+    newer_than_last_read = info && *last_time != TimePoint{} && from_rfc3339(info->value("created", "")) > *last_time;
   }
 
   /// Replaces a consumer that is broken or lost. Returns false if there is none until `end`.
@@ -94,6 +97,7 @@ struct StreamFollower::Parts {
   std::uint64_t next = 1;
   std::optional<TimePoint> last_time;  ///< of the message before `next`
   bool diverged = false;
+  bool newer_than_last_read = false;  ///< the stream is another one, unless it still has that message
   bool drained = false;
   std::uint64_t left_out = 0;
 };
@@ -155,8 +159,13 @@ void StreamFollower::each(std::size_t most, std::chrono::milliseconds longest, c
       parts.diverged = *parts.last_time != TimePoint{} && *parts.last_time != time_of(place);
       parts.drained = place.pending == 0 && !parts.diverged;
       parts.last_time = time_of(place);
+      parts.newer_than_last_read = false;
     }
     if (place.sequence < parts.next) continue;
+    if (parts.newer_than_last_read) {
+      parts.diverged = true;
+      return;
+    }
     parts.tolerated_silence = shortest_silence;
     parts.last_time = time_of(place);
     parts.next = place.sequence + 1;

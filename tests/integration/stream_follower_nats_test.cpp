@@ -58,9 +58,23 @@ class FollowedStream : public JetStream {
     link_.set(support::TcpLink::State::open);
   }
 
-  [[nodiscard]] nlohmann::json ask(const std::string& call) const {
+  void replace_after_three(std::size_t new_messages) {
+    follow();
+    append(3);
+    expect_the_rest();
+    ASSERT_EQ(ask("STREAM.DELETE.EVT").at("success"), true);
+    broker_->ensure({});
+    append(new_messages);
+  }
+
+  void expect_divergence() {
+    EXPECT_TRUE(follower_->receive(10, 3 * answer_limit()).empty());
+    EXPECT_TRUE(follower_->diverged());
+  }
+
+  [[nodiscard]] nlohmann::json ask(const std::string& call, const std::string& body = "") const {
     const jetstream::ServerApi api(settings_for(server_.port()));
-    return nlohmann::json::parse(api.answer({"$JS.API." + call, {}, ""}));
+    return nlohmann::json::parse(api.answer({"$JS.API." + call, {}, body}));
   }
   [[nodiscard]] nlohmann::json consumer() const { return ask("CONSUMER.LIST.EVT").at("consumers").at(0); }
 
@@ -118,25 +132,19 @@ TEST_F(FollowedStream, ContinuesAfterTheServerWasRestarted) {
 }
 
 TEST_F(FollowedStream, IsNotJoinedToTheStreamThatReplacedIt) {
-  auto& follower = follow();
-  append(2);
-  expect_the_rest();
-  ASSERT_EQ(ask("STREAM.DELETE.EVT").at("success"), true);
-  broker_->ensure({});
-  append(4);
-  EXPECT_TRUE(follower.receive(10, 3 * answer_limit()).empty());
-  EXPECT_TRUE(follower.diverged());
+  replace_after_three(5);
+  expect_divergence();
 }
 
 TEST_F(FollowedStream, DivergesFromAShorterStreamThatReplacedIt) {
-  auto& follower = follow();
-  append(3);
-  expect_the_rest();
-  ASSERT_EQ(ask("STREAM.DELETE.EVT").at("success"), true);
-  broker_->ensure({});
-  append(1);
-  EXPECT_TRUE(follower.receive(10, 3 * answer_limit()).empty());
-  EXPECT_TRUE(follower.diverged());
+  replace_after_three(1);
+  expect_divergence();
+}
+
+TEST_F(FollowedStream, DivergesFromANewStreamThatHasNoMessageToCompare) {
+  replace_after_three(5);
+  ASSERT_EQ(ask("STREAM.PURGE.EVT", R"({"seq": 4})").at("success"), true);
+  expect_divergence();
 }
 
 TEST_F(FollowedStream, StartsAnywhereWhileMessagesArrive) {
