@@ -1,6 +1,7 @@
 #include "core/layout.hpp"
 
 #include "engine/ticket_system.hpp"
+#include "jetstream/server_api.hpp"
 
 #include <atomic>
 
@@ -80,6 +81,16 @@ TEST_F(Scaling, InterruptedChangeIsCompletedByRepeatingIt) {
   ASSERT_EQ(again.exit_code, 0) << again.output;
   EXPECT_TRUE(eventually([&] { return metric("lanes_held") == 64; }));
   EXPECT_TRUE(charged(20));
+}
+
+TEST_F(Scaling, ChangeIsRefusedWhileAConsumerIsMissing) {
+  prepare({});
+  ASSERT_EQ(deploy("16", "1").exit_code, 0);
+  const jetstream::ServerApi api({.url = system_->nats_url(""), .client_name = "tester"});
+  ASSERT_NE(api.answer({"$JS.API.CONSUMER.DELETE.EVT.till-desk-1", {}, ""}).find("success"), std::string::npos);
+  EXPECT_NE(deploy("32", "2").output.find("consumer till-desk-1 is missing"), std::string::npos);
+  ASSERT_EQ(on_nats({"deploy", "tests/engine/tickets"}).exit_code, 0);
+  EXPECT_EQ(deploy("32", "2").exit_code, 0);
 }
 
 TEST_F(Scaling, ChangeIsRefusedWhileAConsumerStaysBehind) {

@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <set>
 #include <thread>
 
 namespace quadrille::deploy {
@@ -41,6 +42,7 @@ class Repartition {
       progress("if NATS uses exported permissions, they must cover " + to_.text() + ", or the participants will exit");
       progress("pausing publishers until all consumers have caught up");
       try {
+        check_lanes(from);
         pause(from);
         await_consumers(from, patience);
       } catch (const Error&) {
@@ -118,6 +120,22 @@ class Repartition {
   static std::string context_of(const std::string& consumer) {
     const auto rest = consumer.substr(consumer.find('-') + 1);
     return rest.substr(0, rest.rfind('-'));
+  }
+
+  /// The unread events of a lost consumer would stay behind in the old stream.
+  void check_lanes(const Layout& layout) const {
+    const auto prefix_of = [](const std::string& name) { return name.substr(0, name.rfind('-')); };
+    std::set<std::string> names;
+    std::set<std::string> prefixes;
+    for (std::uint32_t i = 0; i < layout.streams; ++i)
+      for (const auto& info : consumers_of(layout.stream_of(i)))
+        prefixes.insert(prefix_of(*names.insert(info.value("name", "")).first));
+    for (const auto& consumer : wanted_.consumers)
+      if (partition_of_consumer(consumer.name) < layout.partitions && !names.contains(consumer.name) &&
+          prefixes.contains(prefix_of(consumer.name)))
+        throw Error(Disposition::stop, "consumer " + consumer.name +
+                                           " is missing, so nothing was changed; run `quadrille deploy` without "
+                                           "--partitions and --streams first");
   }
 
   void await_consumers(const Layout& layout, std::chrono::seconds patience) const {
