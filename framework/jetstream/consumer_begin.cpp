@@ -35,7 +35,6 @@ bool precedes(const Delivery& delivery, const std::string& since) {
 bool names_a_message(const std::string& since) { return since.starts_with(message); }
 
 bool begins_earlier(const std::string& since, const std::string& other) {
-  if (since.empty() || other.empty()) return !since.empty();
   if (names_a_message(since) != names_a_message(other)) return names_a_message(since);
   if (!names_a_message(since)) return from_rfc3339(since) < from_rfc3339(other);
   return std::stoull(since.substr(message.size())) < std::stoull(other.substr(message.size()));

@@ -25,7 +25,7 @@ namespace quadrille::jetstream {
 /// True for a start that is a sequence, not a time.
 [[nodiscard]] bool names_a_message(const std::string& since);
 
-/// Orders starts. Sequences come before times, because only a deployment chooses one, and an empty start comes last.
+/// Orders starts. Sequences come before times.
 [[nodiscard]] bool begins_earlier(const std::string& since, const std::string& other);
 
 /// `since` names a message that a stream whose last one is `last` has not had: it was of another, which is lost.

@@ -260,11 +260,14 @@ void begin_with_other_lanes(const Connection& connection, Topology& topology) {
   const auto context_of = [](const ConsumerSpec& consumer) {
     return consumer.name.substr(0, consumer.name.rfind('-'));
   };
-  std::map<std::string, std::string> earliest;
+  std::map<std::string, std::vector<std::string>> starts;
   for (const auto& consumer : topology.consumers)
-    if (auto& since = earliest[context_of(consumer)]; begins_earlier(consumer.since, since)) since = consumer.since;
+    if (!consumer.since.empty()) starts[context_of(consumer)].push_back(consumer.since);
+  for (auto& [context, all] : starts) std::ranges::sort(all, begins_earlier);
+  // The median, because single lanes may have been recreated at another point.
   for (auto& consumer : topology.consumers)
-    if (unknown(consumer)) consumer.since = earliest[context_of(consumer)];
+    if (const auto& all = starts[context_of(consumer)]; unknown(consumer) && !all.empty())
+      consumer.since = all[(all.size() - 1) / 2];
 }
 
 /// False if `since` names a message of a stream that was lost, or that was split afterwards.

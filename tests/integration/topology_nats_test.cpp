@@ -109,7 +109,7 @@ TEST_F(JetStream, LetsAConsumerBeginWithTheStreamWhereTheMessageItBeganAtWasOfAL
   EXPECT_NE(progress.front().since, "message 1200000") << "so its participant learns of it";
 }
 
-TEST_F(JetStream, BeginsALostLaneWithTheEarliestOtherLaneOfItsContext) {
+TEST_F(JetStream, BeginsALostLaneWithMostOtherLanesOfItsContext) {
   const embedded::NatsServer server({.folder = folder_.path()});
   const auto broker = connect(server.url());
   const auto lanes = [](const std::vector<std::string>& names) {
@@ -119,10 +119,14 @@ TEST_F(JetStream, BeginsALostLaneWithTheEarliestOtherLaneOfItsContext) {
   };
   broker->ensure({});
   ASSERT_EQ(publish(*broker, "before the deployment"), Published::stored);
-  broker->ensure(lanes({"tester-order-2"}));
+  broker->ensure(lanes({"tester-order-2", "tester-order-3"}));
   ASSERT_EQ(publish(*broker, "after it"), Published::stored);
   broker->ensure(lanes({"tester-order-0"}));
-  broker->ensure(lanes({"tester-order-0", "tester-order-1", "tester-order-2", "other-order-1"}));
+  auto replayed = lanes({"tester-order-4"});
+  replayed.from_message = 1;
+  broker->ensure(replayed);
+  broker->ensure(lanes(
+      {"tester-order-0", "tester-order-1", "tester-order-2", "tester-order-3", "tester-order-4", "other-order-1"}));
   const std::vector<std::string> created{"tester-order-1", "other-order-1"};
   const auto progress = broker->progress(created);
   ASSERT_EQ(progress.size(), 2U);

@@ -3,6 +3,7 @@
 #include "app/recovery/delivery_audit.hpp"
 #include "core/envelope.hpp"
 #include "core/time_text.hpp"
+#include "jetstream/consumer_begin.hpp"
 #include "support/terminal/progress.hpp"
 
 #include <algorithm>
@@ -44,7 +45,10 @@ void StreamComparison::read_stream(const std::string& name) {
     std::vector<jetstream::ConsumerState> own;
     for (auto consumer : consumers) {
       if (!consumer.spec.name.starts_with(participant + "-")) continue;
-      if (!consumer.spec.since.empty()) consumer.progress.since = consumer.spec.since;  // it may have been recreated
+      // It may have been recreated. A recorded sequence is one of EVT, and means nothing in a shard.
+      if (!consumer.spec.since.empty() &&
+          (name == deployment_.topology.stream || !jetstream::names_a_message(consumer.spec.since)))
+        consumer.progress.since = consumer.spec.since;
       own.push_back(std::move(consumer));
     }
     audits.emplace_back(*database.store, participant, own);
