@@ -79,13 +79,19 @@ bool Publisher::send(std::vector<Published>& answers, std::size_t index, const M
     const std::scoped_lock lock(mutex_);
     waiting_.emplace(id, std::pair(&answers, index));
     ++unanswered_[&answers];
+    being_written_.try_emplace(prepared.get());
   }
   jsPubOptions options;
   jsPubOptions_Init(&options);
   options.MaxWait = timeout_.count();  // without it a lost answer would never be reported
-  natsMsg* raw = prepared.release();
+  natsMsg* const handed_over = prepared.release();
+  natsMsg* raw = handed_over;
   const auto status = js_PublishMsgAsync(context_.get(), &raw, &options);
   const Msg not_taken(raw);  // nullptr where nats.c has taken it over
+  {
+    const std::scoped_lock lock(mutex_);
+    being_written_.erase(handed_over);
+  }
   if (status != NATS_OK) answered(id, meaning_of(status, 0, false, 0), natsStatus_GetText(status));
   return status == NATS_OK || disposition_of(status) != Disposition::retry;
 }
@@ -107,7 +113,7 @@ void Publisher::answered(const std::string& id, Published meaning, const char* r
 }
 
 void Publisher::on_answer(jsCtx*, natsMsg* message, jsPubAck* ack, jsPubAckErr* error, void* self) {
-  const Msg owned(message);
+  Msg owned(message);
   auto& us = *static_cast<Publisher*>(self);
   auto meaning = error != nullptr ? meaning_of(error->Err, error->ErrCode, false, 0)
                                   : meaning_of(NATS_OK, 0, ack->Duplicate, ack->Sequence);
@@ -115,7 +121,13 @@ void Publisher::on_answer(jsCtx*, natsMsg* message, jsPubAck* ack, jsPubAckErr* 
   // To a publisher a refused subject looks like a time-out; the refusal came as an error of the connection.
   if (meaning == Published::unknown && us.connection_.is_refused(natsMsg_GetSubject(message)))
     meaning = Published::refused;
-  us.answered(id_of(message), meaning, error != nullptr ? error->ErrText : nullptr);
+  const auto id = id_of(message);
+  {
+    const std::scoped_lock lock(us.mutex_);
+    if (const auto found = us.being_written_.find(message); found != us.being_written_.end())
+      found->second = std::move(owned);
+  }
+  us.answered(id, meaning, error != nullptr ? error->ErrText : nullptr);
 }
 
 }  // namespace quadrille::jetstream

@@ -44,6 +44,8 @@ class Publisher {
   Waiting waiting_;
   std::map<const std::vector<Published>*, std::size_t> unanswered_;  ///< by batch
   Recent<std::string, std::string> reasons_{1000};                   ///< by message id
+  /// nats.c starts a message's timeout before it writes the message. One that times out first is kept here until then.
+  std::map<const natsMsg*, Msg> being_written_;
   JetStreamContext context_;
 };
 

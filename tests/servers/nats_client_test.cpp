@@ -11,6 +11,7 @@
 #include <csignal>
 #include <fstream>
 #include <future>
+#include <malloc.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -117,6 +118,26 @@ TEST_F(NatsClient, PublishReturnsWhileTheServerIsFrozen) {
   EXPECT_EQ(published.get().back(), Published::unknown);
   for (auto& message : messages) message.payload = "x";
   EXPECT_TRUE(eventually([&] { return broker->publish(std::span(messages).last(10)).back() == Published::stored; }));
+}
+
+TEST_F(NatsClient, MessageThatTimesOutBeforeItIsWrittenStaysIntact) {
+  mallopt(M_PERTURB, 0x5a);  // NOLINT(concurrency-mt-unsafe): freed memory is overwritten, so using it crashes
+  const auto server = start();
+  const auto broker = connect(server.url());
+  broker->ensure({});
+  const auto publish = [&](const std::string& id, std::size_t bytes) {
+    const Message message{"evt.1.a.a.A", {{"Nats-Msg-Id", id}}, std::string(bytes, 'x')};
+    return broker->publish(std::span(&message, 1)).front();
+  };
+  ASSERT_TRUE(eventually([&] { return publish("before", 1) == Published::stored; }));
+  kill(server.pid(), SIGSTOP);
+  // One write blocks, and the others wait behind it for longer than their timeout.
+  std::vector<std::future<Published>> answers(24);
+  for (std::size_t i = 0; i < answers.size(); ++i)
+    answers[i] = std::async(std::launch::async, publish, std::to_string(i), 900'000);
+  for (auto& answer : answers) EXPECT_NE(answer.get(), Published::refused);
+  kill(server.pid(), SIGCONT);
+  EXPECT_TRUE(eventually([&] { return publish("after", 1) == Published::stored; }));
 }
 
 TEST_F(NatsClient, RedeliveriesLeaveAStalledReceiver) {
