@@ -2,6 +2,7 @@ quadrille_library(core
   SOURCES backoff.cpp envelope.cpp key.cpp layout.cpp patient_clock.cpp random.cpp redact.cpp scope.cpp sha256.cpp stop_signals.cpp store.cpp stream_name.cpp subject.cpp time_text.cpp trace_context.cpp utf8.cpp uuid.cpp
   PRIVATE OpenSSL::Crypto QuadrilleDep::uuid)
 target_include_directories(quadrille_core PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/../include>)
+target_compile_definitions(quadrille_core INTERFACE ${quadrille_steady_waits})
 target_sources(quadrille_core PRIVATE lenient_json.cpp percent_encoding.cpp strict_json.cpp text_file.cpp)
 target_link_libraries(quadrille_core PRIVATE Iconv::Iconv nlohmann_json::nlohmann_json)
 

@@ -19,6 +19,9 @@ get_target_property(definitions protobuf::libprotobuf INTERFACE_COMPILE_DEFINITI
 if("PROTOBUF_USE_DLLS" IN_LIST definitions)
   string(APPEND project_flags " -DPROTOBUF_USE_DLLS")
 endif()
+if(quadrille_steady_waits)
+  string(APPEND project_flags " -D${quadrille_steady_waits}")
+endif()
 separate_arguments(flags UNIX_COMMAND "${project_flags}")
 set(precompiled ${headers}${CMAKE_PCH_EXTENSION})
 add_custom_command(OUTPUT ${precompiled}

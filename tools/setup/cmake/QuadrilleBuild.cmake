@@ -80,6 +80,7 @@ if(QUADRILLE_JEMALLOC)
   set(quadrille_allocator QuadrilleDep::jemalloc)
 endif()
 include(QuadrillePrecompile)
+include(QuadrilleSteadyWaits)
 
 function(quadrille_warnings target)
   target_compile_options(${target} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough

@@ -41,6 +41,7 @@ set(quadrille_archives
   framework recovery rerun testing orchestrator runtime manual memory postgres jetstream http telemetry history contract casefile casefile_messages version core options)
 list(TRANSFORM quadrille_archives PREPEND "-lquadrille_")
 list(JOIN quadrille_archives " " quadrille_archives)
+list(TRANSFORM quadrille_steady_waits PREPEND -D OUTPUT_VARIABLE quadrille_pc_definitions)
 if(QUADRILLE_JEMALLOC)
   set(quadrille_pc_allocator jemalloc)
 endif()
