@@ -2,6 +2,12 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <thread>
+#include <unistd.h>
 
 namespace quadrille::saga {
 namespace {
@@ -30,6 +36,26 @@ TEST(TrackerClient, SendsNoTokenInPlainTextToOtherMachines) {
 TEST(TrackerClient, LeavesNoAuthorityUnused) {
   EXPECT_THAT(refusal("http://127.0.0.1:8080", "", "ca.pem"), HasSubstr("--tracker-tls-ca"));
   EXPECT_EQ(refusal("https://127.0.0.1:8080", "", "ca.pem"), "");
+}
+
+// The test ends by SIGPIPE if the client writes to the closed connection without MSG_NOSIGNAL.
+TEST(TrackerClient, ReportsATrackerThatHangsUpDuringARequest) {
+  const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  sockaddr_in address{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+  socklen_t size = sizeof address;
+  ASSERT_EQ(::bind(listener, reinterpret_cast<sockaddr*>(&address), size), 0);
+  ASSERT_EQ(::listen(listener, 1), 0);
+  ASSERT_EQ(::getsockname(listener, reinterpret_cast<sockaddr*>(&address), &size), 0);
+  std::thread tracker([listener] {
+    for (int connection = 0; (connection = ::accept(listener, nullptr, nullptr)) >= 0;) ::close(connection);
+  });
+  const TrackerClient client("http://127.0.0.1:" + std::to_string(ntohs(address.sin_port)), "", "");
+  const auto post = [&] { static_cast<void>(client.post("/sagas", {{"reason", std::string(300'000, 'x')}})); };
+  for (int request = 0; request < 50; ++request)
+    EXPECT_THAT(post, testing::ThrowsMessage<std::runtime_error>(HasSubstr("does not respond")));
+  ::shutdown(listener, SHUT_RDWR);
+  tracker.join();
+  ::close(listener);
 }
 
 }  // namespace

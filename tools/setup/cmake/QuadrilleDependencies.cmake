@@ -146,5 +146,7 @@ macro(quadrille_find_dependencies purpose)
         "Install their development packages and pkg-config, or add their prefix to CMAKE_PREFIX_PATH. "
         "See framework/docs/installation.md.")
     endif()
+    # Current releases go on writing a request after the server has reset the connection, which would raise SIGPIPE.
+    target_compile_definitions(QuadrilleDep::httplib INTERFACE CPPHTTPLIB_SEND_FLAGS=MSG_NOSIGNAL)
   endif()
 endmacro()
