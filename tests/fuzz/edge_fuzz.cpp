@@ -1,6 +1,5 @@
 // Bytes from a client of the HTTP edge -> a command, to the commit.
 #include "core/lenient_json.hpp"
-#include "core/uuid.hpp"
 #include "fuzz/promise.hpp"
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
@@ -47,10 +46,8 @@ class Storefront final : public runtime::Stopper {
 
 /// Begun anew from time to time: it remembers every order.
 int port() {
-  static const auto begun_first = new_uuid();  // by OpenSSL, which ends after the threads of the storefront then
-  // So do the tables of metrics and lease names.
-  static const telemetry::Metrics metrics_first(runtime::lane_lease(0));
-  static std::optional<Storefront> storefront;
+  // At exit, a thread-local object is destroyed before all static ones, which the storefront's threads still use.
+  thread_local std::optional<Storefront> storefront;
   static int inputs = 0;
   if (inputs++ % 20'000 == 0) storefront.emplace();
   return storefront->port();
