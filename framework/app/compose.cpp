@@ -109,7 +109,8 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
     for (unsigned round = 1; !host.await_stop(std::chrono::milliseconds(100)); ++round) {
       if (round % 30 == 0 && broker->layout_changed())
         throw Error(Disposition::retry, "the number of partitions or streams has changed");
-      if (closed) throw Error(Disposition::retry, "NATS had closed the connection and accepts a new one now");
+      if (closed)
+        throw Error(Disposition::retry, "the connection to NATS was closed, and the server accepts a new one now");
     }
     log.info("stopping: finishing work in progress");
   }

@@ -35,6 +35,10 @@ Connection::Connection(const JetStreamSettings& settings, const std::string& rol
   const auto logins = login_options(settings_);
   for (const auto& options : logins) configure(options.get(), role, send_asap);
   handle_ = connect_with_retries(logins, shown_url_, settings.connect_timeout);
+  silence_watch_.emplace(get(), [this] {
+    settings_.warn("NATS at " + shown_url_ + " does not answer pings");
+    natsConnection_Close(get());  // on_closed has the owner replace the connection
+  });
 }
 
 Connection::~Connection() {
@@ -163,8 +167,9 @@ void Connection::on_closed(natsConnection* connection, void* self) {
   if (!us.closing_) {
     const char* last = nullptr;
     natsConnection_GetLastError(connection, &last);
-    us.settings_.warn("NATS at " + us.shown_url_ + " has closed the connection permanently (" +
-                      (last == nullptr ? "" : last) + "), waiting until it accepts a new one");
+    const std::string cause = last == nullptr || *last == '\0' ? "" : std::string(" (") + last + ")";
+    us.settings_.warn("the connection to NATS at " + us.shown_url_ + " is closed permanently" + cause +
+                      ", waiting until the server accepts a new one");
   }
   const std::scoped_lock lock(us.mutex_);
   if (!us.closing_) us.knocking_ = std::jthread([&us](const std::stop_token& stopping) { us.knock(stopping); });

@@ -2,6 +2,7 @@
 
 #include "jetstream/handles.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "jetstream/silence_watch.hpp"
 #include "jetstream/subscription_reaper.hpp"
 #include "quadrille/error.hpp"
 
@@ -10,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -89,6 +91,7 @@ class Connection {
   ConnectionHandle handle_;
   const std::shared_ptr<SubscriptionReaper> reaper_ = std::make_shared<SubscriptionReaper>();
   std::jthread knocking_;  ///< where the server has closed the connection
+  std::optional<SilenceWatch> silence_watch_;
 };
 
 }  // namespace quadrille::jetstream

@@ -1,7 +1,5 @@
 #include "jetstream/push_consumer.hpp"
 
-#include "jetstream/translate.hpp"
-
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -35,13 +33,11 @@ std::string_view control_header(natsMsg* message, const char* name) {
 
 PushConsumer::PushConsumer(const Connection& connection, const std::string& stream, const std::string& filter,
                            std::uint64_t first_sequence)
-    : connection_(connection), generation_(connection.generation()) {
-  const auto inbox = connection.new_inbox();
-  subscription_ = connection.subscribe_sync(inbox, "");
-  check(natsSubscription_SetPendingLimits(subscription_.get(), -1, -1), "lift the pending limits");
+    : connection_(connection), generation_(connection.generation()), mailbox_(connection) {
   const auto answer = nlohmann::json::parse(
       connection.request("$JS.API.CONSUMER.CREATE." + stream,
-                         push_consumer_request(stream, filter, first_sequence, inbox), std::chrono::seconds(5)),
+                         push_consumer_request(stream, filter, first_sequence, mailbox_.address()),
+                         std::chrono::seconds(5)),
       nullptr, false);
   if (answer.contains("error"))
     throw Error(Disposition::retry, "stream " + stream + ": " + answer["error"].value("description", "unknown error"));
@@ -50,20 +46,18 @@ PushConsumer::PushConsumer(const Connection& connection, const std::string& stre
 
 std::optional<PushConsumer::Received> PushConsumer::next(std::chrono::milliseconds longest) {
   if (broken()) return std::nullopt;
-  natsMsg* raw = nullptr;
-  const auto status = natsSubscription_NextMsg(&raw, subscription_.get(), std::max<std::int64_t>(longest.count(), 1));
-  if (status != NATS_OK) {
+  auto message = mailbox_.next(std::max(longest, std::chrono::milliseconds(1)));
+  if (!message) {
     silence_ = std::chrono::steady_clock::now() - heard_at_;
-    broken_ = status != NATS_TIMEOUT;
+    broken_ = natsConnection_IsClosed(connection_.get());
     return std::nullopt;
   }
-  Msg message(raw);
   heard_at_ = std::chrono::steady_clock::now();
   silence_ = {};
-  const char* reply = natsMsg_GetReply(raw);
+  const char* reply = natsMsg_GetReply(message.get());
   auto place = parse_ack_subject(reply == nullptr ? "" : reply);
   if (!place) {
-    handle_control(raw);
+    handle_control(message.get());
     return std::nullopt;
   }
   broken_ = place->consumer_sequence != ++delivered_;

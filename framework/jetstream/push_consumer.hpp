@@ -3,6 +3,7 @@
 #include "jetstream/ack_subject.hpp"
 #include "jetstream/connection.hpp"
 #include "jetstream/handles.hpp"
+#include "jetstream/mailbox.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -46,7 +47,7 @@ class PushConsumer {
 
   const Connection& connection_;
   const std::uint64_t generation_;
-  SafeSubscription subscription_;
+  Mailbox mailbox_;
   std::uint64_t delivered_ = 0;  ///< the consumer sequence of the last message
   std::chrono::steady_clock::time_point heard_at_;
   std::chrono::steady_clock::duration silence_{};

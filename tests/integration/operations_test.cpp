@@ -306,8 +306,7 @@ TEST(NatsClosedAllConnections, AndEverybodyIsBackOnceItTakesOthers) {
     });
   };
   reload("max_connections: 1");
-  ASSERT_TRUE(
-      embedded::await([&] { return all_say("has closed the connection permanently"); }, std::chrono::seconds(60)));
+  ASSERT_TRUE(embedded::await([&] { return all_say("is closed permanently"); }, std::chrono::seconds(60)));
   reload("");
   ASSERT_TRUE(embedded::await([&] { return all_say("starting again"); }, std::chrono::seconds(60)));
   system.await_all_ready();

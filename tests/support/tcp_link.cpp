@@ -90,10 +90,17 @@ TcpLink::~TcpLink() {
   ::close(listener_);
 }
 
+void TcpLink::silence_existing() {
+  silencing_ = true;
+  while (silencing_) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+}
+
 void TcpLink::run(const std::stop_token& stopping) {
   constexpr int between_looks = 20;
   std::list<Pair> pairs;
+  std::list<Pair> silenced;
   while (!stopping.stop_requested()) {
+    if (silencing_.exchange(false)) silenced.splice(silenced.end(), pairs);
     const auto state = state_.load();
     if (state == State::cut) pairs.clear();
     if (state == State::stalled) {

@@ -27,6 +27,8 @@ class TcpLink {
   };
   static constexpr std::chrono::milliseconds slowness{40};
   void set(State state) { state_ = state; }
+  /// Existing connections stay open and never move a byte again. New ones work. Returns once this holds.
+  void silence_existing();
   [[nodiscard]] std::size_t bytes_lost() const { return lost_; }
 
  private:
@@ -37,6 +39,7 @@ class TcpLink {
   std::atomic<int> target_{0};
   std::atomic<State> state_{State::open};
   std::atomic<std::size_t> lost_{0};
+  std::atomic<bool> silencing_{false};
   std::jthread thread_;
 };
 
