@@ -31,6 +31,9 @@ constexpr int name_in_use = 10058;
 constexpr int stream_not_found = 10059;
 constexpr int subjects_overlap = 10065;
 constexpr int consumer_not_found = 10014;
+constexpr int consumer_name_in_use = 10013;
+constexpr int stream_offline = 10118;
+constexpr int consumer_offline = 10119;
 constexpr int temporarily_unavailable = 10008;  // a cluster without a leader yet
 constexpr int no_suitable_peers = 10005;
 constexpr int no_store = 10049;  // the disk is full, or what a deleted stream of that name had is still being removed
@@ -44,7 +47,8 @@ std::uint64_t last_of(const json& stream) { return stream["state"].value("last_s
 /// What a cluster answers while it is being put together, or a server in trouble, and what may be true for good.
 bool may_pass(const json& answer) {
   const auto code = error_code(answer);
-  return code == temporarily_unavailable || code == no_suitable_peers || code == no_store;
+  return code == temporarily_unavailable || code == no_suitable_peers || code == no_store || code == stream_offline ||
+         code == consumer_offline;
 }
 
 [[noreturn]] void refuse_right(const std::string& subject) {
@@ -202,6 +206,30 @@ struct Consumer {
   bool made = false;  ///< just now
 };
 
+/// True if the server refused to create a consumer because it has one of that name with another beginning.
+bool is_name_conflict(const json& answer) {
+  return error_code(answer) == consumer_name_in_use ||
+         answer.value("/error/description"_json_pointer, "").ends_with("can not be updated");
+}
+
+/// Another instance may be creating the same consumer, or deleting it to rewind it. Until the servers of a cluster
+/// agree, they can refuse its name and also report it as missing.
+json create_consumer(const Connection& connection, const std::string& stream, const json& config,
+                     const std::function<json()>& look, Patience waits) {
+  const auto subject = "CONSUMER.DURABLE.CREATE." + stream + "." + config["durable_name"].get<std::string>();
+  const auto deadline = std::chrono::steady_clock::now() + patience_with_clusters;
+  for (;;) {
+    auto answer = call(connection, subject, {{"stream_name", stream}, {"config", config}}, waits);
+    if (const auto code = error_code(answer); code != 0 && code != stream_not_found)
+      answer = await_others(look, std::move(answer));
+    if (!is_name_conflict(answer) && error_code(answer) != consumer_not_found) return answer;
+    if (waits == Patience::none || std::chrono::steady_clock::now() >= deadline)
+      throw Error(Disposition::retry, "$JS.API." + subject + " was refused (" +
+                                          answer["error"].value("description", "") +
+                                          "), but the consumer does not exist; check the health of the NATS cluster");
+  }
+}
+
 Consumer ensure_consumer(const Connection& connection, const std::string& stream, const ConsumerSpec& consumer,
                          std::uint64_t from_message, Patience waits = Patience::until_up) {
   auto wanted = consumer_config(consumer);
@@ -215,11 +243,7 @@ Consumer ensure_consumer(const Connection& connection, const std::string& stream
       made.update({{"deliver_policy", "by_start_sequence"}, {"opt_start_seq", from_message}});
     else if (!consumer.from_beginning && !consumer.since.empty())
       made.update(begin_at(consumer.since));
-    answer = call(connection, "CONSUMER.DURABLE.CREATE." + stream + "." + consumer.name,
-                  {{"stream_name", stream}, {"config", made}}, waits);
-    // Another instance may have been quicker, and have let it begin elsewhere: that is no change it can be given.
-    if (const auto code = error_code(answer); code != 0 && code != stream_not_found)
-      answer = await_others(look, std::move(answer));
+    answer = create_consumer(connection, stream, made, look, waits);
   }
   if (error_code(answer) == stream_not_found) throw StreamGone(what + ": stream " + stream + " is gone");
   if (error_code(answer) != 0) refuse(what, answer);

@@ -1,11 +1,13 @@
 // Several instances create the same streams and consumers at the same time.
 #include "integration/jetstream_fixture.hpp"
+#include "jetstream/config.hpp"
 #include "local_servers/embedded/nats_cluster.hpp"
 #include "support/campaign.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <array>
+#include <atomic>
 #include <barrier>
 #include <future>
 #include <vector>
@@ -114,6 +116,36 @@ TEST_F(JetStream, UsesTheStreamThatAClusterCreatesForAnotherInstance) {
     auto wanted = topology();
     wanted.registry.clear();
     EXPECT_NO_THROW(broker->ensure(wanted)) << "error " << code << ", request " << request;
+  }
+}
+
+// A real cluster replies like this, rarely, while another instance rewinds the consumer or a server restarts.
+TEST_F(JetStream, CreatesAConsumerThatAClusterRefusesAtFirst) {
+  using Json = nlohmann::json;
+  const embedded::NatsServer server({.folder = folder_.path(), .extra_config = "jetstream: disabled"});
+  const auto broker = connect(server.url());
+  const auto serve = [&](const std::string& subject, std::function<Json(const Json&)> reply) {
+    return broker->serve("$JS.API." + subject, "", [reply = std::move(reply)](const std::string& request) {
+      return reply(Json::parse(request, nullptr, false)).dump();
+    });
+  };
+  const auto error = [](int code, const std::string& text) {
+    return Json{{"error", {{"code", 400}, {"err_code", code}, {"description", text}}}};
+  };
+  auto wanted = topology();
+  wanted.registry.clear();
+  wanted.consumers.resize(1);
+  const auto stream = serve("STREAM.INFO.EVT", [&](const Json&) {
+    return Json{{"config", jetstream::stream_config(wanted)}, {"state", Json::object()}};
+  });
+  const auto lookup = serve("CONSUMER.INFO.EVT.*", [&](const Json&) { return error(10014, "consumer not found"); });
+  for (const auto& refusal : {error(10013, "consumer name already in use"), error(10119, "consumer is offline"),
+                              error(10012, "deliver policy can not be updated")}) {
+    std::atomic<int> requests = 0;
+    const auto creation = serve("CONSUMER.DURABLE.CREATE.EVT.*",
+                                [&](const Json& request) { return ++requests == 1 ? refusal : request; });
+    EXPECT_NO_THROW(broker->ensure(wanted)) << refusal;
+    EXPECT_GE(requests, 2) << refusal;
   }
 }
 
