@@ -55,12 +55,14 @@ struct ReplayOptions {
   [[nodiscard]] bool shows_steps() const { return step || format == "html"; }
 };
 
-/// Everything the stream holds and what comes, until `go_on` says false.
-void follow_events(const traffic::Source& source, const std::function<bool(const Event&)>& go_on) {
+/// The known events, then everything the stream holds and what comes, until `go_on` says false.
+void follow_events(const traffic::Source& source, const std::vector<Event>& known,
+                   const std::function<bool(const Event&)>& go_on) {
   jetstream::StreamFollower follower(jetstream::settings_of_tool(source.nats), "EVT", "evt.>");
   static_cast<void>(follower.look());  // says so where there is no such stream
+  // Only a started follower survives an outage, so it starts before the first event is shown.
   follower.start_at(source.first_sequence);
-  for (bool on = true; on;) {
+  for (bool on = std::ranges::all_of(known, go_on); on;) {
     static_cast<void>(follower.read(500, std::chrono::milliseconds(500),
                                     [&](std::uint64_t, const Event& event) { on = on && go_on(event); }));
     if (on && follower.diverged())
@@ -234,7 +236,7 @@ int follow_saga(const ReplayOptions& options) {
     return type == nullptr || !cases::ends_saga(*type);
   };
   // After an erasure, the stream can have a saga's end before the copies of its earlier events.
-  if (std::ranges::all_of(history::causal_order(finder.saga(saga)), tell)) follow_events(options.source, tell);
+  follow_events(options.source, history::causal_order(finder.saga(saga)), tell);
   return 0;
 }
 
