@@ -224,6 +224,10 @@ int follow_saga(const ReplayOptions& options) {
   cases::SagaFinder finder(options.source);
   auto saga = newest_saga(options.saga, finder.find_indexed(options.saga));
   if (options.format != "json") std::cout << replay::line_heading() << std::endl;
+  const auto is_end = [&](const Event& event) {
+    const auto* type = contracts ? contracts->reading().model.find_event(event.type) : nullptr;
+    return type != nullptr && cases::ends_saga(*type);
+  };
   const auto tell = [&](const Event& event) {
     if (event.stream.key == saga) saga = event.saga_id;  // it had not started yet
     if (event.saga_id != saga || story.has(event.id)) return true;
@@ -232,11 +236,14 @@ int follow_saga(const ReplayOptions& options) {
       std::cout << replay::as_json({entry}).front().dump() << std::endl;
     else
       std::cout << replay::as_line(entry) << std::endl;
-    const auto* type = contracts ? contracts->reading().model.find_event(event.type) : nullptr;
-    return type == nullptr || !cases::ends_saga(*type);
+    return !is_end(event);
   };
   // After an erasure, the stream can have a saga's end before the copies of its earlier events.
-  follow_events(options.source, history::causal_order(finder.saga(saga)), tell);
+  const auto known = history::causal_order(finder.saga(saga));
+  if (std::ranges::any_of(known, is_end))
+    static_cast<void>(std::ranges::all_of(known, tell));  // an ended saga needs no access to the stream
+  else
+    follow_events(options.source, known, tell);
   return 0;
 }
 
