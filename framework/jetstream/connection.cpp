@@ -70,8 +70,7 @@ void Connection::configure(natsOptions* options, const std::string& role, bool s
 }
 
 void Connection::push() const {
-  constexpr std::int64_t longest_for_an_answer = 1;  // in milliseconds: that it is written is enough
-  if (collects_ && connected()) static_cast<void>(natsConnection_FlushTimeout(handle_.get(), longest_for_an_answer));
+  if (collects_ && connected() && silence_watch_) silence_watch_->flush();
 }
 
 bool Connection::is_refused(const std::string& subject) const {

@@ -1,4 +1,5 @@
 // Behaviour that must not depend on the version of nats.c.
+#include "jetstream/connection.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "jetstream/server_api.hpp"
 #include "local_servers/embedded/nats_server.hpp"
@@ -7,7 +8,9 @@
 #include "servers/operator_mode.hpp"
 #include "support/certificates.hpp"
 #include "support/program.hpp"
+#include "support/tcp_link.hpp"
 
+#include <atomic>
 #include <csignal>
 #include <fstream>
 #include <future>
@@ -32,6 +35,28 @@ class NatsClient : public ::testing::Test {
   const int port_ = embedded::free_port();
   const std::string address_ = "127.0.0.1:" + std::to_string(port_);
 };
+
+// Every flush times out, because the link is slow.
+TEST_F(NatsClient, ABusyConnectionDoesNotCountAsSilent) {
+  const auto server = start();
+  support::TcpLink link;
+  link.lead_to(port_);
+  const jetstream::Connection connection({.url = "nats://127.0.0.1:" + std::to_string(link.port())}, "busy", true);
+  link.set(support::TcpLink::State::slow);
+  std::atomic<bool> silent = false;
+  {
+    const jetstream::SilenceWatch watch(
+        connection.get(),
+        [&] {
+          silent = true;
+          natsConnection_Close(connection.get());
+        },
+        1ms);
+    const auto end = std::chrono::steady_clock::now() + 3s;
+    while (std::chrono::steady_clock::now() < end) watch.flush();
+  }
+  EXPECT_FALSE(silent);
+}
 
 TEST_F(NatsClient, TlsSchemeSendsNoLoginInPlainText) {
   const auto server = start("trace: true");
