@@ -83,7 +83,7 @@ std::unique_ptr<OutboxSource> outbox_source(const runtime::Settings& settings, S
 }
 
 void serve_once(Participant& participant, const Edge& edge, const runtime::Settings& settings,
-                const telemetry::Log& log, app::Host& host) {
+                const telemetry::Log& log, app::Host& host, int& failed_starts) {
   const runtime::Part part(participant, settings.timeouts);
   log.info("starting with contract " + part.fingerprint().substr(0, 12) + ", " + printable(settings));
   telemetry::Instruments instruments(part.name());
@@ -106,6 +106,7 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
     log.info("ready, " +
              (service.http_port() == 0 ? "" : "http on port " + std::to_string(service.http_port()) + ", ") +
              "metrics on port " + std::to_string(service.metrics_port()));
+    failed_starts = 0;
     for (unsigned round = 1; !host.await_stop(std::chrono::milliseconds(100)); ++round) {
       if (round % 30 == 0 && broker->layout_changed())
         throw Error(Disposition::retry, "the number of partitions or streams has changed");
@@ -127,12 +128,13 @@ Edge app::with_routes(const Participant& participant, Edge edge) {
 void app::serve(Participant& participant, const Edge& edge, const runtime::Settings& settings,
                 const telemetry::Log& log, Host& host) {
   constexpr std::chrono::seconds between_starts{1};
-  for (int starts_left = 30;; --starts_left) {
+  constexpr int most_failed_starts = 30;  // in a row
+  for (int failed_starts = 0;; ++failed_starts) {
     try {
-      return serve_once(participant, edge, settings, log, host);
+      return serve_once(participant, edge, settings, log, host, failed_starts);
     } catch (const Error& error) {
       // Servers that were there may go away again before all is up, as they may at any time later.
-      if (error.disposition() != Disposition::retry || starts_left == 0) throw;
+      if (error.disposition() != Disposition::retry || failed_starts == most_failed_starts) throw;
       log.warn(std::string("starting again: ") + error.what());
     }
     if (host.await_stop(between_starts)) return;
