@@ -23,6 +23,9 @@ constexpr std::chrono::seconds request_expires{4};
 constexpr std::chrono::milliseconds request_overlap{500};
 constexpr std::chrono::seconds max_silence{10};
 constexpr std::chrono::seconds after_failure{1};
+// A rewind deletes a consumer and creates it again. If a 2.9 cluster is asked for it twice at once, its servers can
+// end up in different Raft groups, so the rewind gets this long to finish.
+constexpr std::chrono::seconds before_restoring{2};
 
 std::string request_body(std::size_t messages) {
   const auto nanoseconds = [](std::chrono::nanoseconds span) { return std::to_string(span.count()); };
@@ -138,8 +141,12 @@ void PullReceiver::restore_what_is_gone() {
   {
     const std::scoped_lock lock(mutex_);
     if (!restore_ && !queue_.empty()) return;
-    for (auto& [consumer, pull] : pulls_)
-      if (std::exchange(pull.gone, false)) gone.push_back(consumer);
+    const auto now = std::chrono::steady_clock::now();
+    for (auto& [consumer, pull] : pulls_) {
+      if (!pull.restore_at || (restore_ && now < *pull.restore_at)) continue;
+      pull.restore_at.reset();
+      gone.push_back(consumer);
+    }
   }
   if (!restore_ && !gone.empty())
     throw Error(Disposition::retry, "consumer " + gone.front() + " of stream " + stream_ + " does not respond");
@@ -162,7 +169,7 @@ void PullReceiver::pull_where_needed() {
     if (silent) {
       warn_("no heartbeat from consumer " + consumer + " for " + std::to_string(max_silence.count()) +
             " s, pulling again");
-      pull.gone = true;
+      pull.restore_at = now;
       pull.outstanding = 0;
     }
     if ((pull.outstanding == 0 || now > pull.expires - request_overlap) && now >= pull.not_before &&
@@ -248,7 +255,7 @@ void PullReceiver::take_status(const std::string& subject, const std::string& st
   if (ordinary) return;
   warn_("consumer " + request->second + " of stream " + layout_.stream_of_consumer(request->second, stream_) +
         " answers " + status + " " + description);
-  pull.gone = true;
+  if (!pull.restore_at) pull.restore_at = now + before_restoring;
 }
 
 }  // namespace quadrille::jetstream

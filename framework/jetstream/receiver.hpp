@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,7 +47,7 @@ class PullReceiver final : public Receiver {
     Time heard{};
     Time expires{};
     Time not_before{};                      ///< a request that failed is not repeated at once
-    bool gone = false;                      ///< perhaps
+    std::optional<Time> restore_at;         ///< set while the consumer may have been deleted
     std::size_t usual_bytes = 256U << 10U;  ///< of a message; as long as few have come, a cautious guess
   };
 
