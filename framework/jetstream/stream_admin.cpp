@@ -127,7 +127,9 @@ std::optional<StreamState> StreamAdmin::stream(const Topology& topology, const s
                      .repartitioning = description.ends_with(layout_changing),
                      .drift = drift_of(required_config(topology, name), config),
                      .created = server_time(info.value("created", "")),
-                     .keeps_consumed = config.value("retention", "limits") == "limits"};
+                     .keeps_consumed = config.value("retention", "limits") == "limits",
+                     // From 2.10, every stream's configuration has this field.
+                     .may_diverge = replicas > 1 && !config.contains("compression")};
 }
 
 std::string StreamAdmin::stream_of(const std::string& filter) const {

@@ -38,6 +38,7 @@ struct StreamState {
   Drift drift;
   TimePoint created{};
   bool keeps_consumed = true;  ///< its retention policy is `limits`
+  bool may_diverge = false;    ///< it is replicated by nats-server 2.9
 };
 
 struct ConsumerState {

@@ -5,7 +5,9 @@
 #include "local_servers/embedded/probe.hpp"
 #include "local_servers/shop/audit.hpp"
 #include "local_servers/shop/load.hpp"
+#include "quadrille/error.hpp"
 #include "sagas/test_seed.hpp"
+#include "support/cluster_faults.hpp"
 
 #include <gtest/gtest.h>
 
@@ -170,15 +172,22 @@ class Chaos : public ::testing::Test {
     const auto orders = all_orders();
     const bool loses_data = scene_.system().cluster().size() == 1;
     const auto quiet = [&] {
-      if (shop::await_quiet(scene_.system(), orders.size(), std::chrono::seconds(40)) &&
-          shop::audit(scene_.system(), opening_, orders).empty() && shop::unpublished(scene_.system()) == 0)
-        return true;
+      try {
+        if (shop::await_quiet(scene_.system(), orders.size(), std::chrono::seconds(40)) &&
+            shop::audit(scene_.system(), opening_, orders).empty() && shop::unpublished(scene_.system()) == 0)
+          return true;
+      } catch (const Error& error) {
+        std::cout << "the stream is not readable: " << error.what() << std::endl;
+      }
       if (loses_data) std::cout << "not settled; running quadrille recover:\n" << run_recover(scene_).output;
       return false;
     };
-    EXPECT_TRUE(embedded::await(quiet, extent_.patience)) << "work is still pending after the timeout";
+    const bool settled = embedded::await(quiet, extent_.patience) ||
+                         (!loses_data && support::replace_if_damaged(scene_.system().cluster()) &&
+                          embedded::await(quiet, extent_.patience));
+    EXPECT_TRUE(settled) << "work is still pending after the timeout";
     for (const auto& violation : shop::audit(scene_.system(), opening_, orders)) ADD_FAILURE() << violation;
-    EXPECT_EQ(shop::unpublished(scene_.system()), 0U) << "recorded, and not in the broker's stream";
+    if (!settled) std::cout << shop::unpublished(scene_.system()) << " recorded events are not in the stream\n";
     for (const auto& [name, end] : scene_.system().ended())
       ADD_FAILURE() << name << " stopped with exit code " << end.code << ":\n" << embedded::tail(end.log);
     ++audits_;

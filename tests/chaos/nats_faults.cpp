@@ -1,6 +1,7 @@
 #include "chaos/faults.hpp"
 #include "jetstream/server_api.hpp"
 #include "local_servers/embedded/probe.hpp"
+#include "support/cluster_faults.hpp"
 #include "support/data_loss.hpp"
 
 #include <nlohmann/json.hpp>
@@ -84,42 +85,9 @@ void purge_stream(Scene& scene, std::mt19937_64& random) {
   mend_stream(scene);
 }
 
-std::string leader(Scene& scene) {
-  std::string name;
-  await("the stream has no leader", [&] {
-    name = ask(scene, "STREAM.INFO.EVT").value("/cluster/leader"_json_pointer, "");
-    return !name.empty();
-  });
-  return name;
-}
+void kill_leader(Scene& scene, std::mt19937_64&) { support::kill_stream_leader(scene.system().cluster()); }
 
-/// Every server has what the stream's leader has: the next may die. (Their health would also ask for each consumer, and
-/// under load one of those is always a little behind.)
-void await_all_current(Scene& scene) {
-  await("a server does not catch up", [&] {
-    const auto stream = ask(scene, "STREAM.INFO.EVT");
-    const auto replicas = stream.value("/cluster/replicas"_json_pointer, nlohmann::json::array());
-    return !replicas.empty() &&
-           std::ranges::all_of(replicas, [](const auto& replica) { return replica.value("current", false); });
-  });
-}
-
-void kill_leader(Scene& scene, std::mt19937_64&) {
-  const auto victim = leader(scene);
-  scene.system().cluster().server(victim).kill();
-  await("no other server becomes leader", [&] { return leader(scene) != victim; });
-  scene.system().cluster().server(victim).start();
-  await_all_current(scene);
-}
-
-void rolling_restart(Scene& scene, std::mt19937_64&) {
-  auto& cluster = scene.system().cluster();
-  for (std::size_t i = 0; i < cluster.size(); ++i) {
-    cluster.server(i).stop();
-    cluster.server(i).start();
-    await_all_current(scene);
-  }
-}
+void rolling_restart(Scene& scene, std::mt19937_64&) { support::restart_in_turn(scene.system().cluster()); }
 
 }  // namespace
 

@@ -3,8 +3,8 @@ quadrille_tests(shop_tests IN unit_test
   DEPS quadrille::shop_inventory quadrille::shop_order quadrille::shop_payment quadrille::shop_shipping quadrille::testing)
 quadrille_tests(sagas_tests IN system_test
   SOURCES kill_choreography_test.cpp twins_choreography_test.cpp permissions_choreography_test.cpp cluster_choreography_test.cpp
-  DEPS quadrille::checker quadrille::deploy quadrille::jetstream quadrille::shop_load quadrille::tracker
-       nlohmann_json::nlohmann_json)
+  DEPS quadrille::checker quadrille::cluster_faults quadrille::deploy quadrille::jetstream quadrille::shop_load
+       quadrille::tracker QuadrilleDep::httplib nlohmann_json::nlohmann_json)
 
 # The conducted shop. Its checkout in a hurry, so that a test sees what its time limits lead to. A step that is not answered is
 # undone after four seconds; tests suspend that limit for the orders that must get past it. A step from the pivot on is stuck at

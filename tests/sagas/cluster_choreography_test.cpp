@@ -3,10 +3,11 @@
 #include "jetstream/server_api.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "shop_fixture.hpp"
+#include "support/cluster_faults.hpp"
 
+#include <httplib.h>
 #include <nlohmann/json.hpp>
 
-#include <algorithm>
 #include <future>
 #include <thread>
 
@@ -22,25 +23,6 @@ class ShopOnACluster : public ShopFixture {
     const auto answer = api.request({"$JS.API.STREAM.INFO." + name, {}, ""}, std::chrono::seconds(5));
     return answer ? nlohmann::json::parse(*answer) : nlohmann::json();
   }
-  /// Name of the server, once there is one.
-  std::string leader() {
-    std::string name;
-    const auto elected = [&] {
-      const auto found = stream("EVT");
-      if (found.contains("cluster")) name = found["cluster"].value("leader", "");
-      return !name.empty();
-    };
-    EXPECT_TRUE(embedded::await(elected, std::chrono::seconds(30))) << "stream EVT has no leader";
-    return name;
-  }
-  /// Every server has what the stream's leader has: the next may die. (Their health would also ask for each consumer,
-  /// and under load one of those is always a little behind.)
-  bool all_current() {
-    const auto found = stream("EVT");
-    if (!found.contains("cluster") || !found["cluster"].contains("replicas")) return false;
-    return std::ranges::all_of(found["cluster"]["replicas"],
-                               [](const auto& replica) { return replica.value("current", false); });
-  }
 };
 
 TEST_F(ShopOnACluster, EndsEverySagaThoughTheStreamsLeaderDiesTwice) {
@@ -50,20 +32,24 @@ TEST_F(ShopOnACluster, EndsEverySagaThoughTheStreamsLeaderDiesTwice) {
   for (const auto* name : {"EVT", "KV_quadrille_contracts"})
     EXPECT_TRUE(embedded::await([&] { return stream(name)["config"]["num_replicas"] == 3; }, std::chrono::seconds(30)))
         << stream(name);
+  const auto status = httplib::Client("127.0.0.1", system_.cluster().monitor_port(0)).Get("/varz");
+  ASSERT_TRUE(status);
+  const bool is_old = nlohmann::json::parse(status->body).value("version", "").starts_with("2.9.");
+  const auto warns = [&] {
+    return content(system_.log("order")).find("nats-server 2.9 can drop") != std::string::npos;
+  };
+  EXPECT_TRUE(!is_old || embedded::await(warns, std::chrono::seconds(30)));
   shop::Load load(system_, opening_, seed);
   auto placed = std::async(std::launch::async, [&] { load.place(300); });
-  std::string before;
   for (int round = 0; round < 2; ++round) {
     std::this_thread::sleep_for(std::chrono::milliseconds(700));  // the moment of death is the test's input
-    const auto victim = leader();
-    system_.cluster().server(victim).kill();
-    EXPECT_TRUE(embedded::await([&] { return leader() != victim; }, std::chrono::seconds(30))) << "nobody takes over";
-    system_.cluster().server(victim).start();
-    EXPECT_TRUE(embedded::await([&] { return all_current(); }, std::chrono::seconds(90))) << stream("EVT");
-    std::cout << victim << " was killed and is back, " << leader() << " leads" << std::endl;
+    support::kill_stream_leader(system_.cluster());
   }
   placed.get();
+  if (!shop::await_quiet(system_, load.orders().size(), std::chrono::seconds(45)))
+    support::replace_if_damaged(system_.cluster());
   expect_sound(load, std::chrono::seconds(120));
+  EXPECT_EQ(warns(), is_old);
 }
 
 }  // namespace

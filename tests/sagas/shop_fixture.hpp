@@ -4,6 +4,7 @@
 #include "local_servers/embedded/probe.hpp"
 #include "local_servers/shop/audit.hpp"
 #include "local_servers/shop/load.hpp"
+#include "quadrille/error.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
 #include "test_seed.hpp"
@@ -58,13 +59,23 @@ class ShopFixture : public ::testing::Test {
     EXPECT_TRUE(quiet) << "sagas still run, or something is left over";
     for (const auto& violation : shop::audit(system_, opening_, load.orders())) ADD_FAILURE() << violation;
     // In a cluster any replica serves a read, also one that lacks messages after its restart.
-    EXPECT_TRUE(embedded::await([&] { return shop::unpublished(system_) == 0; }, patience))
-        << "events that were recorded are not in the broker's stream";
+    const auto all_published = [&] {
+      try {
+        return shop::unpublished(system_) == 0;
+      } catch (const Error& error) {
+        std::cout << "the stream is not readable: " << error.what() << std::endl;
+        return false;
+      }
+    };
+    EXPECT_TRUE(embedded::await(all_published, patience)) << "events that were recorded are not in the broker's stream";
     const auto ends = shop::ends(system_);
     std::cout << ends.completed << " completed, " << ends.cancelled() << " cancelled, " << ends.running << " running"
               << std::endl;
     EXPECT_GT(ends.completed, 0U);
     EXPECT_GT(ends.cancelled(), 0U);
+    if (HasFailure())
+      for (const auto& service : services())
+        std::cout << service.participant << ":\n" << embedded::tail(system_.log(service.participant)) << std::endl;
     if (HasFailure() && std::getenv("QUADRILLE_KEEP") != nullptr)
       std::filesystem::copy(folder_.path(), std::getenv("QUADRILLE_KEEP"), std::filesystem::copy_options::recursive);
   }

@@ -11,6 +11,11 @@ quadrille_library(test_support
 quadrille_program(with-shared-servers SOURCES with_shared_servers.cpp DEPS quadrille::test_support QuadrilleDep::pqxx)
 
 quadrille_library(tcp_link SOURCES tcp_link.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tests DEPS Threads::Threads)
+quadrille_library(cluster_faults
+  SOURCES cluster_faults.cpp
+  INCLUDE ${PROJECT_SOURCE_DIR}/tests
+  DEPS quadrille::embedded
+  PRIVATE QuadrilleDep::httplib nlohmann_json::nlohmann_json)
 quadrille_library(small_disk SOURCES small_disk.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tests)
 
 quadrille_library(certificates SOURCES certificates.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tests DEPS quadrille::embedded)

@@ -4,6 +4,8 @@
 #include "contract/topology.hpp"
 #include "runtime/delivery/beginning.hpp"
 
+#include <utility>
+
 namespace quadrille::recovery {
 namespace {
 
@@ -95,6 +97,10 @@ std::string Guard::observe(std::vector<StreamRepair::Observation>& all) const {
 void Guard::check_streams(runtime::Service& service, const std::stop_token& stopping) {
   std::vector<StreamRepair::Observation> all;
   const auto fault = observe(all);
+  if (!all.empty() && all.front().stream.may_diverge && !std::exchange(warned_of_divergence_, true))
+    log_.warn(
+        "a cluster of nats-server 2.9 can drop messages from a replica after a crash, and sagas then stall; "
+        "upgrade the servers before you use it in production");
   // A repair elsewhere removes consumers for a moment, and nats-server 2.9 needs time to remove a stream's files.
   faulty_rounds_ = fault.empty() ? 0 : faulty_rounds_ + 1;
   const bool lasting = faulty_rounds_ >= 3;

@@ -36,6 +36,7 @@ class Guard {
   RetryCheck retries_;
   std::map<std::string, StreamRepair> repairs_;  ///< by stream, while this instance runs the relay
   int faulty_rounds_ = 0;
+  bool warned_of_divergence_ = false;
 };
 
 }  // namespace quadrille::recovery

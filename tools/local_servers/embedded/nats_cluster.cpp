@@ -48,12 +48,6 @@ std::string NatsCluster::url(const std::string& user, const std::string& passwor
   return urls;
 }
 
-NatsServer& NatsCluster::server(const std::string& name_of_it) {
-  for (std::size_t i = 0; i < servers_.size(); ++i)
-    if (name(i) == name_of_it) return servers_[i];
-  throw std::out_of_range("there is no server " + name_of_it);
-}
-
 void NatsCluster::await_healthy() const {
   constexpr std::chrono::seconds patience{60};
   for (std::size_t i = 0; i < servers_.size(); ++i) {

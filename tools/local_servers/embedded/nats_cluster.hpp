@@ -29,15 +29,13 @@ class NatsCluster {
   [[nodiscard]] std::size_t size() const { return servers_.size(); }
   [[nodiscard]] NatsServer& server(std::size_t index) { return servers_.at(index); }
   [[nodiscard]] const NatsServer& server(std::size_t index) const { return servers_.at(index); }
-  /// `nats-1` is the first. Throws std::out_of_range.
-  [[nodiscard]] NatsServer& server(const std::string& name);
+  [[nodiscard]] static std::string name(std::size_t index) { return "nats-" + std::to_string(index + 1); }
+  [[nodiscard]] int monitor_port(std::size_t index) const { return monitor_ports_.at(index); }
   /// Waits until every server has what it has to keep and the cluster has a leader. Throws std::runtime_error with the
   /// end of a log when that does not come.
   void await_healthy() const;
 
  private:
-  [[nodiscard]] static std::string name(std::size_t index) { return "nats-" + std::to_string(index + 1); }
-
   std::filesystem::path folder_;
   std::vector<int> monitor_ports_;
   std::vector<NatsServer> servers_;
