@@ -10,7 +10,6 @@
 #include "support/program.hpp"
 #include "support/tcp_link.hpp"
 
-#include <atomic>
 #include <csignal>
 #include <fstream>
 #include <future>
@@ -36,26 +35,29 @@ class NatsClient : public ::testing::Test {
   const std::string address_ = "127.0.0.1:" + std::to_string(port_);
 };
 
-// Every flush times out, because the link is slow.
-TEST_F(NatsClient, ABusyConnectionDoesNotCountAsSilent) {
-  const auto server = start();
+// A flush that times out can take the answer to the probe, and a healthy connection then counts as silent.
+TEST_F(NatsClient, NoFlushOverlapsTheProbeForASilentServer) {
+  const auto server = start("trace: true");
   support::TcpLink link;
   link.lead_to(port_);
-  const jetstream::Connection connection({.url = "nats://127.0.0.1:" + std::to_string(link.port())}, "busy", true);
-  link.set(support::TcpLink::State::slow);
-  std::atomic<bool> silent = false;
-  {
-    const jetstream::SilenceWatch watch(
-        connection.get(),
-        [&] {
-          silent = true;
-          natsConnection_Close(connection.get());
-        },
-        1ms);
-    const auto end = std::chrono::steady_clock::now() + 3s;
-    while (std::chrono::steady_clock::now() < end) watch.flush();
-  }
-  EXPECT_FALSE(silent);
+  jetstream::Connection connection({.url = "nats://127.0.0.1:" + std::to_string(link.port())}, "busy", true);
+  const auto pings_until = [&](const std::string& marker) {
+    EXPECT_EQ(natsConnection_PublishString(connection.get(), marker.c_str(), ""), NATS_OK);
+    EXPECT_TRUE(embedded::await([&] { return content(server.log()).find("PUB " + marker) != std::string::npos; }, 30s));
+    const auto log = content(server.log());
+    int count = 0;
+    for (auto at = log.find("<<- [PING]"); at != std::string::npos; at = log.find("<<- [PING]", at + 1)) ++count;
+    return count;
+  };
+  const auto at_first = pings_until("first");
+  link.set(support::TcpLink::State::losing);
+  const jetstream::SilenceWatch watch(
+      connection.get(), [&] { connection.close(); }, 1ms);
+  EXPECT_TRUE(embedded::await([&] { return pings_until("probing") > at_first; }, 30s));
+  constexpr int flushes = 100;
+  for (int i = 0; i < flushes; ++i) watch.flush();
+  EXPECT_LT(pings_until("last") - at_first, flushes / 2);
+  connection.close();
 }
 
 TEST_F(NatsClient, TlsSchemeSendsNoLoginInPlainText) {
