@@ -24,8 +24,8 @@ constexpr std::chrono::milliseconds request_overlap{500};
 constexpr std::chrono::seconds max_silence{10};
 constexpr std::chrono::seconds after_failure{1};
 // A rewind deletes a consumer and creates it again. If a 2.9 cluster is asked for it twice at once, its servers can
-// end up in different Raft groups, so the rewind gets this long to finish.
-constexpr std::chrono::seconds before_restoring{2};
+// end up in different Raft groups, so the rewind gets this long to finish. The recovery guard waits longer still.
+constexpr std::chrono::milliseconds before_restoring{1'200};
 
 std::string request_body(std::size_t messages) {
   const auto nanoseconds = [](std::chrono::nanoseconds span) { return std::to_string(span.count()); };
@@ -145,6 +145,7 @@ void PullReceiver::restore_what_is_gone() {
     for (auto& [consumer, pull] : pulls_) {
       if (!pull.restore_at || (restore_ && now < *pull.restore_at)) continue;
       pull.restore_at.reset();
+      pull.outstanding = 0;  // nats-server 2.9 ignores a request to a missing consumer
       gone.push_back(consumer);
     }
   }

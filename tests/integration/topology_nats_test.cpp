@@ -169,7 +169,7 @@ TEST_F(JetStream, MakesAConsumerAgainThatWasDeletedAndMissesNothing) {
   ASSERT_EQ(broker->ask("$JS.API.CONSUMER.DELETE.EVT.tester-order-1", "", 1, answer_limit()).size(), 1U);
   ASSERT_EQ(publish(*broker, "while it was gone"), Published::stored);
   hear("while it was gone");
-  EXPECT_GE(std::chrono::steady_clock::now() - deleted_at, seconds(2)) << "a rewind needs time to recreate it";
+  EXPECT_GE(std::chrono::steady_clock::now() - deleted_at, seconds(1)) << "a rewind needs time to recreate it";
   ASSERT_EQ(publish(*broker, "after"), Published::stored);
   hear("after");
   EXPECT_EQ(heard, (std::set<std::string>{"before", "while it was gone", "after"})) << warnings();
