@@ -15,19 +15,6 @@ using ::testing::HasSubstr;
 
 const std::array<std::string, 3> caterers{"planner", "pantry", "cashier"};
 
-/// Builds the released project against an installation of this build. Returns the folder of its programs.
-/// It uses the default compiler, which need not be the one that built the framework.
-std::filesystem::path build_catering() {
-  const auto folder = build_folder() / "released-2";  // kept, so that the next run compiles only what changed
-  std::filesystem::remove_all(folder / "prefix");
-  output_of(run({"cmake", "--install", build_folder(), "--prefix", folder / "prefix"}));
-  output_of(run({"cmake", "-S", released(2, "program"), "-B", folder / "build", "-G", "Ninja",
-                 "-DCMAKE_PREFIX_PATH=" + (folder / "prefix").string()},
-                {{"LDFLAGS", project_toolchain().at("LDFLAGS")}}));
-  output_of(run({"ninja", "-C", folder / "build", "-j1"}));
-  return folder / "build";
-}
-
 TEST(ReleasedCateringFiles, ArchiveAndCaseOpen) {
   const auto archive = released(2, "catering.qarc");
   output_of(tool({"archive", "verify", archive}));
@@ -44,16 +31,6 @@ class ReleasedCatering : public ReleasedSystem {
 
   void upgrade(const std::string& name) {
     migrate(name, {"--participant", name, "--migrations", released(2, "program/migrations")});
-  }
-
-  /// Waits until an event of the aggregate has this type and contains the text.
-  bool records(const std::string& name, const std::string& key, const std::string& event,
-               const std::string& text = "") {
-    return eventually([&] {
-      return !sql(name, "SELECT 1 FROM quadrille.events WHERE key = '" + key + "' AND type = 'catering." + event +
-                            "' AND position('" + text + "' IN payload) > 0")
-                  .empty();
-    });
   }
 
   int post_to_cashier(const std::string& path, const httplib::Headers& headers, const nlohmann::json& body) const {
@@ -103,16 +80,13 @@ class ReleasedCatering : public ReleasedSystem {
 };
 
 TEST_F(ReleasedCatering, MigratesWithoutChangingRows) {
-  std::string rows;
-  for (const auto& [table, columns] :
-       std::map<std::string, std::string>{{"arrivals", "join_id, slot, saga_id, traceparent, trigger"},
-                                          {"correlations", "field, value, key"},
-                                          {"deadlines", "id, step, key, due_at"},
-                                          {"events", "id, type, category, key, version, saga_id, payload"},
-                                          {"snapshots", "category, key, version, state"},
-                                          {"step_records", "saga_id, record"},
-                                          {"waiting", "message_id, key, version, state"}})
-    rows += "SELECT " + columns + " FROM quadrille." + table + " ORDER BY " + columns + ";";
+  const auto rows = select_rows({{"arrivals", "join_id, slot, saga_id, traceparent, trigger"},
+                                 {"correlations", "field, value, key"},
+                                 {"deadlines", "id, step, key, due_at"},
+                                 {"events", "id, type, category, key, version, saga_id, payload"},
+                                 {"snapshots", "category, key, version, state"},
+                                 {"step_records", "saga_id, record"},
+                                 {"waiting", "message_id, key, version, state"}});
   for (const auto& name : caterers) {
     const auto before = sql(name, rows);
     ASSERT_NE(before, "");
@@ -126,7 +100,8 @@ TEST_F(ReleasedCatering, ProgramBuildsRerunsItsCaseAndEndsTheSixSagasInFlight) {
 #ifdef QUADRILLE_SANITIZED
   GTEST_SKIP() << "the project is built without sanitizers and could not link";
 #endif
-  const auto programs = build_catering();
+  // The default compiler need not be the one that built the framework.
+  const auto programs = build_program({{"LDFLAGS", project_toolchain().at("LDFLAGS")}});
   std::vector<std::string> rerun{"case", "run", "--strict", released(2, "done.case")};
   for (const auto& name : caterers) rerun.push_back("--participant=" + name + "=" + (programs / name).string());
   output_of(tool(rerun));
@@ -138,10 +113,7 @@ TEST_F(ReleasedCatering, ProgramBuildsRerunsItsCaseAndEndsTheSixSagasInFlight) {
   for (const auto& name : caterers) {
     upgrade(name);
     const auto address = start(name, {programs / name});
-    ASSERT_TRUE(eventually([&] {
-      const auto response = httplib::Client(address).Get("/ready");
-      return response && response->status == 200;
-    })) << log();
+    ASSERT_TRUE(becomes_ready(address)) << log();
     if (name == "cashier") cashier_ = address;
   }
   const auto tracker = restore_and_start_tracker();
@@ -159,15 +131,7 @@ TEST_F(ReleasedCatering, ProgramBuildsRerunsItsCaseAndEndsTheSixSagasInFlight) {
       {"banquet", "COMPLETED"}, {"done", "COMPLETED"},        {"fan-out", "COMPLETED"},
       {"lapsed", "CANCELLED"},  {"never-pays", "CANCELLED"},  {"round-two", "COMPLETED"},
       {"timer", "CANCELLED"},   {"undelivered", "COMPLETED"}, {"waiting", "COMPLETED"}};
-  std::map<std::string, std::string> states;
-  eventually([&] {
-    const auto listed = tool({"saga", "list", "--tracker", tracker, "--format", "json"});
-    if (listed.exit_code != 0) return false;
-    const auto document = nlohmann::json::parse(listed.output);
-    for (const auto& saga : document.at("sagas")) states[saga.at("key")] = saga.at("state");
-    return states == ends;
-  });
-  EXPECT_EQ(states, ends) << log();
+  expect_saga_states(tracker, ends);
 }
 
 }  // namespace

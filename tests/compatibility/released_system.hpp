@@ -6,6 +6,8 @@
 #include "support/shared_postgres.hpp"
 
 #include <gmock/gmock.h>
+#include <httplib.h>
+#include <nlohmann/json.hpp>
 
 #include <fstream>
 #include <memory>
@@ -68,15 +70,32 @@ class ReleasedSystem : public ::testing::Test {
   }
 
   [[nodiscard]] std::map<std::string, std::string> settings_of(const std::string& name) const {
-    return {{"QUADRILLE_NATS_URL", nats_url()}, {"QUADRILLE_DATABASE_URL", postgres_->conninfo(name, name, password)}};
+    return {{"QUADRILLE_NATS_URL", nats_url()}, {"QUADRILLE_DATABASE_URL", service_url(name)}};
+  }
+
+  /// Builds the released project against an installation of this build. Returns the folder of its programs.
+  [[nodiscard]] std::filesystem::path build_program(const std::map<std::string, std::string>& toolchain) const {
+    // The folder is kept, so that the next run compiles only what changed.
+    const auto kept = build_folder() / ("released-" + std::to_string(format_));
+    std::filesystem::remove_all(kept / "prefix");
+    output_of(run({"cmake", "--install", build_folder(), "--prefix", kept / "prefix"}));
+    output_of(run({"cmake", "-S", released(format_, "program"), "-B", kept / "build", "-G", "Ninja",
+                   "-DCMAKE_PREFIX_PATH=" + (kept / "prefix").string()},
+                  toolchain));
+    output_of(run({"ninja", "-C", kept / "build", "-j1"}));
+    return kept / "build";
+  }
+
+  void launch(std::vector<std::string> arguments, std::map<std::string, std::string> settings) {
+    programs_.emplace_back(embedded::Command{
+        .arguments = std::move(arguments), .environment = std::move(settings), .output = folder() / "log"});
   }
 
   /// Returns the program's HTTP address.
   std::string start(const std::string& name, std::vector<std::string> arguments) {
     const auto address = "127.0.0.1:" + std::to_string(embedded::free_port());
     arguments.insert(arguments.end(), {"--http", address});
-    programs_.emplace_back(embedded::Command{
-        .arguments = std::move(arguments), .environment = settings_of(name), .output = folder() / "log"});
+    launch(std::move(arguments), settings_of(name));
     return "http://" + address;
   }
 
@@ -93,6 +112,46 @@ class ReleasedSystem : public ::testing::Test {
     return embedded::await(condition, std::chrono::seconds(90), std::chrono::milliseconds(200));
   }
 
+  static bool becomes_ready(const std::string& address) {
+    return eventually([&] {
+      const auto response = httplib::Client(address).Get("/ready");
+      return response && response->status == 200;
+    });
+  }
+
+  /// Waits until an event of the aggregate has this type and contains the text.
+  bool records(const std::string& name, const std::string& key, const std::string& event,
+               const std::string& text = "") {
+    return eventually([&] {
+      return !sql(name, "SELECT 1 FROM quadrille.events WHERE key = '" + key + "' AND type LIKE '%." + event +
+                            "' AND position('" + text + "' IN payload) > 0")
+                  .empty();
+    });
+  }
+
+  void expect_saga_states(const std::string& tracker, const std::map<std::string, std::string>& ends) const {
+    std::map<std::string, std::string> states;
+    eventually([&] {
+      const auto listed = tool({"saga", "list", "--tracker", tracker, "--format", "json"});
+      if (listed.exit_code != 0) return false;
+      const auto document = nlohmann::json::parse(listed.output);
+      for (const auto& saga : document.at("sagas")) states[saga.at("key")] = saga.at("state");
+      return states == ends;
+    });
+    EXPECT_EQ(states, ends) << log();
+  }
+
+  /// Returns statements that list these columns of the framework's tables in a fixed order.
+  static std::string select_rows(const std::map<std::string, std::string>& columns_by_table) {
+    std::string rows;
+    for (const auto& [table, columns] : columns_by_table)
+      rows += "SELECT " + columns + " FROM quadrille." + table + " ORDER BY " + columns + ";";
+    return rows;
+  }
+
+  [[nodiscard]] std::string service_url(const std::string& name) const {
+    return postgres_->conninfo(name, name, password);
+  }
   [[nodiscard]] std::string owner_url(const std::string& database) const { return postgres_->conninfo(database); }
   [[nodiscard]] std::string nats_url() const { return nats_->url(); }
   [[nodiscard]] std::filesystem::path folder() const { return folder_.path(); }
