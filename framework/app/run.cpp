@@ -6,7 +6,7 @@
 #include "core/stop_signals.hpp"
 #include "postgres/scratch_copies.hpp"
 #include "quadrille/exit_code.hpp"
-#include "recordings/rerun/case_command.hpp"
+#include "replay/rerun/case_command.hpp"
 #include "runtime/commands/openapi.hpp"
 
 #include <atomic>

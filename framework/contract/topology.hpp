@@ -1,7 +1,7 @@
 #pragma once
 
 #include "contract/model.hpp"
-#include "core/broker.hpp"
+#include "ports/broker.hpp"
 
 #include <chrono>
 

@@ -1,7 +1,8 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "core/event.hpp"
+#include "core/layout.hpp"
+#include "core/message.hpp"
 
 #include <cstddef>
 #include <functional>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/broker.hpp"
+#include "ports/broker.hpp"
 
 #include <nlohmann/json_fwd.hpp>
 

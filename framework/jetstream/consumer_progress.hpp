@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "jetstream/connection.hpp"
+#include "ports/broker.hpp"
 
 #include <nlohmann/json_fwd.hpp>
 

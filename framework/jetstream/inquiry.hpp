@@ -1,8 +1,8 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "jetstream/connection.hpp"
 #include "jetstream/mailbox.hpp"
+#include "ports/broker.hpp"
 
 #include <chrono>
 #include <optional>

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "core/recent.hpp"
 #include "jetstream/connection.hpp"
 #include "jetstream/handles.hpp"
+#include "ports/broker.hpp"
 
 #include <condition_variable>
 #include <functional>

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "core/event.hpp"
 #include "jetstream/handles.hpp"
+#include "ports/broker.hpp"
 
 namespace quadrille::jetstream {
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "core/clock.hpp"
 #include "memory/switchboard.hpp"
+#include "ports/broker.hpp"
 
 #include <chrono>
 #include <condition_variable>

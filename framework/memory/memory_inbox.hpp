@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/store.hpp"
 #include "memory/tables.hpp"
+#include "ports/store.hpp"
 
 #include <cstdint>
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/clock.hpp"
-#include "core/store.hpp"
 #include "memory/tables.hpp"
+#include "ports/store.hpp"
 
 namespace quadrille::memory {
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/quantities.hpp"
 #include "memory/tables.hpp"
+#include "ports/quantities.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/history_store.hpp"
+#include "ports/history_store.hpp"
 #include "postgres/session.hpp"
 
 namespace quadrille::postgres {

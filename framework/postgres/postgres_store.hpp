@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/pooling.hpp"
-#include "core/store.hpp"
+#include "ports/store.hpp"
 
 #include <chrono>
 #include <functional>

@@ -1,7 +1,7 @@
 #include "postgres/rows.hpp"
 
 #include "core/busy.hpp"
-#include "core/quantities.hpp"
+#include "ports/quantities.hpp"
 #include "postgres/translate.hpp"
 
 #include <libpq-fe.h>

@@ -34,18 +34,18 @@ quadrille_library(runtime
     control/state_fields.cpp
     control/state_query.cpp
     control/vitals.cpp
-    delivery/beginning.cpp
-    delivery/dispatcher.cpp
-    delivery/message_jobs.cpp
-    delivery/external_event.cpp
-    delivery/importer.cpp
-    delivery/left_to_newer.cpp
-    delivery/upcast_guard.cpp
-    delivery/waiting_room.cpp
+    inbox/beginning.cpp
+    inbox/dispatcher.cpp
+    inbox/message_jobs.cpp
+    inbox/external_event.cpp
+    inbox/importer.cpp
+    inbox/left_to_newer.cpp
+    inbox/upcast_guard.cpp
+    inbox/waiting_room.cpp
     engine/batch_resources.cpp
     engine/engine.cpp
     engine/failed_attempt.cpp
-    engine/gate.cpp
+    fencing/gate.cpp
     engine/job.cpp
     engine/job_stage.cpp
     engine/key_guard.cpp
@@ -56,8 +56,8 @@ quadrille_library(runtime
     engine/timer_retry.cpp
     engine/watchdog.cpp
     engine/worker_pool.cpp
-    leases/lease_keeper.cpp
-    leases/lease_round.cpp
+    fencing/lease_keeper.cpp
+    fencing/lease_round.cpp
     outbox/exporter.cpp
     outbox/relay.cpp
     service/housekeeper.cpp
@@ -65,10 +65,10 @@ quadrille_library(runtime
     service/metered_broker.cpp
     service/service.cpp
     service/store_clock.cpp
-    steps/calls/call_journal.cpp
-    steps/calls/calls_to_reverse.cpp
-    steps/calls/past_calls.cpp
-    steps/calls/step_calls.cpp
+    calls/call_journal.cpp
+    calls/calls_to_reverse.cpp
+    calls/past_calls.cpp
+    calls/step_calls.cpp
     steps/edited_retry.cpp
     steps/effect_step.cpp
     steps/event_handler.cpp

@@ -1,10 +1,10 @@
 // Who can reach a tracker that runs, and what it answers to whom.
 #include "browser.hpp"
 #include "console_system.hpp"
-#include "core/broker.hpp"
 #include "core/uuid.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "operations/deploy/registry.hpp"
+#include "ports/broker.hpp"
 #include "quadrille/v1/options.pb.h"
 #include "support/certificates.hpp"
 #include "support/program.hpp"

@@ -2,8 +2,8 @@
 // past.
 #include "fuzz/promise.hpp"
 #include "fuzz/quiet.hpp"
-#include "recordings/casefile/case_events.hpp"
-#include "recordings/casefile/case_file.hpp"
+#include "replay/casefile/case_events.hpp"
+#include "replay/casefile/case_file.hpp"
 
 #include <cstdint>
 #include <sstream>

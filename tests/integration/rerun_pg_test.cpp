@@ -1,9 +1,9 @@
 // Recorded sagas run again in scratch copies of a real database.
 #include "payment/payment_service.hpp"
 #include "postgres/scratch_copies.hpp"
-#include "recordings/casefile/case_events.hpp"
-#include "recordings/casefile/report_text.hpp"
-#include "recordings/rerun/rerun.hpp"
+#include "replay/casefile/case_events.hpp"
+#include "replay/casefile/report_text.hpp"
+#include "replay/rerun/rerun.hpp"
 #include "support/temporary_database.hpp"
 #include "walkthrough/recorded_shop.hpp"
 

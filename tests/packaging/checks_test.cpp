@@ -39,7 +39,7 @@ class SourceChecks : public ::testing::Test {
 TEST_F(SourceChecks, OnlyDownwardIncludesPass) {
   EXPECT_EQ(check_include("framework/app", "\"postgres/a.hpp\"").exit_code, 0);
   expect_finding(check_include("framework/runtime/steps", "\"runtime/timers/a.hpp\""), "not in a lower layer");
-  expect_finding(check_include("framework/runtime/delivery", "\"../timers/a.hpp\""), "not in a lower layer");
+  expect_finding(check_include("framework/runtime/inbox", "\"../timers/a.hpp\""), "not in a lower layer");
   expect_finding(check_include("framework/app", "<cli/a.hpp>"), "not in a lower layer");
   expect_finding(check_include("tools/checker/rules", "\"cli/a.hpp\""), "b.cpp:1: tools/checker may not include");
   expect_finding(check_include("tools/cli", "\"support/a.hpp\""), "may not include tests");

@@ -5,7 +5,7 @@
 #include "gala/gala.quadrille.hpp"
 #include "patterns/outside_calls.hpp"
 #include "runtime/commands/command_job.hpp"
-#include "runtime/delivery/message_jobs.hpp"
+#include "runtime/inbox/message_jobs.hpp"
 
 #include <atomic>
 

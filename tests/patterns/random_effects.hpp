@@ -1,7 +1,7 @@
 #pragma once
 
 #include "contract/model.hpp"
-#include "core/store.hpp"
+#include "ports/store.hpp"
 #include "quadrille/participant.hpp"
 
 #include <chrono>

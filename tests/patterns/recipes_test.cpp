@@ -14,7 +14,7 @@
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "runtime/common/import_headers.hpp"
-#include "runtime/delivery/left_to_newer.hpp"
+#include "runtime/inbox/left_to_newer.hpp"
 #include "support/places.hpp"
 #include "testing/world.hpp"
 

@@ -1,5 +1,5 @@
 // Where streams begin for a participant that starts with new events: in memory and on real servers.
-#include "runtime/delivery/beginning.hpp"
+#include "runtime/inbox/beginning.hpp"
 
 #include "contract/topology.hpp"
 #include "jetstream/jetstream_broker.hpp"

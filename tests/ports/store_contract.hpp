@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/clock.hpp"
-#include "core/store.hpp"
 #include "core/uuid.hpp"
+#include "ports/store.hpp"
 
 #include <gtest/gtest.h>
 

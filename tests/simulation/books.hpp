@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/event.hpp"
-#include "core/store.hpp"
+#include "ports/store.hpp"
 
 #include <cstdint>
 #include <map>

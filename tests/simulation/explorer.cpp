@@ -3,7 +3,7 @@
 #include "contract/model.hpp"
 #include "core/random.hpp"
 #include "core/subject.hpp"
-#include "runtime/delivery/dispatcher.hpp"
+#include "runtime/inbox/dispatcher.hpp"
 #include "scaffold/coverage/report.hpp"
 #include "simulation/stage.hpp"
 

@@ -1,7 +1,7 @@
 #include "simulation/ledger.hpp"
 
 #include "core/subject.hpp"
-#include "runtime/delivery/dispatcher.hpp"
+#include "runtime/inbox/dispatcher.hpp"
 #include "runtime/outbox/relay.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/event.hpp"
-#include "core/store.hpp"
+#include "ports/store.hpp"
 #include "runtime/steps/part.hpp"
 #include "simulation/books.hpp"
 #include "testing/witness.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/broker.hpp"
-#include "core/store.hpp"
+#include "ports/broker.hpp"
+#include "ports/store.hpp"
 #include "simulation/flaw.hpp"
 
 namespace simulation {

@@ -1,6 +1,6 @@
 // What is on the wire and in the stores for ever: it may be added to, never changed.
 #include "core/envelope.hpp"
-#include "core/store.hpp"
+#include "ports/store.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "shop/payment/v1/payment_events.pb.h"
 

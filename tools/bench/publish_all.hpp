@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "local_servers/embedded/probe.hpp"
+#include "ports/broker.hpp"
 
 #include <chrono>
 #include <cstddef>

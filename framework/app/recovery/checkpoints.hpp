@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/store.hpp"
 #include "jetstream/stream_admin.hpp"
+#include "ports/store.hpp"
 
 namespace quadrille::recovery {
 

@@ -2,7 +2,7 @@
 
 #include "app/recovery/query.hpp"
 #include "contract/topology.hpp"
-#include "runtime/delivery/beginning.hpp"
+#include "runtime/inbox/beginning.hpp"
 
 #include <utility>
 

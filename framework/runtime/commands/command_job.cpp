@@ -7,10 +7,10 @@
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 #include "http/body.hpp"
+#include "runtime/calls/past_calls.hpp"
 #include "runtime/commands/responses.hpp"
 #include "runtime/commands/submitted_calls.hpp"
 #include "runtime/engine/timer_retry.hpp"
-#include "runtime/steps/calls/past_calls.hpp"
 #include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/step_recorder.hpp"
 

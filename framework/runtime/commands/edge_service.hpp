@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/clock.hpp"
-#include "core/store.hpp"
 #include "http/http_message.hpp"
 #include "http/http_server.hpp"
+#include "ports/store.hpp"
 #include "quadrille/edge.hpp"
 #include "runtime/commands/command_runner.hpp"
 #include "runtime/common/places.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/commands/submitted_calls.hpp"
 
 #include "core/sha256.hpp"
-#include "runtime/steps/calls/call_journal.hpp"
+#include "runtime/calls/call_journal.hpp"
 
 #include <algorithm>
 

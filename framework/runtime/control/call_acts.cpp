@@ -1,9 +1,9 @@
 // The part of Acts that settles outside calls.
 #include "core/key.hpp"
 #include "core/utf8.hpp"
+#include "runtime/calls/step_calls.hpp"
 #include "runtime/control/acts.hpp"
 #include "runtime/control/control_messages.hpp"
-#include "runtime/steps/calls/step_calls.hpp"
 
 #include <algorithm>
 

@@ -1,14 +1,14 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "core/clock.hpp"
-#include "core/store.hpp"
+#include "ports/broker.hpp"
+#include "ports/store.hpp"
 #include "quadrille/control/v1/control.pb.h"
 #include "runtime/config/settings.hpp"
 #include "runtime/control/database_probe.hpp"
 #include "runtime/control/desk.hpp"
 #include "runtime/control/vitals.hpp"
-#include "runtime/leases/lease_keeper.hpp"
+#include "runtime/fencing/lease_keeper.hpp"
 #include "runtime/steps/part.hpp"
 #include "telemetry/log.hpp"
 

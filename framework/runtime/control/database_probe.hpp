@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/outbox_source.hpp"
-#include "core/store.hpp"
+#include "ports/outbox_source.hpp"
+#include "ports/store.hpp"
 #include "quadrille/control/v1/control.pb.h"
 
 #include <chrono>

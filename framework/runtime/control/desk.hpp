@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/clock.hpp"
-#include "core/store.hpp"
+#include "ports/store.hpp"
 #include "quadrille/control/v1/control.pb.h"
 #include "runtime/control/questions.hpp"
 #include "runtime/steps/supervision.hpp"

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "core/broker.hpp"
-#include "core/store.hpp"
-#include "runtime/leases/lease_keeper.hpp"
+#include "ports/broker.hpp"
+#include "ports/store.hpp"
+#include "runtime/fencing/lease_keeper.hpp"
 #include "telemetry/heartbeats.hpp"
 
 #include <atomic>

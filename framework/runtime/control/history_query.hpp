@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/history_store.hpp"
+#include "ports/history_store.hpp"
 #include "quadrille/control/v1/history.pb.h"
 
 namespace quadrille::runtime {

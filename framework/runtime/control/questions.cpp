@@ -2,8 +2,8 @@
 
 #include "core/timestamp.hpp"
 #include "core/utf8.hpp"
+#include "runtime/calls/call_journal.hpp"
 #include "runtime/control/control_messages.hpp"
-#include "runtime/steps/calls/call_journal.hpp"
 #include "runtime/steps/exports.hpp"
 #include "runtime/steps/supervision.hpp"
 

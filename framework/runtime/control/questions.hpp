@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/store.hpp"
+#include "ports/store.hpp"
 #include "quadrille/control/v1/control.pb.h"
 
 #include <string>

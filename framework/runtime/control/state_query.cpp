@@ -1,8 +1,8 @@
 #include "runtime/control/state_query.hpp"
 
-#include "core/history_store.hpp"
 #include "core/redact.hpp"
 #include "core/utf8.hpp"
+#include "ports/history_store.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/control/state_fields.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/store.hpp"
+#include "ports/store.hpp"
 #include "quadrille/control/v1/history.pb.h"
 #include "runtime/steps/part.hpp"
 

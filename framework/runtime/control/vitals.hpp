@@ -1,10 +1,10 @@
 #pragma once
 
-#include "core/broker.hpp"
-#include "core/store.hpp"
 #include "http/http_server.hpp"
+#include "ports/broker.hpp"
+#include "ports/store.hpp"
 #include "runtime/control/health_monitor.hpp"
-#include "runtime/leases/lease_keeper.hpp"
+#include "runtime/fencing/lease_keeper.hpp"
 #include "telemetry/instruments.hpp"
 
 #include <map>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/quantities.hpp"
 #include "core/recent.hpp"
+#include "ports/quantities.hpp"
 
 #include <mutex>
 #include <set>

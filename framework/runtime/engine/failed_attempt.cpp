@@ -1,6 +1,6 @@
 #include "runtime/engine/failed_attempt.hpp"
 
-#include "core/reason.hpp"
+#include "ports/reason.hpp"
 #include "runtime/steps/step_recorder.hpp"
 
 namespace quadrille::runtime {

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "runtime/common/fault_point.hpp"
-#include "runtime/engine/gate.hpp"
 #include "runtime/engine/job_stage.hpp"
+#include "runtime/fencing/gate.hpp"
 #include "runtime/steps/failure.hpp"
 #include "runtime/steps/supervision.hpp"
 #include "runtime/steps/unit_of_work.hpp"

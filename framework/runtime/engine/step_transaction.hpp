@@ -2,7 +2,7 @@
 
 #include "runtime/engine/key_guard.hpp"
 #include "runtime/engine/step_session.hpp"
-#include "runtime/leases/lease_keeper.hpp"
+#include "runtime/fencing/lease_keeper.hpp"
 #include "runtime/steps/event_handler.hpp"
 
 namespace quadrille::runtime {

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/broker.hpp"
-#include "core/store.hpp"
+#include "ports/broker.hpp"
+#include "ports/store.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/supervision.hpp"
 #include "telemetry/log.hpp"

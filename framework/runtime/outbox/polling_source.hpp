@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/outbox_source.hpp"
+#include "ports/outbox_source.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -1,13 +1,13 @@
 #pragma once
 
 #include "core/backoff.hpp"
-#include "core/broker.hpp"
 #include "core/clock.hpp"
-#include "core/outbox_source.hpp"
 #include "core/recent.hpp"
-#include "core/store.hpp"
+#include "ports/broker.hpp"
+#include "ports/outbox_source.hpp"
+#include "ports/store.hpp"
 #include "runtime/common/drive.hpp"
-#include "runtime/leases/lease_keeper.hpp"
+#include "runtime/fencing/lease_keeper.hpp"
 #include "telemetry/log.hpp"
 
 #include <chrono>

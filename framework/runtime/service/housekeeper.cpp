@@ -1,6 +1,6 @@
 #include "runtime/service/housekeeper.hpp"
 
-#include "core/reason.hpp"
+#include "ports/reason.hpp"
 #include "runtime/common/ends_process.hpp"
 #include "runtime/steps/exports.hpp"
 #include "runtime/steps/supervision.hpp"

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "core/outbox_source.hpp"
-#include "runtime/delivery/left_to_newer.hpp"
+#include "ports/outbox_source.hpp"
 #include "runtime/engine/engine.hpp"
+#include "runtime/inbox/left_to_newer.hpp"
 
 #include <thread>
 

@@ -1,13 +1,13 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "core/clock.hpp"
-#include "core/outbox_source.hpp"
-#include "core/store.hpp"
+#include "ports/broker.hpp"
+#include "ports/outbox_source.hpp"
+#include "ports/store.hpp"
 #include "runtime/commands/command_runner.hpp"
 #include "runtime/common/drive.hpp"
-#include "runtime/delivery/dispatcher.hpp"
-#include "runtime/leases/lease_keeper.hpp"
+#include "runtime/fencing/lease_keeper.hpp"
+#include "runtime/inbox/dispatcher.hpp"
 #include "runtime/outbox/exporter.hpp"
 #include "runtime/outbox/relay.hpp"
 #include "runtime/service/housekeeper.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/service/service.hpp"
 
 #include "contract/topology.hpp"
-#include "runtime/delivery/beginning.hpp"
+#include "runtime/inbox/beginning.hpp"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "core/clock.hpp"
-#include "core/store.hpp"
 #include "http/http_server.hpp"
+#include "ports/broker.hpp"
+#include "ports/store.hpp"
 #include "quadrille/edge.hpp"
 #include "runtime/commands/edge_service.hpp"
 #include "runtime/config/settings.hpp"

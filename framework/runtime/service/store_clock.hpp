@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/patient_clock.hpp"
-#include "core/store.hpp"
+#include "ports/store.hpp"
 
 #include <chrono>
 #include <condition_variable>

@@ -1,7 +1,7 @@
 #include "runtime/steps/edited_retry.hpp"
 
 #include "core/envelope.hpp"
-#include "core/history_store.hpp"
+#include "ports/history_store.hpp"
 #include "quadrille/control/v1/history.pb.h"
 #include "runtime/common/import_headers.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/store.hpp"
+#include "ports/store.hpp"
 #include "runtime/steps/part.hpp"
 
 #include <array>

@@ -3,7 +3,7 @@
 #include "core/busy.hpp"
 #include "core/needs_other_version.hpp"
 #include "core/utf8.hpp"
-#include "runtime/steps/calls/call_journal.hpp"
+#include "runtime/calls/call_journal.hpp"
 
 #include <cstdlib>
 #include <cxxabi.h>

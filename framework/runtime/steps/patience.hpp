@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/clock.hpp"
-#include "core/store.hpp"
+#include "ports/store.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/tally.hpp"
 

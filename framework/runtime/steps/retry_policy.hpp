@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/backoff.hpp"
-#include "core/store.hpp"
+#include "ports/store.hpp"
 #include "runtime/steps/failure.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/steps/calls/call_journal.hpp"
+#include "runtime/calls/call_journal.hpp"
 #include "runtime/steps/timer_plan.hpp"
 
 namespace quadrille::runtime {

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "core/scope.hpp"
-#include "core/store.hpp"
+#include "ports/store.hpp"
 #include "quadrille/step.hpp"
-#include "runtime/steps/calls/step_calls.hpp"
+#include "runtime/calls/step_calls.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/step_database.hpp"
 #include "runtime/steps/timer_plan.hpp"

@@ -1,7 +1,7 @@
 #include "runtime/steps/step_recorder.hpp"
 
-#include "core/history_store.hpp"
 #include "core/redact.hpp"
+#include "ports/history_store.hpp"
 #include "quadrille/outside.hpp"
 #include "runtime/steps/supervision.hpp"
 

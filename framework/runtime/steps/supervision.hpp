@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/store.hpp"
+#include "ports/store.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "runtime/steps/hand.hpp"
 

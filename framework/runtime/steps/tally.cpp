@@ -1,6 +1,6 @@
 #include "runtime/steps/tally.hpp"
 
-#include "core/reason.hpp"
+#include "ports/reason.hpp"
 
 #include <algorithm>
 #include <chrono>

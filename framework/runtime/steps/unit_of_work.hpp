@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/store.hpp"
-#include "runtime/steps/calls/call_journal.hpp"
+#include "ports/store.hpp"
+#include "runtime/calls/call_journal.hpp"
 #include "runtime/steps/cause.hpp"
 #include "runtime/steps/folded.hpp"
 #include "runtime/steps/part.hpp"

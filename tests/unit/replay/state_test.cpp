@@ -1,7 +1,7 @@
 #include "quadrille/history.hpp"
-#include "recordings/casefile/case_events.hpp"
 #include "recordings/replay/description.hpp"
 #include "recordings/replay/states.hpp"
+#include "replay/casefile/case_events.hpp"
 #include "runtime/control/state_fields.hpp"
 #include "runtime/control/state_query.hpp"
 #include "shop/shipping/v1/shipping.quadrille.hpp"

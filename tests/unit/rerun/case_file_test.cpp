@@ -1,4 +1,4 @@
-#include "recordings/casefile/case_file.hpp"
+#include "replay/casefile/case_file.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 #include <gtest/gtest.h>

@@ -1,12 +1,12 @@
 // Recorded sagas that are conducted, run again.
 #include "checker/load.hpp"
-#include "recordings/casefile/case_events.hpp"
-#include "recordings/casefile/report_text.hpp"
 #include "recordings/cases/course.hpp"
 #include "recordings/cases/course_text.hpp"
 #include "recordings/cases/descriptors.hpp"
 #include "recordings/cases/test_text.hpp"
-#include "recordings/rerun/rerun.hpp"
+#include "replay/casefile/case_events.hpp"
+#include "replay/casefile/report_text.hpp"
+#include "replay/rerun/rerun.hpp"
 #include "support/conducted_shop.hpp"
 #include "support/places.hpp"
 

@@ -1,9 +1,9 @@
 // How instances share the lanes, over the store in memory and a clock that the test moves.
-#include "runtime/leases/lease_round.hpp"
+#include "runtime/fencing/lease_round.hpp"
 
 #include "core/subject.hpp"
 #include "memory/memory_store.hpp"
-#include "runtime/delivery/dispatcher.hpp"
+#include "runtime/inbox/dispatcher.hpp"
 
 #include <gtest/gtest.h>
 

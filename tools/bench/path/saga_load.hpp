@@ -5,7 +5,7 @@
 #include "path/participants.hpp"
 #include "path/stand.hpp"
 #include "postgres/postgres_store.hpp"
-#include "runtime/leases/lease_keeper.hpp"
+#include "runtime/fencing/lease_keeper.hpp"
 #include "runtime/outbox/relay.hpp"
 #include "runtime/steps/part.hpp"
 #include "telemetry/instruments.hpp"

@@ -1,7 +1,7 @@
 #include "core/envelope.hpp"
 #include "core/uuid.hpp"
 #include "path/measurements.hpp"
-#include "runtime/delivery/message_jobs.hpp"
+#include "runtime/inbox/message_jobs.hpp"
 #include "runtime/steps/retry_policy.hpp"
 
 #include <atomic>

@@ -1,7 +1,7 @@
 #include "checker/rules.hpp"
 #include "checker/subject_pattern.hpp"
-#include "core/broker.hpp"
 #include "core/time_text.hpp"
+#include "ports/broker.hpp"
 
 #include <algorithm>
 

@@ -3,11 +3,11 @@
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
-#include "recordings/casefile/case_file.hpp"
 #include "recordings/cases/collect.hpp"
 #include "recordings/cases/descriptors.hpp"
 #include "recordings/cases/redact.hpp"
 #include "recordings/cases/show.hpp"
+#include "replay/casefile/case_file.hpp"
 #include "support/temporary/output_file.hpp"
 #include "support/terminal/progress.hpp"
 

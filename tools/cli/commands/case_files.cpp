@@ -1,5 +1,5 @@
 #include "cli/commands/case_options.hpp"
-#include "recordings/casefile/case_file.hpp"
+#include "replay/casefile/case_file.hpp"
 
 #include <fstream>
 #include <stdexcept>

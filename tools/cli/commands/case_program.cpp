@@ -1,6 +1,6 @@
 #include "cli/commands/case_program.hpp"
 
-#include "recordings/casefile/case_file.hpp"
+#include "replay/casefile/case_file.hpp"
 #include "support/temporary/output_file.hpp"
 
 #include <algorithm>

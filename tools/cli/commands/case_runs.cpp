@@ -5,8 +5,6 @@
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
 #include "migrate/migrate.hpp"
-#include "recordings/casefile/case_file.hpp"
-#include "recordings/casefile/report_text.hpp"
 #include "recordings/cases/collect.hpp"
 #include "recordings/cases/course.hpp"
 #include "recordings/cases/course_text.hpp"
@@ -16,6 +14,8 @@
 #include "recordings/cases/tally.hpp"
 #include "recordings/cases/test_text.hpp"
 #include "recordings/cases/vary.hpp"
+#include "replay/casefile/case_file.hpp"
+#include "replay/casefile/report_text.hpp"
 #include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"
 

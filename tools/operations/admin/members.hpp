@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "ports/broker.hpp"
 
 #include <string>
 #include <vector>

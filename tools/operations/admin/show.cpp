@@ -1,11 +1,11 @@
 #include "operations/admin/show.hpp"
 
 #include "core/event.hpp"
-#include "core/reason.hpp"
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
 #include "operations/admin/text.hpp"
+#include "ports/reason.hpp"
 #include "recordings/replay/decode.hpp"
 #include "recordings/replay/personal.hpp"
 #include "support/terminal/table.hpp"

@@ -1,10 +1,10 @@
 // How a trace looks, for people and for programs.
-#include "core/reason.hpp"
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
 #include "operations/admin/text.hpp"
 #include "operations/admin/trace.hpp"
+#include "ports/reason.hpp"
 #include "recordings/replay/decode.hpp"
 #include "support/terminal/table.hpp"
 

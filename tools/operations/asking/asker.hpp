@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/broker.hpp"
+#include "ports/broker.hpp"
 #include "quadrille/control/v1/control.pb.h"
 #include "quadrille/error.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "ports/broker.hpp"
 #include "quadrille/v1/registration.pb.h"
 
 #include <optional>

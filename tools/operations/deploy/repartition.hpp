@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "jetstream/server_api.hpp"
+#include "ports/broker.hpp"
 
 #include <functional>
 

@@ -7,7 +7,7 @@
 #include "jetstream/stream_follower.hpp"
 #include "postgres/postgres_store.hpp"
 #include "recordings/traffic/sources.hpp"
-#include "runtime/delivery/beginning.hpp"
+#include "runtime/inbox/beginning.hpp"
 #include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"
 

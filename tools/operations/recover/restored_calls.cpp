@@ -3,8 +3,8 @@
 #include "core/key.hpp"
 #include "http/body.hpp"
 #include "quadrille/control/v1/history.pb.h"
+#include "runtime/calls/past_calls.hpp"
 #include "runtime/engine/job.hpp"
-#include "runtime/steps/calls/past_calls.hpp"
 
 namespace quadrille::recover {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "contract/model.hpp"
-#include "core/store.hpp"
+#include "ports/store.hpp"
 
 /// Brings the call records of a backup in line with the steps that have committed since.
 namespace quadrille::recover {

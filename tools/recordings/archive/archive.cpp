@@ -1,6 +1,6 @@
 #include "recordings/archive/archive.hpp"
 
-#include "recordings/casefile/case_events.hpp"
+#include "replay/casefile/case_events.hpp"
 
 #include <algorithm>
 

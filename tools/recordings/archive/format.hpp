@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-/// The bytes of an archive; framework/recordings/casefile/proto/quadrille/casefile/v1/archive.proto says what is where.
+/// The bytes of an archive; framework/replay/casefile/proto/quadrille/casefile/v1/archive.proto says what is where.
 namespace quadrille::archive {
 
 constexpr std::uint32_t zstd_magic = 0xFD2FB528;

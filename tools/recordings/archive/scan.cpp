@@ -2,7 +2,7 @@
 
 #include "recordings/archive/archive.hpp"
 #include "recordings/archive/format.hpp"
-#include "recordings/casefile/case_events.hpp"
+#include "replay/casefile/case_events.hpp"
 
 #include <algorithm>
 #include <unordered_set>

@@ -2,8 +2,8 @@
 
 #include "local_servers/embedded/child_process.hpp"
 #include "recordings/archive/writer.hpp"
-#include "recordings/casefile/case_events.hpp"
 #include "recordings/cases/frame_cache.hpp"
+#include "replay/casefile/case_events.hpp"
 
 #include <algorithm>
 #include <map>

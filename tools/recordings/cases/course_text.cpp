@@ -7,9 +7,9 @@
 #include "core/timestamp.hpp"
 #include "history/standing.hpp"
 #include "quadrille/v1/orchestration.pb.h"
-#include "recordings/casefile/case_events.hpp"
 #include "recordings/cases/descriptors.hpp"
 #include "recordings/replay/decode.hpp"
+#include "replay/casefile/case_events.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,8 +1,8 @@
 #include "recordings/cases/debugger.hpp"
 
 #include "contract/cpp_names.hpp"
-#include "recordings/casefile/case_file.hpp"
 #include "recordings/cases/gdb_printers.hpp"
+#include "replay/casefile/case_file.hpp"
 #include "support/terminal/table.hpp"
 
 #include <fstream>

@@ -1,8 +1,8 @@
 #include "recordings/cases/program.hpp"
 
 #include "local_servers/embedded/child_process.hpp"
-#include "recordings/casefile/case_file.hpp"
-#include "recordings/casefile/report_text.hpp"
+#include "replay/casefile/case_file.hpp"
+#include "replay/casefile/report_text.hpp"
 #include "support/terminal/table.hpp"
 
 #include <chrono>

@@ -1,11 +1,11 @@
 #include "recordings/cases/show.hpp"
 
 #include "core/short_name.hpp"
-#include "recordings/casefile/case_events.hpp"
-#include "recordings/casefile/effect_text.hpp"
 #include "recordings/cases/descriptors.hpp"
 #include "recordings/replay/decode.hpp"
 #include "recordings/replay/timeline.hpp"
+#include "replay/casefile/case_events.hpp"
+#include "replay/casefile/effect_text.hpp"
 #include "support/terminal/table.hpp"
 
 #include <nlohmann/json.hpp>

@@ -2,7 +2,7 @@
 
 #include "core/short_name.hpp"
 #include "core/timestamp.hpp"
-#include "recordings/casefile/report_text.hpp"
+#include "replay/casefile/report_text.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -7,11 +7,11 @@
 #include "core/utf8.hpp"
 #include "history/standing.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
-#include "recordings/casefile/report_text.hpp"
 #include "recordings/replay/decode.hpp"
 #include "recordings/replay/personal.hpp"
 #include "recordings/replay/step_runs.hpp"
 #include "recordings/replay/step_values.hpp"
+#include "replay/casefile/report_text.hpp"
 
 #include <algorithm>
 #include <map>

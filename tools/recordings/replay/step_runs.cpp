@@ -4,7 +4,7 @@
 #include "history/instances.hpp"
 #include "history/order.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
-#include "recordings/casefile/case_events.hpp"
+#include "replay/casefile/case_events.hpp"
 
 #include <algorithm>
 #include <deque>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/broker.hpp"
 #include "core/event.hpp"
+#include "ports/broker.hpp"
 #include "recordings/republish/pace.hpp"
 
 #include <cstdint>

@@ -3,8 +3,8 @@
 function parent(path) { return sub(/\/[^\/]*$/, "", path) ? path : "" }
 
 function module_of(path) {
-  while (path != "" && !(path in layer)) path = parent(path)
-  return path
+  while (path != "" && !(path in module_at)) path = parent(path)
+  return path == "" ? "" : module_at[path]
 }
 
 # Returns the file that `file` includes as `name`, or "" for a system or generated header.
@@ -20,7 +20,7 @@ function resolve(file, name,    roots, count, i, path) {
 
 function bypasses_port(from, to) {
   if (from !~ /^framework\// || from == "framework/app") return 0
-  if (to == "framework/memory") return from !~ /^framework\/(testing|recordings)/
+  if (to == "framework/memory") return from !~ /^framework\/(testing|replay)/
   return to == "framework/postgres" || to == "framework/jetstream"
 }
 
@@ -35,12 +35,17 @@ function check(file, from,    line, number, parts, to, prefix) {
     if (to == "" || to == from) continue
     prefix = file ":" number ": " from " may not include " to
     if (layer[to] >= layer[from]) fail(prefix ", which is not in a lower layer; see tools/setup/checks/layers.txt")
-    else if (bypasses_port(from, to)) fail(prefix ", which is an adapter; use its port in framework/core")
+    else if (bypasses_port(from, to)) fail(prefix ", which is an adapter; use its port in framework/ports")
   }
   close(file)
 }
 
-NR == FNR { if ($0 !~ /^#/) for (i = 1; i <= NF; i++) layer[$i] = FNR; next }
+function declare(name,    folders, i) {
+  layer[name] = FNR
+  for (i = split(name, folders, "+"); i > 0; i--) module_at[folders[i]] = name
+}
+
+NR == FNR { if ($0 !~ /^#/) for (i = 1; i <= NF; i++) declare($i); next }
 { files[++total] = $0; exists[$0] = 1 }
 
 END {

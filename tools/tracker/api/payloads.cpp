@@ -1,6 +1,6 @@
 #include "tracker/api/payloads.hpp"
 
-#include "core/broker.hpp"
+#include "ports/broker.hpp"
 #include "recordings/traffic/base64.hpp"
 
 #include <nlohmann/json.hpp>

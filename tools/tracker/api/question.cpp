@@ -1,7 +1,7 @@
 #include "tracker/api/question.hpp"
 
-#include "core/reason.hpp"
 #include "core/utf8.hpp"
+#include "ports/reason.hpp"
 
 #include <algorithm>
 

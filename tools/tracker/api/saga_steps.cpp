@@ -1,7 +1,7 @@
 #include "quadrille/error.hpp"
-#include "recordings/casefile/case_events.hpp"
 #include "recordings/replay/description.hpp"
 #include "recordings/replay/states.hpp"
+#include "replay/casefile/case_events.hpp"
 #include "tracker/api/inquiries.hpp"
 
 #include <future>

@@ -1,6 +1,6 @@
 #include "tracker/projection/census.hpp"
 
-#include "core/reason.hpp"
+#include "ports/reason.hpp"
 #include "postgres/session.hpp"
 
 namespace quadrille::tracker {

@@ -1,9 +1,9 @@
 #include "tracker/projection/contract_watch.hpp"
 
-#include "core/broker.hpp"
 #include "core/timestamp.hpp"
 #include "operations/deploy/registry.hpp"
 #include "operations/deploy/retire.hpp"
+#include "ports/broker.hpp"
 #include "postgres/array_text.hpp"
 #include "postgres/session.hpp"
 

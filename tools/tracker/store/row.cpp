@@ -1,7 +1,7 @@
 #include "tracker/store/row.hpp"
 
-#include "core/reason.hpp"
 #include "core/time_text.hpp"
+#include "ports/reason.hpp"
 
 namespace quadrille::tracker {
 namespace {

@@ -1,6 +1,6 @@
 #include "tracker/store/tables.hpp"
 
-#include "core/reason.hpp"
+#include "ports/reason.hpp"
 #include "postgres/array_text.hpp"
 #include "postgres/session.hpp"
 #include "tracker/store/row.hpp"

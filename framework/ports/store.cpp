@@ -1,0 +1,64 @@
+#include "ports/store.hpp"
+
+#include <string>
+#include <utility>
+
+namespace quadrille {
+
+std::map<StreamName, std::vector<Event>> EventLog::load(std::span<const StreamName> streams) {
+  std::vector<StreamRest> whole;
+  for (const auto& stream : streams) whole.push_back({stream});
+  std::map<StreamName, std::vector<Event>> events;
+  for (auto& [stream, history] : load_rest(whole, {})) events[stream] = std::move(history.events);
+  return events;
+}
+
+bool Quantities::hold(std::string_view resource, std::string_view holder, std::int64_t amount, TimePoint expires_at) {
+  const auto [placed, existing] = place(resource, holder, amount, expires_at);
+  return existing == 0 ? placed : repeats(resource, existing, amount);
+}
+
+bool Quantities::repeats(std::string_view resource, std::int64_t held, std::int64_t amount) {
+  if (held == amount) return true;
+  throw Error(
+      Disposition::park,
+      "this saga holds " + std::to_string(held) + " of " + std::string(resource) + " and wants to hold " +
+          std::to_string(amount) +
+          " as well; a saga has one hold on a resource, so that duplicates can be detected: hold the sum at once",
+      ReasonClass::technical);
+}
+
+BatchStart Transaction::start_batch(const BatchStart::Question& question) {
+  BatchStart start{.leases_held = leases().verify(question.leases, question.owner)};
+  if (!start.leases_held) return start;
+  start.claimed = inbox().claim(question.consumer, question.keys);
+  start.applied = inbox().applied(question.consumer, question.heard);
+  start.waiting = inbox().waiting_streams(question.consumer, question.heard, question.reacts);
+  start.histories = events().load_rest(question.aggregates, question.shape);
+  start.calls = calls().of_jobs(question.keys_of_calls, question.commands);
+  return start;
+}
+
+CallRecord CallStart::write(Calls& calls, Deadlines& deadlines) const {
+  calls.put(earlier);
+  if (timer) deadlines.arm(std::span(&*timer, 1));
+  return calls.start(record, reopens);
+}
+
+CallRecord Store::start_call(const CallStart& start) {
+  const auto transaction = begin();
+  auto stored = start.write(transaction->calls(), transaction->deadlines());
+  transaction->commit();
+  return stored;
+}
+
+std::optional<std::vector<std::uint64_t>> Store::remove_published(std::span<const std::uint64_t> positions,
+                                                                  const Lease& lease, std::string_view owner) {
+  const auto transaction = begin();
+  if (!transaction->leases().verify(std::span(&lease, 1), owner)) return std::nullopt;
+  auto removed = transaction->outbox().remove(positions);
+  transaction->commit();
+  return removed;
+}
+
+}  // namespace quadrille

@@ -1,0 +1,63 @@
+#include "replay/rerun/effect_comparison.hpp"
+
+#include "replay/casefile/effect_text.hpp"
+
+#include <algorithm>
+
+namespace quadrille::rerun {
+namespace {
+
+bool is_same_call(const control::v1::Effect& recorded, const control::v1::Effect& call) {
+  if (recorded.function() != call.function() || recorded.argument_size() != call.argument_size()) return false;
+  const auto& redacted = recorded.redacted_argument();
+  for (int i = 0; i < call.argument_size(); ++i)
+    if (recorded.argument(i) != call.argument(i) &&
+        std::count(redacted.begin(), redacted.end(), static_cast<std::uint32_t>(i)) == 0)
+      return false;
+  return true;
+}
+
+}  // namespace
+
+EffectComparison::EffectComparison(const control::v1::StepRecord& record) : record_(&record) {
+  if (record.truncated()) unchecked_.insert("effects beyond the size limit of a step record");
+  for (const auto& effect : record.effect()) {
+    unused_.push_back(&effect);
+    if (effect.redacted_result() || !effect.redacted_argument().empty())
+      unchecked_.insert("redacted arguments and answers; export with --with-personal-data");
+  }
+}
+
+const control::v1::Effect* EffectComparison::match(const Effect& call) {
+  const auto found =
+      std::ranges::find_if(unused_, [&](const Effect* recorded) { return is_same_call(*recorded, call); });
+  if (found == unused_.end()) {
+    if (!unused_.empty() || !record_->truncated()) added_.push_back("+ " + casefile::call_text(call));
+    return nullptr;
+  }
+  if (found != unused_.begin() && reordered_.empty())
+    reordered_ = "~ " + casefile::call_text(call) + " now precedes " + casefile::call_text(*unused_.front());
+  const auto* recorded = *found;
+  unused_.erase(found);
+  return recorded;
+}
+
+void EffectComparison::note_derived_answer() {
+  std::erase_if(unused_, [](const Effect* effect) { return effect->function() == "idempotency_key"; });
+  unchecked_.insert("the use of an outside call's answer, which was derived from the recorded outcome");
+}
+
+bool EffectComparison::ended_step(const Effect& recorded) const {
+  return !record_->error().empty() && &recorded == &*record_->effect().rbegin();
+}
+
+std::vector<std::string> EffectComparison::differences(bool ran_to_end) const {
+  std::vector<std::string> lines;
+  for (const auto* effect : unused_)
+    if (ran_to_end || (!added_.empty() && lines.empty())) lines.push_back("- " + casefile::call_text(*effect));
+  lines.insert(lines.end(), added_.begin(), added_.end());
+  if (lines.empty() && !reordered_.empty()) lines.push_back(reordered_);
+  return lines;
+}
+
+}  // namespace quadrille::rerun

@@ -1,0 +1,65 @@
+#include "replay/rerun/rerun.hpp"
+
+#include "replay/casefile/case_events.hpp"
+#include "replay/rerun/as_recorded.hpp"
+#include "replay/rerun/plan.hpp"
+#include "replay/rerun/step_records.hpp"
+#include "replay/rerun/varied.hpp"
+#include "runtime/control/state_query.hpp"
+#include "testing/world.hpp"
+
+#include <utility>
+
+namespace quadrille::rerun {
+
+Rerunner::Rerunner(Participant& participant, const std::map<std::string, std::chrono::milliseconds>& timeouts,
+                   Scratch scratch)
+    : watched_(participant, std::move(scratch)), part_(watched_, timeouts), timeouts_(timeouts) {}
+
+Rerunner::~Rerunner() = default;
+
+testing::Role& Rerunner::role() {
+  if (!role_) role_ = std::make_unique<testing::Role>(watched_, timeouts_);
+  return *role_;
+}
+
+casefile::v1::Report Rerunner::run(const casefile::v1::Case& one) {
+  watched_.ledger().clear();
+  casefile::v1::Report report;
+  auto planned = plan(part_, one);
+  if (!one.header().has_variation()) attach_step_records(part_, one, planned);
+  if (!planned.could_not.empty())
+    report.set_could_not(planned.could_not);
+  else if (one.header().has_variation())
+    report = run_varied(role(), watched_, planned, one);
+  else
+    report = run_as_recorded(part_, watched_, std::move(planned));
+  for (const auto& query : one.header().state_query())
+    if (query.participant() == part_.name())
+      report.mutable_state()->MergeFrom(runtime::read_states(part_, casefile::events_of(one), query).state());
+  sign(report, one);
+  return report;
+}
+
+casefile::v1::Report Rerunner::fuzz(const casefile::v1::Case& one, const FuzzOptions& options) {
+  casefile::v1::Report report;
+  const auto planned = plan(part_, one);
+  if (planned.could_not.empty())
+    report = rerun::fuzz(role(), watched_, planned, one, options);
+  else
+    report.set_could_not(planned.could_not);
+  sign(report, one);
+  return report;
+}
+
+void Rerunner::sign(casefile::v1::Report& report, const casefile::v1::Case& one) const {
+  report.set_saga_id(one.header().saga_id());
+  report.set_participant(part_.name());
+  report.set_reads_step_records(true);
+  report.set_contract_package(watched_.contract().file()->package());
+  for (const auto& step : part_.declared().steps) report.add_declared_step(step.name);
+  report.set_fingerprint(part_.fingerprint());
+  if (report.variation().empty()) report.set_variation(one.header().variation().name());
+}
+
+}  // namespace quadrille::rerun

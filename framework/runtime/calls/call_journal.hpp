@@ -1,0 +1,89 @@
+#pragma once
+
+#include "ports/store.hpp"
+#include "runtime/steps/part.hpp"
+
+#include <map>
+#include <set>
+
+namespace quadrille::runtime {
+
+/// What a job knows about its outside calls from one attempt to the next.
+struct JobCalls {
+  std::string job{};  ///< CallRecord::job; empty if the steps run outside the engine
+  std::vector<CallRecord> records{};
+  /// False for messages and timers. An instance that was frozen then cannot reopen what another one has committed.
+  bool may_repeat = true;
+  bool interrupted_without_journal = false;  ///< in a release that kept no call records
+  bool edited = false;                       ///< an operator has changed the message
+  std::string command_hash{};
+  std::string command{};
+  std::optional<Deadline> timer{};  ///< see CallStart
+};
+
+/// Call records by saga and name.
+using CallsByName = std::map<std::pair<std::string, std::string>, CallRecord>;
+
+/// The calls of one attempt of a job, across its steps.
+struct CallJournal {
+  JobCalls calls;
+  std::set<std::size_t> reached;  ///< indexes into calls.records
+  CallsByName handed_over;
+
+  /// Throws Error(park) if an earlier attempt has made a call that this one has not reached.
+  void check_none_is_left(const Part& part) const;
+  /// A step waits for other work, so the answered calls of the job's earlier steps hold that up no longer.
+  void let_others_pass(const Part& part, TimePoint now);
+  /// The command commits, so no resend takes up the abandoned calls that it has left out.
+  void end_command();
+  /// Empties the journal. Returns the records as they commit with the job's steps.
+  [[nodiscard]] CallsByName conclude(TimePoint now);
+};
+
+/// Requests and answers are kept this long after their saga has ended or their step was compensated.
+inline constexpr std::chrono::days call_retention{7};
+/// A participant may never learn that a saga has ended.
+inline constexpr std::chrono::days call_retention_without_end{400};
+
+/// The provider has answered, and the step has refused to go on with that answer. The call holds up no other step.
+[[nodiscard]] inline bool is_rejected(const CallRecord& call) {
+  return call.status == CallRecord::Status::failed && call.rejections > 0 && !call.handed_over;
+}
+
+/// The provider has applied the call or may have, and nothing has reversed it.
+[[nodiscard]] inline bool may_stand(const CallRecord& call) {
+  return is_rejected(call) || (!call.handed_over && (call.has_answer() || call.is_unknown()));
+}
+
+/// Its step must make the call again, or an operator must settle it, before the step can commit.
+[[nodiscard]] inline bool awaits_its_step(const CallRecord& call) {
+  return call.is_open() && call.status != CallRecord::Status::confirmed;
+}
+
+/// Marks a call whose effect no step will record. A resend asks the provider again, unless an operator has answered.
+void abandon(CallRecord& call, TimePoint now);
+
+/// Prepares the records of a job that has ended its attempt, and with `for_good` will not run again. Its rejected calls
+/// are abandoned then, and its other pending calls concluded.
+void close_attempt(std::span<CallRecord> records, bool for_good, TimePoint now);
+
+/// Thrown by a step that cannot run before the result of another step's call is known. Not a failed attempt.
+class AwaitsCall final : public Error {
+ public:
+  AwaitsCall(const CallRecord& call, TimePoint now);
+  std::chrono::milliseconds delay;  ///< until it is worth looking again
+};
+
+/// The open call of another job, if any, that a job on these aggregates must not overtake.
+[[nodiscard]] const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> calls,
+                                                const std::string& job, const std::string& saga_id,
+                                                const std::set<std::string>& aggregates,
+                                                const std::set<std::string>& steps, TimePoint now);
+
+/// The timer step that runs a command again while it has an open call. Earlier releases do not know the name.
+[[nodiscard]] inline std::string resume_timer_of(const std::string& step) { return step + ":resume"; }
+
+/// The calls that people are shown as unknown, oldest first.
+[[nodiscard]] std::vector<CallRecord> unknown_calls(Transaction& transaction, TimePoint now, std::size_t limit);
+
+}  // namespace quadrille::runtime

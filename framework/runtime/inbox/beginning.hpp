@@ -1,0 +1,52 @@
+#pragma once
+
+#include "ports/broker.hpp"
+#include "ports/store.hpp"
+#include "runtime/steps/part.hpp"
+#include "telemetry/log.hpp"
+
+namespace quadrille::runtime {
+
+/// A consumer that somebody has deleted is made again where the participant began: the inbox drops what comes twice.
+void begin_where_it_did(Store& store, Topology& topology);
+
+/// Creates what is missing of the topology, and returns once the store has recorded where each consumer began. Without
+/// that record, a lost consumer would be created again after the events that it has not delivered. Throws what the
+/// store and the broker throw, and Error(retry) if the broker does not report its consumers.
+void subscribe_durably(Store& store, Broker& broker, Topology topology);
+
+/// Where the streams begin for a participant that starts with new events. That the first version it sees of a stream is
+/// not the first tells nothing: the older ones may have been published before it listened, or may be in the hands of a
+/// process that is frozen. So it asks the broker. One thread notes; any may ask.
+class Beginning {
+ public:
+  Beginning(const Part& part, Store& store, Broker& broker, const telemetry::Log& log)
+      : part_(part), store_(store), broker_(broker), log_(log) {}
+
+  /// Notes, once, where the durables began, before anything is received from them. Throws what the store throws.
+  void note(const Layout& layout);
+
+  /// True for a republished event from before the participant subscribed. Call it on the thread that notes.
+  [[nodiscard]] bool predates(const Delivery& delivery) const;
+
+  enum class Answer {
+    here,      ///< what is older was published before the participant listened
+    not_yet,   ///< something older may still come; ask again
+    not_told,  ///< the durable was made anew, from later on: nobody knows what was published in between
+  };
+  /// Whether a stream begins with this message: everything its durable has ever delivered before it was taken over, and
+  /// none of that was an older version, or the gate would not ask.
+  [[nodiscard]] Answer ask(const WaitingMessage& message);
+
+ private:
+  [[nodiscard]] bool made_anew(const ConsumerProgress& progress);
+
+  const Part& part_;
+  Store& store_;
+  Broker& broker_;
+  const telemetry::Log& log_;
+  std::map<std::string, std::string> since_;  ///< by consumer
+  bool noted_ = false;
+};
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,91 @@
+#pragma once
+
+#include "contract/topology.hpp"
+#include "ports/broker.hpp"
+#include "runtime/engine/engine.hpp"
+#include "runtime/inbox/beginning.hpp"
+#include "runtime/inbox/importer.hpp"
+#include "runtime/inbox/waiting_room.hpp"
+
+#include <atomic>
+#include <thread>
+
+namespace quadrille::runtime {
+
+/// `lane-<n>`: the lease on a lane of one participant.
+[[nodiscard]] const std::string& lane_lease(std::uint32_t lane);
+
+/// Submits the deliveries of this instance's partitions and the pending messages to the engine. Acknowledges a
+/// delivery after its commit, and extends its ack deadline until then. Destroy it after Engine::stop().
+class Dispatcher final : public JobSource {
+ public:
+  /// `poll`: the longest wait for a delivery, and between checks for pending messages.
+  Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry, std::chrono::milliseconds poll, Layout layout);
+
+  /// Goes round once; how long to wait before the next time. Nothing once it has stopped for good.
+  std::optional<std::chrono::milliseconds> step();
+  /// Submits nothing more. It also stops listening, or the broker would send it the jobs that the engine cancels.
+  void stop() {
+    threads_.clear();
+    receiver_->listen({});
+  }
+  void finished(std::span<const JobPtr> jobs) override;
+  /// Why messages of an external service are not imported; empty if they are. Thread-safe.
+  [[nodiscard]] std::string import_failure() const;
+  [[nodiscard]] const std::vector<std::string>& abilities() const { return waiting_room_.abilities(); }
+
+ private:
+  /// Runs one round of a loop, and returns the pause as step() does.
+  [[nodiscard]] std::optional<std::chrono::milliseconds> guarded(std::uint32_t& failures,
+                                                                 const std::function<void()>& round);
+  void repeat(const std::stop_token& stopping, const std::function<void()>& round);
+  void receive();
+  /// The owner of partition 0 imports.
+  void run_importer(Importer& importer) {
+    importer.poll(engine_.context().leases.held(lane_lease(0)).has_value(), poll_);
+  }
+  /// Tells older versions of the participant what this one has steps for, and learns what newer ones have.
+  void follow_versions();
+  /// Learns at once of a version that has started, before an event that it needs is passed over.
+  void look_for_newer(const std::vector<Delivery>& deliveries);
+  /// Listens to the lanes whose leases are held now.
+  void follow_leases();
+  /// Shows how many messages wait at the broker.
+  void show_pending(const std::vector<Delivery>& deliveries);
+  /// Leaves what our durables ask for. After a stream was deleted and made again, nats-server 2.9 can deliver by the
+  /// numbers of the old one, and so what another participant's are for.
+  void pass_over_strays(std::vector<Delivery>& deliveries);
+  void submit(std::vector<Delivery> deliveries);
+  /// Moves deliveries that are held up to the pending messages before they fill the broker's window or, unless it
+  /// `has_room`, the engine.
+  void defer_held_up(bool has_room);
+  void store_as_pending(std::span<const JobPtr> jobs);
+  void extend_ack_deadlines();
+
+  Engine& engine_;
+  const Part& part_;
+  const Clock& clock_;
+  const telemetry::Log& log_;
+  telemetry::Instruments& instruments_;
+  const RetryPolicy& retry_;
+  const std::chrono::milliseconds poll_;
+  const Layout layout_;
+  Beginning beginning_;
+  WaitingRoom waiting_room_;
+  std::unique_ptr<Receiver> receiver_;
+  std::list<Importer> importers_;
+  std::vector<Lease> lanes_;
+  std::atomic<bool> standby_{true};  ///< without partitions; leaves the pending messages to other instances
+  std::map<std::string, std::map<std::string, std::uint64_t>> pending_;  ///< by context and durable, of our lanes
+  std::mutex mutex_;
+  std::set<JobPtr> unanswered_;
+  Instant next_extension_{};
+  Instant next_deferral_{};
+  Instant next_versions_{};
+  Instant next_note_{};
+  std::set<std::string> contracts_seen_;  ///< of the events received
+  std::uint32_t failures_ = 0;
+  std::vector<std::jthread> threads_;
+};
+
+}  // namespace quadrille::runtime

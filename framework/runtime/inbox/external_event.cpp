@@ -1,0 +1,117 @@
+#include "runtime/inbox/external_event.hpp"
+
+#include "contract/external.hpp"
+#include "contract/identity.hpp"
+#include "core/envelope.hpp"
+#include "core/key.hpp"
+#include "core/scope.hpp"
+#include "core/subject.hpp"
+#include "core/trace_context.hpp"
+#include "core/uuid.hpp"
+#include "runtime/steps/waits.hpp"
+#include "telemetry/sampler.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+/// The wait that a reply belongs to; nothing if no step takes the event as a reply.
+std::optional<Cause> awaited_by(const Part& part, Transaction& transaction, const google::protobuf::Message& event) {
+  const auto& type = part.event_type(std::string(event.GetTypeName()));
+  for (const auto* step : part.started_by(type.name)) {
+    if (step->declared->continues.empty()) continue;
+    const auto& field = step->declared->key_in(type);
+    const auto value = string_field(event, field);
+    if (const auto key = waiting_aggregate(*step, transaction, value))
+      if (auto wait = find_wait(part, *step, transaction, *key, value); wait.state != Wait::State::unknown)
+        return std::move(wait.cause);
+    throw NotYet("no saga waits for " + type.short_name + " with " + field + " '" + value + "'");
+  }
+  return std::nullopt;
+}
+
+/// The id of the saga that the event starts. `identity` tells the message from all others.
+std::string started_saga(const Part& part, const google::protobuf::Message& event, const std::string& identity) {
+  const auto& type = part.event_type(std::string(event.GetTypeName()));
+  for (const auto* step : part.started_by(type.name))
+    if (const auto saga = contract::saga_identified_by_key(part.model(), *step->declared);
+        !saga.empty() && type.has_role(v1::SagaRole::START))
+      return contract::saga_id_of_key(saga, string_field(event, step->declared->key));
+  return name_uuid(identity);
+}
+
+Event imported(const Part& part, Transaction& transaction, const Message& message,
+               const google::protobuf::Message& content, const std::string& external_id) {
+  const auto& type = part.event_type(std::string(content.GetTypeName()));
+  const auto key = part.key_of(content);
+  const auto context = type.import_context(part.name());
+  if (!is_key(key) || context.size() + key.size() >= longest_header)
+    throw Error(Disposition::park,
+                "external message " + type.short_name + " has no usable key in field " + type.key_field,
+                ReasonClass::contract);
+  // Every participant that imports this message derives the same saga id.
+  const auto identity = type.name + "\n" + key + "\n" + external_id;
+  const auto trace =
+      Scope().into(join_trace_context(decoded_header(message, "traceparent"), decoded_header(message, "tracestate")));
+  const auto cause =
+      awaited_by(part, transaction, content).value_or(Cause{key, started_saga(part, content, identity), "", 0, trace});
+  return {.id = name_uuid(part.name() + "\n" + identity),
+          .type = type.name,
+          .source = type.context,
+          .subject = event_subject(cause.key, context, context, type.short_name),
+          .stream = {context, cause.key},
+          .saga_id = cause.saga_id,
+          .causation_id = cause.id,
+          .hops = cause.hops + 1,
+          .contract = part.fingerprint(),
+          .traceparent = telemetry::sampler().next(cause.traceparent),
+          .payload = content.SerializeAsString()};
+}
+
+}  // namespace
+
+bool import_event(const Part& part, Transaction& transaction, const Message& message, const Limits& limits,
+                  TimePoint now) {
+  for (const auto& [name, type] : part.model().events) {
+    if (type.subject.empty() || part.started_by(name).empty()) continue;
+    const auto content = part.parse(name, "");
+    const auto id = contract::decode_external(type, message, *content);
+    if (!id) continue;
+    auto event = imported(part, transaction, message, *content, id->empty() ? message.headers.at(import_header) : *id);
+    const auto earlier = std::move(transaction.events().load(std::span(&event.stream, 1))[event.stream]);
+    if (std::ranges::find(earlier, event.id, &Event::id) != earlier.end()) return true;
+    event.version = earlier.size() + 1;
+    event.recorded_at = now;
+    if (wire_bytes(to_message(event)) > limits.max_message_bytes)
+      throw Error(Disposition::park,
+                  "external message " + type.short_name + " exceeds the broker's max_payload with its headers",
+                  ReasonClass::contract);
+    transaction.events().append({std::move(event)});
+    return true;
+  }
+  return false;
+}
+
+void label_import(const Part& part, Transaction& transaction, Message& message) {
+  for (const auto& [name, type] : part.model().events) {
+    if (type.subject.empty() || part.started_by(name).empty()) continue;
+    const auto content = part.parse(name, "");
+    if (!contract::decode_external_keys(type, message, *content)) continue;
+    if (const auto key = part.key_of(*content); is_key(key) && key.size() < longest_header)
+      message.headers[import_key_header] = key;
+    try {
+      if (const auto cause = awaited_by(part, transaction, *content))
+        message.headers.emplace(import_saga_header, cause->saga_id);
+    } catch (const Error& error) {
+      if (!is_fault_of_message(error)) throw;
+    }
+    return;
+  }
+}
+
+bool is_fault_of_message(const Error& error) {
+  return error.reason_class() == ReasonClass::contract || error.reason_class() == ReasonClass::business;
+}
+
+}  // namespace quadrille::runtime

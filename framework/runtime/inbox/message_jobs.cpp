@@ -1,0 +1,354 @@
+#include "runtime/inbox/message_jobs.hpp"
+
+#include "core/envelope.hpp"
+#include "core/sha256.hpp"
+#include "core/trace_context.hpp"
+#include "core/utf8.hpp"
+#include "runtime/common/item_name.hpp"
+#include "runtime/inbox/left_to_newer.hpp"
+#include "runtime/inbox/upcast_guard.hpp"
+#include "runtime/steps/edited_retry.hpp"
+
+namespace quadrille::runtime {
+namespace {
+
+/// A message without a usable id is deduplicated by its sequence in the broker's stream.
+std::string inbox_id(const Delivery& delivery) {
+  constexpr std::size_t max_bytes =
+      longest_header / 2;  // the id becomes part of a stream name if the message is parked
+  const auto header = delivery.message.headers.find("Nats-Msg-Id");
+  if (header != delivery.message.headers.end() && !header->second.empty() && header->second.size() <= max_bytes &&
+      is_text(header->second))
+    return header->second;
+  return "sequence-" + std::to_string(delivery.sequence);
+}
+
+Job::Description with_event(Job::Description about, const EventHandler& handler, const MessageJob::Content& content) {
+  const auto& event = content.event;
+  about.key = about.log.event = about.id;
+  if (!event) return about;
+  auto targets = content.crash ? EventHandler::Targets{} : handler.targets(*event);
+  // All instances lock the stored key of an item, even if their versions of the step name different aggregates.
+  about.key = about.item.empty() ? event->stream.key : ItemName::of(about.item).key;
+  about.item = std::move(targets.item);
+  about.steps = std::move(targets.steps);
+  // Only a delivery has a lease. A pending message holds up the rest of its stream, so it runs at once.
+  about.may_wait = !about.lease.empty() && about.steps.empty();
+  about.aggregates = std::move(targets.keys);
+  about.command_key = std::move(targets.command_key);
+  about.log = {.saga = event->saga_id, .event = event->id, .type = event->type, .trace = trace_id(event->traceparent)};
+  return about;
+}
+
+}  // namespace
+
+MessageJob::Content MessageJob::read(Engine& engine, const Message& message, bool is_suspect) {
+  Event event;
+  try {
+    event = to_event(message);
+    engine.context().part.check_origin(event);
+  } catch (const Error& error) {
+    return {std::nullopt, error.what()};
+  }
+  auto crash = is_suspect ? try_upcasters(engine, event) : std::nullopt;
+  return {std::move(event), {}, std::move(crash)};
+}
+
+MessageJob::MessageJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Description description,
+                       Content content)
+    : Job(its_source, with_event(std::move(description), engine.handler(), content)),
+      engine_(engine),
+      retry_(retry),
+      content_(std::move(content)) {
+  state.failure = content_.crash;
+}
+
+const Event& MessageJob::event() const {
+  if (!content_.event) throw Error(Disposition::park, content_.unreadable, ReasonClass::contract);
+  return *content_.event;
+}
+
+std::string MessageJob::shown(std::string error) const {
+  if (!content_.event || content_.crash) return error;
+  return engine_.handler().shown(std::move(error), event());
+}
+
+void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure failure) const {
+  failure.reason = shown(std::move(failure.reason));
+  const bool compensates = content_.event && !content_.crash && engine_.handler().compensates(event());
+  const bool calls_again = !failure.hopeless() && std::ranges::any_of(state.calls.records, &CallRecord::is_unknown);
+  const bool left = failure.kind == Failure::Kind::left;
+  const bool counts = !left && failure.kind != Failure::Kind::waiting;
+  // It has passed the limit while a call was unknown. Those attempts do not count against what fails next.
+  if (counts && message.attempts >= retry_.max_attempts && !compensates && !calls_again && !failure.hopeless())
+    message.attempts = 0;
+  const bool stuck = retry_.note_failure(message, failure, compensates || calls_again, rows.now);
+  if (!counts && !stuck) {
+    engine_.context().log.debug(failure.reason, about.log);
+    return rows.new_pending.push_back(std::move(message));
+  }
+  const bool parked = message.state == Waiting::parked;
+  auto fields = about.log;
+  fields.step = failure.step;
+  const auto attempts = std::to_string(message.attempts);
+  const auto& log = engine_.context().log;
+  if (parked)
+    log.error((message.attempts == 1 ? "parked: " : "parked after " + attempts + " attempts: ") + failure.reason,
+              fields);
+  else if (left)
+    log.error("stuck: " + failure.reason, fields);
+  else if (stuck)
+    log.error((compensates ? "compensation is stuck after attempt " : "call is stuck after attempt ") + attempts +
+                  ", retrying: " + failure.reason,
+              fields);
+  else
+    log.warn("attempt " + attempts + " failed, retrying later: " + failure.reason, fields);
+  if (stuck) say_stuck(rows.transaction, rows.speaker, message, rows.now);
+  ++(parked ? rows.tally.parked : rows.tally.retries)[message.reason_class];
+  rows.new_pending.push_back(std::move(message));
+}
+
+IdempotencyKeys::Name MessageJob::command_name() const {
+  return {event().type, sha256(event().stream.key + "\n" + about.command_key)};
+}
+
+void MessageJob::request_command(RowRequest& rows) const {
+  if (!about.command_key.empty()) rows.requests.push_back(command_name());
+}
+
+void MessageJob::check_command(const JobRows& rows) {
+  executed_before_ = !about.command_key.empty() &&
+                     (rows.responses.contains(command_name()) || rows.executed_commands.contains(command_name()));
+}
+
+void MessageJob::record_command(JobRows& rows) const {
+  if (about.command_key.empty() || executed_before_ || !state.decision || state.decision->events.empty()) return;
+  const auto refuses = [this](const Event& reply) { return engine_.context().part.event_type(reply.type).failure; };
+  if (std::ranges::none_of(state.decision->events, refuses))
+    rows.executed_commands[command_name()] = {event().id, 200, ""};
+}
+
+bool MessageJob::make_item(JobRows& rows, WaitingMessage& message) const {
+  if (!may_be_set_aside() || !rows.gate.pass_item(message.stream, message.version, about.item)) return false;
+  message.left_type = event().type;
+  message.item = about.item;
+  message.state = Waiting::behind;
+  message.reason = "is an item of a fan-out, and waits for its turn";
+  message.due_at = rows.now;
+  return true;
+}
+
+DeliveryJob::DeliveryJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Delivery delivery,
+                         Content content, std::string lease)
+    : MessageJob(its_source, engine, retry,
+                 {.id = inbox_id(delivery),
+                  .lease = std::move(lease),
+                  .bytes = 2 * delivery.message.payload.size(),
+                  .isolate = delivery.attempt > 1},  // it may have crashed a batch
+                 std::move(content)),
+      delivery_(std::move(delivery)) {}
+
+Delivery DeliveryJob::receipt() const {
+  return {.consumer = delivery_.consumer,
+          .sequence = delivery_.sequence,
+          .attempt = delivery_.attempt,
+          .token = delivery_.token};
+}
+
+void DeliveryJob::request(RowRequest& rows) {
+  if (content_.event) rows.streams.insert(event().stream);
+  request_command(rows);
+  if (stage() == Stage::launching) return;  // the claim commits with the result; the version check finds duplicates
+  claim_ = rows.claims.size();
+  rows.claims.push_back({about.id, content_.event ? event().recorded_at : TimePoint{}});
+}
+
+bool DeliveryJob::admit(JobRows& rows) {
+  check_command(rows);
+  replaces_copy_ = state.has_attempt && rows.gate.judge(stream(), version()) == Gate::Verdict::behind &&
+                   rows.transaction.inbox().find_waiting(rows.speaker.participant, about.id);
+  if (replaces_copy_) rows.gate.release(stream(), version());
+  return (stage() == Stage::launching || is_claimed(rows)) && content_.event &&
+         rows.gate.judge(event().stream, event().version) == Gate::Verdict::next && !engine_.handler().leaves(event());
+}
+
+void DeliveryJob::decide(UnitOfWork& unit) const {
+  if (!executed_before_) engine_.handler().handle(event(), unit, delivery_.attempt);
+}
+
+WaitingMessage DeliveryJob::as_pending(TimePoint now) {
+  became_pending_ = true;
+  return {.message_id = about.id,
+          .stream = stream(),
+          .version = version(),
+          .due_at = now,
+          .step = step_name(),
+          .first_failed_at = now,
+          .sequence = delivery_.sequence,
+          .message = delivery_.message};
+}
+
+void DeliveryJob::record(JobRows& rows, bool admitted) {
+  if (replaces_copy_) rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  if (!is_claimed(rows)) {
+    ++rows.tally.duplicates;
+    return engine_.context().log.debug("duplicate dropped", about.log);
+  }
+  if (!content_.event)
+    return record_failure(rows, as_pending(rows.now),
+                          {Failure::Kind::permanent, to_text(content_.unreadable), ReasonClass::contract});
+  if (const auto verdict = rows.gate.judge(event().stream, event().version); verdict != Gate::Verdict::next)
+    return record_out_of_turn(rows, verdict, true);
+  if (const auto& failure = state.failure; admitted && failure) {
+    auto message = as_pending(rows.now);
+    if (!make_item(rows, message)) rows.gate.hold_back(message.stream, message.version);
+    return record_failure(rows, std::move(message), *failure);
+  }
+  if (admitted)
+    record_command(rows);
+  else
+    rows.new_pending.push_back(left_to_newer(as_pending(rows.now), event().type, rows.now));
+  rows.gate.pass(event().stream, event().version);
+}
+
+void DeliveryJob::set_aside(JobRows& rows) {
+  replaces_copy_ = false;
+  if (!is_claimed(rows) || rows.gate.judge(stream(), version()) != Gate::Verdict::next) return record(rows, false);
+  // An item that is next in its stream always passes.
+  static_cast<void>(make_item(rows, rows.new_pending.emplace_back(as_pending(rows.now))));
+}
+
+void DeliveryJob::defer(JobRows& rows) {
+  replaces_copy_ = false;
+  const auto verdict = rows.gate.judge(stream(), version());
+  if (!is_claimed(rows)) return record(rows, false);
+  if (verdict == Gate::Verdict::old || verdict == Gate::Verdict::behind)
+    return record_out_of_turn(rows, verdict, false);
+  auto& message = rows.new_pending.emplace_back(as_pending(rows.now));
+  rows.gate.hold_back(message.stream, message.version);
+  if (verdict == Gate::Verdict::next) {
+    message.state = Waiting::behind;
+    message.reason = "waits for a step limit or for other work on its key";
+  } else {
+    message.state = Waiting::gap;
+    message.reason = "an older message of its stream has not been handled yet";
+    message.due_at += retry_.gap_wait;
+  }
+}
+
+void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict, bool may_advance) {
+  if (verdict == Gate::Verdict::old) {
+    ++rows.tally.stale;
+    return engine_.context().log.warn("dropped: this version of its stream was applied before", about.log);
+  }
+  const bool is_first = rows.new_pending.empty() || rows.new_pending.back().stream != stream();
+  auto& message = rows.new_pending.emplace_back(as_pending(rows.now));
+  if (verdict == Gate::Verdict::behind) {
+    if (may_advance && make_item(rows, message)) return;
+    const bool may_join_items = !may_advance && is_first && may_be_set_aside();
+    message.state = may_join_items ? Waiting::retry : Waiting::behind;
+    message.reason = "an older message of stream " + message.stream.text() + " waits";
+    return;
+  }
+  ++rows.tally.gaps;
+  rows.gate.hold_back(message.stream, message.version);
+  message.state = Waiting::gap;
+  message.reason = "version " + std::to_string(message.version) + " of stream " + message.stream.text() +
+                   " came before an older one";
+  message.due_at += retry_.gap_wait;
+}
+
+PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message,
+                       bool despite_gap, bool is_suspect)
+    : MessageJob(its_source, engine, retry,
+                 {.id = message.message_id,
+                  .bytes = 2 * message.message.payload.size(),
+                  .isolate = is_suspect,
+                  .item = message.item},
+                 read(engine, message.message, is_suspect)),
+      message_(std::move(message)),
+      despite_gap_(despite_gap) {
+  state.calls.edited = message_.message.headers.contains(edited_header);
+}
+
+void PendingJob::request(RowRequest& rows) {
+  if (is_ordered(message_)) rows.streams.insert(message_.stream);
+  request_command(rows);
+}
+
+bool PendingJob::is_unchanged(JobRows& rows) const {
+  const auto row = rows.transaction.inbox().find_waiting(rows.speaker.participant, about.id);
+  return row && row->state != Waiting::parked && row->attempts == message_.attempts && row->stuck == message_.stuck &&
+         row->left_type == message_.left_type && row->item == message_.item && row->message == message_.message;
+}
+
+void PendingJob::set_aside(JobRows& rows) {
+  if (admit(rows)) finding_ = Finding::behind;  // an item that is next in its stream always passes
+  record(rows, false);
+}
+
+bool PendingJob::admit(JobRows& rows) {
+  finding_ = Finding::changed;
+  check_command(rows);
+  if (!is_unchanged(rows)) return false;
+  if (is_ordered(message_)) {
+    rows.gate.release(message_.stream, message_.version);
+    const auto verdict = rows.gate.judge(message_.stream, message_.version);
+    if (verdict == Gate::Verdict::old) finding_ = Finding::stale;
+    if (verdict == Gate::Verdict::behind) finding_ = Finding::behind;
+    if (verdict != (despite_gap_ ? Gate::Verdict::gap : Gate::Verdict::next)) return false;
+    if (despite_gap_ &&
+        rows.transaction.inbox().oldest_waiting(rows.speaker.participant, message_.stream) != message_.version)
+      return false;
+  }
+  finding_ =
+      !state.failure && content_.event && engine_.handler().leaves(event()) ? Finding::for_newer_version : Finding::due;
+  return finding_ == Finding::due;
+}
+
+void PendingJob::decide(UnitOfWork& unit) const {
+  const auto& part = engine_.context().part;
+  if (!is_ordered(message_) && !part.knows(event().type))
+    static_cast<void>(part.parse(event().type, event().payload));  // throws the reason
+  if (!executed_before_) engine_.handler().handle(event(), unit, message_.attempts + 1);
+}
+
+void PendingJob::join_items_or_wait(JobRows& rows) const {
+  auto message = message_;
+  if (make_item(rows, message)) {
+    rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  } else {
+    if (message.state == Waiting::behind) return;
+    message.state = Waiting::behind;
+    message.due_at = rows.now;
+  }
+  rows.new_pending.push_back(std::move(message));
+}
+
+void PendingJob::record(JobRows& rows, bool admitted) {
+  if (finding_ == Finding::changed) return;
+  if (finding_ == Finding::behind) return join_items_or_wait(rows);
+  if (admitted && state.failure) {
+    auto message = message_;
+    if (make_item(rows, message))  // a row keeps its place in the stream
+      rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+    else if (is_ordered(message))
+      rows.gate.hold_back(message.stream, message.version);
+    return record_failure(rows, std::move(message), *state.failure);
+  }
+  if (admitted) record_command(rows);
+  rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  if (finding_ == Finding::stale)
+    ++rows.tally.stale;
+  else if (is_ordered(message_))
+    rows.gate.pass(message_.stream, message_.version);
+  if (finding_ == Finding::for_newer_version) {
+    rows.new_pending.push_back(left_to_newer(message_, event().type, rows.now));
+  } else if (message_.stuck) {
+    say_resumed(rows.transaction, rows.speaker, message_, v1::StepResumed::HANDLED, "", rows.now);
+    ++rows.tally.resumed;
+    engine_.context().log.info("no longer stuck", about.log);
+  }
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,32 @@
+#include "runtime/inbox/upcast_guard.hpp"
+
+namespace quadrille::runtime {
+
+std::optional<Failure> try_upcasters(Engine& engine, const Event& event) {
+  const auto& context = engine.context();
+  if (!context.part.upcasts(event.type)) return std::nullopt;
+  KeyLocks::Attempt attempt{.key = "upcast\x1f" + event.id,
+                            .job = event.id,
+                            .owner = context.leases.owner(),
+                            .expires_at = context.clock.now() + Orphans::grace};
+  auto transaction = context.store.begin();
+  const auto earlier = transaction->key_locks().lock(std::span(&attempt.key, 1)).attempts[attempt.key];
+  const auto crashes = earlier.running || earlier.owner == attempt.owner ? earlier.starts - 1 : earlier.starts;
+  if (crashes >= engine.environment().max_crashes) {
+    transaction->key_locks().end(std::span(&earlier, 1));
+    transaction->commit();
+    return Failure{Failure::Kind::crashed, "the process ended " + std::to_string(crashes) +
+                                               " times while an upcaster of " + event.type +
+                                               " ran; fix the crash, then retry"};
+  }
+  attempt.starts = crashes + 1;
+  transaction->key_locks().begin(std::span(&attempt, 1));
+  transaction->commit();
+  static_cast<void>(engine.handler().targets(event));
+  transaction = context.store.begin();
+  transaction->key_locks().end(std::span(&attempt, 1));
+  transaction->commit();
+  return std::nullopt;
+}
+
+}  // namespace quadrille::runtime

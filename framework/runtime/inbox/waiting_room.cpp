@@ -1,0 +1,118 @@
+#include "runtime/inbox/waiting_room.hpp"
+
+#include "core/subject.hpp"
+#include "runtime/inbox/external_event.hpp"
+#include "runtime/inbox/importer.hpp"
+#include "runtime/inbox/message_jobs.hpp"
+
+namespace quadrille::runtime {
+
+bool WaitingRoom::poll() {
+  const auto& context = engine_.context();
+  const auto& name = context.part.name();
+  const auto running = polled_.snapshot();
+  auto due = take_due(running);
+  if (due.empty()) return false;
+  std::vector<StreamName> streams;
+  for (const auto& message : due)
+    if (PendingJob::is_ordered(message)) streams.push_back(message.stream);
+  // A second transaction: batches lock these two tables in the opposite order.
+  auto applied = context.store.begin()->inbox().applied(name, streams);
+  learn_of_newer(engine_);  // a version that has only just started may have stored these
+  std::ranges::stable_sort(due, {}, [](const auto& row) { return is_import(row.message) ? row.sequence : 0; });
+  std::vector<JobPtr> jobs;
+  std::map<StreamName, std::uint64_t> moving;
+  for (auto& message : due) {
+    const auto newest = applied[message.stream];
+    if (is_import(message.message)) {
+      if (retry_import(engine_, retry_, message.message_id)) polled_.note_left();
+    } else if (!PendingJob::is_ordered(message) || message.version <= newest + 1) {
+      if (PendingJob::is_ordered(message) && message.attempts == 0 && !message.stuck)
+        moving[message.stream] = message.version;
+      jobs.push_back(job_for(std::move(message)));
+    } else if (auto job = after_gap(message, newest == 0 && !context.part.declared().from_beginning)) {
+      jobs.push_back(std::move(job));
+    }
+  }
+  add_following(std::move(moving), running, jobs);
+  polled_.add(jobs);
+  engine_.submit(std::move(jobs));
+  return true;
+}
+
+std::vector<WaitingMessage> WaitingRoom::take_due(const std::map<std::string, std::string>& running) {
+  const auto& context = engine_.context();
+  std::map<std::string, std::size_t> counts;
+  std::vector<std::string> full_steps;
+  std::vector<std::string> ids;
+  for (const auto& [id, step] : running) {
+    ids.push_back(id);
+    if (++counts[step] == PolledJobs::capacity) full_steps.push_back(step);
+  }
+  return context.store.begin()->inbox().take_due(
+      context.part.name(), polled_.due_by(context.clock.now(), engine_.handler().newer() != nullptr),
+      engine_.settings().batch, abilities_, {full_steps, ids});
+}
+
+void WaitingRoom::add_following(std::map<StreamName, std::uint64_t> versions,
+                                const std::map<std::string, std::string>& running, std::vector<JobPtr>& jobs) {
+  const auto& context = engine_.context();
+  const auto limit = versions.empty() ? 0 : engine_.settings().batch / versions.size() - 1;
+  if (limit == 0) return;
+  auto following = context.store.begin()->inbox().following(context.part.name(), versions, limit);
+  for (auto& message : following) {
+    auto& version = versions.at(message.stream);
+    if (message.version != version + 1 || message.attempts > 0 || message.stuck || running.contains(message.message_id))
+      continue;
+    version = message.version;
+    jobs.push_back(job_for(std::move(message)));
+  }
+}
+
+JobPtr WaitingRoom::job_for(WaitingMessage message) {
+  // A message that was stored before this process started may have crashed its predecessor.
+  const bool is_suspect = message.attempts > 0 || message.stuck || message.first_failed_at <= started_at_ ||
+                          (!PendingJob::is_ordered(message) && message.item.empty());
+  return std::make_shared<PendingJob>(*this, engine_, retry_, std::move(message), false, is_suspect);
+}
+
+JobPtr WaitingRoom::after_gap(const WaitingMessage& message, bool may_begin) {
+  const auto& context = engine_.context();
+  const auto& gap_wait = retry_.gap_wait;
+  // Also what stood behind a younger one, which came before it.
+  if (const auto end = message.first_failed_at + gap_wait; context.clock.now() < end) {
+    put_off(message, end);
+    return nullptr;
+  }
+  auto job = std::make_shared<PendingJob>(*this, engine_, retry_, message, true, true);
+  auto reason = "version " + std::to_string(message.version) + " of stream " + message.stream.text() +
+                " came before an older one and none came within " + std::to_string(gap_wait.count()) + " ms";
+  // The older message may wait or run for longer than that, and the broker knows whether it is still unacknowledged.
+  switch (beginning_.ask(message)) {
+    case Beginning::Answer::here:
+      if (may_begin) return job;
+      break;
+    case Beginning::Answer::not_yet:
+      context.log.info("still waiting for an older version", job->about.log);
+      put_off(message, context.clock.now() + gap_wait);
+      return nullptr;
+    case Beginning::Answer::not_told:
+      reason += "; consumer " + consumer_of(context.part.name(), message.message.subject) +
+                " was recreated after this participant first started, so it may have been published in between";
+  }
+  job->state.failure = Failure{Failure::Kind::permanent, std::move(reason), ReasonClass::contract};
+  return job;
+}
+
+void WaitingRoom::put_off(const WaitingMessage& message, TimePoint due_at) {
+  const auto& name = engine_.context().part.name();
+  const auto transaction = engine_.context().store.begin();
+  auto there = transaction->inbox().find_waiting(name, message.message_id);
+  if (!there || there->state == Waiting::parked) return;
+  there->state = Waiting::gap;
+  there->due_at = due_at;
+  transaction->inbox().put_waiting(name, std::span(&*there, 1));
+  transaction->commit();
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,46 @@
+#pragma once
+
+#include "runtime/engine/engine.hpp"
+#include "runtime/engine/polled_jobs.hpp"
+#include "runtime/inbox/beginning.hpp"
+#include "runtime/inbox/left_to_newer.hpp"
+#include "runtime/steps/retry_policy.hpp"
+
+namespace quadrille::runtime {
+
+/// Submits the pending messages that are due, each stream's in order. One thread polls.
+class WaitingRoom final : public JobSource {
+ public:
+  WaitingRoom(Engine& engine, Beginning& beginning, const RetryPolicy& retry)
+      : JobSource({"waiting", FaultPoint::waiting_recorded, FaultPoint::waiting_over}),
+        engine_(engine),
+        beginning_(beginning),
+        retry_(retry),
+        abilities_(abilities_of(engine.context().part)),
+        started_at_(engine.context().clock.now()) {}
+
+  /// False if nothing new was due. Throws what the store throws.
+  bool poll();
+  void finished(std::span<const JobPtr> jobs) override { polled_.remove(jobs); }
+  [[nodiscard]] PolledJobs& polled() { return polled_; }
+  [[nodiscard]] const std::vector<std::string>& abilities() const { return abilities_; }
+
+ private:
+  [[nodiscard]] std::vector<WaitingMessage> take_due(const std::map<std::string, std::string>& running);
+  /// Adds the messages after these versions, so that a stream's backlog is handled in batches.
+  void add_following(std::map<StreamName, std::uint64_t> versions, const std::map<std::string, std::string>& running,
+                     std::vector<JobPtr>& jobs);
+  [[nodiscard]] JobPtr job_for(WaitingMessage message);
+  /// For a message whose predecessor is missing. Null while the wait goes on.
+  [[nodiscard]] JobPtr after_gap(const WaitingMessage& message, bool may_begin);
+  void put_off(const WaitingMessage& message, TimePoint due_at);
+
+  Engine& engine_;
+  Beginning& beginning_;
+  const RetryPolicy& retry_;
+  const std::vector<std::string> abilities_;
+  const TimePoint started_at_;
+  PolledJobs polled_;
+};
+
+}  // namespace quadrille::runtime
