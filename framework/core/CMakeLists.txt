@@ -1,5 +1,5 @@
 quadrille_library(core
-  SOURCES backoff.cpp envelope.cpp key.cpp layout.cpp patient_clock.cpp random.cpp redact.cpp scope.cpp sha256.cpp stop_signals.cpp ../ports/store.cpp stream_name.cpp subject.cpp time_text.cpp trace_context.cpp utf8.cpp uuid.cpp
+  SOURCES backoff.cpp base64.cpp envelope.cpp key.cpp layout.cpp patient_clock.cpp random.cpp redact.cpp scope.cpp sha256.cpp stop_signals.cpp ../ports/store.cpp stream_name.cpp subject.cpp time_text.cpp trace_context.cpp utf8.cpp uuid.cpp
   PRIVATE OpenSSL::Crypto QuadrilleDep::uuid)
 target_include_directories(quadrille_core PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/../include>)
 target_compile_definitions(quadrille_core INTERFACE ${quadrille_steady_waits})

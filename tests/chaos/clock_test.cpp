@@ -4,7 +4,7 @@
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/nats_server.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "recordings/traffic/ndjson.hpp"
+#include "replay/traffic/ndjson.hpp"
 #include "support/happened.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"

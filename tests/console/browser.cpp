@@ -1,7 +1,7 @@
 #include "browser.hpp"
 
+#include "core/base64.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "recordings/traffic/base64.hpp"
 
 #include <fcntl.h>
 #include <fstream>
@@ -169,7 +169,7 @@ void Browser::resize(int width, int height, bool dark) {
 
 void Browser::screenshot(const std::filesystem::path& file) {
   const auto picture = command("Page.captureScreenshot", {{"format", "png"}});
-  std::ofstream(file, std::ios::binary) << traffic::from_base64(picture["data"].get<std::string>()).value_or("");
+  std::ofstream(file, std::ios::binary) << from_base64(picture["data"].get<std::string>()).value_or("");
 }
 
 std::vector<std::string> Browser::complaints() {

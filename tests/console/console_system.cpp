@@ -1,7 +1,7 @@
 #include "console_system.hpp"
 
 #include "local_servers/embedded/probe.hpp"
-#include "operations/deploy/registry.hpp"
+#include "support/deployment/registry.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
 

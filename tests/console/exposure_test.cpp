@@ -3,10 +3,10 @@
 #include "console_system.hpp"
 #include "core/uuid.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "operations/deploy/registry.hpp"
 #include "ports/broker.hpp"
 #include "quadrille/v1/options.pb.h"
 #include "support/certificates.hpp"
+#include "support/deployment/registry.hpp"
 #include "support/program.hpp"
 #include "support/raw_client.hpp"
 

@@ -3,8 +3,8 @@
 // the index, each with its length before it in two bytes.
 #include "fuzz/memory_file.hpp"
 #include "fuzz/quiet.hpp"
-#include "recordings/archive/archive.hpp"
-#include "recordings/archive/scan.hpp"
+#include "replay/archive/archive.hpp"
+#include "replay/archive/scan.hpp"
 
 #include <algorithm>
 #include <array>

@@ -6,7 +6,7 @@
 #include "memory/memory_store.hpp"
 #include "payment/payment_service.hpp"
 #include "quadrille/error.hpp"
-#include "recordings/replay/decode.hpp"
+#include "replay/decode.hpp"
 #include "runtime/steps/event_handler.hpp"
 
 #include <cstdint>

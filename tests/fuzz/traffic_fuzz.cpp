@@ -1,6 +1,6 @@
 // Recorded traffic as lines of JSON, as others send it.
 #include "fuzz/promise.hpp"
-#include "recordings/traffic/ndjson.hpp"
+#include "replay/traffic/ndjson.hpp"
 
 #include <cstdint>
 #include <sstream>

@@ -6,10 +6,10 @@
 #include "local_servers/embedded/probe.hpp"
 #include "local_servers/shop/audit.hpp"
 #include "local_servers/shop/load.hpp"
-#include "operations/asking/asker.hpp"
 #include "operations/deploy/permissions.hpp"
-#include "operations/deploy/registry.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
+#include "support/deployment/asker.hpp"
+#include "support/deployment/registry.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
 

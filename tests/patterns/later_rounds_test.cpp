@@ -9,7 +9,7 @@
 #include "patterns/make.hpp"
 #include "plan/plan.quadrille.hpp"
 #include "quadrille/testing/choreography.hpp"
-#include "recordings/conform/conformance.hpp"
+#include "replay/conform/conformance.hpp"
 #include "ride/ride.quadrille.hpp"
 #include "runtime/control/acts.hpp"
 #include "support/places.hpp"

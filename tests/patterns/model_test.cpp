@@ -6,7 +6,7 @@
 #include "contract/timers.hpp"
 #include "history/instances.hpp"
 #include "patterns/make.hpp"
-#include "recordings/conform/conformance.hpp"
+#include "replay/conform/conformance.hpp"
 #include "support/places.hpp"
 
 #include <gmock/gmock.h>

@@ -1,6 +1,6 @@
 #include "core/envelope.hpp"
-#include "recordings/archive/archive.hpp"
 #include "recovery/post_system.hpp"
+#include "replay/archive/archive.hpp"
 
 #include <future>
 

@@ -1,8 +1,8 @@
 // Pictures outside a browser. The PNG files come from librsvg.
 #include "bench/estate/estate.hpp"
 #include "browser.hpp"
+#include "core/base64.hpp"
 #include "formats/input_files.hpp"
-#include "recordings/traffic/base64.hpp"
 
 namespace quadrille {
 namespace {
@@ -56,8 +56,7 @@ TEST_F(PictureFiles, EveryKindLooksTheSameInLibrsvgAndChromium) {
       {"service", {at("50"), "--view", "service:billing-api:2"}}};
   nlohmann::json pictures;
   const auto add = [&](const std::string& name, const std::string& svg) {
-    pictures[name] = {{"svg", traffic::to_base64(content(svg))},
-                      {"png", traffic::to_base64(content(at("picture.png")))}};
+    pictures[name] = {{"svg", to_base64(content(svg))}, {"png", to_base64(content(at("picture.png")))}};
   };
   const auto convert_and_add = [&](const std::string& name, const std::string& svg) {
     expect_answer(run({"rsvg-convert", "-o", at("picture.png"), svg}), 0);

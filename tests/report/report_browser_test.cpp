@@ -1,7 +1,7 @@
 // The report in a real browser, as its reader has it.
 #include "browser.hpp"
 #include "checker/check.hpp"
-#include "diagrams/report/report.hpp"
+#include "graph/report/report.hpp"
 #include "local_servers/embedded/child_process.hpp"
 #include "support/places.hpp"
 

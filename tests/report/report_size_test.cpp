@@ -1,7 +1,7 @@
 // Estates of hundreds of services: they open as an overview, and what cannot be drawn is listed.
 #include "bench/estate/estate.hpp"
 #include "browser.hpp"
-#include "diagrams/report/report.hpp"
+#include "graph/report/report.hpp"
 #include "support/program.hpp"
 
 #include <gtest/gtest.h>

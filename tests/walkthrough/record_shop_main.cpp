@@ -1,4 +1,4 @@
-#include "recordings/traffic/ndjson.hpp"
+#include "replay/traffic/ndjson.hpp"
 #include "walkthrough/double_void.hpp"
 #include "walkthrough/recorded_shop.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "core/time_text.hpp"
 #include "quadrille/exit_code.hpp"
-#include "recordings/replay/description.hpp"
+#include "replay/description.hpp"
 #include "runtime/config/common_options.hpp"
 #include "runtime/config/configuration.hpp"
 #include "tracker/projection/external_contracts.hpp"

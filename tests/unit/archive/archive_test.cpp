@@ -1,10 +1,10 @@
-#include "recordings/archive/archive.hpp"
+#include "replay/archive/archive.hpp"
 
 #include "core/uuid.hpp"
 #include "local_servers/embedded/child_process.hpp"
-#include "recordings/archive/index_runs.hpp"
-#include "recordings/archive/scan.hpp"
-#include "recordings/archive/writer.hpp"
+#include "replay/archive/index_runs.hpp"
+#include "replay/archive/scan.hpp"
+#include "replay/archive/writer.hpp"
 #include "support/places.hpp"
 
 #include <gtest/gtest.h>

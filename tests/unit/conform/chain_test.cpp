@@ -1,5 +1,5 @@
 // Shapes the shop does not have: a join of all, and a saga that begins another.
-#include "recordings/conform/conformance.hpp"
+#include "replay/conform/conformance.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
 // Recorded traffic of the shop, written by hand: one fault each, found by exactly its rule.
 #include "checker/report.hpp"
-#include "recordings/conform/conformance.hpp"
-#include "recordings/conform/overlay.hpp"
-#include "recordings/traffic/ndjson.hpp"
+#include "replay/conform/conformance.hpp"
+#include "replay/conform/overlay.hpp"
+#include "replay/traffic/ndjson.hpp"
 #include "support/places.hpp"
 #include "support/shop_traffic.hpp"
 

@@ -1,7 +1,7 @@
 // What the conducted shop records is what its contracts declare.
 #include "checker/load.hpp"
-#include "recordings/conform/conformance.hpp"
-#include "recordings/conform/overlay.hpp"
+#include "replay/conform/conformance.hpp"
+#include "replay/conform/overlay.hpp"
 #include "support/conducted_shop.hpp"
 #include "support/places.hpp"
 

@@ -1,5 +1,5 @@
 // Recorded traffic of a participant that the clock has speak.
-#include "recordings/conform/conformance.hpp"
+#include "replay/conform/conformance.hpp"
 #include "support/places.hpp"
 
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
-#include "diagrams/graph/layout.hpp"
+#include "graph/layout.hpp"
 
-#include "diagrams/graph/labels.hpp"
-#include "diagrams/graph/paths.hpp"
+#include "graph/labels.hpp"
+#include "graph/paths.hpp"
 
 #include <gtest/gtest.h>
 

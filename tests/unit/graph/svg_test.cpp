@@ -1,4 +1,4 @@
-#include "diagrams/graph/drawing.hpp"
+#include "graph/drawing.hpp"
 
 #include <gtest/gtest.h>
 

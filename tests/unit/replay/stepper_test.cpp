@@ -1,11 +1,11 @@
-#include "recordings/replay/stepper.hpp"
+#include "replay/stepper.hpp"
 
 #include "quadrille/v1/supervision_events.pb.h"
-#include "recordings/replay/description.hpp"
-#include "recordings/replay/mermaid.hpp"
-#include "recordings/replay/step_text.hpp"
-#include "recordings/replay/step_values.hpp"
 #include "replay/casefile/case_events.hpp"
+#include "replay/description.hpp"
+#include "replay/mermaid.hpp"
+#include "replay/step_text.hpp"
+#include "replay/step_values.hpp"
 #include "shop/order/v1/order_events.pb.h"
 
 #include <gmock/gmock.h>

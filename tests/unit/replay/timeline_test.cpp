@@ -1,6 +1,6 @@
-#include "recordings/replay/timeline.hpp"
+#include "replay/timeline.hpp"
 
-#include "recordings/replay/stream_history.hpp"
+#include "replay/stream_history.hpp"
 #include "shop/order/v1/order_events.pb.h"
 
 #include <gtest/gtest.h>

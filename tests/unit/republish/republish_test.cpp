@@ -1,9 +1,9 @@
 #include "core/envelope.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
-#include "recordings/republish/pace.hpp"
-#include "recordings/republish/renew.hpp"
-#include "recordings/republish/republisher.hpp"
+#include "replay/republish/pace.hpp"
+#include "replay/republish/renew.hpp"
+#include "replay/republish/republisher.hpp"
 
 #include <gtest/gtest.h>
 

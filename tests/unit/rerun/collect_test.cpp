@@ -1,9 +1,9 @@
 // Sagas out of recorded traffic, one by one and all of them.
-#include "recordings/cases/collect.hpp"
+#include "replay/cases/collect.hpp"
 
 #include "local_servers/embedded/child_process.hpp"
-#include "recordings/archive/writer.hpp"
-#include "recordings/traffic/ndjson.hpp"
+#include "replay/archive/writer.hpp"
+#include "replay/traffic/ndjson.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,13 +1,13 @@
 // What becomes of a whole recorded saga where its participants hear something else.
-#include "recordings/cases/course.hpp"
+#include "replay/cases/course.hpp"
 
 #include "checker/load.hpp"
 #include "inventory/inventory_service.hpp"
 #include "order/order_service.hpp"
 #include "payment/payment_service.hpp"
-#include "recordings/cases/course_text.hpp"
-#include "recordings/cases/descriptors.hpp"
 #include "replay/casefile/case_events.hpp"
+#include "replay/cases/course_text.hpp"
+#include "replay/cases/descriptors.hpp"
 #include "replay/rerun/rerun.hpp"
 #include "shipping/shipping_service.hpp"
 #include "support/places.hpp"

@@ -1,9 +1,9 @@
 // Disturbed deliveries: what the framework tolerates never diverges, and what does is told by its smallest case.
 #include "order/order_service.hpp"
 #include "payment/payment_service.hpp"
-#include "recordings/cases/vary.hpp"
 #include "replay/casefile/case_events.hpp"
 #include "replay/casefile/report_text.hpp"
+#include "replay/cases/vary.hpp"
 #include "replay/rerun/disturbance.hpp"
 #include "replay/rerun/rerun.hpp"
 #include "walkthrough/recorded_shop.hpp"

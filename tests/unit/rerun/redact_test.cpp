@@ -1,12 +1,12 @@
-#include "recordings/cases/redact.hpp"
+#include "replay/cases/redact.hpp"
 
 #include "local_servers/embedded/child_process.hpp"
-#include "recordings/cases/descriptors.hpp"
-#include "recordings/replay/description.hpp"
-#include "recordings/replay/personal.hpp"
-#include "recordings/replay/stepper.hpp"
-#include "recordings/replay/stream_history.hpp"
 #include "replay/casefile/case_events.hpp"
+#include "replay/cases/descriptors.hpp"
+#include "replay/description.hpp"
+#include "replay/personal.hpp"
+#include "replay/stepper.hpp"
+#include "replay/stream_history.hpp"
 
 #include <google/protobuf/dynamic_message.h>
 #include <gtest/gtest.h>

@@ -1,9 +1,9 @@
 // What is stuck says so, and goes on when a person has decided.
-#include "operations/asking/asker.hpp"
 #include "payment_bench.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "runtime/control/acts.hpp"
 #include "runtime/steps/retry_policy.hpp"
+#include "support/deployment/asker.hpp"
 
 namespace quadrille {
 namespace {

@@ -7,12 +7,12 @@
 #include "migrate/migrate.hpp"
 #include "payment/payment.hpp"
 #include "postgres/postgres_store.hpp"
-#include "recordings/archive/archive.hpp"
-#include "recordings/archive/writer.hpp"
-#include "recordings/cases/collect.hpp"
-#include "recordings/traffic/sources.hpp"
+#include "replay/archive/archive.hpp"
+#include "replay/archive/writer.hpp"
+#include "replay/cases/collect.hpp"
 #include "replay/raw.hpp"
 #include "replay/synthetic.hpp"
+#include "replay/traffic/sources.hpp"
 #include "telemetry/instruments.hpp"
 
 #include <CLI/CLI.hpp>

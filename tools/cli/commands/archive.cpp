@@ -1,4 +1,4 @@
-#include "recordings/archive/archive.hpp"
+#include "replay/archive/archive.hpp"
 
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
@@ -6,11 +6,11 @@
 #include "cli/commands/source_arguments.hpp"
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
-#include "recordings/archive/scan.hpp"
-#include "recordings/archive/writer.hpp"
-#include "recordings/cases/descriptors.hpp"
-#include "recordings/traffic/ndjson.hpp"
-#include "recordings/traffic/sources.hpp"
+#include "replay/archive/scan.hpp"
+#include "replay/archive/writer.hpp"
+#include "replay/cases/descriptors.hpp"
+#include "replay/traffic/ndjson.hpp"
+#include "replay/traffic/sources.hpp"
 #include "support/terminal/progress.hpp"
 
 #include <nlohmann/json.hpp>

@@ -3,7 +3,7 @@
 #include "cli/commands/person.hpp"
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
-#include "operations/asking/asker.hpp"
+#include "support/deployment/asker.hpp"
 #include "support/terminal/table.hpp"
 #include "support/terminal/watch.hpp"
 

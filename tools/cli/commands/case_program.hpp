@@ -1,7 +1,7 @@
 #pragma once
 
 #include "quadrille/casefile/v1/case.pb.h"
-#include "recordings/cases/program.hpp"
+#include "replay/cases/program.hpp"
 
 #include <CLI/CLI.hpp>
 

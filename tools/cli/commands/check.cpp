@@ -9,7 +9,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/output_format.hpp"
-#include "diagrams/graph/shape.hpp"
+#include "graph/shape.hpp"
 #include "jetstream/tool_settings.hpp"
 #include "operations/inspect/inspect.hpp"
 #include "support/terminal/table.hpp"

@@ -5,7 +5,7 @@
 #include "cli/commands/nats_arguments.hpp"
 #include "core/redact.hpp"
 #include "jetstream/tool_settings.hpp"
-#include "operations/deploy/registry.hpp"
+#include "support/deployment/registry.hpp"
 #include "support/temporary/output_file.hpp"
 #include "support/terminal/table.hpp"
 

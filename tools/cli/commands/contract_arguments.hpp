@@ -1,7 +1,7 @@
 #pragma once
 
 #include "checker/load.hpp"
-#include "recordings/traffic/sources.hpp"
+#include "replay/traffic/sources.hpp"
 
 #include <CLI/CLI.hpp>
 

@@ -4,13 +4,13 @@
 #include "cli/commands/source_arguments.hpp"
 #include "core/trace_context.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
-#include "recordings/cases/collect.hpp"
-#include "recordings/cases/debugger.hpp"
-#include "recordings/cases/program.hpp"
-#include "recordings/cases/tally.hpp"
-#include "recordings/replay/timeline.hpp"
 #include "replay/casefile/case_events.hpp"
 #include "replay/casefile/report_text.hpp"
+#include "replay/cases/collect.hpp"
+#include "replay/cases/debugger.hpp"
+#include "replay/cases/program.hpp"
+#include "replay/cases/tally.hpp"
+#include "replay/timeline.hpp"
 #include "support/terminal/table.hpp"
 
 #include <iostream>

@@ -7,8 +7,8 @@
 #include "contract/external.hpp"
 #include "contract/topology.hpp"
 #include "jetstream/jetstream_broker.hpp"
-#include "operations/deploy/durables.hpp"
 #include "operations/deploy/repartition.hpp"
+#include "support/deployment/durables.hpp"
 
 #include <algorithm>
 #include <iostream>

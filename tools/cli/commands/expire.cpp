@@ -3,7 +3,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/deployment_arguments.hpp"
 #include "core/timestamp.hpp"
-#include "recordings/cases/descriptors.hpp"
+#include "replay/cases/descriptors.hpp"
 
 #include <iostream>
 

@@ -1,4 +1,4 @@
-#include "diagrams/export/export.hpp"
+#include "graph/export/export.hpp"
 
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"

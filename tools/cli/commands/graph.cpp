@@ -5,10 +5,10 @@
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/graph_views.hpp"
 #include "cli/commands/output_format.hpp"
-#include "diagrams/graph/drawing.hpp"
-#include "diagrams/graph/paths.hpp"
-#include "diagrams/graph/scenario.hpp"
-#include "diagrams/report/report.hpp"
+#include "graph/drawing.hpp"
+#include "graph/paths.hpp"
+#include "graph/report/report.hpp"
+#include "graph/scenario.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 
 #include "cli/commands/view_names.hpp"
 #include "core/lower_case.hpp"
-#include "diagrams/graph/layout.hpp"
+#include "graph/layout.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>

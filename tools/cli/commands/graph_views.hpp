@@ -1,6 +1,6 @@
 #pragma once
 
-#include "diagrams/graph/views.hpp"
+#include "graph/views.hpp"
 
 #include <functional>
 

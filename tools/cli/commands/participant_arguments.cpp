@@ -1,9 +1,9 @@
 #include "cli/commands/participant_arguments.hpp"
 
 #include "operations/admin/members.hpp"
-#include "operations/asking/asker.hpp"
 #include "postgres/postgres_store.hpp"
 #include "runtime/control/desk.hpp"
+#include "support/deployment/asker.hpp"
 
 #include <iostream>
 

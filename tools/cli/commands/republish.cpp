@@ -7,7 +7,7 @@
 #include "jetstream/stream_follower.hpp"
 #include "jetstream/tool_settings.hpp"
 #include "quadrille/error.hpp"
-#include "recordings/republish/republisher.hpp"
+#include "replay/republish/republisher.hpp"
 #include "support/terminal/progress.hpp"
 
 #include <nlohmann/json.hpp>

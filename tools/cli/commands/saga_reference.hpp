@@ -1,6 +1,6 @@
 #pragma once
 
-#include "recordings/cases/saga_finder.hpp"
+#include "replay/cases/saga_finder.hpp"
 
 namespace quadrille::tool {
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "recordings/traffic/sources.hpp"
+#include "replay/traffic/sources.hpp"
 
 #include <CLI/CLI.hpp>
 

@@ -1,7 +1,7 @@
 #include "operations/admin/members.hpp"
 
-#include "operations/deploy/durables.hpp"
-#include "operations/deploy/registry.hpp"
+#include "support/deployment/durables.hpp"
+#include "support/deployment/registry.hpp"
 
 #include <map>
 

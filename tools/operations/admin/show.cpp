@@ -6,8 +6,8 @@
 #include "core/timestamp.hpp"
 #include "operations/admin/text.hpp"
 #include "ports/reason.hpp"
-#include "recordings/replay/decode.hpp"
-#include "recordings/replay/personal.hpp"
+#include "replay/decode.hpp"
+#include "replay/personal.hpp"
 #include "support/terminal/table.hpp"
 
 #include <map>

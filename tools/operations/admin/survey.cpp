@@ -1,7 +1,7 @@
 #include "operations/admin/survey.hpp"
 
 #include "operations/admin/text.hpp"
-#include "operations/asking/asker.hpp"
+#include "support/deployment/asker.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #include "operations/admin/trace.hpp"
 
 #include "core/envelope.hpp"
-#include "operations/asking/asker.hpp"
 #include "quadrille/error.hpp"
+#include "support/deployment/asker.hpp"
 
 #include <algorithm>
 #include <map>

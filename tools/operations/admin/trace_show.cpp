@@ -5,7 +5,7 @@
 #include "operations/admin/text.hpp"
 #include "operations/admin/trace.hpp"
 #include "ports/reason.hpp"
-#include "recordings/replay/decode.hpp"
+#include "replay/decode.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #include "operations/deploy/retire.hpp"
 
-#include "operations/deploy/durables.hpp"
-#include "operations/deploy/registry.hpp"
 #include "quadrille/error.hpp"
+#include "support/deployment/durables.hpp"
+#include "support/deployment/registry.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -1,7 +1,7 @@
 #include "operations/lifecycle/verified_archive.hpp"
 
-#include "recordings/archive/scan.hpp"
-#include "recordings/archive/writer.hpp"
+#include "replay/archive/scan.hpp"
+#include "replay/archive/writer.hpp"
 
 #include <cerrno>
 #include <fcntl.h>

@@ -6,7 +6,7 @@
 #include "core/redact.hpp"
 #include "jetstream/stream_follower.hpp"
 #include "postgres/postgres_store.hpp"
-#include "recordings/traffic/sources.hpp"
+#include "replay/traffic/sources.hpp"
 #include "runtime/inbox/beginning.hpp"
 #include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"

@@ -1,7 +1,7 @@
 #include "tracker/api/console_routes.hpp"
 
 #include "core/sha256.hpp"
-#include "diagrams/graph/svg.hpp"
+#include "graph/svg.hpp"
 #include "http/body.hpp"
 #include "tracker/api/console_files.hpp"
 

@@ -1,8 +1,8 @@
 #include "tracker/api/control_client.hpp"
 
 #include "core/subject.hpp"
-#include "operations/asking/asker.hpp"
 #include "quadrille/error.hpp"
+#include "support/deployment/asker.hpp"
 
 #include <future>
 #include <utility>

@@ -1,12 +1,12 @@
 #include "tracker/api/inquiries.hpp"
 
+#include "core/base64.hpp"
 #include "core/lower_case.hpp"
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
-#include "recordings/cases/saga_finder.hpp"
-#include "recordings/traffic/base64.hpp"
+#include "replay/cases/saga_finder.hpp"
 #include "tracker/api/question.hpp"
 #include "tracker/verdict/causes.hpp"
 
@@ -149,7 +149,7 @@ std::optional<Json> Inquiries::parked_message(const std::string& participant, co
   // What cannot be read cannot be masked either.
   json["bytes"] = nullptr;
   if (personal)
-    json["bytes"] = traffic::to_base64(message.payload());
+    json["bytes"] = to_base64(message.payload());
   else
     view_.mask(message.event_type(), json["payload"]);
   return json;

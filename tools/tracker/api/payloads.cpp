@@ -1,7 +1,7 @@
 #include "tracker/api/payloads.hpp"
 
+#include "core/base64.hpp"
 #include "ports/broker.hpp"
-#include "recordings/traffic/base64.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -20,9 +20,9 @@ std::optional<std::string> Payloads::read(std::uint64_t sequence, const std::str
   if (!json.is_object() || !json.contains("message")) return std::nullopt;
   const auto& message = json["message"];
   // A stream that was made anew has something else there.
-  const auto headers = traffic::from_base64(message.value("hdrs", ""));
+  const auto headers = from_base64(message.value("hdrs", ""));
   if (!headers || headers->find(event_id) == std::string::npos) return std::nullopt;
-  return traffic::from_base64(message.value("data", ""));
+  return from_base64(message.value("data", ""));
 }
 
 }  // namespace quadrille::tracker

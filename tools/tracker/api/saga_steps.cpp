@@ -1,7 +1,7 @@
 #include "quadrille/error.hpp"
-#include "recordings/replay/description.hpp"
-#include "recordings/replay/states.hpp"
 #include "replay/casefile/case_events.hpp"
+#include "replay/description.hpp"
+#include "replay/states.hpp"
 #include "tracker/api/inquiries.hpp"
 
 #include <future>

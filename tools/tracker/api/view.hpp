@@ -1,7 +1,7 @@
 #pragma once
 
-#include "diagrams/graph/drawing.hpp"
-#include "diagrams/graph/paths.hpp"
+#include "graph/drawing.hpp"
+#include "graph/paths.hpp"
 #include "quadrille/control/v1/history.pb.h"
 #include "tracker/api/payloads.hpp"
 #include "tracker/projection/engine.hpp"

@@ -1,9 +1,9 @@
 #include "tracker/offline/page.hpp"
 
+#include "core/base64.hpp"
 #include "core/sha256.hpp"
-#include "diagrams/graph/declared_flow.hpp"
-#include "diagrams/graph/svg.hpp"
-#include "recordings/traffic/base64.hpp"
+#include "graph/declared_flow.hpp"
+#include "graph/svg.hpp"
 #include "tracker/api/console_files.hpp"
 
 #include <algorithm>
@@ -31,7 +31,7 @@ void add_module(const std::string& name, nlohmann::json& imports) {
     source.erase(at, 2);
     add_module(source.substr(at, source.find('\'', at) - at), imports);
   }
-  imports[name] = "data:text/javascript;charset=utf-8;base64," + traffic::to_base64(source);
+  imports[name] = "data:text/javascript;charset=utf-8;base64," + to_base64(source);
 }
 
 /// Allows one inline element in a content security policy.
@@ -40,7 +40,7 @@ std::string policy_hash(const std::string& content) {
   std::string bytes;
   for (std::size_t i = 0; i < digits.size(); i += 2)
     bytes += static_cast<char>(std::stoi(digits.substr(i, 2), nullptr, 16));
-  return "'sha256-" + traffic::to_base64(bytes) + "'";
+  return "'sha256-" + to_base64(bytes) + "'";
 }
 
 /// Without `<`, no value can end the script element.

@@ -1,11 +1,11 @@
 #include "tracker/projection/contract_watch.hpp"
 
 #include "core/timestamp.hpp"
-#include "operations/deploy/registry.hpp"
 #include "operations/deploy/retire.hpp"
 #include "ports/broker.hpp"
 #include "postgres/array_text.hpp"
 #include "postgres/session.hpp"
+#include "support/deployment/registry.hpp"
 
 #include <algorithm>
 #include <vector>

@@ -1,7 +1,7 @@
 #include "tracker/projection/external_contracts.hpp"
 
 #include "checker/load.hpp"
-#include "recordings/cases/descriptors.hpp"
+#include "replay/cases/descriptors.hpp"
 
 namespace quadrille::tracker {
 

@@ -1,6 +1,6 @@
 #include "tracker/projection/flow_drawing.hpp"
 
-#include "diagrams/graph/declared_flow.hpp"
+#include "graph/declared_flow.hpp"
 
 #include <algorithm>
 #include <set>

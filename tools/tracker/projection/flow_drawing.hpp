@@ -1,6 +1,6 @@
 #pragma once
 
-#include "diagrams/graph/drawing.hpp"
+#include "graph/drawing.hpp"
 #include "tracker/store/tables.hpp"
 
 namespace quadrille::tracker {

@@ -1,8 +1,8 @@
 #include "tracker/verdict/choreographies.hpp"
 
 #include "core/timestamp.hpp"
-#include "operations/deploy/registry.hpp"
 #include "quadrille/error.hpp"
+#include "support/deployment/registry.hpp"
 
 #include <optional>
 

@@ -1,0 +1,162 @@
+#include "graph/connections.hpp"
+
+#include "checker/components.hpp"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+namespace quadrille::graph {
+namespace {
+
+template <class Key>
+bool in_same_part(const std::map<Key, std::size_t>& parts, const Key& a, const Key& b) {
+  const auto first = parts.find(a);
+  const auto second = parts.find(b);
+  return first != parts.end() && second != parts.end() && first->second == second->second;
+}
+
+std::string service_subtitle(const contract::Model& model, const contract::Participant& participant) {
+  if (!is_marked_external(model, participant.name)) return participant.owner;
+  return participant.owner.empty() ? "external" : participant.owner + ", external";
+}
+
+/// The steps, or -1 if there is none.
+std::vector<checker::Graph::Node> or_outside(const std::vector<checker::Graph::Node>& steps) {
+  if (steps.empty()) return {-1};
+  return steps;
+}
+
+}  // namespace
+
+Cycles::Cycles(const checker::Graph& graph) : graph_(graph) {
+  const auto loops = checker::cyclic_components(graph);
+  for (std::size_t i = 0; i < loops.size(); ++i)
+    for (const auto node : loops[i]) {
+      loop_of_node_[node] = i;
+      if (graph.is_step(node)) loop_of_step_[graph.label(node)] = i;
+    }
+  const auto circles = checker::service_circles(graph);
+  for (std::size_t i = 0; i < circles.size(); ++i)
+    for (const auto& name : circles[i]) circle_of_service_[name] = i;
+}
+
+void Cycles::mark(Drawing& steps) const {
+  for (auto& edge : steps.edges)
+    if (in_same_part(loop_of_step_, edge.from, edge.to)) edge.cycle = Cycle::loop;
+}
+
+Cycle Cycles::between(checker::Graph::Node from, checker::Graph::Node event, checker::Graph::Node to) const {
+  if (in_same_part(loop_of_node_, from, to)) return Cycle::loop;
+  const auto& sender = graph_.step(from).participant;
+  const auto& receiver = graph_.step(to).participant;
+  const bool depends = sender != receiver && graph_.event(event).command_to.empty();
+  return depends && in_same_part(circle_of_service_, sender, receiver) ? Cycle::dependency : Cycle::none;
+}
+
+std::vector<checker::Graph::Node> Cycles::representatives(const std::vector<checker::Graph::Node>& steps,
+                                                          checker::Graph::Node event) const {
+  std::set<std::pair<std::string, bool>> seen;
+  std::vector<checker::Graph::Node> kept;
+  for (const auto step : steps)
+    if (seen.emplace(graph_.step(step).participant, in_same_part(loop_of_node_, step, event)).second)
+      kept.push_back(step);
+  return kept;
+}
+
+Drawing service_connections(const checker::Graph& graph, const Cycles& cycles) {
+  Drawing drawing{"services", {}, {}};
+  for (const auto& service : graph.model().participants)
+    drawing.nodes.push_back({service.name, service.name, service_subtitle(graph.model(), service), Kind::participant});
+  for (const auto event : graph.all_events()) {
+    const auto receivers = or_outside(cycles.representatives(graph.next(event), event));
+    for (const auto from : or_outside(cycles.representatives(graph.before(event), event)))
+      for (const auto to : receivers) {
+        if (from < 0 && to < 0) continue;
+        auto& edge = drawing.edges.emplace_back(
+            event_edge(graph, from < 0 ? outside_sender(graph.event(event)) : graph.step(from).participant,
+                       to < 0 ? unknown_receiver : graph.step(to).participant, event));
+        edge.line = Line::forward;  // one line between two services carries failures and other events
+        if (from >= 0 && to >= 0) edge.cycle = cycles.between(from, event, to);
+      }
+  }
+  return drawing;
+}
+
+Drawing step_connections(const checker::Graph& graph, const Cycles& cycles) {
+  Drawing drawing{"steps", {}, {}};
+  for (const auto step : graph.all_steps()) {
+    drawing.nodes.push_back(step_node(graph, step));
+    for (const auto next : graph.next(step))
+      if (graph.is_step(next)) drawing.edges.push_back(timer_edge(graph, step, next));
+  }
+  for (const auto event : graph.all_events()) {
+    const auto& type = graph.event(event);
+    if (graph.before(event).empty() && graph.next(event).empty()) continue;
+    std::vector<std::string> receivers;
+    for (const auto to : graph.next(event)) receivers.push_back(graph.label(to));
+    if (checker::ends_a_saga(type))
+      receivers.emplace_back(type.has_role(v1::SagaRole::END_DONE) ? "COMPLETED" : "CANCELLED");
+    if (receivers.empty()) receivers.emplace_back(unknown_receiver);
+    for (const auto from : or_outside(graph.before(event)))
+      for (const auto& to : receivers)
+        drawing.edges.push_back(event_edge(graph, from < 0 ? outside_sender(type) : graph.label(from), to, event));
+  }
+  cycles.mark(drawing);
+  return drawing;
+}
+
+Drawing bundled(Drawing drawing) {
+  std::map<std::tuple<bool, std::string, std::string, Line>, Edge> bundles;
+  for (auto& edge : drawing.edges) {
+    const bool unmatched = edge.from == unknown_sender || edge.to == unknown_receiver;
+    const auto [found, added] = bundles.try_emplace({unmatched, edge.from, edge.to, edge.line}, edge);
+    auto& bundle = found->second;
+    bundle.cycle = std::max(bundle.cycle, edge.cycle);
+    if (added || edge.events.empty() || std::ranges::count(bundle.events, edge.events.front()) > 0) continue;
+    bundle.events.push_back(edge.events.front());
+    bundle.labels.insert(bundle.labels.end(), edge.labels.begin(), edge.labels.end());
+  }
+  drawing.edges.clear();
+  for (auto& [ends, bundle] : bundles) {
+    std::ranges::sort(bundle.labels);
+    drawing.edges.push_back(std::move(bundle));
+  }
+  add_outside_nodes(drawing);
+  return drawing;
+}
+
+Node message_node(const checker::Graph& graph, checker::Graph::Node event) {
+  const auto& type = graph.event(event);
+  return {"message:" + type.name, type.short_name, "", Kind::message};
+}
+
+Drawing with_message_nodes(const checker::Graph& graph, Drawing drawing) {
+  std::set<checker::Graph::Node> messages;
+  std::map<std::pair<std::string, std::string>, std::size_t> drawn;
+  std::vector<Edge> edges;
+  for (const auto& edge : drawing.edges) {
+    if (edge.events.empty()) {
+      edges.push_back(edge);
+      continue;
+    }
+    auto message = message_node(graph, edge.events.front());
+    const auto add = [&](const std::string& from, const std::string& to) {
+      const auto [found, added] = drawn.try_emplace({from, to}, edges.size());
+      if (added) edges.push_back({from, to, {}, edge.line});
+      edges[found->second].cycle = std::max(edges[found->second].cycle, edge.cycle);
+    };
+    add(edge.from, message.id);
+    if (edge.to == unknown_receiver)
+      message.subtitle = "no receiver";
+    else
+      add(message.id, edge.to);
+    if (messages.insert(edge.events.front()).second) drawing.nodes.push_back(std::move(message));
+  }
+  drawing.edges = std::move(edges);
+  std::erase_if(drawing.nodes, [](const Node& node) { return node.id == unknown_receiver; });
+  add_outside_nodes(drawing);
+  return drawing;
+}
+
+}  // namespace quadrille::graph

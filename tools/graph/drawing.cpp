@@ -1,0 +1,185 @@
+#include "graph/drawing.hpp"
+
+#include "core/lower_case.hpp"
+#include "core/time_text.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace quadrille::graph {
+namespace {
+
+std::string kind_text(const contract::Step& step) {
+  if (step.kind == v1::STEP_KIND_UNSPECIFIED) return "operation";
+  auto text = lower_case(v1::StepKind_Name(step.kind));
+  if (step.start == contract::Start::command && !step.continues.empty()) text += ", command";
+  if (step.start == contract::Start::all_of && step.input != step.output)
+    text += step.gathers.empty() ? ", join" : ", gather";
+  if (step.bound && step.bound->max > 0)
+    text += ", max " + std::to_string(step.bound->max) + (step.bound->max == 1 ? " round" : " rounds");
+  return step.fan_out().empty() ? text : text + ", fan-out";
+}
+
+/// Steps that hear an event, within a saga.
+std::vector<checker::Graph::Node> hearers(const checker::Graph& graph, const checker::SagaView& saga,
+                                          checker::Graph::Node event) {
+  std::vector<checker::Graph::Node> steps;
+  for (const auto step : graph.next(event))
+    if (saga.nodes.contains(step)) steps.push_back(step);
+  return steps;
+}
+
+void draw_outcome(const checker::Graph& graph, const checker::SagaView& saga, checker::Graph::Node step,
+                  checker::Graph::Node event, Drawing& drawing) {
+  const auto& type = graph.event(event);
+  const auto add = [&](const std::string& to) {
+    drawing.edges.push_back(event_edge(graph, graph.label(step), to, event));
+  };
+  for (const auto hearer : hearers(graph, saga, event)) add(graph.label(hearer));
+  if (std::ranges::find(saga.done, event) != saga.done.end()) add("COMPLETED");
+  if (std::ranges::find(saga.undone, event) != saga.undone.end()) add("CANCELLED");
+  if (graph.next(event).empty() && !saga.is_end(event) && (type.is_public || !checker::begins_a_delay(graph, event)))
+    add(type.is_public || !type.publish_to.empty() ? "anybody" : "nobody");
+}
+
+}  // namespace
+
+Kind kind_of(v1::StepKind kind) {
+  switch (kind) {
+    case v1::COMPENSATABLE:
+      return Kind::compensatable;
+    case v1::PIVOT:
+      return Kind::pivot;
+    case v1::RETRIABLE:
+      return Kind::retriable;
+    case v1::COMPENSATION:
+      return Kind::compensation;
+    case v1::QUERY:
+      return Kind::query;
+    default:
+      return Kind::observer;
+  }
+}
+
+bool is_marked_external(const contract::Model& model, const std::string& name) {
+  const auto* participant = model.find_participant(name);
+  return participant != nullptr && participant->external &&
+         !std::ranges::all_of(model.participants, &contract::Participant::external);
+}
+
+Node step_node(const checker::Graph& graph, checker::Graph::Node index) {
+  const auto& step = graph.step(index);
+  Node node{graph.label(index), graph.label(index), kind_text(step), kind_of(step.kind)};
+  if (is_marked_external(graph.model(), step.participant)) node.subtitle += ", external";
+  node.joins = step.start == contract::Start::all_of;
+  return node;
+}
+
+Edge event_edge(const checker::Graph& graph, std::string from, std::string to, checker::Graph::Node event) {
+  const auto& type = graph.event(event);
+  return {std::move(from), std::move(to), {type.short_name}, type.failure ? Line::failure : Line::forward, "", {event}};
+}
+
+Edge timer_edge(const checker::Graph& graph, checker::Graph::Node step, checker::Graph::Node timer) {
+  const auto when =
+      graph.by_person(timer) ? "by an operator" : "after " + duration_text(graph.step(timer).timeout->after);
+  return {graph.label(step), graph.label(timer), {when}, Line::timer};
+}
+
+const char* outside_sender(const contract::EventType& event) {
+  return event.said_by_framework() ? framework_sender : unknown_sender;
+}
+
+void add_outside_nodes(Drawing& drawing) {
+  static const std::vector<Node> nodes{{"COMPLETED", "COMPLETED", "", Kind::done},
+                                       {"CANCELLED", "CANCELLED", "", Kind::undone},
+                                       {"anybody", "anybody", "public event", Kind::outside},
+                                       {"nobody", "no consumer", "unused event", Kind::outside},
+                                       {unknown_sender, "unknown sender", "", Kind::outside},
+                                       {unknown_receiver, "unknown receiver", "", Kind::outside},
+                                       {framework_sender, "framework", "", Kind::outside}};
+  for (const auto& node : nodes) {
+    const auto touches = [&](const Edge& edge) { return edge.from == node.id || edge.to == node.id; };
+    if (std::ranges::any_of(drawing.edges, touches) && std::ranges::count(drawing.nodes, node.id, &Node::id) == 0)
+      drawing.nodes.push_back(node);
+  }
+}
+
+std::vector<checker::Graph::Node> in_flow_order(const checker::Graph& graph, const checker::SagaView& saga) {
+  std::vector<checker::Graph::Node> open;
+  for (const auto start : saga.starts) open.insert(open.end(), graph.before(start).begin(), graph.before(start).end());
+  for (const auto start : saga.starts)
+    if (graph.before(start).empty()) open.push_back(start);
+  std::set<checker::Graph::Node> seen(open.begin(), open.end());
+  std::vector<checker::Graph::Node> steps;
+  for (std::size_t i = 0; i < open.size(); ++i) {
+    const auto node = open[i];
+    if (graph.is_step(node)) steps.push_back(node);
+    if (saga.is_end(node)) continue;
+    for (const auto follower : graph.next(node))
+      if (saga.nodes.contains(follower) && seen.insert(follower).second) open.push_back(follower);
+  }
+  return steps;
+}
+
+Drawing draw_saga(const checker::Graph& graph, const checker::SagaView& saga) {
+  Drawing drawing{saga.name, {}, {}};
+  for (const auto node : in_flow_order(graph, saga)) {
+    drawing.nodes.push_back(step_node(graph, node));
+    for (const auto follower : graph.next(node)) {
+      if (graph.is_step(follower)) {
+        if (saga.nodes.contains(follower)) drawing.edges.push_back(timer_edge(graph, node, follower));
+      } else {
+        draw_outcome(graph, saga, node, follower, drawing);
+      }
+    }
+  }
+  add_outside_nodes(drawing);
+  return drawing;
+}
+
+namespace {
+
+/// Steps and what leads from one to the other among them.
+Drawing draw_steps(const checker::Graph& graph, const std::set<checker::Graph::Node>& steps, std::string title) {
+  Drawing drawing{std::move(title), {}, {}};
+  for (const auto node : steps) {
+    drawing.nodes.push_back(step_node(graph, node));
+    for (const auto follower : graph.next(node)) {
+      if (graph.is_step(follower)) {
+        if (steps.contains(follower)) drawing.edges.push_back(timer_edge(graph, node, follower));
+        continue;
+      }
+      const auto& event = graph.event(follower);
+      const auto add = [&](const std::string& to) {
+        drawing.edges.push_back(event_edge(graph, graph.label(node), to, follower));
+      };
+      for (const auto hearer : graph.next(follower))
+        if (steps.contains(hearer)) add(graph.label(hearer));
+      if (checker::ends_a_saga(event))
+        add(checker::has_role(event, v1::SagaRole::END_DONE) ? "COMPLETED" : "CANCELLED");
+    }
+  }
+  add_outside_nodes(drawing);
+  return drawing;
+}
+
+}  // namespace
+
+Drawing draw_finding(const checker::Graph& graph, const checker::Finding& finding) {
+  std::set<std::string> names(finding.about.begin(), finding.about.end());
+  for (const auto& station : finding.witness) names.insert(station.label);
+  std::set<checker::Graph::Node> steps;
+  for (checker::Graph::Node node = 0; node < graph.size(); ++node) {
+    if (!names.contains(graph.full_name(node)) && !names.contains(graph.label(node))) continue;
+    if (graph.is_step(node)) {
+      steps.insert(node);
+      continue;
+    }
+    steps.insert(graph.before(node).begin(), graph.before(node).end());
+    steps.insert(graph.next(node).begin(), graph.next(node).end());
+  }
+  return draw_steps(graph, steps, finding.code);
+}
+
+}  // namespace quadrille::graph

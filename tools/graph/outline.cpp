@@ -1,0 +1,178 @@
+#include "core/time_text.hpp"
+#include "graph/drawing.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace quadrille::graph {
+namespace {
+
+using checker::Graph;
+using checker::SagaView;
+
+/// Writes one saga; remembers what it has told.
+class Outline {
+ public:
+  Outline(const Graph& graph, const SagaView& saga) : graph_(graph), saga_(saga) {}
+
+  std::string write() {
+    text_ = "saga " + saga_.name + "\n\n";
+    happy_path();
+    for (const auto node : saga_.nodes)
+      if (!graph_.is_step(node) && graph_.event(node).failure) failure(node);
+    for (const auto node : saga_.nodes)
+      if (graph_.is_step(node) && graph_.step(node).start == contract::Start::timer) timer(node);
+    besides();
+    return text_;
+  }
+
+ private:
+  static constexpr std::size_t step_width = 22;
+
+  [[nodiscard]] std::string ending(Graph::Node event) const {
+    if (std::ranges::find(saga_.done, event) != saga_.done.end()) return "  => COMPLETED";
+    if (std::ranges::find(saga_.undone, event) != saga_.undone.end()) return "  => CANCELLED";
+    return "";
+  }
+
+  void line(const std::string& indent, Graph::Node step, Graph::Node event) {
+    tell(step, event);
+    auto name = graph_.label(step);
+    name.resize(std::max(step_width, name.size()), ' ');
+    text_ += indent + name + " -> " + graph_.event(event).short_name +
+             (graph_.step(step).kind == v1::PIVOT ? "   (pivot: point of no return)" : "") + ending(event) + "\n";
+  }
+
+  void tell(Graph::Node step, Graph::Node event) {
+    told_.insert({step, event});
+    told_steps_.insert(step);
+  }
+
+  /// Steps of the saga that hear an event.
+  [[nodiscard]] std::vector<Graph::Node> hearers(Graph::Node event) const {
+    if (saga_.is_end(event)) return {};
+    auto steps = graph_.next(event);
+    std::erase_if(steps, [&](Graph::Node step) { return !saga_.nodes.contains(step); });
+    return steps;
+  }
+
+  /// Step and event in turn along a path.
+  void chain(const std::string& indent, const std::vector<Graph::Node>& path) {
+    for (std::size_t i = 0; i + 1 < path.size(); ++i)
+      if (graph_.is_step(path[i]) && !graph_.is_step(path[i + 1])) line(indent, path[i], path[i + 1]);
+  }
+
+  void happy_path() {
+    std::vector<Graph::Node> first;
+    for (const auto start : saga_.starts)
+      first.insert(first.end(), graph_.before(start).begin(), graph_.before(start).end());
+    const auto path = graph_.path(
+        first, [&](Graph::Node node) { return std::ranges::find(saga_.done, node) != saga_.done.end(); },
+        [&](Graph::Node node) {
+          return !saga_.nodes.contains(node) || (!graph_.is_step(node) && graph_.event(node).failure);
+        });
+    if (path.empty()) text_ += "  (no path leads to completion)\n";
+    chain("  ", path);
+  }
+
+  [[nodiscard]] std::vector<Graph::Node> to_end(const std::vector<Graph::Node>& from) const {
+    return graph_.path(
+        from, [&](Graph::Node node) { return saga_.is_end(node); },
+        [&](Graph::Node node) { return !saga_.nodes.contains(node); });
+  }
+
+  void failure(Graph::Node event) {
+    std::string sayers;
+    for (const auto step : graph_.before(event)) {
+      sayers += (sayers.empty() ? "" : " or ") + graph_.label(step);
+      tell(step, event);
+    }
+    text_ += "\n  if " + sayers + " emits " + graph_.event(event).short_name;
+    if (saga_.is_end(event)) {
+      text_ += ending(event) + "\n";
+      return;
+    }
+    text_ += ":\n";
+    const auto way = to_end({event});
+    chain("    ", way);
+    if (way.empty()) answers("    ", event);
+  }
+
+  /// What is said by those that hear an event.
+  void answers(const std::string& indent, Graph::Node event) {
+    const auto steps = hearers(event);
+    if (steps.empty()) text_ += indent + "(no consumer)\n";
+    for (const auto step : steps) {
+      for (const auto answer : graph_.next(step))
+        if (!graph_.is_step(answer)) line(indent, step, answer);
+      if (graph_.step(step).emits().empty()) silent(indent, step);
+    }
+  }
+
+  void silent(const std::string& indent, Graph::Node step) {
+    told_steps_.insert(step);
+    text_ += indent + graph_.label(step) + "   (emits nothing)\n";
+  }
+
+  void timer(Graph::Node step) {
+    for (const auto event : graph_.next(step)) {
+      if (graph_.is_step(event)) continue;
+      text_ += graph_.by_person(step) ? "\n  when stuck, by an operator:\n"
+                                      : "\n  " + duration_text(graph_.step(step).timeout->after) + " after " +
+                                            graph_.step(step).timeout->armed_by + ", if it still waits:\n";
+      line("    ", step, event);
+      if (!hearers(event).empty()) answers("    ", event);
+    }
+  }
+
+  /// `on StockReserved`
+  [[nodiscard]] std::string start_of(Graph::Node node) const {
+    const auto& step = graph_.step(node);
+    if (step.start == contract::Start::timer) return "after " + duration_text(step.timeout->after);
+    if (step.start == contract::Start::command) return "external command";
+    std::string events;
+    for (const auto& trigger : step.triggers)
+      events += (events.empty()                          ? ""
+                 : step.start == contract::Start::all_of ? " and "
+                                                         : " or ") +
+                graph_.label(graph_.event_node(trigger));
+    return "on " + events;
+  }
+
+  /// Where the story goes on that was told already: `   (back to bank.Try)`
+  [[nodiscard]] std::string goes_on(Graph::Node step, Graph::Node event) const {
+    std::string text;
+    for (const auto hearer : hearers(event)) {
+      if (!told_steps_.contains(hearer)) continue;
+      const bool back =
+          graph_.reach({hearer}, [&](Graph::Node node) { return !saga_.nodes.contains(node); }).contains(step);
+      text += (text.empty() ? "" : ", ") + std::string(back ? "back to " : "then ") + graph_.label(hearer);
+    }
+    return text.empty() ? "" : "   (" + text + ")";
+  }
+
+  /// What no way above came by: who listens beside others, ways back, what is said in passing.
+  void besides() {
+    std::string lines;
+    for (const auto step : in_flow_order(graph_, saga_)) {
+      const auto start = "    " + start_of(step) + ": " + graph_.label(step);
+      if (graph_.step(step).emits().empty() && !told_steps_.contains(step)) lines += start + "   (emits nothing)\n";
+      for (const auto event : graph_.next(step))
+        if (!graph_.is_step(event) && !told_.contains({step, event}))
+          lines += start + " -> " + graph_.event(event).short_name + ending(event) + goes_on(step, event) + "\n";
+    }
+    if (!lines.empty()) text_ += "\n  other steps:\n" + lines;
+  }
+
+  const Graph& graph_;
+  const SagaView& saga_;
+  std::string text_;
+  std::set<std::pair<Graph::Node, Graph::Node>> told_;  ///< steps, each with an event it says
+  std::set<Graph::Node> told_steps_;
+};
+
+}  // namespace
+
+std::string as_outline(const Graph& graph, const SagaView& saga) { return Outline(graph, saga).write(); }
+
+}  // namespace quadrille::graph

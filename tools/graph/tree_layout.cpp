@@ -1,0 +1,137 @@
+#include "graph/tree_layout.hpp"
+
+#include "graph/layout_input.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+namespace quadrille::graph {
+namespace {
+
+/// Works in two coordinates: `along` the flow, and `across` it. Parents come before their children.
+class TreePlacer {
+ public:
+  TreePlacer(Layout sizes, const std::vector<Branch>& branches, bool downwards)
+      : layout_(std::move(sizes)), branches_(branches), level_(layout_.nodes.size()), middle_(level_.size()) {
+    layout_.downwards = downwards;
+  }
+
+  Layout place() {
+    const auto size = point(place_levels(), place_across());
+    layout_.width = size.x;
+    layout_.height = size.y;
+    for (std::size_t node = 0; node < level_.size(); ++node) {
+      auto& box = layout_.nodes[node].box;
+      const auto& level = levels_.at(level_[node]);
+      (layout_.downwards ? box.height : box.width) = level.length;
+      const auto corner = point(level.start, middle_[node] - across(box) / 2);
+      box.x = corner.x;
+      box.y = corner.y;
+      if (node > 0) route(node);
+    }
+    return std::move(layout_);
+  }
+
+ private:
+  struct Level {
+    double start = 0;
+    double length = 0;  ///< of its nodes
+    double labels = 0;  ///< the length of the straight part of the edges to their parents
+  };
+  static constexpr double arrow = 10;
+  static constexpr double spacing = 12;
+
+  [[nodiscard]] Point point(double along_flow, double across_flow) const {
+    return layout_.downwards ? Point{across_flow, along_flow} : Point{along_flow, across_flow};
+  }
+  [[nodiscard]] double along(const Box& box) const { return layout_.downwards ? box.height : box.width; }
+  [[nodiscard]] double across(const Box& box) const { return layout_.downwards ? box.width : box.height; }
+  [[nodiscard]] double bend() const { return layout_.downwards ? 44 : 60; }
+
+  /// How far a label reaches from its edge. It stands above a horizontal edge.
+  [[nodiscard]] double reach(const PlacedEdge& edge) const {
+    return layout_.downwards ? edge.label.width : edge.label.height + 1;
+  }
+
+  double place_levels() {
+    levels_[0].length = along(layout_.nodes[0].box);
+    for (std::size_t node = 1; node < level_.size(); ++node) {
+      const auto& branch = branches_[node - 1];
+      level_[node] = level_[branch.parent] + (branch.upstream ? -1 : 1);
+      auto& level = levels_[level_[node]];
+      level.length = std::max(level.length, along(layout_.nodes[node].box));
+      level.labels = std::max(level.labels, along(layout_.edges[node - 1].label) + 4);
+    }
+    double end = 0;
+    for (auto& [index, level] : levels_) {
+      const double gap = index == 0 ? 0 : level.labels + bend() + arrow;
+      level.start = index > 0 ? end + gap : end;
+      end += level.length + gap;
+    }
+    return end;
+  }
+
+  /// Gives each subtree a band of its own, with the parent in the middle.
+  double place_across() {
+    std::vector<double> band(level_.size());
+    std::vector<std::array<double, 2>> children(level_.size());  // their bands' sum: downstream, upstream
+    for (auto node = level_.size(); node-- > 0;) {
+      const double own = std::max(across(layout_.nodes[node].box), node == 0 ? 0 : 2 * reach(layout_.edges[node - 1]));
+      band[node] = std::max({own + spacing, children[node][0], children[node][1]});
+      if (node > 0) children[branches_[node - 1].parent][branches_[node - 1].upstream ? 1 : 0] += band[node];
+    }
+    middle_[0] = (band[0] - spacing) / 2;
+    std::vector<std::array<double, 2>> used(level_.size());
+    for (std::size_t node = 1; node < level_.size(); ++node) {
+      const auto parent = branches_[node - 1].parent;
+      const std::size_t side = branches_[node - 1].upstream ? 1 : 0;
+      middle_[node] = middle_[parent] - children[parent][side] / 2 + used[parent][side] + band[node] / 2;
+      used[parent][side] += band[node];
+    }
+    return band[0] - spacing;
+  }
+
+  /// An edge bends near the parent, and is straight near the child, where its label stands.
+  void route(std::size_t node) {
+    const auto& branch = branches_[node - 1];
+    const auto from = branch.upstream ? node : branch.parent;
+    const auto to = branch.upstream ? branch.parent : node;
+    const double start = levels_.at(level_[from]).start + levels_.at(level_[from]).length;
+    const double end = levels_.at(level_[to]).start - arrow;
+    auto& edge = layout_.edges[node - 1];
+    edge.tip = point(end + arrow, middle_[to]);
+    edge.curve.reserve(7);
+    edge.curve.push_back(point(start, middle_[from]));
+    const auto run = [&](double first, double last, std::size_t leaves, std::size_t arrives) {
+      const double half = (first + last) / 2;
+      edge.curve.insert(edge.curve.end(),
+                        {point(half, middle_[leaves]), point(half, middle_[arrives]), point(last, middle_[arrives])});
+    };
+    const double knot = branch.upstream ? end - bend() : start + bend();
+    run(start, knot, from, node == from ? from : to);
+    run(knot, end, node == from ? from : to, to);
+    const double centre = (knot + (branch.upstream ? start : end)) / 2;
+    const auto corner = point(centre - along(edge.label) / 2, middle_[node] - (layout_.downwards ? 0 : reach(edge)));
+    edge.label.x = corner.x;
+    edge.label.y = corner.y;
+  }
+
+  Layout layout_;
+  const std::vector<Branch>& branches_;
+  std::vector<int> level_;  ///< of each node; negative upstream
+  std::vector<double> middle_;
+  std::map<int, Level> levels_;
+};
+
+}  // namespace
+
+Layout lay_out_tree(const Drawing& drawing, const std::vector<Branch>& branches) {
+  auto sideways = TreePlacer(measure(drawing, Labels::names), branches, false).place();
+  if (sideways.width <= screen_width) return sideways;
+  auto downwards = TreePlacer(measure(drawing, Labels::names), branches, true).place();
+  if (downwards.width < sideways.width) return downwards;
+  return sideways;
+}
+
+}  // namespace quadrille::graph

@@ -1,0 +1,39 @@
+#include "replay/cases/debugger.hpp"
+
+#include "contract/cpp_names.hpp"
+#include "replay/casefile/case_file.hpp"
+#include "replay/cases/gdb_printers.hpp"
+#include "support/terminal/table.hpp"
+
+#include <fstream>
+#include <iostream>
+#include <sys/mman.h>
+#include <unistd.h>
+
+namespace quadrille::cases {
+
+void exec_gdb(const std::string& program, const casefile::v1::Case& one, const casefile::v1::Run* step) {
+  // The case is not redacted. A file in memory is inherited by the program and disappears with gdb.
+  const auto file = "/proc/self/fd/" + std::to_string(memfd_create("case", 0));
+  std::ofstream output(file, std::ios::binary);
+  casefile::write(one, output);
+  output.close();
+  if (!output) throw std::runtime_error("cannot pass the case to gdb; is /proc mounted?");
+
+  // Also covers maps, oneofs, and a gdb without Python.
+  if (step != nullptr) std::cerr << terminal::printable("trigger: " + step->trigger().json()) << "\n";
+  std::vector<std::string> arguments{"gdb", "-q", "-ex", "python exec(" + contract::cpp_literal(gdb_printers) + ")",
+                                     "-ex", "run"};
+  // The program traps just before the step, so the next function of that name is the right one.
+  if (step != nullptr)
+    arguments.insert(arguments.end(), {"-ex", "tbreak " + contract::step_function(step->step()), "-ex", "catch throw",
+                                       "-ex", "continue"});
+  arguments.insert(arguments.end(), {"--args", program, "case", "run", file});
+  if (step != nullptr) arguments.insert(arguments.end(), {"--break-at", step->step() + ":" + step->cause_id()});
+  std::vector<char*> pointers(arguments.size() + 1);
+  for (std::size_t i = 0; i < arguments.size(); ++i) pointers[i] = arguments[i].data();
+  execvp(pointers.front(), pointers.data());
+  throw std::runtime_error("cannot start gdb; install the package gdb");
+}
+
+}  // namespace quadrille::cases

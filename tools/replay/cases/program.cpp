@@ -1,0 +1,89 @@
+#include "replay/cases/program.hpp"
+
+#include "local_servers/embedded/child_process.hpp"
+#include "replay/casefile/case_file.hpp"
+#include "replay/casefile/report_text.hpp"
+#include "support/terminal/table.hpp"
+
+#include <chrono>
+#include <cstring>
+#include <fstream>
+#include <iostream>
+#include <stdexcept>
+
+namespace quadrille::cases {
+
+namespace {
+
+/// Programs of release 0.1.0 write their reports between the output of their steps.
+bool is_report_line(const std::string& line) {
+  if (!line.starts_with("{\"saga_id\":")) return false;
+  try {
+    return !casefile::from_json(line).fingerprint().empty();
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+}
+
+}  // namespace
+
+Program Program::parse(const std::string& text) {
+  const auto equals = text.find('=');
+  if (equals == std::string::npos || equals == 0 || equals + 1 == text.size())
+    throw std::runtime_error("--participant '" + text + "' is not NAME=PROGRAM, such as payment=bin/shop-payment");
+  return {text.substr(0, equals), text.substr(equals + 1), {}, {}};
+}
+
+std::vector<casefile::v1::Report> run(const Program& program, const std::vector<casefile::v1::Case>& cases) {
+  const embedded::TemporaryFolder folder;
+  const auto file = folder.path() / "cases";
+  const auto answer = folder.path() / "answer";
+  std::ofstream output(file, std::ios::binary);
+  for (const auto& one : cases) casefile::write(one, output);
+  output.close();
+  if (!output) throw std::runtime_error("cannot write " + file.string() + "; set TMPDIR to a folder with free space");
+
+  embedded::Command command{
+      {program.path, "case", "run", file.string(), "--format", "json"}, program.environment, answer, {}, {}};
+  for (const auto& timeout : program.timeouts)
+    command.arguments.insert(command.arguments.end(), {"--timeout", timeout});
+  command.arguments.insert(command.arguments.end(), program.options.begin(), program.options.end());
+  const auto report_file = folder.path() / "reports";
+  if (!program.participant.empty()) command.environment["QUADRILLE_PARTICIPANT"] = program.participant;
+  command.environment["QUADRILLE_REPORT_FILE"] = report_file.string();
+  embedded::ChildProcess child(command);
+  constexpr auto patience = std::chrono::hours(1);
+  const auto exit_code = child.wait(patience);
+
+  std::vector<casefile::v1::Report> reports;
+  std::ifstream written(report_file);
+  for (std::string line; std::getline(written, line);) reports.push_back(casefile::from_json(line));
+  std::ifstream printed(answer);
+  for (std::string line; std::getline(printed, line);) {
+    if (!written.is_open() && is_report_line(line))
+      reports.push_back(casefile::from_json(line));
+    else
+      std::cerr << terminal::printable_lines(line + "\n");
+  }
+  for (auto& report : reports)
+    for (auto& step : *report.mutable_run())
+      if (!report.reads_step_records())
+        step.add_unchecked("holds, timers, SQL and outside calls; rebuild the program with this release");
+  if (constexpr int signal_base = 128; reports.size() < cases.size() && exit_code && *exit_code > signal_base) {
+    const auto& saga = cases[reports.size()].header().saga_id();
+    throw std::runtime_error(program.path + " crashed in saga " + saga + " (" + strsignal(*exit_code - signal_base) +
+                             "); find the line with `quadrille debug " + saga + " --program " + program.path +
+                             " --gdb`, adding --case FILE or the same event source");
+  }
+  if (reports.size() != cases.size())
+    throw std::runtime_error(program.path + " reported on " + std::to_string(reports.size()) + " of " +
+                             std::to_string(cases.size()) + " cases" +
+                             (exit_code ? ", exit code " + std::to_string(*exit_code) : ", and did not end"));
+  for (const auto& report : reports)
+    if (!program.participant.empty() && report.participant() != program.participant)
+      throw std::runtime_error("--participant " + program.participant + "=" + program.path +
+                               ": that is the program of " + report.participant());
+  return reports;
+}
+
+}  // namespace quadrille::cases

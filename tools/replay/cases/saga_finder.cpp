@@ -1,0 +1,122 @@
+#include "replay/cases/saga_finder.hpp"
+
+#include "core/envelope.hpp"
+#include "core/utf8.hpp"
+#include "quadrille/error.hpp"
+#include "replay/cases/stream_windows.hpp"
+#include "replay/states.hpp"
+
+#include <algorithm>
+
+namespace quadrille::cases {
+namespace {
+
+std::vector<Event> events_on(const control::v1::HistoryPage& page) {
+  std::vector<Event> events;
+  for (const auto& wire : page.event())
+    events.push_back(to_event({wire.subject(), {wire.headers().begin(), wire.headers().end()}, wire.payload()}));
+  std::ranges::stable_sort(events, {}, &Event::recorded_at);
+  return events;
+}
+
+std::vector<Event> with_missing(std::vector<Event> events, const std::vector<Event>& more) {
+  std::set<std::string> ids;
+  for (const auto& event : events) ids.insert(event.id);
+  std::ranges::copy_if(more, std::back_inserter(events), [&](const Event& event) { return !ids.contains(event.id); });
+  return events;
+}
+
+}  // namespace
+
+std::vector<std::string> rank_matches(const std::string& id, const control::v1::HistoryPage& matches) {
+  if (matches.saga().contains(id)) return {id};
+  std::vector<std::string> ids;
+  for (const auto& match : matches.saga()) ids.push_back(match.first);
+  std::ranges::sort(ids, std::ranges::greater{},
+                    [&](const auto& saga) { return std::pair(matches.saga().at(saga), saga); });
+  return ids;
+}
+
+std::vector<Event> SagaFinder::scan(const std::function<bool(const Event&)>& wanted) {
+  std::vector<Event> events;
+  const auto take = [&](const Event& event) {
+    if (wanted(event)) events.push_back(event);
+  };
+  if (source_.file.empty() || std::filesystem::is_regular_file(source_.file)) {
+    traffic::read(source_, take);
+    return events;
+  }
+  if (!std::exchange(pipe_read_, true)) traffic::read(source_, [&](const Event& event) { piped_.push_back(event); });
+  std::ranges::for_each(piped_, take);
+  return events;
+}
+
+std::vector<std::string> SagaFinder::find_indexed(const std::string& id) {
+  if (!is_text(id)) return {};
+  if (!source_.archive.empty() && !archive::Archive(source_.archive).saga(id).empty()) return {id};
+  control::v1::HistoryQuery query;
+  query.set_find(id);
+  return rank_matches(id, history_.query(query));
+}
+
+std::vector<std::string> SagaFinder::find(const std::string& id) {
+  if (auto ids = find_indexed(id); !ids.empty()) return ids;
+  control::v1::HistoryPage matches;
+  scanned_.clear();
+  for (auto& event :
+       scan([&](const Event& one) { return one.saga_id == id || one.id == id || one.stream.key == id; })) {
+    matches.mutable_saga()->insert({event.saga_id, event.recorded_at.time_since_epoch().count()});
+    if (event.saga_id == id) scanned_[id].push_back(std::move(event));
+  }
+  if (matches.saga().empty()) scanned_[id] = {};
+  return rank_matches(id, matches);
+}
+
+std::vector<Event> SagaFinder::saga(const std::string& saga_id) {
+  if (scanned_.contains(saga_id)) return scanned_.at(saga_id);
+  if (!source_.archive.empty()) return archive::Archive(source_.archive).saga(saga_id);
+  const auto belongs = [&](const Event& event) { return event.saga_id == saga_id; };
+  if (source_.first_sequence > 1) return scan(belongs);
+  control::v1::HistoryQuery query;
+  query.set_events_of_saga(saga_id);
+  const auto page = history_.query(query);
+  auto stored = events_on(page);
+  const bool complete = history_.is_complete() && !stored.empty();
+  if (!complete && page.sequence().empty()) return with_missing(scan(belongs), stored);
+  if (source_.nats.url.empty()) return stored;
+  try {
+    return with_missing(read_stream_windows(source_, saga_id, {page.sequence().begin(), page.sequence().end()}, stored),
+                        stored);
+  } catch (const Error&) {
+    if (!complete) throw;
+    return stored;
+  }
+}
+
+std::vector<Event> SagaFinder::stream(const StreamName& name) {
+  if (!source_.archive.empty()) return archive::Archive(source_.archive).stream(name);
+  control::v1::HistoryQuery query;
+  query.set_events_of_stream(name.text());
+  auto stored = events_on(history_.query(query));
+  if (!stored.empty() && source_.first_sequence <= 1) return stored;
+  return scan([&](const Event& event) { return event.stream == name; });
+}
+
+void SagaFinder::add_step_records(std::span<casefile::v1::Case> all) {
+  control::v1::HistoryQuery query;
+  std::map<std::string, casefile::v1::Header*> headers;
+  for (auto& one : all) {
+    headers[one.header().saga_id()] = one.mutable_header();
+    query.mutable_step_records()->add_saga_id(one.header().saga_id());
+  }
+  if (all.empty()) return;
+  const auto page = history_.query(query);
+  for (const auto& record : page.step_record())
+    if (headers.contains(record.saga_id())) *headers.at(record.saga_id())->add_step_record() = record;
+}
+
+void SagaFinder::add_states(casefile::v1::Case& one, const contract::Model& model) const {
+  if (!source_.nats.url.empty()) replay::add_states(one, model, std::bind_front(&HistoryClient::ask, &history_));
+}
+
+}  // namespace quadrille::cases

@@ -1,0 +1,151 @@
+#include "replay/cases/tally.hpp"
+
+#include "core/short_name.hpp"
+#include "core/timestamp.hpp"
+#include "replay/casefile/report_text.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <set>
+
+namespace quadrille::cases {
+namespace {
+
+using casefile::v1::Report;
+using casefile::v1::Run;
+
+std::string names(const google::protobuf::RepeatedPtrField<casefile::v1::Said>& said) {
+  std::string text;
+  for (const auto& one : said) text += (text.empty() ? "" : ", ") + short_name(one.type());
+  return text.empty() ? "nothing" : text;
+}
+
+/// Without what is different in every saga, so that the same change is counted as one.
+std::string change_of(const Run& run) {
+  const auto before = run.recorded_error().empty() ? names(run.recorded()) : "an error";
+  const auto now = !run.error().empty() ? "an error" : names(run.said());
+  const auto trigger = run.start() == Run::TIMER ? std::string("a timer") : short_name(run.cause_type());
+  return run.step() + " on " + trigger + ": " + before + " -> " + now +
+         (before == now ? " with other content or effects" : "") + " (" + casefile::name_of(run.verdict()) + ")";
+}
+
+bool is_finding(const Run& run) {
+  return run.verdict() == casefile::v1::DIFFERENT || run.verdict() == casefile::v1::NEW_ERROR;
+}
+
+/// Omits the idempotency key, which is different in every saga.
+std::string missing_data(const Run& run) {
+  const auto data = run.asked().empty() ? "data" : *run.asked().rbegin();
+  return run.step() + ": the recording lacks " + data.substr(0, data.find(" with the key "));
+}
+
+}  // namespace
+
+std::string why_incomplete(const casefile::v1::Case& one, const Report& report) {
+  if (!report.variation().empty() || casefile::has_findings(report)) return {};
+  for (const auto& run : report.run()) {
+    if (run.verdict() != casefile::v1::NOT_RUN) continue;
+    // Events that other sagas left in a shared stream only rebuild the state, and are never run.
+    for (const auto& event : one.event())
+      if (event.saga_id() == one.header().saga_id() && event.source() == report.participant() &&
+          to_time(event.recorded_at()) == to_time(run.at()))
+        return "no step was run for " + names(run.recorded()) +
+               ": the recording lacks its trigger (use --nats-url or an archive of the stream), or the program lacks "
+               "the step";
+  }
+  return {};
+}
+
+void Tally::add(const Report& report) {
+  ++sagas_;
+  const auto count = [&](Change& change) {
+    if (change.sagas++ == 0) change.first = report.saga_id();
+  };
+  if (!report.could_not().empty()) {
+    ++could_not_;
+    return count(reasons_[report.could_not()]);
+  }
+  for (const auto& step : report.declared_step()) exercised_.try_emplace(step, false);
+  std::set<std::string> changes;
+  std::set<std::string> missing;
+  for (const auto& run : report.run()) {
+    if (run.other_saga()) continue;
+    ++runs_[run.verdict()];
+    if (run.verdict() != casefile::v1::IN_FLIGHT) exercised_[run.step()] = true;
+    if (run.verdict() == casefile::v1::NOT_RECORDED) missing.insert(missing_data(run));
+    for (const auto& reason : run.unchecked()) ++unchecked_[reason];
+    if (is_finding(run)) changes.insert(change_of(run));
+  }
+  for (const auto& change : changes) count(changes_[change]);
+  for (const auto& data : missing) count(missing_[data]);
+  if (!changes.empty() || report.fuzz().diverged() > 0) {
+    if (differ_++ < most_) differing_.push_back(report);
+  } else if (!missing.empty()) {
+    ++inconclusive_;
+  } else if (std::ranges::count(report.run(), casefile::v1::SAME, &Run::verdict) == 0) {
+    ++not_compared_;
+  }
+}
+
+std::vector<std::string> Tally::unexercised() const {
+  std::vector<std::string> steps;
+  for (const auto& [step, exercised] : exercised_)
+    if (!exercised) steps.push_back(step);
+  return steps;
+}
+
+std::string Tally::as_text() const {
+  std::string text = participant_ + ", " + std::to_string(sagas_) + (sagas_ == 1 ? " saga: " : " sagas: ") +
+                     std::to_string(same()) + " the same, " + std::to_string(differ_) + " different";
+  if (inconclusive_ > 0) text += ", " + std::to_string(inconclusive_) + " could not be checked";
+  if (could_not_ > 0) text += ", " + std::to_string(could_not_) + " could not be run";
+  text += "\n";
+  if (not_compared_ > 0)
+    text += std::to_string(not_compared_) + " not compared: " + participant_ + " finished no step in them\n";
+  text += runs_.empty() ? "steps: none" : "steps:";
+  for (const auto& [verdict, runs] : runs_)
+    text += std::string(runs == runs_.begin()->second && verdict == runs_.begin()->first ? " " : ", ") +
+            std::to_string(runs) + " " + casefile::name_of(verdict);
+  text += "\n";
+  for (const auto& step : unexercised())
+    text += "not exercised: no recording ran " + step + ", so changes to it are not detected\n";
+  for (const auto& [reason, steps] : unchecked_)
+    text += "not checked in " + std::to_string(steps) + " steps: " + reason + "\n";
+  if (!changes_.empty()) text += "\nwhat changes:\n";
+  for (const auto& [what, change] : changes_)
+    text += "  " + std::to_string(change.sagas) + " x  " + what + ", first in saga " + change.first + "\n";
+  if (!missing_.empty()) text += "\ncould not be checked (step records are missing, redacted or incomplete):\n";
+  for (const auto& [what, change] : missing_)
+    text += "  " + std::to_string(change.sagas) + " x  " + what + ", first in saga " + change.first + "\n";
+  if (!reasons_.empty()) text += "\ncould not be run:\n";
+  for (const auto& [why, change] : reasons_)
+    text += "  " + std::to_string(change.sagas) + " x  " + why + ", first saga " + change.first + "\n";
+  for (const auto& report : differing_) text += "\n" + casefile::as_text(report);
+  if (differing_.size() < differ_)
+    text += "\nand " + std::to_string(differ_ - differing_.size()) + " more; --show N prints more\n";
+  return text;
+}
+
+std::string Tally::as_json() const {
+  nlohmann::ordered_json json{
+      {"participant", participant_}, {"sagas", sagas_},         {"same", same()},
+      {"differ", differ_},           {"could_not", could_not_}, {"not_compared", not_compared_}};
+  json["steps"] = nlohmann::ordered_json::object();
+  for (const auto& [verdict, runs] : runs_) json["steps"][casefile::name_of(verdict)] = runs;
+  json["could_not_check"] = inconclusive_;
+  json["missing_data"] = nlohmann::ordered_json::array();
+  for (const auto& [what, change] : missing_)
+    json["missing_data"].push_back({{"what", what}, {"sagas", change.sagas}, {"first", change.first}});
+  json["not_exercised"] = unexercised();
+  json["unchecked"] = unchecked_;
+  json["changes"] = nlohmann::ordered_json::array();
+  for (const auto& [what, change] : changes_)
+    json["changes"].push_back({{"what", what}, {"sagas", change.sagas}, {"first", change.first}});
+  json["reports"] = nlohmann::ordered_json::array();
+  for (const auto& report : differing_)
+    json["reports"].push_back(nlohmann::ordered_json::parse(casefile::to_json(report)));
+  return json.dump(2) + "\n";
+}
+
+}  // namespace quadrille::cases

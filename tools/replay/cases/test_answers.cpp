@@ -1,0 +1,64 @@
+#include "replay/cases/test_answers.hpp"
+
+#include "contract/cpp_names.hpp"
+
+#include <sstream>
+
+namespace quadrille::cases {
+namespace {
+
+using control::v1::Effect;
+
+/// An expression for any bytes, including NUL and invalid UTF-8.
+std::string bytes_source(const std::string& bytes) {
+  std::ostringstream literal;
+  for (const char c : contract::cpp_literal(bytes)) {
+    if (const unsigned byte = static_cast<unsigned char>(c); byte < 0x80)
+      literal << c;
+    else
+      literal << '\\' << std::oct << byte;
+  }
+  if (bytes.find('\0') == std::string::npos) return literal.str();
+  return "std::string(" + literal.str() + ", " + std::to_string(bytes.size()) + ")";
+}
+
+std::string rows_source(const Effect& effect) {
+  std::string rows;
+  for (const auto& row : effect.row()) {
+    std::string cells;
+    for (const auto& cell : row.cell())
+      cells.append(cells.empty() ? "" : ", ").append(cell.has_value() ? bytes_source(cell.value()) : "std::nullopt");
+    rows.append(rows.empty() ? "" : ", ").append("quadrille::Step::Row{").append(cells).append("}");
+  }
+  return rows.empty() ? "" : ", {" + rows + "}";
+}
+
+std::string exception_source(const Effect& effect) {
+  if (effect.exception() == Effect::UNKNOWN_RESULT) return R"(quadrille::Unknown("the recorded call"))";
+  if (effect.exception() == Effect::OTHER) return "std::runtime_error(" + bytes_source(effect.error()) + ")";
+  const std::string disposition = effect.exception() == Effect::RETRY ? "retry" : "park";
+  return "quadrille::Error(quadrille::Disposition::" + disposition + ", " + bytes_source(effect.error()) + ")";
+}
+
+std::string call_source(const Effect& effect) {
+  const bool is_sql = effect.function() == "sql";
+  const auto statement = bytes_source(effect.argument(0));
+  if (effect.function() == "calls") return ".calls(" + statement + rows_source(effect) + ")";
+  if (effect.exception() != Effect::NONE)
+    return (is_sql ? ".sql_throws(" + statement + ", " : ".outside_throws(") + "std::make_exception_ptr(" +
+           exception_source(effect) + "))";
+  return is_sql ? ".sql(" + statement + rows_source(effect) + ")" : ".outside(" + bytes_source(effect.answer()) + ")";
+}
+
+}  // namespace
+
+std::string answer_calls(const control::v1::StepRecord& record) {
+  std::string source;
+  for (const auto& effect : record.effect())
+    if ((effect.function() == "sql" || effect.function() == "outside" || effect.function() == "calls") &&
+        !effect.argument().empty() && !effect.redacted_result())
+      source += "\n      " + call_source(effect);
+  return source;
+}
+
+}  // namespace quadrille::cases

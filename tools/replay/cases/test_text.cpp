@@ -1,0 +1,223 @@
+#include "replay/cases/test_text.hpp"
+
+#include "contract/cpp_names.hpp"
+#include "contract/orchestration.hpp"
+#include "core/scope.hpp"
+#include "core/timestamp.hpp"
+#include "quadrille/v1/options.pb.h"
+#include "quadrille/v1/orchestration.pb.h"
+#include "replay/cases/descriptors.hpp"
+#include "replay/cases/test_answers.hpp"
+
+#include <google/protobuf/dynamic_message.h>
+#include <google/protobuf/text_format.h>
+#include <google/protobuf/util/json_util.h>
+
+#include <algorithm>
+#include <cctype>
+#include <memory>
+#include <set>
+#include <stdexcept>
+
+namespace quadrille::cases {
+namespace {
+
+using casefile::v1::Run;
+using casefile::v1::Said;
+
+/// The runs that one trigger starts together, as one Scenario::when() does. In the order of the contract.
+using JointRuns = std::vector<const Run*>;
+
+bool belongs_to(const Run& run, const JointRuns& runs) {
+  // An upcaster may turn one event into several triggers.
+  return run.start() == Run::EVENT && std::ranges::all_of(runs, [&](const Run* other) {
+           return other->start() == Run::EVENT && other->cause_id() == run.cause_id() && other->step() != run.step() &&
+                  other->trigger().type() == run.trigger().type() && other->trigger().json() == run.trigger().json();
+         });
+}
+
+std::vector<JointRuns> joint_runs_in(const casefile::v1::Report& report) {
+  std::vector<JointRuns> all;
+  for (const auto& run : report.run()) {
+    JointRuns runs;
+    const auto earlier = std::ranges::find_if(all, [&](const JointRuns& known) { return belongs_to(run, known); });
+    if (earlier != all.end()) {
+      // The place of a run without events may be a guess, so the first run with events places them all.
+      if (std::ranges::any_of(*earlier, [](const Run* other) { return other->recorded_size() > 0; })) {
+        earlier->push_back(&run);
+        continue;
+      }
+      runs = std::move(*earlier);
+      all.erase(earlier);
+    }
+    runs.push_back(&run);
+    all.push_back(std::move(runs));
+  }
+  const auto& steps = report.declared_step();
+  for (auto& runs : all)
+    std::ranges::stable_sort(
+        runs, {}, [&](const Run* run) { return std::find(steps.begin(), steps.end(), run->step()) - steps.begin(); });
+  return all;
+}
+
+class TestWriter {
+ public:
+  TestWriter(const casefile::v1::Case& one, const TestNames& names) : case_(one), pool_(pool_of(one)), names_(names) {}
+
+  void add(const JointRuns& runs) {
+    const auto& first = *runs.front();
+    if (first.verdict() == casefile::v1::NOT_RUN) {
+      for (const auto& said : first.recorded()) body_ += "  scenario.given(" + message(said) + ");\n";
+      return;
+    }
+    bool unfinished = false;
+    for (const auto* run : runs) {
+      unfinished |= !run->recorded_error().empty() || run->verdict() == casefile::v1::IN_FLIGHT;
+      if (!run->recorded_error().empty())
+        body_ += "  // " + run->step() +
+                 " failed when it was recorded: " + contract::cpp_literal(run->recorded_error()) + "\n";
+    }
+    if (first.start() != Run::TIMER && !first.has_trigger()) return;
+    if (unfinished)
+      body_ += "  // No outcome was recorded. This fails while the step throws; add the events that you expect.\n";
+    std::string said;
+    for (const auto* run : runs) {
+      prepare(*run);
+      if (run->key() != first.key()) {  // Scenario::then() looks at the aggregate of the first step
+        body_ += "  // " + run->step() + " runs too, on another aggregate, whose events are not compared.\n";
+        continue;
+      }
+      for (const auto& one : run->recorded()) said += (said.empty() ? "" : ",\n                ") + message(one);
+    }
+    body_ += first.start() == Run::TIMER ? "  scenario.when_timer(" + contract::cpp_literal(first.step()) + ", " +
+                                               contract::cpp_literal(first.key()) + ")"
+                                         : "  scenario.when(" + message(first.trigger()) + ")";
+    body_ += (unfinished ? "\n      .then_among(" : "\n      .then(") + said + ");\n";
+    ++runs_;
+  }
+
+  [[nodiscard]] std::string text(const std::string& saga_id) const {
+    if (runs_ == 0)
+      throw std::runtime_error("saga " + saga_id + " started no step of this participant that could be tested");
+    std::string includes;
+    for (const auto& header : headers_) includes += "#include \"" + header + "\"\n";
+    return "// The recorded steps of saga " + contract::cpp_literal(saga_id) +
+           ", written by `quadrille case to-test`.\n#include \"" + names_.header +
+           "\"\n#include \"quadrille/testing.hpp\"\n#include \"quadrille/testing/replayed.hpp\"\n" + includes +
+           "\n#include <google/protobuf/text_format.h>\n#include <gtest/gtest.h>\n\n#include <stdexcept>\n\nnamespace "
+           "{\n\ntemplate <class Message>\nMessage recorded(const char* text) {\n  Message message;\n  if "
+           "(!google::protobuf::TextFormat::ParseFromString(text, &message)) throw std::runtime_error(text);\n  return "
+           "message;\n}\n\nTEST(" +
+           names_.suite + ", " + names_.test + ") {\n  quadrille::testing::Scenario<quadrille::testing::Replayed<" +
+           names_.service + ">> scenario;\n" + body_ + "}\n\n}  // namespace\n";
+  }
+
+ private:
+  void prepare(const Run& run) {
+    add_answers(run);
+    for (const auto& wanted : run.wanted())
+      if (wanted.granted())
+        body_ += "  scenario.resource(" + contract::cpp_literal(wanted.resource()) + ", " +
+                 std::to_string(wanted.amount()) + ");\n";
+    if (run.start() == Run::COMMAND && !run.note().empty()) body_ += "  // " + contract::cpp_literal(run.note()) + "\n";
+  }
+
+  void add_answers(const Run& run) {
+    control::v1::StepRecord record;
+    record.set_time_us(to_time(run.at()).time_since_epoch() / std::chrono::microseconds(1));
+    if (run.has_step_record()) record = case_.header().step_record().at(run.step_record());
+    if (run.verdict() == casefile::v1::NOT_RECORDED &&
+        std::ranges::any_of(record.effect(), &control::v1::Effect::redacted_result))
+      throw std::runtime_error("step " + run.step() +
+                               " needs SQL rows or outside answers that were redacted from the case; export it again "
+                               "with --with-personal-data");
+    for (const auto& missing : run.asked())
+      body_ += "  // The recording lacks " + contract::cpp_literal(missing) + "\n";
+    body_ += "  scenario.service().answers(" + contract::cpp_literal(run.step()) + ").in_saga(" +
+             contract::cpp_literal(case_.header().saga_id()) + ", " + std::to_string(record.time_us()) + ")" +
+             answer_calls(record);
+    for (const auto& event : case_.event())
+      if (event.id() == run.cause_id() && !Scope::of(event.traceparent()).empty())
+        body_ += "\n      .in_trace(" + contract::cpp_literal(event.traceparent()) + ")";
+    if (run.has_outcome()) body_ += "\n      .outcome(" + message(run.outcome()) + ")";
+    body_ += ";\n";
+  }
+
+  std::string message(const Said& said) {
+    const auto* type = pool_->FindMessageTypeByName(said.type());
+    if (type == nullptr)
+      throw std::runtime_error("the case does not describe " + said.type() +
+                               "; export it with the contracts that declare it");
+    if (contract::field_of_type(*type, std::string(v1::SagaMove::descriptor()->full_name())) != nullptr)
+      throw std::runtime_error(
+          "an orchestrator's events contain ids and times that differ in each run, so no test can expect them: keep "
+          "the case file as the test and run it with the program's `case run FILE`, or generate a test for a "
+          "participant that it commands");
+    google::protobuf::DynamicMessageFactory factory;
+    const std::unique_ptr<google::protobuf::Message> content(factory.GetPrototype(type)->New());
+    const auto status = google::protobuf::util::JsonStringToMessage(said.json(), content.get());
+    if (!status.ok()) throw std::runtime_error("no " + said.type() + ": " + said.json());
+    std::string header(type->file()->name());
+    if (!contract::can_be_included(header))
+      throw std::runtime_error("the case describes " + said.type() +
+                               " in a file that C++ cannot include: " + contract::cpp_literal(header));
+    headers_.insert(header.replace(header.rfind('.'), std::string::npos, ".pb.h"));
+    google::protobuf::TextFormat::Printer printer;
+    printer.SetSingleLineMode(true);
+    printer.SetUseUtf8StringEscaping(true);
+    std::string text;
+    static_cast<void>(printer.PrintToString(*content, &text));
+    if (text.ends_with(' ')) text.pop_back();
+    return "recorded<" + contract::cpp_scope(said.type()) + ">(R\"text(" + text + ")text\")";
+  }
+
+  const casefile::v1::Case& case_;
+  std::unique_ptr<google::protobuf::DescriptorPool> pool_;
+  const TestNames& names_;
+  std::set<std::string> headers_;
+  std::string body_;
+  int runs_ = 0;
+};
+
+std::string upper_first(std::string text) {
+  if (!text.empty()) text.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(text.front())));
+  return text;
+}
+
+}  // namespace
+
+TestNames usual_names(const casefile::v1::Case& one, const std::string& participant, std::string package) {
+  TestNames names;
+  bool short_code = false;
+  for (const auto& file : one.header().descriptors().file()) {
+    const auto& option = file.options().GetExtension(v1::participant);
+    if (package.empty() && option.name() == participant) package = file.package();
+    if (file.package() == package && (option.short_code() || contract::is_short_form(file.options())))
+      short_code = true;
+  }
+  if (!package.empty())
+    names.service =
+        contract::cpp_scope(package.substr(0, package.rfind('.'))) + "::" + upper_first(participant) + "Service";
+  names.header = participant + "/" + participant + "_service.hpp";
+  if (short_code) {  // as `quadrille new project` names them
+    names.service = contract::cpp_scope(package) + "::" + contract::camel_case(participant);
+    names.header = "steps.hpp";
+  }
+  names.suite = upper_first(participant) + "Case";
+  names.test = "Saga";
+  for (const char c : one.header().saga_id())
+    if (std::isalnum(static_cast<unsigned char>(c)) != 0) names.test += c;
+  return names;
+}
+
+std::string as_test(const casefile::v1::Case& one, const casefile::v1::Report& report, const TestNames& names) {
+  if (names.service.empty())
+    throw std::runtime_error("the case has no contract of " + report.participant() +
+                             "; name the class with its steps in --service");
+  if (!report.could_not().empty()) throw std::runtime_error(report.could_not());
+  TestWriter writer(one, names);
+  for (const auto& runs : joint_runs_in(report)) writer.add(runs);
+  return writer.text(report.saga_id());
+}
+
+}  // namespace quadrille::cases

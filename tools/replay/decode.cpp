@@ -1,0 +1,48 @@
+#include "replay/decode.hpp"
+
+#include "contract/protobuf_compat.hpp"
+#include "quadrille/v1/supervision_events.pb.h"
+
+#include <google/protobuf/dynamic_message.h>
+#include <google/protobuf/util/json_util.h>
+#include <google/protobuf/wrappers.pb.h>
+
+#include <memory>
+
+namespace quadrille::replay {
+namespace {
+
+nlohmann::ordered_json undecoded(const Event& event, const std::string& why) {
+  google::protobuf::BytesValue bytes;  // protobuf's JSON of bytes is base64
+  bytes.set_value(event.payload);
+  std::string base64;
+  static_cast<void>(google::protobuf::util::MessageToJsonString(bytes, &base64));
+  return {{"undecoded", why}, {"bytes", nlohmann::ordered_json::parse(base64)}};
+}
+
+}  // namespace
+
+const google::protobuf::Descriptor* find_type(const std::string& name, const google::protobuf::DescriptorPool& pool) {
+  if (const auto* declared = pool.FindMessageTypeByName(name)) return declared;
+  const auto* supervision = v1::StepStuck::descriptor()->file();
+  const auto* own = supervision->pool()->FindMessageTypeByName(name);
+  return own != nullptr && own->file() == supervision ? own : nullptr;
+}
+
+nlohmann::ordered_json decode(const Event& event, const google::protobuf::DescriptorPool& pool) {
+  const auto* type = find_type(event.type, pool);
+  if (type == nullptr) return undecoded(event, "no contract given declares " + event.type);
+  // Every event says at least its key, so it is never without bytes.
+  if (event.payload.empty() && type->field_count() > 0) return {{"undecoded", "payload not recorded"}};
+  google::protobuf::DynamicMessageFactory factory;
+  const std::unique_ptr<google::protobuf::Message> message(factory.GetPrototype(type)->New());
+  if (!message->ParseFromString(event.payload)) return undecoded(event, "the bytes are not a " + event.type);
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  contract::print_default_values(options);
+  std::string json;
+  static_cast<void>(google::protobuf::util::MessageToJsonString(*message, &json, options));
+  return nlohmann::ordered_json::parse(json);
+}
+
+}  // namespace quadrille::replay
