@@ -2,9 +2,9 @@
 // lost, doubled or reordered, money and stock are conserved, every saga ends.
 #include "chaos/faults.hpp"
 #include "chaos/watch.hpp"
+#include "load/audit.hpp"
+#include "load/load.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/audit.hpp"
-#include "local_servers/shop/load.hpp"
 #include "quadrille/error.hpp"
 #include "sagas/test_seed.hpp"
 #include "support/cluster_faults.hpp"

@@ -1,6 +1,6 @@
 // rolling-upgrade OLD_PROGRAMS OLD_MIGRATIONS: upgrades the shop under load. tools/rolling-upgrade builds and runs it.
+#include "load/audit.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/audit.hpp"
 #include "support/program.hpp"
 
 #include <atomic>

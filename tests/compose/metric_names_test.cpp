@@ -1,9 +1,9 @@
 // Every metric that an alert or the dashboard asks for is one that a running service shows, or one of the tracker's.
 #include "compose_tree.hpp"
+#include "load/audit.hpp"
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/audit.hpp"
-#include "local_servers/shop/load.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
 #include "support/validators.hpp"

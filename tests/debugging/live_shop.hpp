@@ -1,9 +1,9 @@
 #pragma once
 
 #include "formats/input_files.hpp"
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/load.hpp"
 #include "support/shared_postgres.hpp"
 
 #include <httplib.h>

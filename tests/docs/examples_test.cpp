@@ -1,12 +1,12 @@
 // The complete examples of patterns.md and orchestration.md do what the pages say.
-#include "examples/booking.hpp"
-#include "examples/cart.hpp"
-#include "examples/holiday.hpp"
-#include "examples/invoice.hpp"
-#include "examples/lending.hpp"
-#include "examples/offer.hpp"
-#include "examples/transfer.hpp"
 #include "page_blocks.hpp"
+#include "patterns/booking.hpp"
+#include "patterns/cart.hpp"
+#include "patterns/holiday.hpp"
+#include "patterns/invoice.hpp"
+#include "patterns/lending.hpp"
+#include "patterns/offer.hpp"
+#include "patterns/transfer.hpp"
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "quadrille/testing/message.hpp"
@@ -23,7 +23,7 @@ using quadrille::testing::SagaState;
 using quadrille::testing::Scenario;
 
 TEST(ManualExamples, HaveNoFinding) {
-  const auto answer = quadrille::docs::shell("for file in tests/docs/examples/*.proto; do quadrille check $file; done");
+  const auto answer = quadrille::docs::shell("for file in services/patterns/*.proto; do quadrille check $file; done");
   EXPECT_EQ(answer.exit_code, 0);
   EXPECT_THAT(answer.output, testing::Not(testing::ContainsRegex("(warning|error) QDR")));
 }

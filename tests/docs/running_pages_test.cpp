@@ -43,6 +43,7 @@ class RunningShop {
     const fs::path source(root());
     for (const auto& copy : {"contracts", "new"})
       fs::copy(source / "contracts", folder_.path() / copy, fs::copy_options::recursive);
+    fs::copy(source / "services", folder_.path() / "services", fs::copy_options::recursive);
     fs::create_directories(folder_.path() / "tests");
     fs::copy(source / "tests" / "docs", folder_.path() / "tests" / "docs", fs::copy_options::recursive);
     const auto stuck = order_nonsense("1");

@@ -1,9 +1,9 @@
 // What operators do with the built programs: scrape them, and decide about what is stuck.
 #include "jetstream/jetstream_broker.hpp"
+#include "load/audit.hpp"
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/audit.hpp"
-#include "local_servers/shop/load.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
 

@@ -1,9 +1,9 @@
 // The built programs as an operator meets them: exit codes, sentences, stopping, the tool beside them.
 #include "jetstream/jetstream_broker.hpp"
+#include "load/audit.hpp"
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/audit.hpp"
-#include "local_servers/shop/load.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
 

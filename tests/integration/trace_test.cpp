@@ -1,9 +1,9 @@
 // W3C Trace Context from the request of a customer to the last message of its saga, and in every service's log.
 #include "core/trace_context.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/load.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
 

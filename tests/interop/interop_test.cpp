@@ -1,10 +1,10 @@
 // The shop with shipping written in JavaScript: plain clients of NATS and PostgreSQL, CloudEvents headers, an inbox and
 // an outbox of its own.
 #include "jetstream/jetstream_broker.hpp"
+#include "load/audit.hpp"
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/audit.hpp"
-#include "local_servers/shop/load.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
 #include "support/validators.hpp"

@@ -1,7 +1,5 @@
 # The three-step example and the recipes that extend it.
 set(example ${PROJECT_SOURCE_DIR}/tools/scaffold/example)
-string(APPEND QUADRILLE_CONTRACTS_DIR ":${example}/contracts")  # protoc's import path, in this folder only
-quadrille_contract(office_contracts PROTOS office/v1/office.proto office/v1/office_events.proto DEPS webshop_contracts)
 file(GLOB_RECURSE example_tests CONFIGURE_DEPENDS ${example}/services/*_test.cpp)
 quadrille_tests(recipes_tests IN system_test
   SOURCES provider_test.cpp sql_test.cpp ${example_tests}

@@ -1,9 +1,9 @@
 // The mail and payment recipes, as whole sagas against a local HTTP server.
 #include "order/order_service.hpp"
+#include "patterns/webshop/card_service.hpp"
+#include "patterns/webshop/office_service.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "quadrille/testing/message.hpp"
-#include "recipes/card_service.hpp"
-#include "recipes/office_service.hpp"
 #include "shipping/shipping_service.hpp"
 
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
 // The table recipe, on the PostgreSQL server of the test kit.
+#include "patterns/webshop/office_service.hpp"
 #include "quadrille/testing/database.hpp"
 #include "quadrille/testing/message.hpp"
-#include "recipes/office_service.hpp"
 #include "support/places.hpp"
 
 #include <gmock/gmock.h>
@@ -14,7 +14,7 @@ using quadrille::testing::message;
 using quadrille::testing::Scenario;
 
 struct SalesTable : testing::Test {
-  SalesTable() { std::filesystem::current_path(quadrille::root() / "tests/recipes"); }
+  SalesTable() { std::filesystem::current_path(quadrille::root() / "services/patterns/webshop"); }
 };
 
 template <class Exception = std::runtime_error>

@@ -1,5 +1,5 @@
-#include "local_servers/shop/audit.hpp"
-#include "local_servers/shop/load.hpp"
+#include "load/audit.hpp"
+#include "load/load.hpp"
 #include "recovery/fixture.hpp"
 
 namespace quadrille {

@@ -263,7 +263,7 @@ TEST_F(GraphViews, OrchestratedSagaShowsCommandedStepsAndCompensations) {
 }
 
 TEST_F(GraphViews, OrchestratedPivotThatRefusesLeadsToTheCompensation) {
-  expect_answer(tool({"graph", "tests/docs/examples/holiday.proto", "--format", "dot"}), 0,
+  expect_answer(tool({"graph", "services/patterns/holiday.proto", "--format", "dot"}), 0,
                 {R"("airline.Book" -> "hotel.Cancel")"});
 }
 

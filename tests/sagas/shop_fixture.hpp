@@ -1,9 +1,9 @@
 #pragma once
 
+#include "load/audit.hpp"
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/audit.hpp"
-#include "local_servers/shop/load.hpp"
 #include "quadrille/error.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"

@@ -1,4 +1,4 @@
-#include "local_servers/shop/audit.hpp"
+#include "load/audit.hpp"
 #include "migrate/migrate.hpp"
 #include "postgres/postgres_store.hpp"
 #include "servers/helpers.hpp"

@@ -1,6 +1,6 @@
 #include "servers/shop.hpp"
 
-#include "local_servers/shop/audit.hpp"
+#include "load/audit.hpp"
 #include "servers/helpers.hpp"
 #include "support/places.hpp"
 #include "support/raw_client.hpp"

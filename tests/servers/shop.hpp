@@ -1,7 +1,7 @@
 #pragma once
 
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
-#include "local_servers/shop/load.hpp"
 
 #include <map>
 #include <string>

@@ -1,5 +1,5 @@
 # The short form, and the same steps built against the files that `quadrille expand` writes.
-set(short ${PROJECT_SOURCE_DIR}/tools/scaffold/short)
+set(short ${PROJECT_SOURCE_DIR}/services/purchase)
 set(expanded ${CMAKE_CURRENT_BINARY_DIR}/expanded)
 set(pieces order order_events payment payment_events shipping shipping_events)
 list(TRANSFORM pieces REPLACE ".+" "${expanded}/purchase/\\0.proto")

@@ -37,7 +37,7 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
       {"key: \"order_id\", ", "", "uses options of the short form but has no key"}};
   const embedded::TemporaryFolder folder;
   for (const auto& [before, after, complaint] : mistakes) {
-    auto text = content(root() / "tools/scaffold/short/purchase.proto");
+    auto text = content(root() / "services/purchase/purchase.proto");
     std::ofstream(folder.path() / "purchase.proto") << text.replace(text.find(before), before.size(), after);
     const auto answer = run({(binaries() / "quadrille").string(), "check", folder.path().string()});
     EXPECT_NE(answer.exit_code, 0);
@@ -53,7 +53,7 @@ TEST(ShortForm, GeneratesTheProgressEventsOfAnOrchestrator) {
     std::ofstream(file) << text;
     return run({(binaries() / "quadrille").string(), command, file.string()}).output;
   };
-  auto text = content(root() / "tests/docs/examples/holiday.proto");
+  auto text = content(root() / "services/patterns/holiday.proto");
   const std::string listener =
       "message AgencyCompleted {}\n// Confirms trips.\n"
       "service Mail { rpc Tell(AgencyCompleted) returns (quadrille.v1.Nothing); }\n";
@@ -68,7 +68,7 @@ TEST(ShortForm, GeneratesTheProgressEventsOfAnOrchestrator) {
 TEST(ShortForm, ExampleHasAtMost130Lines) {
   int count = 0;
   for (const auto* name : {"purchase.proto", "steps.hpp", "main.cpp"}) {
-    std::ifstream file(root() / "tools/scaffold/short" / name);
+    std::ifstream file(root() / "services/purchase" / name);
     for (std::string line; std::getline(file, line);) count += line.empty() ? 0 : 1;
   }
   EXPECT_THAT(count, testing::AllOf(testing::Gt(50), testing::Le(130)));

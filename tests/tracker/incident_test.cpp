@@ -2,11 +2,11 @@
 // Prometheus with our alert rules.
 #include "checker/load.hpp"
 #include "core/uuid.hpp"
+#include "load/audit.hpp"
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/private_file.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/audit.hpp"
-#include "local_servers/shop/load.hpp"
 #include "operations/deploy/permissions.hpp"
 #include "operations/saga/tracker_client.hpp"
 #include "support/campaign.hpp"

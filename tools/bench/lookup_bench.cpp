@@ -2,9 +2,9 @@
 #include "bench/publish_all.hpp"
 #include "core/envelope.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/load.hpp"
 
 #include <pqxx/pqxx>
 

@@ -6,10 +6,10 @@
 #include "core/time_text.hpp"
 #include "core/uuid.hpp"
 #include "jetstream/stream_follower.hpp"
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/private_file.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/load.hpp"
 #include "operations/saga/tracker_client.hpp"
 
 #include <CLI/CLI.hpp>

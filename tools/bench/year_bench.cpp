@@ -1,8 +1,8 @@
 // bench-year CONTRACTS [SAGAS]: runs the shop for 33 simulated fortnights with a retention of 30 days, and prints the
 // size of each table and the step rate. Time passes by moving every stored time back.
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/load.hpp"
 
 #include <pqxx/pqxx>
 

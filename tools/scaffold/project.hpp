@@ -13,7 +13,7 @@ namespace quadrille::scaffold {
 /// The short form has one contract file and one program. The long form has two files and a program per participant.
 enum class Form { short_form, long_form };
 
-/// The default name and the participants of the example, which tools/scaffold/short and tools/scaffold/example hold in
+/// The default name and the participants of the example, which services/purchase and tools/scaffold/example hold in
 /// the two forms.
 inline constexpr const char* example_name = "webshop";
 inline constexpr std::array example_participants{"order", "payment", "shipping"};

@@ -2,10 +2,10 @@
 #include "cli/commands/commands.hpp"
 #include "local_servers/dev/exports.hpp"
 #include "local_servers/dev/saved_settings.hpp"
+#include "local_servers/dev/shop_opening.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/private_file.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "local_servers/shop/load.hpp"
 #include "scaffold/project.hpp"
 
 #include <csignal>

@@ -16,7 +16,7 @@ list(FILTER style INCLUDE REGEX "\\.css$")
 set(script ${SOURCES})
 list(FILTER script INCLUDE REGEX "\\.js$")
 
-set(text "#include \"diagrams/report/page.hpp\"\n\nnamespace quadrille::report {\n")
+set(text "#include \"graph/report/page.hpp\"\n\nnamespace quadrille::report {\n")
 foreach(part html style script)
   bytes_of(bytes ${${part}})
   string(APPEND text "static const char ${part}[] = {${bytes}};\n"

@@ -66,8 +66,8 @@ install(FILES ${PROJECT_BINARY_DIR}/tools/cli/quadrille.bash DESTINATION ${CMAKE
   RENAME quadrille COMPONENT tools)
 install(DIRECTORY ${PROJECT_BINARY_DIR}/tools/cli/man1 DESTINATION ${CMAKE_INSTALL_MANDIR} COMPONENT tools)
 install(FILES ${PROJECT_BINARY_DIR}/tools/cli/protoc-gen-quadrille.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT dev)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/scaffold/example ${PROJECT_SOURCE_DIR}/tools/scaffold/short
-  DESTINATION ${quadrille_share} COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/scaffold/example DESTINATION ${quadrille_share} COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/services/purchase/ DESTINATION ${quadrille_share}/short COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/scaffold/templates DESTINATION ${quadrille_share} COMPONENT tools)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/checker/examples/ DESTINATION ${quadrille_share}/rules COMPONENT tools)
 

@@ -1,4 +1,4 @@
-#include "local_servers/shop/audit.hpp"
+#include "load/audit.hpp"
 
 #include "core/subject.hpp"
 #include "jetstream/jetstream_broker.hpp"

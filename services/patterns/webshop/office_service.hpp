@@ -1,7 +1,7 @@
 #pragma once
 
 #include "office/v1/office.quadrille.hpp"
-#include "recipes/provider.hpp"
+#include "patterns/webshop/provider.hpp"
 
 namespace recipes {
 

@@ -1,5 +1,5 @@
 // The initial balances and stock of the example shop.
-#include "local_servers/shop/load.hpp"
+#include "local_servers/dev/shop_opening.hpp"
 
 #include <pqxx/pqxx>
 

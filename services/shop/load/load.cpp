@@ -1,4 +1,4 @@
-#include "local_servers/shop/load.hpp"
+#include "load/load.hpp"
 
 #include "core/uuid.hpp"
 #include "local_servers/embedded/probe.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "local_servers/dev/system.hpp"
+#include "local_servers/dev/shop_opening.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -19,20 +19,6 @@ struct Order {
   std::uint32_t quantity = 0;
   std::uint64_t cents = 0;
 };
-
-/// What is on the accounts and the shelves when the shop opens.
-struct Opening {
-  std::map<std::string, std::int64_t> cents_by_customer;
-  std::map<std::string, std::int64_t> pieces_by_item;
-};
-
-/// A dozen customers, some of them poor, and a handful of items, some of them scarce: orders of it end in every way.
-[[nodiscard]] Opening usual_opening();
-
-/// Leaves accounts and shelves that are there as they are.
-void open_shop(const dev::System& system, const Opening& opening);
-/// The same for the one that is conducted.
-void open_orchestrated_shop(const dev::System& system, const Opening& opening);
 
 /// Places orders drawn at random from an opening, seeded: the same orders for the same seed.
 class Load {

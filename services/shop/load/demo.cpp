@@ -1,8 +1,8 @@
 // The demo behind tools/demo: the reference shop on real servers, with its failure paths, and what came of it.
 #include "core/version.hpp"
+#include "load/audit.hpp"
+#include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
-#include "local_servers/shop/audit.hpp"
-#include "local_servers/shop/load.hpp"
 
 #include <CLI/CLI.hpp>
 

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "patterns/webshop/provider.hpp"
 #include "payment/payment_service.hpp"
-#include "recipes/provider.hpp"
 
 namespace webshop::payment {
 
