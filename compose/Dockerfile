@@ -14,7 +14,7 @@ RUN cmake --preset release -DQUADRILLE_TESTS=OFF \
  && strip /programs/*
 
 FROM debian:12-slim
-# What the programs are linked with (tests/compose/image_test.cpp compares), curl for the healthchecks, and Graphviz.
+# What the programs are linked with (tests/install/compose/image_test.cpp compares), curl for the healthchecks, and Graphviz.
 RUN apt-get update -q \
  && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends \
       ca-certificates curl graphviz \

@@ -14,7 +14,8 @@
 #include <string>
 #include <vector>
 
-/// The port to the broker. Two implementations pass tests/ports/broker: framework/jetstream and framework/memory.
+/// The port to the broker. Two implementations pass tests/adapters/ports/broker: framework/jetstream and
+/// framework/memory.
 namespace quadrille {
 
 /// A message in our hands until it is acknowledged or its time runs out and it is delivered again.

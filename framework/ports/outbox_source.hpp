@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-/// The port through which the relay learns what to publish. Two implementations pass tests/ports/relay:
+/// The port through which the relay learns what to publish. Two implementations pass tests/adapters/ports/relay:
 /// runtime/polling_source reads the outbox, postgres/replication reads the database's log.
 namespace quadrille {
 

@@ -27,7 +27,7 @@
 
 /// The port to the database of one participant. Everything below happens inside one Transaction; a facet is a view of
 /// it and lives as long. Every call may throw Error: retry when the database failed (a commit in doubt included: a
-/// redelivery meets the inbox row), stop when its set-up is wrong. Two implementations pass tests/ports/store:
+/// redelivery meets the inbox row), stop when its set-up is wrong. Two implementations pass tests/adapters/ports/store:
 /// framework/postgres and framework/memory.
 namespace quadrille {
 

@@ -3,7 +3,7 @@ quadrille_tests(compatibility_tests IN system_test
   SOURCES format_2_test.cpp format_3_test.cpp own_objects_test.cpp released_data_test.cpp
   DEPS quadrille::embedded quadrille::jetstream nlohmann_json::nlohmann_json QuadrilleDep::httplib)
 
-# tools/rolling-upgrade runs it, after it has built the old programs.
+# tests/campaigns/rolling-upgrade runs it, after it has built the old programs.
 quadrille_program(rolling-upgrade SOURCES rolling_upgrade_main.cpp DEPS quadrille::places quadrille::shop_load quadrille::test_support)
 add_dependencies(rolling-upgrade quadrille ${shop})
 

@@ -1,4 +1,5 @@
-// rolling-upgrade OLD_PROGRAMS OLD_MIGRATIONS: upgrades the shop under load. tools/rolling-upgrade builds and runs it.
+// rolling-upgrade OLD_PROGRAMS OLD_MIGRATIONS: upgrades the shop under load. tests/campaigns/rolling-upgrade builds and
+// runs it.
 #include "load/audit.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/program.hpp"

@@ -4,7 +4,7 @@
 
 namespace quadrille {
 
-/// The size of a long test: small in tools/test, and full in `tools/chaos --campaigns`.
+/// The size of a long test: small in tools/test, and full in `tests/campaigns/chaos --campaigns`.
 template <class Size>
 Size campaign_size(Size small, Size full) {
   return std::getenv("QUADRILLE_FULL_CAMPAIGNS") == nullptr ? small : full;

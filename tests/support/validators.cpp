@@ -75,7 +75,7 @@ fs::path node_package(const std::string& name) {
   return folder;
 }
 
-fs::path validators() { return node_package("validators"); }
+fs::path validators() { return node_package("support/validators"); }
 
 std::string complaints(const std::string& kind, const std::vector<fs::path>& files) {
   std::vector<std::string> arguments{"validate.mjs", kind};

@@ -67,3 +67,26 @@ quadrille_checkout_variant(scarce_checkout
 quadrille_tests(pivot_tests IN conducted_pivot_test
   SOURCES services/conducted_pivot_test.cpp
   DEPS quadrille::scarce_checkout quadrille::orchestrated_shop quadrille::testing)
+
+quadrille_tests(scheduler_tests IN runtime_test
+  SOURCES runtime/scheduler_test.cpp
+  DEPS quadrille::runtime)
+quadrille_tests(shop_tests IN unit_test
+  SOURCES services/shop_choreography_test.cpp
+  DEPS quadrille::shop_inventory quadrille::shop_order quadrille::shop_payment quadrille::shop_shipping quadrille::testing)
+quadrille_tests(access_tests IN tools_test
+  SOURCES tracker/access_test.cpp
+  DEPS quadrille::embedded quadrille::tracker)
+quadrille_tests(asyncapi_tests IN tools_test
+  SOURCES asyncapi/asyncapi_connections_test.cpp asyncapi/asyncapi_test.cpp
+  DEPS quadrille::validators)
+
+add_subdirectory(checker)
+add_subdirectory(compile_fail)
+add_subdirectory(coverage)
+add_subdirectory(formats)
+add_subdirectory(fuzz)
+add_subdirectory(patterns)
+add_subdirectory(short)
+add_subdirectory(simulation)
+add_subdirectory(wire)

@@ -2,6 +2,7 @@
 #include "replay/cases/course.hpp"
 
 #include "checker/load.hpp"
+#include "install/walkthrough/recorded_shop.hpp"
 #include "inventory/inventory_service.hpp"
 #include "order/order_service.hpp"
 #include "payment/payment_service.hpp"
@@ -11,7 +12,6 @@
 #include "replay/rerun/rerun.hpp"
 #include "shipping/shipping_service.hpp"
 #include "support/places.hpp"
-#include "walkthrough/recorded_shop.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,5 @@
 // Disturbed deliveries: what the framework tolerates never diverges, and what does is told by its smallest case.
+#include "install/walkthrough/recorded_shop.hpp"
 #include "order/order_service.hpp"
 #include "payment/payment_service.hpp"
 #include "replay/casefile/case_events.hpp"
@@ -6,7 +7,6 @@
 #include "replay/cases/vary.hpp"
 #include "replay/rerun/disturbance.hpp"
 #include "replay/rerun/rerun.hpp"
-#include "walkthrough/recorded_shop.hpp"
 
 #include <gtest/gtest.h>
 

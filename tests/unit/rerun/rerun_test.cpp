@@ -1,6 +1,8 @@
 #include "replay/rerun/rerun.hpp"
 
 #include "core/scope.hpp"
+#include "install/walkthrough/double_void.hpp"
+#include "install/walkthrough/recorded_shop.hpp"
 #include "inventory/inventory_service.hpp"
 #include "order/order_service.hpp"
 #include "quadrille/testing.hpp"
@@ -9,8 +11,6 @@
 #include "replay/casefile/report_text.hpp"
 #include "replay/cases/vary.hpp"
 #include "shipping/shipping_service.hpp"
-#include "walkthrough/double_void.hpp"
-#include "walkthrough/recorded_shop.hpp"
 
 #include <gtest/gtest.h>
 

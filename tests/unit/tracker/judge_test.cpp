@@ -37,7 +37,7 @@ TEST_F(Judge, PathHighlightsOnlyStepsThatRecordedAnEvent) {
 }
 
 TEST_F(Judge, TrafficAndPathMarkTheEdgesOfALoop) {
-  const Choreography retry(checker::Contracts({root() / "tests/checker/retry"}, {}));
+  const Choreography retry(checker::Contracts({root() / "tests/unit/checker/retry"}, {}));
   saga_.say("order", "OrderPlaced", -1);
   for (const auto& drawing : {draw_traffic(retry, retry.sagas.front(), {}, {}, {}),
                               draw_path(retry, retry.sagas.front(), ShopSagas::trail_of(saga_.events), {})}) {

@@ -37,7 +37,7 @@ TEST_F(LegalActs, ASagaCanBeCancelledWhileItsPivotHasNotDecided) {
 }
 
 TEST(LegalActsInALoop, EachRoundHasItsOwnTimer) {
-  const auto folder = root() / "tests/patterns";
+  const auto folder = root() / "tests/support/patterns";
   const Choreography rides(checker::Contracts({folder / "ride"}, {folder}));
   Trail trail("s");
   int count = 0;

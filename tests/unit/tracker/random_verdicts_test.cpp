@@ -5,11 +5,11 @@
 #include "history/instances.hpp"
 #include "history/order.hpp"
 #include "history/supervision.hpp"
-#include "patterns/random_design.hpp"
-#include "patterns/random_participant.hpp"
 #include "replay/conform/conformance.hpp"
 #include "replay/timeline.hpp"
 #include "runtime/commands/saga_result.hpp"
+#include "support/patterns/random_design.hpp"
+#include "support/patterns/random_participant.hpp"
 #include "testing/world.hpp"
 #include "tracker/verdict/legal_acts.hpp"
 

@@ -67,8 +67,9 @@ int run(int argc, char** argv) {
          "--stored-most", choice.stored_most,
          "Maximum number of stored events at which a step is measured; 10000000 adds several minutes and gigabytes")
       ->capture_default_str();
-  app.add_option("--soak", choice.soak_minutes,
-                 "Run only a soak test: 80 % of the peak rate for this many minutes, then 200 %; see tools/soak")
+  app.add_option(
+         "--soak", choice.soak_minutes,
+         "Run only a soak test: 80 % of the peak rate for this many minutes, then 200 %; see tests/campaigns/soak")
       ->check(CLI::Range(1, 1440));
   CLI11_PARSE(app, argc, argv);
   if (choice.soak_minutes > 0) {

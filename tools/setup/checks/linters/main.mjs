@@ -9,7 +9,7 @@ import {passes} from './process.mjs';
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
 const sourceFolders = ['.ci', '.github', 'compose', 'contracts', 'framework', 'migrations', 'services', 'tests', 'tools'];
-const dataFolders = ['compose/secrets/made/', 'tests/compatibility/released/', 'tests/fuzz/corpus/', 'tools/scaffold/templates/'];
+const dataFolders = ['compose/secrets/made/', 'tests/compatibility/released/', 'tests/unit/fuzz/corpus/', 'tools/scaffold/templates/'];
 
 /**
  * @param {string} folder
@@ -45,8 +45,8 @@ async function main() {
       .filter(file => !exempt.has(file) && !dataFolders.some(folder => file.startsWith(folder)));
   const shell = files.filter(isShell);
   const javascript = files.filter(file => /\.m?js$/.test(file));
-  // The files in tests/compile_fail are meant not to compile.
-  const cpp = files.filter(file => isCpp(file) && !file.startsWith('tests/compile_fail/'));
+  // The files in tests/unit/compile_fail are meant not to compile.
+  const cpp = files.filter(file => isCpp(file) && !file.startsWith('tests/unit/compile_fail/'));
 
   console.error(`Linting ${cpp.length} C++, ${shell.length} shell and ${javascript.length} JavaScript files ...`);
   const results = [

@@ -1,9 +1,0 @@
-# Everything that can go wrong at once, seeded; `tools/chaos` runs it for as long as one likes.
-add_library(skewed-clock MODULE ${PROJECT_SOURCE_DIR}/tests/support/skewed_clock.cpp)
-quadrille_warnings(skewed-clock)
-set_target_properties(skewed-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-quadrille_tests(chaos_tests IN chaos_test
-  SOURCES backup_faults.cpp chaos_test.cpp link_faults.cpp nats_faults.cpp postgres_faults.cpp process_faults.cpp scene.cpp
-          watch.cpp audit_test.cpp clock_test.cpp
-  DEPS quadrille::cluster_faults quadrille::dev quadrille::embedded quadrille::jetstream quadrille::shop_load quadrille::small_disk quadrille::tcp_link
-       quadrille::test_support quadrille::traffic QuadrilleDep::httplib QuadrilleDep::pqxx nlohmann_json::nlohmann_json)

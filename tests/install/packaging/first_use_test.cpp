@@ -1,0 +1,163 @@
+// The demo, the example project, `quadrille dev` and use as a subproject. tests/campaigns/test-install has the slow
+// checks.
+#include "support/program.hpp"
+
+#include <gmock/gmock.h>
+
+#include <algorithm>
+
+namespace quadrille {
+namespace {
+
+class FirstUse : public testing::Test {
+ protected:
+  /// Runs a script that must succeed in a private folder, and returns its output.
+  std::string bash(const std::string& script) const {
+    const auto answer = run({"bash", "-euo", "pipefail", "-c",
+                             "PATH=$BIN:$PATH; . tools/setup/lib/example.sh; trap stop_dev EXIT; cd \"$WORK\"\n"
+                             "trap 'echo \"failed: $BASH_COMMAND\"' ERR\n" +
+                                 script},
+                            {{"BIN", binaries()}, {"SOURCE", root()}, {"WORK", folder_.path()}});
+    EXPECT_EQ(answer.exit_code, 0) << answer.output;
+    return answer.output;
+  }
+
+ private:
+  embedded::TemporaryFolder folder_;
+};
+
+TEST_F(FirstUse, DemoRunsThenDrawsThenReplays) {
+  EXPECT_THAT(
+      bash("$SOURCE/tools/local_servers/example-demo $BIN data flow.svg 25 1; grep -q '<svg' flow.svg"),
+      testing::ContainsRegex("23 shipped.*Money and stock match.*2. Check.*shipping.Ship.*3. Replay.*PaymentRefunded"));
+}
+
+TEST_F(FirstUse, ExampleTakesTheProjectNameAndHasNoFinding) {
+  const auto output = bash(R"sh(
+    quadrille new project bakery --example
+    quadrille new project dairy --example --long
+    for project in bakery dairy; do
+      quadrille check $project/contracts
+      if grep -rE 'webshop|@[a-z]+@' $project; then false; fi
+      quadrille dev run --project $project || true
+    done
+    quadrille new project payment --example || test ! -e payment)sh");
+  EXPECT_THAT(output, testing::HasSubstr("0 errors, 0 warnings"));
+  EXPECT_THAT(output, testing::Not(testing::HasSubstr("QDR")));
+  EXPECT_THAT(output, testing::HasSubstr("bakery/build/bin/bakery; build it first"));
+  EXPECT_THAT(output, testing::HasSubstr("dairy/build/bin/order; build it first"));
+  EXPECT_THAT(output, testing::HasSubstr("choose another name"));
+}
+
+TEST_F(FirstUse, ScaffoldingGuardsAStepUnlessItsAggregateIsShared) {
+  bash(R"sh(
+    for form in '' --long; do
+      rm -rf bank && quadrille new project bank $form && cd bank
+      quadrille check contracts | grep '0 errors, 0 warnings'
+      quadrille new participant account
+      sed -i 's/^service Account {/& option (quadrille.v1.service_stream).shared = true;/
+              s/context: "account"/&, shared: true/' $(find contracts -name '*.proto')
+      quadrille new step account.Debit --on desk.DeskOpened --emits Debited --key account_id
+      grep -riE 'debited' services
+      grep -riE 'desk_?opened.*already_recorded' services
+      if grep -riE 'debited.*already_recorded|DebitedOnce' services; then false; fi
+      cd ..
+    done)sh");
+}
+
+TEST_F(FirstUse, ScaffoldingExtendsAHandWrittenShortProjectOrChangesNothing) {
+  const auto output = bash(R"sh(
+    quadrille new project --example && cd webshop
+    quadrille new participant mail
+    sed -i '/^service Mail {/{N;s|.*|service Mail {}  // service Old { }|}' contracts/purchase.proto
+    sed -i '/^struct Mail /{N;s|.*|struct Sent { const char* end = "}"; };\nstruct Mail : MailSteps<Sent> {};|}' services/steps.hpp
+    quadrille new step mail.Tell --on order.OrderCompleted --on OrderCancelled --emits Told --public --kind observer
+    quadrille new step mail.Again --after 1h --armed-by Tell --kind observer
+    grep -A1 'end = "}";$' services/steps.hpp | grep 'void apply(const Told&)'
+    quadrille expand contracts | grep 'rpc Again'
+    before=$(find . -type f | sort | xargs cat | md5sum)
+    for wrong in 'step mail.Tell --on Told --emits Twice' 'step post.Send --on Told --emits Sent' 'participant mail' \
+        'step mail.Send --on Lost --emits Sent' 'step mail.Send --after 1h --armed-by Write --emits Sent' \
+        'step mail.Send --command Send --field size:int --emits Sent' 'event mail.Told' 'project test'; do
+      quadrille new $wrong && exit 1
+    done
+    test "$before" = "$(find . -type f | sort | xargs cat | md5sum)")sh");
+  EXPECT_THAT(output, testing::ContainsRegex("step Tell already.*no participant 'post'.*Mail already exists.*no event "
+                                             "Lost.*no step Write.*no type int.*declares Told already.*another name"));
+}
+
+TEST_F(FirstUse, EachExampleFileFitsOnAScreen) {
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(root() / "tools/scaffold/example")) {
+    if (!entry.is_regular_file()) continue;
+    EXPECT_LE(std::ranges::count(content(entry.path()), '\n'), 50) << entry.path();
+  }
+}
+
+TEST_F(FirstUse, DevKeepsItsAddressesInAPrivateHomeAndCommandsUseThem) {
+  const auto output = bash(R"sh(
+    mkdir -m 700 tmp "ada's home" "ada's home/data"
+    export TMPDIR=$PWD/tmp QUADRILLE_CLUSTER_TEMPLATE=
+    data="$PWD/ada's home/data"
+    start_example "$data" $BIN/webshop-{}
+    before=$(grep ^export "$data/dev.log")
+    stop_dev
+    start_example "$data" $BIN/webshop-{}
+    test "$before" = "$(cat "$data/env")"
+    test "$(stat -c %a "ada's home" "$data/env" | xargs)" = '700 600'
+    saga=$(place_order 1 ada book 300)
+    retry quadrille saga list --state COMPLETED
+    retry quadrille status
+    quadrille replay $saga
+    quadrille case export --saga $saga --output one.case
+    quadrille case what-if --participant order=$BIN/webshop-order
+    quadrille archive create all.qarc
+    quadrille conform $example/contracts
+    quadrille deploy $example/contracts
+    cp -r $example/contracts next
+    sed -i 's/rpc Complete/rpc Finish/' next/webshop/order/v1/order.proto
+    quadrille can-deploy next --deployed $QUADRILLE_NATS_URL
+    psql -X "$PAYMENT_DATABASE" -c 'SELECT 1')sh");
+  EXPECT_THAT(output, testing::HasSubstr("no saga in flight waits"));
+  EXPECT_THAT(output, testing::Not(testing::HasSubstr("no setting reads")));
+}
+
+TEST_F(FirstUse, DevReportsABusyFolderABusyPortAndAnInvalidPort) {
+  EXPECT_THAT(
+      bash(R"sh(
+    start_dev one.log quadrille dev --folder one --service a=a
+    quadrille dev --folder one || true
+    mkdir -p two/ports
+    cp one/ports/nats-1 two/ports
+    echo 70000 > two/ports/postgresql
+    quadrille dev --folder two || true)sh"),
+      testing::ContainsRegex("another `quadrille dev` uses.*nats-1 gets a new one.*postgresql must hold a port"));
+}
+
+TEST_F(FirstUse, SubprojectKeepsTheBuildTypeAndBuildsOnlyWhatIsLinked) {
+  bash(R"sh(
+    quadrille new project --example
+    sed -i "s|^find_package(quadrille.*|add_subdirectory($SOURCE quadrille)|" webshop/CMakeLists.txt
+    cmake -S webshop -B build -G Ninja -DQUADRILLE_TOOLS=ON -DQUADRILLE_FAULT_POINTS=ON
+    grep -x CMAKE_BUILD_TYPE:STRING= build/CMakeCache.txt
+    ninja -C build -t commands all > commands
+    grep -q quadrille_runtime commands
+    if grep -oE 'FAULT_POINTS|-Werror|quadrille_(checker|tracker|estate|shop)' commands; then false; fi)sh");
+}
+
+TEST_F(FirstUse, BuildProgressHasTheFirstAndLastStep) {
+  EXPECT_THAT(bash(". $SOURCE/tools/setup/lib/progress.sh; printf '[%s/3] x\\ntext\\n' 1 2 3 | show_progress 9999"),
+              testing::MatchesRegex("  1 of 3 [^\n]*\n  3 of 3 [^\n]*\n"));
+}
+
+TEST_F(FirstUse, DebianRootGetsTheHostCertificatesWithoutKeys) {
+  bash(R"sh(
+    openssl req -x509 -newkey ed25519 -nodes -subj /CN=proxy -keyout key.pem -out ca.pem
+    cat key.pem ca.pem > both.pem
+    . $SOURCE/tools/setup/lib/debian.sh
+    eval "$(NODE_EXTRA_CA_CERTS=both.pem copy_trust root)"
+    openssl verify -CAfile root$NODE_EXTRA_CA_CERTS ca.pem
+    if grep 'PRIVATE KEY' root$NODE_EXTRA_CA_CERTS; then false; fi)sh");
+}
+
+}  // namespace
+}  // namespace quadrille

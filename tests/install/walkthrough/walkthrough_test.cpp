@@ -1,0 +1,131 @@
+#include "install/docs/page_blocks.hpp"
+#include "local_servers/embedded/child_process.hpp"
+#include "support/compile_command.hpp"
+#include "support/places.hpp"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <vector>
+
+namespace quadrille {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Runs the page's commands and looks at what they answer.
+class Walkthrough : public ::testing::Test {
+ protected:
+  struct Answer {
+    int exit_code = -1;
+    std::string text;
+  };
+
+  Answer shell(const std::string& script) {
+    const auto output = folder_.path() / "output";
+    fs::remove(output);
+    embedded::ChildProcess child(
+        {{"sh", "-c", script}, {{"BIN", bin_.string()}, {"ROOT", root()}}, output, {}, folder_.path()});
+    const auto exit_code = child.wait(std::chrono::minutes(2));
+    return {exit_code.value_or(-1), content(output)};
+  }
+
+  struct Command {
+    std::string script;
+    std::string shown;  ///< lines of what the page says that it answers
+  };
+  /// The shell blocks of the page, in its order.
+  static std::vector<Command> commands() {
+    std::vector<Command> commands;
+    std::ifstream page(root() / "framework/docs/debugging.md");
+    std::string* into = nullptr;
+    for (std::string line; std::getline(page, line);) {
+      if (line == "```sh")
+        into = &commands.emplace_back().script;
+      else if (line == "```text output")
+        into = &commands.back().shown;
+      else if (line.starts_with("```"))
+        into = nullptr;
+      else if (into != nullptr)
+        *into += line + "\n";
+    }
+    return commands;
+  }
+  Answer follow(const Command& command) {
+    auto answer = shell(command.script);
+    EXPECT_EQ(docs::missing_line(command.shown, answer.text), "") << answer.text;
+    return answer;
+  }
+
+  /// Compiles a test as a project that installs the test kit would, and runs it.
+  Answer build_and_run(const std::string& file) {
+    const auto compiled = shell(compile_command(file, file + ".out"));
+    if (compiled.exit_code != 0) return {compiled.exit_code, compiled.text};
+    return shell("./" + file + ".out");
+  }
+
+  embedded::TemporaryFolder folder_;
+  fs::path bin_ = binaries();
+};
+
+bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
+
+TEST_F(Walkthrough, FindsThePlantedBugFromARecordedSagaOnly) {
+  ASSERT_EQ(shell("$BIN/record-shop 1000 > traffic.ndjson").exit_code, 0);
+  // The first PaymentVoided of the traffic is the planted one: order 0 is the first of the hundredths.
+  const auto page = commands();
+  ASSERT_EQ(page.size(), 6U);
+
+  const auto exported = follow(page[0]);
+  EXPECT_EQ(exported.exit_code, 0) << exported.text;
+  EXPECT_TRUE(has(exported.text, "personal data redacted")) << exported.text;
+  EXPECT_TRUE(has(exported.text, "PaymentCaptured payment-o-0@2")) << exported.text;
+  EXPECT_LT(fs::file_size(folder_.path() / "double.case"), 100'000U);
+
+  const auto stepped = follow(page[1]);
+  EXPECT_EQ(stepped.exit_code, 0);
+  EXPECT_TRUE(has(stepped.text, "payment.Void  PaymentVoided payment-o-0@3")) << stepped.text;
+  EXPECT_TRUE(has(stepped.text, "~ stage: captured -> voided")) << stepped.text;
+  EXPECT_TRUE(has(stepped.text, "because of StockRefused")) << stepped.text;
+
+  const auto run = follow(page[2]);
+  EXPECT_EQ(run.exit_code, 0) << run.text;
+  EXPECT_TRUE(has(run.text, "3 same")) << run.text;
+
+  const auto fuzzed = follow(page[3]);
+  EXPECT_EQ(fuzzed.exit_code, 0) << fuzzed.text;
+  EXPECT_TRUE(has(fuzzed.text, "fuzzed 1000 times from seed 1: always the same outcome")) << fuzzed.text;
+
+  ASSERT_EQ(follow(page[4]).exit_code, 0);
+  const auto recorded = build_and_run("recorded_test.cpp");
+  EXPECT_EQ(recorded.exit_code, 0) << recorded.text;
+  const auto wanted = build_and_run("wanted_test.cpp");
+  EXPECT_EQ(wanted.exit_code, 1) << wanted.text;
+  EXPECT_TRUE(has(wanted.text, "but the participant emitted:\n  PaymentVoided")) << wanted.text;
+  ASSERT_EQ(shell("sed -i 's/DoubleVoidService/PaymentService/' wanted_test.cpp").exit_code, 0);
+  const auto fixed = build_and_run("wanted_test.cpp");
+  EXPECT_EQ(fixed.exit_code, 0) << fixed.text;
+
+  const auto what_if = follow(page[5]);
+  EXPECT_EQ(what_if.exit_code, 1);
+  EXPECT_TRUE(has(what_if.text, "1000 sagas: 990 the same, 10 different")) << what_if.text;
+  EXPECT_TRUE(has(what_if.text, "10 x  Void on StockRefused: PaymentVoided -> nothing (different)")) << what_if.text;
+}
+
+TEST_F(Walkthrough, ADamagedCaseIsToldByItsOffsetAndNotRun) {
+  ASSERT_EQ(shell("$BIN/record-shop 1 > traffic.ndjson").exit_code, 0);
+  ASSERT_EQ(follow(commands()[0]).exit_code, 0);
+  ASSERT_EQ(shell("head -c 18000 double.case > short.case").exit_code, 0);
+  const auto shown = shell("$BIN/quadrille case show short.case");
+  EXPECT_EQ(shown.exit_code, 2);
+  EXPECT_TRUE(has(shown.text, "at byte 18000")) << shown.text;
+  const auto other = shell("$BIN/quadrille case run double.case --participant payment=$BIN/shop-nothing");
+  EXPECT_EQ(other.exit_code, 2) << other.text;
+}
+
+}  // namespace
+}  // namespace quadrille

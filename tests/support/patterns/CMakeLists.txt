@@ -1,0 +1,31 @@
+quadrille_contract(patterns_contract PROTOS
+  credit/orders_events.proto
+  credit/customers.proto
+  credit/orders.proto
+  seats/hall_events.proto
+  seats/checkout.proto
+  seats/hall.proto
+  basket/baskets_events.proto
+  basket/stock.proto
+  basket/baskets.proto
+  retail/store_events.proto
+  retail/billing.proto
+  dunning/invoices.proto
+  fees/fees_events.proto
+  fees/fee-steps.proto
+  trip/quotes.proto
+  fair/fair.proto
+  gala/gala.proto
+  hire/hire.proto
+  market/market_events.proto
+  market/packer.proto
+  meal/meal.proto
+  parcel/parcel.proto
+  plan/plan.proto
+  ride/ride.proto
+  loan/loans.proto)
+quadrille_library(random_designs
+  SOURCES random_design.cpp random_effects.cpp random_orchestration.cpp random_participant.cpp
+  INCLUDE ${PROJECT_SOURCE_DIR}/tests
+  DEPS quadrille::orchestrator quadrille::runtime quadrille::testing)
+target_include_directories(patterns_contract INTERFACE ${PROJECT_SOURCE_DIR}/tests)

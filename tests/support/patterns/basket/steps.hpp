@@ -1,0 +1,51 @@
+#pragma once
+
+#include "basket/baskets.quadrille.hpp"
+#include "basket/stock.quadrille.hpp"
+#include "support/patterns/stateless.hpp"
+
+namespace basket {
+
+using patterns::Stateless;
+using quadrille::Step;
+using quadrille::v1::Timer;
+
+struct Baskets : BasketSteps<Stateless> {
+  PlaceOutcome place(const PlaceBasket& basket, const Stateless&, Step&) override {
+    PlaceOutcome outcome;
+    outcome.mutable_placed();
+    for (const auto& sku : basket.skus()) outcome.add_items()->set_sku(sku);
+    return outcome;
+  }
+  DecideOutcome decide(const Results& results, const Stateless&, Step&) override {
+    DecideOutcome outcome;
+    auto* skus = results.missed().empty() ? outcome.mutable_accepted()->mutable_skus()
+                                          : outcome.mutable_rejected()->mutable_skus();
+    for (const auto& item : results.reserved()) *skus->Add() = item.sku();
+    return outcome;
+  }
+};
+
+struct Stock : StockSteps<Stateless> {
+  ReserveOutcome reserve(const Requested& item, const Stateless&, Step& step) override {
+    ReserveOutcome outcome;
+    if (step.hold("box", 1) && step.hold(item.sku(), 1))
+      outcome.mutable_reserved()->set_sku(item.sku());
+    else
+      outcome.mutable_missed()->set_sku(item.sku());  // a failure: the box is released
+    return outcome;
+  }
+  WatchOutcome watch(const Timer&, const Stateless&, Step& step) override { return step.already_recorded(); }
+  Shipped ship(const Accepted& basket, const Stateless&, Step& step) override {
+    step.settle("box");
+    for (const auto& sku : basket.skus()) step.settle(sku);
+    return {};
+  }
+  Released release(const Rejected& basket, const Stateless&, Step& step) override {
+    if (!basket.skus().empty()) step.release("box");
+    for (const auto& sku : basket.skus()) step.release(sku);
+    return {};
+  }
+};
+
+}  // namespace basket

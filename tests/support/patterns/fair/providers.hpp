@@ -1,0 +1,16 @@
+#pragma once
+
+#include "quadrille/testing/provider.hpp"
+#include "support/patterns/fair/steps.hpp"
+
+namespace fair {
+
+inline Provider provider_of(quadrille::testing::FakeProvider& fake) {
+  return [&fake](const std::string& action, const std::string& key, const std::string& request, std::int64_t cents) {
+    if (action == "charge") return fake.charge(key, request, cents);
+    action == "send" ? fake.send(key, request) : fake.reverse(key, request);
+    return true;
+  };
+}
+
+}  // namespace fair

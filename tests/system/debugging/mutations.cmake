@@ -1,0 +1,53 @@
+# Copies the shop's steps with planted changes. The environment variable MUTATION turns one of them on.
+# If a pattern no longer matches the shop's source, Verdicts.ReportEveryPlantedChange fails with the mutation's name.
+set(mutated_services order payment inventory shipping)
+foreach(service ${mutated_services})
+  set(source ${PROJECT_SOURCE_DIR}/services/shop/${service}/${service}_service.cpp)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source})
+  file(READ ${source} text_${service})
+endforeach()
+
+function(replace_text service from to)
+  string(REPLACE "${from}" "${to}" text "${text_${service}}")
+  set(text_${service} "${text}" PARENT_SCOPE)
+endfunction()
+
+macro(change service name from to)
+  replace_text(${service} "${from}" "(planted(\"${name}\") ? ${to} : ${from})")
+endmacro()
+
+macro(insert service name before call)
+  replace_text(${service} "${before}" "if (planted(\"${name}\")) { static_cast<void>(${call}); } ${before}")
+endmacro()
+
+set(amount "static_cast<std::int64_t>(placed.amount_cents())")
+change(payment hold-100-times "${amount}" "100 * ${amount}")
+change(payment other-account "account(placed.customer_id())" "account(placed.item())")
+change(payment no-release "step.release(account(payment.customer))" 0)
+change(payment no-settle "step.settle(account(payment.customer))" 0)
+change(payment release-for-settle "step.settle(account(payment.customer))" "step.release(account(payment.customer))")
+change(payment captured-quantity "reserved.quantity()" 7)
+insert(payment cashback "v1::CaptureOutcome outcome" "step.add(account(payment.customer), 1)")
+insert(payment early-lapse "auto& authorized =" "step.deadline(lapse_step, std::chrono::seconds(1))")
+insert(payment new-sql "v1::VoidOutcome outcome" "step.sql(delete_statement, {})")
+change(inventory no-hold "step.hold(stock(authorized.item()), authorized.quantity())" true)
+change(inventory ignores-refusal "step.hold(stock(authorized.item()), authorized.quantity())"
+  "(step.hold(stock(authorized.item()), authorized.quantity()) || true)")
+change(inventory other-item "stock(reservation.item)" "stock(step.key())")
+insert(inventory settles-twice "v1::DispatchOutcome outcome" "step.settle(stock(reservation.item))")
+change(inventory throws "reservation.stage != Stage::reserved" true)
+insert(order late-timeout "v1::PlaceOutcome outcome" "step.deadline(give_up_step, std::chrono::hours(9))")
+change(order caps-amount "placed.set_amount_cents(command.amount_cents())" "placed.set_amount_cents(100)")
+change(order other-quantity "placed.set_quantity(command.quantity())" "placed.set_quantity(77)")
+change(order never-times-out "outcome.mutable_timed_out()" "(outcome.mutable_settled(), nullptr)")
+change(shipping never-books "shipment.booked" true)
+insert(shipping second-call "v1::BookOutcome outcome" "step.outside(step.key(), forbidden_call)")
+insert(shipping cuts-answer "return outcome" "outcome.mutable_booked()->mutable_tracking_code()->pop_back()")
+
+replace_text(payment "v1::AuthorizeOutcome outcome;" "check_risk(step); v1::AuthorizeOutcome outcome;")
+
+foreach(service ${mutated_services})
+  set(copy ${CMAKE_CURRENT_BINARY_DIR}/mutated_${service}.cpp)
+  file(GENERATE OUTPUT ${copy} CONTENT "#include \"system/debugging/mutant.hpp\"\n${text_${service}}")
+  list(APPEND mutated_sources ${copy})
+endforeach()

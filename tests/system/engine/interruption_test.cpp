@@ -1,0 +1,149 @@
+#include "system/engine/ticket_system.hpp"
+
+#include <csignal>
+#include <random>
+
+namespace quadrille {
+namespace {
+
+class Interruption : public TicketSystem {
+ protected:
+  /// Restarts till as a supervisor would, until the condition holds. Returns the number of restarts.
+  int supervise(const std::function<bool()>& condition) {
+    int restarts = 0;
+    EXPECT_TRUE(eventually([&] {
+      if (system_->process("till").running()) return condition();
+      ++restarts;
+      system_->start("till");
+      return false;
+    }));
+    return restarts;
+  }
+  /// Tickets with a timer, whose charges are in flight.
+  void begin_charges() {
+    for (int i = 0; i < tickets; ++i) {
+      send("Open", ticket(i));
+      send("Order", ticket(i));
+    }
+    ASSERT_TRUE(called(tickets));
+  }
+  void race_with_timers_and_compensations() {
+    fire_timers();
+    for (int i = 0; i < tickets; ++i) send("Withdraw", ticket(i));
+  }
+  void expect_charges_first() {
+    ASSERT_TRUE(eventually([&] { return count("events") == 4 * tickets; }));
+    for (int i = 0; i < tickets; ++i)
+      EXPECT_TRUE(history(ticket(i)).starts_with("Opened Charged")) << history(ticket(i));
+    EXPECT_EQ(distinct_calls(), std::size_t{tickets});
+  }
+  static std::string ticket(int i) { return std::to_string(i) + " Charge:call Charge:wait"; }
+  static constexpr int tickets = 24;
+};
+
+TEST_F(Interruption, NothingOvertakesACallWhenItsPartitionMoves) {
+  start();
+  begin_charges();
+  system_->start("till", 1);
+  ASSERT_TRUE(eventually([&] { return metric("lanes_held", "", 1) == 8; }));
+  race_with_timers_and_compensations();
+  ASSERT_TRUE(eventually([&] { return metric("jobs_queued", "", 1) > tickets || count("events") > tickets; }));
+  release();
+  expect_charges_first();
+  EXPECT_EQ(calls().size(), std::size_t{tickets});
+}
+
+TEST_F(Interruption, NothingOvertakesACallWhoseProcessWasKilled) {
+  start({{"QUADRILLE_LEASE_TIME", "2s"}});
+  begin_charges();
+  system_->process("till").kill();
+  race_with_timers_and_compensations();
+  release();
+  system_->start("till");
+  expect_charges_first();
+}
+
+TEST_F(Interruption, StopDoesNotWaitForEverAndLosesNothing) {
+  start();
+  begin_charges();
+  EXPECT_EQ(system_->process("till").stop(std::chrono::seconds(60)), 0);
+  race_with_timers_and_compensations();
+  release();
+  system_->start("till");
+  expect_charges_first();
+}
+
+TEST_F(Interruption, CrashingMessageIsParkedAndItsNeighboursAreNot) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"}});
+  warm_up();
+  order(10, "Charge:pause");
+  order(1, "Charge:crash");
+  order(10);
+  EXPECT_EQ(supervise([&] { return count("waiting WHERE state = 4 AND key LIKE '%crash'") == 1; }) / 2, 1)
+      << "two counted crashes, after one in a batch at most";
+  EXPECT_TRUE(charged(40));
+  EXPECT_EQ(count("waiting"), 1);
+}
+
+TEST_F(Interruption, CrashesInUpcastersAndInApplyAreCountedToo) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"}, {"QUADRILLE_LEASE_TIME", "1s"}, {"TICKETS_UPCAST", "1"}});
+  send("Open", "apply:crash");
+  system_->process("till").kill();  // empties the cache of aggregates
+  std::ofstream(folder_.path() / "broken") << "yes";
+  for (const std::string ticket : {"upcast:crash", "apply:crash"}) {
+    send("Order", ticket);
+    supervise([&] { return count("waiting WHERE state = 4 AND key = '" + ticket + "'") == 1; });
+  }
+  release();
+  sql("UPDATE quadrille.waiting SET state = 1, attempts = 0, due_at = now()");
+  EXPECT_TRUE(charged(2));
+}
+
+TEST_F(Interruption, MessageThatWasHandedBackHasNotBeenStarted) {
+  start({{"QUADRILLE_STEP_LIMIT", "Charge.concurrency=1"}});
+  order(3, "Charge:call Charge:wait");
+  ASSERT_TRUE(eventually([&] { return calls().size() == 1 && metric("jobs_queued") == 3; }));
+  const auto first = sql("SELECT owner FROM quadrille.attempts");
+  const auto running = sql("SELECT aggregate FROM quadrille.calls");  // its message may rightly start a second time
+  EXPECT_EQ(system_->process("till").stop(std::chrono::seconds(60)), 0);
+  sql("UPDATE quadrille.waiting SET due_at = now() + interval '1 hour'");
+  system_->start("till");
+  ASSERT_TRUE(eventually([&] { return count("attempts WHERE starts > 0 AND owner <> '" + first + "'") > 0; }));
+  EXPECT_EQ(count("attempts WHERE starts > 1 AND key <> '" + running + "'"), 0);
+}
+
+TEST_F(Interruption, CrashingTimerWaitsForAnOperator) {
+  start({{"QUADRILLE_LEASE_TIME", "2s"}, {"QUADRILLE_MAX_ATTEMPTS", "2"}});
+  send("Open", "Expire:crash");
+  fire_timers();
+  EXPECT_EQ(supervise([&] { return count("events WHERE type LIKE '%StepStuck'") == 1; }), 2);
+  release();
+  fire_timers();
+  EXPECT_TRUE(eventually([&] { return history("Expire:crash") == "Opened Expired"; }));
+}
+
+TEST_F(Interruption, KillsAndFreezesDuringCallsLoseAndDoubleNothing) {
+  start({{"QUADRILLE_LEASE_TIME", "1s"}});
+  system_->start("till", 1);
+  std::mt19937 random(28);
+  for (int round = 0; round < 4; ++round) {
+    order(50, "Charge:write Charge:call Charge:pause");
+    order(50, "Charge:call Charge:pause Charge:write");
+    const auto victim = static_cast<int>(random() % 2);
+    auto& process = system_->process("till", victim);
+    if (round % 2 == 0) {
+      process.signal(SIGSTOP);
+      std::this_thread::sleep_for(std::chrono::seconds(2));
+      process.signal(SIGCONT);
+    } else {
+      process.kill();
+      system_->start("till", victim);
+    }
+  }
+  ASSERT_TRUE(charged(400));
+  EXPECT_EQ(count("quantities WHERE total = 1"), 400);
+  EXPECT_EQ(distinct_calls(), 400U);
+}
+
+}  // namespace
+}  // namespace quadrille

@@ -1,0 +1,110 @@
+#include "core/layout.hpp"
+
+#include "jetstream/server_api.hpp"
+#include "system/engine/ticket_system.hpp"
+
+#include <atomic>
+
+namespace quadrille {
+namespace {
+
+class Scaling : public TicketSystem {
+ protected:
+  Answer on_nats(std::vector<std::string> arguments) {
+    arguments.insert(arguments.end(), {"--nats-url", system_->nats_url("")});
+    return tool(std::move(arguments));
+  }
+  Answer deploy(const std::string& partitions, const std::string& streams, const std::string& replicas = "1") {
+    return on_nats({"deploy", "tests/system/engine/tickets", "--partitions", partitions, "--streams", streams,
+                    "--replicas", replicas});
+  }
+};
+
+TEST_F(Scaling, PartitionsAndStreamsGrowUnderLoadOnACluster) {
+  prepare({}, 3);
+  system_->start_all();
+  system_->await_all_ready();
+  std::atomic<int> sent = 0;
+  std::jthread client([&](const std::stop_token& stopping) {
+    for (; !stopping.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(20))) {
+      const auto key = new_uuid();
+      ASSERT_TRUE(eventually([&] { return post("Order", std::to_string(sent % 40), key).status == 201; }));
+      ++sent;
+    }
+  });
+  for (const auto& [partitions, streams] : {std::pair{20, 2}, std::pair{24, 3}}) {
+    const auto answer = deploy(std::to_string(partitions), std::to_string(streams), "3");
+    ASSERT_EQ(answer.exit_code, 0) << answer.output;
+    ASSERT_TRUE(eventually([&, wanted = partitions] { return metric("lanes_held") == wanted; }));
+    ASSERT_TRUE(eventually([&, wanted = sent + 80] { return count("events") >= wanted; }));
+  }
+  client = std::jthread();
+  ASSERT_TRUE(charged(sent));
+  EXPECT_EQ(sql("SELECT string_agg(causation_id, ' ' ORDER BY key, version) FROM quadrille.events"),
+            sql("SELECT string_agg(id::text, ' ' ORDER BY key, version) FROM quadrille.events", "desk"));
+  EXPECT_EQ(count("waiting"), 0);
+  // Readers of EVT see the events of all streams.
+  const auto last = sql("SELECT id FROM quadrille.events ORDER BY position DESC LIMIT 1", "desk");
+  EXPECT_TRUE(eventually([&] {
+    return on_nats({"where", last}).output.find("acknowledged") != std::string::npos;
+  })) << on_nats({"where", last}).output;
+}
+
+TEST_F(Scaling, FirstDeploymentSetsTheLayoutAndItCannotShrink) {
+  prepare();
+  const auto answer = deploy("256", "4");
+  ASSERT_EQ(answer.exit_code, 0) << answer.output;
+  system_->start_all();
+  system_->await_all_ready();
+  order(50);
+  ASSERT_TRUE(charged(50));
+  const auto id = sql("SELECT id FROM quadrille.events WHERE key = '1 plain'", "desk");
+  ASSERT_GE(lane_of("1 plain", 256), lane_count);
+  EXPECT_TRUE(eventually([&] {
+    return on_nats({"where", id}).output.find(consumer_name("till", "desk", lane_of("1 plain", 256))) !=
+           std::string::npos;
+  }));
+  EXPECT_NE(deploy("16", "4").output.find("can only be raised"), std::string::npos);
+  EXPECT_EQ(deploy("256", "4").exit_code, 0);
+}
+
+TEST_F(Scaling, InterruptedChangeIsCompletedByRepeatingIt) {
+  start();
+  order(20);
+  const auto output = folder_.path() / "deploy.log";
+  embedded::ChildProcess first(
+      {.arguments = {binaries() / "quadrille", "deploy", root() / "tests/system/engine/tickets", "--partitions=64",
+                     "--streams=2", "--nats-url", system_->nats_url("")},
+       .output = output});
+  ASSERT_TRUE(eventually([&] { return content(output).find("changing to") != std::string::npos; })) << content(output);
+  first.kill();
+  const auto again = deploy("64", "2");
+  ASSERT_EQ(again.exit_code, 0) << again.output;
+  EXPECT_TRUE(eventually([&] { return metric("lanes_held") == 64; }));
+  EXPECT_TRUE(charged(20));
+}
+
+TEST_F(Scaling, ChangeIsRefusedWhileAConsumerIsMissing) {
+  prepare({});
+  ASSERT_EQ(deploy("16", "1").exit_code, 0);
+  const jetstream::ServerApi api({.url = system_->nats_url(""), .client_name = "tester"});
+  ASSERT_NE(api.answer({"$JS.API.CONSUMER.DELETE.EVT.till-desk-1", {}, ""}).find("success"), std::string::npos);
+  EXPECT_NE(deploy("32", "2").output.find("consumer till-desk-1 is missing"), std::string::npos);
+  ASSERT_EQ(on_nats({"deploy", "tests/system/engine/tickets"}).exit_code, 0);
+  EXPECT_EQ(deploy("32", "2").exit_code, 0);
+}
+
+TEST_F(Scaling, ChangeIsRefusedWhileAConsumerStaysBehind) {
+  start();
+  system_->process("till").stop();
+  order(1);
+  const auto published = [&] { return count("outbox", "desk") == 0; };
+  ASSERT_TRUE(eventually(published));
+  EXPECT_NE(deploy("32", "2").output.find("does not catch up"), std::string::npos);
+  order(1);
+  system_->start("till");
+  EXPECT_TRUE(charged(2));
+}
+
+}  // namespace
+}  // namespace quadrille

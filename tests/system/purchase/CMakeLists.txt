@@ -1,0 +1,29 @@
+# The short form, and the same steps built against the files that `quadrille expand` writes.
+set(short ${PROJECT_SOURCE_DIR}/services/purchase)
+set(expanded ${CMAKE_CURRENT_BINARY_DIR}/expanded)
+set(pieces order order_events payment payment_events shipping shipping_events)
+list(TRANSFORM pieces REPLACE ".+" "${expanded}/purchase/\\0.proto")
+set(views ${expanded}/purchase/other_types.proto)
+add_custom_command(OUTPUT ${pieces} ${views}
+  COMMAND ${CMAKE_COMMAND} -E rm -rf ${expanded}
+  COMMAND quadrille expand ${short} --folder ${expanded}
+  DEPENDS ${short}/purchase.proto quadrille
+  VERBATIM)
+quadrille_messages(split_views PROTOS ${views} IMPORT_DIR ${expanded} DEPS quadrille::api)
+quadrille_contract(split_contract PROTOS ${pieces} IMPORT_DIR ${expanded} DEPS split_views)
+quadrille_program(purchase-split SOURCES ${short}/main.cpp DEPS split_contract quadrille::framework)
+# This header lets the short example's steps compile against its expanded contract.
+file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/split/purchase.quadrille.hpp CONTENT [[
+#pragma once
+#include "purchase/order.quadrille.hpp"
+#include "purchase/other_types.pb.h"
+#include "purchase/payment.quadrille.hpp"
+#include "purchase/shipping.quadrille.hpp"
+]])
+target_include_directories(purchase-split PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/split)
+
+add_dependencies(system_test purchase purchase-split)
+
+add_test(NAME ShortForm.RunsAloneAndAgainstTheLongForm COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/both_forms ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(ShortForm.RunsAloneAndAgainstTheLongForm PROPERTIES LABELS integration TIMEOUT 900
+  ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")

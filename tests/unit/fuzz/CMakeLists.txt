@@ -1,0 +1,28 @@
+# Everything that reads what others wrote, one program a reader: LLVMFuzzerTestOneInput() in NAME_fuzz.cpp, inputs in
+# corpus/NAME. Each build runs them by a driver of ours for some seconds; tests/campaigns/fuzz by libFuzzer, for as long as one wants.
+if(QUADRILLE_SANITIZE MATCHES fuzzer)
+  add_library(fuzz_driver INTERFACE)
+  target_link_options(fuzz_driver INTERFACE -fsanitize=fuzzer)
+else()
+  quadrille_library(fuzz_driver SOURCES driver.cpp mutate.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tests)
+  add_library(fuzz_driver ALIAS quadrille_fuzz_driver)
+endif()
+
+function(quadrille_fuzz name)
+  quadrille_program(${name}_fuzz SOURCES ${name}_fuzz.cpp DEPS fuzz_driver quadrille::contract ${ARGN})
+  target_include_directories(${name}_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/tests)
+  if(NOT QUADRILLE_SANITIZE MATCHES fuzzer)
+    add_test(NAME Fuzz.${name} COMMAND ${name}_fuzz ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} 2)
+    set_tests_properties(Fuzz.${name} PROPERTIES TIMEOUT 60 LABELS unit)
+  endif()
+endfunction()
+
+quadrille_fuzz(archive quadrille::archive)
+quadrille_fuzz(case quadrille::casefile)
+quadrille_fuzz(configuration quadrille::checker quadrille::runtime)
+quadrille_fuzz(contract quadrille::checker quadrille::export quadrille::graph quadrille::report)
+quadrille_fuzz(edge quadrille::memory quadrille::runtime quadrille::shop_order)
+quadrille_fuzz(envelope quadrille::core)
+quadrille_fuzz(event quadrille::memory quadrille::replay quadrille::runtime quadrille::shop_payment)
+quadrille_fuzz(pgoutput quadrille::postgres)
+quadrille_fuzz(traffic quadrille::traffic)

@@ -1,0 +1,334 @@
+// Steps that fail after a call has been answered, and what operators then do.
+#include "support/patterns/outside_calls.hpp"
+
+#include <gmock/gmock.h>
+
+namespace patterns {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
+
+class FailingCallers : public OutsideCalls {
+ protected:
+  int confirm() { return send("Confirm", make<fair::ConfirmVisit>("id: 'a' comes: true"), "yes").status; }
+  /// A call that the provider does not accept while `problem_` is set.
+  void send_receipt(Step& step) const {
+    static_cast<void>(step.outside(
+        "receipt", [&](const std::string&) { return problem_ ? throw Error(*problem_, "not accepted") : true; }));
+  }
+  std::optional<Disposition> problem_;
+};
+
+TEST_F(FailingCallers, TheChargeOfACommandThatGivesUpIsListedUntilItIsSentAgain) {
+  order();
+  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
+  EXPECT_EQ(confirm(), 503);
+  EXPECT_THAT(unknown(), SizeIs(1));
+  service_.after_confirm = [](Step&) {};
+  EXPECT_EQ(confirm(), 201);
+  EXPECT_THAT(unknown(), IsEmpty());
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents);
+}
+
+TEST_F(FailingCallers, TheChargeOfACommandThatKeepsFailingOutlivesItsSaga) {
+  order();
+  service_.after_confirm = [](Step&) { throw Error(Disposition::retry, "the cache is down"); };
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(24h);
+  EXPECT_EQ(count("Refunded"), 1U);
+  ASSERT_THAT(unknown(), SizeIs(1));
+  EXPECT_EQ(unknown().at(0).request, "deposit of a");
+}
+
+TEST_F(FailingCallers, ATimerWaitsForAPivotWhoseChargeIsAnswered) {
+  order();
+  problem_ = Disposition::retry;
+  service_.after_confirm = [&](Step& step) { send_receipt(step); };
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(20min);
+  problem_.reset();
+  world_.advance(24h);
+  EXPECT_EQ(count("Confirmed"), 1U);
+  EXPECT_EQ(count("Expired"), 0U);
+}
+
+TEST_F(FailingCallers, ACompensationGetsNoStaleAnswer) {
+  int runs = 0;
+  unanswered_ = "ticket";
+  service_.instead_of_pay = [&](Step& step) {
+    const auto charge = [&](const std::string& key) { return ++runs > 1 && provider_.charge(key, "ticket", 1900); };
+    try {
+      if (!step.outside("ticket", charge)) throw NotYet("not captured yet");
+    } catch (const Unknown&) {
+      EXPECT_EQ(runs, 2);
+    }
+  };
+  order();
+  world_.advance(1h);
+  EXPECT_THAT(provider_.ledger(), ::testing::Contains(::testing::Field(&FakeProvider::Entry::reversals, 1)));
+}
+
+TEST_F(FailingCallers, TheProviderDoesNotOverruleAnOperator) {
+  unanswered_ = "ticket";
+  service_.instead_of_pay = [&](Step& step) {
+    if (!service_.ask(step, "charge", "ticket", 1900)) throw NotYet("no funds");
+  };
+  order();
+  world_.advance(1min);
+  unanswered_.clear();
+  EXPECT_TRUE(settle(unknown().at(0).key(), "0"));
+  EXPECT_EQ(count("Paid"), 0U);
+}
+
+TEST_F(FailingCallers, AFreshAnswerAfterARefusalIsKept) {
+  int runs = 0;
+  unanswered_ = "receipt";
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "ticket", 1900);
+    if (++runs == 1) throw NotYet("once");
+    service_.ask(step, "send", "receipt");
+  };
+  order();
+  world_.advance(3h);
+  EXPECT_THAT(keys_["ticket of a"], SizeIs(2));
+}
+
+TEST_F(FailingCallers, AnEditDoesNotPassOffAnOldChargeAsANewOne) {
+  problem_ = Disposition::park;
+  service_.instead_of_pay = [&](Step& step) {
+    const std::int64_t cents = 100 + 100 * static_cast<std::int64_t>(service_.seats);
+    service_.ask(step, "charge", "ticket for " + std::to_string(cents), cents);
+    send_receipt(step);
+  };
+  order();
+  problem_.reset();
+  ASSERT_TRUE(acts().retry(stuck().message_id, [](const WaitingMessage&) {
+    return make<fair::Ordered>("id: 'a' seats: 4").SerializeAsString();
+  }));
+  world_.advance(1min);
+  EXPECT_THAT(stuck().reason, HasSubstr("the edit changes the call " + saga_ + ":Pay:do"));
+  provider_.reverse("by hand", saga_ + ":Pay:do");
+  EXPECT_TRUE(settle(saga_ + ":Pay:do", std::nullopt));
+  EXPECT_EQ(count("Paid"), 1U);
+  EXPECT_EQ(provider_.balance(), 500);
+}
+
+TEST_F(FailingCallers, ADiscardedMessageLeavesItsChargeListed) {
+  problem_ = Disposition::park;
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "ticket", 1900);
+    send_receipt(step);
+  };
+  order();
+  EXPECT_TRUE(acts().discard(stuck().message_id));
+  EXPECT_THAT(unknown(), ::testing::Contains(::testing::Field(&CallRecord::request, "ticket of a")));
+}
+
+TEST_F(FailingCallers, ADismissedCallDoesNotPushItsSuccessorOntoAnotherKey) {
+  std::int64_t cents = 100;  // a price that a new deployment corrects
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "ticket for " + std::to_string(cents), cents);
+    service_.ask(step, "charge", "fee", 30);
+    if (cents == 100) throw Error(Disposition::park, "wrong total");
+  };
+  order();
+  cents = 500;
+  provider_.reverse("by hand", saga_ + ":Pay:do");
+  EXPECT_TRUE(settle(saga_ + ":Pay:do", std::nullopt));
+  EXPECT_EQ(count("Paid"), 1U);
+  EXPECT_EQ(provider_.balance(), 530);
+}
+
+TEST_F(FailingCallers, AResentCommandGetsTheAnswerOfTheOperator) {
+  order();
+  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
+  EXPECT_EQ(confirm(), 503);
+  const auto key = unknown().at(0).key();
+  provider_.reverse("by hand", key);
+  EXPECT_TRUE(settle(key, "0"));
+  service_.after_confirm = [](Step&) {};
+  EXPECT_EQ(confirm(), 201);
+  EXPECT_EQ(count("Confirmed"), 0U) << "the deposit was given back";
+}
+
+TEST_F(FailingCallers, ATimerWaitsForAPivotThatAnOperatorHasAnswered) {
+  order();
+  unanswered_ = "deposit";
+  problem_ = Disposition::retry;
+  service_.after_confirm = [&](Step& step) { send_receipt(step); };
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(20min);
+  EXPECT_TRUE(settle(unknown().at(0).key(), "1"));
+  problem_.reset();
+  world_.advance(24h);
+  EXPECT_EQ(count("Expired"), 0U);
+  EXPECT_EQ(count("Confirmed"), 1U);
+}
+
+TEST_F(FailingCallers, ATimerWithAnOpenCallWaitsForThePivot) {
+  order();
+  unanswered_ = "reminder";
+  world_.advance(901s);
+  provider_.inject([](const std::string&, const std::string& request) {
+    return request.starts_with("deposit") ? FakeProvider::Fault::lose_answer : FakeProvider::Fault::none;
+  });
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(10min);
+  provider_.inject({});
+  world_.advance(24h);
+  EXPECT_EQ(count("Expired"), 0U);
+}
+
+TEST_F(FailingCallers, ADiscardAfterAnOperatorsAnswerLeavesTheChargeListed) {
+  unanswered_ = "ticket";
+  problem_ = Disposition::park;
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "ticket", 1900);
+    send_receipt(step);
+  };
+  order();
+  EXPECT_TRUE(settle(unknown().at(0).key(), "1"));
+  EXPECT_TRUE(acts().discard(stuck().message_id));
+  world_.advance(1h);
+  EXPECT_THAT(unknown(), ::testing::Contains(::testing::Field(&CallRecord::request, "ticket of a")));
+}
+
+TEST_F(FailingCallers, ACommandThatGaveUpKeepsItsChargeListedAfterAResendThatIsNotAccepted) {
+  order();
+  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
+  EXPECT_EQ(confirm(), 503);
+  provider_.inject(
+      [](const std::string&, const std::string&) -> FakeProvider::Fault { throw Error(Disposition::retry, "429"); });
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(1h);
+  EXPECT_THAT(unknown(), SizeIs(1));
+}
+
+TEST_F(FailingCallers, ACommandThatDeclinesWithAnErrorListsNothing) {
+  order();
+  service_.after_confirm = [](Step&) { throw Error(Disposition::park, "the card was declined"); };
+  EXPECT_EQ(confirm(), 422);
+  EXPECT_THAT(unknown(), IsEmpty());
+}
+
+TEST_F(FailingCallers, ADifferentRequestAfterADismissalGetsANewKey) {
+  order();
+  std::int64_t cents = 100;
+  service_.after_confirm = [&](Step& step) {
+    service_.ask(step, "charge", "fee " + std::to_string(cents), cents);
+    if (cents == 100) throw NotYet("the capture is pending");
+  };
+  EXPECT_EQ(confirm(), 503);
+  const auto key = keys_["fee 100 of a"].at(0);
+  provider_.reverse("by hand", key);
+  EXPECT_TRUE(settle(key, std::nullopt));
+  cents = 500;
+  EXPECT_EQ(confirm(), 201);
+  EXPECT_NE(keys_["fee 500 of a"].at(0), key);
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents + 500) << unknown().size() << " listed";
+}
+
+TEST_F(FailingCallers, ACommandDeclinesOnAnOperatorsAnswer) {
+  order();
+  bool pending = true;
+  service_.after_confirm = [&](Step& step) {
+    if (!service_.ask(step, "charge", "fee", 100)) throw Error(Disposition::park, "the card was declined");
+    if (pending) throw NotYet("the capture is pending");
+  };
+  const auto ask = [&] { return send("Confirm", make<fair::ConfirmVisit>("id: 'a' comes: false"), "no").status; };
+  EXPECT_EQ(ask(), 503);
+  const auto key = unknown().at(0).key();
+  provider_.reverse("by hand", key);
+  EXPECT_TRUE(settle(key, "0"));
+  pending = false;
+  EXPECT_EQ(ask(), 422);
+  world_.advance(24h);
+  EXPECT_EQ(count("Expired"), 1U) << unknown().size() << " listed";
+}
+
+TEST_F(FailingCallers, AReplacementOfADismissedCallKeepsItsKeyInAResend) {
+  order();
+  std::int64_t cents = 100;
+  bool pending = true;
+  unanswered_ = "fee 100";
+  service_.after_confirm = [&](Step& step) {
+    service_.ask(step, "charge", "fee " + std::to_string(cents), cents);
+    if (pending) throw NotYet("the capture is pending");
+  };
+  EXPECT_EQ(confirm(), 503);
+  const auto key = keys_["fee 100 of a"].at(0);
+  provider_.reverse("by hand", key);
+  cents = 500;
+  EXPECT_TRUE(settle(key, std::nullopt));
+  pending = false;
+  EXPECT_EQ(confirm(), 201);
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents + 500) << unknown().size() << " listed";
+}
+
+TEST_F(FailingCallers, AResendWithOtherCallsDoesNotChargeAgain) {
+  order();
+  bool first = true;
+  service_.after_confirm = [&](Step& step) {
+    if (!first) service_.ask(step, "send", "notice");  // stands for a state that has changed
+    service_.ask(step, "charge", "fee", 100);
+    if (first) throw NotYet("the capture is pending");
+  };
+  EXPECT_EQ(confirm(), 503);
+  first = false;
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(1h);
+  EXPECT_EQ(count("StepStuck"), 1U);
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents + 100) << unknown().size() << " listed";
+}
+
+TEST_F(FailingCallers, AnUnknownReplacementOfADismissedCallIsRepeated) {
+  order();
+  std::int64_t cents = 100;
+  service_.after_confirm = [&](Step& step) {
+    service_.ask(step, "charge", "fee " + std::to_string(cents), cents);
+    if (cents == 100) throw NotYet("the capture is pending");
+  };
+  const auto withdraw = [&] { return send("Confirm", make<fair::ConfirmVisit>("id: 'a'"), "no").status; };
+  EXPECT_EQ(withdraw(), 503);
+  EXPECT_TRUE(settle(unknown().at(0).key(), std::nullopt));
+  cents = 500;
+  unanswered_ = "fee 500";
+  EXPECT_EQ(withdraw(), 503);
+  unanswered_.clear();
+  world_.advance(1h);
+  EXPECT_EQ(count("Withdrawn"), 1U);
+}
+
+TEST_F(FailingCallers, AResendThatFailsAfterAnOperatorsAnswerIsNotForgotten) {
+  order();
+  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
+  EXPECT_EQ(confirm(), 503);
+  EXPECT_TRUE(settle(unknown().at(0).key(), "1"));
+  EXPECT_EQ(confirm(), 503);
+  service_.after_confirm = [](Step&) {};
+  world_.advance(24h);
+  EXPECT_EQ(count("Confirmed"), 1U);
+}
+
+TEST_F(FailingCallers, AResendWithOtherCallsDoesNotRepeatOneThatAnOperatorHasAnswered) {
+  order();
+  bool first = true;
+  service_.after_confirm = [&](Step& step) {
+    if (!first) service_.ask(step, "send", "notice");  // stands for a state that has changed
+    service_.ask(step, "charge", "fee", 100);
+    if (first) throw NotYet("the capture is pending");
+  };
+  EXPECT_EQ(confirm(), 503);
+  for (const auto& call : unknown()) EXPECT_TRUE(settle(call.key(), "1"));
+  first = false;
+  EXPECT_EQ(confirm(), 503);
+  world_.advance(1h);
+  EXPECT_EQ(count("StepStuck"), 1U);
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents + 100);
+}
+
+}  // namespace
+}  // namespace patterns
