@@ -1,9 +1,7 @@
 #pragma once
 
 #include "memory/tables.hpp"
-#include "ports/store.hpp"
-
-#include <cstdint>
+#include "ports/inbox.hpp"
 
 namespace quadrille::memory {
 
@@ -11,43 +9,10 @@ class MemoryInbox final : public Inbox {
  public:
   explicit MemoryInbox(Tables& tables) : tables_(tables) {}
   [[nodiscard]] std::vector<bool> claim(std::string_view consumer, std::span<const Key> keys) override;
-  [[nodiscard]] std::map<StreamName, std::uint64_t> applied(std::string_view consumer,
-                                                            std::span<const StreamName> streams) override;
-  void set_applied(std::string_view consumer, const std::map<StreamName, std::uint64_t>& versions) override;
-  [[nodiscard]] std::map<StreamName, std::uint64_t> waiting_streams(std::string_view consumer,
-                                                                    std::span<const StreamName> streams,
-                                                                    std::span<const std::string> reacts) override;
-  void put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) override;
-  [[nodiscard]] std::vector<WaitingMessage> take_due(std::string_view consumer, TimePoint now, std::size_t limit,
-                                                     std::span<const std::string> reacts,
-                                                     const Skipped& skipped) override;
-  [[nodiscard]] std::vector<WaitingMessage> following(std::string_view consumer,
-                                                      const std::map<StreamName, std::uint64_t>& versions,
-                                                      std::size_t limit) override;
-  void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) override;
-  [[nodiscard]] std::vector<WaitingMessage> look(std::string_view consumer, const Filter& filter,
-                                                 std::size_t limit) override;
   [[nodiscard]] std::set<std::string> claimed(std::string_view consumer,
                                               std::span<const std::string> message_ids) override;
-  [[nodiscard]] std::optional<WaitingMessage> find_waiting(std::string_view consumer,
-                                                           std::string_view message_id) override;
-  [[nodiscard]] std::optional<std::uint64_t> oldest_waiting(std::string_view consumer,
-                                                            const StreamName& stream) override;
-  [[nodiscard]] std::set<std::string> passed_items(std::string_view consumer, const StreamName& stream) override;
-  [[nodiscard]] std::map<std::string, std::string> note_durables(
-      const std::map<std::string, std::string>& made) override;
-  void note_version(std::string_view consumer, std::string_view fingerprint,
-                    std::span<const std::string> types) override;
-  [[nodiscard]] std::set<std::string> newer_types(std::string_view consumer, std::string_view fingerprint) override;
-  [[nodiscard]] std::vector<Count> count_waiting(std::string_view consumer, std::uint64_t most) override;
-
-  /// No older one of its stream waits, of what this version `reacts` to.
-  [[nodiscard]] bool is_head(const std::string& consumer, const WaitingMessage& message,
-                             std::span<const std::string> reacts = {}) const;
 
  private:
-  [[nodiscard]] bool is_next(const std::string& consumer, const WaitingMessage& message) const;
-
   Tables& tables_;
 };
 

@@ -1,10 +1,13 @@
 #include "memory/memory_store.hpp"
 
+#include "memory/memory_applied_versions.hpp"
 #include "memory/memory_calls.hpp"
 #include "memory/memory_deadlines.hpp"
+#include "memory/memory_deployments.hpp"
 #include "memory/memory_inbox.hpp"
 #include "memory/memory_keys.hpp"
 #include "memory/memory_leases.hpp"
+#include "memory/memory_pending_messages.hpp"
 #include "memory/memory_quantities.hpp"
 #include "memory/memory_sagas.hpp"
 #include "memory/tables.hpp"
@@ -160,6 +163,9 @@ class MemoryTransaction final : public Transaction {
   EventLog& events() override { return events_; }
   Outbox& outbox() override { return outbox_; }
   Inbox& inbox() override { return inbox_; }
+  AppliedVersions& versions() override { return versions_; }
+  Deployments& deployments() override { return deployments_; }
+  PendingMessages& pending() override { return pending_; }
   Deadlines& deadlines() override { return deadlines_; }
   Quantities& quantities() override { return quantities_; }
   Leases& leases() override { return leases_; }
@@ -194,6 +200,9 @@ class MemoryTransaction final : public Transaction {
   MemoryEventLog events_{tables_, now_};
   MemoryOutbox outbox_{tables_};
   MemoryInbox inbox_{tables_};
+  MemoryAppliedVersions versions_{tables_};
+  MemoryDeployments deployments_{tables_};
+  MemoryPendingMessages pending_{tables_};
   MemoryDeadlines deadlines_{tables_};
   MemoryQuantities quantities_{tables_};
   MemoryLeases leases_{tables_, now_};
@@ -239,17 +248,18 @@ std::optional<TimePoint> MemoryStore::next_timer() {
 
 std::optional<TimePoint> MemoryStore::next_waiting() {
   const std::scoped_lock alone(one_transaction_);
-  const MemoryInbox inbox(*tables_);
+  const MemoryPendingMessages pending(*tables_);
   std::optional<TimePoint> next;
   for (const auto& [place, message] : *tables_->waiting)
-    if (message.state != Waiting::parked && inbox.is_head(place.first, message))
+    if (message.state != Waiting::parked && pending.is_head(place.first, message))
       next = std::min(next.value_or(message.due_at), message.due_at);
   return next;
 }
 
 bool MemoryStore::has_waiting_due(std::string_view consumer, std::span<const std::string> reacts) {
   const std::scoped_lock alone(one_transaction_);
-  return !tables_->waiting->empty() && !MemoryInbox(*tables_).take_due(consumer, clock_.now(), 1, reacts, {}).empty();
+  return !tables_->waiting->empty() &&
+         !MemoryPendingMessages(*tables_).take_due(consumer, clock_.now(), 1, reacts, {}).empty();
 }
 
 void MemoryStore::ring() {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "ports/store.hpp"
+#include "ports/pending_messages.hpp"
 #include "quadrille/error.hpp"
 
 #include <array>

@@ -32,8 +32,8 @@ BatchStart Transaction::start_batch(const BatchStart::Question& question) {
   BatchStart start{.leases_held = leases().verify(question.leases, question.owner)};
   if (!start.leases_held) return start;
   start.claimed = inbox().claim(question.consumer, question.keys);
-  start.applied = inbox().applied(question.consumer, question.heard);
-  start.waiting = inbox().waiting_streams(question.consumer, question.heard, question.reacts);
+  start.applied = versions().applied(question.consumer, question.heard);
+  start.waiting = pending().waiting_streams(question.consumer, question.heard, question.reacts);
   start.histories = events().load_rest(question.aggregates, question.shape);
   start.calls = calls().of_jobs(question.keys_of_calls, question.commands);
   return start;

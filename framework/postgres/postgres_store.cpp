@@ -3,13 +3,16 @@
 #include "core/backoff.hpp"
 #include "core/redact.hpp"
 #include "core/time_text.hpp"
+#include "postgres/applied_versions.hpp"
 #include "postgres/batch_start.hpp"
 #include "postgres/bell.hpp"
 #include "postgres/calls.hpp"
 #include "postgres/coordination.hpp"
+#include "postgres/deployments.hpp"
 #include "postgres/event_log.hpp"
 #include "postgres/housekeeping.hpp"
 #include "postgres/inbox.hpp"
+#include "postgres/pending_messages.hpp"
 #include "postgres/pool.hpp"
 #include "postgres/postgres_history.hpp"
 #include "postgres/session.hpp"
@@ -53,6 +56,9 @@ class PostgresTransaction final : public Transaction {
   EventLog& events() override { return events_; }
   Outbox& outbox() override { return outbox_; }
   Inbox& inbox() override { return inbox_; }
+  AppliedVersions& versions() override { return versions_; }
+  Deployments& deployments() override { return deployments_; }
+  PendingMessages& pending() override { return pending_; }
   Deadlines& deadlines() override { return deadlines_; }
   Quantities& quantities() override { return quantities_; }
   Leases& leases() override { return leases_; }
@@ -84,6 +90,9 @@ class PostgresTransaction final : public Transaction {
   PostgresEventLog events_{session_};
   PostgresOutbox outbox_{session_};
   PostgresInbox inbox_{session_};
+  PostgresAppliedVersions versions_{session_};
+  PostgresDeployments deployments_{session_};
+  PostgresPendingMessages pending_{session_};
   PostgresDeadlines deadlines_{session_};
   PostgresQuantities quantities_{session_};
   PostgresLeases leases_{session_};

@@ -1,7 +1,7 @@
-// The waiting room of PostgresInbox.
+// Implements pending_messages.hpp on the table quadrille.waiting.
 #include "postgres/array_text.hpp"
 #include "postgres/batch_start.hpp"
-#include "postgres/inbox.hpp"
+#include "postgres/pending_messages.hpp"
 
 #include <algorithm>
 #include <array>
@@ -217,14 +217,14 @@ Command ask_waiting_streams(std::string_view consumer, std::span<const StreamNam
   return {.statement = &find_streams, .parameters = std::move(parameters)};
 }
 
-std::map<StreamName, std::uint64_t> PostgresInbox::waiting_streams(std::string_view consumer,
-                                                                   std::span<const StreamName> streams,
-                                                                   std::span<const std::string> reacts) {
+std::map<StreamName, std::uint64_t> PostgresPendingMessages::waiting_streams(std::string_view consumer,
+                                                                             std::span<const StreamName> streams,
+                                                                             std::span<const std::string> reacts) {
   if (streams.empty()) return {};
   return read_applied(session_.run(ask_waiting_streams(consumer, streams, reacts)));
 }
 
-void PostgresInbox::put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
+void PostgresPendingMessages::put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
   std::array<ArrayText, 21> columns;
   std::map<StreamName, std::uint64_t> last_items;
   for (const auto& message : messages) {
@@ -256,8 +256,9 @@ void PostgresInbox::put_waiting(std::string_view consumer, std::span<const Waiti
     session_.later(wake_after_item, {std::string(consumer), stream.category, stream.key, std::to_string(version)});
 }
 
-std::vector<WaitingMessage> PostgresInbox::take_due(std::string_view consumer, TimePoint now, std::size_t limit,
-                                                    std::span<const std::string> reacts, const Skipped& skipped) {
+std::vector<WaitingMessage> PostgresPendingMessages::take_due(std::string_view consumer, TimePoint now,
+                                                              std::size_t limit, std::span<const std::string> reacts,
+                                                              const Skipped& skipped) {
   const ParameterList parameters{std::string(consumer),   micros(now),
                                  std::to_string(limit),   array_of(reacts),
                                  array_of(skipped.steps), array_of(skipped.message_ids)};
@@ -276,9 +277,9 @@ std::vector<WaitingMessage> PostgresInbox::take_due(std::string_view consumer, T
   return due;
 }
 
-std::vector<WaitingMessage> PostgresInbox::following(std::string_view consumer,
-                                                     const std::map<StreamName, std::uint64_t>& versions,
-                                                     std::size_t limit) {
+std::vector<WaitingMessage> PostgresPendingMessages::following(std::string_view consumer,
+                                                               const std::map<StreamName, std::uint64_t>& versions,
+                                                               std::size_t limit) {
   std::array<ArrayText, 3> columns;
   for (const auto& [stream, version] : versions) add_place(columns, {stream, version});
   ParameterList parameters{std::string(consumer)};
@@ -287,11 +288,12 @@ std::vector<WaitingMessage> PostgresInbox::following(std::string_view consumer,
   return to_waiting(session_.run(find_following, std::move(parameters)));
 }
 
-void PostgresInbox::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {
+void PostgresPendingMessages::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {
   for (const auto& id : message_ids) session_.later(remove, {std::string(consumer), id});
 }
 
-std::vector<WaitingMessage> PostgresInbox::look(std::string_view consumer, const Filter& filter, std::size_t limit) {
+std::vector<WaitingMessage> PostgresPendingMessages::look(std::string_view consumer, const Filter& filter,
+                                                          std::size_t limit) {
   const auto reason_class = filter.reason_class ? static_cast<int>(*filter.reason_class) : 0;
   return to_waiting(session_.run(
       look_around,
@@ -299,26 +301,29 @@ std::vector<WaitingMessage> PostgresInbox::look(std::string_view consumer, const
        filter.stuck ? "true" : "false", std::to_string(limit), micros(filter.after.first), filter.after.second}));
 }
 
-std::optional<WaitingMessage> PostgresInbox::find_waiting(std::string_view consumer, std::string_view message_id) {
+std::optional<WaitingMessage> PostgresPendingMessages::find_waiting(std::string_view consumer,
+                                                                    std::string_view message_id) {
   auto found = to_waiting(session_.run(find_one, {std::string(consumer), std::string(message_id)}));
   if (found.empty()) return std::nullopt;
   return std::move(found.front());
 }
 
-std::optional<std::uint64_t> PostgresInbox::oldest_waiting(std::string_view consumer, const StreamName& stream) {
+std::optional<std::uint64_t> PostgresPendingMessages::oldest_waiting(std::string_view consumer,
+                                                                     const StreamName& stream) {
   const auto rows = session_.run(find_oldest, {std::string(consumer), stream.category, stream.key});
   if (rows.is_null(0, 0)) return std::nullopt;
   return rows.count(0, 0);
 }
 
-std::set<std::string> PostgresInbox::passed_items(std::string_view consumer, const StreamName& stream) {
+std::set<std::string> PostgresPendingMessages::passed_items(std::string_view consumer, const StreamName& stream) {
   const auto rows = session_.run(find_items, {std::string(consumer), stream.category, stream.key});
   std::set<std::string> items;
   for (std::size_t i = 0; i < rows.size(); ++i) items.insert(rows.text(i, 0));
   return items;
 }
 
-std::vector<Inbox::Count> PostgresInbox::count_waiting(std::string_view consumer, std::uint64_t most) {
+std::vector<PendingMessages::Count> PostgresPendingMessages::count_waiting(std::string_view consumer,
+                                                                           std::uint64_t most) {
   const auto rows = session_.run(count, {std::string(consumer), std::to_string(most)});
   std::vector<Count> counts;
   for (std::size_t i = 0; i < rows.size(); ++i)

@@ -164,7 +164,7 @@ Choreography& Choreography::retry(const std::string& participant) {
   constexpr std::size_t most = 1000;
   auto& actor = impl_->world.actor(participant);
   runtime::Acts acts(actor.store, impl_->world.clock(), {participant, actor.role.part.fingerprint()}, a_person);
-  for (const auto& message : actor.store.begin()->inbox().look(participant, {.stuck = true}, most))
+  for (const auto& message : actor.store.begin()->pending().look(participant, {.stuck = true}, most))
     static_cast<void>(acts.retry(message.message_id));
   impl_->world.settle();
   return *this;
@@ -234,7 +234,7 @@ std::vector<std::string> Choreography::stuck(const std::string& participant) {
   constexpr std::size_t most = 1000;
   std::vector<std::string> reasons;
   const auto transaction = impl_->world.actor(participant).store.begin();
-  for (const auto& message : transaction->inbox().look(participant, {.stuck = true}, most))
+  for (const auto& message : transaction->pending().look(participant, {.stuck = true}, most))
     reasons.push_back(message.step + (message.step.empty() ? "" : ": ") + message.reason);
   return reasons;
 }

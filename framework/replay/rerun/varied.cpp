@@ -315,7 +315,7 @@ class Varied {
     for (const auto& [id, item, handled] : published_)
       if (!item->run->missing.empty())
         add(*item->run, "the recording does not contain " + item->run->missing);
-      else if (const auto message = store().begin()->inbox().find_waiting(part_.name(), id))
+      else if (const auto message = store().begin()->pending().find_waiting(part_.name(), id))
         add(*item->run, message->step.empty() ? "an older message of its stream waits" : message->reason);
     for (const auto* command : commands_) add(*command->run, "no saga waits for this command");
   }

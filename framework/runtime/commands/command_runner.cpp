@@ -75,7 +75,7 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
   JobRows rows{.transaction = transaction,
                .now = now,
                .tally = unit.tally(),
-               .gate = Gate(transaction.inbox(), context.part.name(), std::map<StreamName, std::uint64_t>(), {}),
+               .gate = Gate(transaction, context.part.name(), std::map<StreamName, std::uint64_t>(), {}),
                .responses = transaction.idempotency().find(wanted.requests),
                .calls = latest->calls().of_jobs(std::span(keys).last(1), wanted.commands)};
   rows.responses.merge(latest->idempotency().find(wanted.requests));

@@ -29,10 +29,10 @@ void check_text(const std::string& what, const std::string& text) {
 }
 
 /// Sets `queue` to where the message is.
-std::optional<WaitingMessage> find_pending(Inbox& inbox, const std::string& participant, const std::string& message_id,
-                                           std::string& queue) {
+std::optional<WaitingMessage> find_pending(PendingMessages& pending, const std::string& participant,
+                                           const std::string& message_id, std::string& queue) {
   for (const auto& name : queues_of(participant))
-    if (auto message = inbox.find_waiting(queue = name, message_id)) return message;
+    if (auto message = pending.find_waiting(queue = name, message_id)) return message;
   return std::nullopt;
 }
 
@@ -46,7 +46,7 @@ Acts::Acts(Store& store, const Clock& clock, Speaker speaker, Hand hand)
 bool Acts::retry(const std::string& message_id, const Edit& edit) {
   const auto transaction = store_.begin();
   std::string queue;
-  auto message = find_pending(transaction->inbox(), speaker_.participant, message_id, queue);
+  auto message = find_pending(transaction->pending(), speaker_.participant, message_id, queue);
   if (!message || !message->stuck) return false;
   if (edit && queue != speaker_.participant)
     throw Error(Disposition::park, "an outgoing message cannot be edited; retry it as it is, or discard it");
@@ -61,7 +61,7 @@ bool Acts::retry(const std::string& message_id, const Edit& edit) {
   message->state = Waiting::retry;
   message->attempts = 0;
   message->due_at = TimePoint{};  // now, whatever the clocks of two machines say
-  transaction->inbox().put_waiting(queue, std::span(&*message, 1));
+  transaction->pending().put_waiting(queue, std::span(&*message, 1));
   if (const auto stuck = stuck_step(*message)) say_act(*transaction, speaker_, *stuck, act, hand_, clock_.now());
   record(*transaction, act, message_id, original);
   transaction->commit();
@@ -71,21 +71,22 @@ bool Acts::retry(const std::string& message_id, const Edit& edit) {
 
 bool Acts::discard(const std::string& message_id) {
   const auto transaction = store_.begin();
-  auto& inbox = transaction->inbox();
   const auto& participant = speaker_.participant;
   std::string queue;
-  const auto message = find_pending(inbox, participant, message_id, queue);
+  const auto message = find_pending(transaction->pending(), participant, message_id, queue);
   if (!message || !message->stuck) return false;
   if (queue != participant && !copy_in(*message))
     throw Error(Disposition::park, "a recorded event cannot be discarded; let its stream accept it");
   // What was left to a newer version, its stream has passed.
   if (queue == participant && !message->stream.category.empty() && message->left_type.empty()) {
-    const auto applied = inbox.applied(participant, std::span(&message->stream, 1));  // locks the gate
-    if (inbox.oldest_waiting(participant, message->stream) != message->version) throw StillBehind(message->stream);
+    const auto applied =
+        transaction->versions().applied(participant, std::span(&message->stream, 1));  // locks the gate
+    if (transaction->pending().oldest_waiting(participant, message->stream) != message->version)
+      throw StillBehind(message->stream);
     if (!applied.contains(message->stream) || applied.at(message->stream) < message->version)
-      inbox.set_applied(participant, {{message->stream, message->version}});
+      transaction->versions().set_applied(participant, {{message->stream, message->version}});
   }
-  inbox.remove_waiting(queue, std::span(&message_id, 1));
+  transaction->pending().remove_waiting(queue, std::span(&message_id, 1));
   abandon_calls(*transaction, *message);
   if (const auto stuck = stuck_step(*message)) {
     say_act(*transaction, speaker_, *stuck, "discard", hand_, clock_.now());

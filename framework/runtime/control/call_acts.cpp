@@ -50,11 +50,12 @@ bool Acts::settle_call(const std::string& key, const std::optional<std::string>&
   call.rejections = 0;
   call.expires_at = now + call_retention_without_end;
   transaction->calls().put(std::span(&call, 1));
-  if (auto message = transaction->inbox().find_waiting(speaker_.participant, call.job); message && call.is_pending()) {
+  if (auto message = transaction->pending().find_waiting(speaker_.participant, call.job);
+      message && call.is_pending()) {
     message->state = Waiting::retry;
     message->attempts = 0;
     message->due_at = TimePoint{};
-    transaction->inbox().put_waiting(speaker_.participant, std::span(&*message, 1));
+    transaction->pending().put_waiting(speaker_.participant, std::span(&*message, 1));
   } else if (call.is_pending()) {
     transaction->deadlines().hurry(call.saga_id, call.command_hash.empty() ? call.step : resume_timer_of(call.step),
                                    now, 1);

@@ -57,7 +57,7 @@ DatabaseProbe::Result DatabaseProbe::measure() const {
     found.set_outbox_pending(outbox.entries);
     if (outbox.oldest) *found.mutable_outbox_oldest() = to_timestamp(*outbox.oldest);
     for (const auto& queue : queues_of(participant_))
-      for (const auto& count : transaction->inbox().count_waiting(queue, most_counted)) {
+      for (const auto& count : transaction->pending().count_waiting(queue, most_counted)) {
         auto& waiting = *found.add_waiting();
         waiting.set_state(static_cast<control::v1::WaitingState>(count.state));
         waiting.set_stuck(count.stuck);

@@ -36,11 +36,11 @@ bool only_rejected_events_wait(Transaction& transaction, const std::string& part
   constexpr std::size_t most = 500;
   constexpr std::chrono::seconds usual_wait{10};
   const auto entries = transaction.outbox().oldest(most);
-  Inbox::Filter filter;
+  PendingMessages::Filter filter;
   for (const auto& entry : entries) filter.message_ids.push_back(rejection_id(entry.event));
   if (entries.empty()) return true;
   std::set<std::string> reported;
-  for (const auto& row : transaction.inbox().look(export_queue(participant), filter, most))
+  for (const auto& row : transaction.pending().look(export_queue(participant), filter, most))
     reported.insert(row.message_id);
   std::set<StreamName> rejected;
   for (const auto& [position, event] : entries) {

@@ -45,11 +45,11 @@ void describe_call(const CallRecord& call, control::v1::UnknownCall& shown) {
 
 }  // namespace
 
-std::vector<WaitingMessage> Questions::look(Transaction& transaction, const Inbox::Filter& filter,
+std::vector<WaitingMessage> Questions::look(Transaction& transaction, const PendingMessages::Filter& filter,
                                             std::size_t limit) const {
   std::vector<WaitingMessage> found;
   for (const auto& queue : queues_of(participant_))
-    std::ranges::move(transaction.inbox().look(queue, filter, limit), std::back_inserter(found));
+    std::ranges::move(transaction.pending().look(queue, filter, limit), std::back_inserter(found));
   std::ranges::sort(found, {},
                     [](const auto& message) { return std::tie(message.first_failed_at, message.message_id); });
   found.resize(std::min(found.size(), limit));
@@ -68,7 +68,7 @@ control::v1::UnknownCalls Questions::unknown_calls(TimePoint now) const {
 control::v1::StuckMessages Questions::list(const control::v1::ListStuck& asked) const {
   check_text(asked.reason(), "reason");
   check_text(asked.saga_id(), "saga_id");
-  Inbox::Filter filter{.saga_id = asked.saga_id(), .reason = asked.reason(), .stuck = true};
+  PendingMessages::Filter filter{.saga_id = asked.saga_id(), .reason = asked.reason(), .stuck = true};
   if (asked.reason_class() != v1::REASON_CLASS_UNSPECIFIED)
     filter.reason_class = static_cast<ReasonClass>(asked.reason_class());
   check_text(asked.after().message_id(), "after");
@@ -121,7 +121,7 @@ void Questions::locate_events(const control::v1::Locate& asked, Transaction& tra
     recorded.set_published(place.published);
   }
   for (const auto& id : transaction.inbox().claimed(participant_, ids)) places[id].set_claimed(true);
-  for (const auto& message : transaction.inbox().look(participant_, {.message_ids = ids}, ids.size()))
+  for (const auto& message : transaction.pending().look(participant_, {.message_ids = ids}, ids.size()))
     *places[message.message_id].mutable_waiting() = summary_of(message);
   for (auto& [id, place] : places) *located.add_event() = std::move(place);
 }

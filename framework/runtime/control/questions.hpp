@@ -21,7 +21,7 @@ class Questions {
 
  private:
   /// Among the incoming and the outgoing pending messages.
-  [[nodiscard]] std::vector<WaitingMessage> look(Transaction& transaction, const Inbox::Filter& filter,
+  [[nodiscard]] std::vector<WaitingMessage> look(Transaction& transaction, const PendingMessages::Filter& filter,
                                                  std::size_t limit) const;
   void locate_events(const control::v1::Locate& asked, Transaction& transaction, control::v1::Located& located) const;
   void locate_saga(const std::string& saga_id, Transaction& transaction, control::v1::Located& located) const;

@@ -35,9 +35,8 @@ bool has_lost_its_job(const Part& part, Transaction& transaction, const CallReco
   if (step == nullptr || !call.command_hash.empty()) return false;
   if (step->start == contract::Start::timer)
     return std::ranges::count(transaction.deadlines().armed(call.saga_id, max_timers), call.job, &Deadline::id) == 0;
-  auto& inbox = transaction.inbox();
-  return !inbox.claimed(part.name(), std::span(&call.job, 1)).empty() &&
-         inbox.look(part.name(), {.message_ids = {call.job}}, 1).empty();
+  return !transaction.inbox().claimed(part.name(), std::span(&call.job, 1)).empty() &&
+         transaction.pending().look(part.name(), {.message_ids = {call.job}}, 1).empty();
 }
 
 /// Ends such calls on the job's aggregates. They stay listed as unknown, and hold nothing up.
@@ -196,7 +195,7 @@ JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, Ti
                {part.name(), part.fingerprint()},
                now,
                unit.tally(),
-               Gate(transaction.inbox(), part.name(), std::move(start.applied), std::move(start.waiting)),
+               Gate(transaction, part.name(), std::move(start.applied), std::move(start.waiting)),
                std::move(start.claimed)};
   rows.calls = std::move(start.calls);
   if (!request.timers.empty())
@@ -318,7 +317,7 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
   unit.flush_last();
   store_step_records(transaction, unit.tally());
   rows.gate.store();
-  if (!rows.new_pending.empty()) transaction.inbox().put_waiting(environment_.part.name(), rows.new_pending);
+  if (!rows.new_pending.empty()) transaction.pending().put_waiting(environment_.part.name(), rows.new_pending);
   if (!rows.new_responses.empty()) transaction.idempotency().put(rows.new_responses, response_retention);
   if (!rows.executed_commands.empty())
     transaction.idempotency().put(rows.executed_commands, executed_command_retention);

@@ -8,9 +8,12 @@
 
 namespace quadrille::runtime {
 
-Gate::Gate(Inbox& inbox, std::string consumer, std::map<StreamName, std::uint64_t> applied,
+Gate::Gate(Transaction& transaction, std::string consumer, std::map<StreamName, std::uint64_t> applied,
            std::map<StreamName, std::uint64_t> waiting)
-    : inbox_(inbox), consumer_(std::move(consumer)), applied_(std::move(applied)), waiting_(std::move(waiting)) {}
+    : transaction_(transaction),
+      consumer_(std::move(consumer)),
+      applied_(std::move(applied)),
+      waiting_(std::move(waiting)) {}
 
 Gate::Verdict Gate::judge(const StreamName& stream, std::uint64_t version) const {
   const auto applied = applied_.find(stream);
@@ -40,7 +43,7 @@ bool Gate::pass_item(const StreamName& stream, std::uint64_t version, const std:
   const auto applied = applied_.find(stream);
   if (version != (applied == applied_.end() ? 0 : applied->second) + 1) return false;
   if (judge(stream, version) == Verdict::behind) {
-    if (!items_.contains(stream)) items_[stream] = inbox_.passed_items(consumer_, stream);
+    if (!items_.contains(stream)) items_[stream] = transaction_.pending().passed_items(consumer_, stream);
     const auto& others = items_.at(stream);
     const auto name = ItemName::of(item);
     if (others.empty() ||
@@ -54,7 +57,7 @@ bool Gate::pass_item(const StreamName& stream, std::uint64_t version, const std:
 }
 
 void Gate::store() {
-  if (!moved_.empty()) inbox_.set_applied(consumer_, moved_);
+  if (!moved_.empty()) transaction_.versions().set_applied(consumer_, moved_);
   moved_.clear();
 }
 

@@ -20,7 +20,7 @@ class Gate {
   };
 
   /// Of what was read of the streams, and locked, in this transaction.
-  Gate(Inbox& inbox, std::string consumer, std::map<StreamName, std::uint64_t> applied,
+  Gate(Transaction& transaction, std::string consumer, std::map<StreamName, std::uint64_t> applied,
        std::map<StreamName, std::uint64_t> waiting);
 
   [[nodiscard]] Verdict judge(const StreamName& stream, std::uint64_t version) const;
@@ -36,7 +36,7 @@ class Gate {
   void store();
 
  private:
-  Inbox& inbox_;
+  Transaction& transaction_;
   std::string consumer_;
   std::map<StreamName, std::uint64_t> applied_;
   std::map<StreamName, std::uint64_t> waiting_;  ///< the lowest version of each

@@ -28,7 +28,7 @@ bool same_begin(const std::string& first, const std::string& other) {
 std::map<std::string, std::string> recorded_beginnings(Store& store, std::span<const std::string> consumers) {
   std::map<std::string, std::string> unknown;
   for (const auto& name : consumers) unknown[name] = "";
-  return store.begin()->inbox().note_durables(unknown);  // not committed: nothing is noted
+  return store.begin()->deployments().note_durables(unknown);  // not committed: nothing is noted
 }
 
 /// Returns the beginnings that the broker reports, which may not be all. An earlier record stays.
@@ -38,7 +38,7 @@ std::map<std::string, std::string> record_beginnings(Store& store, Broker& broke
   for (const auto& progress : broker.progress(consumers)) made[progress.name] = progress.since;
   if (made.empty()) return made;
   const auto transaction = store.begin();
-  static_cast<void>(transaction->inbox().note_durables(made));
+  static_cast<void>(transaction->deployments().note_durables(made));
   transaction->commit();
   return made;
 }
@@ -105,7 +105,7 @@ Beginning::Answer Beginning::ask(const WaitingMessage& message) {
 
 bool Beginning::made_anew(const ConsumerProgress& progress) {
   const auto transaction = store_.begin();
-  const auto first = transaction->inbox().note_durables({{progress.name, progress.since}});
+  const auto first = transaction->deployments().note_durables({{progress.name, progress.since}});
   transaction->commit();
   return !same_begin(first.at(progress.name), progress.since);
 }

@@ -130,7 +130,7 @@ void Dispatcher::follow_versions() {
   if (clock_.steady() < next_versions_) return;
   if (clock_.steady() >= next_note_) {
     const auto transaction = engine_.context().store.begin();
-    transaction->inbox().note_version(part_.name(), part_.fingerprint(), abilities());
+    transaction->deployments().note_version(part_.name(), part_.fingerprint(), abilities());
     transaction->commit();
     next_note_ = clock_.steady() + now_and_then;
   }
@@ -273,10 +273,10 @@ void Dispatcher::store_as_pending(std::span<const JobPtr> jobs) {
   JobRows rows{.transaction = *transaction,
                .now = clock_.now(),
                .tally = tally,
-               .gate = Gate(transaction->inbox(), part_.name(), std::move(start.applied), std::move(start.waiting)),
+               .gate = Gate(*transaction, part_.name(), std::move(start.applied), std::move(start.waiting)),
                .claimed = std::move(start.claimed)};
   for (const auto& job : jobs) static_cast<DeliveryJob&>(*job).defer(rows);
-  transaction->inbox().put_waiting(part_.name(), rows.new_pending);
+  transaction->pending().put_waiting(part_.name(), rows.new_pending);
   transaction->commit();
   tally.report(instruments_.metrics);
 }

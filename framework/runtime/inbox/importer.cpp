@@ -17,11 +17,11 @@ ImportResult try_import(Engine& engine, const RetryPolicy& retry, Transaction& t
   const auto now = context.clock.now();
   const Speaker speaker{context.part.name(), context.part.fingerprint()};
   try {
-    auto& inbox = transaction.inbox();
     const bool consumed = import_event(context.part, transaction, message.message, engine.settings().limits, now);
     if (const auto ability = consumed ? std::nullopt : newer_import(engine, message.message)) {
-      inbox.remove_waiting(context.part.name(), std::span(&message.message_id, 1));  // a row keeps its left_type
-      inbox.put_waiting(context.part.name(), std::vector{left_to_newer(message, *ability, now)});
+      transaction.pending().remove_waiting(context.part.name(),
+                                           std::span(&message.message_id, 1));  // a row keeps its left_type
+      transaction.pending().put_waiting(context.part.name(), std::vector{left_to_newer(message, *ability, now)});
       return ImportResult::pending;
     }
     if (message.stuck) say_resumed(transaction, speaker, message, v1::StepResumed::HANDLED, "", now);
@@ -36,7 +36,7 @@ ImportResult try_import(Engine& engine, const RetryPolicy& retry, Transaction& t
     context.log.warn((parked ? "parked: " : "retrying later: ") + shown_error(message.reason),
                      {.event = message.message_id});
     ++(parked ? tally.parked : tally.retries)[message.reason_class];
-    transaction.inbox().put_waiting(context.part.name(), std::span(&message, 1));
+    transaction.pending().put_waiting(context.part.name(), std::span(&message, 1));
     return failure.kind == Failure::Kind::left ? ImportResult::needs_other_version : ImportResult::pending;
   }
 }
@@ -46,7 +46,7 @@ ImportResult try_import(Engine& engine, const RetryPolicy& retry, Transaction& t
 Importer::Importer(Engine& engine, Broker& broker, const RetryPolicy& retry, ConsumerSpec consumer)
     : engine_(engine), broker_(broker), retry_(retry), consumer_(std::move(consumer)) {
   const auto transaction = engine.context().store.begin();
-  consumer_.since = transaction->inbox()
+  consumer_.since = transaction->deployments()
                         .note_durables({{consumer_.name, to_rfc3339(engine.context().clock.now())}})
                         .at(consumer_.name);
   transaction->commit();
@@ -106,13 +106,14 @@ void Importer::import_batch() {
 bool retry_import(Engine& engine, const RetryPolicy& retry, const std::string& message_id) {
   const auto& context = engine.context();
   const auto transaction = context.store.begin();
-  const auto message = transaction->inbox().find_waiting(context.part.name(), message_id);
+  const auto message = transaction->pending().find_waiting(context.part.name(), message_id);
   if (!message || message->state == Waiting::parked) return false;
   const bool is_left = !message->left_type.empty() && message->attempts == 0;
   if (!is_left && message->due_at > context.clock.now()) return false;
   Tally tally;
   const auto result = try_import(engine, retry, *transaction, *message, tally);
-  if (result == ImportResult::done) transaction->inbox().remove_waiting(context.part.name(), std::span(&message_id, 1));
+  if (result == ImportResult::done)
+    transaction->pending().remove_waiting(context.part.name(), std::span(&message_id, 1));
   context.publish(transaction->commit());
   tally.report(context.instruments.metrics);
   return result == ImportResult::needs_other_version;

@@ -50,7 +50,7 @@ std::vector<std::string> abilities_of(const Part& part) {
 void learn_of_newer(Engine& engine) {
   const auto& context = engine.context();
   engine.handler().know_newer(
-      context.store.begin()->inbox().newer_types(context.part.name(), context.part.fingerprint()));
+      context.store.begin()->deployments().newer_types(context.part.name(), context.part.fingerprint()));
 }
 
 std::optional<std::string> newer_import(Engine& engine, const Message& message) {
@@ -81,8 +81,8 @@ std::vector<std::string> kept_imports(Engine& engine) {
   const auto& context = engine.context();
   const auto abilities = abilities_of(context.part);
   std::multimap<std::uint64_t, std::string> by_sequence;
-  for (Inbox::Filter filter{.reason = left_reason + std::string(import_ability)};;) {
-    const auto page = context.store.begin()->inbox().look(context.part.name(), filter, page_size);
+  for (PendingMessages::Filter filter{.reason = left_reason + std::string(import_ability)};;) {
+    const auto page = context.store.begin()->pending().look(context.part.name(), filter, page_size);
     for (const auto& row : page)
       if (std::ranges::count(abilities, row.left_type) > 0) by_sequence.emplace(row.sequence, row.message_id);
     if (page.size() < page_size) break;
@@ -125,14 +125,14 @@ bool UnclaimedWork::is_needed(const WaitingMessage& message, Transaction& transa
 bool UnclaimedWork::report_messages(TimePoint now) {
   const auto& name = speaker_.participant;
   const auto limit = engine_.settings().batch;
-  auto left = context_.store.begin()->inbox().look(name, {.reason = left_reason, .after = seen_until_}, limit);
+  auto left = context_.store.begin()->pending().look(name, {.reason = left_reason, .after = seen_until_}, limit);
   std::erase_if(left, [&](const auto& row) { return now < row.first_failed_at + RetryPolicy::version_patience; });
   for (const auto& seen : left) {
     const auto transaction = context_.store.begin();
-    auto message = transaction->inbox().find_waiting(name, seen.message_id);
+    auto message = transaction->pending().find_waiting(name, seen.message_id);
     if (message && !message->stuck && message->attempts == 0 && is_needed(*message, *transaction)) {
       message->stuck = true;
-      transaction->inbox().put_waiting(name, std::span(&*message, 1));
+      transaction->pending().put_waiting(name, std::span(&*message, 1));
       say_stuck(*transaction, speaker_, *message, now);
       context_.publish(transaction->commit());
       context_.log.error("stuck: " + message->reason, {.event = message->message_id});

@@ -166,7 +166,7 @@ void DeliveryJob::request(RowRequest& rows) {
 bool DeliveryJob::admit(JobRows& rows) {
   check_command(rows);
   replaces_copy_ = state.has_attempt && rows.gate.judge(stream(), version()) == Gate::Verdict::behind &&
-                   rows.transaction.inbox().find_waiting(rows.speaker.participant, about.id);
+                   rows.transaction.pending().find_waiting(rows.speaker.participant, about.id);
   if (replaces_copy_) rows.gate.release(stream(), version());
   return (stage() == Stage::launching || is_claimed(rows)) && content_.event &&
          rows.gate.judge(event().stream, event().version) == Gate::Verdict::next && !engine_.handler().leaves(event());
@@ -189,7 +189,7 @@ WaitingMessage DeliveryJob::as_pending(TimePoint now) {
 }
 
 void DeliveryJob::record(JobRows& rows, bool admitted) {
-  if (replaces_copy_) rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  if (replaces_copy_) rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
   if (!is_claimed(rows)) {
     ++rows.tally.duplicates;
     return engine_.context().log.debug("duplicate dropped", about.log);
@@ -277,7 +277,7 @@ void PendingJob::request(RowRequest& rows) {
 }
 
 bool PendingJob::is_unchanged(JobRows& rows) const {
-  const auto row = rows.transaction.inbox().find_waiting(rows.speaker.participant, about.id);
+  const auto row = rows.transaction.pending().find_waiting(rows.speaker.participant, about.id);
   return row && row->state != Waiting::parked && row->attempts == message_.attempts && row->stuck == message_.stuck &&
          row->left_type == message_.left_type && row->item == message_.item && row->message == message_.message;
 }
@@ -298,7 +298,7 @@ bool PendingJob::admit(JobRows& rows) {
     if (verdict == Gate::Verdict::behind) finding_ = Finding::behind;
     if (verdict != (despite_gap_ ? Gate::Verdict::gap : Gate::Verdict::next)) return false;
     if (despite_gap_ &&
-        rows.transaction.inbox().oldest_waiting(rows.speaker.participant, message_.stream) != message_.version)
+        rows.transaction.pending().oldest_waiting(rows.speaker.participant, message_.stream) != message_.version)
       return false;
   }
   finding_ =
@@ -316,7 +316,7 @@ void PendingJob::decide(UnitOfWork& unit) const {
 void PendingJob::join_items_or_wait(JobRows& rows) const {
   auto message = message_;
   if (make_item(rows, message)) {
-    rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+    rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
   } else {
     if (message.state == Waiting::behind) return;
     message.state = Waiting::behind;
@@ -331,13 +331,13 @@ void PendingJob::record(JobRows& rows, bool admitted) {
   if (admitted && state.failure) {
     auto message = message_;
     if (make_item(rows, message))  // a row keeps its place in the stream
-      rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+      rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
     else if (is_ordered(message))
       rows.gate.hold_back(message.stream, message.version);
     return record_failure(rows, std::move(message), *state.failure);
   }
   if (admitted) record_command(rows);
-  rows.transaction.inbox().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
   if (finding_ == Finding::stale)
     ++rows.tally.stale;
   else if (is_ordered(message_))

@@ -17,7 +17,7 @@ bool WaitingRoom::poll() {
   for (const auto& message : due)
     if (PendingJob::is_ordered(message)) streams.push_back(message.stream);
   // A second transaction: batches lock these two tables in the opposite order.
-  auto applied = context.store.begin()->inbox().applied(name, streams);
+  auto applied = context.store.begin()->versions().applied(name, streams);
   learn_of_newer(engine_);  // a version that has only just started may have stored these
   std::ranges::stable_sort(due, {}, [](const auto& row) { return is_import(row.message) ? row.sequence : 0; });
   std::vector<JobPtr> jobs;
@@ -49,7 +49,7 @@ std::vector<WaitingMessage> WaitingRoom::take_due(const std::map<std::string, st
     ids.push_back(id);
     if (++counts[step] == PolledJobs::capacity) full_steps.push_back(step);
   }
-  return context.store.begin()->inbox().take_due(
+  return context.store.begin()->pending().take_due(
       context.part.name(), polled_.due_by(context.clock.now(), engine_.handler().newer() != nullptr),
       engine_.settings().batch, abilities_, {full_steps, ids});
 }
@@ -59,7 +59,7 @@ void WaitingRoom::add_following(std::map<StreamName, std::uint64_t> versions,
   const auto& context = engine_.context();
   const auto limit = versions.empty() ? 0 : engine_.settings().batch / versions.size() - 1;
   if (limit == 0) return;
-  auto following = context.store.begin()->inbox().following(context.part.name(), versions, limit);
+  auto following = context.store.begin()->pending().following(context.part.name(), versions, limit);
   for (auto& message : following) {
     auto& version = versions.at(message.stream);
     if (message.version != version + 1 || message.attempts > 0 || message.stuck || running.contains(message.message_id))
@@ -107,11 +107,11 @@ JobPtr WaitingRoom::after_gap(const WaitingMessage& message, bool may_begin) {
 void WaitingRoom::put_off(const WaitingMessage& message, TimePoint due_at) {
   const auto& name = engine_.context().part.name();
   const auto transaction = engine_.context().store.begin();
-  auto there = transaction->inbox().find_waiting(name, message.message_id);
+  auto there = transaction->pending().find_waiting(name, message.message_id);
   if (!there || there->state == Waiting::parked) return;
   there->state = Waiting::gap;
   there->due_at = due_at;
-  transaction->inbox().put_waiting(name, std::span(&*there, 1));
+  transaction->pending().put_waiting(name, std::span(&*there, 1));
   transaction->commit();
 }
 

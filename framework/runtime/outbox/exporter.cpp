@@ -37,7 +37,7 @@ bool Exporter::publish_due() {
   constexpr std::chrono::seconds slow_event{2};
   const auto now = clock_.now();
   const auto transaction = store_.begin();
-  auto due = transaction->inbox().take_due(queue_, now, batch);
+  auto due = transaction->pending().take_due(queue_, now, batch);
   if (due.empty()) return false;
   std::vector<std::string> event_ids;
   for (const auto& row : due) event_ids.push_back(event_id_of(row));
@@ -65,10 +65,10 @@ bool Exporter::publish_due() {
   }
   if (done.empty() && later.empty()) return false;
   for (const auto& row : done) {
-    transaction->inbox().remove_waiting(queue_, std::span(&row.message_id, 1));
+    transaction->pending().remove_waiting(queue_, std::span(&row.message_id, 1));
     if (row.stuck) say_resumed(*transaction, speaker_, row, v1::StepResumed::HANDLED, "", now);
   }
-  if (!later.empty()) transaction->inbox().put_waiting(queue_, later);
+  if (!later.empty()) transaction->pending().put_waiting(queue_, later);
   if (!transaction->commit().empty()) store_.ring();
   return !done.empty() || due.size() == batch;
 }
@@ -103,13 +103,13 @@ void Exporter::note_failure(Transaction& transaction, WaitingMessage& row, const
 void Exporter::adopt(std::span<const Outbox::Entry> entries) {
   if (!expects_work_) return;
   std::map<std::string, const Event*> events;  // by the id of their copy
-  Inbox::Filter filter;
+  PendingMessages::Filter filter;
   for (const auto& [position, event] : entries)
     if (const auto* type = part_.model().find_event(event.type); type != nullptr && !type->publish_to.empty())
       events[filter.message_ids.emplace_back(export_id(event))] = &event;
   if (events.empty()) return;
   const auto transaction = store_.begin();
-  for (const auto& row : transaction->inbox().look(queue_, filter, events.size())) events.erase(row.message_id);
+  for (const auto& row : transaction->pending().look(queue_, filter, events.size())) events.erase(row.message_id);
   if (events.empty()) return;
   std::vector<std::string> event_ids;
   for (const auto& [id, event] : events) event_ids.push_back(event->id);
@@ -124,7 +124,7 @@ void Exporter::adopt(std::span<const Outbox::Entry> entries) {
     }
   }
   if (rows.empty()) return;
-  transaction->inbox().put_waiting(queue_, rows);
+  transaction->pending().put_waiting(queue_, rows);
   transaction->commit();
 }
 
@@ -138,11 +138,11 @@ void Exporter::report_rejected(const Event& event) {
   row.stuck = true;
   log_.error(row.reason, {.saga = event.saga_id, .event = event.id, .type = event.type});
   const auto transaction = store_.begin();
-  auto& inbox = transaction->inbox();
-  if (!stuck_step(row) || inbox.find_waiting(queue_, row.message_id) ||
-      inbox.look(queue_, {.reason = "the stream of evt.", .stuck = true}, max_reports).size() == max_reports)
+  if (!stuck_step(row) || transaction->pending().find_waiting(queue_, row.message_id) ||
+      transaction->pending().look(queue_, {.reason = "the stream of evt.", .stuck = true}, max_reports).size() ==
+          max_reports)
     return;
-  inbox.put_waiting(queue_, std::span(&row, 1));
+  transaction->pending().put_waiting(queue_, std::span(&row, 1));
   say_stuck(*transaction, speaker_, row, clock_.now());
   transaction->commit();
   store_.ring();

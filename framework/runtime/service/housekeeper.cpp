@@ -73,7 +73,7 @@ void Housekeeper::sample() {
   std::map<ReasonClass, std::uint64_t> stuck;
   for (const auto reason : all_reason_classes) stuck[reason] = 0;
   for (const auto& queue : queues_of(context_.part.name()))
-    for (const auto& count : transaction->inbox().count_waiting(queue, most_counted)) {
+    for (const auto& count : transaction->pending().count_waiting(queue, most_counted)) {
       waiting[name_of(count.state)] += count.messages;
       if (count.stuck) stuck[count.reason_class] += count.messages;
     }

@@ -53,7 +53,7 @@ void watch_patience(const Part& part, Transaction& transaction, const Event& eve
   const Speaker speaker{part.name(), part.fingerprint()};
   if (!move.resumed().empty() && move.cause() != v1::SagaMove::PERSON) {  // of a person the waiting room says it
     const auto resumed = about(event, move.resumed(), now);
-    transaction.inbox().remove_waiting(part.name(), std::span(&resumed.message_id, 1));
+    transaction.pending().remove_waiting(part.name(), std::span(&resumed.message_id, 1));
     say_resumed(transaction, speaker, resumed, v1::StepResumed::HANDLED, "", now);
   }
   if (move.stuck().empty()) return;
@@ -67,7 +67,7 @@ void watch_patience(const Part& part, Transaction& transaction, const Event& eve
   stuck.by_timer = !stuck.parked;
   if (stuck.parked) {
     const auto message = parked(stuck, now);
-    transaction.inbox().put_waiting(part.name(), std::span(&message, 1));
+    transaction.pending().put_waiting(part.name(), std::span(&message, 1));
     ++tally.parked[stuck.reason_class];
   }
   say_stuck(transaction, speaker, stuck, now);

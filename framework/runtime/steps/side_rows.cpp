@@ -21,7 +21,7 @@ void SideRows::write(const Part& part, Transaction& transaction, TimePoint now) 
   if (!records.empty()) transaction.calls().put(records);
   if (!ended_sagas.empty()) transaction.calls().shorten(ended_sagas, now + call_retention);
   if (!ended_holders.empty()) transaction.quantities().shorten(ended_holders, now + for_late_compensations);
-  if (!exports.empty()) transaction.inbox().put_waiting(export_queue(part.name()), exports);
+  if (!exports.empty()) transaction.pending().put_waiting(export_queue(part.name()), exports);
 }
 
 }  // namespace quadrille::runtime

@@ -92,11 +92,11 @@ class BeginsWithNewEvents : public PaymentBench, public ::testing::WithParamInte
   }
   std::uint64_t version_applied(const StreamName& stream) {
     const auto transaction = ports_->store().begin();
-    const auto versions = transaction->inbox().applied("payment", std::span(&stream, 1));
+    const auto versions = transaction->versions().applied("payment", std::span(&stream, 1));
     return versions.contains(stream) ? versions.at(stream) : 0;
   }
   std::optional<WaitingMessage> waiting() {
-    const auto found = ports_->store().begin()->inbox().look("payment", {}, 1);
+    const auto found = ports_->store().begin()->pending().look("payment", {}, 1);
     return found.empty() ? std::nullopt : std::optional(found.front());
   }
 
@@ -127,7 +127,7 @@ TEST_P(BeginsWithNewEvents, ButNotWhileAnOlderOneIsInTheHandsOfAProcessThatIsFro
 TEST_P(BeginsWithNewEvents, AndParksALaterGapOnlyOnceTheBrokerHasNothingOlder) {
   deploy();
   auto transaction = ports_->store().begin();
-  transaction->inbox().set_applied("payment", {{stream_, 1}});
+  transaction->versions().set_applied("payment", {{stream_, 1}});
   transaction->commit();
   transaction.reset();
   send(placed("a", 2));
@@ -162,8 +162,8 @@ TEST_P(BeginsWithNewEvents, AndParksAGapThatCameThroughAStreamWithHigherSequence
                            .sequence = 1'000,
                            .message = to_message(late)};
   if (const auto transaction = ports_->store().begin()) {
-    transaction->inbox().set_applied("payment", {{stream_, 1}});
-    transaction->inbox().put_waiting("payment", std::span(&gap, 1));
+    transaction->versions().set_applied("payment", {{stream_, 1}});
+    transaction->pending().put_waiting("payment", std::span(&gap, 1));
     transaction->commit();
   }
   run();
@@ -208,7 +208,7 @@ TEST_P(BeginsWithNewEvents, AndItsConsumersAreTheSameAfterTheBrokerWasRestarted)
   send(confirmed("b", 1));
   ASSERT_TRUE(eventually([&] { return version_applied({"order", "b"}) == 1; }));
   const auto noted = [&] {  // when it began; not committed
-    return !ports_->store().begin()->inbox().note_durables({{durable_, ""}}).at(durable_).empty();
+    return !ports_->store().begin()->deployments().note_durables({{durable_, ""}}).at(durable_).empty();
   };
   ASSERT_TRUE(eventually(noted));
   loops_.reset();

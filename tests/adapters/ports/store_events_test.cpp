@@ -111,13 +111,13 @@ TEST_P(StoreContract, SaysAtTheCommitAtTheLatestThatAStreamHasMoved) {
   const auto append_last = [&](const std::vector<Event>& events) {
     commit([&](Transaction& transaction) {
       transaction.events().append_last(events);
-      transaction.inbox().set_applied("payment", {{stream_b, 1}});
+      transaction.versions().set_applied("payment", {{stream_b, 1}});
     });
   };
   EXPECT_THROW(append_last({event(stream_b, 1), event(stream_a, 1)}), VersionConflict);
   EXPECT_TRUE(history(stream_b).empty());
   const std::vector<StreamName> streams{stream_b};
-  const auto applied = [&](Transaction& transaction) { return transaction.inbox().applied("payment", streams); };
+  const auto applied = [&](Transaction& transaction) { return transaction.versions().applied("payment", streams); };
   EXPECT_TRUE(look(applied).empty()) << "what was to be done with it is undone";
   append_last({event(stream_b, 1), event(stream_a, 2)});
   EXPECT_EQ(history(stream_a).size(), 2U);

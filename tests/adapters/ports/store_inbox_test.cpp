@@ -42,8 +42,8 @@ TEST_P(StoreContract, AnswersTogetherWhatABatchHasToKnow) {
   commit([&](Transaction& transaction) {
     leases = transaction.leases().acquire(names, "one", std::chrono::minutes(10));
     static_cast<void>(transaction.inbox().claim(consumer, heard_before));
-    transaction.inbox().set_applied(consumer, {{stream_b, 2}});
-    transaction.inbox().put_waiting(consumer, std::span(&waits, 1));
+    transaction.versions().set_applied(consumer, {{stream_b, 2}});
+    transaction.pending().put_waiting(consumer, std::span(&waits, 1));
   });
   const std::vector<Inbox::Key> keys{key("new"), key("heard"), key("new")};
   const std::vector<StreamName> heard{stream_b, {"thing", "unheard"}};
@@ -71,13 +71,13 @@ TEST_P(StoreContract, KnowsWhatNewerVersionsOfAConsumerHaveStepsFor) {
   const std::vector<std::string> first{"shop.v1.Placed", "shop.v1.Paid"};
   const std::vector<std::string> second{"shop.v1.Placed", "shop.v1.Wrapped"};
   const auto note = [&](const char* fingerprint, const std::vector<std::string>& types) {
-    commit([&](Transaction& transaction) { transaction.inbox().note_version(consumer, fingerprint, types); });
+    commit([&](Transaction& transaction) { transaction.deployments().note_version(consumer, fingerprint, types); });
   };
   note("first", first);
   note("second", second);
   note("first", first);  // which still runs, and is no newer for that
   const auto newer_than = [&](const char* who, const char* fingerprint) {
-    return look([&](Transaction& transaction) { return transaction.inbox().newer_types(who, fingerprint); });
+    return look([&](Transaction& transaction) { return transaction.deployments().newer_types(who, fingerprint); });
   };
   EXPECT_EQ(newer_than(consumer, "first"), std::set<std::string>(second.begin(), second.end()));
   EXPECT_TRUE(newer_than(consumer, "second").empty()) << "what it has no step for any more concerns it no more";
@@ -97,18 +97,18 @@ TEST_P(StoreContract, GivesAClaimBackWhenItsTransactionFails) {
 
 TEST_P(StoreContract, RemembersTheNewestAppliedVersionAndNeverGoesBack) {
   const std::vector<StreamName> both{stream_a, stream_b};
-  commit([&](Transaction& transaction) { transaction.inbox().set_applied(consumer, {{stream_a, 3}}); });
-  commit([&](Transaction& transaction) { transaction.inbox().set_applied(consumer, {{stream_a, 2}}); });
-  const auto applied = look([&](Transaction& transaction) { return transaction.inbox().applied(consumer, both); });
+  commit([&](Transaction& transaction) { transaction.versions().set_applied(consumer, {{stream_a, 3}}); });
+  commit([&](Transaction& transaction) { transaction.versions().set_applied(consumer, {{stream_a, 2}}); });
+  const auto applied = look([&](Transaction& transaction) { return transaction.versions().applied(consumer, both); });
   EXPECT_EQ(applied, (std::map<StreamName, std::uint64_t>{{stream_a, 3}}));
-  EXPECT_TRUE(look([&](Transaction& transaction) { return transaction.inbox().applied("shipping", both); }).empty());
+  EXPECT_TRUE(look([&](Transaction& transaction) { return transaction.versions().applied("shipping", both); }).empty());
 }
 
 TEST_P(StoreContract, KeepsAWaitingMessageAsItCame) {
   auto put = waiting("m1", stream_a, 1, Waiting::retry, now);
   put.sequence = 17;
-  commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, std::span(&put, 1)); });
-  const auto due = look([&](Transaction& transaction) { return transaction.inbox().take_due(consumer, now, 10); });
+  commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, std::span(&put, 1)); });
+  const auto due = look([&](Transaction& transaction) { return transaction.pending().take_due(consumer, now, 10); });
   ASSERT_EQ(due.size(), 1U);
   EXPECT_EQ(due[0].message, put.message);
   EXPECT_EQ(due[0].message_id, "m1");
@@ -122,7 +122,7 @@ TEST_P(StoreContract, RemembersWhenEachDurableWasMadeFirst) {
   using Made = std::map<std::string, std::string>;
   const auto note = [&](const Made& made) {
     Made noted;
-    commit([&](Transaction& transaction) { noted = transaction.inbox().note_durables(made); });
+    commit([&](Transaction& transaction) { noted = transaction.deployments().note_durables(made); });
     return noted;
   };
   EXPECT_EQ(note({{"one", "on Monday"}, {"two", "on Tuesday"}}), (Made{{"one", "on Monday"}, {"two", "on Tuesday"}}));
@@ -138,7 +138,7 @@ TEST_P(StoreContract, LetsTheStepsOfPendingMessagesTakeTurns) {
   }
   for (const std::uint64_t version : {4, 2, 3})
     messages.push_back(waiting("v" + std::to_string(version), {"order", "0"}, version, Waiting::behind, now));
-  commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, messages); });
+  commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, messages); });
   using Texts = std::vector<std::string>;
   const auto ids = [](const std::vector<WaitingMessage>& found) {
     Texts all;
@@ -146,12 +146,12 @@ TEST_P(StoreContract, LetsTheStepsOfPendingMessagesTakeTurns) {
     return all;
   };
   const auto due = [&](const Texts& steps, const Texts& running) {
-    return ids(store().begin()->inbox().take_due(consumer, now, 3, {}, {steps, running}));
+    return ids(store().begin()->pending().take_due(consumer, now, 3, {}, {steps, running}));
   };
   EXPECT_EQ(due({}, {}), (Texts{"0", "5", "1"}));
   EXPECT_EQ(due({}, {"0", "5"}), (Texts{"1", "2", "3"}));
   EXPECT_EQ(due({"Mail"}, {}), Texts{"5"});
-  EXPECT_EQ(ids(store().begin()->inbox().following(consumer, {{{"order", "0"}, 1}}, 2)), (Texts{"v2", "v3"}));
+  EXPECT_EQ(ids(store().begin()->pending().following(consumer, {{{"order", "0"}, 1}}, 2)), (Texts{"v2", "v3"}));
 }
 
 TEST_P(StoreContract, HandsOutOnlyTheHeadOfAStreamAndOnlyWhenItIsDue) {
@@ -159,12 +159,12 @@ TEST_P(StoreContract, HandsOutOnlyTheHeadOfAStreamAndOnlyWhenItIsDue) {
     const std::vector<WaitingMessage> messages{waiting("a1", stream_a, 1, Waiting::retry, now + std::chrono::hours(1)),
                                                waiting("a2", stream_a, 2, Waiting::behind, now),
                                                waiting("b7", stream_b, 7, Waiting::retry, now)};
-    transaction.inbox().put_waiting(consumer, messages);
+    transaction.pending().put_waiting(consumer, messages);
   });
   const auto due_at = [&](TimePoint time) {
     std::vector<std::string> ids;
     for (const auto& message :
-         look([&](Transaction& transaction) { return transaction.inbox().take_due(consumer, time, 10); }))
+         look([&](Transaction& transaction) { return transaction.pending().take_due(consumer, time, 10); }))
       ids.push_back(message.message_id);
     return ids;
   };
@@ -172,20 +172,20 @@ TEST_P(StoreContract, HandsOutOnlyTheHeadOfAStreamAndOnlyWhenItIsDue) {
   EXPECT_EQ(due_at(now + std::chrono::hours(2)), (std::vector<std::string>{"b7", "a1"}));
   commit([&](Transaction& transaction) {
     const std::string handled = "a1";
-    transaction.inbox().remove_waiting(consumer, std::span(&handled, 1));
+    transaction.pending().remove_waiting(consumer, std::span(&handled, 1));
   });
   EXPECT_EQ(due_at(now), (std::vector<std::string>{"a2", "b7"}));
 }
 
 TEST_P(StoreContract, HandsOutAGapAsSoonAsTheVersionBeforeItWasApplied) {
   const auto put = waiting("a3", stream_a, 3, Waiting::gap, now + std::chrono::minutes(1));
-  commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, std::span(&put, 1)); });
+  commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, std::span(&put, 1)); });
   const auto due = [&] {
-    return look([&](Transaction& transaction) { return transaction.inbox().take_due(consumer, now, 10).size(); });
+    return look([&](Transaction& transaction) { return transaction.pending().take_due(consumer, now, 10).size(); });
   };
-  commit([&](Transaction& transaction) { transaction.inbox().set_applied(consumer, {{stream_a, 1}}); });
+  commit([&](Transaction& transaction) { transaction.versions().set_applied(consumer, {{stream_a, 1}}); });
   EXPECT_EQ(due(), 0U);
-  commit([&](Transaction& transaction) { transaction.inbox().set_applied(consumer, {{stream_a, 2}}); });
+  commit([&](Transaction& transaction) { transaction.versions().set_applied(consumer, {{stream_a, 2}}); });
   EXPECT_EQ(due(), 1U);
 }
 
@@ -193,13 +193,13 @@ TEST_P(StoreContract, NeverHandsOutAParkedMessageNorWhatStandsBehindIt) {
   commit([&](Transaction& transaction) {
     const std::vector<WaitingMessage> messages{waiting("a1", stream_a, 1, Waiting::parked, now),
                                                waiting("a2", stream_a, 2, Waiting::behind, now)};
-    transaction.inbox().put_waiting(consumer, messages);
+    transaction.pending().put_waiting(consumer, messages);
   });
   const std::vector<StreamName> both{stream_a, stream_b};
   EXPECT_TRUE(look([&](Transaction& transaction) {
-                return transaction.inbox().take_due(consumer, now + std::chrono::hours(99), 10);
+                return transaction.pending().take_due(consumer, now + std::chrono::hours(99), 10);
               }).empty());
-  EXPECT_EQ(look([&](Transaction& transaction) { return transaction.inbox().waiting_streams(consumer, both); }),
+  EXPECT_EQ(look([&](Transaction& transaction) { return transaction.pending().waiting_streams(consumer, both); }),
             (std::map<StreamName, std::uint64_t>{{stream_a, 1}}));
 }
 
@@ -209,10 +209,10 @@ TEST_P(StoreContract, OffersTheMessageAfterAnItemUntilItIsPutBehind) {
   item.item = "fan-out 1 key";
   const auto next = waiting("a2", stream_a, 2, Waiting::behind, now);
   const auto due_after = [&](const std::vector<WaitingMessage>& messages) {
-    commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, messages); });
+    commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, messages); });
     return look([&](Transaction& transaction) {
       std::string ids;
-      for (const auto& due : transaction.inbox().take_due(consumer, now, 10, std::span(&item.left_type, 1)))
+      for (const auto& due : transaction.pending().take_due(consumer, now, 10, std::span(&item.left_type, 1)))
         ids += due.message_id;
       return ids;
     });
@@ -225,26 +225,28 @@ TEST_P(StoreContract, KeepsThePlaceOfWhatIsLeftToNewerVersionsForThemOnly) {
   auto left = waiting("a1", stream_a, 1, Waiting::retry, now);
   left.left_type = "new.v1.Type";
   const std::vector messages{left, waiting("a2", stream_a, 2, Waiting::behind, now)};
-  commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, messages); });
+  commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, messages); });
   const std::vector<std::string> newer{"another", left.left_type};
   const auto seen = [&](const std::vector<std::string>& reacts) {
     return look([&](Transaction& transaction) {
-      const auto due = transaction.inbox().take_due(consumer, now, 10, reacts);
+      const auto due = transaction.pending().take_due(consumer, now, 10, reacts);
       return due.size() == 1 ? due.front().message_id : std::to_string(due.size()) + " are due";
     });
   };
   EXPECT_EQ(seen(newer), "a1");
   EXPECT_EQ(seen({"another"}), "a2");
-  const auto found = look([&](Transaction& transaction) { return transaction.inbox().find_waiting(consumer, "a1"); });
+  const auto found = look([&](Transaction& transaction) { return transaction.pending().find_waiting(consumer, "a1"); });
   ASSERT_TRUE(found);
   EXPECT_EQ(found->stream, stream_a);
   EXPECT_EQ(found->version, 1U);
-  EXPECT_EQ(look([&](Transaction& transaction) { return transaction.inbox().oldest_waiting(consumer, stream_a); }), 2U);
-  commit(
-      [&](Transaction& transaction) { transaction.inbox().remove_waiting(consumer, std::vector<std::string>{"a2"}); });
+  EXPECT_EQ(look([&](Transaction& transaction) { return transaction.pending().oldest_waiting(consumer, stream_a); }),
+            2U);
+  commit([&](Transaction& transaction) {
+    transaction.pending().remove_waiting(consumer, std::vector<std::string>{"a2"});
+  });
   const auto waits = [&](const std::vector<std::string>& reacts) {
     return look([&](Transaction& transaction) {
-      return !transaction.inbox().waiting_streams(consumer, std::span(&stream_a, 1), reacts).empty();
+      return !transaction.pending().waiting_streams(consumer, std::span(&stream_a, 1), reacts).empty();
     });
   };
   EXPECT_TRUE(waits(newer));
@@ -253,13 +255,13 @@ TEST_P(StoreContract, KeepsThePlaceOfWhatIsLeftToNewerVersionsForThemOnly) {
 
 TEST_P(StoreContract, ReplacesAWaitingMessageThatIsPutAgain) {
   auto message = waiting("a1", stream_a, 1, Waiting::retry, now);
-  commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, std::span(&message, 1)); });
+  commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, std::span(&message, 1)); });
   message.attempts = 5;
   message.reason = "again";
   message.message.payload = "edited";
   message.message.headers["Quadrille-Edited"] = "true";
-  commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, std::span(&message, 1)); });
-  const auto due = look([&](Transaction& transaction) { return transaction.inbox().take_due(consumer, now, 10); });
+  commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, std::span(&message, 1)); });
+  const auto due = look([&](Transaction& transaction) { return transaction.pending().take_due(consumer, now, 10); });
   ASSERT_EQ(due.size(), 1U);
   EXPECT_EQ(due[0].attempts, 5U);
   EXPECT_EQ(due[0].reason, "again");
@@ -279,30 +281,30 @@ TEST_P(StoreContract, ListsAndCountsWhatIsStuck) {
   commit([&](Transaction& transaction) {
     const std::vector<WaitingMessage> messages{parked, tried_on, waiting("a2", stream_a, 2, Waiting::behind, now),
                                                waiting("a3", stream_a, 3, Waiting::behind, now)};
-    transaction.inbox().put_waiting(consumer, messages);
+    transaction.pending().put_waiting(consumer, messages);
   });
   const auto stuck =
-      look([&](Transaction& transaction) { return transaction.inbox().look(consumer, {.stuck = true}, 10); });
+      look([&](Transaction& transaction) { return transaction.pending().look(consumer, {.stuck = true}, 10); });
   ASSERT_EQ(stuck.size(), 2U);
   EXPECT_EQ(stuck[0].message_id, "b1") << "the oldest failure first";
   EXPECT_EQ(stuck[1].reason_class, ReasonClass::contract);
   EXPECT_EQ(stuck[1].step, "Authorize");
   EXPECT_EQ(stuck[1].first_failed_at, now);
   look([&](Transaction& transaction) {
-    auto& inbox = transaction.inbox();
-    EXPECT_EQ(inbox.look(consumer, {.stuck = true}, 1).size(), 1U);
-    EXPECT_TRUE(inbox.look("shipping", {.stuck = true}, 10).empty());
-    EXPECT_EQ(inbox.oldest_waiting(consumer, stream_a), 1U);
-    EXPECT_EQ(inbox.oldest_waiting("shipping", stream_a), std::nullopt);
-    const auto found = inbox.find_waiting(consumer, "a1");
+    EXPECT_EQ(transaction.pending().look(consumer, {.stuck = true}, 1).size(), 1U);
+    EXPECT_TRUE(transaction.pending().look("shipping", {.stuck = true}, 10).empty());
+    EXPECT_EQ(transaction.pending().oldest_waiting(consumer, stream_a), 1U);
+    EXPECT_EQ(transaction.pending().oldest_waiting("shipping", stream_a), std::nullopt);
+    const auto found = transaction.pending().find_waiting(consumer, "a1");
     EXPECT_TRUE(found && found->stuck && found->message == parked.message);
-    EXPECT_FALSE(inbox.find_waiting(consumer, "a9"));
+    EXPECT_FALSE(transaction.pending().find_waiting(consumer, "a9"));
     std::map<std::pair<Waiting, bool>, std::uint64_t> counts;
-    for (const auto& count : inbox.count_waiting(consumer, 100)) counts[{count.state, count.stuck}] += count.messages;
+    for (const auto& count : transaction.pending().count_waiting(consumer, 100))
+      counts[{count.state, count.stuck}] += count.messages;
     EXPECT_EQ(counts, (std::map<std::pair<Waiting, bool>, std::uint64_t>{
                           {{Waiting::retry, true}, 1}, {{Waiting::behind, false}, 2}, {{Waiting::parked, true}, 1}}));
     std::uint64_t sum = 0;
-    for (const auto& count : inbox.count_waiting(consumer, 2)) sum += count.messages;
+    for (const auto& count : transaction.pending().count_waiting(consumer, 2)) sum += count.messages;
     EXPECT_EQ(sum, 2U) << "it never counts further than asked";
     return 0;
   });
@@ -318,13 +320,13 @@ TEST_P(StoreContract, LooksForWhatMeetsEverythingThatIsAsked) {
   second.reason_class = ReasonClass::business;
   second.message.headers["ce-sagaid"] = "saga-12";
   commit([&](Transaction& transaction) {
-    transaction.inbox().put_waiting(consumer, std::vector{first, second});
+    transaction.pending().put_waiting(consumer, std::vector{first, second});
     static_cast<void>(transaction.inbox().claim(consumer, std::vector<Inbox::Key>{{"a1", now}, {"b1", {}}}));
   });
-  const auto found = [&](const Inbox::Filter& filter) {
+  const auto found = [&](const PendingMessages::Filter& filter) {
     std::set<std::string> ids;
     look([&](Transaction& transaction) {
-      for (const auto& message : transaction.inbox().look(consumer, filter, 10)) ids.insert(message.message_id);
+      for (const auto& message : transaction.pending().look(consumer, filter, 10)) ids.insert(message.message_id);
       return 0;
     });
     return ids;
@@ -348,10 +350,10 @@ TEST_P(StoreContract, LooksForWhatMeetsEverythingThatIsAsked) {
 
 TEST_P(StoreContract, ReplacesTheBytesOfAMessageThatWaits) {
   auto message = waiting("a1", stream_a, 1, Waiting::parked, now);
-  commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, std::span(&message, 1)); });
+  commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, std::span(&message, 1)); });
   message.message.payload = std::string("edited\0\xff", 8);
-  commit([&](Transaction& transaction) { transaction.inbox().put_waiting(consumer, std::span(&message, 1)); });
-  const auto found = look([&](Transaction& transaction) { return transaction.inbox().find_waiting(consumer, "a1"); });
+  commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, std::span(&message, 1)); });
+  const auto found = look([&](Transaction& transaction) { return transaction.pending().find_waiting(consumer, "a1"); });
   ASSERT_TRUE(found);
   EXPECT_EQ(found->message, message.message);
 }

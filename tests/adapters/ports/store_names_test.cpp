@@ -20,21 +20,19 @@ TEST_P(StoreContract, KeepsHostileNamesOfStreamsSagasAndMessages) {
   waiting.version = 2;
   waiting.message = {"evt.1.test.thing.Happened", {{"ce-id", hostile}}, ""};
   commit([&](Transaction& transaction) {
-    auto& inbox = transaction.inbox();
-    EXPECT_EQ(inbox.claim("payment", keys), std::vector{true});
-    inbox.set_applied("payment", {{recorded.stream, 1}});
-    inbox.put_waiting("payment", std::span(&waiting, 1));
+    EXPECT_EQ(transaction.inbox().claim("payment", keys), std::vector{true});
+    transaction.versions().set_applied("payment", {{recorded.stream, 1}});
+    transaction.pending().put_waiting("payment", std::span(&waiting, 1));
   });
   commit([&](Transaction& transaction) {
-    auto& inbox = transaction.inbox();
-    EXPECT_EQ(inbox.claim("payment", keys), std::vector{false});
-    EXPECT_EQ(inbox.applied("payment", std::span(&recorded.stream, 1)).at(recorded.stream), 1U);
-    const auto waits = inbox.find_waiting("payment", hostile);
+    EXPECT_EQ(transaction.inbox().claim("payment", keys), std::vector{false});
+    EXPECT_EQ(transaction.versions().applied("payment", std::span(&recorded.stream, 1)).at(recorded.stream), 1U);
+    const auto waits = transaction.pending().find_waiting("payment", hostile);
     ASSERT_TRUE(waits);
     EXPECT_EQ(waits->reason, hostile);
     EXPECT_EQ(waits->message.headers.at("ce-id"), hostile);
-    EXPECT_EQ(inbox.look("payment", {.reason = hostile}, 10).size(), 1U);
-    EXPECT_TRUE(inbox.look("payment", {.reason = "'%NULL"}, 10).empty()) << "a text, no pattern";
+    EXPECT_EQ(transaction.pending().look("payment", {.reason = hostile}, 10).size(), 1U);
+    EXPECT_TRUE(transaction.pending().look("payment", {.reason = "'%NULL"}, 10).empty()) << "a text, no pattern";
   });
 }
 

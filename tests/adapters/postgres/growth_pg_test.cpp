@@ -44,7 +44,7 @@ class Growth : public ::testing::TestWithParam<Vacuumed> {
       ASSERT_TRUE(start.leases_held);
       step->events().append({support::happened(key, 1), support::happened(key, 2)});
       step->events().keep(streams.front(), {1, "state"}, "shape");
-      step->inbox().set_applied("tester", {{streams.front(), 1}});
+      step->versions().set_applied("tester", {{streams.front(), 1}});
       EXPECT_TRUE(step->quantities().add("item/" + key, 10));
       EXPECT_TRUE(step->quantities().hold("item/" + key, key, 3, now + std::chrono::hours(1)));
       const std::vector<Deadline> deadlines{
@@ -73,13 +73,13 @@ class Growth : public ::testing::TestWithParam<Vacuumed> {
                                  .version = 3,
                                  .state = Waiting::gap,
                                  .due_at = now + std::chrono::minutes(1)};
-      later->inbox().put_waiting("tester", std::vector{waits});
-      EXPECT_EQ(later->inbox().waiting_streams("tester", streams).size(), 1U);
-      EXPECT_EQ(later->inbox().oldest_waiting("tester", streams.front()), 3U);
-      EXPECT_TRUE(later->inbox().following("tester", {{streams.front(), 3}}, 10).empty());
-      EXPECT_TRUE(later->inbox().find_waiting("tester", key).has_value());
-      EXPECT_TRUE(later->inbox().take_due("tester", now, 10, std::vector<std::string>{"known"}).empty());
-      later->inbox().remove_waiting("tester", std::vector{key});
+      later->pending().put_waiting("tester", std::vector{waits});
+      EXPECT_EQ(later->pending().waiting_streams("tester", streams).size(), 1U);
+      EXPECT_EQ(later->pending().oldest_waiting("tester", streams.front()), 3U);
+      EXPECT_TRUE(later->pending().following("tester", {{streams.front(), 3}}, 10).empty());
+      EXPECT_TRUE(later->pending().find_waiting("tester", key).has_value());
+      EXPECT_TRUE(later->pending().take_due("tester", now, 10, std::vector<std::string>{"known"}).empty());
+      later->pending().remove_waiting("tester", std::vector{key});
       later->commit();
     }
     {

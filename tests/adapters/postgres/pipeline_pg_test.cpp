@@ -92,17 +92,18 @@ class Pipeline : public ::testing::Test {
 
 TEST_F(Pipeline, IsUsedAgainAfterAFailureInItsMiddle) {
   const auto before = backend();
-  const auto applied = [&] { return store_->begin()->inbox().applied("tester", streams_); };
+  const auto applied = [&] { return store_->begin()->versions().applied("tester", streams_); };
   {
     const auto transaction = store_->begin();
     append_last(*transaction, 2);
-    transaction->inbox().set_applied("tester", {{streams_[0], 2}});  // for the first time: its preparation is lost, too
+    transaction->versions().set_applied("tester",
+                                        {{streams_[0], 2}});  // for the first time: its preparation is lost, too
     EXPECT_THROW(transaction->commit(), VersionConflict);
   }
   EXPECT_TRUE(applied().empty());
   const auto transaction = store_->begin();
   append_last(*transaction, 1);
-  transaction->inbox().set_applied("tester", {{streams_[0], 1}});
+  transaction->versions().set_applied("tester", {{streams_[0], 1}});
   transaction->commit();
   EXPECT_EQ(applied().size(), 1U);
   EXPECT_EQ(recorded(), 1U);

@@ -65,7 +65,7 @@ class OutsideCalls : public ::testing::Test {
   Store& store() { return world_.actor("fair").store; }
   std::vector<CallRecord> unknown() { return runtime::unknown_calls(*store().begin(), world_.clock().now(), 10); }
   runtime::Acts acts() { return {store(), world_.clock(), {"fair", ""}, {"ada", "asked the provider"}}; }
-  WaitingMessage stuck() { return store().begin()->inbox().look("fair", {.stuck = true}, 1).at(0); }
+  WaitingMessage stuck() { return store().begin()->pending().look("fair", {.stuck = true}, 1).at(0); }
   bool settle(const std::string& key, const std::optional<std::string>& answer) {
     const bool found = acts().settle_call(key, answer);
     world_.advance(std::chrono::minutes(1));

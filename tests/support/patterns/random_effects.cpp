@@ -194,7 +194,7 @@ class EffectsTrial {
       const auto transaction = stage_.store(name).begin();
       const auto left = transaction->quantities().find("stock").value_or(Quantities::Quantity{});
       expect(left.held == 0, name + " still holds stock");
-      for (const auto& message : transaction->inbox().look(name, {}, 1))
+      for (const auto& message : transaction->pending().look(name, {}, 1))
         expect(false, name + " has a pending message: " + message.reason);
       for (const auto& call : transaction->calls().unknown(TimePoint::max(), 1))
         expect(false, name + " has the unknown call " + call.key());

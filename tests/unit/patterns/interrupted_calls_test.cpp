@@ -29,14 +29,14 @@ class InterruptedCalls : public OutsideCalls {
                               .due_at = world_.clock().now(),
                               .first_failed_at = world_.clock().now(),
                               .message = to_message(event)};
-    transaction->inbox().put_waiting("fair", std::span(&copy, 1));
+    transaction->pending().put_waiting("fair", std::span(&copy, 1));
     transaction->commit();
   }
   void expect_one_charge() {
     world_.advance(5min);
     EXPECT_EQ(count("Paid"), 1U);
     EXPECT_EQ(keys_["ticket of a"].size(), 1U);
-    EXPECT_TRUE(store().begin()->inbox().look("fair", {}, 1).empty());
+    EXPECT_TRUE(store().begin()->pending().look("fair", {}, 1).empty());
   }
 
   int runs_ = 0;
@@ -139,7 +139,7 @@ TEST_F(InterruptedCalls, AnOutageUsesUpNoAttemptsOfALaterFailure) {
   unanswered_.clear();
   world_.advance(1h);
   EXPECT_EQ(count("Paid"), 1U);
-  EXPECT_TRUE(store().begin()->inbox().look("fair", {}, 1).empty());
+  EXPECT_TRUE(store().begin()->pending().look("fair", {}, 1).empty());
 }
 
 TEST(RolledBackBatch, ItsTimerDoesNotOvertakeAPivotThatHasCalledMeanwhile) {
@@ -242,7 +242,7 @@ TEST(ClaimInABatch, DoesNotEndTheCallOfItsMessage) {
                  std::make_shared<runtime::DeliveryJob>(source, engine, retry, Delivery{.message = to_message(event)},
                                                         content, "")});
   engine.drain();
-  ASSERT_TRUE(store.begin()->inbox().find_waiting("fair", event.id));
+  ASSERT_TRUE(store.begin()->pending().find_waiting("fair", event.id));
   EXPECT_TRUE(store.begin()->calls().of_saga(event.saga_id, "Pay", "").at(0).is_pending());
 }
 
@@ -260,7 +260,7 @@ TEST(MessageForAnotherVersion, BecomesStuckAlsoAtItsLimitOfAttempts) {
   world.add(role);
   world.command(make<fair::OrderTickets>("id: 'a'"));
   world.advance(10min);
-  EXPECT_EQ(world.actor("fair").store.begin()->inbox().look("fair", {.stuck = true}, 1).size(), 1U);
+  EXPECT_EQ(world.actor("fair").store.begin()->pending().look("fair", {.stuck = true}, 1).size(), 1U);
 }
 
 }  // namespace

@@ -85,7 +85,7 @@ class RollOut {
     pass(120);
     EXPECT_THAT(unfinished(), ::testing::IsEmpty());
     for (const auto& actor : world_.actors())
-      for (const auto& message : actor->store.begin()->inbox().look(actor->role.part.name(), {}, 1))
+      for (const auto& message : actor->store.begin()->pending().look(actor->role.part.name(), {}, 1))
         ADD_FAILURE() << actor->role.part.name() << " has a pending message: " << message.reason;
     const auto stuck = sagas_with("quadrille.v1.StepStuck");
     EXPECT_EQ(stuck, sagas_with("quadrille.v1.StepResumed"));
@@ -159,7 +159,7 @@ class RollOut {
       // The saga's deadline is what shows a timer that only the newer version can run.
       for (const auto& timer : actor->store.begin()->deadlines().take_due(world_.clock().now(), 1000))
         silent.erase(timer.saga_id);
-      const auto pending = actor->store.begin()->inbox().look(actor->role.part.name(), {}, 1000);
+      const auto pending = actor->store.begin()->pending().look(actor->role.part.name(), {}, 1000);
       for (const auto& head : pending) {
         if (!head.stuck) continue;
         if (runtime::is_import(head.message)) ++reported;

@@ -59,7 +59,7 @@ class MemoryStage final : public Stage {
     for (const auto& actor : world_->actors()) {
       const auto& name = actor->role.part.name();
       runtime::Acts acts(actor->store, world_->clock(), {name, ""}, {"ada", "a long gap"});
-      const auto stuck = actor->store.begin()->inbox().look(name, {.stuck = true}, 100);
+      const auto stuck = actor->store.begin()->pending().look(name, {.stuck = true}, 100);
       for (const auto& message : stuck) static_cast<void>(acts.retry(message.message_id));
     }
     return ++rounds_ < 120;

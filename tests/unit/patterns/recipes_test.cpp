@@ -245,8 +245,8 @@ TEST(ExternalService, WhatAnOlderVersionHasKeptIsImportedBeforeNewMessages) {
   if (const auto transaction = store.begin()) {
     WaitingMessage kept{.message_id = new_uuid(), .message = bought("1")};
     kept.message.headers[runtime::import_header] = kept.message_id;
-    transaction->inbox().put_waiting("billing",
-                                     std::vector{runtime::left_to_newer(kept, imports, world.clock().now())});
+    transaction->pending().put_waiting("billing",
+                                       std::vector{runtime::left_to_newer(kept, imports, world.clock().now())});
     transaction->commit();
   }
   ASSERT_EQ(world.broker().publish(std::vector{bought("2")}).front(), Published::stored);

@@ -317,7 +317,7 @@ TEST_F(ControlTest, DiscardsUnlessAnOlderOneWaits) {
   newer.state = Waiting::parked;
   newer.stuck = true;
   const auto transaction = store_.begin();
-  transaction->inbox().put_waiting("payment", std::vector{older, newer});
+  transaction->pending().put_waiting("payment", std::vector{older, newer});
   transaction->commit();
   EXPECT_EQ(told(discard("m2")).failure().kind(), Failure::BLOCKED);
 }

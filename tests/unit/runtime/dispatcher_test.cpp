@@ -37,7 +37,7 @@ TEST_F(Delivering, WhatAConsumerDoesNotAskForIsPassedOver) {
   broker_.misdeliver(consumer_name("payment", "order", lane_of("a")));
   publish(confirmed("a", 2));  // behind it in the same lane
   ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 2; }));
-  EXPECT_FALSE(store_.begin()->inbox().find_waiting("payment", foreign.id)) << "not parked for somebody to look at";
+  EXPECT_FALSE(store_.begin()->pending().find_waiting("payment", foreign.id)) << "not parked for somebody to look at";
   EXPECT_EQ(applied({"shipment", "b"}), 0U) << "nor claimed: another version of payment may want to hear it";
 }
 
@@ -75,7 +75,7 @@ TEST_F(Delivering, WhatWaitedBehindAYoungerOneWaitsForItsOlderOneAsLong) {
   const auto third = confirmed("a", 3);
   publish(third);
   ASSERT_TRUE(eventually([&] {
-    const auto waiting = store_.begin()->inbox().find_waiting("payment", third.id);
+    const auto waiting = store_.begin()->pending().find_waiting("payment", third.id);
     return waiting && waiting->state == Waiting::gap;
   }));
   publish(confirmed("a", 2));
@@ -164,9 +164,9 @@ TEST_F(Delivering, WhatTheDatabaseNeverRecordsIsParkedWithItsStepAndReason) {
   start();
   publish(placed("bad"));
   const auto parked = [&] {
-    Inbox::Filter filter;
+    PendingMessages::Filter filter;
     filter.stuck = true;
-    return store_.begin()->inbox().look("payment", filter, 10);
+    return store_.begin()->pending().look("payment", filter, 10);
   };
   ASSERT_TRUE(eventually([&] { return !parked().empty(); }));
   EXPECT_EQ(parked().front().step, "Authorize");
@@ -186,7 +186,7 @@ TEST_F(Delivering, AnErrorIsKeptWithoutThePersonalDataInIt) {
     publish(order);
     std::string reason;
     EXPECT_TRUE(eventually([&] {
-      const auto waiting = store_.begin()->inbox().find_waiting("payment", order.id);
+      const auto waiting = store_.begin()->pending().find_waiting("payment", order.id);
       if (waiting) reason = waiting->reason;
       return waiting && waiting->state == Waiting::parked;
     }));
@@ -287,7 +287,7 @@ TEST_F(Delivering, WhatCameBySomebodyElsesSubjectIsParkedAndMovesNothing) {
   ASSERT_TRUE(eventually([&] { return recorded("good") == Names{"PaymentAuthorized"}; }));
   EXPECT_TRUE(recorded("a").empty());
   for (const auto& id : {forged.id, unknown.id}) {
-    const auto find = [&] { return store_.begin()->inbox().find_waiting("payment", id); };
+    const auto find = [&] { return store_.begin()->pending().find_waiting("payment", id); };
     ASSERT_TRUE(eventually([&] { return find().has_value(); }));
     const auto waiting = find();
     ASSERT_TRUE(waiting);

@@ -135,8 +135,8 @@ class PaymentBench : public ::testing::Test, public runtime::Stopper {
   /// A newer version of payment runs as well, which has steps for events of these types. Before start().
   void note_newer_with_steps_for(const std::vector<std::string>& types) {
     const auto transaction = store_.begin();
-    transaction->inbox().note_version("payment", part().fingerprint(), part().heard_types());
-    transaction->inbox().note_version("payment", "newer", types);
+    transaction->deployments().note_version("payment", part().fingerprint(), part().heard_types());
+    transaction->deployments().note_version("payment", "newer", types);
     transaction->commit();
   }
 
@@ -175,13 +175,13 @@ class PaymentBench : public ::testing::Test, public runtime::Stopper {
   std::uint32_t attempt_of(const std::string& key) { return events_of(key).back().attempt; }
   std::uint64_t applied(const StreamName& stream) {
     const auto transaction = store_.begin();
-    const auto versions = transaction->inbox().applied("payment", std::span(&stream, 1));
+    const auto versions = transaction->versions().applied("payment", std::span(&stream, 1));
     return versions.contains(stream) ? versions.at(stream) : 0;
   }
   /// What waits, by message id: looked at far in the future, where everything but what is parked is due.
   bool waits(const StreamName& stream) {
     const auto transaction = store_.begin();
-    return transaction->inbox().waiting_streams("payment", std::span(&stream, 1)).contains(stream);
+    return transaction->pending().waiting_streams("payment", std::span(&stream, 1)).contains(stream);
   }
 
   template <class Condition>

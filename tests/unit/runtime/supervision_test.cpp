@@ -32,7 +32,7 @@ class Supervision : public PaymentBench {
   }
   std::vector<AuditTrail::Entry> audit() { return store_.begin()->audit().newest(100); }
   runtime::Acts because(const std::string& why) { return {store_, clock_, {"payment", "c0ffee"}, {"ada", why}}; }
-  std::vector<WaitingMessage> parked() { return store_.begin()->inbox().look("payment", {.stuck = true}, 100); }
+  std::vector<WaitingMessage> parked() { return store_.begin()->pending().look("payment", {.stuck = true}, 100); }
 
   /// Steps for order "bad" fail until `mended_`.
   void fail_until_mended() {
@@ -208,7 +208,7 @@ TEST_F(Supervision, NoMessageIsDiscardedOverAnOlderOneThatWaits) {
   newer.state = Waiting::parked;
   newer.stuck = true;
   const auto transaction = store_.begin();
-  transaction->inbox().put_waiting("payment", std::vector{older, newer});
+  transaction->pending().put_waiting("payment", std::vector{older, newer});
   transaction->commit();
   EXPECT_THROW(static_cast<void>(because("why not").discard("m2")), Error);
   EXPECT_FALSE(because("why not").discard("m1")) << "it is not stuck";

@@ -17,7 +17,7 @@ TEST_F(Versions, WhatOnlyANewerVersionReactsToWaitsForItAndTheRestIsPassedOver) 
   for (const auto& event : {news, unknown, known}) publish(event);
   for (const auto* key : {"a", "b", "c"})
     ASSERT_TRUE(eventually([&] { return applied({"order", key}) == 1; })) << key << " holds back nobody";
-  const auto waiting = [&](const Event& event) { return store_.begin()->inbox().find_waiting("payment", event.id); };
+  const auto waiting = [&](const Event& event) { return store_.begin()->pending().find_waiting("payment", event.id); };
   EXPECT_FALSE(waiting(news));
   for (const auto& event : {unknown, known}) {
     ASSERT_TRUE(waiting(event)) << event.type;
@@ -35,11 +35,11 @@ TEST_F(Versions, WhatFailedInANewerVersionIsNotTakenForHandledByAnOlderOne) {
   WaitingMessage failed{.message_id = event.id, .stream = event.stream, .version = 1, .attempts = 1};
   failed.message = to_message(event);
   const auto transaction = store_.begin();
-  transaction->inbox().put_waiting("payment", std::span(&failed, 1));
+  transaction->pending().put_waiting("payment", std::span(&failed, 1));
   transaction->commit();
   start();
   ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 1; }));
-  EXPECT_TRUE(store_.begin()->inbox().find_waiting("payment", event.id));
+  EXPECT_TRUE(store_.begin()->pending().find_waiting("payment", event.id));
 }
 
 TEST_F(Versions, TheNewerOneHandlesWhatWasLeftToItBeforeWhatFollows) {
@@ -49,8 +49,8 @@ TEST_F(Versions, TheNewerOneHandlesWhatWasLeftToItBeforeWhatFollows) {
   left.due_at = clock_.now() + std::chrono::milliseconds(500);  // it has been tried, say
   left.message = to_message(first);
   const auto transaction = store_.begin();
-  transaction->inbox().put_waiting("payment", std::span(&left, 1));
-  transaction->inbox().set_applied("payment", {{first.stream, 1}});
+  transaction->pending().put_waiting("payment", std::span(&left, 1));
+  transaction->versions().set_applied("payment", {{first.stream, 1}});
   transaction->commit();
   start();
   publish(placed("a", 2));
@@ -66,7 +66,7 @@ TEST_F(Versions, WhatIsLeftToTheNewerOneAfterItsPollStillComesBeforeWhatFollows)
         {.message_id = event.id, .stream = event.stream, .version = event.version, .message = to_message(event)});
   const KeyLocks::Attempt blocker{.key = "a", .job = "other", .owner = "older", .starts = 1};
   auto transaction = store_.begin();
-  transaction->inbox().put_waiting("payment", pending);
+  transaction->pending().put_waiting("payment", pending);
   transaction->key_locks().begin(std::span(&blocker, 1));
   transaction->commit();
   transaction.reset();
@@ -76,8 +76,8 @@ TEST_F(Versions, WhatIsLeftToTheNewerOneAfterItsPollStillComesBeforeWhatFollows)
   auto& first = pending.front();  // an older instance has no step for it
   first.left_type = placed("a").type;
   transaction = store_.begin();
-  transaction->inbox().put_waiting("payment", std::span(&first, 1));
-  transaction->inbox().set_applied("payment", {{first.stream, 1}});
+  transaction->pending().put_waiting("payment", std::span(&first, 1));
+  transaction->versions().set_applied("payment", {{first.stream, 1}});
   transaction->key_locks().end(std::span(&blocker, 1));
   transaction->commit();
   transaction.reset();
@@ -99,7 +99,7 @@ TEST_F(Versions, AnAggregateWithAnEventOfAnotherVersionParksNothing) {
   start();
   const auto event = placed("a");
   publish(event);
-  const auto waiting = [&] { return store_.begin()->inbox().find_waiting("payment", event.id); };
+  const auto waiting = [&] { return store_.begin()->pending().find_waiting("payment", event.id); };
   ASSERT_TRUE(eventually([&] { return waiting().has_value(); }));
   const auto message = waiting().value_or(WaitingMessage{});
   EXPECT_EQ(message.state, Waiting::retry) << message.reason;

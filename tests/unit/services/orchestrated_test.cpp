@@ -231,6 +231,9 @@ class MortalStore final : public quadrille::Store {
     quadrille::EventLog& events() override { return inner_->events(); }
     quadrille::Outbox& outbox() override { return inner_->outbox(); }
     quadrille::Inbox& inbox() override { return inner_->inbox(); }
+    quadrille::AppliedVersions& versions() override { return inner_->versions(); }
+    quadrille::Deployments& deployments() override { return inner_->deployments(); }
+    quadrille::PendingMessages& pending() override { return inner_->pending(); }
     quadrille::Deadlines& deadlines() override { return inner_->deadlines(); }
     quadrille::Quantities& quantities() override { return inner_->quantities(); }
     quadrille::Leases& leases() override { return inner_->leases(); }

@@ -39,7 +39,7 @@ void judge_hearing(const Judged& judged, const std::vector<Event>& all, History&
   for (const auto& event : all)
     if (std::ranges::find(hears, event.stream.category == "supervision" ? event.stream.category : event.source) !=
             hears.end() &&
-        !judged.ledger.handled(event) && !transaction->inbox().find_waiting(judged.part.name(), event.id))
+        !judged.ledger.handled(event) && !transaction->pending().find_waiting(judged.part.name(), event.id))
       history.find(judged.part.name() + " never consumed " + event.type + " of " + event.stream.text());
 }
 

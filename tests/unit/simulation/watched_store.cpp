@@ -54,12 +54,12 @@ class WatchedOutbox final : public Outbox {
   Ledger& ledger_;
 };
 
-class WatchedInbox final : public Inbox {
+class WatchedInbox final : public Inbox, public AppliedVersions, public PendingMessages {
  public:
-  WatchedInbox(Inbox& inner, Ledger& ledger, const History& history, Flaw flaw)
+  WatchedInbox(Transaction& inner, Ledger& ledger, const History& history, Flaw flaw)
       : inner_(inner), ledger_(ledger), history_(history), flaw_(flaw) {}
   [[nodiscard]] std::vector<bool> claim(std::string_view consumer, std::span<const Key> keys) override {
-    auto claimed = inner_.claim(consumer, keys);
+    auto claimed = inner_.inbox().claim(consumer, keys);
     if (flaw_ == Flaw::no_claim) claimed.assign(claimed.size(), true);
     for (std::size_t i = 0; i < keys.size(); ++i)
       if (claimed[i]) ledger_.work.claimed.push_back(keys[i].message_id);
@@ -67,7 +67,7 @@ class WatchedInbox final : public Inbox {
   }
   [[nodiscard]] std::map<StreamName, std::uint64_t> applied(std::string_view consumer,
                                                             std::span<const StreamName> streams) override {
-    auto versions = inner_.applied(consumer, streams);
+    auto versions = inner_.versions().applied(consumer, streams);
     if (flaw_ == Flaw::no_fence)
       for (auto id = ledger_.work.claimed.rbegin(); id != ledger_.work.claimed.rend(); ++id)
         if (const auto event = history_.events.find(*id);
@@ -76,69 +76,58 @@ class WatchedInbox final : public Inbox {
     return versions;
   }
   void set_applied(std::string_view consumer, const std::map<StreamName, std::uint64_t>& versions) override {
-    inner_.set_applied(consumer, versions);
+    inner_.versions().set_applied(consumer, versions);
   }
   [[nodiscard]] std::map<StreamName, std::uint64_t> waiting_streams(std::string_view consumer,
                                                                     std::span<const StreamName> streams,
                                                                     std::span<const std::string> reacts) override {
     if (flaw_ == Flaw::no_fence) return {};
-    return inner_.waiting_streams(consumer, streams, reacts);
+    return inner_.pending().waiting_streams(consumer, streams, reacts);
   }
   void put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) override {
     for (const auto& message : messages) ledger_.work.put_to_wait.insert(message.message_id);
-    inner_.put_waiting(consumer, messages);
+    inner_.pending().put_waiting(consumer, messages);
   }
   [[nodiscard]] std::vector<WaitingMessage> take_due(std::string_view consumer, TimePoint now, std::size_t limit,
                                                      std::span<const std::string> reacts,
                                                      const Skipped& skipped) override {
-    return inner_.take_due(consumer, now, limit, reacts, skipped);
+    return inner_.pending().take_due(consumer, now, limit, reacts, skipped);
   }
   [[nodiscard]] std::vector<WaitingMessage> following(std::string_view consumer,
                                                       const std::map<StreamName, std::uint64_t>& versions,
                                                       std::size_t limit) override {
-    return inner_.following(consumer, versions, limit);
+    return inner_.pending().following(consumer, versions, limit);
   }
   void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) override {
     auto& done = ledger_.work.done_waiting;
     done.insert(done.end(), message_ids.begin(), message_ids.end());
-    inner_.remove_waiting(consumer, message_ids);
+    inner_.pending().remove_waiting(consumer, message_ids);
   }
   [[nodiscard]] std::vector<WaitingMessage> look(std::string_view consumer, const Filter& filter,
                                                  std::size_t limit) override {
-    return inner_.look(consumer, filter, limit);
+    return inner_.pending().look(consumer, filter, limit);
   }
   [[nodiscard]] std::set<std::string> claimed(std::string_view consumer,
                                               std::span<const std::string> message_ids) override {
-    return inner_.claimed(consumer, message_ids);
+    return inner_.inbox().claimed(consumer, message_ids);
   }
   [[nodiscard]] std::optional<WaitingMessage> find_waiting(std::string_view consumer,
                                                            std::string_view message_id) override {
-    return inner_.find_waiting(consumer, message_id);
+    return inner_.pending().find_waiting(consumer, message_id);
   }
   [[nodiscard]] std::optional<std::uint64_t> oldest_waiting(std::string_view consumer,
                                                             const StreamName& stream) override {
-    return inner_.oldest_waiting(consumer, stream);
+    return inner_.pending().oldest_waiting(consumer, stream);
   }
   [[nodiscard]] std::set<std::string> passed_items(std::string_view consumer, const StreamName& stream) override {
-    return inner_.passed_items(consumer, stream);
-  }
-  [[nodiscard]] std::map<std::string, std::string> note_durables(
-      const std::map<std::string, std::string>& made) override {
-    return inner_.note_durables(made);
-  }
-  void note_version(std::string_view consumer, std::string_view fingerprint,
-                    std::span<const std::string> types) override {
-    inner_.note_version(consumer, fingerprint, types);
-  }
-  [[nodiscard]] std::set<std::string> newer_types(std::string_view consumer, std::string_view fingerprint) override {
-    return inner_.newer_types(consumer, fingerprint);
+    return inner_.pending().passed_items(consumer, stream);
   }
   [[nodiscard]] std::vector<Count> count_waiting(std::string_view consumer, std::uint64_t most) override {
-    return inner_.count_waiting(consumer, most);
+    return inner_.pending().count_waiting(consumer, most);
   }
 
  private:
-  Inbox& inner_;
+  Transaction& inner_;
   Ledger& ledger_;
   const History& history_;
   const Flaw flaw_;
@@ -204,6 +193,9 @@ class WatchedTransaction final : public Transaction {
   EventLog& events() override { return events_; }
   Outbox& outbox() override { return outbox_; }
   Inbox& inbox() override { return inbox_; }
+  AppliedVersions& versions() override { return inbox_; }
+  PendingMessages& pending() override { return inbox_; }
+  Deployments& deployments() override { return inner_->deployments(); }
   Deadlines& deadlines() override { return inner_->deadlines(); }
   Quantities& quantities() override { return inner_->quantities(); }
   Leases& leases() override { return leases_; }
@@ -225,7 +217,7 @@ class WatchedTransaction final : public Transaction {
   std::unique_ptr<Transaction> inner_;
   WatchedEvents events_{inner_->events(), store_.ledger_};
   WatchedOutbox outbox_{inner_->outbox(), store_.ledger_};
-  WatchedInbox inbox_{inner_->inbox(), store_.ledger_, store_.history_, store_.flaw_};
+  WatchedInbox inbox_{*inner_, store_.ledger_, store_.history_, store_.flaw_};
   WatchedKeyLocks key_locks_{inner_->key_locks(), store_.ledger_, store_.flaw_};
   WatchedLeases leases_{inner_->leases(), store_.ledger_, store_.flaw_};
 };

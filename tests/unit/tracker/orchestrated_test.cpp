@@ -107,7 +107,7 @@ TEST_F(JudgeOfTheConducted, IsStuckWhereItsPatienceIsSpentAndMayBeRetried) {
   ASSERT_NE(stuck, drawing.nodes.end());
   EXPECT_EQ(stuck->id, "checkout.Book");
   const auto transaction = world.actor("checkout").store.begin();
-  EXPECT_TRUE(transaction->inbox().find_waiting("checkout", told.stuck.front().message_id)) << "retry has to find it";
+  EXPECT_TRUE(transaction->pending().find_waiting("checkout", told.stuck.front().message_id)) << "retry has to find it";
 }
 
 TEST_F(JudgeOfTheConducted, PathOfARejectionLeadsThroughTheCommandedSteps) {

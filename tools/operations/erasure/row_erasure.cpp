@@ -163,8 +163,7 @@ class RowErasure {
   }
 
   void erase_pending(const std::string& queue, const std::string& id) {
-    auto& inbox = transaction_.inbox();
-    const auto before = inbox.find_waiting(queue, id);
+    const auto before = transaction_.pending().find_waiting(queue, id);
     if (!before || runtime::is_import(before->message)) return;
     auto after = *before;
     if (runtime::copy_in(after))
@@ -174,8 +173,9 @@ class RowErasure {
     if (!after.step.empty() && after.first_failed_at <= scope_.pass.until) after.reason = runtime::erased_text;
     if (after.message == before->message && after.reason == before->reason) return;
     // Storing a message again does not replace its headers, and those of an export can hold values.
-    if (after.message.headers != before->message.headers) inbox.remove_waiting(queue, std::span(&id, 1));
-    inbox.put_waiting(queue, std::span(&after, 1));
+    if (after.message.headers != before->message.headers)
+      transaction_.pending().remove_waiting(queue, std::span(&id, 1));
+    transaction_.pending().put_waiting(queue, std::span(&after, 1));
     ++counts_["pending messages"];
   }
 

@@ -42,8 +42,8 @@ void for_each_pending(Transaction& transaction, const std::string& participant,
                       const std::function<void(const std::string&, const WaitingMessage&)>& take) {
   constexpr std::size_t page_size = 2'000;
   for (const auto& queue : runtime::queues_of(participant))
-    for (Inbox::Filter filter;;) {
-      const auto page = transaction.inbox().look(queue, filter, page_size);
+    for (PendingMessages::Filter filter;;) {
+      const auto page = transaction.pending().look(queue, filter, page_size);
       for (const auto& pending : page) take(queue, pending);
       if (page.size() < page_size) break;
       filter.after = {page.back().first_failed_at, page.back().message_id};

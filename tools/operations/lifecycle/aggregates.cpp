@@ -140,7 +140,7 @@ void settle_interrupted_removal(const Deployment& deployment) {
     for (const auto& [consumer, subscriber] : deployment.databases) {
       const auto transaction = subscriber.store->begin();
       delete_applied(*transaction, consumer, deleted);
-      transaction->inbox().set_applied(consumer, kept);
+      transaction->versions().set_applied(consumer, kept);
       transaction->commit();
     }
     query(*database.store, "DELETE FROM quadrille.expiring");

@@ -86,7 +86,7 @@ class CopyCheck {
       missing += rows.size();
       if (rows.empty() || !deployment_.options.apply) return;
       const auto transaction = database.store->begin();
-      transaction->inbox().put_waiting(runtime::export_queue(name), rows);
+      transaction->pending().put_waiting(runtime::export_queue(name), rows);
       transaction->commit();
     });
     return missing;

@@ -168,7 +168,7 @@ class Restoration {
     });
     std::vector<StreamName> streams;
     for (const auto& [stream, version] : handled_up_to_) streams.push_back(stream);
-    applied_before_ = store_.begin()->inbox().applied(participant_.name, streams);
+    applied_before_ = store_.begin()->versions().applied(participant_.name, streams);
     read_subscribed([&](const Event& event) {
       const auto newest = handled_up_to_.find(event.stream);
       if (newest != handled_up_to_.end() && event.version <= newest->second &&
@@ -243,11 +243,10 @@ class Restoration {
   }
 
   void mark_handled() {
-    auto& inbox = transaction_->inbox();
     for (const auto& [id, event] : handled_) {
       const Inbox::Key key{id, event.recorded_at};
-      static_cast<void>(inbox.claim(participant_.name, std::span(&key, 1)));
-      inbox.remove_waiting(participant_.name, std::span(&id, 1));
+      static_cast<void>(transaction_->inbox().claim(participant_.name, std::span(&key, 1)));
+      transaction_->pending().remove_waiting(participant_.name, std::span(&id, 1));
       query(*transaction_,
             "WITH ended AS (UPDATE quadrille.calls SET stage = 3, status = 2 WHERE stage = 1 AND job = $1) "
             "DELETE FROM quadrille.attempts WHERE job = $1",
@@ -256,13 +255,13 @@ class Restoration {
     // A pending message may be the only copy of a trigger.
     for (const auto& event : events_) {
       if (!settles_cause(event) || handled_.contains(event.causation_id)) continue;
-      const auto pending = inbox.find_waiting(participant_.name, event.causation_id);
+      const auto pending = transaction_->pending().find_waiting(participant_.name, event.causation_id);
       if (!pending || pending->stream.category == participant_.aggregate) continue;
       handled_.emplace(pending->message_id, to_event(pending->message));
       handled_up_to_[pending->stream] = std::max(handled_up_to_[pending->stream], pending->version);
-      inbox.remove_waiting(participant_.name, std::span(&pending->message_id, 1));
+      transaction_->pending().remove_waiting(participant_.name, std::span(&pending->message_id, 1));
     }
-    inbox.set_applied(participant_.name, handled_up_to_);
+    transaction_->versions().set_applied(participant_.name, handled_up_to_);
   }
 
   void note_steps_without_events() {

@@ -60,11 +60,11 @@ bool restore_arrival(const contract::Participant& participant, const Event& even
   for (const auto& step : participant.steps)
     if (std::ranges::count(step.triggers, event.type) > 0) starts.insert(step.start);
   if (participant.orchestration || starts != std::set{contract::Start::all_of}) return false;
-  transaction.inbox().put_waiting(participant.name, std::vector{WaitingMessage{.message_id = event.id,
-                                                                               .reason = "restored for its join",
-                                                                               .due_at = event.recorded_at,
-                                                                               .first_failed_at = event.recorded_at,
-                                                                               .message = to_message(event)}});
+  transaction.pending().put_waiting(participant.name, std::vector{WaitingMessage{.message_id = event.id,
+                                                                                 .reason = "restored for its join",
+                                                                                 .due_at = event.recorded_at,
+                                                                                 .first_failed_at = event.recorded_at,
+                                                                                 .message = to_message(event)}});
   return true;
 }
 

@@ -36,7 +36,7 @@ void mark_handled(const Database& database, const std::vector<Event>& events) {
   std::map<StreamName, std::uint64_t> versions;
   for (std::size_t i = 0; i < events.size(); ++i)
     if (is_new[i]) versions[events[i].stream] = std::max(versions[events[i].stream], events[i].version);
-  transaction->inbox().set_applied(name, versions);
+  transaction->versions().set_applied(name, versions);
   transaction->commit();
 }
 

@@ -1,0 +1,24 @@
+#include "memory/memory_applied_versions.hpp"
+
+#include <algorithm>
+
+namespace quadrille::memory {
+
+std::map<StreamName, std::uint64_t> MemoryAppliedVersions::applied(std::string_view consumer,
+                                                                   std::span<const StreamName> streams) {
+  std::map<StreamName, std::uint64_t> versions;
+  for (const auto& stream : streams)
+    if (const auto row = tables_.applied->find({std::string(consumer), stream}); row != tables_.applied->end())
+      versions[stream] = row->second;
+  return versions;
+}
+
+void MemoryAppliedVersions::set_applied(std::string_view consumer,
+                                        const std::map<StreamName, std::uint64_t>& versions) {
+  for (const auto& [stream, version] : versions) {
+    auto& row = tables_.applied.change()[{std::string(consumer), stream}];
+    row = std::max(row, version);
+  }
+}
+
+}  // namespace quadrille::memory

@@ -1,0 +1,34 @@
+#include "memory/memory_deployments.hpp"
+
+#include <algorithm>
+
+namespace quadrille::memory {
+
+std::map<std::string, std::string> MemoryDeployments::note_durables(const std::map<std::string, std::string>& made) {
+  std::map<std::string, std::string> noted;
+  for (const auto& durable : made) {
+    if (!tables_.beginnings->contains(durable.first)) tables_.beginnings.change().insert(durable);
+    noted.insert(*tables_.beginnings->find(durable.first));
+  }
+  return noted;
+}
+
+void MemoryDeployments::note_version(std::string_view consumer, std::string_view fingerprint,
+                                     std::span<const std::string> types) {
+  const auto is_it = [&](const auto& row) { return row.consumer == consumer && row.fingerprint == fingerprint; };
+  if (std::ranges::any_of(*tables_.versions, is_it)) return;
+  tables_.versions.change().push_back({std::string(consumer), std::string(fingerprint), {types.begin(), types.end()}});
+}
+
+std::set<std::string> MemoryDeployments::newer_types(std::string_view consumer, std::string_view fingerprint) {
+  std::set<std::string> types;
+  bool newer = false;
+  for (const auto& row : *tables_.versions) {
+    if (row.consumer != consumer) continue;
+    if (newer) types.insert(row.types.begin(), row.types.end());
+    newer = newer || row.fingerprint == fingerprint;
+  }
+  return types;
+}
+
+}  // namespace quadrille::memory

@@ -1,0 +1,155 @@
+#include "memory/memory_pending_messages.hpp"
+
+#include <algorithm>
+
+namespace quadrille::memory {
+namespace {
+
+/// It was left to newer versions, and this is none of them.
+bool is_hidden(const WaitingMessage& message, std::span<const std::string> reacts) {
+  return !message.left_type.empty() && std::ranges::find(reacts, message.left_type) == reacts.end();
+}
+
+bool meets(const WaitingMessage& message, const PendingMessages::Filter& filter) {
+  const auto& ids = filter.message_ids;
+  const auto saga = message.message.headers.find("ce-sagaid");
+  return (filter.after.second.empty() || std::pair(message.first_failed_at, message.message_id) > filter.after) &&
+         (ids.empty() || std::ranges::find(ids, message.message_id) != ids.end()) &&
+         (filter.saga_id.empty() || (saga != message.message.headers.end() && saga->second == filter.saga_id)) &&
+         message.reason.find(filter.reason) != std::string::npos &&
+         filter.reason_class.value_or(message.reason_class) == message.reason_class && (!filter.stuck || message.stuck);
+}
+
+}  // namespace
+
+std::map<StreamName, std::uint64_t> MemoryPendingMessages::waiting_streams(std::string_view consumer,
+                                                                           std::span<const StreamName> streams,
+                                                                           std::span<const std::string> reacts) {
+  std::map<StreamName, std::uint64_t> found;
+  for (const auto& [place, message] : *tables_.waiting)
+    if (place.first == consumer && !is_hidden(message, reacts) &&
+        std::ranges::find(streams, message.stream) != streams.end()) {
+      auto& oldest = found.try_emplace(message.stream, message.version).first->second;
+      oldest = std::min(oldest, message.version);
+    }
+  return found;
+}
+
+void MemoryPendingMessages::put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
+  for (const auto& message : messages) tables_.waiting.change()[{std::string(consumer), message.message_id}] = message;
+  for (const auto& item : messages) {
+    if (item.item.empty()) continue;
+    for (auto& [place, next] : tables_.waiting.change())
+      if (place.first == consumer && next.stream == item.stream && next.version == item.version + 1 &&
+          next.left_type.empty() && next.state == Waiting::behind)
+        next.state = Waiting::retry;
+  }
+}
+
+bool MemoryPendingMessages::is_head(const std::string& consumer, const WaitingMessage& message,
+                                    std::span<const std::string> reacts) const {
+  const bool may_join_items = message.left_type.empty() && message.state != Waiting::behind;
+  return std::ranges::none_of(*tables_.waiting, [&](const auto& row) {
+    return row.first.first == consumer && row.second.stream == message.stream && row.second.version < message.version &&
+           !is_hidden(row.second, reacts) && (row.second.item.empty() || !may_join_items);
+  });
+}
+
+bool MemoryPendingMessages::is_next(const std::string& consumer, const WaitingMessage& message) const {
+  const auto row = tables_.applied->find({consumer, message.stream});
+  return message.version == (row == tables_.applied->end() ? 0 : row->second) + 1;
+}
+
+std::vector<WaitingMessage> MemoryPendingMessages::take_due(std::string_view consumer, TimePoint now, std::size_t limit,
+                                                            std::span<const std::string> reacts,
+                                                            const Skipped& skipped) {
+  const std::string name(consumer);
+  std::vector<WaitingMessage> due;
+  for (const auto& [place, message] : *tables_.waiting) {
+    if (place.first != name || message.state == Waiting::parked) continue;
+    if (std::ranges::count(skipped.steps, message.step) > 0 ||
+        std::ranges::count(skipped.message_ids, message.message_id) > 0)
+      continue;
+    if (message.item.empty() && (is_hidden(message, reacts) || !is_head(name, message, reacts))) continue;
+    const bool is_left = !message.left_type.empty() && message.item.empty() && message.attempts == 0;
+    if (is_left || message.due_at <= now || (message.state == Waiting::gap && is_next(name, message)))
+      due.push_back(message);
+  }
+  std::ranges::stable_sort(due, {}, &WaitingMessage::due_at);
+  std::map<std::string, std::size_t> of_step;
+  std::map<std::string, std::size_t> turn;
+  for (const auto& message : due) turn[message.message_id] = of_step[message.step]++;
+  std::ranges::stable_sort(due, {}, [&](const WaitingMessage& message) { return turn.at(message.message_id); });
+  if (due.size() > limit) due.resize(limit);
+  return due;
+}
+
+std::vector<WaitingMessage> MemoryPendingMessages::following(std::string_view consumer,
+                                                             const std::map<StreamName, std::uint64_t>& versions,
+                                                             std::size_t limit) {
+  std::vector<WaitingMessage> found;
+  for (const auto& [place, message] : *tables_.waiting)
+    if (const auto after = versions.find(message.stream); place.first == consumer && message.left_type.empty() &&
+                                                          after != versions.end() && message.version > after->second)
+      found.push_back(message);
+  std::ranges::stable_sort(found, {}, &WaitingMessage::version);
+  std::map<StreamName, std::size_t> counts;
+  std::erase_if(found, [&](const WaitingMessage& message) { return ++counts[message.stream] > limit; });
+  return found;
+}
+
+void MemoryPendingMessages::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {
+  for (const auto& id : message_ids) tables_.waiting.change().erase({std::string(consumer), id});
+}
+
+std::vector<WaitingMessage> MemoryPendingMessages::look(std::string_view consumer, const Filter& filter,
+                                                        std::size_t limit) {
+  std::vector<WaitingMessage> found;
+  for (const auto& [place, message] : *tables_.waiting)
+    if (place.first == consumer && meets(message, filter)) found.push_back(message);
+  std::ranges::stable_sort(found, {}, &WaitingMessage::first_failed_at);
+  if (found.size() > limit) found.resize(limit);
+  return found;
+}
+
+std::optional<WaitingMessage> MemoryPendingMessages::find_waiting(std::string_view consumer,
+                                                                  std::string_view message_id) {
+  const auto row = tables_.waiting->find({std::string(consumer), std::string(message_id)});
+  if (row == tables_.waiting->end()) return std::nullopt;
+  return row->second;
+}
+
+std::set<std::string> MemoryPendingMessages::passed_items(std::string_view consumer, const StreamName& stream) {
+  std::set<std::string> items;
+  for (const auto& [place, message] : *tables_.waiting)
+    if (place.first == consumer && message.stream == stream && !message.left_type.empty()) items.insert(message.item);
+  return items;
+}
+
+std::optional<std::uint64_t> MemoryPendingMessages::oldest_waiting(std::string_view consumer,
+                                                                   const StreamName& stream) {
+  std::optional<std::uint64_t> oldest;
+  for (const auto& [place, message] : *tables_.waiting)
+    if (place.first == consumer && message.stream == stream && message.left_type.empty())
+      oldest = std::min(oldest.value_or(message.version), message.version);
+  return oldest;
+}
+
+std::vector<PendingMessages::Count> MemoryPendingMessages::count_waiting(std::string_view consumer,
+                                                                         std::uint64_t most) {
+  std::vector<Count> counts;
+  std::uint64_t seen = 0;
+  for (const auto& [place, message] : *tables_.waiting) {
+    if (place.first != consumer || ++seen > most) continue;
+    const auto same = std::ranges::find_if(counts, [&message = message](const Count& count) {
+      return count.state == message.state && count.stuck == message.stuck && count.reason_class == message.reason_class;
+    });
+    if (same != counts.end())
+      ++same->messages;
+    else
+      counts.push_back({message.state, message.stuck, message.reason_class, 1});
+  }
+  return counts;
+}
+
+}  // namespace quadrille::memory

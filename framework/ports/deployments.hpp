@@ -1,0 +1,26 @@
+#pragma once
+
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace quadrille {
+
+/// Records a participant's broker consumers and program versions, which its instances share.
+class Deployments {
+ public:
+  virtual ~Deployments() = default;
+  /// When the broker's durables were made, by name, unless that was noted before; answers what was noted first.
+  [[nodiscard]] virtual std::map<std::string, std::string> note_durables(
+      const std::map<std::string, std::string>& made) = 0;
+  /// Notes that a version of the consumer's program runs, and for which types of events it has steps. To be said again
+  /// from time to time.
+  virtual void note_version(std::string_view consumer, std::string_view fingerprint,
+                            std::span<const std::string> types) = 0;
+  /// The types of events for which versions have steps that were first noted after this one, and last within a week.
+  [[nodiscard]] virtual std::set<std::string> newer_types(std::string_view consumer, std::string_view fingerprint) = 0;
+};
+
+}  // namespace quadrille

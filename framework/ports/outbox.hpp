@@ -1,0 +1,35 @@
+#pragma once
+
+#include "core/clock.hpp"
+#include "core/event.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+namespace quadrille {
+
+/// What was recorded but is not known to be at the broker.
+class Outbox {
+ public:
+  virtual ~Outbox() = default;
+  struct Entry {
+    std::uint64_t position = 0;
+    Event event;
+  };
+  /// The oldest entries by position; within a stream always in version order.
+  [[nodiscard]] virtual std::vector<Entry> oldest(std::size_t limit) = 0;
+  /// Removes those whose transaction can be seen; answers which are gone, also those that were. A crash of the database
+  /// within the next moments may undo the whole transaction, so nothing belongs into it whose effect has to stay.
+  [[nodiscard]] virtual std::vector<std::uint64_t> remove(std::span<const std::uint64_t> positions) = 0;
+  /// Those of the positions that were recorded, can be seen, and are gone: somebody has published them.
+  [[nodiscard]] virtual std::vector<std::uint64_t> gone(std::span<const std::uint64_t> positions) = 0;
+  struct Backlog {
+    std::uint64_t entries = 0;  ///< counted up to `most`
+    std::optional<TimePoint> oldest;
+  };
+  [[nodiscard]] virtual Backlog backlog(std::uint64_t most) = 0;
+};
+
+}  // namespace quadrille

@@ -1,0 +1,55 @@
+#include "postgres/deployments.hpp"
+
+#include "postgres/array_text.hpp"
+
+namespace quadrille::postgres {
+namespace {
+
+constexpr Statement note_made{"record when consumers were created",
+                              "INSERT INTO quadrille.beginnings (durable, made) SELECT g.durable, g.made FROM "
+                              "unnest($1::text[], $2::text[]) AS g "
+                              "(durable, made) ORDER BY 1 ON CONFLICT DO NOTHING"};
+
+constexpr Statement read_made{"read when consumers were created",
+                              "SELECT durable, made FROM quadrille.beginnings WHERE durable = ANY ($1::text[])"};
+
+constexpr Statement note_running{
+    "record a running version",
+    "INSERT INTO quadrille.versions (consumer, fingerprint, types) VALUES ($1, $2, $3::text[]) ON CONFLICT (consumer, "
+    "fingerprint) DO UPDATE SET types = excluded.types, noted_at = now()"};
+
+constexpr Statement find_newer{
+    "find subscriptions of newer versions",
+    "SELECT DISTINCT unnest(n.types) FROM quadrille.versions n JOIN quadrille.versions o USING (consumer) WHERE "
+    "consumer = $1 AND o.fingerprint = $2 AND n.since > o.since AND n.noted_at > now() - interval '7 days'",
+    Statement::Effect::reads};
+
+}  // namespace
+
+std::map<std::string, std::string> PostgresDeployments::note_durables(const std::map<std::string, std::string>& made) {
+  ArrayText durables;
+  ArrayText times;
+  for (const auto& [durable, time] : made) {
+    durables.add(durable);
+    times.add(time);
+  }
+  session_.run(note_made, {durables.str(), times.str()});
+  const auto rows = session_.run(read_made, {durables.str()});
+  std::map<std::string, std::string> noted;
+  for (std::size_t i = 0; i < rows.size(); ++i) noted[rows.text(i, 0)] = rows.text(i, 1);
+  return noted;
+}
+
+void PostgresDeployments::note_version(std::string_view consumer, std::string_view fingerprint,
+                                       std::span<const std::string> types) {
+  session_.run(note_running, {std::string(consumer), std::string(fingerprint), array_of(types)});
+}
+
+std::set<std::string> PostgresDeployments::newer_types(std::string_view consumer, std::string_view fingerprint) {
+  const auto rows = session_.run(find_newer, {std::string(consumer), std::string(fingerprint)});
+  std::set<std::string> found;
+  for (std::size_t i = 0; i < rows.size(); ++i) found.insert(rows.text(i, 0));
+  return found;
+}
+
+}  // namespace quadrille::postgres
