@@ -15,7 +15,7 @@ string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Dev everyday)
 cmake_dependent_option(QUADRILLE_FAULT_POINTS "Crash at the point named by QUADRILLE_FAULT_POINT; for tests only"
   ${everyday} PROJECT_IS_TOP_LEVEL OFF)
 
-# See QuadrillePrecompile.cmake. Unoptimised libraries are for tools/demo and cannot be installed.
+# See QuadrillePrecompile.cmake.
 cmake_dependent_option(QUADRILLE_OPTIMISE "Optimise the libraries of a Dev build" ON everyday ON)
 set(QUADRILLE_PROFILE optimised)
 if(NOT QUADRILLE_OPTIMISE)
@@ -31,7 +31,7 @@ add_subdirectory(contracts ${on_demand})
 add_subdirectory(framework ${on_demand})
 add_subdirectory(tools ${on_demand})
 add_subdirectory(services)
-if(PROJECT_IS_TOP_LEVEL AND QUADRILLE_OPTIMISE)
+if(PROJECT_IS_TOP_LEVEL)
   include(QuadrilleInstall)
 endif()
 if(QUADRILLE_TESTS)

@@ -13,14 +13,13 @@ namespace quadrille {
 namespace {
 
 using google::protobuf::FieldDescriptor;
-using google::protobuf::Message;
 
-Message& field_for(Message& message, const std::string& type) {
+google::protobuf::Message& field_for(google::protobuf::Message& message, const std::string& type) {
   return *message.GetReflection()->MutableMessage(&message, contract::field_of_type(*message.GetDescriptor(), type));
 }
 
 /// A reply says no where what it says is declared a failure.
-bool says_no(const Message& reply) {
+bool says_no(const google::protobuf::Message& reply) {
   const auto failure = [](const google::protobuf::Descriptor& type) {
     return type.options().GetExtension(v1::event).failure();
   };
@@ -32,14 +31,14 @@ bool says_no(const Message& reply) {
 }
 
 /// What an event of a saga says of it; nullptr where the message is none.
-const v1::SagaMove* move_of(const Message& event) {
+const v1::SagaMove* move_of(const google::protobuf::Message& event) {
   const auto* field =
       contract::field_of_type(*event.GetDescriptor(), std::string(v1::SagaMove::descriptor()->full_name()));
   if (field == nullptr) return nullptr;
   return &static_cast<const v1::SagaMove&>(event.GetReflection()->GetMessage(event, field));
 }
 
-void set_command_key(Message& command, const std::string& key) {
+void set_command_key(google::protobuf::Message& command, const std::string& key) {
   const auto& type = *command.GetDescriptor();
   for (int i = 0; i < type.field_count(); ++i)
     if (contract::field_option(*type.field(i)).command_key())
@@ -48,7 +47,7 @@ void set_command_key(Message& command, const std::string& key) {
 
 }  // namespace
 
-void SagaInstance::apply(const Message& event) {
+void SagaInstance::apply(const google::protobuf::Message& event) {
   const auto* move = move_of(event);
   const auto* remembered = contract::field_of_type(*event.GetDescriptor(), std::string(context_->GetTypeName()));
   if (move == nullptr || remembered == nullptr)
@@ -66,7 +65,7 @@ struct Orchestrator::Conduct {
   contract::Orchestration saga;
   orchestrator::Plan plan;
 
-  [[nodiscard]] orchestrator::Heard heard(const std::string& rpc, const Message& trigger) const {
+  [[nodiscard]] orchestrator::Heard heard(const std::string& rpc, const google::protobuf::Message& trigger) const {
     if (rpc == saga.start) return {v1::SagaMove::STARTED, rpc};
     if (rpc == contract::time_out_step) return {v1::SagaMove::TIME, rpc};
     if (rpc == contract::continue_step) {  // by the event that said what is stuck, or by the clock: cancel
@@ -104,7 +103,7 @@ struct Orchestrator::Conduct {
                         "discard this message, and let the step give a repeated command its first answer",
                     ReasonClass::contract);
   }
-  void check_size(const Message& context, const v1::SagaMove& move) const {
+  void check_size(const google::protobuf::Message& context, const v1::SagaMove& move) const {
     const auto bytes = context.ByteSizeLong();
     if (bytes <= saga.context_limit) return;
     throw Error(Disposition::park,
@@ -128,8 +127,9 @@ const Orchestrator::Conduct& Orchestrator::conduct() const {
   return *conduct_;
 }
 
-std::unique_ptr<Message> Orchestrator::handle(int step_index, const Message& trigger, const Aggregate& aggregate,
-                                              Step& step) {
+std::unique_ptr<google::protobuf::Message> Orchestrator::handle(int step_index,
+                                                                const google::protobuf::Message& trigger,
+                                                                const Aggregate& aggregate, Step& step) {
   const auto& saga = static_cast<const SagaInstance&>(aggregate);
   const auto& own = conduct();
   auto says = new_says();
@@ -147,7 +147,7 @@ std::unique_ptr<Message> Orchestrator::handle(int step_index, const Message& tri
     static_cast<void>(step.already_recorded());
     return says;
   }
-  const std::unique_ptr<Message> context(saga.remembered().New());
+  const std::unique_ptr<google::protobuf::Message> context(saga.remembered().New());
   context->CopyFrom(saga.remembered());
   if (begins) begin_with(trigger, *context);
   if (own.saga.find_step(rpc) != nullptr) fold_of(step_index, trigger, *context);

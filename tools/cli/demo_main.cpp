@@ -4,6 +4,6 @@
 
 int main(int argc, char** argv) {
   using namespace quadrille::tool;
-  return run_command_line("The commands that tools/demo shows. `cmake --build build/demo` builds the whole tool.",
+  return run_command_line("The commands that tools/demo shows. `ninja -C build/dev installable` builds the whole tool.",
                           {{"Demo", {add_dev, add_check, add_graph, add_replay}}}, argc, argv);
 }

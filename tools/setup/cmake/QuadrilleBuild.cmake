@@ -78,9 +78,25 @@ if(QUADRILLE_JEMALLOC)
 endif()
 if(QUADRILLE_JEMALLOC)
   set(quadrille_allocator QuadrilleDep::jemalloc)
+  # Clang also runs faster with it. LD_PRELOAD cannot name a path with a space or a colon.
+  if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND symbols AND NOT CMAKE_CROSSCOMPILING AND NOT folder MATCHES "[ :]")
+    set(quadrille_clang_launcher env LD_PRELOAD=${folder}/libjemalloc.so)
+    if(EXISTS /sys/kernel/mm/transparent_hugepage)
+      list(APPEND quadrille_clang_launcher MALLOC_CONF=thp:always)
+    endif()
+    list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${quadrille_clang_launcher})
+  endif()
 endif()
 include(QuadrillePrecompile)
 include(QuadrilleSteadyWaits)
+
+# The demo and the tests share one build, so a warning from an untested compiler or library must not stop it.
+set(tested_toolchain OFF)
+if(QUADRILLE_TESTS AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(Clang 19|GNU 12)\\."
+   AND Protobuf_VERSION MATCHES "^3\\.21\\.")
+  set(tested_toolchain ON)
+endif()
+option(QUADRILLE_WERROR "Treat compiler warnings as errors" ${tested_toolchain})
 
 function(quadrille_warnings target)
   target_compile_options(${target} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
@@ -90,8 +106,7 @@ function(quadrille_warnings target)
                          $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>  # g++ 12 sees ghosts in moved optionals at -O2 and under sanitizers
                          $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>             # g++ 12 again, for "literal" + string (GCC bug 105329)
                          $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>  # Clang reports uses inside g++ 12's library
-                         # A warning from a newer compiler or library does not stop a user's build.
-                         $<$<BOOL:${QUADRILLE_TESTS}>:-Werror>)
+                         $<$<BOOL:${QUADRILLE_WERROR}>:-Werror>)
 endfunction()
 
 # quadrille_library(NAME SOURCES ... DEPS ... PRIVATE ... [INCLUDE dir]): static library quadrille_NAME, alias

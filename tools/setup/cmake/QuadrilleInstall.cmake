@@ -24,6 +24,10 @@ install(TARGETS ${quadrille_linked} EXPORT quadrille ARCHIVE COMPONENT dev)
 install(TARGETS protoc-gen-quadrille EXPORT quadrille RUNTIME COMPONENT dev)
 install(EXPORT quadrille NAMESPACE quadrille:: DESTINATION ${quadrille_cmake} FILE quadrille-targets.cmake COMPONENT dev)
 
+# Builds what is installed, without the examples and the tests.
+add_custom_target(installable)
+add_dependencies(installable ${quadrille_linked} protoc-gen-quadrille)
+
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/framework/include/quadrille TYPE INCLUDE COMPONENT dev)
 # Generated code includes that of the vocabulary.
 get_target_property(quadrille_options_folder quadrille_options BINARY_DIR)
@@ -61,6 +65,7 @@ if(NOT QUADRILLE_TOOLS)
   return()
 endif()
 
+add_dependencies(installable quadrille quadrille-tracker quadrille-completion quadrille-manual)
 install(TARGETS quadrille quadrille-tracker RUNTIME COMPONENT tools)
 install(FILES ${PROJECT_BINARY_DIR}/tools/cli/quadrille.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions
   RENAME quadrille COMPONENT tools)

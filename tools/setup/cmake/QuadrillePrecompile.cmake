@@ -8,6 +8,11 @@ set(quadrille_library_headers
   google/protobuf/descriptor.pb.h google/protobuf/duration.pb.h google/protobuf/dynamic_message.h
   google/protobuf/generated_message_reflection.h google/protobuf/reflection_ops.h google/protobuf/text_format.h
   google/protobuf/timestamp.pb.h google/protobuf/util/json_util.h google/protobuf/wire_format.h nlohmann/json.hpp)
+# Our own headers that most units include. An edit of one rebuilds everything.
+set(quadrille_common_headers
+  contract/model.hpp history/graph.hpp ports/store.hpp quadrille/participant.hpp
+  quadrille/casefile/v1/case.pb.h quadrille/casefile/v1/report.pb.h quadrille/control/v1/control.pb.h
+  quadrille/v1/orchestration.pb.h quadrille/v1/registration.pb.h quadrille/v1/supervision_events.pb.h)
 
 # quadrille_profile(NAME FLAGS ... [HEADERS ...] [INSTANCES ...] [DEPS ...]): compiler flags and a header precompiled with them.
 # INSTANCES are files like common_instances.hpp.
@@ -20,8 +25,8 @@ function(quadrille_profile name)
   file(CONFIGURE OUTPUT ${source} CONTENT "")
   add_library(${target} OBJECT EXCLUDE_FROM_ALL ${source})
   # A precompiled header records the paths of its build folder, so ccache must not hand it to another one.
-  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "" QUADRILLE_FLAGS "${arg_FLAGS}"
-    QUADRILLE_DEPS "${arg_DEPS}")
+  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "${quadrille_clang_launcher}"
+    QUADRILLE_FLAGS "${arg_FLAGS}" QUADRILLE_DEPS "${arg_DEPS}")
   target_compile_options(${target} PRIVATE ${arg_FLAGS} "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
   target_link_libraries(${target} PRIVATE protobuf::libprotobuf nlohmann_json::nlohmann_json ${arg_DEPS})
   set(headers ${quadrille_library_headers} ${arg_HEADERS})
@@ -33,6 +38,13 @@ function(quadrille_profile name)
       cmake_path(GET file FILENAME copy)
       list(APPEND headers "\"${copy}\"")
     endforeach()
+    if(CMAKE_UNITY_BUILD)
+      list(TRANSFORM quadrille_common_headers REPLACE ".+" "<\\0>")
+      list(APPEND headers ${quadrille_common_headers})
+      target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/framework)
+      target_link_libraries(${target} PRIVATE quadrille::api quadrille_casefile_messages)
+      set_target_properties(quadrille_options quadrille_casefile_messages PROPERTIES QUADRILLE_PROFILE plain)
+    endif()
   endif()
   target_precompile_headers(${target} PRIVATE ${headers})
   # ccache hashes this file in place of the precompiled header. It hashes the included headers by itself.
