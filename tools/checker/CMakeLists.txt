@@ -9,3 +9,23 @@ quadrille_library(checker
   DEPS quadrille::contract quadrille::history protobuf::libprotoc
   PRIVATE quadrille::data quadrille::temporary quadrille::terminal nlohmann_json::nlohmann_json QuadrilleDep::yaml_cpp quadrille_checker_messages)
 target_compile_definitions(quadrille_checker PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
+
+# quadrille_expand_examples(TARGET FOLDER): writes the whole contracts of the examples in FOLDER to BUILD/TARGET.
+function(quadrille_expand_examples target folder)
+  set(examples ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/examples)
+  set(output ${PROJECT_BINARY_DIR}/${target})
+  file(GLOB_RECURSE inputs CONFIGURE_DEPENDS ${folder}/* ${examples}/bases/*)
+  string(MD5 names "${inputs}")  # as part of the command, it makes a removed file count as a change
+  add_custom_command(OUTPUT ${output}.stamp
+    COMMAND ${CMAKE_COMMAND} -DPATCH=${QUADRILLE_PATCH} -DEXAMPLES=${folder} -DOUTPUT=${output} -DNAMES=${names} -P ${examples}/expand.cmake
+    DEPENDS ${inputs} ${examples}/expand.cmake
+    VERBATIM)
+  add_custom_target(${target} ALL DEPENDS ${output}.stamp)
+endfunction()
+
+find_program(QUADRILLE_PATCH patch)
+if(QUADRILLE_PATCH)
+  quadrille_expand_examples(rule-examples ${CMAKE_CURRENT_SOURCE_DIR}/examples)
+elseif(PROJECT_IS_TOP_LEVEL)
+  message(WARNING "Install the program patch. Without it, the examples of the checker's rules lack their whole contracts, and their tests fail.")
+endif()

@@ -7,6 +7,7 @@ dependencies:
   - gxx_linux-64  # gxx_linux-aarch64 on Arm
   - cmake>=3.25
   - ninja
+  - patch
   - pkg-config
   - ccache
   - lld

@@ -104,7 +104,7 @@ TEST(Report, ShowsEventFieldsSwimlanesAndHiddenPaths) {
 }
 
 TEST(Report, FindingLinksToItsCycle) {
-  const auto seen = look(report_of("tools/checker/examples/QDR140/faulty"), R"(
+  const auto seen = look(report_of(build_folder() / "rule-examples/QDR140/faulty"), R"(
     await go('#/findings/error');
     await go([...page().querySelectorAll('.finding a')].find((one) => one.textContent === 'Show the cycle').hash);
     return {heading: page().querySelector('h1').textContent, marked: page().querySelectorAll('.picture [data-from].loop').length};

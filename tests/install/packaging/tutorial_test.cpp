@@ -215,7 +215,10 @@ TEST_F(Installed, ExplainsRulesAndMigratesByItsOwnFiles) {
   const auto explained = shell("quadrille explain QDR122");
   EXPECT_EQ(explained.exit_code, 0) << explained.output;
   EXPECT_THAT(explained.output, HasSubstr("With the fault"));
-  EXPECT_THAT(explained.output, HasSubstr("service "));
+  EXPECT_THAT(explained.output, HasSubstr("rpc "));
+  const auto whole =
+      shell("quadrille check $(quadrille explain QDR122 | sed -n 's/^The whole contracts are in //p')/faulty");
+  EXPECT_THAT(whole.output, HasSubstr("error QDR122"));
   const auto help = shell("quadrille migrate --help");
   EXPECT_THAT(help.output, HasSubstr((prefix_ / "share/quadrille/migrations").string()));
 }

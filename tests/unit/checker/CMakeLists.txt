@@ -3,3 +3,7 @@ quadrille_tests(checker_tests IN tools_test
           rules_test.cpp saga_mutations.cpp sarif_test.cpp scale_test.cpp tool_test.cpp
   DEPS quadrille::checker quadrille::embedded quadrille::estate quadrille::graph quadrille::validators nlohmann_json::nlohmann_json)
 target_include_directories(checker_tests PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+if(QUADRILLE_PATCH)
+  quadrille_expand_examples(rule-cases ${CMAKE_CURRENT_SOURCE_DIR}/cases)
+  add_dependencies(tools_test rule-cases rule-examples)
+endif()

@@ -97,7 +97,7 @@ TEST_F(CanDeploy, KeepsAnEventThatASagaNeeds) {
 }
 
 TEST_F(CanDeploy, HoldsNothingAgainstACandidateThatRunsAlready) {
-  const auto faulty = root() / "tools/checker/examples/QDR101/faulty";
+  const auto faulty = build_folder() / "rule-examples/QDR101/faulty";
   EXPECT_EQ(tool({"check", faulty.string()}).exit_code, 1);
   EXPECT_EQ(ask(faulty, faulty).output, "nothing to deploy: no participant changed\nyes: it can be deployed\n");
 }

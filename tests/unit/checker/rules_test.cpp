@@ -16,7 +16,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-fs::path rules() { return root() / "tools" / "checker" / "examples"; }
+fs::path rules() { return build_folder() / "rule-examples"; }
 
 std::vector<Finding> findings_of(const fs::path& folder) { return check(Contracts({folder}, {})); }
 
@@ -61,7 +61,7 @@ TEST_P(Rule, IsExplained) {
 /// Further shapes of a rule's fault, tests/unit/checker/cases/<CODE>_<what>.
 std::vector<std::string> cases() {
   std::vector<std::string> names;
-  for (const auto& entry : fs::directory_iterator(root() / "tests/unit/checker/cases"))
+  for (const auto& entry : fs::directory_iterator(build_folder() / "rule-cases"))
     names.push_back(entry.path().filename().string());
   std::ranges::sort(names);
   return names;
@@ -70,7 +70,7 @@ std::vector<std::string> cases() {
 class Case : public ::testing::TestWithParam<std::string> {};
 
 TEST_P(Case, IsFoundByItsRuleAndAcceptedWhenRepaired) {
-  const auto folder = root() / "tests/unit/checker/cases" / GetParam();
+  const auto folder = build_folder() / "rule-cases" / GetParam();
   const auto code = GetParam().substr(0, GetParam().find('_'));
   const auto findings = without_notes(findings_of(folder / "faulty"), code);
   ASSERT_EQ(findings.size(), 1U) << as_text(findings, false);

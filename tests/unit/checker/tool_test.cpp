@@ -27,9 +27,9 @@ void expect_golden(const std::string& name, const std::string& actual) {
 TEST(Tool, SaysGoodFaultyAndImpossibleByItsExitCode) {
   EXPECT_EQ(tool({"check", "contracts/shop"}).exit_code, 0);
   EXPECT_EQ(tool({"check", "tests/unit/checker/textbook"}).exit_code, 1);
-  EXPECT_EQ(tool({"check", "tools/checker/examples/QDR172/faulty"}).exit_code, 0);
-  EXPECT_EQ(tool({"check", "--strict", "tools/checker/examples/QDR172/faulty"}).exit_code, 1);
-  EXPECT_EQ(tool({"check", "tests/unit/checker/cases/QDR172_key/faulty"}).exit_code, 1) << "nobody hides a key";
+  EXPECT_EQ(tool({"check", build_folder() / "rule-examples/QDR172/faulty"}).exit_code, 0);
+  EXPECT_EQ(tool({"check", "--strict", build_folder() / "rule-examples/QDR172/faulty"}).exit_code, 1);
+  EXPECT_EQ(tool({"check", build_folder() / "rule-cases/QDR172_key/faulty"}).exit_code, 1) << "nobody hides a key";
   const auto nowhere = tool({"check", "no/such/folder"});
   EXPECT_EQ(nowhere.exit_code, 2);
   EXPECT_EQ(nowhere.output, "quadrille: no/such/folder: no such file or folder\n");
@@ -163,7 +163,7 @@ TEST(Tool, PassesOnWhatTheParserSays) {
 /// What the tool says where a name in contracts clears the terminal, in two spellings.
 std::string said_of_hostile(const std::string& name, std::vector<std::string> arguments) {
   const embedded::TemporaryFolder folder;
-  auto text = content(root() / "tools/checker/examples/QDR102/faulty/shop.proto");
+  auto text = content(build_folder() / "rule-examples/QDR102/faulty/shop.proto");
   const auto quoted = "\"" + name + "\"";
   for (auto at = text.find(quoted); at != std::string::npos; at = text.find(quoted, at + 1))
     text.insert(at + quoted.size() - 1, "\\033[2J\\302\\2332J");
@@ -189,7 +189,7 @@ TEST(Tool, KnowsNothingAsLongAsContractsCannotBeRead) {
   const embedded::TemporaryFolder folder;
   const auto contracts = folder.path() / "shop";
   const auto known = folder.path() / "known.json";
-  fs::copy(root() / "tools/checker/examples/QDR102/faulty", contracts);
+  fs::copy(build_folder() / "rule-examples/QDR102/faulty", contracts);
   auto text = content(contracts / "shop.proto");
   text.replace(text.find("kind: QUERY"), 11, "");
   std::ofstream(contracts / "shop.proto") << text;
@@ -215,8 +215,9 @@ TEST(Tool, ExplainsARuleByAFaultAndItsRepair) {
   const auto answer = tool({"explain", "QDR161"});
   EXPECT_EQ(answer.exit_code, 0);
   for (const auto* part : {"Why it matters", "the customer is refunded and gets the goods",
-                           "With the fault (shop.proto)", "Repaired (shop.proto)", "settles: \"Abandon\""})
+                           "With the fault (-) and repaired (+)", "+++ b/shop.proto", "settles: \"Abandon\""})
     EXPECT_NE(answer.output.find(part), std::string::npos) << part << " in\n" << answer.output;
+  EXPECT_EQ(answer.output.find("syntax = "), std::string::npos) << "unchanged parts are left out";
   EXPECT_NE(tool({"explain"}).output.find("QDR140  a cycle without a bound"), std::string::npos);
   EXPECT_EQ(tool({"explain", "QDR999"}).exit_code, 2);
 }
@@ -294,14 +295,14 @@ TEST(Tool, DrawsTheParticipantsAFindingIsAbout) {
   const auto circle = tool({"graph", "contracts/shop", "--view", "finding:QDR142", "--format", "mermaid"});
   EXPECT_EQ(circle.exit_code, 0);
   EXPECT_NE(circle.output.find("|\"PaymentCaptured\"|"), std::string::npos) << circle.output;
-  const auto field =
-      tool({"graph", "tools/checker/examples/QDR172/faulty", "--view", "finding:QDR172", "--format", "mermaid"});
+  const auto field = tool(
+      {"graph", build_folder() / "rule-examples/QDR172/faulty", "--view", "finding:QDR172", "--format", "mermaid"});
   EXPECT_EQ(field.exit_code, 2) << field.output;
   EXPECT_NE(field.output.find("there is nothing to draw"), std::string::npos) << field.output;
 }
 
 TEST(Tool, DrawsAnEventForAnybodyOnlyWhereItIsPublic) {
-  const auto unheard = tool({"graph", "tools/checker/examples/QDR102/faulty", "--format", "mermaid"}).output;
+  const auto unheard = tool({"graph", build_folder() / "rule-examples/QDR102/faulty", "--format", "mermaid"}).output;
   EXPECT_NE(unheard.find("\"no consumer (unused event)\""), std::string::npos) << unheard;
   EXPECT_EQ(unheard.find("anybody"), std::string::npos) << unheard;
 }

@@ -190,7 +190,7 @@ TEST(Conform, FindsACompensationBeforeItsStep) {
 }
 
 TEST(Conform, AcceptsAnUndoThatANewTryCameFrom) {
-  const checker::Contracts contracts({root() / "tests/unit/checker/cases/QDR122_retry/repaired"}, {});
+  const checker::Contracts contracts({build_folder() / "rule-cases/QDR122_retry/repaired"}, {});
   const checker::Graph graph(contracts.reading().model);
   const auto sagas = checker::sagas(graph);
   Conformance conformance(graph, sagas, {});

@@ -34,7 +34,7 @@ std::vector<Finding> changes(const Contracts& before, const Contracts& after) {
 class ChangeRule : public ::testing::TestWithParam<std::string> {};
 
 TEST_P(ChangeRule, FindsItsChangeAndAcceptsTheRepairedOne) {
-  const auto folder = root() / "tools" / "checker" / "examples" / GetParam();
+  const auto folder = build_folder() / "rule-examples" / GetParam();
   const Contracts before({folder / "before"}, {});
   const auto faulty = changes(before, Contracts({folder / "faulty"}, {}));
   ASSERT_EQ(faulty.size(), 1U) << checker::as_text(faulty, false);

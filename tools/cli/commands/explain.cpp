@@ -7,7 +7,6 @@
 #include <iostream>
 #include <map>
 #include <memory>
-#include <sstream>
 
 namespace quadrille::tool {
 namespace {
@@ -16,26 +15,21 @@ namespace fs = std::filesystem;
 
 void list() {
   for (const auto& rule : checker::rule_book()) std::cout << rule.code << "  " << rule.title << "\n";
-  std::cout << "\nquadrille explain QDR161   show the impact, a faulty contract and the corrected one\n";
+  std::cout << "\nquadrille explain QDR161   show the impact, and the repair of a faulty contract\n";
 }
 
-/// Where the examples are that the tests run: a folder a rule, with faulty/ and repaired/.
-void print_example(const fs::path& folder, const char* heading) {
-  if (!fs::exists(folder)) return;
-  for (const auto& entry : fs::directory_iterator(folder)) {
-    std::ostringstream text;
-    text << std::ifstream(entry.path()).rdbuf();
-    std::cout << "\n" << heading << " (" << entry.path().filename().string() << ")\n\n";
-    std::istringstream lines(text.str());
-    for (std::string line; std::getline(lines, line);) std::cout << (line.empty() ? "" : "    ") << line << "\n";
-  }
+void print_difference(const fs::path& file, const char* heading) {
+  std::ifstream lines(file);
+  if (!lines) return;
+  std::cout << "\n" << heading << "\n\n";
+  for (std::string line; std::getline(lines, line);) std::cout << (line == " " ? "" : "    " + line) << "\n";
 }
 
 /// Every rule as a page; tools/checker/RULES.md is this.
 void print_page() {
   std::cout
       << "# Rules\n\nWhat `quadrille check`, `diff`, `can-deploy` and `conform` find. `quadrille explain CODE` shows a "
-         "contract with the\nfault and the corrected version. This page is written by `quadrille explain --page`.\n";
+         "faulty contract\nand its repair as a difference. This page is written by `quadrille explain --page`.\n";
   for (const auto& rule : checker::rule_book())
     std::cout << "\n## " << rule.code << ": " << rule.title << "\n\n"
               << rule.why << "\n\nRepair: " << rule.repair << "\n";
@@ -71,8 +65,9 @@ int explain(const std::string& code) {
             << rule->repair << "\n";
   print_asyncapi_meaning(code);
   const auto examples = data::folder("rules") / code;
-  print_example(examples / "faulty", "With the fault");
-  print_example(examples / "repaired", "Repaired");
+  print_difference(examples / "change.diff", "A change with the fault");
+  print_difference(examples / "repair.diff", "With the fault (-) and repaired (+)");
+  if (fs::exists(examples / "repaired")) std::cout << "\nThe whole contracts are in " << examples.string() << "\n";
   return 0;
 }
 
@@ -84,7 +79,7 @@ void add_explain(CLI::App& app, int& exit_code) {
   auto* command = app.add_subcommand(
       "explain",
       "Explain a rule of `quadrille check`.\n\n"
-      "Shows the problem, its effect in production and the fix, with a minimal contract before and after.\n"
+      "Shows the problem, its effect in production and the fix, with the lines that repair a minimal contract.\n"
       "Without a code, lists all rules.\n\n"
       "  quadrille explain QDR161");
   command->add_option("code", *code, "Rule code, such as QDR161");

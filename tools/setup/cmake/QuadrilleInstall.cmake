@@ -74,7 +74,12 @@ install(FILES ${PROJECT_BINARY_DIR}/tools/cli/protoc-gen-quadrille.1 DESTINATION
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/scaffold/example DESTINATION ${quadrille_share} COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/services/purchase/ DESTINATION ${quadrille_share}/short COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/scaffold/templates DESTINATION ${quadrille_share} COMPONENT tools)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/checker/examples/ DESTINATION ${quadrille_share}/rules COMPONENT tools)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/checker/examples/ DESTINATION ${quadrille_share}/rules COMPONENT tools
+  FILES_MATCHING PATTERN repair.diff PATTERN change.diff PATTERN bases EXCLUDE PATTERN faulty EXCLUDE)
+if(TARGET rule-examples)
+  add_dependencies(installable rule-examples)
+  install(DIRECTORY ${PROJECT_BINARY_DIR}/rule-examples/ DESTINATION ${quadrille_share}/rules COMPONENT tools)
+endif()
 
 install(FILES "${PROJECT_SOURCE_DIR}/compose/systemd/quadrille@.service" DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT tools)
 find_program(QUADRILLE_DPKG_QUERY dpkg-query)

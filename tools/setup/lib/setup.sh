@@ -4,7 +4,7 @@ say() { printf '%s\n' "$*" >&2; }
 
 # What the programs are built with, by Debian package; compose/Dockerfile installs these.
 build_packages=(
-  g++ cmake ninja-build pkg-config ca-certificates
+  g++ cmake ninja-build pkg-config patch ca-certificates
   protobuf-compiler libprotobuf-dev libprotoc-dev
   libnats-dev libpqxx-dev libpq-dev
   libspdlog-dev prometheus-cpp-dev libcli11-dev nlohmann-json3-dev libcpp-httplib-dev
