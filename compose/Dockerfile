@@ -21,7 +21,8 @@ RUN apt-get update -q \
       libcpp-httplib0.11 libfmt9 libjemalloc2 libnats3.4 libpq5 libpqxx-6.4 libprometheus-cpp-core1.0 libprotobuf32 libspdlog1.10 \
       libssl3 libstdc++6 libuuid1 libyaml-cpp0.7 libzstd1 zlib1g \
  && rm -rf /var/lib/apt/lists/* \
- && useradd --system --uid 10001 --no-create-home --shell /usr/sbin/nologin quadrille
+ && useradd --system --uid 10001 --no-create-home --shell /usr/sbin/nologin quadrille \
+ && install -d -o 10001 /etc/nats-permissions
 COPY --from=build /programs/ /usr/bin/
 COPY migrations/ /usr/share/quadrille/migrations/
 COPY contracts/ /usr/share/quadrille/contracts/

@@ -37,6 +37,8 @@ x-nats: &nats
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
   networks: [inside]
+  depends_on:
+    permissions: {condition: service_completed_successfully}
   secrets: [{source: nats-environment, target: environment}]
   healthcheck:
     test: ["CMD", "wget", "-q", "-O", "/dev/null", "http://127.0.0.1:8222/healthz"]
@@ -51,18 +53,27 @@ x-nats-environment: &nats-environment
   NATS_STORE: /data
 
 services:
+  # Derives the NATS accounts from the contracts in the image, and exits.
+  permissions:
+    <<: *program
+    entrypoint: []
+    command: ["/usr/bin/quadrille", "export", "/usr/share/quadrille/contracts/shop", "--format", "nats-permissions",
+              "-o", "/etc/nats-permissions/permissions.conf"]
+    restart: "no"
+    volumes: ["permissions:/etc/nats-permissions"]
+
   nats-1:
     <<: *nats
     environment: {<<: *nats-environment, NATS_NAME: nats-1}
-    volumes: ["./nats:/etc/nats:ro", "./entrypoint:/usr/lib/quadrille/entrypoint:ro", "nats-1:/data"]
+    volumes: ["./nats:/etc/nats:ro", "permissions:/etc/nats-permissions:ro", "./entrypoint:/usr/lib/quadrille/entrypoint:ro", "nats-1:/data"]
   nats-2:
     <<: *nats
     environment: {<<: *nats-environment, NATS_NAME: nats-2}
-    volumes: ["./nats:/etc/nats:ro", "./entrypoint:/usr/lib/quadrille/entrypoint:ro", "nats-2:/data"]
+    volumes: ["./nats:/etc/nats:ro", "permissions:/etc/nats-permissions:ro", "./entrypoint:/usr/lib/quadrille/entrypoint:ro", "nats-2:/data"]
   nats-3:
     <<: *nats
     environment: {<<: *nats-environment, NATS_NAME: nats-3}
-    volumes: ["./nats:/etc/nats:ro", "./entrypoint:/usr/lib/quadrille/entrypoint:ro", "nats-3:/data"]
+    volumes: ["./nats:/etc/nats:ro", "permissions:/etc/nats-permissions:ro", "./entrypoint:/usr/lib/quadrille/entrypoint:ro", "nats-3:/data"]
 
   postgres:
     image: postgres:15-bookworm
@@ -203,6 +214,7 @@ networks:
   edge: {}                  # what has a published port; compose publishes none on an internal network
 
 volumes:
+  permissions: {}
   nats-1: {}
   nats-2: {}
   nats-3: {}

@@ -23,6 +23,7 @@ class ComposeFiles : public ::testing::Test {
     return parsed;
   }
   static const json& services() { return file()["services"]; }
+  static bool runs_once(const json& service) { return service["restart"] == "no"; }
   static bool ours(const json& service) { return service["image"].get<std::string>().starts_with("quadrille:"); }
 };
 
@@ -101,6 +102,7 @@ TEST_F(ComposeFiles, StartProgramsThatAreBuiltWithSettingsTheyKnow) {
   for (const auto& [name, service] : services().items()) {
     if (!ours(service) || name == "tracker") continue;  // its settings are checked with its program
     const fs::path program = service["command"][0].get<std::string>();
+    if (name == "permissions") continue;  // ComposeServers runs its command
     std::string known;
     if (name == "prepare") {
       EXPECT_EQ(program, "/usr/lib/quadrille/prepare");
@@ -124,20 +126,22 @@ TEST_F(ComposeFiles, LetEveryProgramHaveNoMoreThanItNeedsAndSayWhenItIsReady) {
       EXPECT_EQ(service["cap_drop"], json({"ALL"})) << name;
     }
     EXPECT_EQ(service["security_opt"], json({"no-new-privileges:true"})) << name;
-    EXPECT_TRUE(name == "prepare" || service.contains("healthcheck")) << name;
-    if (ours(service) && name != "prepare") {
+    EXPECT_TRUE(runs_once(service) || service.contains("healthcheck")) << name;
+    if (ours(service) && !runs_once(service)) {
       EXPECT_NE(service["healthcheck"]["test"].dump().find("/ready"), std::string::npos) << name;
     }
   }
 }
 
 TEST_F(ComposeFiles, HaveWhatIsDerivedFromTheContracts) {
-  for (const auto& [format, file] : {std::pair{"nats-permissions", "nats/permissions.conf"},
-                                     std::pair{"alert-rules", "prometheus/objectives.yml"}}) {
-    const auto derived = run({(binaries() / "quadrille").string(), "export", "contracts/shop", "--format", format});
-    EXPECT_EQ(derived.exit_code, 0) << derived.output;
-    EXPECT_EQ(content(compose(file)), derived.output)
-        << "quadrille export contracts/shop --format " << format << " -o compose/" << file;
+  const auto derived = tool({"export", "contracts/shop", "--format", "alert-rules"});
+  EXPECT_EQ(derived.exit_code, 0) << derived.output;
+  EXPECT_EQ(content(compose("prometheus/objectives.yml")), derived.output)
+      << "quadrille export contracts/shop --format alert-rules -o compose/prometheus/objectives.yml";
+  for (const auto* name : {"nats-1", "nats-2", "nats-3"}) {
+    const auto& server = services()[name];
+    EXPECT_EQ(server["depends_on"]["permissions"]["condition"], "service_completed_successfully") << name;
+    EXPECT_NE(server["volumes"].dump().find("permissions:/etc/nats-permissions:ro"), std::string::npos) << name;
   }
 }
 
@@ -147,7 +151,7 @@ TEST_F(ComposeFiles, ScrapeEveryServiceOfOurs) {
   for (const auto& job : prometheus["scrape_configs"])
     for (const auto& target : job["static_configs"][0]["targets"]) targets.push_back(target);
   for (const auto& [name, service] : services().items())
-    if (ours(service) && name != "prepare") {
+    if (ours(service) && !runs_once(service)) {
       EXPECT_NE(std::ranges::find(targets, json(name + ":8080")), targets.end()) << name;
     }
 }

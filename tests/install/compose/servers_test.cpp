@@ -7,9 +7,11 @@
 #include "local_servers/embedded/probe.hpp"
 #include "quadrille/error.hpp"
 #include "support/places.hpp"
+#include "support/validators.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>
+#include <nlohmann/json.hpp>
 #include <pqxx/pqxx>
 
 #include <algorithm>
@@ -49,11 +51,28 @@ class ComposeServers : public ::testing::Test {
   fs::path secrets() const { return folder_.path() / "secrets"; }
   std::string secret(const std::string& name) const { return content(secrets() / name); }
 
+  /// Runs the command of the service `permissions`, with local paths in place of the container's.
+  void write_permissions() {
+    const std::map<std::string, std::string> paths{
+        {"/usr/bin", binaries()}, {"/usr/share/quadrille", root()}, {"/etc", folder_.path()}};
+    auto command = nlohmann::json::parse(yaml_to_json(compose("compose.yaml")))["services"]["permissions"]["command"]
+                       .get<std::vector<std::string>>();
+    for (auto& word : command)
+      for (const auto& [inside, local] : paths)
+        if (word.starts_with(inside)) word.replace(0, inside.size(), local);
+    fs::create_directories(folder_.path() / "nats-permissions");
+    command.insert(command.begin(), {"sh", "-c", R"(umask 022 && exec "$0" "$@")"});
+    const auto written = run(command);
+    ASSERT_EQ(written.exit_code, 0) << written.output;
+    EXPECT_NE(fs::status(command.back()).permissions() & fs::perms::others_read, fs::perms::none)
+        << "nats-server runs as another user";
+  }
+
   /// The files beside each other as compose.yaml mounts them.
   void start_nats() {
     const auto etc = folder_.path() / "etc-nats";
     fs::create_directories(etc);
-    fs::copy(compose("nats/permissions.conf"), etc / "permissions.conf");
+    ASSERT_NO_FATAL_FAILURE(write_permissions());
     auto configuration = content(compose("nats/nats.conf"));
     const bool older_than_the_one_of_compose =
         run({"nats-server", "--version"}).output.find("v2.9.") != std::string::npos;
