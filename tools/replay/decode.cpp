@@ -1,11 +1,11 @@
 #include "replay/decode.hpp"
 
 #include "contract/protobuf_compat.hpp"
+#include "core/base64.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 
 #include <google/protobuf/dynamic_message.h>
 #include <google/protobuf/util/json_util.h>
-#include <google/protobuf/wrappers.pb.h>
 
 #include <memory>
 
@@ -13,11 +13,7 @@ namespace quadrille::replay {
 namespace {
 
 nlohmann::ordered_json undecoded(const Event& event, const std::string& why) {
-  google::protobuf::BytesValue bytes;  // protobuf's JSON of bytes is base64
-  bytes.set_value(event.payload);
-  std::string base64;
-  static_cast<void>(google::protobuf::util::MessageToJsonString(bytes, &base64));
-  return {{"undecoded", why}, {"bytes", nlohmann::ordered_json::parse(base64)}};
+  return {{"undecoded", why}, {"bytes", to_base64(event.payload)}};
 }
 
 }  // namespace

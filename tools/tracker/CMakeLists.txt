@@ -10,11 +10,7 @@ set(console_sources ${console}/act.js ${console}/api.js ${console}/base.css ${co
     ${console}/debugger.css ${console}/debugger.js ${console}/inspector.js ${console}/offline.js ${console}/path.js
     ${console}/steps.js ${console}/timeline.js ${console}/trend.js)
 set(console_cpp ${CMAKE_CURRENT_BINARY_DIR}/console_files.cpp)
-add_custom_command(OUTPUT ${console_cpp}
-  COMMAND ${CMAKE_COMMAND} "-DOUTPUT=${console_cpp}" "-DSOURCES=${console_sources}" -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
-  DEPENDS ${console_sources} ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
-  COMMENT "Files of the console"
-  VERBATIM)
+quadrille_embed(${console_cpp} tracker/api/console_files.hpp quadrille::tracker::console_files ${console_sources})
 
 # `quadrille replay` writes the same files into its page.
 quadrille_library(console

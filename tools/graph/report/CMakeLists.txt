@@ -4,11 +4,7 @@ set(page_sources ${page}/report.html ${page}/report.css
     ${page}/model.js ${page}/dom.js ${page}/drawing.js ${page}/findings.js ${page}/flow.js ${page}/neighbourhood.js ${page}/matrix.js
     ${page}/contract.js ${page}/search.js ${page}/report.js)
 set(page_cpp ${CMAKE_CURRENT_BINARY_DIR}/page.cpp)
-add_custom_command(OUTPUT ${page_cpp}
-  COMMAND ${CMAKE_COMMAND} "-DOUTPUT=${page_cpp}" "-DSOURCES=${page_sources}" -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
-  DEPENDS ${page_sources} ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
-  COMMENT "Page of the report"
-  VERBATIM)
+quadrille_embed(${page_cpp} graph/report/page.hpp quadrille::report::page_files ${page_sources})
 
 quadrille_library(report
   SOURCES layered_pictures.cpp picture_store.cpp report.cpp report_model.cpp report_pictures.cpp ${page_cpp}

@@ -1,12 +1,12 @@
 #pragma once
 
-#include <string_view>
+#include "support/data/embedded_file.hpp"
+
+#include <span>
 
 /// The sources in page/, as they were when this program was built.
 namespace quadrille::report {
 
-[[nodiscard]] std::string_view page_html();
-[[nodiscard]] std::string_view page_style();
-[[nodiscard]] std::string_view page_script();
+[[nodiscard]] std::span<const data::EmbeddedFile> page_files();
 
 }  // namespace quadrille::report

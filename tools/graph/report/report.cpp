@@ -1,6 +1,6 @@
 #include "graph/report/report.hpp"
 
-#include "core/sha256.hpp"
+#include "graph/policy_hash.hpp"
 #include "graph/report/page.hpp"
 #include "graph/report/report_model.hpp"
 #include "graph/report/report_pictures.hpp"
@@ -14,22 +14,12 @@
 namespace quadrille::report {
 namespace {
 
-unsigned from_hex(char digit) { return static_cast<unsigned>(digit <= '9' ? digit - '0' : digit - 'a' + 10); }
-
-/// A source expression of a Content-Security-Policy: allows this text, and no other, to run or to style.
-std::string allowed(std::string_view text) {
-  constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  const auto hex = sha256(text);
-  std::string base64;
-  unsigned bits = 0;
-  int count = 0;
-  for (const char digit : hex) {
-    bits = (bits << 4U) | from_hex(digit);
-    for (count += 4; count >= 6; count -= 6) base64 += alphabet[(bits >> static_cast<unsigned>(count - 6)) & 63U];
-  }
-  if (count > 0) base64 += alphabet[(bits << static_cast<unsigned>(6 - count)) & 63U];
-  while (base64.size() % 4 != 0) base64 += '=';
-  return "'sha256-" + base64 + "'";
+/// The page's files with this ending, joined in the order of CMakeLists.txt.
+std::string page_source(std::string_view ending) {
+  std::string text;
+  for (const auto& file : page_files())
+    if (file.name.ends_with(ending)) text += file.bytes;
+  return text;
 }
 
 /// JSON inside a script element: no name can end it.
@@ -77,15 +67,16 @@ std::map<std::string, std::string> event_comments(const contract::Model& model,
 }
 
 std::string as_html(const Report& input) {
-  const auto style = graph::svg_style() + std::string(page_style());
-  const std::string script(page_script());
+  const auto style = graph::svg_style() + page_source(".css");
+  const auto script = page_source(".js");
   auto model = model_of(input);
   add_pictures(input, model);
-  return fill(page_html(), {{"policy", "default-src 'none'; style-src " + allowed(style) + "; script-src " +
-                                           allowed(script) + "; base-uri 'none'; form-action 'none'"},
-                            {"style", style},
-                            {"model", embeddable(model)},
-                            {"script", script}});
+  return fill(page_source(".html"),
+              {{"policy", "default-src 'none'; style-src " + graph::policy_hash(style) + "; script-src " +
+                              graph::policy_hash(script) + "; base-uri 'none'; form-action 'none'"},
+               {"style", style},
+               {"model", embeddable(model)},
+               {"script", script}});
 }
 
 }  // namespace quadrille::report

@@ -1,5 +1,6 @@
 #include "local_servers/embedded/scram_secret.hpp"
 
+#include "core/base64.hpp"
 #include "core/random.hpp"
 
 #include <openssl/evp.h>
@@ -26,11 +27,7 @@ Digest hmac(const Digest& key, std::string_view text) {
   return digest;
 }
 
-std::string base64(const Digest& bytes) {
-  std::array<unsigned char, 2 * sizeof(Digest)> text{};
-  const int size = EVP_EncodeBlock(text.data(), bytes.data(), sizeof bytes);
-  return {text.begin(), text.begin() + size};
-}
+std::string base64(const Digest& bytes) { return to_base64(std::string(bytes.begin(), bytes.end())); }
 
 }  // namespace
 

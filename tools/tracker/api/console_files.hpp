@@ -1,15 +1,12 @@
 #pragma once
 
+#include "support/data/embedded_file.hpp"
+
 #include <span>
-#include <string_view>
 
 namespace quadrille::tracker {
 
-/// A file of console/, as it was when this program was built.
-struct ConsoleFile {
-  std::string_view name;  ///< start.js
-  std::string_view bytes;
-};
-[[nodiscard]] std::span<const ConsoleFile> console_files();
+/// The files of console/.
+[[nodiscard]] std::span<const data::EmbeddedFile> console_files();
 
 }  // namespace quadrille::tracker

@@ -19,6 +19,18 @@ constexpr std::chrono::milliseconds acted_within{25'000};
 /// Nobody knows how many there are: whoever has not answered by then is called silent.
 constexpr std::chrono::milliseconds all_answer_within{1'000};
 
+std::optional<Answer> one_answer(Broker& broker, const std::string& participant, const Ask& question,
+                                 std::chrono::milliseconds longest) {
+  try {
+    return asking::Asker(broker).ask(participant, question, longest);
+  } catch (const asking::Silent&) {
+    return std::nullopt;
+  } catch (const Error& error) {
+    if (error.disposition() != Disposition::park) throw;
+    return std::nullopt;  // the responder is not a participant
+  }
+}
+
 }  // namespace
 
 ControlClient::Line::Line(jetstream::JetStreamSettings settings) : settings_(std::move(settings)) {
@@ -40,21 +52,14 @@ ControlClient::ControlClient(jetstream::JetStreamSettings reading, std::optional
   if (acting) acting_.emplace(std::move(*acting));
 }
 
-std::optional<Answer> ControlClient::one_answer(Broker& broker, const std::string& subject, const Ask& question,
-                                                std::chrono::milliseconds longest) {
-  for (const auto& bytes : broker.ask(subject, question.SerializeAsString(), 1, longest))
-    if (Answer answer; answer.ParseFromString(bytes)) return answer;
-  return std::nullopt;
-}
-
 std::optional<Answer> ControlClient::ask(const std::string& participant, const Ask& question) {
-  return one_answer(reading_.broker(), control_subject(participant), question, answer_within);
+  return one_answer(reading_.broker(), participant, question, answer_within);
 }
 
 std::optional<Answer> ControlClient::act(const std::string& participant, const Ask& act) {
   auto& broker = (acting_ ? *acting_ : reading_).broker();
   try {
-    return one_answer(broker, act_subject(participant), act, acted_within);
+    return one_answer(broker, participant, act, acted_within);
   } catch (const Error& error) {
     if (error.disposition() != Disposition::stop) throw;
     throw Error(Disposition::park, std::string(error.what()) +

@@ -47,9 +47,6 @@ class ControlClient {
     std::mutex mutex_;
     std::unique_ptr<Broker> broker_;
   };
-  [[nodiscard]] static std::optional<control::v1::Answer> one_answer(Broker& broker, const std::string& subject,
-                                                                     const control::v1::Ask& question,
-                                                                     std::chrono::milliseconds longest);
 
   Line reading_;
   std::optional<Line> acting_;

@@ -1,8 +1,8 @@
 #include "tracker/offline/page.hpp"
 
 #include "core/base64.hpp"
-#include "core/sha256.hpp"
 #include "graph/declared_flow.hpp"
+#include "graph/policy_hash.hpp"
 #include "graph/svg.hpp"
 #include "tracker/api/console_files.hpp"
 
@@ -15,7 +15,7 @@ namespace {
 
 std::string console_file(std::string_view name) {
   const auto files = console_files();
-  const auto file = std::ranges::find(files, name, &ConsoleFile::name);
+  const auto file = std::ranges::find(files, name, &data::EmbeddedFile::name);
   if (file == files.end()) throw std::logic_error("the console has no file " + std::string(name));
   return std::string(file->bytes);
 }
@@ -32,15 +32,6 @@ void add_module(const std::string& name, nlohmann::json& imports) {
     add_module(source.substr(at, source.find('\'', at) - at), imports);
   }
   imports[name] = "data:text/javascript;charset=utf-8;base64," + to_base64(source);
-}
-
-/// Allows one inline element in a content security policy.
-std::string policy_hash(const std::string& content) {
-  const auto digits = sha256(content);
-  std::string bytes;
-  for (std::size_t i = 0; i < digits.size(); i += 2)
-    bytes += static_cast<char>(std::stoi(digits.substr(i, 2), nullptr, 16));
-  return "'sha256-" + to_base64(bytes) + "'";
 }
 
 /// Without `<`, no value can end the script element.
@@ -81,7 +72,8 @@ std::string offline_page(const nlohmann::ordered_json& saga, const contract::Mod
 <meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; base-uri 'none'; form-action 'none'; )"
          "require-trusted-types-for 'script'; trusted-types 'none'; style-src " +
-         policy_hash(style) + "; script-src data: " + policy_hash(import_map) + " " + policy_hash(start) + R"(">
+         graph::policy_hash(style) + "; script-src data: " + graph::policy_hash(import_map) + " " +
+         graph::policy_hash(start) + R"(">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="referrer" content="no-referrer">
 <title>Saga</title>

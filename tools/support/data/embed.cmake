@@ -1,4 +1,4 @@
-# cmake -DOUTPUT=file.cpp -DSOURCES="a.html;b.css;c.js" -P embed.cmake: the bytes of the files as C++, each under its name.
+# Writes the bytes of SOURCES as C++; see quadrille_embed() in CMakeLists.txt.
 set(arrays "")
 set(entries "")
 set(number 0)
@@ -10,9 +10,8 @@ foreach(file IN LISTS SOURCES)
   string(APPEND entries "    {\"${name}\", {file_${number}, sizeof(file_${number})}},\n")
   math(EXPR number "${number} + 1")
 endforeach()
-file(WRITE ${OUTPUT} "#include \"tracker/api/console_files.hpp\"\n\nnamespace quadrille::tracker {\n${arrays}
-std::span<const ConsoleFile> console_files() {
-  static const ConsoleFile files[] = {\n${entries}  };
+file(WRITE ${OUTPUT} "#include \"${HEADER}\"\n\n${arrays}
+std::span<const quadrille::data::EmbeddedFile> ${FUNCTION}() {
+  static const quadrille::data::EmbeddedFile files[] = {\n${entries}  };
   return files;
-}
-}  // namespace quadrille::tracker\n")
+}\n")
