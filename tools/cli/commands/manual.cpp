@@ -7,7 +7,10 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
+#include <map>
 #include <memory>
+#include <sstream>
+#include <utility>
 
 namespace quadrille::tool {
 namespace {
@@ -25,15 +28,45 @@ std::string without_own_folders(std::string text) {
   return text;
 }
 
+/// The flag that a line of Markdown describes, in backquotes. Empty for any other line.
+std::string flag_in(const std::string& line) {
+  return line.starts_with("- `-") ? line.substr(2, line.find_first_of(" `", line.find("--")) - 2) + "`" : "";
+}
+
+/// Moves the description of each flag that means the same in many commands to a last section.
+std::string with_common_options(const std::string& markdown) {
+  constexpr int many = 5;
+  std::vector<std::string> lines;
+  std::map<std::string, std::map<std::string, int>> uses;  // by flag and description
+  std::istringstream input(markdown + "\n");
+  for (std::string line; std::getline(input, line); lines.push_back(line)) ++uses[flag_in(line)][line];
+  std::erase_if(uses, [](const auto& flag) { return flag.second.size() > 1 || flag.second.begin()->second < many; });
+  std::string page;
+  std::string flags;
+  for (const auto& line : lines) {
+    if (uses.contains(flag_in(line))) {
+      flags += (flags.empty() ? "" : ", ") + flag_in(line);
+      continue;
+    }
+    if (line.empty() && !flags.empty())
+      page += "- [Common options](#common-options): " + std::exchange(flags, "") + ".\n";
+    page += line + "\n";
+  }
+  page += "## Common options\n\n";
+  for (const auto& [flag, descriptions] : uses) page += descriptions.begin()->first + "\n";
+  return page;
+}
+
 void run(const CLI::App& app, const ManualOptions& options) {
   const auto format = options.format == "man" ? runtime::ManualFormat::roff : runtime::ManualFormat::markdown;
   const runtime::ManualEdition edition{std::string(version()), std::string(commit_date())};
   auto pages = runtime::shown_commands(app);
   pages.insert(pages.begin(), &app);
+  std::string all;
   for (const auto* page : pages) {
     const auto text = without_own_folders(runtime::manual_page(*page, format, edition));
     if (options.folder.empty()) {
-      std::cout << (page == &app ? "" : "\n") << text;
+      all += (page == &app ? "" : "\n") + text;
       continue;
     }
     std::filesystem::create_directories(options.folder);
@@ -41,6 +74,7 @@ void run(const CLI::App& app, const ManualOptions& options) {
         options.folder / (runtime::manual_name(*page) + (format == runtime::ManualFormat::roff ? ".1" : ".md"));
     if (!(std::ofstream(file) << text)) throw std::runtime_error("cannot write " + file.string() + " (--folder)");
   }
+  if (options.folder.empty()) std::cout << (format == runtime::ManualFormat::markdown ? with_common_options(all) : all);
 }
 
 }  // namespace
