@@ -1,5 +1,5 @@
 // What a person does in the console happens where it belongs, and is told afterwards.
-#include "browser.hpp"
+#include "browser/browser.hpp"
 #include "console_system.hpp"
 #include "core/time_text.hpp"
 #include "jetstream/jetstream_broker.hpp"

@@ -1,5 +1,5 @@
 // The console in a real browser, over a shop that runs.
-#include "browser.hpp"
+#include "browser/browser.hpp"
 #include "console_system.hpp"
 #include "local_servers/embedded/probe.hpp"
 

@@ -1,5 +1,5 @@
 // A hundred thousand sagas: the page stays as quick as with ten.
-#include "browser.hpp"
+#include "browser/browser.hpp"
 #include "console_system.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/campaign.hpp"

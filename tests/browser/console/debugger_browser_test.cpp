@@ -1,5 +1,5 @@
 // The saga debugger in a real browser, online and offline, over a shop with planted bugs.
-#include "browser.hpp"
+#include "browser/browser.hpp"
 #include "console_system.hpp"
 #include "core/envelope.hpp"
 #include "jetstream/jetstream_broker.hpp"

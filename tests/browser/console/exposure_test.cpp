@@ -1,5 +1,5 @@
 // Who can reach a tracker that runs, and what it answers to whom.
-#include "browser.hpp"
+#include "browser/browser.hpp"
 #include "console_system.hpp"
 #include "core/uuid.hpp"
 #include "local_servers/embedded/probe.hpp"

@@ -1,4 +1,4 @@
-#include "browser.hpp"
+#include "browser/browser.hpp"
 #include "console_system.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/program.hpp"

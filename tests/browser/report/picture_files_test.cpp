@@ -1,6 +1,6 @@
 // Pictures outside a browser. The PNG files come from librsvg.
 #include "bench/estate/estate.hpp"
-#include "browser.hpp"
+#include "browser/report/look.hpp"
 #include "core/base64.hpp"
 #include "unit/formats/input_files.hpp"
 

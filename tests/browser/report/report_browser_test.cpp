@@ -1,5 +1,5 @@
 // The report in a real browser, as its reader has it.
-#include "browser.hpp"
+#include "browser/report/look.hpp"
 #include "checker/check.hpp"
 #include "graph/report/report.hpp"
 #include "local_servers/embedded/child_process.hpp"

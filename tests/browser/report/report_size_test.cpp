@@ -1,6 +1,6 @@
 // Estates of hundreds of services: they open as an overview, and what cannot be drawn is listed.
 #include "bench/estate/estate.hpp"
-#include "browser.hpp"
+#include "browser/report/look.hpp"
 #include "graph/report/report.hpp"
 #include "support/program.hpp"
 

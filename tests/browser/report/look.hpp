@@ -10,7 +10,7 @@ namespace quadrille {
 /// What a page did in a browser.
 struct Look {
   nlohmann::json answer;           ///< what the script returned
-  std::string console;             ///< lines the page wrote to the console, errors among them
+  std::string console;             ///< errors and warnings of the page
   std::set<std::string> requests;  ///< what was asked of the server besides the page and its harness
 };
 

@@ -32,15 +32,16 @@ std::string origin_of(const std::string& url) {
 
 Browser::Browser() {
   const auto chromium = embedded::find_program("chromium");
-  if (chromium.empty()) throw std::runtime_error("the tests of the console need chromium: apt-get install chromium");
+  if (chromium.empty()) throw std::runtime_error("these tests need chromium: apt-get install chromium");
   const auto in = folder_.path() / "in";
   const auto out = folder_.path() / "out";
   if (mkfifo(in.c_str(), 0600) != 0 || mkfifo(out.c_str(), 0600) != 0) throw std::runtime_error("no pipes");
   // Chromium reads commands from descriptor 3 and answers on 4.
   process_.emplace(embedded::Command{
       .arguments = {"/bin/sh", "-c",
-                    "exec " + quoted(chromium) +
-                        " --headless --no-sandbox --disable-gpu --disable-dev-shm-usage --hide-scrollbars "
+                    "exec " + quoted(chromium) + (geteuid() == 0 ? " --no-sandbox" : "") +
+                        " --headless --no-first-run --disable-sync --disable-quic --disable-gpu "
+                        "--disable-dev-shm-usage --hide-scrollbars "
                         "--disable-background-networking --disable-component-update --remote-debugging-pipe "
                         "--user-data-dir=" +
                         quoted(folder_.path() / "profile") + " about:blank 3<" + quoted(in) + " 4>" + quoted(out)},
