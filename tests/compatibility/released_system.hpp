@@ -2,6 +2,7 @@
 
 #include "local_servers/embedded/nats_server.hpp"
 #include "local_servers/embedded/probe.hpp"
+#include "support/eventually.hpp"
 #include "support/program.hpp"
 #include "support/shared_postgres.hpp"
 
@@ -105,11 +106,6 @@ class ReleasedSystem : public ::testing::Test {
     load("tracker", "tracker.sql.gz");
     // The tracker would otherwise delete the finished sagas once the dump is old enough.
     return start("tracker", {binaries() / "quadrille-tracker", "--keep-finished", "438000h"});
-  }
-
-  template <class Condition>
-  static bool eventually(const Condition& condition) {
-    return embedded::await(condition, std::chrono::seconds(90), std::chrono::milliseconds(200));
   }
 
   static bool becomes_ready(const std::string& address) {

@@ -2,6 +2,7 @@
 
 #include "local_servers/embedded/probe.hpp"
 #include "quadrille/error.hpp"
+#include "support/eventually.hpp"
 
 #include <gmock/gmock.h>
 #include <libpq-fe.h>
@@ -25,8 +26,6 @@ inline std::string sql(const std::string& url, const std::string& statements) {
     throw std::runtime_error(statements + ": " + PQerrorMessage(connection.get()));
   return PQntuples(result.get()) == 0 ? "" : PQgetvalue(result.get(), 0, 0);
 }
-
-inline bool eventually(const std::function<bool()>& condition) { return embedded::await(condition, 60s, 50ms); }
 
 template <class Action>
 Error error_of(const Action& action) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "support/places.hpp"
+#include "support/program.hpp"
 
 #include <filesystem>
 #include <map>
@@ -25,10 +26,6 @@ std::filesystem::path pages();
 /// Their blocks, in the order of a page.
 std::vector<Block> blocks();
 
-struct Answer {
-  int exit_code = -1;
-  std::string output;
-};
 /// Runs it with the programs of this build in the folder of the sources.
 Answer shell(const std::string& script, const std::map<std::string, std::string>& environment = {});
 

@@ -3,6 +3,7 @@
 #include "local_servers/embedded/child_process.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/places.hpp"
+#include "support/program.hpp"
 #include "support/validators.hpp"
 
 #include <gmock/gmock.h>
@@ -48,11 +49,6 @@ std::vector<Block> blocks_of(const fs::path& page) {
 
 class Installed : public ::testing::Test {
  protected:
-  struct Answer {
-    int exit_code = -1;
-    std::string output;
-  };
-
   void SetUp() override {
     const auto installed = shell("cmake --install " + build_folder().string() + " --prefix " + prefix_.string());
     ASSERT_EQ(installed.exit_code, 0) << installed.output;

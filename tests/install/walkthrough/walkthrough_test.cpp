@@ -2,6 +2,7 @@
 #include "local_servers/embedded/child_process.hpp"
 #include "support/compile_command.hpp"
 #include "support/places.hpp"
+#include "support/program.hpp"
 
 #include <gtest/gtest.h>
 
@@ -20,11 +21,6 @@ namespace fs = std::filesystem;
 /// Runs the page's commands and looks at what they answer.
 class Walkthrough : public ::testing::Test {
  protected:
-  struct Answer {
-    int exit_code = -1;
-    std::string text;
-  };
-
   Answer shell(const std::string& script) {
     const auto output = folder_.path() / "output";
     fs::remove(output);
@@ -57,14 +53,14 @@ class Walkthrough : public ::testing::Test {
   }
   Answer follow(const Command& command) {
     auto answer = shell(command.script);
-    EXPECT_EQ(docs::missing_line(command.shown, answer.text), "") << answer.text;
+    EXPECT_EQ(docs::missing_line(command.shown, answer.output), "") << answer.output;
     return answer;
   }
 
   /// Compiles a test as a project that installs the test kit would, and runs it.
   Answer build_and_run(const std::string& file) {
     const auto compiled = shell(compile_command(file, file + ".out"));
-    if (compiled.exit_code != 0) return {compiled.exit_code, compiled.text};
+    if (compiled.exit_code != 0) return {compiled.exit_code, compiled.output};
     return shell("./" + file + ".out");
   }
 
@@ -81,39 +77,40 @@ TEST_F(Walkthrough, FindsThePlantedBugFromARecordedSagaOnly) {
   ASSERT_EQ(page.size(), 6U);
 
   const auto exported = follow(page[0]);
-  EXPECT_EQ(exported.exit_code, 0) << exported.text;
-  EXPECT_TRUE(has(exported.text, "personal data redacted")) << exported.text;
-  EXPECT_TRUE(has(exported.text, "PaymentCaptured payment-o-0@2")) << exported.text;
+  EXPECT_EQ(exported.exit_code, 0) << exported.output;
+  EXPECT_TRUE(has(exported.output, "personal data redacted")) << exported.output;
+  EXPECT_TRUE(has(exported.output, "PaymentCaptured payment-o-0@2")) << exported.output;
   EXPECT_LT(fs::file_size(folder_.path() / "double.case"), 100'000U);
 
   const auto stepped = follow(page[1]);
   EXPECT_EQ(stepped.exit_code, 0);
-  EXPECT_TRUE(has(stepped.text, "payment.Void  PaymentVoided payment-o-0@3")) << stepped.text;
-  EXPECT_TRUE(has(stepped.text, "~ stage: captured -> voided")) << stepped.text;
-  EXPECT_TRUE(has(stepped.text, "because of StockRefused")) << stepped.text;
+  EXPECT_TRUE(has(stepped.output, "payment.Void  PaymentVoided payment-o-0@3")) << stepped.output;
+  EXPECT_TRUE(has(stepped.output, "~ stage: captured -> voided")) << stepped.output;
+  EXPECT_TRUE(has(stepped.output, "because of StockRefused")) << stepped.output;
 
   const auto run = follow(page[2]);
-  EXPECT_EQ(run.exit_code, 0) << run.text;
-  EXPECT_TRUE(has(run.text, "3 same")) << run.text;
+  EXPECT_EQ(run.exit_code, 0) << run.output;
+  EXPECT_TRUE(has(run.output, "3 same")) << run.output;
 
   const auto fuzzed = follow(page[3]);
-  EXPECT_EQ(fuzzed.exit_code, 0) << fuzzed.text;
-  EXPECT_TRUE(has(fuzzed.text, "fuzzed 1000 times from seed 1: always the same outcome")) << fuzzed.text;
+  EXPECT_EQ(fuzzed.exit_code, 0) << fuzzed.output;
+  EXPECT_TRUE(has(fuzzed.output, "fuzzed 1000 times from seed 1: always the same outcome")) << fuzzed.output;
 
   ASSERT_EQ(follow(page[4]).exit_code, 0);
   const auto recorded = build_and_run("recorded_test.cpp");
-  EXPECT_EQ(recorded.exit_code, 0) << recorded.text;
+  EXPECT_EQ(recorded.exit_code, 0) << recorded.output;
   const auto wanted = build_and_run("wanted_test.cpp");
-  EXPECT_EQ(wanted.exit_code, 1) << wanted.text;
-  EXPECT_TRUE(has(wanted.text, "but the participant emitted:\n  PaymentVoided")) << wanted.text;
+  EXPECT_EQ(wanted.exit_code, 1) << wanted.output;
+  EXPECT_TRUE(has(wanted.output, "but the participant emitted:\n  PaymentVoided")) << wanted.output;
   ASSERT_EQ(shell("sed -i 's/DoubleVoidService/PaymentService/' wanted_test.cpp").exit_code, 0);
   const auto fixed = build_and_run("wanted_test.cpp");
-  EXPECT_EQ(fixed.exit_code, 0) << fixed.text;
+  EXPECT_EQ(fixed.exit_code, 0) << fixed.output;
 
   const auto what_if = follow(page[5]);
   EXPECT_EQ(what_if.exit_code, 1);
-  EXPECT_TRUE(has(what_if.text, "1000 sagas: 990 the same, 10 different")) << what_if.text;
-  EXPECT_TRUE(has(what_if.text, "10 x  Void on StockRefused: PaymentVoided -> nothing (different)")) << what_if.text;
+  EXPECT_TRUE(has(what_if.output, "1000 sagas: 990 the same, 10 different")) << what_if.output;
+  EXPECT_TRUE(has(what_if.output, "10 x  Void on StockRefused: PaymentVoided -> nothing (different)"))
+      << what_if.output;
 }
 
 TEST_F(Walkthrough, ADamagedCaseIsToldByItsOffsetAndNotRun) {
@@ -122,9 +119,9 @@ TEST_F(Walkthrough, ADamagedCaseIsToldByItsOffsetAndNotRun) {
   ASSERT_EQ(shell("head -c 18000 double.case > short.case").exit_code, 0);
   const auto shown = shell("$BIN/quadrille case show short.case");
   EXPECT_EQ(shown.exit_code, 2);
-  EXPECT_TRUE(has(shown.text, "at byte 18000")) << shown.text;
+  EXPECT_TRUE(has(shown.output, "at byte 18000")) << shown.output;
   const auto other = shell("$BIN/quadrille case run double.case --participant payment=$BIN/shop-nothing");
-  EXPECT_EQ(other.exit_code, 2) << other.text;
+  EXPECT_EQ(other.exit_code, 2) << other.output;
 }
 
 }  // namespace

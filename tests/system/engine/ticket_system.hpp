@@ -3,6 +3,7 @@
 #include "core/uuid.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
+#include "support/eventually.hpp"
 #include "support/program.hpp"
 #include "support/shared_postgres.hpp"
 
@@ -103,9 +104,6 @@ class TicketSystem : public ::testing::Test {
     return -1;
   }
 
-  static bool eventually(const std::function<bool()>& condition) {
-    return embedded::await(condition, std::chrono::seconds(45));
-  }
   bool charged(int number) {
     return eventually([&] { return count("events WHERE type = 'tickets.Charged'") == number; });
   }

@@ -4,6 +4,7 @@
 #include "jetstream/server_api.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
+#include "support/eventually.hpp"
 #include "support/patterns/seats/signature.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
@@ -16,6 +17,8 @@
 namespace patterns {
 
 using nlohmann::json;
+
+using quadrille::eventually;
 
 /// Participants of patterns_main.cpp on real servers.
 class PatternSystem : public ::testing::Test {
@@ -45,10 +48,6 @@ class PatternSystem : public ::testing::Test {
     if (HasFailure() && system_)
       for (const auto& service : system_->services())
         std::cerr << quadrille::embedded::tail(system_->log(service.participant));
-  }
-
-  static bool eventually(const std::function<bool()>& condition) {
-    return quadrille::embedded::await(condition, std::chrono::seconds(150));
   }
 
   /// Repeats the request while the service is unavailable. The body is its idempotency key.

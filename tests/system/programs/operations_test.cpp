@@ -5,6 +5,7 @@
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/places.hpp"
+#include "support/program.hpp"
 #include "support/shared_postgres.hpp"
 
 #include <gtest/gtest.h>
@@ -25,11 +26,6 @@ namespace fs = std::filesystem;
 
 class Operations : public ::testing::Test {
  protected:
-  struct Answer {
-    int exit_code = -1;
-    std::string output;
-  };
-
   static std::vector<dev::ServiceSpec> services() {
     auto specs = dev::shop_services(binaries());
     for (auto& spec : specs) {

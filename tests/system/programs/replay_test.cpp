@@ -15,6 +15,7 @@
 #include "shipping/shipping_service.hpp"
 #include "support/deployment/registry.hpp"
 #include "support/places.hpp"
+#include "support/program.hpp"
 #include "support/temporary_database.hpp"
 
 #include <gtest/gtest.h>
@@ -95,10 +96,6 @@ class Replay : public ::testing::Test {
   void republishes_to_another_servers_live_subjects_when_its_address_is_typed();
   void follows_a_saga_until_it_ends();
 
-  struct Answer {
-    int exit_code = -1;
-    std::string text;
-  };
   Answer run(std::vector<std::string> arguments, const std::string& input = "") {
     arguments.insert(arguments.begin(), "quadrille");
     std::string script = input.empty() ? "" : "printf '%s\\n' '" + input + "' | ";
@@ -124,89 +121,89 @@ class Replay : public ::testing::Test {
 
 void Replay::looks_at_a_saga_with_the_contracts_that_run_there() {
   const auto told = run({"replay", "--saga", saga(3), "--nats-url", recorded_->nats()});
-  EXPECT_EQ(told.exit_code, 0) << told.text;
-  EXPECT_TRUE(has(told.text, "PUBLISHED")) << told.text;
+  EXPECT_EQ(told.exit_code, 0) << told.output;
+  EXPECT_TRUE(has(told.output, "PUBLISHED")) << told.output;
   const auto stepped = run({"replay", "--saga", saga(3), "--nats-url", recorded_->nats(), "--step", "--personal",
                             "--participant", payment()},
                            "break PaymentCaptured\ncontinue\nstate\nback\nevent");
-  EXPECT_EQ(stepped.exit_code, 0) << stepped.text;
-  EXPECT_TRUE(has(stepped.text, "~ stage: authorized -> captured")) << stepped.text;
+  EXPECT_EQ(stepped.exit_code, 0) << stepped.output;
+  EXPECT_TRUE(has(stepped.output, "~ stage: authorized -> captured")) << stepped.output;
   const auto& events = recorded_->shop().events;
   const auto authorized = std::ranges::find_if(events, [&](const Event& event) {
     return event.saga_id == saga(3) && event.type == "shop.payment.v1.PaymentAuthorized";
   });
   const auto then = run(
       {"replay", "--saga", saga(3), "--nats-url", recorded_->nats(), "--as-of", to_rfc3339(authorized->recorded_at)});
-  EXPECT_TRUE(has(then.text, "it had not ended")) << then.text;
-  EXPECT_TRUE(has(then.text, "payment-o-3  1        {\"stage\":\"PaymentAuthorized\"")) << then.text;
-  EXPECT_FALSE(has(then.text, "StockReserved")) << then.text;
+  EXPECT_TRUE(has(then.output, "it had not ended")) << then.output;
+  EXPECT_TRUE(has(then.output, "payment-o-3  1        {\"stage\":\"PaymentAuthorized\"")) << then.output;
+  EXPECT_FALSE(has(then.output, "StockReserved")) << then.output;
   const auto stream = run({"replay", "--stream", "payment-o-3", "--nats-url", recorded_->nats()});
-  EXPECT_TRUE(has(stream.text, "~ stage: \"PaymentAuthorized\" -> \"PaymentCaptured\"")) << stream.text;
+  EXPECT_TRUE(has(stream.output, "~ stage: \"PaymentAuthorized\" -> \"PaymentCaptured\"")) << stream.output;
 }
 
 void Replay::exports_a_saga_from_nats_by_the_registry_and_runs_it() {
   const auto exported = run({"case", "export", "--saga", saga(3), "--nats-url", recorded_->nats(), "-o", "a.case"});
-  EXPECT_EQ(exported.exit_code, 0) << exported.text;
-  EXPECT_TRUE(has(exported.text, "personal data redacted")) << exported.text;
+  EXPECT_EQ(exported.exit_code, 0) << exported.output;
+  EXPECT_TRUE(has(exported.output, "personal data redacted")) << exported.output;
   const auto ran = run({"case", "run", "a.case", "--participant", payment()});
-  EXPECT_EQ(ran.exit_code, 0) << ran.text;
-  EXPECT_TRUE(has(ran.text, "2 same")) << ran.text;
+  EXPECT_EQ(ran.exit_code, 0) << ran.output;
+  EXPECT_TRUE(has(ran.output, "2 same")) << ran.output;
   const auto in_postgres = run({"case", "run", "a.case", "--participant", payment(), "--store", "postgres"});
-  EXPECT_EQ(in_postgres.exit_code, 0) << in_postgres.text;
-  EXPECT_EQ(in_postgres.text, ran.text);
+  EXPECT_EQ(in_postgres.exit_code, 0) << in_postgres.output;
+  EXPECT_EQ(in_postgres.output, ran.output);
   ASSERT_EQ(run({"case", "export", "--saga", saga(3), "--nats-url", recorded_->nats(), "-o", "b.case"}).exit_code, 0);
   EXPECT_EQ(content(folder_.path() / "a.case"), content(folder_.path() / "b.case")) << "whenever it is exported";
   const auto program = [&](const std::string& name) { return name + "=" + (bin_ / ("shop-" + name)).string(); };
   const auto varied =
       run({"case", "vary", "a.case", "--participant", program("payment"), "--participant", program("order"),
            "--participant", program("inventory"), "--timeout", "order.GiveUp=3s", "--drop", "PaymentAuthorized"});
-  EXPECT_EQ(varied.exit_code, 0) << varied.text;
-  EXPECT_TRUE(has(varied.text, "varied      CANCELLED by OrderRejected, after 3")) << varied.text;
-  EXPECT_TRUE(has(varied.text, "not run     shipping")) << varied.text;
+  EXPECT_EQ(varied.exit_code, 0) << varied.output;
+  EXPECT_TRUE(has(varied.output, "varied      CANCELLED by OrderRejected, after 3")) << varied.output;
+  EXPECT_TRUE(has(varied.output, "not run     shipping")) << varied.output;
   const auto unknown = run({"case", "export", "--saga", "nobody", "--nats-url", recorded_->nats()});
-  EXPECT_EQ(unknown.exit_code, 1) << unknown.text;
+  EXPECT_EQ(unknown.exit_code, 1) << unknown.output;
 }
 
 void Replay::exports_from_an_event_store_what_its_participant_recorded() {
   const auto exported = run({"case", "export", "--saga", saga(3), "--database-url", recorded_->database(),
                              "--contracts", (root() / "contracts/shop").string(), "-o", "a.case"});
-  EXPECT_EQ(exported.exit_code, 0) << exported.text;
-  EXPECT_TRUE(has(exported.text, "a.case: 2 events")) << exported.text;
+  EXPECT_EQ(exported.exit_code, 0) << exported.output;
+  EXPECT_TRUE(has(exported.output, "a.case: 2 events")) << exported.output;
   const auto shown = run({"case", "show", "a.case"});
-  EXPECT_TRUE(has(shown.text, "PaymentCaptured payment-o-3@2")) << shown.text;
+  EXPECT_TRUE(has(shown.output, "PaymentCaptured payment-o-3@2")) << shown.output;
 
   const std::string bookshop = (root() / "contracts/examples/bookshop").string();
   std::ofstream(folder_.path() / "hostile.ndjson")
       << std::regex_replace(content(bookshop + "/traffic.ndjson"), std::regex(R"("saga": "A1")"), R"("saga": "../A1")");
   const auto stays = run({"case", "export", "--saga", "../A1", "--file", "hostile.ndjson", "--contracts", bookshop});
-  EXPECT_EQ(stays.exit_code, 0) << stays.text;
+  EXPECT_EQ(stays.exit_code, 0) << stays.output;
   EXPECT_TRUE(fs::exists(folder_.path() / ".._A1.case")) << "an id is no path";
 }
 
 void Replay::what_if_over_a_stream_and_over_a_time_window() {
   const auto all = run({"case", "what-if", "--nats-url", recorded_->nats(), "--participant",
                         "payment=" + (bin_ / "shop-payment").string(), "--show", "0"});
-  EXPECT_EQ(all.exit_code, 1) << all.text;
-  EXPECT_TRUE(has(all.text, "50 sagas: 49 the same, 1 different")) << all.text;
+  EXPECT_EQ(all.exit_code, 1) << all.output;
+  EXPECT_TRUE(has(all.output, "50 sagas: 49 the same, 1 different")) << all.output;
   const auto& events = recorded_->shop().events;
   const auto began = std::ranges::find(events, saga(10), &Event::saga_id)->recorded_at;
   const auto ended = std::ranges::find(events, saga(20), &Event::saga_id)->recorded_at;
   const auto some = run({"case", "what-if", "--nats-url", recorded_->nats(), "--from", to_rfc3339(began), "--to",
                          to_rfc3339(ended), "--participant", payment()});
-  EXPECT_EQ(some.exit_code, 0) << some.text;
-  EXPECT_TRUE(has(some.text, "10 sagas: 10 the same")) << some.text;
+  EXPECT_EQ(some.exit_code, 0) << some.output;
+  EXPECT_TRUE(has(some.output, "10 sagas: 10 the same")) << some.output;
 }
 
 void Replay::an_archive_of_a_stream_is_what_the_stream_was() {
   ASSERT_EQ(run({"archive", "create", "all.qarc", "--nats-url", recorded_->nats()}).exit_code, 0);
   const auto shown = run({"archive", "show", "all.qarc", "--format", "json"});
-  const auto json = nlohmann::json::parse(shown.text);
+  const auto json = nlohmann::json::parse(shown.output);
   EXPECT_EQ(json["events"], events());
   EXPECT_EQ(json["sagas"], Recorded::orders);
   EXPECT_EQ(run({"archive", "verify", "all.qarc"}).exit_code, 0);
   EXPECT_NE(run({"archive", "create", "all.qarc", "--nats-url", recorded_->nats()}).exit_code, 0) << "overwritten";
 
-  std::istringstream lines(run({"archive", "read", "all.qarc"}).text);
+  std::istringstream lines(run({"archive", "read", "all.qarc"}).output);
   std::vector<Event> read;
   traffic::read_ndjson(lines, "read", [&](const Event& event) { read.push_back(event); });
   for (auto& event : read) {
@@ -217,34 +214,34 @@ void Replay::an_archive_of_a_stream_is_what_the_stream_was() {
 
   // It brings its contracts along, so a case comes from it alone.
   const auto exported = run({"case", "export", "--saga", saga(0), "--archive", "all.qarc", "-o", "a.case"});
-  EXPECT_EQ(exported.exit_code, 0) << exported.text;
+  EXPECT_EQ(exported.exit_code, 0) << exported.output;
   EXPECT_EQ(run({"case", "run", "a.case", "--participant", payment()}).exit_code, 0);
   const auto told = run({"replay", "--saga", saga(0), "--archive", "all.qarc"});
-  EXPECT_TRUE(has(told.text, "PaymentVoided")) << told.text;
-  const auto live = run({"replay", "--saga", saga(0), "--nats-url", recorded_->nats()}).text;
-  EXPECT_EQ(told.text, live.substr(live.find("saga "))) << "after the note that no participant runs";
+  EXPECT_TRUE(has(told.output, "PaymentVoided")) << told.output;
+  const auto live = run({"replay", "--saga", saga(0), "--nats-url", recorded_->nats()}).output;
+  EXPECT_EQ(told.output, live.substr(live.find("saga "))) << "after the note that no participant runs";
   const auto what_if = run({"case", "what-if", "--archive", "all.qarc", "--participant", payment()});
-  EXPECT_TRUE(has(what_if.text, "50 sagas: 50 the same")) << what_if.text;
+  EXPECT_TRUE(has(what_if.output, "50 sagas: 50 the same")) << what_if.output;
 
   const auto part = run({"archive", "create", "part.qarc", "--database-url", recorded_->database()});
-  EXPECT_EQ(part.exit_code, 0) << part.text;
+  EXPECT_EQ(part.exit_code, 0) << part.output;
 
   // Cut in the middle: it says at which byte, and the rest is saved.
   fs::copy_file(folder_.path() / "all.qarc", folder_.path() / "cut.qarc");
   fs::resize_file(folder_.path() / "cut.qarc", fs::file_size(folder_.path() / "all.qarc") * 3 / 4);
   const auto cut = run({"replay", "--saga", saga(0), "--archive", "cut.qarc"});
   EXPECT_EQ(cut.exit_code, 2);
-  EXPECT_TRUE(has(cut.text, "at byte " + std::to_string(fs::file_size(folder_.path() / "cut.qarc")))) << cut.text;
+  EXPECT_TRUE(has(cut.output, "at byte " + std::to_string(fs::file_size(folder_.path() / "cut.qarc")))) << cut.output;
   const auto saved = run({"archive", "verify", "cut.qarc", "--salvage", "saved.qarc"});
-  EXPECT_EQ(saved.exit_code, 1) << saved.text;
+  EXPECT_EQ(saved.exit_code, 1) << saved.output;
   EXPECT_EQ(run({"archive", "verify", "saved.qarc"}).exit_code, 0);
 }
 
 void Replay::republishes_into_a_scratch_prefix_and_never_into_live_subjects_unasked() {
   const auto once = run({"republish", "--nats-url", recorded_->nats(), "--target", recorded_->nats(), "--prefix",
                          "friday", "--pace", "max", "--format", "json"});
-  ASSERT_EQ(once.exit_code, 0) << once.text;
-  EXPECT_EQ(nlohmann::json::parse(once.text)["published"], events());
+  ASSERT_EQ(once.exit_code, 0) << once.output;
+  EXPECT_EQ(nlohmann::json::parse(once.output)["published"], events());
   std::vector<Event> heard;
   jetstream::read_stream({.url = recorded_->nats(), .client_name = "test"}, "SCRATCH_friday", "friday.>",
                          [&](const Delivery& delivery) { heard.push_back(to_event(delivery.message)); });
@@ -255,10 +252,10 @@ void Replay::republishes_into_a_scratch_prefix_and_never_into_live_subjects_unas
 
   const auto again = run({"republish", "--nats-url", recorded_->nats(), "--target", recorded_->nats(), "--prefix",
                           "friday", "--pace", "max"});
-  EXPECT_TRUE(has(again.text, std::to_string(events()) + " of them were duplicates by id")) << again.text;
+  EXPECT_TRUE(has(again.output, std::to_string(events()) + " of them were duplicates by id")) << again.output;
   const auto renewed = run({"republish", "--nats-url", recorded_->nats(), "--target", recorded_->nats(), "--prefix",
                             "friday", "--pace", "max", "--ids", "renew"});
-  EXPECT_FALSE(has(renewed.text, "duplicates by id")) << renewed.text;
+  EXPECT_FALSE(has(renewed.output, "duplicates by id")) << renewed.output;
 
   for (const auto* wrong : {"evt", "evt.copy", "a b", "$JS", "_INBOX", "_INBOX_payment", ""})
     EXPECT_EQ(
@@ -269,7 +266,7 @@ void Replay::republishes_into_a_scratch_prefix_and_never_into_live_subjects_unas
   const auto refused =
       run({"republish", "--nats-url", recorded_->nats(), "--target", recorded_->nats(), "--live"}, "yes");
   EXPECT_EQ(refused.exit_code, 2);
-  EXPECT_TRUE(has(refused.text, "not confirmed, nothing was published")) << refused.text;
+  EXPECT_TRUE(has(refused.output, "not confirmed, nothing was published")) << refused.output;
 }
 
 void Replay::republishes_to_another_servers_live_subjects_when_its_address_is_typed() {
@@ -280,10 +277,10 @@ void Replay::republishes_to_another_servers_live_subjects_when_its_address_is_ty
                other.url());
   };
   const auto nobody = republish();
-  EXPECT_EQ(nobody.exit_code, 2) << "there is no stream: " << nobody.text;
+  EXPECT_EQ(nobody.exit_code, 2) << "there is no stream: " << nobody.output;
   jetstream::connect({.url = other.url(), .client_name = "test"})->ensure({});
   const auto done = republish();
-  EXPECT_EQ(done.exit_code, 0) << done.text;
+  EXPECT_EQ(done.exit_code, 0) << done.output;
   std::size_t heard = 0;
   jetstream::read_stream({.url = other.url(), .client_name = "test"}, "EVT", "evt.>",
                          [&](const Delivery&) { ++heard; });

@@ -5,6 +5,7 @@
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/places.hpp"
+#include "support/program.hpp"
 #include "support/shared_postgres.hpp"
 
 #include <gtest/gtest.h>
@@ -20,22 +21,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-struct Answer {
-  int exit_code = -1;
-  std::string output;
-};
-
-Answer run(const std::string& program, std::vector<std::string> arguments,
-           std::map<std::string, std::string> environment) {
-  const embedded::TemporaryFolder folder;
-  const auto output = folder.path() / "output";
-  arguments.insert(arguments.begin(), (binaries() / program).string());
-  embedded::ChildProcess process(
-      {.arguments = std::move(arguments), .environment = std::move(environment), .output = output});
-  const auto code = process.wait(std::chrono::seconds(30)).value_or(-1);
-  std::ostringstream text;
-  text << std::ifstream(output).rdbuf();
-  return {code, text.str()};
+Answer run_built(const std::string& program, std::vector<std::string> arguments,
+                 std::map<std::string, std::string> environment) {
+  arguments.insert(arguments.begin(), binaries() / program);
+  return quadrille::run(std::move(arguments), std::move(environment));
 }
 
 void expect_in(const std::string& text, const std::vector<std::string>& parts) {
@@ -43,25 +32,26 @@ void expect_in(const std::string& text, const std::vector<std::string>& parts) {
 }
 
 TEST(ServiceProgram, ExplainsItsSettings) {
-  const auto help = run("shop-payment", {"--help"}, {});
+  const auto help = run_built("shop-payment", {"--help"}, {});
   EXPECT_EQ(help.exit_code, 0);
   expect_in(help.output, {"--nats-url", "QUADRILLE_NATS_URL", "--database-url", "--relay", "QUADRILLE_RELAY",
                           "--timeout", "Exit code"});
 }
 
 TEST(ServiceProgram, NamesTheSettingThatIsMissingOrWrong) {
-  const auto missing = run("shop-payment", {}, {});
+  const auto missing = run_built("shop-payment", {}, {});
   EXPECT_EQ(missing.exit_code, 2);
   expect_in(missing.output, {"--database-url"});
-  const auto wrong = run("shop-payment", {"--timeout", "GiveUp"}, {{"QUADRILLE_DATABASE_URL", "host=127.0.0.1"}});
+  const auto wrong = run_built("shop-payment", {"--timeout", "GiveUp"}, {{"QUADRILLE_DATABASE_URL", "host=127.0.0.1"}});
   EXPECT_EQ(wrong.exit_code, 2);
   expect_in(wrong.output, {"GiveUp", "STEP=TIME"});
 }
 
 TEST(ServiceProgram, EndsWithOneAndOneSentenceWhenItsDatabaseCannotBeReached) {
   const auto port = std::to_string(embedded::free_port());
-  const auto answer = run("shop-payment", {"--start-timeout", "300ms"},
-                          {{"QUADRILLE_DATABASE_URL", "postgresql://shop:s3cret@127.0.0.1:" + port + "/payment"}});
+  const auto answer =
+      run_built("shop-payment", {"--start-timeout", "300ms"},
+                {{"QUADRILLE_DATABASE_URL", "postgresql://shop:s3cret@127.0.0.1:" + port + "/payment"}});
   EXPECT_EQ(answer.exit_code, 1);
   expect_in(answer.output,
             {"cannot reach PostgreSQL at postgresql://shop:***@127.0.0.1:" + port, "setting database-url"});
@@ -98,7 +88,7 @@ TEST_F(ShopProgram, EndsWithOneWhenNatsCannotBeReached) {
   auto settings = environment("payment");
   const auto port = std::to_string(embedded::free_port());
   settings["QUADRILLE_NATS_URL"] = "nats://shop:s3cret@127.0.0.1:" + port;
-  const auto answer = run("shop-payment", {"--start-timeout", "300ms"}, settings);
+  const auto answer = run_built("shop-payment", {"--start-timeout", "300ms"}, settings);
   EXPECT_EQ(answer.exit_code, 1);
   expect_in(answer.output, {"cannot reach NATS at nats://shop:***@127.0.0.1:" + port, "setting nats-url"});
   EXPECT_EQ(answer.output.find("s3cret"), std::string::npos);
@@ -107,7 +97,7 @@ TEST_F(ShopProgram, EndsWithOneWhenNatsCannotBeReached) {
 TEST_F(ShopProgram, EndsWithOneWhenItsHttpPortIsTaken) {
   system_.start("order");
   system_.await_ready("order");
-  const auto answer = run("shop-order", {"--http", system_.http("order")}, environment("order"));
+  const auto answer = run_built("shop-order", {"--http", system_.http("order")}, environment("order"));
   EXPECT_EQ(answer.exit_code, 1);
   expect_in(answer.output, {"setting http", system_.http("order")});
 }
@@ -156,8 +146,8 @@ TEST_F(ShopProgram, LetsOneAddressMakeAsManyRequestsASecondAsItIsTold) {
 }
 
 TEST_F(ShopProgram, IsToldWhereMigrationsOfItsOwnWereLookedFor) {
-  const auto migrated = run("quadrille", {"migrate", "--participant", "payment", "--migrations", folder_.path()},
-                            {{"QUADRILLE_DATABASE_URL", system_.owner_url("payment")}});
+  const auto migrated = run_built("quadrille", {"migrate", "--participant", "payment", "--migrations", folder_.path()},
+                                  {{"QUADRILLE_DATABASE_URL", system_.owner_url("payment")}});
   EXPECT_EQ(migrated.exit_code, 0) << migrated.output;
   expect_in(migrated.output, {"payment has no migrations of its own in " + folder_.path().string(), "up to date"});
 }
@@ -165,12 +155,12 @@ TEST_F(ShopProgram, IsToldWhereMigrationsOfItsOwnWereLookedFor) {
 TEST_F(ShopProgram, TailsTheLogWhereTheToolHasPreparedIt) {
   auto settings = environment("payment");
   settings["QUADRILLE_RELAY"] = "log-tailing";
-  const auto unprepared = run("shop-payment", {}, settings);
+  const auto unprepared = run_built("shop-payment", {}, settings);
   EXPECT_EQ(unprepared.exit_code, 2);
   expect_in(unprepared.output, {"role payment lacks the REPLICATION privilege", "there is no publication",
                                 "there is no replication slot", "quadrille migrate --log-tailing"});
   const std::map<std::string, std::string> owner{{"QUADRILLE_DATABASE_URL", system_.owner_url("payment")}};
-  const auto prepared = run("quadrille", {"migrate", "--log-tailing", "--service-role", "payment"}, owner);
+  const auto prepared = run_built("quadrille", {"migrate", "--log-tailing", "--service-role", "payment"}, owner);
   EXPECT_EQ(prepared.exit_code, 0) << prepared.output;
   expect_in(prepared.output, {"role payment may replicate", "created publication", "created replication slot"});
   const auto log = folder_.path() / "tailing.log";
@@ -181,11 +171,11 @@ TEST_F(ShopProgram, TailsTheLogWhereTheToolHasPreparedIt) {
                            std::chrono::seconds(20));
   };
   EXPECT_TRUE(says("relay=log-tailing") && says("relay reads the log through slot")) << embedded::tail(log);
-  const auto too_early = run("quadrille", {"migrate", "--drop-log-tailing"}, owner);
+  const auto too_early = run_built("quadrille", {"migrate", "--drop-log-tailing"}, owner);
   EXPECT_EQ(too_early.exit_code, 2);
   expect_in(too_early.output, {"stop the relay that reads it, or let it poll, first"});
   EXPECT_EQ(process.stop(), 0);
-  const auto dropped = [&] { return run("quadrille", {"migrate", "--drop-log-tailing"}, owner).exit_code == 0; };
+  const auto dropped = [&] { return run_built("quadrille", {"migrate", "--drop-log-tailing"}, owner).exit_code == 0; };
   EXPECT_TRUE(embedded::await(dropped, std::chrono::seconds(20)));
 }
 
@@ -215,7 +205,7 @@ TEST_F(ShopProgram, RefusesToStartOnATopologyThatIsNotAsItsContractWants) {
   consumer.filter = "evt.4.order.>";
   topology.consumers.push_back(consumer);
   broker->ensure(topology);
-  const auto answer = run("shop-payment", {}, environment("payment"));
+  const auto answer = run_built("shop-payment", {}, environment("payment"));
   EXPECT_EQ(answer.exit_code, 2);
   expect_in(answer.output, {"consumer payment-order-3 of stream EVT does not match the contract and the settings",
                             "filter_subject: wanted \"evt.3.order.>\", found \"evt.4.order.>\"",
@@ -315,19 +305,20 @@ TEST_F(ShopProgram, IsReplayedByTheTool) {
     ASSERT_TRUE(shop::await_quiet(system_, load.orders().size(), std::chrono::seconds(30)));
     saga = shop::find_saga(system_, "out of stock");
   }
-  const auto timeline = run("quadrille", {"replay", "--saga", saga, "--nats-url", system_.nats().url()}, {});
+  const auto timeline = run_built("quadrille", {"replay", "--saga", saga, "--nats-url", system_.nats().url()}, {});
   EXPECT_EQ(timeline.exit_code, 0) << timeline.output;
   expect_in(timeline.output, {"OrderPlaced", "PaymentAuthorized", "StockRefused", "PaymentVoided", "OrderRejected",
                               "OrderPlaced order@1", "DELTA"});
-  const auto stream = run("quadrille",
-                          {"replay", "--stream", "order-" + load.orders().front().id, "--contracts",
-                           root() / "contracts" / "shop", "--nats-url", system_.nats().url()},
-                          {});
+  const auto stream = run_built("quadrille",
+                                {"replay", "--stream", "order-" + load.orders().front().id, "--contracts",
+                                 root() / "contracts" / "shop", "--nats-url", system_.nats().url()},
+                                {});
   EXPECT_EQ(stream.exit_code, 0) << stream.output;
   expect_in(stream.output, {"version 1  OrderPlaced", "+ customer_id: \"" + load.orders().front().customer + "\"",
                             "version 2  Order", "~ stage: \"OrderPlaced\" -> \"Order"});
-  EXPECT_EQ(run("quadrille", {"replay", "--saga", "nobody", "--nats-url", system_.nats().url()}, {}).exit_code, 1);
-  EXPECT_EQ(run("quadrille", {"replay", "--nats-url", system_.nats().url()}, {}).exit_code, 2);
+  EXPECT_EQ(run_built("quadrille", {"replay", "--saga", "nobody", "--nats-url", system_.nats().url()}, {}).exit_code,
+            1);
+  EXPECT_EQ(run_built("quadrille", {"replay", "--nats-url", system_.nats().url()}, {}).exit_code, 2);
 }
 
 /// The server lets everybody do everything but user `muted`, who may not publish what payment says.

@@ -1,6 +1,7 @@
 // What the patience of a conducted saga leads to, with the built programs: who is told, and how a person continues it.
 #include "conducted_fixture.hpp"
 #include "support/places.hpp"
+#include "support/program.hpp"
 #include "support/prometheus.hpp"
 
 #include <gmock/gmock.h>
@@ -41,18 +42,10 @@ class Patience : public ConductedFixture {
   }
   [[nodiscard]] std::string state() const { return saga().value("state", ""); }
 
-  struct Answer {
-    int exit_code = -1;
-    std::string output;
-  };
+  using Answer = quadrille::Answer;
   [[nodiscard]] Answer tool(std::vector<std::string> arguments, const std::string& program = "quadrille") const {
     arguments.insert(arguments.begin(), (quadrille::binaries() / program).string());
-    const quadrille::embedded::TemporaryFolder folder;
-    ChildProcess process({.arguments = std::move(arguments), .output = folder.path() / "output"});
-    const auto code = process.wait(seconds(30)).value_or(-1);
-    std::ostringstream text;
-    text << std::ifstream(folder.path() / "output").rdbuf();
-    return {code, text.str()};
+    return quadrille::run(std::move(arguments));
   }
   [[nodiscard]] Answer act(const std::string& name, const std::string& saga_id) const {
     return tool({"saga", name, saga_id, "--why", "ticket 41", "--who", "ada", "--tracker",

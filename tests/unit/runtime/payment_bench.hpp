@@ -12,6 +12,7 @@
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
 #include "shop/payment/v1/payment.quadrille.hpp"
+#include "support/eventually.hpp"
 
 #include <gtest/gtest.h>
 
@@ -182,13 +183,6 @@ class PaymentBench : public ::testing::Test, public runtime::Stopper {
   bool waits(const StreamName& stream) {
     const auto transaction = store_.begin();
     return transaction->pending().waiting_streams("payment", std::span(&stream, 1)).contains(stream);
-  }
-
-  template <class Condition>
-  static ::testing::AssertionResult eventually(const Condition& condition) {
-    if (!embedded::await(condition, std::chrono::seconds(20), std::chrono::milliseconds(2)))
-      return ::testing::AssertionFailure() << "it never came";
-    return ::testing::AssertionSuccess();
   }
 
   using Names = std::vector<std::string>;

@@ -4,6 +4,7 @@
 #include "memory/memory_store.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/outbox/polling_source.hpp"
+#include "support/eventually.hpp"
 #include "support/happened.hpp"
 #include "support/scripted_broker.hpp"
 
@@ -49,13 +50,6 @@ class RelayTest : public ::testing::Test, public runtime::Stopper {
     runtime::LeaseKeeper leases;
     runtime::Relay relay;
   };
-
-  template <class Condition>
-  static bool eventually(const Condition& condition) {
-    const auto end = std::chrono::steady_clock::now() + seconds(20);
-    while (!condition() && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(milliseconds(2));
-    return condition();
-  }
 
   SystemClock clock_;
   memory::MemoryStore store_{clock_};
