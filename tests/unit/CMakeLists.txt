@@ -13,17 +13,12 @@ quadrille_tests(services_tests IN unit_test
   DEPS pager_contract quadrille::memory quadrille::orchestrated_shop quadrille::runtime quadrille::shop_inventory
        quadrille::shop_order quadrille::shop_payment quadrille::shop_shipping quadrille::testing reminder_contract)
 quadrille_tests(runtime_tests IN runtime_test
-  SOURCES runtime/configuration_test.cpp runtime/control_test.cpp runtime/dispatcher_test.cpp runtime/edge_test.cpp
-          runtime/lease_round_test.cpp runtime/part_test.cpp runtime/personal_text_test.cpp runtime/registrar_test.cpp
-          runtime/relay_test.cpp runtime/slow_steps_test.cpp runtime/snapshot_test.cpp runtime/step_context_test.cpp
-          runtime/store_clock_test.cpp runtime/supervision_test.cpp runtime/timers_test.cpp runtime/versions_test.cpp
-          runtime/vitals_test.cpp
-  DEPS quadrille::asking quadrille::memory quadrille::runtime quadrille::shop_order quadrille::shop_payment quadrille::test_support
+  SOURCES runtime/configuration_test.cpp runtime/dispatcher_test.cpp runtime/edge_test.cpp runtime/lease_round_test.cpp
+          runtime/otel_variables_test.cpp runtime/part_test.cpp runtime/personal_text_test.cpp runtime/relay_test.cpp
+          runtime/scheduler_test.cpp runtime/snapshot_test.cpp runtime/step_context_test.cpp runtime/supervision_test.cpp
+          runtime/timers_test.cpp runtime/versions_test.cpp
+  DEPS quadrille::asking quadrille::memory quadrille::runtime quadrille::shop_order quadrille::shop_payment
        CLI11::CLI11 QuadrilleDep::httplib nlohmann_json::nlohmann_json)
-find_package(ZLIB REQUIRED)
-quadrille_tests(otlp_tests IN runtime_test
-  SOURCES runtime/otel_variables_test.cpp runtime/span_exporter_test.cpp
-  DEPS quadrille::certificates quadrille::runtime QuadrilleDep::httplib ZLIB::ZLIB)
 quadrille_tests(tool_tests IN tools_test
   SOURCES saga/act_test.cpp saga/tracker_client_test.cpp replay/progress_test.cpp replay/timeline_test.cpp
           scaffold/scaffold_test.cpp terminal/table_test.cpp embedded/free_port_test.cpp temporary/temporary_path_test.cpp
@@ -68,9 +63,6 @@ quadrille_tests(pivot_tests IN conducted_pivot_test
   SOURCES services/conducted_pivot_test.cpp
   DEPS quadrille::scarce_checkout quadrille::orchestrated_shop quadrille::testing)
 
-quadrille_tests(scheduler_tests IN runtime_test
-  SOURCES runtime/scheduler_test.cpp
-  DEPS quadrille::runtime)
 quadrille_tests(shop_tests IN unit_test
   SOURCES services/shop_choreography_test.cpp
   DEPS quadrille::shop_inventory quadrille::shop_order quadrille::shop_payment quadrille::shop_shipping quadrille::testing)

@@ -7,9 +7,9 @@
 #include "local_servers/embedded/probe.hpp"
 #include "postgres/postgres_store.hpp"
 #include "runtime/service/loops.hpp"
+#include "support/payment_bench.hpp"
 #include "support/scripted_broker.hpp"
 #include "support/temporary_database.hpp"
-#include "unit/runtime/payment_bench.hpp"
 
 #include <algorithm>
 #include <ostream>

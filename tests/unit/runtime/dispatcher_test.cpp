@@ -1,25 +1,24 @@
 // Effectively once, in order, isolated: the whole runtime on ports in memory with faults.
 #include "contract/topology.hpp"
-#include "payment_bench.hpp"
 #include "personal_field.hpp"
+#include "unit/runtime/stepped_bench.hpp"
 
 #include <stdexcept>
-#include <thread>
 
 namespace quadrille {
 namespace {
 
-class Delivering : public PaymentBench {};
+class Delivering : public SteppedBench {};
 
 TEST_F(Delivering, OneMessageThreeTimesHasOneEffect) {
   start();
   const auto order = placed("a");
   publish(order);
-  ASSERT_TRUE(eventually([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
   for (int i = 0; i < 2; ++i) broker_.repeat_all(consumer_name("payment", "order", lane_of("a")));
   publish(placed("b"));  // behind the repetitions, in whatever lane: once it is through, so are they
   broker_.repeat_all(consumer_name("payment", "order", lane_of("a")));
-  ASSERT_TRUE(eventually([&] { return recorded("b") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("b") == Names{"PaymentAuthorized"}; }));
   stop();
   EXPECT_EQ(payment_.calls, 2);
   EXPECT_EQ(recorded("a"), Names{"PaymentAuthorized"});
@@ -28,7 +27,7 @@ TEST_F(Delivering, OneMessageThreeTimesHasOneEffect) {
 TEST_F(Delivering, WhatAConsumerDoesNotAskForIsPassedOver) {
   start();
   publish(placed("a"));
-  ASSERT_TRUE(eventually([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
   auto foreign = placed("b");
   foreign.type = "shop.shipping.v1.NobodyHereKnows";
   foreign.subject = event_subject("b", "shipping", "shipment", "NobodyHereKnows");
@@ -36,7 +35,7 @@ TEST_F(Delivering, WhatAConsumerDoesNotAskForIsPassedOver) {
   publish(foreign);
   broker_.misdeliver(consumer_name("payment", "order", lane_of("a")));
   publish(confirmed("a", 2));  // behind it in the same lane
-  ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 2; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "a"}) == 2; }));
   EXPECT_FALSE(store_.begin()->pending().find_waiting("payment", foreign.id)) << "not parked for somebody to look at";
   EXPECT_EQ(applied({"shipment", "b"}), 0U) << "nor claimed: another version of payment may want to hear it";
 }
@@ -45,11 +44,11 @@ TEST_F(Delivering, AnOldVersionAfterANewerOneChangesNothing) {
   start();
   publish(placed("a", 1));
   publish(confirmed("a", 2));
-  ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 2; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "a"}) == 2; }));
   auto stale = placed("a", 1);  // another id, so the inbox does not know it: only its version gives it away
   publish(stale);
   publish(confirmed("a", 3));
-  ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 3; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "a"}) == 3; }));
   EXPECT_EQ(payment_.calls, 1);
   EXPECT_EQ(recorded("a"), Names{"PaymentAuthorized"});
 }
@@ -57,29 +56,29 @@ TEST_F(Delivering, AnOldVersionAfterANewerOneChangesNothing) {
 TEST_F(Delivering, ANewerVersionWaitsForTheOneBeforeIt) {
   start();
   publish(placed("a", 1));
-  ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 1; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "a"}) == 1; }));
   publish(confirmed("a", 3));
-  ASSERT_TRUE(eventually([&] { return waits({"order", "a"}); }));
+  ASSERT_TRUE(reaches([&] { return waits({"order", "a"}); }));
   EXPECT_EQ(applied({"order", "a"}), 1U);
   publish(confirmed("a", 2));
-  ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 3; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "a"}) == 3; }));
   EXPECT_FALSE(waits({"order", "a"}));
 }
 
 TEST_F(Delivering, WhatWaitedBehindAYoungerOneWaitsForItsOlderOneAsLong) {
   start();
   publish(placed("a", 1));
-  ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 1; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "a"}) == 1; }));
   publish(confirmed("a", 4));
-  ASSERT_TRUE(eventually([&] { return waits({"order", "a"}); }));
+  ASSERT_TRUE(reaches([&] { return waits({"order", "a"}); }));
   const auto third = confirmed("a", 3);
   publish(third);
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(reaches([&] {
     const auto waiting = store_.begin()->pending().find_waiting("payment", third.id);
     return waiting && waiting->state == Waiting::gap;
   }));
   publish(confirmed("a", 2));
-  ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 4; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "a"}) == 4; }));
 }
 
 TEST_F(Delivering, AStepThatThrowsIsTriedAgainAndTheRestOfItsBatchGoesOn) {
@@ -90,8 +89,8 @@ TEST_F(Delivering, AStepThatThrowsIsTriedAgainAndTheRestOfItsBatchGoesOn) {
   publish(placed("bad"));
   for (int i = 0; i < 20; ++i) publish(placed("good-" + std::to_string(i)));
   for (int i = 0; i < 20; ++i)
-    ASSERT_TRUE(eventually([&] { return recorded("good-" + std::to_string(i)) == Names{"PaymentAuthorized"}; }));
-  ASSERT_TRUE(eventually([&] { return recorded("bad") == Names{"PaymentAuthorized"}; }));
+    ASSERT_TRUE(reaches([&] { return recorded("good-" + std::to_string(i)) == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("bad") == Names{"PaymentAuthorized"}; }));
   EXPECT_EQ(attempt_of("bad"), 3U);
   EXPECT_EQ(attempt_of("good-7"), 1U);
 }
@@ -102,7 +101,7 @@ TEST_F(Delivering, ADeadlockIsNobodysFaultAndTheSameRunsAgain) {
   };
   start();
   publish(placed("a"));
-  ASSERT_TRUE(eventually([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
   EXPECT_EQ(attempt_of("a"), 1U) << "it was put off";
 }
 
@@ -115,34 +114,8 @@ TEST_F(Delivering, AnEventSaysAfterHowManyDeliveriesItWasRecorded) {
   ASSERT_EQ(lost->receive(1, std::chrono::seconds(5)).size(), 1U);
   broker_.repeat_all(consumer_name("payment", "order", lane_of("a")));
   start();
-  ASSERT_TRUE(eventually([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
   EXPECT_EQ(attempt_of("a"), 2U);
-}
-
-TEST_F(Delivering, ManyThatAreTriedAgainKeepNobodyElseWaiting) {
-  constexpr int troubled = 60;
-  constexpr int others = 3;
-  settings_.max_attempts = 1'000'000;
-  std::atomic<bool> hang{false};
-  std::atomic<int> hanging{0};
-  payment_.before = [&](const std::string& key) {
-    if (!key.starts_with("troubled")) return;
-    if (hang) ++hanging;
-    while (hang) std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    throw std::runtime_error("not today");
-  };
-  start();
-  for (int i = 0; i < troubled; ++i) publish(placed("troubled " + std::to_string(i)));
-  EXPECT_TRUE(eventually([&] { return payment_.calls > 2 * troubled; }));
-  hang = true;
-  EXPECT_TRUE(eventually([&] { return hanging > troubled / 2; }));
-  for (int i = 0; i < others; ++i) {
-    const auto key = std::to_string(i);
-    publish(placed(key));
-    EXPECT_TRUE(eventually([&] { return recorded(key) == Names{"PaymentAuthorized"}; }));
-  }
-  hang = false;
-  stop();
 }
 
 TEST_F(Delivering, WhatTheDatabaseRefusesToRecordIsTriedAgainAndTheRestOfItsBatchGoesOn) {
@@ -152,11 +125,11 @@ TEST_F(Delivering, WhatTheDatabaseRefusesToRecordIsTriedAgainAndTheRestOfItsBatc
   publish(placed("bad"));
   for (int i = 0; i < 20; ++i) publish(placed("good-" + std::to_string(i)));
   for (int i = 0; i < 20; ++i)
-    ASSERT_TRUE(eventually([&] { return recorded("good-" + std::to_string(i)) == Names{"PaymentAuthorized"}; }));
-  ASSERT_TRUE(eventually([&] { return waits({"order", "bad"}); }));
+    ASSERT_TRUE(reaches([&] { return recorded("good-" + std::to_string(i)) == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return waits({"order", "bad"}); }));
   EXPECT_TRUE(recorded("bad").empty());
   store_.refuse_events_of("");
-  ASSERT_TRUE(eventually([&] { return recorded("bad") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("bad") == Names{"PaymentAuthorized"}; }));
 }
 
 TEST_F(Delivering, WhatTheDatabaseNeverRecordsIsParkedWithItsStepAndReason) {
@@ -168,7 +141,7 @@ TEST_F(Delivering, WhatTheDatabaseNeverRecordsIsParkedWithItsStepAndReason) {
     filter.stuck = true;
     return store_.begin()->pending().look("payment", filter, 10);
   };
-  ASSERT_TRUE(eventually([&] { return !parked().empty(); }));
+  ASSERT_TRUE(reaches([&] { return !parked().empty(); }));
   EXPECT_EQ(parked().front().step, "Authorize");
   EXPECT_NE(parked().front().reason.find("is refused"), std::string::npos);
 }
@@ -185,7 +158,7 @@ TEST_F(Delivering, AnErrorIsKeptWithoutThePersonalDataInIt) {
     const auto order = event(content, "order", "order", new_uuid(), 1);
     publish(order);
     std::string reason;
-    EXPECT_TRUE(eventually([&] {
+    EXPECT_TRUE(reaches([&] {
       const auto waiting = store_.begin()->pending().find_waiting("payment", order.id);
       if (waiting) reason = waiting->reason;
       return waiting && waiting->state == Waiting::parked;
@@ -204,10 +177,10 @@ TEST_F(Delivering, WhatFollowsAFailedMessageOfItsStreamWaitsBehindIt) {
   start();
   publish(placed("a", 1));
   publish(confirmed("a", 2));
-  ASSERT_TRUE(eventually([&] { return payment_.calls > 2; }));
+  ASSERT_TRUE(reaches([&] { return payment_.calls > 2; }));
   EXPECT_EQ(applied({"order", "a"}), 0U);
   mended = true;
-  ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 2; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "a"}) == 2; }));
   EXPECT_EQ(recorded("a"), Names{"PaymentAuthorized"});
 }
 
@@ -217,9 +190,9 @@ TEST_F(Delivering, AStepThatNeverSucceedsIsParkedAndItsKeyWaitsWhileTheLaneGoesO
   };
   start();
   publish(placed("bad"));
-  ASSERT_TRUE(eventually([&] { return payment_.calls >= 3; }));
+  ASSERT_TRUE(reaches([&] { return payment_.calls >= 3; }));
   publish(placed("good"));
-  ASSERT_TRUE(eventually([&] { return recorded("good") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("good") == Names{"PaymentAuthorized"}; }));
   stop();
   EXPECT_EQ(payment_.calls, 4) << "max_attempts is 3, and one for the good one";
   EXPECT_TRUE(waits({"order", "bad"}));
@@ -232,9 +205,9 @@ TEST_F(Delivering, ACompensationNeverGivesUp) {
   };
   start();
   publish(refused("a"));
-  ASSERT_TRUE(eventually([&] { return payment_.calls >= 5; })) << "more often than max_attempts";
+  ASSERT_TRUE(reaches([&] { return payment_.calls >= 5; })) << "more often than max_attempts";
   mended = true;
-  ASSERT_TRUE(eventually([&] { return recorded("a") == Names{"PaymentVoided"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentVoided"}; }));
 }
 
 TEST_F(Delivering, AnEventThatItsOwnAggregateCannotTakeInKeepsNoOtherBack) {
@@ -249,8 +222,8 @@ TEST_F(Delivering, AnEventThatItsOwnAggregateCannotTakeInKeepsNoOtherBack) {
   start();
   publish(placed("bad"));
   publish(placed("good"));
-  ASSERT_TRUE(eventually([&] { return recorded("good") == Names{"PaymentAuthorized"}; }));
-  ASSERT_TRUE(eventually([&] { return waits({"order", "bad"}); }));
+  ASSERT_TRUE(reaches([&] { return recorded("good") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return waits({"order", "bad"}); }));
   EXPECT_FALSE(stopped_because_);
 }
 
@@ -267,9 +240,9 @@ TEST_F(Delivering, PoisonIsParkedAndBlocksNobody) {
   publish(garbled);
   publish(confirmed("p2", 2));
   publish(placed("good"));
-  ASSERT_TRUE(eventually([&] { return recorded("good") == Names{"PaymentAuthorized"}; }));
-  ASSERT_TRUE(eventually([&] { return applied({"order", "p2"}) == 2; })) << "an unknown type holds back nobody";
-  EXPECT_TRUE(eventually([&] { return waits({"order", "p3"}); })) << "bytes we should understand hold back their key";
+  ASSERT_TRUE(reaches([&] { return recorded("good") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "p2"}) == 2; })) << "an unknown type holds back nobody";
+  EXPECT_TRUE(reaches([&] { return waits({"order", "p3"}); })) << "bytes we should understand hold back their key";
   EXPECT_EQ(payment_.calls, 1);
 }
 
@@ -284,17 +257,17 @@ TEST_F(Delivering, WhatCameBySomebodyElsesSubjectIsParkedAndMovesNothing) {
   unknown.subject = elsewhere;
   publish(unknown);
   publish(placed("good"));
-  ASSERT_TRUE(eventually([&] { return recorded("good") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("good") == Names{"PaymentAuthorized"}; }));
   EXPECT_TRUE(recorded("a").empty());
   for (const auto& id : {forged.id, unknown.id}) {
     const auto find = [&] { return store_.begin()->pending().find_waiting("payment", id); };
-    ASSERT_TRUE(eventually([&] { return find().has_value(); }));
+    ASSERT_TRUE(reaches([&] { return find().has_value(); }));
     const auto waiting = find();
     ASSERT_TRUE(waiting);
     EXPECT_NE(waiting->reason.find("arrived on " + elsewhere), std::string::npos) << waiting->reason;
   }
   publish(refused("a"));
-  ASSERT_TRUE(eventually([&] { return recorded("a") == Names{"PaymentVoided"}; })) << "the real one";
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentVoided"}; })) << "the real one";
 }
 
 TEST_F(Delivering, WrongOutcomesAreParkedWithNothingRecorded) {
@@ -307,7 +280,7 @@ TEST_F(Delivering, WrongOutcomesAreParkedWithNothingRecorded) {
     const auto key = new_uuid();
     start();
     publish(placed(key));
-    EXPECT_TRUE(eventually([&] { return waits({"order", key}); }));
+    EXPECT_TRUE(reaches([&] { return waits({"order", key}); }));
     stop();
     EXPECT_TRUE(recorded(key).empty());
   }
@@ -320,7 +293,7 @@ TEST_F(Delivering, ACommitThatFailsOrIsInDoubtIsNotDoneTwice) {
     start();
     publish(placed(key));
     store_.fail_next_commit(fault);  // of the batch, or of whoever commits before it: each has to live with it
-    ASSERT_TRUE(eventually([&] { return applied({"order", key}) == 1; }));
+    ASSERT_TRUE(reaches([&] { return applied({"order", key}) == 1; }));
     stop();
     EXPECT_EQ(recorded(key), Names{"PaymentAuthorized"});
   }
@@ -332,11 +305,11 @@ TEST_F(Delivering, LostAcksAndLostAnswersOfTheBrokerDoubleNothing) {
   broker_.lose_answers(5);
   for (int i = 0; i < 30; ++i) publish_whatever_it_answers(placed("k" + std::to_string(i)));
   for (int i = 0; i < 30; ++i)
-    ASSERT_TRUE(eventually([&] { return recorded("k" + std::to_string(i)) == Names{"PaymentAuthorized"}; }));
+    ASSERT_TRUE(reaches([&] { return recorded("k" + std::to_string(i)) == Names{"PaymentAuthorized"}; }));
   broker_.redeliver_in_reverse();
   publish(placed("end"));
-  ASSERT_TRUE(eventually([&] { return recorded("end") == Names{"PaymentAuthorized"}; }));
-  ASSERT_TRUE(eventually([&] { return outbox() == 0; })) << "everything is published in the end";
+  ASSERT_TRUE(reaches([&] { return recorded("end") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return outbox() == 0; })) << "everything is published in the end";
   EXPECT_EQ(payment_.calls, 31);
 }
 

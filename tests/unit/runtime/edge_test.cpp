@@ -181,10 +181,10 @@ TEST_F(EdgeTest, LogsErrorsWithoutThePersonalDataInThem) {
   const auto* const body =
       R"({"order_id": "ada", "customer_id": "c", "item": "clock", "quantity": 1, "amount_cents": 1})";
   store_.refuse_events_of("ada");
-  testing::internal::CaptureStderr();
+  ::testing::internal::CaptureStderr();
   const auto refused = post(body, {{"Idempotency-Key", "k"}});
   const auto failed = client_.Post("/broken", {{"Idempotency-Key", "k"}}, body, "application/json");
-  const auto logged = testing::internal::GetCapturedStderr();
+  const auto logged = ::testing::internal::GetCapturedStderr();
   expect_problem(refused, 503);
   expect_problem(failed, 500);
   EXPECT_NE(logged.find("request not served: an event of '(personal)' is refused"), std::string::npos) << logged;

@@ -1,6 +1,6 @@
 #include "runtime/steps/part.hpp"
 
-#include "payment_bench.hpp"
+#include "support/payment_bench.hpp"
 
 #include <gtest/gtest.h>
 

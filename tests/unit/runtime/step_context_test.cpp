@@ -1,7 +1,7 @@
 // What a step may ask of the framework, and what it is told otherwise.
 #include "runtime/steps/step_context.hpp"
 
-#include "payment_bench.hpp"
+#include "support/payment_bench.hpp"
 
 #include <gmock/gmock.h>
 

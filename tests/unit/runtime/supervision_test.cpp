@@ -1,14 +1,13 @@
 // What is stuck says so, and goes on when a person has decided.
-#include "payment_bench.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "runtime/control/acts.hpp"
 #include "runtime/steps/retry_policy.hpp"
-#include "support/deployment/asker.hpp"
+#include "unit/runtime/stepped_bench.hpp"
 
 namespace quadrille {
 namespace {
 
-class Supervision : public PaymentBench {
+class Supervision : public SteppedBench {
  protected:
   /// Everything said under `supervision`, in order.
   std::vector<Event> said() {
@@ -52,8 +51,8 @@ TEST_F(Supervision, IsToldWhichStepOfWhichSagaIsStuckWhyAndSinceWhen) {
   start();
   const auto order = placed("bad");
   publish(order);
-  ASSERT_TRUE(eventually([&] { return !said().empty(); }));
-  ASSERT_TRUE(eventually([&] { return outbox() == 0; })) << "it goes the way of every event";
+  ASSERT_TRUE(reaches([&] { return !said().empty(); }));
+  ASSERT_TRUE(reaches([&] { return outbox() == 0; })) << "it goes the way of every event";
   stop();
   const auto events = said();
   ASSERT_EQ(events.size(), 1U);
@@ -87,7 +86,7 @@ TEST_F(Supervision, NamesTheClassOfWhatWentWrong) {
   for (const auto& [key, expected] : std::map<std::string, v1::ReasonClass>{
            {"business", v1::BUSINESS}, {"contract", v1::CONTRACT}, {"overload", v1::OVERLOAD}}) {
     publish(placed(key));
-    ASSERT_TRUE(eventually([&key = key, this] { return !said().empty() && said().back().saga_id == "saga-" + key; }));
+    ASSERT_TRUE(reaches([&key = key, this] { return !said().empty() && said().back().saga_id == "saga-" + key; }));
     EXPECT_EQ(parsed<v1::StepStuck>(said().back()).reason_class(), expected) << key;
   }
 }
@@ -101,7 +100,7 @@ TEST_F(Supervision, IsToldOnceThoughACommitFailsOrIsInDoubt) {
     start();
     publish(placed(key));
     store_.fail_next_commit(fault);
-    ASSERT_TRUE(eventually([&] { return said().size() > before; }));
+    ASSERT_TRUE(reaches([&] { return said().size() > before; }));
     stop();
     EXPECT_TRUE(waits({"order", key}));
     EXPECT_EQ(said().size(), ++before) << "parked and said in one transaction";
@@ -114,14 +113,14 @@ TEST_F(Supervision, HearsOfACompensationPastItsPatienceThatIsTriedOn) {
   };
   start();
   publish(refused("a"));
-  ASSERT_TRUE(eventually([&] { return payment_.calls > 5; }));
+  ASSERT_TRUE(reaches([&] { return payment_.calls > 5; }));
   EXPECT_EQ(names_said(), Names{stuck}) << "once";
   EXPECT_FALSE(parsed<v1::StepStuck>(said().front()).parked());
   EXPECT_EQ(parsed<v1::StepStuck>(said().front()).attempts(), 3U);
   ASSERT_EQ(parked().size(), 1U);
   mended_ = true;
-  ASSERT_TRUE(eventually([&] { return recorded("a") == Names{"PaymentVoided"}; }));
-  ASSERT_TRUE(eventually([&] { return names_said() == Names{stuck, resumed}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentVoided"}; }));
+  ASSERT_TRUE(reaches([&] { return names_said() == Names{stuck, resumed}; }));
   EXPECT_EQ(parsed<v1::StepResumed>(said().back()).how(), v1::StepResumed::HANDLED);
   EXPECT_EQ(said().back().version, 2U);
   EXPECT_TRUE(parked().empty());
@@ -134,7 +133,7 @@ TEST_F(Supervision, HearsOfATimerPastItsPatienceThatIsTriedOn) {
   };
   start();
   publish(placed("a"));
-  ASSERT_TRUE(eventually([&] { return payment_.lapses > 4; }));
+  ASSERT_TRUE(reaches([&] { return payment_.lapses > 4; }));
   EXPECT_EQ(names_said(), Names{stuck}) << "once";
   const auto content = parsed<v1::StepStuck>(said().front());
   EXPECT_EQ(content.step(), "Lapse");
@@ -143,7 +142,7 @@ TEST_F(Supervision, HearsOfATimerPastItsPatienceThatIsTriedOn) {
   EXPECT_EQ(content.saga_id(), "saga-a");
   EXPECT_FALSE(content.parked());
   mended_ = true;
-  ASSERT_TRUE(eventually([&] { return names_said() == Names{stuck, resumed}; }));
+  ASSERT_TRUE(reaches([&] { return names_said() == Names{stuck, resumed}; }));
 }
 
 TEST_F(Supervision, ARetriedMessageIsHandledBeforeWhatStandsBehindIt) {
@@ -153,15 +152,15 @@ TEST_F(Supervision, ARetriedMessageIsHandledBeforeWhatStandsBehindIt) {
   publish(order);
   publish(confirmed("bad", 2));
   publish(confirmed("bad", 3));
-  ASSERT_TRUE(eventually([&] { return names_said() == Names{stuck}; }));
+  ASSERT_TRUE(reaches([&] { return names_said() == Names{stuck}; }));
   ASSERT_TRUE(because("let us see").retry(order.id));
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(reaches([&] {
     return names_said() == (Names{stuck, acted, stuck});
   })) << "not mended: parked again, said again";
   EXPECT_EQ(applied({"order", "bad"}), 0U) << "nothing has overtaken it";
   mended_ = true;
   ASSERT_TRUE(because("it is mended").retry(order.id));
-  ASSERT_TRUE(eventually([&] { return applied({"order", "bad"}) == 3; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "bad"}) == 3; }));
   EXPECT_EQ(recorded("bad"), Names{"PaymentAuthorized"});
   EXPECT_EQ(names_said(), (Names{stuck, acted, stuck, acted, resumed}));
   EXPECT_TRUE(parked().empty());
@@ -179,9 +178,9 @@ TEST_F(Supervision, ADiscardedMessageLetsItsStreamGoOnWithoutIt) {
   const auto order = placed("bad", 1);
   publish(order);
   publish(confirmed("bad", 2));
-  ASSERT_TRUE(eventually([&] { return !said().empty(); }));
+  ASSERT_TRUE(reaches([&] { return !said().empty(); }));
   ASSERT_TRUE(because("paid in cash").discard(order.id));
-  ASSERT_TRUE(eventually([&] { return applied({"order", "bad"}) == 2; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "bad"}) == 2; }));
   EXPECT_FALSE(waits({"order", "bad"}));
   EXPECT_TRUE(recorded("bad").empty());
   ASSERT_EQ(names_said(), (Names{stuck, acted, resumed}));
@@ -192,7 +191,7 @@ TEST_F(Supervision, ADiscardedMessageLetsItsStreamGoOnWithoutIt) {
   ASSERT_EQ(audit().size(), 1U);
   EXPECT_EQ(audit().front().act, "discard");
   EXPECT_EQ(audit().front().why, "paid in cash");
-  ASSERT_TRUE(eventually([&] { return outbox() == 0; })) << "the service publishes what the tool recorded";
+  ASSERT_TRUE(reaches([&] { return outbox() == 0; })) << "the service publishes what the tool recorded";
 }
 
 TEST_F(Supervision, NoMessageIsDiscardedOverAnOlderOneThatWaits) {
@@ -226,13 +225,13 @@ TEST_F(Supervision, ATimerStepThatHasFailedIsTriedAgain) {
   };
   start();
   publish(placed("a"));
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(reaches([&] {
     const auto armed = store_.begin()->deadlines().armed("saga-a", 1);
     return !armed.empty() && armed[0].attempts == 1;
   }));
   mended = true;
   EXPECT_TRUE(because("it is mended").fire_timer("saga-a", "Lapse", "retry"));
-  ASSERT_TRUE(eventually([&] { return payment_.lapses == 2; }));
+  ASSERT_TRUE(reaches([&] { return payment_.lapses == 2; }));
   EXPECT_EQ(audit().at(0).act, "retry");
 }
 
@@ -244,9 +243,9 @@ TEST_F(Supervision, WhatNobodyCanReadIsListedAndMayBeRetriedOrDiscarded) {
   auto forged = placed("p2");
   forged.subject = event_subject("p2", "inventory", "reservation", "OrderPlaced");
   publish(forged);
-  ASSERT_TRUE(eventually([&] { return parked().size() == 2; }));
+  ASSERT_TRUE(reaches([&] { return parked().size() == 2; }));
   for (const auto& message : parked()) EXPECT_TRUE(because("a new version").retry(message.message_id));
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(reaches([&] {
     const auto again = parked();
     return std::ranges::all_of(again, [](const auto& message) { return message.state == Waiting::parked; });
   }));
@@ -261,9 +260,9 @@ TEST_F(Supervision, WhatCameBySomebodyElsesSubjectIsNotDoneWhenItIsRetriedEither
   auto forged = placed("a");
   forged.subject = event_subject("a", "inventory", "reservation", "StockRefused");
   publish(forged);
-  ASSERT_TRUE(eventually([&] { return parked().size() == 1; }));
+  ASSERT_TRUE(reaches([&] { return parked().size() == 1; }));
   ASSERT_TRUE(because("all of that class").retry(forged.id));
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(reaches([&] {
     const auto again = parked();
     return again.size() != 1 || (again[0].state == Waiting::parked && again[0].attempts > 0);
   }));
@@ -281,29 +280,6 @@ TEST(RetryPolicy, TellsOnceOfACompensationThatFailsThoughItsLimitWasLoweredMeanw
   for (int i = 0; i < 5; ++i) EXPECT_FALSE(fails(before));
   EXPECT_TRUE(fails(lowered));
   EXPECT_FALSE(fails(lowered));
-}
-
-TEST_F(Supervision, AStateThatHasEndedAProcessIsNotComputedAgainAtOnce) {
-  const std::vector<std::string> rows{"state\x1f" + std::string("a")};
-  const auto leave_attempt = [&](std::chrono::minutes remaining) {
-    const KeyLocks::Attempt attempt{.key = rows[0], .owner = "dead", .expires_at = clock_.now() + remaining};
-    const auto transaction = store_.begin();
-    transaction->key_locks().begin(std::span(&attempt, 1));
-    transaction->commit();
-  };
-  const auto is_refused = [&](const std::string& key) {
-    control::v1::Ask ask;
-    ask.mutable_history()->mutable_states()->set_key(key);
-    const auto answer = asking::Asker(broker_).ask("payment", ask, std::chrono::seconds(20));
-    return answer.failure().text().find("has not returned") != std::string::npos;
-  };
-  leave_attempt(std::chrono::minutes(5));
-  start();
-  EXPECT_TRUE(is_refused("a"));
-  EXPECT_FALSE(is_refused("b"));
-  leave_attempt(std::chrono::minutes(-1));
-  EXPECT_FALSE(is_refused("a"));
-  EXPECT_TRUE(store_.begin()->key_locks().lock(rows).attempts.empty());
 }
 
 }  // namespace

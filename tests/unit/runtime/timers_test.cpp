@@ -1,15 +1,15 @@
-#include "payment_bench.hpp"
+#include "unit/runtime/stepped_bench.hpp"
 
 namespace quadrille {
 namespace {
 
-class Timers : public PaymentBench {};
+class Timers : public SteppedBench {};
 
 TEST_F(Timers, RunAsStepsWhenTheirTimeHasCome) {
   settings_.timeouts["Lapse"] = std::chrono::milliseconds(1);
   start();
   publish(placed("a"));
-  ASSERT_TRUE(eventually([&] { return payment_.lapses == 1; }));
+  ASSERT_TRUE(reaches([&] { return payment_.lapses == 1; }));
 }
 
 TEST_F(Timers, AreTriedAgainForEverWhenTheyThrow) {
@@ -20,9 +20,9 @@ TEST_F(Timers, AreTriedAgainForEverWhenTheyThrow) {
   };
   start();
   publish(placed("a"));
-  ASSERT_TRUE(eventually([&] { return payment_.lapses > 5; }));
+  ASSERT_TRUE(reaches([&] { return payment_.lapses > 5; }));
   mended = true;
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(reaches([&] {
     const auto transaction = store_.begin();
     return transaction->deadlines().take_due(TimePoint::max(), 10).empty();
   }));
@@ -38,19 +38,19 @@ TEST_F(Timers, OneWhoseEventIsRefusedKeepsNoOtherBack) {
   start();
   for (const auto* key : {"bad", "good"}) publish(placed(key));
   for (const auto* key : {"bad", "good"})
-    ASSERT_TRUE(eventually([&] { return recorded(key) == Names{"PaymentAuthorized"}; }));
+    ASSERT_TRUE(reaches([&] { return recorded(key) == Names{"PaymentAuthorized"}; }));
   store_.refuse_events_of("bad");
   released = true;
-  ASSERT_TRUE(eventually([&] { return recorded("good").size() == 2; }));
+  ASSERT_TRUE(reaches([&] { return recorded("good").size() == 2; }));
   EXPECT_EQ(recorded("bad").size(), 1U);
   store_.refuse_events_of("");
-  ASSERT_TRUE(eventually([&] { return recorded("bad").size() == 2; }));
+  ASSERT_TRUE(reaches([&] { return recorded("bad").size() == 2; }));
 }
 
 TEST_F(Timers, DoNotRunBeforeTheirTime) {
   start();
   publish(placed("a"));
-  ASSERT_TRUE(eventually([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
   const auto transaction = store_.begin();
   EXPECT_TRUE(transaction->deadlines().take_due(clock_.now() + std::chrono::minutes(59), 10).empty());
   EXPECT_EQ(transaction->deadlines().take_due(clock_.now() + std::chrono::minutes(61), 10).size(), 1U);
@@ -67,7 +67,7 @@ TEST_F(Timers, OfAStepThatOnlyANewerVersionHasWaitForIt) {
   settings_.timeouts["Lapse"] = std::chrono::milliseconds(1);
   start();
   publish(placed("a"));
-  ASSERT_TRUE(eventually([&] { return payment_.lapses == 1; }));
+  ASSERT_TRUE(reaches([&] { return payment_.lapses == 1; }));
   EXPECT_FALSE(stopped_because_);
   stop();
   EXPECT_EQ(store_.begin()->deadlines().take_due(TimePoint::max(), 10).size(), 1U);

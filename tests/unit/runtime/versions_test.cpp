@@ -1,10 +1,10 @@
 // An older and a newer version of a participant run side by side.
-#include "payment_bench.hpp"
+#include "unit/runtime/stepped_bench.hpp"
 
 namespace quadrille {
 namespace {
 
-class Versions : public PaymentBench {};
+class Versions : public SteppedBench {};
 
 TEST_F(Versions, WhatOnlyANewerVersionReactsToWaitsForItAndTheRestIsPassedOver) {
   auto news = placed("a");
@@ -16,7 +16,7 @@ TEST_F(Versions, WhatOnlyANewerVersionReactsToWaitsForItAndTheRestIsPassedOver) 
   start();
   for (const auto& event : {news, unknown, known}) publish(event);
   for (const auto* key : {"a", "b", "c"})
-    ASSERT_TRUE(eventually([&] { return applied({"order", key}) == 1; })) << key << " holds back nobody";
+    ASSERT_TRUE(reaches([&] { return applied({"order", key}) == 1; })) << key << " holds back nobody";
   const auto waiting = [&](const Event& event) { return store_.begin()->pending().find_waiting("payment", event.id); };
   EXPECT_FALSE(waiting(news));
   for (const auto& event : {unknown, known}) {
@@ -24,7 +24,7 @@ TEST_F(Versions, WhatOnlyANewerVersionReactsToWaitsForItAndTheRestIsPassedOver) 
     EXPECT_FALSE(waiting(event)->stuck) << "nobody has to do anything";
   }
   publish(placed("c", 2));
-  EXPECT_TRUE(eventually([&] { return recorded("c") == Names{"PaymentAuthorized"}; }));
+  EXPECT_TRUE(reaches([&] { return recorded("c") == Names{"PaymentAuthorized"}; }));
   EXPECT_TRUE(waiting(known)) << "for the newer one";
 }
 
@@ -38,7 +38,7 @@ TEST_F(Versions, WhatFailedInANewerVersionIsNotTakenForHandledByAnOlderOne) {
   transaction->pending().put_waiting("payment", std::span(&failed, 1));
   transaction->commit();
   start();
-  ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 1; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "a"}) == 1; }));
   EXPECT_TRUE(store_.begin()->pending().find_waiting("payment", event.id));
 }
 
@@ -54,7 +54,7 @@ TEST_F(Versions, TheNewerOneHandlesWhatWasLeftToItBeforeWhatFollows) {
   transaction->commit();
   start();
   publish(placed("a", 2));
-  ASSERT_TRUE(eventually([&] { return applied({"order", "a"}) == 2; }));
+  ASSERT_TRUE(reaches([&] { return applied({"order", "a"}) == 2; }));
   ASSERT_EQ(recorded("a"), Names{"PaymentAuthorized"});
   EXPECT_EQ(events_of("a").front().causation_id, first.id);
 }
@@ -71,7 +71,7 @@ TEST_F(Versions, WhatIsLeftToTheNewerOneAfterItsPollStillComesBeforeWhatFollows)
   transaction->commit();
   transaction.reset();
   start();
-  ASSERT_TRUE(eventually([&] { return service().loops().engine().next_start().has_value(); }));
+  ASSERT_TRUE(reaches([&] { return loops_->engine().next_start().has_value(); }));
 
   auto& first = pending.front();  // an older instance has no step for it
   first.left_type = placed("a").type;
@@ -81,7 +81,7 @@ TEST_F(Versions, WhatIsLeftToTheNewerOneAfterItsPollStillComesBeforeWhatFollows)
   transaction->key_locks().end(std::span(&blocker, 1));
   transaction->commit();
   transaction.reset();
-  ASSERT_TRUE(eventually([&] { return applied(first.stream) == 2; }));
+  ASSERT_TRUE(reaches([&] { return applied(first.stream) == 2; }));
   ASSERT_EQ(recorded("a"), Names{"PaymentAuthorized"});
   EXPECT_EQ(events_of("a").front().causation_id, first.message_id);
 }
@@ -100,7 +100,7 @@ TEST_F(Versions, AnAggregateWithAnEventOfAnotherVersionParksNothing) {
   const auto event = placed("a");
   publish(event);
   const auto waiting = [&] { return store_.begin()->pending().find_waiting("payment", event.id); };
-  ASSERT_TRUE(eventually([&] { return waiting().has_value(); }));
+  ASSERT_TRUE(reaches([&] { return waiting().has_value(); }));
   const auto message = waiting().value_or(WaitingMessage{});
   EXPECT_EQ(message.state, Waiting::retry) << message.reason;
   EXPECT_FALSE(message.stuck);

@@ -91,6 +91,9 @@ struct BenchClock final : Clock {
 /// One running instance of the scripted participant on ports in memory.
 class PaymentBench : public ::testing::Test, public runtime::Stopper {
  protected:
+  PaymentBench() : clock_(machine_clock_) {}
+  explicit PaymentBench(const Clock& clock) : clock_(clock), broker_(clock) {}
+
   void start() {
     service_ = std::make_unique<runtime::Service>(part(), edge_, store_, source_, broker_, clock_, log_, instruments_,
                                                   *this, settings_);
@@ -107,8 +110,8 @@ class PaymentBench : public ::testing::Test, public runtime::Stopper {
 
   /// An event of somebody else about order `key`.
   template <class Type>
-  static Event event(Type content, const std::string& context, const std::string& aggregate, const std::string& key,
-                     std::uint64_t version) {
+  Event event(Type content, const std::string& context, const std::string& aggregate, const std::string& key,
+              std::uint64_t version) {
     content.set_order_id(key);
     Event result;
     result.id = new_uuid();
@@ -119,17 +122,17 @@ class PaymentBench : public ::testing::Test, public runtime::Stopper {
     result.version = version;
     result.saga_id = "saga-" + key;
     result.hops = 1;
-    result.recorded_at = SystemClock().now();
+    result.recorded_at = clock_.now();
     result.payload = content.SerializeAsString();
     return result;
   }
-  static Event placed(const std::string& key, std::uint64_t version = 1) {
+  Event placed(const std::string& key, std::uint64_t version = 1) {
     return event(::shop::order::v1::OrderPlaced(), "order", "order", key, version);
   }
-  static Event confirmed(const std::string& key, std::uint64_t version) {
+  Event confirmed(const std::string& key, std::uint64_t version) {
     return event(::shop::order::v1::OrderConfirmed(), "order", "order", key, version);
   }
-  static Event refused(const std::string& key, std::uint64_t version = 1) {
+  Event refused(const std::string& key, std::uint64_t version = 1) {
     return event(::shop::inventory::v1::StockRefused(), "inventory", "reservation", key, version);
   }
 
@@ -187,7 +190,8 @@ class PaymentBench : public ::testing::Test, public runtime::Stopper {
 
   using Names = std::vector<std::string>;
   ScriptedPayment payment_;
-  BenchClock clock_;
+  BenchClock machine_clock_;
+  const Clock& clock_;
   std::atomic<bool> commits_fail_{false};
   memory::MemoryStore store_{clock_};
   runtime::PollingSource source_{store_};

@@ -1,5 +1,5 @@
 // Steps that take their time: what a transaction has no time for is left to the next.
-#include "payment_bench.hpp"
+#include "support/payment_bench.hpp"
 
 #include <stdexcept>
 
@@ -32,7 +32,7 @@ TEST_F(SlowSteps, LeaveTheirBatchesAndNothingIsLostOnTheWay) {
   constexpr int orders = 40;
   std::atomic<int> failures{0};
   payment_.before = [&](const std::string& key) {
-    clock_.passed += 100;
+    machine_clock_.passed += 100;
     if (key == "7" && failures++ < 2) throw std::runtime_error("the provider does not answer");
   };
   start();
@@ -90,6 +90,34 @@ TEST_F(SlowSteps, LeaveTheirPlaceAtTheEdge) {
     EXPECT_FALSE(places.take(std::chrono::milliseconds(0)));
   }
   EXPECT_TRUE(places.take(std::chrono::milliseconds(0)));
+}
+
+using HangingRetries = PaymentBench;
+
+TEST_F(HangingRetries, ManyThatAreTriedAgainKeepNobodyElseWaiting) {
+  constexpr int troubled = 60;
+  constexpr int others = 3;
+  settings_.max_attempts = 1'000'000;
+  std::atomic<bool> hang{false};
+  std::atomic<int> hanging{0};
+  payment_.before = [&](const std::string& key) {
+    if (!key.starts_with("troubled")) return;
+    if (hang) ++hanging;
+    while (hang) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    throw std::runtime_error("not today");
+  };
+  start();
+  for (int i = 0; i < troubled; ++i) publish(placed("troubled " + std::to_string(i)));
+  EXPECT_TRUE(eventually([&] { return payment_.calls > 2 * troubled; }));
+  hang = true;
+  EXPECT_TRUE(eventually([&] { return hanging > troubled / 2; }));
+  for (int i = 0; i < others; ++i) {
+    const auto key = std::to_string(i);
+    publish(placed(key));
+    EXPECT_TRUE(eventually([&] { return recorded(key) == Names{"PaymentAuthorized"}; }));
+  }
+  hang = false;
+  stop();
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 #include "runtime/control/registrar.hpp"
 
-#include "payment_bench.hpp"
+#include "support/payment_bench.hpp"
 #include "support/scripted_broker.hpp"
 
 #include <gtest/gtest.h>

@@ -1,8 +1,8 @@
 // What people ask a running participant, and what it does when they say so, over ports in memory.
-#include "payment_bench.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "runtime/control/database_probe.hpp"
 #include "support/deployment/asker.hpp"
+#include "support/payment_bench.hpp"
 
 #include <nlohmann/json.hpp>
 

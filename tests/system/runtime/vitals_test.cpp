@@ -1,7 +1,7 @@
 // What a running instance tells about itself: /metrics, /live, /ready.
 #include "runtime/control/vitals.hpp"
 
-#include "payment_bench.hpp"
+#include "support/payment_bench.hpp"
 #include "telemetry/heartbeats.hpp"
 
 #include <gmock/gmock.h>
@@ -59,7 +59,8 @@ TEST_F(VitalsTest, CountWhatWasDoneOnceItIsCommitted) {
   })) << metrics();
   // Other threads count after their commits, and gauges are sampled.
   const auto comes_to = [&](double wanted, const std::string& name, const std::string& labels = "") {
-    return eventually([&] { return value(name, labels) == wanted; }) << ": it is " << value(name, labels);
+    return ::testing::AssertionResult(eventually([&] { return value(name, labels) == wanted; }))
+           << ": it is " << value(name, labels);
   };
   EXPECT_TRUE(comes_to(2, "step_duration_seconds_count", R"(step="Authorize")"));
   EXPECT_TRUE(comes_to(2, "step_latency_seconds_count", R"(step="Authorize")"));
