@@ -1,5 +1,5 @@
 # Everything that reads what others wrote, one program a reader: LLVMFuzzerTestOneInput() in NAME_fuzz.cpp, inputs in
-# corpus/NAME. Each build runs them by a driver of ours for some seconds; tests/campaigns/fuzz by libFuzzer, for as long as one wants.
+# corpus/NAME. Each build runs them by a driver of ours with a fixed seed; tests/campaigns/fuzz by libFuzzer, for as long as one wants.
 if(QUADRILLE_SANITIZE MATCHES fuzzer)
   add_library(fuzz_driver INTERFACE)
   target_link_options(fuzz_driver INTERFACE -fsanitize=fuzzer)
@@ -12,7 +12,7 @@ function(quadrille_fuzz name)
   quadrille_program(${name}_fuzz SOURCES ${name}_fuzz.cpp DEPS fuzz_driver quadrille::contract ${ARGN})
   target_include_directories(${name}_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/tests)
   if(NOT QUADRILLE_SANITIZE MATCHES fuzzer)
-    add_test(NAME Fuzz.${name} COMMAND ${name}_fuzz ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} 2)
+    add_test(NAME Fuzz.${name} COMMAND ${name}_fuzz ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} 500)
     set_tests_properties(Fuzz.${name} PROPERTIES TIMEOUT 60 LABELS unit)
   endif()
 endfunction()

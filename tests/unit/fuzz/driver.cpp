@@ -1,9 +1,8 @@
-// Runs a target without libFuzzer, as every build has it: each input of its corpus, then inputs made of those for some
-// seconds. An input that ends the program is found in the file it has named.
+// Runs a target without libFuzzer, as every build has it: each input of its corpus, then a fixed number of seeded
+// mutations. An input that ends the program is found in the file it has named.
 #include "unit/fuzz/mutate.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
@@ -61,11 +60,11 @@ class Witness {
 
 int main(int argc, char** argv) {
   if (argc < 2 || argc > 4) {
-    std::cerr << "usage: " << argv[0] << " CORPUS [SECONDS [SEED]]\n";
+    std::cerr << "usage: " << argv[0] << " CORPUS [MUTATIONS [SEED]]\n";
     return 2;
   }
-  const std::chrono::seconds seconds(argc > 2 ? std::atoi(argv[2]) : 0);
-  const auto seed = argc > 3 ? std::strtoull(argv[3], nullptr, 10) : std::random_device()();
+  const auto mutations = argc > 2 ? std::strtoull(argv[2], nullptr, 10) : 0;
+  const auto seed = argc > 3 ? std::strtoull(argv[3], nullptr, 10) : 1;
   const auto kept =
       fs::temp_directory_path() / (fs::path(argv[0]).filename().string() + "-" + std::to_string(::getpid()));
   std::cout << "seed " << seed << "; an input that ends this is in " << kept.string() << std::endl;
@@ -86,8 +85,7 @@ int main(int argc, char** argv) {
   for (const auto& input : corpus) witness.run(input);
   std::mt19937_64 random(seed);
   std::uint64_t inputs = corpus.size();
-  for (const auto end = std::chrono::steady_clock::now() + seconds; std::chrono::steady_clock::now() < end; ++inputs)
-    witness.run(quadrille::fuzz::mutated(corpus, random));
+  for (; inputs < corpus.size() + mutations; ++inputs) witness.run(quadrille::fuzz::mutated(corpus, random));
   std::cout << inputs << " inputs, none of which broke anything\n";
   return 0;
 }

@@ -1,5 +1,6 @@
 // Where a saga stands, told from its events.
 #include "shop_sagas.hpp"
+#include "support/test_seed.hpp"
 #include "tracker/projection/flow_drawing.hpp"
 
 #include <gmock/gmock.h>
@@ -92,9 +93,7 @@ TEST_F(Judge, ToldInAnyOrderAndTwiceASagaStandsWhereItStands) {
   const int voided = saga_.say("payment", "PaymentVoided", refused_);
   saga_.stuck("order", "Reject", "m1", voided);
   const auto in_order = in_full(saga_.standing());
-  const unsigned seed = std::random_device{}();
-  SCOPED_TRACE("seed " + std::to_string(seed));
-  std::mt19937 random(seed);
+  std::mt19937 random(test_seed(1));
   const auto now = saga_.events.back().recorded_at + std::chrono::seconds(10);
   for (int round = 0; round < 200; ++round) {
     auto events = saga_.events;
