@@ -14,7 +14,7 @@ std::string RetryCheck::run(Store& store) {
              "SELECT step, count(*), min(reason) FROM (SELECT step, reason FROM quadrille.waiting WHERE state = 1 AND "
              "attempts > 0 AND NOT stuck AND first_failed_at < now() - make_interval(secs => $1::integer) "
              "LIMIT 10000) AS w GROUP BY step ORDER BY 2 DESC, step LIMIT 3",
-             {std::to_string(runtime::StallDetector::patience.count())}))
+             {std::to_string(runtime::StallDetector::patience().count())}))
     add((row[0].empty() ? "a step" : "step " + row[0]) + " keeps failing (" + row[1] +
         " retrying): " + runtime::shown_error(row[2]));
   // A timer stores neither its error nor the time of its first failure. Its retry is among the next that are due.

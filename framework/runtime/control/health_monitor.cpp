@@ -6,6 +6,7 @@
 #include "runtime/steps/exports.hpp"
 
 #include <array>
+#include <cstdlib>
 
 namespace quadrille::runtime {
 namespace {
@@ -34,7 +35,7 @@ constexpr std::array<HealthCheck, 14> health_checks{{{"database", true},
 /// through. A full stream also rejects that.
 bool only_rejected_events_wait(Transaction& transaction, const std::string& participant, TimePoint now) {
   constexpr std::size_t most = 500;
-  constexpr std::chrono::seconds usual_wait{10};
+  const auto usual_wait = StallDetector::patience() * 2 / 3;
   const auto entries = transaction.outbox().oldest(most);
   PendingMessages::Filter filter;
   for (const auto& entry : entries) filter.message_ids.push_back(rejection_id(entry.event));
@@ -52,10 +53,19 @@ bool only_rejected_events_wait(Transaction& transaction, const std::string& part
 
 }  // namespace
 
+std::chrono::seconds StallDetector::patience() {
+#ifdef QUADRILLE_FAULT_POINTS
+  static const char* const injected = std::getenv("QUADRILLE_FAULT_STALL_SECONDS");
+  if (const auto seconds = injected == nullptr ? 0 : std::strtol(injected, nullptr, 10); seconds > 0)
+    return std::chrono::seconds(seconds);
+#endif
+  return std::chrono::seconds(15);
+}
+
 bool StallDetector::stalled(const std::string& value) {
   const auto now = std::chrono::steady_clock::now();
   if (std::exchange(value_, value) != value) since_ = now;
-  return !value.empty() && now - since_ >= patience;
+  return !value.empty() && now - since_ >= patience();
 }
 
 HealthMonitor::HealthMonitor(Store& store, const Broker& broker, const LeaseKeeper& leases,
@@ -83,7 +93,8 @@ HealthMonitor::Verdict HealthMonitor::readiness(const std::string& database) con
   const auto engine = engine_ == nullptr ? Engine::Health{} : engine_->health();
   if (!engine.failing.empty()) causes["transactions"] = "no step can commit: " + engine.failing;
   causes["steps"] = engine.hanging;
-  constexpr std::chrono::seconds longest_relay_round{17};  // a publish timeout and a retry delay
+  // A publish timeout and a retry delay.
+  const auto longest_relay_round = StallDetector::patience() + std::chrono::seconds(2);
   for (const auto& silent : heartbeats_.silent_for(longest_relay_round))
     if (silent.find("relay") != std::string::npos)
       causes["relay"] = "the relay is blocked; look for lock waits in pg_stat_activity";

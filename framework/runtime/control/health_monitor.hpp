@@ -18,7 +18,8 @@ class Engine;
 class StallDetector {
  public:
   /// Longer than the longest retry delay and the default lease time.
-  static constexpr std::chrono::seconds patience{15};
+  /// In a build with fault points, tests shorten it with QUADRILLE_FAULT_STALL_SECONDS.
+  [[nodiscard]] static std::chrono::seconds patience();
 
   /// An empty `value` means that nothing is waiting.
   [[nodiscard]] bool stalled(const std::string& value);

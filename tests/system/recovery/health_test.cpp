@@ -6,6 +6,9 @@ namespace {
 
 class Health : public RecoveryFixture {
  protected:
+  Health() { setenv("QUADRILLE_FAULT_STALL_SECONDS", "4", 1); }
+  ~Health() override { unsetenv("QUADRILLE_FAULT_STALL_SECONDS"); }
+
   /// Expects the cause in /ready, in the alert's metric and in `quadrille status`.
   void expect_failing(const std::string& check, const std::string& cause, int ready) {
     SCOPED_TRACE(check);
