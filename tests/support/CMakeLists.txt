@@ -15,7 +15,7 @@ quadrille_library(cluster_faults
   SOURCES cluster_faults.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tests
   DEPS quadrille::embedded
-  PRIVATE QuadrilleDep::httplib nlohmann_json::nlohmann_json)
+  PRIVATE quadrille::places QuadrilleDep::httplib nlohmann_json::nlohmann_json)
 quadrille_library(small_disk SOURCES small_disk.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tests)
 
 quadrille_library(certificates SOURCES certificates.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tests DEPS quadrille::embedded)

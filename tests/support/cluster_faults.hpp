@@ -2,17 +2,25 @@
 
 #include "local_servers/embedded/nats_cluster.hpp"
 
-/// Faults of a NATS cluster that holds stream EVT. The waits for the cluster end without an error, because
-/// nats-server 2.9 and 2.10 do not always recover from a crash. See replace_if_damaged().
+/// Faults of a NATS cluster that holds stream EVT.
 namespace quadrille::support {
+
+/// While it exists, new servers are of a version whose cluster survives a crash, which 2.9 and 2.10 do not always do.
+/// QUADRILLE_CLUSTER_NATS names the folder of another version.
+class ProductionNats {
+ public:
+  ProductionNats();
+  ~ProductionNats();
+  ProductionNats(const ProductionNats&) = delete;
+  ProductionNats& operator=(const ProductionNats&) = delete;
+
+ private:
+  std::string path_;
+};
 
 /// Kills the stream's leader, and starts it again once another server leads.
 void kill_stream_leader(embedded::NatsCluster& cluster);
 
 void restart_in_turn(embedded::NatsCluster& cluster);
-
-/// If the servers' own monitoring shows lasting damage, prints it and replaces the cluster with an empty one, as
-/// recovery.md instructs. Returns false for a sound cluster. Call it only after all faults have ended.
-bool replace_if_damaged(embedded::NatsCluster& cluster);
 
 }  // namespace quadrille::support

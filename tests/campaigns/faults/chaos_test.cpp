@@ -182,9 +182,7 @@ class Chaos : public ::testing::Test {
       if (loses_data) std::cout << "not settled; running quadrille recover:\n" << run_recover(scene_).output;
       return false;
     };
-    const bool settled = embedded::await(quiet, extent_.patience) ||
-                         (!loses_data && support::replace_if_damaged(scene_.system().cluster()) &&
-                          embedded::await(quiet, extent_.patience));
+    const bool settled = embedded::await(quiet, extent_.patience);
     EXPECT_TRUE(settled) << "work is still pending after the timeout";
     for (const auto& violation : shop::audit(scene_.system(), opening_, orders)) ADD_FAILURE() << violation;
     if (!settled) std::cout << shop::unpublished(scene_.system()) << " recorded events are not in the stream\n";
@@ -223,7 +221,7 @@ class Chaos : public ::testing::Test {
 
 TEST_F(Chaos, LosesDoublesAndReordersNothing) { run(20261203); }
 
-class ChaosOnACluster : public Chaos {
+class ChaosOnACluster : support::ProductionNats, public Chaos {
  protected:
   ChaosOnACluster() : Chaos({.nats_servers = 3}) {}
 };

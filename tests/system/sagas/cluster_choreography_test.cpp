@@ -14,9 +14,9 @@
 namespace quadrille {
 namespace {
 
-class ShopOnACluster : public ShopFixture {
+class InstalledCluster : public ShopFixture {
  protected:
-  ShopOnACluster() : ShopFixture({.nats_servers = 3}) {}
+  InstalledCluster() : ShopFixture({.nats_servers = 3}) {}
 
   nlohmann::json stream(const std::string& name) {
     const jetstream::ServerApi api({.url = system_.cluster().url(), .client_name = "observer"});
@@ -25,13 +25,9 @@ class ShopOnACluster : public ShopFixture {
   }
 };
 
-TEST_F(ShopOnACluster, EndsEverySagaThoughTheStreamsLeaderDiesTwice) {
-  const auto seed = test_seed(20261203);
-  system_.start_all();
-  system_.await_all_ready();
-  for (const auto* name : {"EVT", "KV_quadrille_contracts"})
-    EXPECT_TRUE(embedded::await([&] { return stream(name)["config"]["num_replicas"] == 3; }, std::chrono::seconds(30)))
-        << stream(name);
+TEST_F(InstalledCluster, CausesAWarningOnlyIfItsVersionLosesMessages) {
+  system_.start("order");
+  system_.await_ready("order");
   const auto status = httplib::Client("127.0.0.1", system_.cluster().monitor_port(0)).Get("/varz");
   ASSERT_TRUE(status);
   const bool is_old = nlohmann::json::parse(status->body).value("version", "").starts_with("2.9.");
@@ -39,6 +35,18 @@ TEST_F(ShopOnACluster, EndsEverySagaThoughTheStreamsLeaderDiesTwice) {
     return content(system_.log("order")).find("nats-server 2.9 can drop") != std::string::npos;
   };
   EXPECT_TRUE(!is_old || embedded::await(warns, std::chrono::seconds(30)));
+  EXPECT_EQ(warns(), is_old);
+}
+
+class ShopOnACluster : support::ProductionNats, public InstalledCluster {};
+
+TEST_F(ShopOnACluster, EndsEverySagaThoughTheStreamsLeaderDiesTwice) {
+  const auto seed = test_seed(20261203);
+  system_.start_all();
+  system_.await_all_ready();
+  for (const auto* name : {"EVT", "KV_quadrille_contracts"})
+    EXPECT_TRUE(embedded::await([&] { return stream(name)["config"]["num_replicas"] == 3; }, std::chrono::seconds(30)))
+        << stream(name);
   shop::Load load(system_, opening_, seed);
   auto placed = std::async(std::launch::async, [&] { load.place(300); });
   for (int round = 0; round < 2; ++round) {
@@ -46,10 +54,8 @@ TEST_F(ShopOnACluster, EndsEverySagaThoughTheStreamsLeaderDiesTwice) {
     support::kill_stream_leader(system_.cluster());
   }
   placed.get();
-  if (!shop::await_quiet(system_, load.orders().size(), std::chrono::seconds(45)))
-    support::replace_if_damaged(system_.cluster());
   expect_sound(load, std::chrono::seconds(120));
-  EXPECT_EQ(warns(), is_old);
+  EXPECT_EQ(content(system_.log("order")).find("nats-server 2.9 can drop"), std::string::npos);
 }
 
 }  // namespace
