@@ -6,8 +6,7 @@
 
 namespace quadrille {
 
-/// The folder tests/`name` with the packages of its package.json, installed once into the build folder. Throws
-/// std::runtime_error where npm cannot install them.
+/// The copy of tests/`name` that has the packages of its lock file. Throws std::runtime_error if it is missing.
 [[nodiscard]] std::filesystem::path node_package(const std::string& name);
 
 /// That of tests/support/validators: the real readers of formats that others define.

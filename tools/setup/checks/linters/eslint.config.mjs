@@ -1,6 +1,6 @@
 import {createRequire} from 'node:module';
 
-const load = createRequire(new URL('../../../../build/lint/', import.meta.url));
+const load = createRequire(new URL('../../../../build/node/tools/setup/checks/linters/', import.meta.url));
 const globals = load('globals');
 
 export default [

@@ -1,20 +1,12 @@
 // ESLint for all JavaScript, and tsc for JavaScript outside tests/.
-import fs from 'node:fs';
 import {passes, run} from './process.mjs';
 
 const configuration = 'tools/setup/checks/linters';
-const folder = 'build/lint';
-const modules = `${folder}/node_modules`;
+const modules = `build/node/${configuration}/node_modules`;
 
 async function install() {
-  const manifest = fs.readFileSync(`${configuration}/package.json`, 'utf8');
-  const stamp = `${modules}/installed.json`;
-  if (fs.existsSync(stamp) && fs.readFileSync(stamp, 'utf8') === manifest) return;
-  fs.mkdirSync(folder, {recursive: true});
-  fs.writeFileSync(`${folder}/package.json`, manifest);
-  const {ok, output} = await run(['npm', 'install', '--ignore-scripts', '--no-audit', '--no-package-lock'], folder);
+  const {ok, output} = await run(['tools/setup/install-node-packages', configuration]);
   if (!ok) throw new Error(`npm could not install the linters:\n${output}`);
-  fs.writeFileSync(stamp, manifest);
 }
 
 /** @param {string[]} files */
