@@ -1,5 +1,6 @@
 add_subdirectory(debugging)
 add_subdirectory(engine)
+add_subdirectory(formats)
 add_subdirectory(interop)
 add_subdirectory(outside)
 add_subdirectory(patterns)

@@ -71,7 +71,7 @@ quadrille_tests(access_tests IN tools_test
   DEPS quadrille::embedded quadrille::tracker)
 quadrille_tests(asyncapi_tests IN tools_test
   SOURCES asyncapi/asyncapi_connections_test.cpp asyncapi/asyncapi_test.cpp
-  DEPS quadrille::validators)
+  DEPS quadrille::embedded)
 
 add_subdirectory(checker)
 add_subdirectory(compile_fail)

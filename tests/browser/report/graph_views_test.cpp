@@ -1,6 +1,6 @@
 // The views of `quadrille graph`, on small AsyncAPI systems whose right answers can be read off.
 #include "bench/estate/estate.hpp"
-#include "unit/formats/input_files.hpp"
+#include "support/input_files.hpp"
 
 #include <algorithm>
 #include <sstream>

@@ -2,7 +2,7 @@
 #include "bench/estate/estate.hpp"
 #include "browser/report/look.hpp"
 #include "core/base64.hpp"
-#include "unit/formats/input_files.hpp"
+#include "support/input_files.hpp"
 
 namespace quadrille {
 namespace {

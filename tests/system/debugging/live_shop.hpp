@@ -3,8 +3,8 @@
 #include "load/load.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
+#include "support/input_files.hpp"
 #include "support/shared_postgres.hpp"
-#include "unit/formats/input_files.hpp"
 
 #include <httplib.h>
 #include <nlohmann/json.hpp>

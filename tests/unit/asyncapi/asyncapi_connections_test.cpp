@@ -1,5 +1,4 @@
-#include "support/validators.hpp"
-#include "unit/formats/input_files.hpp"
+#include "support/input_files.hpp"
 
 #include <regex>
 #include <set>
@@ -54,11 +53,6 @@ class AsyncApiConnections : public InputFiles {
     return edges() == Edges{"a>b M"};
   }
 };
-
-TEST_F(AsyncApiConnections, AgreeWithTheReferenceParserOnGeneratedSystems) {
-  expect_answer(run({"node", validators() / "compare_asyncapi.mjs", binaries() / "quadrille", at(""), "1", "5"}), 0,
-                {"compared"});
-}
 
 TEST_F(AsyncApiConnections, FollowTheAddressRulesOfEachProtocol) {
   struct Case {

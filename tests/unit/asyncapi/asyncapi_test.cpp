@@ -1,5 +1,4 @@
-#include "support/validators.hpp"
-#include "unit/formats/input_files.hpp"
+#include "support/input_files.hpp"
 
 #include <sstream>
 
@@ -14,9 +13,6 @@ TEST_F(AsyncApi, ConnectsVersions2And3AcrossFiles) {
   expect_answer(tool({"check", samples}), 0, {"QDR303", "0 errors, 0 warnings, 1 note\n"});
   expect_answer(tool({"graph", samples, "--format", "html"}), 0,
                 {"A customer has ordered.", "string (uuid)", "Chosen by the shop."});
-  expect_answer(tool({"graph", samples, "-o", at("services.svg")}), 0);
-  expect_answer(tool({"graph", "contracts/shop", "--swimlanes", "--hide-timeouts", "-o", at("lanes.svg")}), 0);
-  EXPECT_EQ(complaints("xml", {at("services.svg"), at("lanes.svg")}), "");
 }
 
 TEST_F(AsyncApi, ExportOfTheShopHasTheSameServiceGraph) {

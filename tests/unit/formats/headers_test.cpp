@@ -2,7 +2,7 @@
 #include "core/time_text.hpp"
 #include "core/trace_context.hpp"
 #include "quadrille/error.hpp"
-#include "unit/formats/input_files.hpp"
+#include "support/input_files.hpp"
 
 namespace quadrille {
 namespace {

@@ -1,4 +1,4 @@
-#include "unit/formats/input_files.hpp"
+#include "support/input_files.hpp"
 
 #include <array>
 

@@ -1,5 +1,5 @@
+#include "support/input_files.hpp"
 #include "support/validators.hpp"
-#include "unit/formats/input_files.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -101,6 +101,17 @@ TEST_F(Outputs, FormatFlagOverridesTheExtension) {
   expect_answer(tool({"graph", "contracts/shop", "--format", "dot", "-o", at("a.svg")}), 0);
   EXPECT_THAT(content(at("a.svg")), HasSubstr("digraph"));
   expect_answer(tool({"graph", "contracts/shop", "-o", at("a.jpg")}), 2, {".png"});
+}
+
+TEST_F(Outputs, AsyncApiConnectionsAgreeWithTheReferenceParserOnGeneratedSystems) {
+  expect_answer(run({"node", validators() / "compare_asyncapi.mjs", binaries() / "quadrille", at(""), "1", "5"}), 0,
+                {"compared"});
+}
+
+TEST_F(Outputs, ServiceGraphAndSwimlanesAreWellFormedXml) {
+  expect_answer(tool({"graph", "tests/unit/asyncapi/samples", "-o", at("services.svg")}), 0);
+  expect_answer(tool({"graph", "contracts/shop", "--swimlanes", "--hide-timeouts", "-o", at("lanes.svg")}), 0);
+  EXPECT_EQ(complaints("xml", {at("services.svg"), at("lanes.svg")}), "");
 }
 
 }  // namespace

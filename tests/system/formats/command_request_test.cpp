@@ -6,9 +6,9 @@
 #include "runtime/commands/openapi.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
+#include "support/input_files.hpp"
 #include "support/raw_client.hpp"
 #include "support/validators.hpp"
-#include "unit/formats/input_files.hpp"
 
 #include <httplib.h>
 #include <nlohmann/json.hpp>

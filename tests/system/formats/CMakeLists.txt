@@ -1,0 +1,7 @@
+# What the programs write, given to the real readers of each format.
+quadrille_tests(reader_tests IN system_test
+  SOURCES command_request_test.cpp formats_test.cpp generated_code_test.cpp outputs_test.cpp
+  DEPS quadrille::checker quadrille::memory quadrille::runtime quadrille::shop_order quadrille::validators QuadrilleDep::httplib
+       nlohmann_json::nlohmann_json)
+
+add_subdirectory(plugin)
