@@ -79,6 +79,11 @@ function(quadrille_apply_profiles folder)
       get_target_property(libraries quadrille_${profile}_headers QUADRILLE_DEPS)
       list(TRANSFORM libraries REPLACE ".+" "$<LINK_ONLY:\\0>")
       target_link_libraries(${target} PRIVATE ${libraries})
+      if(TARGET quadrille_optimised_instances)  # as an option, it precedes the program's own objects
+        target_link_options(${target} PRIVATE $<TARGET_OBJECTS:quadrille_optimised_instances>)
+        set_property(TARGET ${target} APPEND PROPERTY LINK_DEPENDS $<TARGET_OBJECTS:quadrille_optimised_instances>)
+        add_dependencies(${target} quadrille_optimised_instances)
+      endif()
     endif()
     # The flags have -fPIC. A program's -fPIE would not match the header.
     set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
@@ -99,6 +104,11 @@ function(quadrille_precompile)
     quadrille_profile(test FLAGS -O0 -fPIC HEADERS gmock/gmock.h gtest/gtest.h httplib.h pqxx/pqxx
       INSTANCES ${PROJECT_SOURCE_DIR}/tests/support/common_assertions.hpp
       DEPS GTest::gmock QuadrilleDep::httplib QuadrilleDep::pqxx)
+  endif()
+  if(NOT QUADRILLE_OPTIMISE AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    add_library(quadrille_optimised_instances OBJECT ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/optimised_instances.cpp)
+    target_compile_options(quadrille_optimised_instances PRIVATE -O2)
+    set_target_properties(quadrille_optimised_instances PROPERTIES QUADRILLE_PROFILE plain)
   endif()
   quadrille_apply_profiles(${PROJECT_SOURCE_DIR})
 endfunction()
