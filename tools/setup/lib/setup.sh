@@ -19,11 +19,11 @@ packages=(
   ccache clang-19 mold dpkg-dev file curl util-linux
 )
 
-# What the tests need besides: much, for a browser is among it.
+# What `tools/test --all` needs besides.
 test_packages=("${packages[@]}" chromium librsvg2-bin gdb openssl prometheus man-db mandoc doxygen plantuml systemd pgbouncer nginx-light clang-tidy-19 shellcheck)
 
 # The real readers of some formats come from npm; wherever node is from, it is good enough.
-lint_packages=("${packages[@]}" clang-tidy-19 shellcheck)
+lint_packages=("${packages[@]}" clang-format-19 clang-tidy-19 shellcheck)
 command -v npm >/dev/null || { test_packages+=(nodejs npm); lint_packages+=(nodejs npm); }
 
 missing_packages() {
