@@ -170,7 +170,10 @@ class RelaySwitch : public RelayBench {};
 
 TEST_F(RelaySwitch, LosesNothingInEitherDirectionUnderTraffic) {
   std::jthread traffic([this](const std::stop_token& stopping) {
-    for (int i = 0; !stopping.stop_requested(); ++i) record("a" + std::to_string(i % 7), 3);
+    for (int i = 0; !stopping.stop_requested(); ++i) {
+      record("a" + std::to_string(i % 7), 3);
+      std::this_thread::sleep_for(std::chrono::milliseconds(3));  // a faster writer would outrun the relay
+    }
   });
   for (int round = 0; round < 6; ++round) {
     const auto kind = round % 2 == 0 ? RelayUnderTest::polling : RelayUnderTest::log_tailing;

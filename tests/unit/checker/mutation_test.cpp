@@ -62,10 +62,8 @@ TEST(Estates, AreWellFormedWhateverTheSeed) {
   }
 }
 
-class Mutation : public ::testing::TestWithParam<mutation::Mutation> {};
-
-TEST_P(Mutation, IsReportedByExactlyItsRule) {
-  const auto& mutation = GetParam();
+void expect_exactly_its_rule(const mutation::Mutation& mutation) {
+  SCOPED_TRACE(mutation.code);
   int planted = 0;
   for (int i = 0; i < estates; ++i) {
     auto subject = subjects()[static_cast<std::size_t>(i)];
@@ -83,8 +81,10 @@ TEST_P(Mutation, IsReportedByExactlyItsRule) {
   EXPECT_GE(planted, 3) << "too few sagas have a place for it";
 }
 
-INSTANTIATE_TEST_SUITE_P(Of, Mutation, ::testing::ValuesIn(mutation::all()),
-                         [](const auto& mutation) { return mutation.param.code; });
+// One test, because each test is a process that reads the sagas again.
+TEST(Mutation, IsReportedByExactlyItsRule) {
+  for (const auto& mutation : mutation::all()) expect_exactly_its_rule(mutation);
+}
 
 }  // namespace
 }  // namespace quadrille::checker

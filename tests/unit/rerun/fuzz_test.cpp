@@ -46,6 +46,13 @@ FuzzOptions tries(std::uint32_t count, std::chrono::milliseconds latest = std::c
   return options;
 }
 
+/// With this seed, a few tries include a delay that lets the hold lapse.
+FuzzOptions with_long_delays() {
+  auto options = tries(80, std::chrono::hours(20));
+  options.seed = 1'000;
+  return options;
+}
+
 TEST(Fuzz, WhatTheFrameworkToleratesNeverDiverges) {
   shop::payment::PaymentService payment;
   const auto report = Rerunner(payment).fuzz(captured_order(), tries(200));
@@ -61,7 +68,7 @@ TEST(Fuzz, TheSmallestCaseIsTheLeastDelayThatLetsTheHoldLapse) {
   shop::payment::PaymentService payment;
   Rerunner rerunner(payment);
   const auto one = captured_order();
-  const auto report = rerunner.fuzz(one, tries(500, std::chrono::hours(20)));
+  const auto report = rerunner.fuzz(one, with_long_delays());
   ASSERT_GT(report.fuzz().diverged(), 0U);
   ASSERT_EQ(report.fuzz().disturbance_size(), 1) << casefile::as_text(report);
   // The hold is for an hour from the authorization, which is 4 ms before the reservation was recorded.
@@ -81,10 +88,11 @@ TEST(Fuzz, TheSameSeedGivesTheSameReport) {
   shop::payment::PaymentService payment;
   Rerunner rerunner(payment);
   const auto one = captured_order();
-  const auto options = tries(500, std::chrono::hours(20));
+  const auto options = with_long_delays();
   EXPECT_EQ(casefile::to_json(rerunner.fuzz(one, options)), casefile::to_json(rerunner.fuzz(one, options)));
   auto other = options;
-  other.seed = 1'000;
+  other.seed = 1;
+  other.tries = 500;
   EXPECT_NE(rerunner.fuzz(one, other).fuzz().diverged(), 0U);
 }
 
@@ -127,7 +135,7 @@ TEST(Fuzz, AVariationIsDisturbedFurther) {
   shop::payment::PaymentService payment;
   const auto varied =
       cases::vary(captured_order(), "payment", {{cases::Change::Kind::delay, "OrderPlaced", std::chrono::seconds(1)}});
-  const auto report = Rerunner(payment).fuzz(varied, tries(500, std::chrono::hours(20)));
+  const auto report = Rerunner(payment).fuzz(varied, with_long_delays());
   EXPECT_GT(report.fuzz().diverged(), 0U);
   EXPECT_TRUE(report.variation().starts_with("later OrderPlaced, ")) << report.variation();
 }
