@@ -24,8 +24,6 @@ install(TARGETS ${quadrille_linked} EXPORT quadrille ARCHIVE COMPONENT dev)
 install(TARGETS protoc-gen-quadrille EXPORT quadrille RUNTIME COMPONENT dev)
 install(EXPORT quadrille NAMESPACE quadrille:: DESTINATION ${quadrille_cmake} FILE quadrille-targets.cmake COMPONENT dev)
 
-# Builds what is installed, without the examples and the tests.
-add_custom_target(installable)
 add_dependencies(installable ${quadrille_linked} protoc-gen-quadrille)
 
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/framework/include/quadrille TYPE INCLUDE COMPONENT dev)
@@ -87,6 +85,10 @@ if(QUADRILLE_DPKG_QUERY)
   install(CODE "execute_process(COMMAND
     \"${PROJECT_SOURCE_DIR}/tools/sbom\" ${PROJECT_VERSION} \"$<TARGET_FILE:quadrille>\" \"$<TARGET_FILE:quadrille-tracker>\"
     OUTPUT_FILE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_DOCDIR}/sbom.cdx.json\" COMMAND_ERROR_IS_FATAL ANY)" COMPONENT tools)
+endif()
+
+if(NOT QUADRILLE_OPTIMISE)
+  install(CODE [[message(STATUS "This installation is not optimised. For production, build the packages with: tools/package")]] COMPONENT tools)
 endif()
 
 # Debian packages by `cpack --config BUILD/CPackConfig.cmake`: the tools, and what a participant is built with.
