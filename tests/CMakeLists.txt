@@ -33,18 +33,24 @@ endfunction()
 set(shop shop-order shop-payment shop-inventory shop-shipping)
 quadrille_test_program(unit_test LABEL unit TIMEOUT 300 RUNS protoc-gen-quadrille)
 quadrille_test_program(runtime_test LABEL unit_runtime TIMEOUT 60)
-quadrille_test_program(tools_test LABEL unit TIMEOUT 300 RUNS quadrille unit_test)
+quadrille_test_program(tools_test LABEL unit TIMEOUT 300 RUNS ${shop} quadrille unit_test)
 quadrille_test_program(simulation_test LABEL unit TIMEOUT 120)
 quadrille_test_program(ports_test LABEL contract TIMEOUT 180)
 quadrille_test_program(system_test LABEL integration TIMEOUT 400
   RUNS ${shop} hasty-checkout orchestrated-checkout orchestrated-parcels orchestrated-shelf orchestrated-till patterns
-       project-headers protoc-gen-quadrille quadrille quadrille-completion quadrille-demo quadrille-manual quadrille-tracker quadrille_testing_postgres
+       project-headers installable quadrille-demo
        record-shop shop-demo shop-mutant shop-payment-double-void tickets webshop with-shared-servers)
-quadrille_test_program(browser_test LABEL browser TIMEOUT 700 RUNS ${shop} quadrille quadrille-tracker shop-payment-planted)
+quadrille_test_program(browser_test LABEL browser TIMEOUT 700 RUNS ${shop} installable shop-payment-planted)
 quadrille_test_program(chaos_test LABEL chaos TIMEOUT 400 RUNS ${shop} quadrille skewed-clock)
 # Each of these has its own variant of a contract, and one program can hold only one variant.
 quadrille_test_program(conducted_beside_test LABEL unit TIMEOUT 60)
 quadrille_test_program(conducted_pivot_test LABEL unit TIMEOUT 60)
+
+# What tools/test builds without --all: the programs of the labels unit, unit_runtime, contract and readme.
+add_custom_target(quick-tests)
+add_dependencies(quick-tests conducted_beside_test conducted_pivot_test ports_test purchase quadrille runtime_test simulation_test
+  tools_test unit_test with-shared-servers)
+set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_SOURCE_DIR}/weights.cmake)
 
 add_subdirectory(unit)
 add_subdirectory(adapters)

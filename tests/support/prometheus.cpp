@@ -30,7 +30,7 @@ std::string hurried_rules() {
 Prometheus::Prometheus(const std::filesystem::path& folder, const std::vector<std::string>& targets)
     : port_(embedded::free_port()) {
   const auto program = embedded::find_program("prometheus");
-  if (program.empty()) throw std::runtime_error("no prometheus: tools/test installs it (Debian package prometheus)");
+  if (program.empty()) throw std::runtime_error("no prometheus: tools/test --all installs it (Debian package prometheus)");
   std::filesystem::create_directories(folder);
   std::ofstream(folder / "alerts.yml") << hurried_rules();
   Json scraped{{"job_name", "quadrille"}};

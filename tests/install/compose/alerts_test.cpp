@@ -18,7 +18,7 @@ class ComposeAlerts : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_FALSE(embedded::find_program("promtool").empty())
-        << "install promtool: tools/test does (Debian package prometheus)";
+        << "install promtool: tools/test --all does (Debian package prometheus)";
   }
   static std::vector<json> alerts() {
     std::vector<json> all;

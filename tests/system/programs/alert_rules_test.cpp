@@ -17,7 +17,7 @@ class AlertRules : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_FALSE(embedded::find_program("promtool").empty())
-        << "install promtool: tools/test does (Debian package prometheus)";
+        << "install promtool: tools/test --all does (Debian package prometheus)";
   }
   /// Exit code of a program; its output in `output`.
   int run(std::vector<std::string> arguments, const fs::path& output) {

@@ -27,3 +27,7 @@ add_dependencies(system_test purchase purchase-split)
 add_test(NAME ShortForm.RunsAloneAndAgainstTheLongForm COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/both_forms ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set_tests_properties(ShortForm.RunsAloneAndAgainstTheLongForm PROPERTIES LABELS integration TIMEOUT 900
   ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
+
+add_test(NAME ReadmeSaga.SurvivesAKillAndIsDrawnAndReplayed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/readme_saga ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(ReadmeSaga.SurvivesAKillAndIsDrawnAndReplayed PROPERTIES LABELS readme TIMEOUT 900 COST 100
+  ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")

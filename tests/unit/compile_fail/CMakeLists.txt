@@ -26,3 +26,4 @@ add_library(public_headers_alone OBJECT ${alone})
 target_link_libraries(public_headers_alone PRIVATE quadrille::api)
 set_target_properties(public_headers_alone PROPERTIES QUADRILLE_PROFILE plain)  # a precompiled header would hide a missing include
 quadrille_warnings(public_headers_alone)
+add_dependencies(quick-tests project-headers public_headers_alone)

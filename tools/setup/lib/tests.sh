@@ -1,5 +1,13 @@
 # shellcheck shell=bash
-# Runs CTest with shared PostgreSQL servers.
+# Installs what tests need, and runs CTest with shared PostgreSQL servers. Source setup.sh first.
+
+# shellcheck source=tools/setup/lib/nats.sh
+. "$(dirname "${BASH_SOURCE[0]}")/nats.sh"
+
+install_for_all_tests() {
+  install_missing "${test_packages[@]:?}" && alone provide_cluster_nats &&
+    tools/setup/install-node-packages tests/support/validators tests/system/interop tests/system/debugging/collector
+}
 
 # Test servers write much and keep nothing, so their files go to memory if it has room and allows programs.
 test_folder_parent() {
@@ -14,11 +22,11 @@ test_folder_parent() {
 
 # run_tests BUILD_FOLDER CTEST_ARGUMENT...
 run_tests() (
-  # Tests spend much of their time waiting for servers.
+  # Tests spend much of their time waiting for servers. A test that keeps a core busy takes more slots; see tests/weights.cmake.
   jobs=$((3 * $(nproc)))
   folder=$(mktemp -d -p "$(test_folder_parent)")
   trap 'rm -rf "$folder"' EXIT
   chmod 755 "$folder"
   TMPDIR=$folder QUADRILLE_CLUSTER_TEMPLATE=$(realpath "$1")/cluster-template \
-    "$1/bin/with-shared-servers" "$((jobs + 1))" ctest -j "$jobs" --output-on-failure "${@:2}"
+    "$1/bin/with-shared-servers" "$((jobs + 1))" ctest -j "$jobs" --output-on-failure --no-tests=error "${@:2}"
 )

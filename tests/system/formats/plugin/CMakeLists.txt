@@ -9,4 +9,4 @@ target_include_directories(tea_plugin SYSTEM PRIVATE $<TARGET_PROPERTY:tea_contr
 target_link_libraries(tea_plugin PRIVATE tea_program protobuf::libprotobuf)
 
 add_test(NAME GeneratedCode.ProgramAndPluginShareOneContract COMMAND tea_program $<TARGET_FILE:tea_plugin>)
-set_tests_properties(GeneratedCode.ProgramAndPluginShareOneContract PROPERTIES LABELS unit)
+set_tests_properties(GeneratedCode.ProgramAndPluginShareOneContract PROPERTIES LABELS integration)
