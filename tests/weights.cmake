@@ -1,0 +1,23 @@
+# CTest reads this file after it has listed the GoogleTest cases. tools/test gives CTest three slots per core, and a test
+# takes one unless it is named here. A starved system spends its time on polls and expired leases, so weights save time too.
+
+# weigh(SLOTS COST PATTERN...): the tests whose names begin with a pattern take SLOTS. A higher COST starts earlier.
+function(weigh slots cost)
+  list(JOIN ARGN "|" pattern)
+  set(tests ${system_test_TESTS} ${browser_test_TESTS} ${chaos_test_TESTS})
+  list(FILTER tests INCLUDE REGEX "^(${pattern})")
+  if(tests)
+    set_tests_properties(${tests} PROPERTIES PROCESSORS ${slots} COST ${cost})
+  endif()
+endfunction()
+
+# Compilers.
+weigh(3 200 "Released.*ProgramBuilds" "Installed.(Begins|IsEnough)" "Walkthrough.Finds" ToTest)
+# Clusters and fault campaigns.
+weigh(3 190 Chaos ".*OnACluster" ComposeServers)
+# Browsers.
+weigh(3 180 Console SagaDebugger OnCall Report ReverseProxy)
+# Systems under load.
+weigh(2 170 ".*KillNine" Kills Twins GracefulStop RealEffects RealDesigns FaultPoints Incident)
+# These mostly wait, and would otherwise run alone at the end.
+weigh(1 160 ClockSetBack)

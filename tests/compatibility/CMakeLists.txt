@@ -11,6 +11,6 @@ if(NOT QUADRILLE_SANITIZE)  # the project is built without sanitizers and could 
   add_test(NAME ReleasedProject.BuildsUnchangedAndPassesItsTests
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_project ${PROJECT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/released/1/program)
   # COST starts this long test first.
-  set_tests_properties(ReleasedProject.BuildsUnchangedAndPassesItsTests PROPERTIES LABELS integration TIMEOUT 1800 COST 300
+  set_tests_properties(ReleasedProject.BuildsUnchangedAndPassesItsTests PROPERTIES LABELS integration TIMEOUT 1800 COST 300 PROCESSORS 3
     ENVIRONMENT "${project_toolchain}")
 endif()
