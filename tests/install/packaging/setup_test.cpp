@@ -31,6 +31,15 @@ TEST(SetUp, BuildsForOneScriptAfterTheOther) {
   EXPECT_EQ(answer.output, "in\nout\nin\nout\nin\nout\n");
 }
 
+TEST(SetUp, DropsPrecompiledHeadersFromBeforeAPackageUpgrade) {
+  const embedded::TemporaryFolder folder;
+  const auto answer = with_set_up(
+      "cd \"$1\"; mkdir build include; touch -d '-1 year' include/a.h; touch -d '-1 hour' build/stale.pch; "
+      "touch -d '+1 hour' build/fresh.pch; drop_stale_precompiled_headers build include; ls build",
+      folder.path());
+  EXPECT_EQ(answer.output, "fresh.pch\n");
+}
+
 /// Runs install_missing as on another distribution, or as a user who cannot become root.
 Answer install_without(const std::string& ability, const std::string& script) {
   return run({"/bin/bash", "-c",

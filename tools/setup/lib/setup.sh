@@ -113,6 +113,15 @@ configure() {
   cmake --preset "$1" >"$setup_log" 2>&1 || { tail -n 30 "$setup_log" >&2; say "cmake failed (above)."; return 2; }
 }
 
+# drop_stale_precompiled_headers BUILD HEADERS: the headers of an upgraded package keep their old modification times, so
+# Ninja does not notice them, and Clang then refuses its precompiled header.
+drop_stale_precompiled_headers() {
+  local file
+  find "$1" -name '*.pch' | while read -r file; do
+    [ -z "$(find "$2" -type f -cnewer "$file" -print -quit 2>/dev/null)" ] || rm "$file"
+  done
+}
+
 # build PRESET [TARGET ...]: shows progress on a terminal and in a log.
 build() { alone build_now "$@"; }
 build_now() {
@@ -121,6 +130,7 @@ build_now() {
   shift
   say "Building ($preset) with $(nproc) cores ..."
   configure "$preset" || return 2
+  drop_stale_precompiled_headers "build/$preset" /usr/include
   if [ -t 2 ]; then
     ninja -C "build/$preset" -j "$(nproc)" "$@" >&2 || return 2
   else
