@@ -33,8 +33,7 @@ ConnectionHandle open_connection(const std::string& conninfo) {
   ConnectionHandle handle(PQconnectdb(conninfo.c_str()));
   auto* connection = handle.get();
   // libpq would print notices between the lines of the log.
-  PQsetNoticeReceiver(
-      connection, [](void*, const PGresult*) {}, nullptr);
+  PQsetNoticeReceiver(connection, [](void*, const PGresult*) {}, nullptr);
   if (PQstatus(connection) == CONNECTION_OK) return handle;
   std::string text = PQerrorMessage(connection);
   text.erase(text.find_last_not_of('\n') + 1);

@@ -41,7 +41,7 @@ Polyline sample_curve(const PlacedEdge& edge) {
     for (int k = 0; k < count; ++k) {
       const double t = static_cast<double>(k) / count;
       const double u = 1 - t;
-      const auto bezier = [&](double Point::*axis) {
+      const auto bezier = [&](double Point::* axis) {
         return u * u * u * curve[i].*axis + 3 * u * u * t * curve[i + 1].*axis + 3 * u * t * t * curve[i + 2].*axis +
                t * t * t * curve[i + 3].*axis;
       };

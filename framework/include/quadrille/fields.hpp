@@ -19,9 +19,7 @@ class Fields;
 ///
 ///     void describe(quadrille::Fields& fields) const { fields.add("stage", stage).add("customer", customer); }
 template <class State>
-concept Describable = requires(const State& state, Fields& fields) {
-  state.describe(fields);
-};
+concept Describable = requires(const State& state, Fields& fields) { state.describe(fields); };
 
 /// @cond
 namespace detail {

@@ -12,8 +12,8 @@ namespace quadrille {
 /// A result of Step::outside() that can be recorded for replay: a string, a number, a bool or a Protobuf message.
 template <class Answer>
 concept Recordable = std::same_as<Answer, std::remove_cvref_t<Answer>> &&
-    (std::same_as<Answer, std::string> || std::is_arithmetic_v<Answer> ||
-     requires(Answer & message) { message.ParseFromString(message.SerializeAsString()); });
+                     (std::same_as<Answer, std::string> || std::is_arithmetic_v<Answer> ||
+                      requires(Answer& message) { message.ParseFromString(message.SerializeAsString()); });
 
 /// @cond
 namespace detail {

@@ -20,8 +20,8 @@ class Result {
   Result(Outcome outcome) : outcome_(std::move(outcome)) {}  // NOLINT(google-explicit-constructor)
 
   template <class... Events>
-  requires(!(std::is_same_v<Events, AlreadyRecorded> || ...))
-      Result(Events... events) {  // NOLINT(google-explicit-constructor)
+    requires(!(std::is_same_v<Events, AlreadyRecorded> || ...))
+  Result(Events... events) {  // NOLINT(google-explicit-constructor)
     (put(std::move(events)), ...);
   }
 

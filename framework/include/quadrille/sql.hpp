@@ -43,7 +43,7 @@ struct SqlType<bool> {
 };
 
 template <class Number>
-requires std::is_arithmetic_v<Number>
+  requires std::is_arithmetic_v<Number>
 struct SqlType<Number> {
   static std::string write(Number value) {
     std::array<char, 64> text{};

@@ -45,8 +45,10 @@ void end_lost_calls(const Part& part, const Job& job, std::span<const JobPtr> ba
   constexpr std::chrono::seconds usual_retry{30};
   for (auto& call : rows.calls) {
     if (!call.is_open() || rows.now < call.started_at + usual_retry ||
-        std::ranges::none_of(job.about.aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; }) ||
-        std::ranges::any_of(batch, [&](const JobPtr& other) { return other->call_job() == call.job; }) ||
+        std::ranges::none_of(
+            job.about.aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; }) ||
+        std::ranges::any_of(
+            batch, [&](const JobPtr& other) { return other->call_job() == call.job; }) ||
         !has_lost_its_job(part, rows.transaction, call))
       continue;
     abandon(call, rows.now);
@@ -331,7 +333,7 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
   for (auto& [key, aggregate] : unit.take_aggregates()) environment_.cache.put(key, std::move(aggregate));
 }
 
-void StepTransaction::reach(FaultPoint JobSource::Traits::*point) const {
+void StepTransaction::reach(FaultPoint JobSource::Traits::* point) const {
   for (const auto& job : jobs_)
     if (const auto move = result_.moves.find(job.get());
         move != result_.moves.end() && move->second != Move::call && !job->state.cancelled)

@@ -61,7 +61,7 @@ class StepTransaction {
   [[nodiscard]] bool run_inline(const JobPtr& job, UnitOfWork& unit, bool follows);
   [[nodiscard]] bool adopt(Job& job, UnitOfWork& unit, bool applied);
   void commit(JobRows& rows, UnitOfWork& unit);
-  void reach(FaultPoint JobSource::Traits::*point) const;
+  void reach(FaultPoint JobSource::Traits::* point) const;
 
   StepEnvironment& environment_;
   StepSession& session_;

@@ -36,7 +36,9 @@ TEST_F(Standby, RefusedWriteDiscardsAllPooledConnections) {
   name.lead_to(standby_->port());
   const auto store = postgres::connect({.url = url_ + " port=" + std::to_string(name.port())});
   EXPECT_EQ(error_of([&] { write_to(*store); }).disposition(), Disposition::retry);
-  { const std::array fill_the_pool{store->begin(), store->begin(), store->begin()}; }
+  {
+    const std::array fill_the_pool{store->begin(), store->begin(), store->begin()};
+  }
   name.lead_to(primary_.port());
   EXPECT_NO_THROW(write_to(*store));
   for (const auto& transaction : std::array{store->begin(), store->begin(), store->begin()})

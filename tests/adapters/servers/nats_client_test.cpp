@@ -51,8 +51,7 @@ TEST_F(NatsClient, NoFlushOverlapsTheProbeForASilentServer) {
   };
   const auto at_first = pings_until("first");
   link.set(support::TcpLink::State::losing);
-  const jetstream::SilenceWatch watch(
-      connection.get(), [&] { connection.close(); }, 1ms);
+  const jetstream::SilenceWatch watch(connection.get(), [&] { connection.close(); }, 1ms);
   EXPECT_TRUE(embedded::await([&] { return pings_until("probing") > at_first; }, 30s));
   constexpr int flushes = 100;
   for (int i = 0; i < flushes; ++i) watch.flush();

@@ -45,9 +45,8 @@ TEST_F(Scaling, PartitionsAndStreamsGrowUnderLoadOnACluster) {
   EXPECT_EQ(count("waiting"), 0);
   // Readers of EVT see the events of all streams.
   const auto last = sql("SELECT id FROM quadrille.events ORDER BY position DESC LIMIT 1", "desk");
-  EXPECT_TRUE(eventually([&] {
-    return on_nats({"where", last}).output.find("acknowledged") != std::string::npos;
-  })) << on_nats({"where", last}).output;
+  EXPECT_TRUE(eventually([&] { return on_nats({"where", last}).output.find("acknowledged") != std::string::npos; }))
+      << on_nats({"where", last}).output;
 }
 
 TEST_F(Scaling, FirstDeploymentSetsTheLayoutAndItCannotShrink) {

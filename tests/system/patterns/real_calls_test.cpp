@@ -53,11 +53,9 @@ TEST_F(RealCalls, TheLedgerMatchesTheSagasDespiteLostAnswersAndKills) {
       return answer && (answer->status == 404 || !answer->has_header("Retry-After"));
     });
   };
-  for_all(
-      [&, address = system_->http("fair", 0)](int number) {
-        send(address, "/Order", {{"id", std::to_string(number)}, {"seats", 2}});
-      },
-      1);
+  for_all([&, address = system_->http("fair", 0)](
+              int number) { send(address, "/Order", {{"id", std::to_string(number)}, {"seats", 2}}); },
+          1);
   ASSERT_TRUE(records("fair", "Invited|Abandoned", sagas));
   for_all(
       [&, address = system_->http("fair", 1)](int number) {

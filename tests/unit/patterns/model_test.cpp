@@ -94,12 +94,9 @@ TEST(Diff, ReportsChangesThatStrandRunningSagas) {
     EXPECT_THAT(evolution::flow_changes(before, after),
                 ::testing::Contains(::testing::Field(&checker::Finding::message, ::testing::HasSubstr(text))));
   };
-  expect(
-      "credit", "Take", [](auto& step) { step.key.clear(); }, "another aggregate key");
-  expect(
-      "trip", "Quote", [](auto& step) { step.triggers.pop_back(); }, "joins other events");
-  expect(
-      "seats", "Confirm", [](auto& step) { step.continues = {"seats.Expired"}; }, "no longer finds the sagas");
+  expect("credit", "Take", [](auto& step) { step.key.clear(); }, "another aggregate key");
+  expect("trip", "Quote", [](auto& step) { step.triggers.pop_back(); }, "joins other events");
+  expect("seats", "Confirm", [](auto& step) { step.continues = {"seats.Expired"}; }, "no longer finds the sagas");
 }
 
 TEST(SharedEvent, StartsTwoSagasThatEndSeparately) {
