@@ -4,7 +4,7 @@
 # weigh(SLOTS COST PATTERN...): the tests whose names begin with a pattern take SLOTS. A higher COST starts earlier.
 function(weigh slots cost)
   list(JOIN ARGN "|" pattern)
-  set(tests ${system_test_TESTS} ${browser_test_TESTS} ${chaos_test_TESTS})
+  set(tests ${system_test_TESTS} ${browser_test_TESTS} ${chaos_test_TESTS} ${simulation_test_TESTS})
   list(FILTER tests INCLUDE REGEX "^(${pattern})")
   if(tests)
     set_tests_properties(${tests} PROPERTIES PROCESSORS ${slots} COST ${cost})
@@ -19,5 +19,5 @@ weigh(3 190 Chaos ".*OnACluster" ComposeServers)
 weigh(3 180 Console SagaDebugger OnCall Report ReverseProxy)
 # Systems under load.
 weigh(2 170 ".*KillNine" Kills Twins GracefulStop RealEffects RealDesigns FaultPoints Incident)
-# These mostly wait, and would otherwise run alone at the end.
-weigh(1 160 ClockSetBack)
+# These take long, and would otherwise run alone at the end.
+weigh(1 160 ClockSetBack Explorer)
