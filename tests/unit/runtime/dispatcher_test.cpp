@@ -287,15 +287,19 @@ TEST_F(Delivering, WrongOutcomesAreParkedWithNothingRecorded) {
 }
 
 TEST_F(Delivering, ACommitThatFailsOrIsInDoubtIsNotDoneTwice) {
-  using Fault = memory::MemoryStore::Fault;
+  using Fault = memory::MemoryStore::Moment;
   for (const auto fault : {Fault::before_commit, Fault::after_commit}) {
     const auto key = new_uuid();
     start();
     publish(placed(key));
-    store_.fail_next_commit(fault);  // of the batch, or of whoever commits before it: each has to live with it
+    fail_commit_of_next_step(fault);
     ASSERT_TRUE(reaches([&] { return applied({"order", key}) == 1; }));
+    EXPECT_TRUE(commit_has_failed_);
+    const auto redelivered = clock_.now() + std::chrono::seconds(15);
+    ASSERT_TRUE(reaches([&] { return clock_.now() > redelivered; }));
     stop();
     EXPECT_EQ(recorded(key), Names{"PaymentAuthorized"});
+    EXPECT_EQ(payment_.calls.exchange(0), 1) << "an isolated step keeps its decision through a rollback";
   }
 }
 

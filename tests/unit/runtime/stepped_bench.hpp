@@ -34,6 +34,19 @@ class SteppedBench : protected VirtualTime, public PaymentBench {
     static_cast<void>(loops_->relay().step());
   }
 
+  /// Fails the first commit after the next run of a step. The next commit as such would be a lease renewal.
+  void fail_commit_of_next_step(memory::MemoryStore::Moment when) {
+    commit_has_failed_ = false;
+    store_.on_moment([this, when, calls = payment_.calls.load()](memory::MemoryStore::Moment moment) {
+      if (moment != when || payment_.calls == calls || std::exchange(commit_has_failed_, true)) return;
+      if (moment == memory::MemoryStore::Moment::after_commit) {
+        EXPECT_EQ(store_.unpublished(), 1U) << "this commit has not recorded the step's result";
+      }
+      throw Error(Disposition::retry, "commit failed");
+    });
+  }
+
+  bool commit_has_failed_ = false;
   std::unique_ptr<runtime::Loops> loops_;
 };
 

@@ -92,15 +92,18 @@ TEST_F(Supervision, NamesTheClassOfWhatWentWrong) {
 }
 
 TEST_F(Supervision, IsToldOnceThoughACommitFailsOrIsInDoubt) {
-  using Fault = memory::MemoryStore::Fault;
+  using Fault = memory::MemoryStore::Moment;
   payment_.before = [](const std::string&) { throw Error(Disposition::park, "never"); };
   std::size_t before = 0;
   for (const auto fault : {Fault::before_commit, Fault::after_commit}) {
     const auto key = new_uuid();
     start();
     publish(placed(key));
-    store_.fail_next_commit(fault);
+    fail_commit_of_next_step(fault);
     ASSERT_TRUE(reaches([&] { return said().size() > before; }));
+    EXPECT_TRUE(commit_has_failed_);
+    const auto redelivered = clock_.now() + std::chrono::seconds(15);
+    ASSERT_TRUE(reaches([&] { return clock_.now() > redelivered; }));
     stop();
     EXPECT_TRUE(waits({"order", key}));
     EXPECT_EQ(said().size(), ++before) << "parked and said in one transaction";
