@@ -25,9 +25,6 @@ std::optional<Answer> one_answer(Broker& broker, const std::string& participant,
     return asking::Asker(broker).ask(participant, question, longest);
   } catch (const asking::Silent&) {
     return std::nullopt;
-  } catch (const Error& error) {
-    if (error.disposition() != Disposition::park) throw;
-    return std::nullopt;  // the responder is not a participant
   }
 }
 
