@@ -41,8 +41,8 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
     std::ofstream(folder.path() / "purchase.proto") << text.replace(text.find(before), before.size(), after);
     const auto answer = run({(binaries() / "quadrille").string(), "check", folder.path().string()});
     EXPECT_NE(answer.exit_code, 0);
-    EXPECT_THAT(answer.output, testing::HasSubstr(complaint));
-    EXPECT_THAT(answer.output, testing::ContainsRegex("purchase.proto:[1-9]"));
+    EXPECT_THAT(answer.output, ::testing::HasSubstr(complaint));
+    EXPECT_THAT(answer.output, ::testing::ContainsRegex("purchase.proto:[1-9]"));
   }
 }
 
@@ -57,12 +57,12 @@ TEST(ShortForm, GeneratesTheProgressEventsOfAnOrchestrator) {
   const std::string listener =
       "message AgencyCompleted {}\n// Confirms trips.\n"
       "service Mail { rpc Tell(AgencyCompleted) returns (quadrille.v1.Nothing); }\n";
-  EXPECT_THAT(tool("check", text + listener), testing::HasSubstr("0 errors, 0 warnings"));
+  EXPECT_THAT(tool("check", text + listener), ::testing::HasSubstr("0 errors, 0 warnings"));
   EXPECT_THAT(tool("expand", text + listener),
-              testing::ContainsRegex("rpc Continue..holiday.AgencyMoved. returns ..holiday.AgencyProgress"));
+              ::testing::ContainsRegex("rpc Continue..holiday.AgencyMoved. returns ..holiday.AgencyProgress"));
   const std::string start = "rpc Start(BookTrip) returns (Trip);";
   EXPECT_THAT(tool("check", text.erase(text.find(start), start.size())),
-              testing::ContainsRegex("holiday.proto:[1-9].*cannot be generated.*returns the saga's data"));
+              ::testing::ContainsRegex("holiday.proto:[1-9].*cannot be generated.*returns the saga's data"));
 }
 
 TEST(ShortForm, ExampleHasAtMost130Lines) {
@@ -71,7 +71,7 @@ TEST(ShortForm, ExampleHasAtMost130Lines) {
     std::ifstream file(root() / "services/purchase" / name);
     for (std::string line; std::getline(file, line);) count += line.empty() ? 0 : 1;
   }
-  EXPECT_THAT(count, testing::AllOf(testing::Gt(50), testing::Le(130)));
+  EXPECT_THAT(count, ::testing::AllOf(::testing::Gt(50), ::testing::Le(130)));
 }
 
 }  // namespace
