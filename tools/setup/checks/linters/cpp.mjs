@@ -42,7 +42,7 @@ function refersTo(includer, name, header, files) {
   if (!header.endsWith(`/${name}`)) return false;
   /** @param {string} file */
   const distance = file => path.relative(includer, file).split('/').length;
-  return ![...files].some(other => other.endsWith(`/${name}`) && distance(other) < distance(header));
+  return ![...files].some(other => other !== header && other.endsWith(`/${name}`) && distance(other) <= distance(header));
 }
 
 /**
