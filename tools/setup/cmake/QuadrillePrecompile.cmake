@@ -2,6 +2,11 @@
 # Other build types compile every target with their own flags and without these headers, so they reveal missing includes.
 include_guard(GLOBAL)
 
+# CMake also passes the header's source with -include. Newer ccache makes that path relative, and Clang then reads it again.
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
+endif()
+
 set(quadrille_library_headers
   algorithm array atomic charconv chrono condition_variable deque filesystem fstream functional future iomanip iostream list map
   memory mutex optional random regex set span sstream string thread unordered_map unordered_set variant vector
