@@ -1,5 +1,6 @@
 // clang-tidy spends most of its time in library headers. The selected files of each unity source are therefore checked
-// as one translation unit, without the target's other files, and a clean result is cached.
+// as one translation unit, without the target's other files. Small units of one top folder are checked together, and
+// a clean result is cached.
 import {createHash} from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -7,6 +8,7 @@ import path from 'node:path';
 import {passes, run} from './process.mjs';
 
 /** @typedef {{directory: string, command: string, file: string}} CompileCommand */
+/** @typedef {[CompileCommand, string[]]} Unit */
 
 const clangTidy = 'clang-tidy-19';
 
@@ -66,15 +68,40 @@ function commandFor(file, commands, includes) {
 }
 
 /**
- * @param {CompileCommand} entry
- * @param {string[]} files
- * @param {string} build
+ * Groups neighbouring units. A group has at most one `main`.
+ * @param {Unit[]} units
  */
-async function lintUnit(entry, files, build) {
+function groupUnits(units) {
+  const maxFiles = 24;
+  /** @param {Unit} unit */
+  const hasMain = ([, files]) => files.some(file => /\bint (main|LLVMFuzzerTestOneInput)\(/.test(fs.readFileSync(file, 'utf8')));
+  /** @param {Unit} unit */
+  const topFolder = ([, files]) => path.relative('.', files[0]).split('/')[0];
+  /** @type {Unit[][]} */
+  const groups = [];
+  for (const unit of units) {
+    const group = groups.find(others => topFolder(others[0]) === topFolder(unit) && !(hasMain(unit) && others.some(hasMain)) &&
+                                        [...others, unit].flatMap(([, files]) => files).length <= maxFiles);
+    if (group) group.push(unit);
+    else groups.push([unit]);
+  }
+  return groups;
+}
+
+/**
+ * @param {Unit[]} group
+ * @param {string} build
+ * @returns {Promise<boolean>}
+ */
+async function lintGroup(group, build) {
+  const [entry] = group[0];
+  const files = group.flatMap(([, members]) => members);
+  const furtherFlags = new Set(group.slice(1).flatMap(([other]) => other.command.match(/ (-I|-isystem |-D)(\\.|"(\\.|[^"\\])*"|[^\s"\\])+/g) ?? []));
   const folder = path.join(build, 'clang-tidy', digest(files.join()));
   const unit = path.join(folder, 'unit.cpp');
   // Without the precompiled header, the check also finds missing includes.
-  const compiler = entry.command.replace(/ -o .*$/, '').replace(/ (-Xclang )?-include(-pch)? (-Xclang )?\S*cmake_pch\S*/g, '');
+  const compiler = entry.command.replace(/ -o .*$/, '').replace(/ (-Xclang )?-include(-pch)? (-Xclang )?\S*cmake_pch\S*/g, '') +
+                   [...furtherFlags].join('');
   fs.mkdirSync(folder, {recursive: true});
   fs.writeFileSync(unit, files.map(file => `#include "${file}"\n`).join(''));
   fs.writeFileSync(path.join(folder, 'compile_commands.json'),
@@ -89,7 +116,13 @@ async function lintUnit(entry, files, build) {
   const key = digest([command, compiler, fs.readFileSync('.clang-tidy'), preprocessed.output].join());
   const stamp = path.join(folder, 'clean');
   if (preprocessed.ok && fs.existsSync(stamp) && fs.readFileSync(stamp, 'utf8') === key) return true;
-  const clean = await passes(command);
+  let clean = group.length === 1 ? await passes(command) : (await run(command)).ok;
+  if (!clean && group.length > 1) {
+    // Files of different targets may define the same name, so only the findings of a single unit count.
+    console.error(`Checking the units of ${unit} one by one ...`);
+    clean = true;
+    for (const member of group) clean = await lintGroup([member], build) && clean;
+  }
   if (clean) fs.writeFileSync(stamp, key);
   return clean;
 }
@@ -112,11 +145,11 @@ export async function lintCpp(files, allFiles, build) {
     units.set(command, [...units.get(command) ?? [], file]);
   }
 
-  const queue = units.entries();
+  const queue = groupUnits([...units]).values();
   let clean = true;
   await Promise.all(Array.from({length: os.availableParallelism()}, async () => {
-    for (const [command, members] of queue) {
-      if (!await lintUnit(command, members, build)) clean = false;
+    for (const group of queue) {
+      if (!await lintGroup(group, build)) clean = false;
     }
   }));
   return clean;
