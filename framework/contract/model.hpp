@@ -129,6 +129,8 @@ struct Step {
   std::vector<std::string> continues{};  ///< own events after which a saga waits for its command or external event
   bool wait_is_inferred = false;         ///< the contract has no `continues`
   std::vector<std::string> gathers{};    ///< the triggers in repeated fields
+  bool passes_on = false;                ///< it has no code
+  std::string copies{};                  ///< of such a timer step: the arming event whose fields it takes
 
   /// The field of a trigger that names this step's aggregate.
   [[nodiscard]] const std::string& key_in(const EventType& trigger) const;

@@ -1,7 +1,7 @@
-#include "contract/progress_events.hpp"
-
+#include "contract/completion.hpp"
 #include "contract/cpp_names.hpp"
 #include "contract/declared.hpp"
+#include "contract/file_editor.hpp"
 #include "contract/orchestration.hpp"
 #include "quadrille/v1/orchestration.pb.h"
 
@@ -15,8 +15,6 @@ namespace quadrille::contract {
 namespace {
 
 using google::protobuf::Descriptor;
-using google::protobuf::DescriptorProto;
-using google::protobuf::FieldDescriptorProto;
 using google::protobuf::FileDescriptor;
 using google::protobuf::FileDescriptorProto;
 using google::protobuf::MethodDescriptor;
@@ -57,19 +55,14 @@ std::optional<Unwritten> unwritten(const ServiceDescriptor& service) {
   return std::nullopt;
 }
 
-bool lacks_progress_events(const FileDescriptor& file, std::set<const FileDescriptor*>& seen) {
-  if (!seen.insert(&file).second) return false;
-  for (int i = 0; i < file.service_count(); ++i)
-    if (unwritten(*file.service(i))) return true;
-  for (int i = 0; i < file.dependency_count(); ++i)
-    if (lacks_progress_events(*file.dependency(i), seen)) return true;
-  return false;
-}
-
-class ProgressWriter {
+class ProgressWriter : FileEditor {
  public:
   ProgressWriter(const Unwritten& lack, FileDescriptorProto& file)
-      : service_(*lack.start->service()), start_(*lack.start), saga_(lack.saga), file_(file) {}
+      : FileEditor(*lack.start, file),
+        service_(*lack.start->service()),
+        start_(*lack.start),
+        saga_(lack.saga),
+        file_(file) {}
 
   void write() {
     const std::string moves(v1::SagaMove::descriptor()->file()->name());
@@ -92,40 +85,6 @@ class ProgressWriter {
   }
 
  private:
-  static std::string type_of(const Descriptor& message) { return "." + std::string(message.full_name()); }
-  [[nodiscard]] std::string own_type(const std::string& name) const {
-    return (file_.package().empty() ? "." : "." + file_.package() + ".") + name;
-  }
-
-  /// A field without a type is a string.
-  static void add_field(DescriptorProto& message, const std::string& name, const std::string& type = {}) {
-    auto& field = *message.add_field();
-    field.set_name(name);
-    field.set_number(message.field_size());
-    field.set_label(FieldDescriptorProto::LABEL_OPTIONAL);
-    field.set_type(type.empty() ? FieldDescriptorProto::TYPE_STRING : FieldDescriptorProto::TYPE_MESSAGE);
-    if (!type.empty()) field.set_type_name(type);
-  }
-
-  /// Findings about what is added point at the start rpc.
-  void locate_at_start(const std::vector<int>& path) {
-    google::protobuf::SourceLocation source;
-    if (!start_.GetSourceLocation(&source)) return;
-    auto& location = *file_.mutable_source_code_info()->add_location();
-    for (const int index : path) location.add_path(index);
-    for (const int number : {source.start_line, source.start_column, source.end_line, source.end_column})
-      location.add_span(number);
-  }
-
-  /// Adds underscores while another declaration has the name.
-  DescriptorProto& add_message(std::string name) {
-    while (service_.file()->pool()->FindFileContainingSymbol(own_type(name).substr(1)) != nullptr) name += '_';
-    locate_at_start({FileDescriptorProto::kMessageTypeFieldNumber, file_.message_type_size()});
-    auto& message = *file_.add_message_type();
-    message.set_name(name);
-    return message;
-  }
-
   /// A step can only take a message that is declared, so an author may declare the event without fields.
   std::string event(const std::string& ending, const google::protobuf::RepeatedPtrField<std::string>& named,
                     v1::SagaRole::Role role) {
@@ -145,16 +104,6 @@ class ProgressWriter {
     return own_type(message.name());
   }
 
-  void add_rpc(const std::string& name, const std::string& input, const std::string& output) {
-    auto& service = *file_.mutable_service(service_.index());
-    locate_at_start({FileDescriptorProto::kServiceFieldNumber, service_.index(),
-                     google::protobuf::ServiceDescriptorProto::kMethodFieldNumber, service.method_size()});
-    auto& rpc = *service.add_method();
-    rpc.set_name(name);
-    rpc.set_input_type(input);
-    rpc.set_output_type(output);
-  }
-
   const ServiceDescriptor& service_;
   const MethodDescriptor& start_;
   const v1::Saga saga_;
@@ -164,27 +113,14 @@ class ProgressWriter {
 
 }  // namespace
 
-WithProgressEvents::WithProgressEvents(const std::vector<const FileDescriptor*>& files) : files_(files) {
-  std::set<const FileDescriptor*> seen;
-  if (std::ranges::none_of(files, [&](const auto* file) { return lacks_progress_events(*file, seen); })) return;
-  for (auto& file : files_) file = copy(*file);
-  // The reader then reports what the originals lack, with file and line.
-  if (std::ranges::count(files_, nullptr) > 0) files_ = files;
-}
-
-const FileDescriptor* WithProgressEvents::copy(const FileDescriptor& file) {
-  if (const auto* known = pool_.FindFileByName(file.name())) return known;
-  for (int i = 0; i < file.dependency_count(); ++i)
-    if (copy(*file.dependency(i)) == nullptr) return nullptr;
-  FileDescriptorProto proto;
-  file.CopyTo(&proto);
-  file.CopySourceCodeInfoTo(&proto);
+bool add_progress_events(const FileDescriptor& file, FileDescriptorProto* copy) {
+  bool lacks = false;
   for (int i = 0; i < file.service_count(); ++i)
     if (const auto lack = unwritten(*file.service(i))) {
-      copy(*v1::SagaMove::descriptor()->file());
-      ProgressWriter(*lack, proto).write();
+      lacks = true;
+      if (copy != nullptr) ProgressWriter(*lack, *copy).write();
     }
-  return pool_.BuildFile(proto);
+  return lacks;
 }
 
 }  // namespace quadrille::contract

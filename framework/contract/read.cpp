@@ -1,4 +1,5 @@
 // Descriptors -> model.
+#include "contract/completion.hpp"
 #include "contract/durations.hpp"
 #include "contract/external.hpp"
 #include "contract/identity.hpp"
@@ -150,6 +151,7 @@ class Reader {
   }
 
   void sagas(const FileDescriptor& file) {
+    for (auto& faulty : outcome_faults(file)) reading_.faults.push_back(std::move(faulty));
     for (auto& faulty : short_form_faults(file)) reading_.faults.push_back(std::move(faulty));
     for (auto& faulty : durations_out_of_range(file)) reading_.faults.push_back(std::move(faulty));
     for (int i = 0; i < file.options().ExtensionSize(v1::saga); ++i) {
@@ -252,7 +254,7 @@ class Reader {
 
 }  // namespace
 
-Reading read(std::span<const FileDescriptor* const> files) {
+Reading read_declarations(std::span<const FileDescriptor* const> files) {
   Reader reader;
   for (const auto* file : files) {
     // What the framework says is no part of a choreography until a step wants to hear it.
@@ -267,6 +269,13 @@ Reading read(std::span<const FileDescriptor* const> files) {
     for (int i = 0; i < file->service_count(); ++i) reader.participant(*file->service(i));
   }
   return reader.finish();
+}
+
+Reading read(std::span<const FileDescriptor* const> files) {
+  auto reading = read_declarations(files);
+  for (const auto* file : files)
+    for (auto& fault : timeout_faults(*file)) reading.faults.push_back(std::move(fault));
+  return reading;
 }
 
 Reading read_participant(const ServiceDescriptor& service) {

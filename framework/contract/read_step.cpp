@@ -46,6 +46,8 @@ struct StepReader {
     step.perpetual = option.perpetual();
     step.new_instance = option.new_instance();
     step.key = option.key();
+    step.passes_on = option.passes_on();
+    if (const auto* copied = copied_event(method)) step.copies = copied->full_name();
     step.continues.assign(option.continues().begin(), option.continues().end());
     step.location = locate(method, *method.file());
     if (option.has_timeout())

@@ -79,47 +79,65 @@ std::vector<Fault> short_form_faults(const FileDescriptor& file) {
   return faults;
 }
 
-const FieldDescriptor* uncopied_field(const Descriptor& source, const Descriptor& target) {
+const FieldDescriptor* uncopied_field(const Descriptor& source, const Descriptor& target, std::string_view except) {
   if (const auto trigger = trigger_option(source); trigger && trigger->join() == v1::Trigger::ANY) {
     for (int i = 0; i < source.field_count(); ++i)
       if (const auto* event = source.field(i)->message_type(); event != nullptr && is_event(*event))
-        if (const auto* field = uncopied_field(*event, target)) return field;
+        if (const auto* field = uncopied_field(*event, target, except)) return field;
     return nullptr;
   }
   for (int i = 0; i < target.field_count(); ++i) {
     const auto* field = target.field(i);
     const auto* origin = source.FindFieldByName(field->name());
+    if (origin == nullptr && std::string(field->name()) == except) continue;
     const auto option = field_option(*field);
     if (origin == nullptr ? !option.key() && !option.command_key() : !same_field_type(*origin, *field)) return field;
   }
   return nullptr;
 }
 
+const Descriptor* copied_event(const google::protobuf::MethodDescriptor& method) {
+  const auto option = step_option(method);
+  if (!option.passes_on() || !option.has_timeout() ||
+      uncopied_field(*method.input_type(), *method.output_type(), option.reason().empty() ? "" : "reason") == nullptr)
+    return nullptr;
+  const auto* arming = method.service()->FindMethodByName(option.timeout().armed_by());
+  const auto* event = arming == nullptr ? nullptr : arming->output_type();
+  if (event != nullptr && !is_event(*event) && event->field_count() > 0) event = event->field(0)->message_type();
+  return event != nullptr && is_event(*event) ? event : nullptr;
+}
+
 std::optional<Fault> passing_fault(const google::protobuf::MethodDescriptor& method) {
   const auto option = step_option(method);
+  if (const auto* reason = method.output_type()->FindFieldByName("reason");
+      !option.reason().empty() && (!option.passes_on() || reason == nullptr || reason->is_repeated() ||
+                                   reason->type() != FieldDescriptor::TYPE_STRING))
+    return Fault{locate(method, *method.file()),
+                 "step " + std::string(method.name()) +
+                     " has a reason, which needs a step without code and the field `string reason`",
+                 "add that field to its event, or remove the option and call step.refuse()"};
   if (!option.passes_on()) return std::nullopt;
+  // A timer is rarely retriable: it decides, or it only reminds.
+  const std::string kind = option.has_timeout() ? "OBSERVER;` for a reminder or QUERY for a timeout," : "RETRIABLE;`,";
   const bool is_default = !method.options().GetExtension(v1::step).passes_on();
   const auto fault = [&](const std::string& cause, const std::string& other_repair) {
     return Fault{
         locate(method, *method.file()),
         "step " + std::string(method.name()) +
             (is_default ? " has no kind, so it only passes an event on, but " : " has passes_on, but ") + cause,
-        (is_default ? "declare its kind, as in `option (quadrille.v1.step).kind = RETRIABLE;`," : "remove passes_on") +
+        (is_default ? "declare its kind, as in `option (quadrille.v1.step).kind = " + kind : "remove passes_on") +
             std::string(" and write the step in C++") + other_repair};
   };
   const auto& event = *method.output_type();
   if (!participant_option(*method.service()).short_code())
     return fault("its participant uses the long C++ form", ", or set short_code: true in the participant option");
   if (!is_event(event)) return fault("its output is not one event", "");
-  if (const auto* field = uncopied_field(*method.input_type(), event))
-    return fault("its trigger cannot fill the field " + std::string(field->name()) + " of " + std::string(event.name()),
-                 ", or give the trigger a field of that name and type");
-  bool competes = option.settles_size() > 0;
-  for (int m = 0; m < method.service()->method_count(); ++m)
-    for (const auto& name : method.service()->method(m)->options().GetExtension(v1::step).settles())
-      competes = competes || name == method.name();
-  if (competes && stream_option(event).shared())
-    return fault("it competes with another step on a shared aggregate", "");
+  const auto* copied = copied_event(method);
+  if (const auto* field = uncopied_field(copied != nullptr ? *copied : *method.input_type(), event,
+                                         option.reason().empty() ? "" : "reason"))
+    return fault((copied != nullptr ? std::string(copied->name()) : "its trigger") + " cannot fill the field " +
+                     std::string(field->name()) + " of " + std::string(event.name()),
+                 ", or give that message a field of that name and type");
   if (option.holds_size() + option.releases_size() > 0) return fault("it takes or releases a hold", "");
   return std::nullopt;
 }

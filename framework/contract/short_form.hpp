@@ -15,7 +15,11 @@ namespace quadrille::contract {
 /// The first field of `target` that copying by name from `source` cannot fill; nullptr if there is none. The framework
 /// fills the key and the command key. A source that is a choice of events needs the field in each of them.
 [[nodiscard]] const google::protobuf::FieldDescriptor* uncopied_field(const google::protobuf::Descriptor& source,
-                                                                      const google::protobuf::Descriptor& target);
+                                                                      const google::protobuf::Descriptor& target,
+                                                                      std::string_view except = {});
+
+/// The event from which a timer step without code takes its fields; nullptr if it needs none.
+[[nodiscard]] const google::protobuf::Descriptor* copied_event(const google::protobuf::MethodDescriptor& method);
 
 /// Why a step with `passes_on` needs code after all.
 [[nodiscard]] std::optional<Fault> passing_fault(const google::protobuf::MethodDescriptor& method);

@@ -54,7 +54,7 @@ std::set<std::string> resuming_events(const Model& model, const Participant& par
   bool has_own_timeout = false;
   for (const auto& timer : participant.steps) {
     const auto* arming = timer.timeout ? participant.find_step(timer.timeout->armed_by) : nullptr;
-    if (arming == nullptr || arming == &step || !timer.is_rival_of(step)) continue;
+    if (arming == nullptr || arming == &step || !timer.is_rival_of(step) || timer.kind == v1::OBSERVER) continue;
     if (opens_wait(*arming, step)) {
       has_own_timeout = true;
       continue;
@@ -88,7 +88,8 @@ WaitRules wait_rules(const Model& model, const Participant& participant, const S
     for (const auto& name : other.emits()) {
       const auto& event = model.events.at(name);
       if (&other != &step && forecloses(model, participant, step, other, event)) rules.foreclosed_by.insert(name);
-      if (other.name == step.name || (!other.is_rival_of(step) && !event.is_end())) continue;
+      if (other.name == step.name || ((!other.is_rival_of(step) || other.kind == v1::OBSERVER) && !event.is_end()))
+        continue;
       // A stored event does not name its step, so of two steps that emit it, the one that leaves more open counts.
       auto& effect = rules.effects[name];
       effect = std::max(effect, effect_of_rival(model, participant, step, other, event));

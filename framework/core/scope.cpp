@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::string_view scope_entry = "quadrille=";
 constexpr std::size_t scope_hash_length = 12;
+constexpr std::string_view marks_entry = "qdr-after=";
+constexpr std::size_t mark_hash_length = 6;
 
 std::string_view next_part(std::string_view& text, char separator) {
   const auto part = text.substr(0, text.find(separator));
@@ -35,9 +37,10 @@ std::string Scope::Segment::text() const {
 
 Scope Scope::of(std::string_view trace_context) {
   Scope scope;
-  for (auto entries = split_trace_context(trace_context).tracestate; !entries.empty() && scope.empty();) {
+  for (auto entries = split_trace_context(trace_context).tracestate; !entries.empty();) {
     auto entry = next_part(entries, ',');
-    if (!entry.starts_with(scope_entry)) continue;
+    if (entry.starts_with(marks_entry)) scope.read_marks(entry.substr(marks_entry.size()));
+    if (!entry.starts_with(scope_entry) || !scope.empty()) continue;
     for (entry.remove_prefix(scope_entry.size()); !entry.empty();) {
       auto text = next_part(entry, ':');
       if (text == "c" && !scope.empty()) scope.segments_.back().of_command = true;
@@ -57,15 +60,21 @@ Scope Scope::of(std::string_view trace_context) {
 std::string Scope::into(const std::string& trace_context) const {
   constexpr std::size_t max_value_bytes = 256;  // W3C Trace Context
   auto [parent, entries] = split_trace_context(trace_context);
-  if (empty() && entries.empty()) return trace_context;
+  if (empty() && marks_.empty() && entries.empty()) return trace_context;
   std::string state;
   for (const auto& segment : segments_)
     state.append(state.empty() ? scope_entry : ":").append(segment.text()).append(segment.of_command ? ":c" : "");
   if (state.size() > scope_entry.size() + max_value_bytes)
     throw Error(Disposition::park, "too many loops and fan-outs are nested; at most 10 are supported",
                 ReasonClass::contract);
+  constexpr std::size_t max_marks_bytes = 230;  // both entries fit the 512 bytes of a tracestate
+  std::string marks;
+  for (const auto& [id, count] : marks_) marks.append(":").append(id).append(".").append(std::to_string(count));
+  while (marks.size() > max_marks_bytes) marks.erase(0, marks.find(':', 1));
+  if (!marks.empty()) state.append(",").append(marks_entry).append(marks, 1);
   while (!entries.empty())
-    if (const auto entry = next_part(entries, ','); !entry.starts_with(scope_entry)) state.append(",").append(entry);
+    if (const auto entry = next_part(entries, ','); !entry.starts_with(scope_entry) && !entry.starts_with(marks_entry))
+      state.append(",").append(entry);
   return join_trace_context(trace_id(trace_context).empty() ? next_traceparent("") : std::string(parent), state);
 }
 
@@ -97,6 +106,8 @@ void Scope::set_repetitions(const std::string& command, std::uint32_t count) {
 }
 
 void Scope::merge_rounds(const Scope& other) {
+  for (const auto& [id, count] : other.marks_)
+    if (count > mark(id)) set_mark(id, count);
   for (const auto& segment : other.segments_) {
     if (segment.is_item()) continue;
     if (const auto found = std::ranges::find(segments_, segment.id, &Segment::id); found == segments_.end())
@@ -104,6 +115,56 @@ void Scope::merge_rounds(const Scope& other) {
     else
       found->value.number = std::max(found->value.number, segment.value.number);
   }
+}
+
+bool Scope::has_later_round_than(const Scope& other) const {
+  return std::ranges::any_of(segments_, [&](const Segment& own) {
+    const auto found = std::ranges::find(other.segments_, own.id, &Segment::id);
+    return !own.is_item() && (found == other.segments_.end() || found->value.number < own.value.number);
+  });
+}
+
+std::string Scope::mark_id(const std::string& full_step_name) {
+  return sha256(full_step_name).substr(0, mark_hash_length);
+}
+
+std::uint32_t Scope::mark(const std::string& id) const {
+  const auto found = std::ranges::find(marks_, id, &Mark::id);
+  return found == marks_.end() ? 0 : found->count;
+}
+
+void Scope::set_mark(const std::string& id, std::uint32_t count) {
+  std::erase_if(marks_, [&](const Mark& other) { return other.id == id; });
+  marks_.push_back({id, count});
+}
+
+void Scope::read_marks(std::string_view list) {
+  while (!list.empty()) {
+    auto text = next_part(list, ':');
+    const std::string id(next_part(text, '.'));
+    if (std::uint32_t count = 0; id.size() == mark_hash_length &&
+                                 id.find_first_not_of("0123456789abcdef") == std::string::npos &&
+                                 read_count(text, count))
+      set_mark(id, count);
+  }
+}
+
+bool Scope::is_within(const Scope& other) const {
+  for (const auto& item : other.segments_) {
+    if (!item.is_item() || item.value.number == 0) continue;
+    const auto own = std::ranges::find(segments_, item.id, &Segment::id);
+    if (own == segments_.end() || own->value.number != item.value.number) return false;
+  }
+  return true;
+}
+
+bool Scope::excludes(const Scope& other) const {
+  for (const auto& own : segments_)
+    for (const auto& item : other.segments_)
+      if (own.is_item() && own.id == item.id && own.value.number > 0 && item.value.number > 0 &&
+          own.value.number != item.value.number)
+        return true;
+  return false;
 }
 
 void Scope::enter_item(const std::string& fan_out, Item its_item) {

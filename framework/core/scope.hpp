@@ -12,6 +12,9 @@ namespace quadrille {
 /// travel as the `quadrille` entry of its W3C tracestate: `r<loop>.<rounds>` and `i<fan-out>.<number>.<count>`,
 /// separated by colons, outermost first. A `c` after an `r` segment says that it counts the repetitions of a command.
 /// It is a segment of its own, because older instances skip what they do not know and must derive the same keys.
+///
+/// The entry `qdr-after` lists the decisions and compensations that have led to the event, as `<step>.<count>`, newest
+/// last. Older instances pass it on like the entry of any other vendor.
 class Scope {
  public:
   struct Item {
@@ -30,8 +33,16 @@ class Scope {
   void set_rounds(const std::string& loop, std::uint32_t count);
   /// Earlier runs of a command, at least one. They distinguish idempotency keys as rounds do, but are not a loop.
   void set_repetitions(const std::string& command, std::uint32_t count);
-  /// Takes the higher count of each loop.
+  /// Takes the higher count of each loop and of each mark.
   void merge_rounds(const Scope& other);
+  [[nodiscard]] bool has_later_round_than(const Scope& other) const;
+
+  /// Stored: never change how it is derived.
+  [[nodiscard]] static std::string mark_id(const std::string& full_step_name);
+  /// Which run of the step has led here, from 1; 0 if none has.
+  [[nodiscard]] std::uint32_t mark(const std::string& id) const;
+  [[nodiscard]] std::string newest_mark() const { return marks_.empty() ? "" : marks_.back().id; }
+  void set_mark(const std::string& id, std::uint32_t count);
 
   /// `fan_out` identifies one run of the step that fans out.
   void enter_item(const std::string& fan_out, Item its_item);
@@ -40,6 +51,10 @@ class Scope {
   [[nodiscard]] std::optional<Item> item() const;
   /// The segment of the innermost item; empty outside of all items.
   [[nodiscard]] std::string item_text() const;
+  /// It belongs to every item that `other` belongs to.
+  [[nodiscard]] bool is_within(const Scope& other) const;
+  /// The two belong to different items of one fan-out.
+  [[nodiscard]] bool excludes(const Scope& other) const;
   /// Distinguishes the idempotency keys of rounds and items. Empty in the first round outside of all items.
   [[nodiscard]] std::string key_suffix() const;
   [[nodiscard]] bool empty() const { return segments_.empty(); }
@@ -53,7 +68,14 @@ class Scope {
     [[nodiscard]] bool is_item() const { return id.front() == 'i'; }
     [[nodiscard]] std::string text() const;
   };
+  struct Mark {
+    std::string id;
+    std::uint32_t count = 0;
+  };
+  void read_marks(std::string_view list);
+
   std::vector<Segment> segments_;
+  std::vector<Mark> marks_;
 };
 
 }  // namespace quadrille

@@ -70,6 +70,10 @@ bool Declared::commands_undo(Graph::Node event) const {
   });
 }
 
+const Rules& Declared::rules(const std::string& participant) const {
+  return rules_.try_emplace(participant, graph_.model(), *graph_.model().find_participant(participant)).first->second;
+}
+
 contract::Model joined(const std::vector<const contract::Model*>& models) {
   contract::Model all;
   for (const auto* model : models) {

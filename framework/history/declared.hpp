@@ -1,6 +1,7 @@
 #pragma once
 
 #include "history/graph.hpp"
+#include "history/rules.hpp"
 
 #include <string>
 #include <string_view>
@@ -33,6 +34,7 @@ class Declared {
   [[nodiscard]] bool may_complete(Graph::Node node) const { return may_complete_.contains(node); }
   /// The event is an orchestrator's command to compensate.
   [[nodiscard]] bool commands_undo(Graph::Node event) const;
+  [[nodiscard]] const Rules& rules(const std::string& participant) const;
 
  private:
   Knowledge knowledge_;
@@ -41,6 +43,7 @@ class Declared {
   NodeSet may_complete_;
   std::unordered_map<std::string, Graph::Node> event_by_type_;
   std::unordered_map<std::string, int> saga_by_name_;
+  mutable std::map<std::string, Rules> rules_;  ///< made at their first use
 };
 
 /// One model from the models of single participants.

@@ -59,6 +59,8 @@ Instances::Place Instances::add(const Event& event, std::uint32_t place, std::in
   happening.recorded_at = event.recorded_at;
   happening.stream = std::hash<std::string>()(event.stream.text());
   happening.number = taken_;
+  happening.version = event.version;
+  if (event.traceparent.find(' ') != std::string::npos) happening.trace_context = event.traceparent;
   happening.event = declared_.event_of(event.type);
   happening.cause = cause_place;
   if (happening.event >= 0) {
@@ -150,7 +152,9 @@ std::vector<Wait> Instances::unanswered(const Instance& instance) const {
          graph.is_awaited(step)) &&
         answered_once.contains({event, step}))
       return true;
-    return std::ranges::any_of(ran, [&](Graph::Node other) { return graph.step(step).is_rival_of(graph.step(other)); });
+    return std::ranges::any_of(ran, [&](Graph::Node other) {
+      return graph.step(other).kind != v1::OBSERVER && graph.step(step).is_rival_of(graph.step(other));
+    });
   };
   std::vector<Wait> waits;
   for (std::size_t i = 0; i < happened.size(); ++i) {

@@ -18,6 +18,8 @@ struct Happening {
   TimePoint recorded_at{};
   std::size_t stream = 0;    ///< hash of its stream's name
   std::uint32_t number = 0;  ///< which of all events taken, from 0; repeated ones not counted
+  std::uint64_t version = 0;
+  std::string trace_context{};  ///< empty if it has no tracestate
 };
 
 /// One run of a saga.

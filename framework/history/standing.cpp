@@ -20,6 +20,19 @@ constexpr std::array<std::pair<State, std::string_view>, 5> state_names{{{State:
                                                                          {State::cancelled, "CANCELLED"},
                                                                          {State::stuck, "STUCK"}}};
 
+State end_state(const Declared& declared, const Instance& instance, const std::vector<Wait>& waits) {
+  const auto has = [&](v1::SagaRole::Role role) {
+    return std::ranges::any_of(instance.ends, [&](auto end) { return declared.graph().event(end).has_role(role); });
+  };
+  const auto is_undone = [](const Debt& debt) { return debt.undone.has_value(); };
+  if (has(v1::SagaRole::END_STUCK)) return State::stuck;
+  if (has(v1::SagaRole::END_UNDONE))
+    return std::ranges::all_of(compensation_ledger(declared.graph(), instance), is_undone) ? State::cancelled : State::compensating;
+  // A command outside all sagas has no end event. It is over when no step has to answer it.
+  const bool is_no_saga = instance.saga < 0 && waits.empty() && declared.is_complete() && std::ranges::count(instance.happened, -1, &Happening::event) == 0;
+  return instance.has_ended() || is_no_saga ? State::completed : State::running;
+}
+
 /// One part of a saga being judged.
 class Judgement {
  public:
@@ -58,7 +71,11 @@ class Judgement {
       standing.timers = timers();
       standing.remaining = remaining();
     }
-    standing.state = state(standing);
+    standing.state = end_state(declared_, instance_, waits_);
+    if (standing.state == State::running && standing.undoing) standing.state = State::compensating;
+    for (auto& found : violations(declared_, instance_))
+      if (found.is_error && std::string_view(found.code) != "QDR207" && std::ranges::count(standing.violations, found.what, &Violation::what) == 0)
+        standing.violations.push_back(std::move(found));
     if (is_over(standing.state) && !standing.ended_at) standing.ended_at = instance_.latest;
     if (!is_over(standing.state))
       for (const auto& holdup : holdups) add_if_behind(holdup, standing);
@@ -110,12 +127,6 @@ class Judgement {
            std::ranges::none_of(waits_, [&](const Wait& wait) { return declared_.may_complete(wait.step); });
   }
 
-  /// Events of a command that begins no declared saga, and that nobody has still to hear of. No end will ever be said.
-  [[nodiscard]] bool is_no_saga() const {
-    return view_ == nullptr && waits_.empty() && declared_.is_complete() &&
-           std::ranges::all_of(instance_.happened, [](const Happening& one) { return one.event >= 0; });
-  }
-
   /// Adds another saga's stuck message if a step of this saga cannot run before it.
   void add_if_behind(const Holdup& holdup, Standing& standing) const {
     for (std::size_t i = 0; i < instance_.happened.size() && holdup.saga_id != instance_.saga_id; ++i) {
@@ -133,13 +144,6 @@ class Judgement {
         return;
       }
     }
-  }
-
-  [[nodiscard]] State state(const Standing& standing) const {
-    if (said(v1::SagaRole::END_STUCK)) return State::stuck;
-    if (said(v1::SagaRole::END_UNDONE)) return standing.owed().empty() ? State::cancelled : State::compensating;
-    if (instance_.has_ended() || is_no_saga()) return State::completed;
-    return standing.undoing ? State::compensating : State::running;
   }
 
   [[nodiscard]] std::optional<Failure> failure() const {
@@ -165,6 +169,7 @@ class Judgement {
   /// The step is the pivot, or answers its question in its place.
   [[nodiscard]] bool decides(Graph::Node node) const {
     const auto& step = graph_.step(node);
+    if (step.kind == v1::OBSERVER) return false;
     return step.kind == v1::PIVOT || std::ranges::any_of(steps_of_saga(), [&](Graph::Node other) {
              return graph_.step(other).kind == v1::PIVOT && step.is_rival_of(graph_.step(other));
            });
@@ -274,14 +279,11 @@ Standing& part_of(std::vector<Standing>& parts, const Declared* declared, const 
   return parts.back();
 }
 
-constexpr std::string_view resolved_as = "resolve:";
-
 /// A person's word on how it ended outranks what the events leave open.
 void resolve(Standing& standing) {
   for (const auto& act : standing.acts) {
-    if (!act.act.starts_with(resolved_as)) continue;
-    const auto state = state_of(std::string_view(act.act).substr(resolved_as.size()));
-    if (!state || !is_over(*state)) continue;
+    const auto state = resolved_state(act);
+    if (!state) continue;
     standing.state = *state;
     standing.resolved = true;
     standing.ended_at = act.at;
@@ -310,6 +312,17 @@ std::optional<State> state_of(std::string_view name) {
   const auto found = std::ranges::find(state_names, name, &std::pair<State, std::string_view>::second);
   if (found == state_names.end()) return std::nullopt;
   return found->first;
+}
+
+State state_of(const Declared& declared, const Instances& instances, const Instance& instance) {
+  if (std::ranges::any_of(violations(declared, instance), &Violation::needs_operator)) return State::stuck;
+  return end_state(declared, instance, instances.waits_for(instance));
+}
+
+std::optional<State> resolved_state(const Act& act) {
+  constexpr std::string_view prefix = "resolve:";
+  const auto state = act.act.starts_with(prefix) ? state_of(act.act.substr(prefix.size())) : std::nullopt;
+  return state && is_over(*state) ? state : std::nullopt;
 }
 
 std::vector<std::string> Standing::owed() const {
@@ -361,6 +374,11 @@ std::vector<Standing> standings(const Declared* declared, std::vector<Event> eve
     std::ranges::stable_sort(part.stuck, {}, &StuckReason::since);
     if (!part.stuck.empty()) part.state = State::stuck;
     resolve(part);
+    part.nominal_state = part.state;
+    const auto broken = std::ranges::find_if(part.violations, &Violation::needs_operator);
+    if (broken == part.violations.end() || part.resolved) continue;
+    part.state = State::stuck;
+    part.stuck.push_back({.step = broken->code, .reason_class = ReasonClass::contract, .error = broken->what, .since = part.latest_at});
   }
   return parts;
 }

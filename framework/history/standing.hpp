@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/event.hpp"
-#include "history/declared.hpp"
+#include "history/violations.hpp"
 #include "quadrille/error.hpp"
 
 #include <cstdint>
@@ -110,6 +110,8 @@ struct Standing {
   std::optional<Failure> failure;
   std::vector<std::string> remaining;  ///< steps on the ways still open, waiting ones not among them
   std::vector<Act> acts;
+  std::vector<Violation> violations;     ///< the errors, each once; a compensation that is still owed is none
+  State nominal_state = State::running;  ///< without regard to the violations
 
   /// Compensations that are owed, by name.
   [[nodiscard]] std::vector<std::string> owed() const;
@@ -120,6 +122,11 @@ struct Standing {
 /// be of any sagas.
 [[nodiscard]] std::vector<Standing> standings(const Declared* declared, std::vector<Event> events, TimePoint now,
                                               std::span<const Holdup> holdups = {});
+
+/// How an instance has ended, as in standings(); `running` if it has not.
+[[nodiscard]] State state_of(const Declared& declared, const Instances& instances, const Instance& instance);
+/// The state in which an operator has ended the saga by this act.
+[[nodiscard]] std::optional<State> resolved_state(const Act& act);
 
 /// The part that stands for the saga id: the first that is stuck, else the first that has ended, else the first.
 [[nodiscard]] const Standing& leading_part(const std::vector<Standing>& parts);

@@ -16,6 +16,8 @@ class MemoryQuantities final : public Quantities {
   }
   [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override {
     const auto there = find(resource).value_or(Quantity{});
+    if (delta > std::numeric_limits<std::int64_t>::max() - there.total)
+      throw Error(Disposition::park, "the total of " + std::string(resource) + " is out of range");
     if (there.total - there.held + delta < 0) return false;
     tables_.quantities.change()[std::string(resource)].total += delta;
     return true;

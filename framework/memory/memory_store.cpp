@@ -157,6 +157,11 @@ class MemoryTransaction final : public Transaction {
     store_.one_transaction_.set_copy(&tables_);
   }
   ~MemoryTransaction() override {
+    try {
+      if (uses_sql_) store_.own_tables_->sql("ROLLBACK TO SAVEPOINT quadrille_memory", {});
+    } catch (const std::exception&) {
+      store_.own_tables_.reset();  // the connection is lost, and with it every row of the test
+    }
     if (alone_) alone_.unlock();  // before the copy ends
   }
 
@@ -174,8 +179,17 @@ class MemoryTransaction final : public Transaction {
   SagaRecords& sagas() override { return sagas_; }
   AuditTrail& audit() override { return audit_; }
   Calls& calls() override { return calls_; }
-  std::vector<SqlRow> sql(std::string_view, std::span<const std::string>) override {
-    throw Error(Disposition::stop, "the in-memory store has no SQL; test steps that use step.sql() on PostgreSQL");
+  std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
+    return own_tables().sql(statement, parameters);
+  }
+  void savepoint() override {
+    saved_ = tables_;
+    if (store_.own_tables_) own_tables().savepoint();
+  }
+  void roll_back_to_savepoint() override {
+    tables_.quantities = saved_.value().quantities;
+    tables_.holds = saved_.value().holds;
+    if (store_.own_tables_) own_tables().roll_back_to_savepoint();
   }
   std::vector<Outbox::Entry> commit() override {
     if (store_.on_moment_) store_.on_moment_(MemoryStore::Moment::before_commit);
@@ -183,6 +197,8 @@ class MemoryTransaction final : public Transaction {
     if (fault == MemoryStore::Fault::before_commit)
       throw Error(Disposition::retry, "commit failed (injected by the test)");
     events_.carry_out();
+    if (uses_sql_) store_.own_tables_->sql("RELEASE SAVEPOINT quadrille_memory", {});
+    uses_sql_ = false;
     *store_.tables_ = std::move(tables_);
     ++store_.commits_;
     alone_.unlock();
@@ -193,6 +209,17 @@ class MemoryTransaction final : public Transaction {
   }
 
  private:
+  Transaction& own_tables() {
+    if (!store_.own_tables_)
+      throw Error(Disposition::stop,
+                  "the in-memory store has no SQL; test steps that use step.sql() on PostgreSQL, by giving "
+                  "Database::store() to the Scenario or to Choreography::tables()");
+    if (!std::exchange(uses_sql_, true)) store_.own_tables_->sql("SAVEPOINT quadrille_memory", {});
+    return *store_.own_tables_;
+  }
+
+  bool uses_sql_ = false;
+  std::optional<Tables> saved_;
   MemoryStore& store_;
   std::unique_lock<MemoryStore::Turn> alone_;
   Tables tables_;
@@ -236,6 +263,11 @@ CallRecord MemoryStore::start_call(const CallStart& start) {
 std::size_t MemoryStore::unpublished() {
   const std::scoped_lock alone(one_transaction_);
   return tables_->outbox->size();
+}
+
+std::map<std::string, Quantities::Quantity> MemoryStore::resources() {
+  const std::scoped_lock alone(one_transaction_);
+  return *tables_->quantities;
 }
 
 std::optional<TimePoint> MemoryStore::next_timer() {

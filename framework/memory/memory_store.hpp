@@ -44,6 +44,10 @@ class MemoryStore final : public Store {
   enum class Moment { before_begin, before_commit, after_commit };
   void on_moment(std::function<void(Moment)> call) { on_moment_ = std::move(call); }
 
+  /// Runs the service's own SQL in savepoints of one transaction of `database`, which rolls back with this store.
+  void use_tables_of(Store& database) { own_tables_ = database.begin(); }
+  [[nodiscard]] std::map<std::string, Quantities::Quantity> resources();
+
   /// How many transactions have been committed.
   [[nodiscard]] std::uint64_t commits() const { return commits_; }
   /// How many events are not known to be at the broker.
@@ -99,6 +103,7 @@ class MemoryStore final : public Store {
   std::function<void(Moment)> on_moment_;
   std::atomic<std::uint64_t> commits_{0};
   std::unique_ptr<Tables> tables_;
+  std::unique_ptr<Transaction> own_tables_;
 };
 
 }  // namespace quadrille::memory

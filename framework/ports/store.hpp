@@ -98,6 +98,9 @@ class Transaction {
   [[nodiscard]] virtual BatchStart start_batch(const BatchStart::Question& question);
   /// A statement of the service's own, with parameters, never spliced text. Error(stop) where the store has no SQL.
   virtual std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) = 0;
+  /// Marks the state of the counted resources and of the service's own tables, and returns to the newest mark.
+  virtual void savepoint() { sql("SAVEPOINT quadrille_step", {}); }
+  virtual void roll_back_to_savepoint() { sql("ROLLBACK TO SAVEPOINT quadrille_step", {}); }
   /// From now on, a statement that waits this long for a lock throws Busy. Zero removes the limit. A limit that the
   /// service has set itself stays.
   virtual void limit_lock_waits(std::chrono::milliseconds /*longest*/) {}

@@ -86,6 +86,9 @@ quadrille_library(runtime
     steps/step_context.cpp
     steps/step_recorder.cpp
     steps/step_spans.cpp
+    steps/saga_facts.cpp
+    steps/step_admission.cpp
+    steps/step_events.cpp
     steps/supervision.cpp
     steps/tally.cpp
     steps/unit_of_work.cpp

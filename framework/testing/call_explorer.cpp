@@ -1,22 +1,7 @@
-#include "quadrille/testing/provider.hpp"
-
-#include <array>
+#include "testing/call_faults.hpp"
 
 namespace quadrille::testing {
 namespace {
-
-struct CallFault {
-  const char* name;
-  FakeProvider::Fault fault;
-  std::size_t requests = 1;  ///< with this key that it hits
-  bool crash = false;
-};
-constexpr std::array<CallFault, 6> call_faults{{{"declined", FakeProvider::Fault::decline},
-                                                {"lost", FakeProvider::Fault::lose_request},
-                                                {"not answered", FakeProvider::Fault::lose_answer},
-                                                {"applied late", FakeProvider::Fault::apply_late},
-                                                {"not answered for an hour", FakeProvider::Fault::lose_answer, 14},
-                                                {"followed by a crash", FakeProvider::Fault::none, 1, true}}};
 
 /// By the number of the request that it hits, not counting those within an outage.
 using FaultPlan = std::map<std::size_t, const CallFault*>;
@@ -37,18 +22,11 @@ std::size_t run_with_faults(const Story& story, const FaultPlan& plan, CallExplo
   Choreography system;
   std::size_t count = 0;
   std::string faults;
-  std::map<std::string, CallFault> lasting;
-  provider.inject([&](const std::string& key, const std::string& request) {
-    if (!lasting.contains(key)) {
-      const auto planned = plan.find(count++);
-      if (planned == plan.end()) return FakeProvider::Fault::none;
-      lasting.emplace(key, *planned->second);
-      faults += (faults.empty() ? "when '" : " and '") + request + "' is " + planned->second->name;
-      if (planned->second->crash) system.crash_before_next_commit();
-    }
-    const auto fault = lasting.at(key).fault;
-    if (--lasting.at(key).requests == 0) lasting.erase(key);
-    return fault;
+  inject_call_faults(system, provider, [&](const std::string& request) -> const CallFault* {
+    const auto planned = plan.find(count++);
+    if (planned == plan.end()) return nullptr;
+    faults += (faults.empty() ? "when '" : " and '") + request + "' is " + planned->second->name;
+    return planned->second;
   });
   std::vector<std::string> violations;
   try {

@@ -1,9 +1,8 @@
 #include "quadrille/testing/choreography.hpp"
 
-#include "core/random.hpp"
 #include "core/uuid.hpp"
 #include "runtime/control/acts.hpp"
-#include "testing/world.hpp"
+#include "testing/choreography_impl.hpp"
 
 #include <algorithm>
 #include <map>
@@ -17,8 +16,6 @@
 namespace quadrille::testing {
 namespace {
 
-using Fate = memory::MemoryBroker::Fate;
-
 const runtime::Hand a_person{"the test", "requested by the test"};
 
 std::string listed(const std::vector<std::string>& names) {
@@ -27,69 +24,22 @@ std::string listed(const std::vector<std::string>& names) {
   return text.empty() ? "\n  nothing" : text;
 }
 
-/// What happens to deliveries, as the test has it.
-class Way {
- public:
-  Fate fate(const std::string& consumer, const Message& message) {
-    const auto type = message.headers.find("ce-type");
-    if (type != message.headers.end()) {
-      if (const auto delay = delayed.find(type->second);
-          delay != delayed.end() && lost_.emplace(consumer, message.headers.at("Nats-Msg-Id")).second)
-        return {.lost = delay->second};
-      if (doubled.contains(type->second)) return {.twice = once_more(consumer, message)};
-    }
-    if (!disorder) return {};
-    const auto number = (*disorder)() % 6;
-    if (number == 0) return {.lost = std::chrono::milliseconds(1 + (*disorder)() % 60'000)};
-    return {.twice = number == 1 && once_more(consumer, message)};
-  }
-
-  std::set<std::string> doubled;
-  std::map<std::string, std::chrono::milliseconds> delayed;
-  std::optional<std::mt19937_64> disorder;
-
- private:
-  bool once_more(const std::string& consumer, const Message& message) {
-    return repeated_.emplace(consumer, message.headers.at("Nats-Msg-Id")).second;
-  }
-
-  std::set<std::pair<std::string, std::string>> lost_;
-  std::set<std::pair<std::string, std::string>> repeated_;
-};
-
 }  // namespace
 
-struct Choreography::Impl {
-  explicit Impl(std::uint64_t seed) : random(seed) {
-    world.broker().decide_fates(
-        [this](const auto& consumer, const auto& message) { return way.fate(consumer, message); });
-  }
-
-  [[nodiscard]] World::Instance& instance(const std::string& participant) {
-    return *world.instances()[world.actor(participant).instances.front()];
-  }
-  [[nodiscard]] Quantities::Quantity quantity(const std::string& participant, std::string_view name) {
-    return world.actor(participant).store.begin()->quantities().find(name).value_or(Quantities::Quantity{});
-  }
-
-  SeededRandom random;
-  Way way;
-  std::vector<std::unique_ptr<Participant>> participants;
-  std::vector<std::unique_ptr<Role>> roles;
-  World world;
-};
-
 Choreography::Choreography(std::uint64_t seed) : impl_(std::make_unique<Impl>(seed)) {}
+Choreography::Choreography(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Choreography::~Choreography() = default;
 
 Choreography& Choreography::add(std::unique_ptr<Participant> participant) {
   impl_->participants.push_back(std::move(participant));
   impl_->roles.push_back(std::make_unique<Role>(*impl_->participants.back()));
   impl_->world.add(*impl_->roles.back());
+  if (impl_->director != nullptr) impl_->director->added(*impl_->world.actors().back());
   return *this;
 }
 
 Choreography& Choreography::resource(const std::string& participant, std::string_view name, std::int64_t amount) {
+  if (impl_->director != nullptr) impl_->director->prepares(participant);
   const auto transaction = impl_->world.actor(participant).store.begin();
   if (!transaction->quantities().add(name, amount))
     throw std::runtime_error("resource: there is less than " + std::to_string(-amount) + " of " + std::string(name));
@@ -97,9 +47,25 @@ Choreography& Choreography::resource(const std::string& participant, std::string
   return *this;
 }
 
+Choreography& Choreography::tables(const std::string& participant, Store& database) {
+  impl_->world.actor(participant).store.use_tables_of(database);
+  return *this;
+}
+
+std::vector<Step::Row> Choreography::sql(const std::string& participant, const std::string& statement) {
+  const auto transaction = impl_->world.actor(participant).store.begin();
+  auto rows = transaction->sql(statement, {});
+  transaction->commit();
+  return rows;
+}
+
+std::size_t Choreography::count_events(const std::string& type) {
+  return static_cast<std::size_t>(std::ranges::count(impl_->world.recorded(), type, &Event::type));
+}
+
 std::string Choreography::when(const google::protobuf::Message& command) {
   impl_->world.settle();
-  auto saga = impl_->world.command(command);
+  auto saga = impl_->director != nullptr ? impl_->director->send(command) : impl_->world.command(command);
   impl_->world.settle();
   return saga;
 }

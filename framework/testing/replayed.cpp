@@ -38,6 +38,8 @@ class StepAnswers::AnsweredStep final : public runtime::EffectStep {
                              "'; add .outside(ANSWER) to the step's answers");
   }
 
+  [[nodiscard]] bool undoes_calls() override { return !answers_.calls_.empty() || EffectStep::undoes_calls(); }
+
   void call_unrecorded(const std::function<void(std::string)>& call) override { call(idempotency_key()); }
 
   [[nodiscard]] std::vector<RecordedCall> find_calls(std::string_view step) const override {

@@ -72,7 +72,8 @@ struct ScenarioBase::Impl {
                 .saga_id = saga,
                 .id = "22222222-2222-4222-8222-222222222222",
                 .traceparent = trace_context(step),
-                .joined = joined});
+                .joined = joined,
+                .is_scenario = true});
     } catch (const NotYet& not_yet) {
       not_yet_said = not_yet.what();
       return;

@@ -32,6 +32,11 @@ class Witness final : public Participant {
 
   /// Called after each step that has decided; its transaction is not committed yet.
   void on_run(std::function<void(const StepRun&)> call) { on_run_ = std::move(call); }
+  /// Stands around each call of a step, and may pass `code` another Step or leave it out.
+  using Outcome = std::unique_ptr<google::protobuf::Message>;
+  using Code = std::function<Outcome(Step&)>;
+  using Around = std::function<Outcome(int step_index, const google::protobuf::Message& trigger, Step&, const Code&)>;
+  void around(Around call) { around_ = std::move(call); }
   /// The next `times` calls of the step throw Error(retry).
   void fail(const std::string& step, std::uint32_t times, const std::string& what) { failing_[step] = {times, what}; }
 
@@ -53,6 +58,7 @@ class Witness final : public Participant {
   Participant& inner_;
   const std::string name_;
   std::function<void(const StepRun&)> on_run_;
+  Around around_;
   std::map<std::string, Failing> failing_;
 };
 

@@ -51,7 +51,8 @@ void World::add(Role& role, std::size_t instances) {
   broker_.ensure(role.topology);
   broker_.ensure({.consumers = contract::external_consumers(role.part.model(), role.part.declared())});
   actors_.push_back(std::make_unique<Actor>(role, clock_));
-  actors_.back()->store.on_moment([this](memory::MemoryStore::Moment moment) {
+  actors_.back()->store.on_moment([this, &actor = *actors_.back()](memory::MemoryStore::Moment moment) {
+    if (moment == memory::MemoryStore::Moment::after_commit && actor.on_commit) actor.on_commit();
     if (moment != memory::MemoryStore::Moment::before_commit || acting_ == nullptr ||
         !std::exchange(crash_is_due_, false))
       return;
@@ -174,7 +175,7 @@ void World::settle() {
   for (auto before = changes();; before = changes()) {
     for (const auto& instance : instances_)
       for (const auto loop : all_loops) {
-        if (!instance->loops || instance->busy || instance->frozen) break;
+        if (!instance->loops || instance->busy || instance->frozen || clock_.now() < instance->paused_until) break;
         if (has_work(*instance, loop)) step(*instance, loop);
       }
     if (changes() == before) return;
@@ -204,6 +205,8 @@ std::optional<TimePoint> World::next_moment() {
   }
   for (const auto& instance : instances_) {
     if (!instance->loops || instance->busy || instance->frozen) continue;
+    note(instance->paused_until);
+    if (clock_.now() < instance->paused_until) continue;
     note(instance->due[static_cast<std::size_t>(Loop::dispatcher)]);
     note(next_job(*instance, clock_));
     // What could be done now and is not waits for a lease, or for another try.
@@ -242,7 +245,7 @@ std::string World::command(const google::protobuf::Message& command) {
       google::protobuf::Struct body;
       if ((answer.status != 201 && answer.status != 200) ||
           !google::protobuf::util::JsonStringToMessage(answer.body, &body).ok())
-        throw std::runtime_error("when: " + type + " was not accepted: " + answer.body);
+        throw Refused(answer.status, "when: " + type + " was not accepted: " + answer.body);
       return body.fields().at("saga_id").string_value();
     }
   throw std::runtime_error("when: " + type + " is not a command of any participant in this test");
@@ -257,17 +260,21 @@ std::vector<Event> World::recorded(const std::string& saga_id) {
   return events;
 }
 
+contract::Model World::model() const {
+  std::vector<const contract::Model*> models;
+  models.reserve(actors_.size());
+  for (const auto& actor : actors_) models.push_back(&actor->role.part.model());
+  return history::joined(models);
+}
+
 std::optional<history::State> World::state(const std::string& saga_id) {
   auto events = recorded();
   const auto holdups = history::holdups_of(events);
   std::erase_if(events, [&](const Event& event) { return event.saga_id != saga_id; });
   if (events.empty()) return std::nullopt;
-  std::vector<const contract::Model*> models;
-  models.reserve(actors_.size());
-  for (const auto& actor : actors_) models.push_back(&actor->role.part.model());
-  const auto model = history::joined(models);
-  const history::Declared declared(model);
-  return history::leading_part(history::standings(&declared, std::move(events), clock_.now(), holdups)).state;
+  const auto all = model();
+  const history::Declared declared(all);
+  return history::leading_part(history::standings(&declared, std::move(events), clock_.now(), holdups)).nominal_state;
 }
 
 }  // namespace quadrille::testing

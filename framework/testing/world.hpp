@@ -62,12 +62,14 @@ class World : public runtime::Stopper {
     std::array<TimePoint, 4> due{};         ///< by loop
     bool busy = false;                      ///< a step of it is under way
     bool frozen = false;                    ///< its process does not get on
+    TimePoint paused_until{};
   };
   struct Actor {
     Actor(Role& its_role, const Clock& clock) : role(its_role), store(clock) {}
     Role& role;
     memory::MemoryStore store;
     std::vector<std::size_t> instances;
+    std::function<void()> on_commit;
   };
 
   World() : World(Settings{}) {}
@@ -104,6 +106,10 @@ class World : public runtime::Stopper {
   [[nodiscard]] std::optional<TimePoint> next_moment();
   /// Grows with everything that happens.
   [[nodiscard]] std::uint64_t changes() const;
+  struct Refused : std::runtime_error {
+    Refused(int its_status, const std::string& what) : std::runtime_error(what), status(its_status) {}
+    int status;
+  };
   /// Runs a command's step at the first running instance of its participant, as an edge does; the saga's id.
   std::string command(const google::protobuf::Message& command);
 
@@ -111,6 +117,8 @@ class World : public runtime::Stopper {
   [[nodiscard]] std::vector<Event> recorded(const std::string& saga_id = {});
   /// Empty while the saga has no event.
   [[nodiscard]] std::optional<history::State> state(const std::string& saga_id);
+  /// The contracts of all participants.
+  [[nodiscard]] contract::Model model() const;
 
  protected:
   /// What an instance works on. Whoever puts something in between ends the instances before it.

@@ -3,7 +3,7 @@
 #include "checker/proto_files.hpp"
 #include "checker/protobuf_callbacks.hpp"
 #include "checker/source_importer.hpp"
-#include "contract/progress_events.hpp"
+#include "contract/completion.hpp"
 #include "contract/unsupported.hpp"
 #include "core/text_file.hpp"
 #include "core/utf8.hpp"
@@ -37,7 +37,7 @@ void refuse_unsupported(const google::protobuf::FileDescriptorSet& set, const st
 struct Contracts::Sources {
   std::unique_ptr<SourceImporter> importer;  ///< null for a descriptor set
   google::protobuf::DescriptorPool of_set;
-  std::optional<contract::WithProgressEvents> complete;
+  std::optional<contract::Completion> complete;
 };
 
 Contracts::Contracts(const std::vector<fs::path>& paths, const std::vector<fs::path>& import_roots)

@@ -22,8 +22,8 @@ int tell_about_itself(int argc, char** argv) {
       "protoc runs this plugin for --quadrille_out and passes it the parsed files. For each file that\n"
       "declares a participant, it writes FILE.quadrille.hpp: an abstract class with one function per step.\n\n"
       "  protoc --quadrille_out=OUT -I contracts contracts/shop/payment/v1/payment.proto\n\n"
-      "With --quadrille_out=complete:OUT it writes a copy of the file that also has the progress events of an\n"
-      "orchestrator in the short form. Generate the messages of such a file from that copy:\n\n"
+      "With --quadrille_out=complete:OUT it writes a copy of the file with the messages that or_fails, a saga's\n"
+      "timeout and an orchestrator in the short form stand for. Generate the messages of such a file from that copy:\n\n"
       "  protoc --cpp_out=OUT -I OUT/FILE.complete -I contracts FILE.proto\n\n"
       "Exit code: 0 success, 1 invalid contract (protoc prints the cause).",
       "protoc-gen-quadrille");

@@ -5,6 +5,7 @@
 #include "cpp_text.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 namespace quadrille {
@@ -20,31 +21,123 @@ std::string result_type(const MethodDescriptor& method) {
   return "::quadrille::Result<" + join(types, ", ") + ">";
 }
 
-bool is_same_boundary(const v1::SagaRole& one, const v1::SagaRole& other) {
-  const auto ends = [](const v1::SagaRole& role) {
-    return role.role() == v1::SagaRole::END_DONE || role.role() == v1::SagaRole::END_UNDONE;
-  };
-  return one.saga() == other.saga() &&
-         ((ends(one) && ends(other)) || (one.role() == v1::SagaRole::START && other.role() == one.role()));
+using Variables = std::map<std::string, std::string>;
+
+/// The events by which the steps that this one compensates succeed.
+std::set<std::string> undone_events(const contract::Model& model, const contract::Participant& participant,
+                                    const contract::Step& step) {
+  std::set<std::string> names;
+  for (const auto& done : participant.steps)
+    for (const auto& name : done.emits())
+      if (done.compensated_by == step.name && !model.events.at(name).failure) names.insert(name);
+  return names;
 }
 
-/// The events after which a step without code emits nothing. An aggregate starts a saga once and ends it once, and
-/// the first of two competing steps wins. A shared aggregate serves many sagas, so it has no such events.
-std::set<std::string> preceding_decisions(const contract::Model& model, const contract::Participant& participant,
-                                          const contract::Step& step) {
-  const auto& event = model.events.at(step.output);
+/// The fields that a compensation with nothing to undo does not take from its trigger: its key, and the amounts that
+/// would have come from the undone event.
+std::string fields_left_empty(const MethodDescriptor& method, const contract::Model& model, const contract::Step& step,
+                              const std::set<std::string>& undone) {
+  using google::protobuf::FieldDescriptor;
   std::set<std::string> names;
-  if (event.shared) return names;
-  for (const auto& other : participant.steps)
-    for (const auto& name : other.emits()) {
-      if (other.is_rival_of(step) && std::ranges::count(other.continues, name) == 0 &&
-          std::ranges::count(step.continues, name) == 0)
-        names.insert(name);
-      for (const auto& role : event.roles)
-        for (const auto& other_role : model.events.at(name).roles)
-          if (is_same_boundary(role, other_role)) names.insert(name);
-    }
-  return names;
+  for (const auto& name : step.emits()) names.insert(contract::cpp_literal(model.events.at(name).key_field));
+  for (const auto& name : undone) {
+    const auto& event = *method.file()->pool()->FindMessageTypeByName(name);
+    for (int i = 0; i < event.field_count(); ++i)
+      if (const auto type = event.field(i)->cpp_type();
+          type != FieldDescriptor::CPPTYPE_STRING && type != FieldDescriptor::CPPTYPE_ENUM)
+        names.insert(contract::cpp_literal(std::string(event.field(i)->name())));
+  }
+  return join({names.begin(), names.end()}, ", ");
+}
+
+Variables variables_of(const MethodDescriptor& method, const contract::Model& model,
+                       const contract::Participant& participant) {
+  const auto rpc = std::string(method.name());
+  const auto& step = *participant.find_step(rpc);
+  const bool short_code = contract::participant_option(*method.service()).short_code();
+  const auto result = short_code ? rpc + "Result" : result_type(method);
+  const auto undone = undone_events(model, participant, step);
+  const bool takes_undone = undone.size() == 1 && *undone.begin() != step.input;
+  return {{"rpc", rpc},
+          {"name", contract::step_function(rpc)},
+          {"place", std::string(method.file()->name()) + ":" + std::to_string(step.location.line)},
+          {"result", result},
+          {"own_result", step.emits().empty() ? "void" : result},
+          {"trigger", "const " + cpp_type(*method.input_type()) + "&"},
+          {"step", "::quadrille::Step&"},
+          {"verdict", "::quadrille::detail::Admission::Verdict"},
+          {"undone", takes_undone ? cpp_type(*method.file()->pool()->FindMessageTypeByName(*undone.begin())) : ""},
+          {"folds", step.emits().empty() ? "false" : "::quadrille::detail::is_own_state<State>"},
+          {"first", "::quadrille::detail::first_outcome<" + cpp_type(*method.output_type()) +
+                        (contract::is_event(*method.output_type()) ? ", true" : ", false") + ">(trigger, {" +
+                        fields_left_empty(method, model, step, undone) + "})"}};
+}
+
+void write_step_without_code(google::protobuf::io::Printer& out, Variables names, const MethodDescriptor& method,
+                             const contract::Step& step) {
+  names["repair"] = method.options().GetExtension(v1::step).passes_on() ? "remove passes_on" : "declare its kind";
+  // The compiler quotes the first lines to an author who overrides the function.
+  for (const char* state : {"", ", const State&"}) {
+    names["state"] = state;
+    out.Print(names,
+              "  virtual $result$ $name$($trigger$, $step$$state$) final { return {}; }  // to write this step in C++, "
+              "$repair$ in $place$\n");
+  }
+  out.Print(names,
+            "  virtual $result$ $name$($trigger$ trigger, const State&, $step$ step) final {  // to write this step in "
+            "C++, $repair$ in $place$\n"
+            "    auto& admission = step.admission();\n"
+            "    if (admission.verdict() == $verdict$::forbidden || admission.is_out_of_turn()) return "
+            "step.already_recorded();\n");
+  // The author's state would add up the amounts of an event that has undone nothing.
+  if (step.kind == v1::COMPENSATION)
+    out.Print(names, "    if ($folds$ && admission.verdict() == $verdict$::nothing_to_undo) return $first$;\n");
+  out.Print(names, "    auto event = ::quadrille::from<$result$>(trigger);\n");
+  if (!step.copies.empty())
+    out.Print(
+        "    for (const auto& bytes : admission.events())\n      "
+        "::quadrille::copy_fields(::quadrille::detail::parsed_event<$type$>(bytes), event);\n",
+        "type", cpp_type(*method.file()->pool()->FindMessageTypeByName(step.copies)));
+  if (const auto option = contract::step_option(method); !option.reason().empty())
+    out.Print("    event.set_reason($reason$);\n", "reason", contract::cpp_literal(option.reason()));
+  out.Print("    return event;\n  }\n");
+}
+
+/// Each function calls the one above it, so the author's override ends the chain. The last one applies the rules.
+void write_step_with_code(google::protobuf::io::Printer& out, const Variables& names, const contract::Step& step) {
+  const bool is_silent = step.emits().empty();
+  if (names.at("undone").empty()) {
+    out.Print(
+        names,
+        "  virtual $own_result$ $name$($trigger$, $step$) { ::quadrille::detail::step_is_missing(\"$rpc$\"); }\n");
+  } else {
+    out.Print(
+        names,
+        "  virtual $own_result$ $name$(const $undone$&, $step$) { ::quadrille::detail::step_is_missing(\"$rpc$\"); }\n"
+        "  virtual $own_result$ $name$(const $undone$& undone, $step$ step, $trigger$) { return this->$name$(undone, "
+        "step); }\n"
+        "  virtual $own_result$ $name$($trigger$ trigger, $step$ step) {\n");
+    if (!is_silent) out.Print(names, "    $result$ result = $first$;\n");
+    out.Print(names, "    ::quadrille::detail::undo_each<$undone$>(step, $folds$, [&](const auto& undone) { ");
+    out.Print(names, is_silent ? "this->$name$(undone, step, trigger); });\n  }\n"
+                               : "result = this->$name$(undone, step, trigger); });\n    return result;\n  }\n");
+  }
+  out.Print(names, "  virtual $own_result$ $name$($trigger$ trigger, $step$ step, const State&) {\n");
+  if (!is_silent) out.Print("    if (step.admission().is_out_of_turn()) return step.already_recorded();\n");
+  out.Print(names,
+            "    return this->$name$(trigger, step);\n"
+            "  }\n"
+            "  /// The older signature. An override of it also runs when a rule of the contract forbids the step.\n"
+            "  virtual $result$ $name$($trigger$ trigger, const State& state, $step$ step) {\n"
+            "    if (step.admission().verdict() == $verdict$::forbidden) return step.already_recorded();\n");
+  if (step.kind == v1::COMPENSATION)
+    out.Print(names,
+              "    if (step.admission().verdict() == $verdict$::nothing_to_undo) {\n"
+              "      ::quadrille::detail::undo_calls(step, [&] { this->$name$(trigger, step, state); });\n"
+              "      return $first$;\n"
+              "    }\n");
+  out.Print(names, is_silent ? "    this->$name$(trigger, step, state);\n    return $first$;\n  }\n"
+                             : "    return this->$name$(trigger, step, state);\n  }\n");
 }
 
 }  // namespace
@@ -56,43 +149,45 @@ bool returns_result(const MethodDescriptor& method) {
 
 void write_step(google::protobuf::io::Printer& out, const MethodDescriptor& method, const contract::Model& model,
                 const contract::Participant& participant) {
-  const auto rpc = std::string(method.name());
-  auto result = result_type(method);
+  const auto names = variables_of(method, model, participant);
+  const auto& step = *participant.find_step(names.at("rpc"));
   out.Print("\n");
-  if (contract::participant_option(*method.service()).short_code()) {
-    out.Print("  using $rpc$Result = $type$;\n", "rpc", rpc, "type", result);
-    result = rpc + "Result";
-  }
-  const auto head =
-      "  virtual " + result + " " + contract::step_function(rpc) + "(const " + cpp_type(*method.input_type());
-  const auto place =
-      std::string(method.file()->name()) + ":" + std::to_string(participant.find_step(rpc)->location.line);
-  // The compiler quotes this line to an author who has left the function out.
-  if (!contract::step_option(method).passes_on())
-    return out.Print("$head$& trigger, const State& state, ::quadrille::Step& step) = 0;$hint$\n", "head", head, "hint",
-                     contract::participant_option(*method.service()).short_code()
-                         ? "  // override this in your class: step " + rpc + " is declared in " + place
-                         : std::string());
-  // The compiler quotes this line to an author who overrides the function.
+  if (contract::participant_option(*method.service()).short_code())
+    out.Print("  using $rpc$Result = $type$;\n", "rpc", step.rpc, "type", result_type(method));
+  if (step.passes_on)
+    write_step_without_code(out, names, method, step);
+  else
+    write_step_with_code(out, names, step);
+}
+
+void write_step_check(google::protobuf::io::Printer& out, const google::protobuf::ServiceDescriptor& service,
+                      const contract::Model& model, const contract::Participant& participant) {
   out.Print(
-      "$head$& trigger, [[maybe_unused]] const State& state, [[maybe_unused]] ::quadrille::Step& step) final {"
-      "  // to write this step in C++, $repair$ in $place$\n",
-      "head", head, "repair",
-      method.options().GetExtension(v1::step).passes_on() ? "remove passes_on" : "declare its kind", "place", place);
-  std::vector<std::string> decisions;
-  for (const auto& name : preceding_decisions(model, participant, *participant.find_step(rpc)))
-    decisions.push_back(cpp_type(*method.file()->pool()->FindMessageTypeByName(name)));
-  if (!decisions.empty())
-    out.Print(
-        "    constexpr bool has_history = requires { state.template has<$events$>(); };\n"
-        "    static_assert(has_history, \"step $rpc$ has no code and needs the default state: derive your state from "
-        "\"\n"
-        "                               \"$class$<>::State, or write the step in C++\");\n"
-        "    if constexpr (has_history) {\n"
-        "      if (state.template has<$events$>()) return step.already_recorded();\n"
-        "    }\n",
-        "events", join(decisions, ", "), "rpc", rpc, "class", contract::long_name(*method.service()));
-  out.Print("    return ::quadrille::from<$result$>(trigger);\n  }\n", "result", result);
+      "\n  using GeneratedSteps = $class$;\n  template <class Service>\n  static constexpr void RequireStepsOf() {\n",
+      "class", contract::long_name(service));
+  for (const auto& step : participant.steps) {
+    if (step.passes_on) continue;
+    auto names = variables_of(*service.FindMethodByName(step.rpc), model, participant);
+    std::vector<std::string> signatures{"$own_result$($trigger$, $step$)",
+                                        "$own_result$($trigger$, $step$, const State&)",
+                                        "$result$($trigger$, const State&, $step$)"};
+    if (!names.at("undone").empty())
+      signatures.insert(signatures.end(),
+                        {"$own_result$(const $undone$&, $step$)", "$own_result$(const $undone$&, $step$, $trigger$)"});
+    std::string inherits_all = "requires { ";
+    std::string overrides_one = "!requires { &Service::$name$; }";  // a private function cannot be inspected
+    for (const auto& signature : signatures) {
+      inherits_all += "::quadrille::detail::has_signature<" + signature + ", GeneratedSteps>(&Service::$name$); ";
+      overrides_one += " || requires { ::quadrille::detail::has_signature<" + signature + ">(&Service::$name$); }";
+    }
+    names["hint"] = contract::cpp_literal("step " + step.rpc + " is declared in " + names.at("place") +
+                                          "; add to your class: " + names.at("own_result") + " " + names.at("name") +
+                                          "(" + names.at("trigger") + ", Step&) override");
+    out.Print(names, ("    constexpr bool has_$rpc$ = !" + inherits_all + "} && (" + overrides_one +
+                      ");\n    static_assert(has_$rpc$, $hint$);\n")
+                         .c_str());
+  }
+  out.Print("  }\n");
 }
 
 }  // namespace quadrille

@@ -21,6 +21,7 @@ class Unknown final : public Error {
 /// The idempotency key of the first call in the latest run of another step of this saga, by its rpc name. Step::calls()
 /// returns all of its calls.
 [[nodiscard]] inline std::string key_of_call(const Step& compensation, std::string_view step) {
+  compensation.admission().must_ask_for_calls = false;
   static_cast<void>(compensation.idempotency_key());  // where outside calls are refused, in a rerun, this one is too
   return compensation.find_call_key(step);
 }

@@ -127,6 +127,15 @@ class Participant {
   virtual void upcasters(Upcasters&) const {}
 };
 
+namespace detail {
+/// Does not compile if the class leaves out a step of its contract.
+template <class Service>
+constexpr void require_steps() {
+  if constexpr (requires { typename Service::GeneratedSteps; })
+    Service::GeneratedSteps::template RequireStepsOf<Service>();
+}
+}  // namespace detail
+
 /// Moves an outcome to where the runtime can hold it.
 template <class Outcome>
 [[nodiscard]] std::unique_ptr<google::protobuf::Message> boxed(Outcome outcome) {

@@ -17,6 +17,7 @@ int run(int argc, char** argv, Participant& participant, const Edge& edge = {});
 
 template <class Service>
 int run(int argc, char** argv, const Edge& edge = {}) {
+  detail::require_steps<Service>();
   Service service;
   return run(argc, argv, service, edge);
 }
@@ -30,6 +31,7 @@ struct Runnable {
 
 template <class Service>
 Runnable runnable() {
+  require_steps<Service>();
   const auto make = []() -> std::unique_ptr<Participant> { return std::make_unique<Service>(); };
   if constexpr (requires { Service::service_descriptor(); })
     return {&Service::service_descriptor(), make};

@@ -4,8 +4,10 @@
 
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <concepts>
 #include <cstddef>
+#include <cstdio>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +15,10 @@
 #include <type_traits>
 #include <utility>
 #include <vector>
+
+namespace google::protobuf {
+class Timestamp;
+}  // namespace google::protobuf
 
 namespace quadrille {
 
@@ -73,6 +79,45 @@ struct SqlType<std::vector<std::byte>> {
       value.push_back(std::byte{byte});
     }
     return true;
+  }
+};
+
+/// timestamptz, from google.protobuf.Timestamp. It is a partial specialization, so that a program's own one wins.
+template <class Time>
+  requires std::same_as<Time, google::protobuf::Timestamp>
+struct SqlType<Time> {
+  static std::string write(const Time& value) {
+    using namespace std::chrono;
+    const sys_seconds time{seconds(value.seconds())};
+    const year_month_day date(floor<days>(time));
+    const auto second = static_cast<int>((time - floor<days>(time)).count());
+    std::array<char, 96> text{};
+    std::snprintf(text.data(), text.size(), "%04d-%02u-%02u %02d:%02d:%02d.%06d+00", static_cast<int>(date.year()),
+                  static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), second / 3600,
+                  second / 60 % 60, second % 60, value.nanos() / 1000);
+    return text.data();
+  }
+  /// Reads PostgreSQL's ISO style. A time without a zone is UTC.
+  static bool read(const std::string& text, Time& value) {
+    using namespace std::chrono;
+    std::array<int, 6> part{};
+    int used = 0;
+    if (std::sscanf(text.c_str(), "%4d-%2d-%2d %2d:%2d:%2d%n", &part[0], &part[1], &part[2], &part[3], &part[4],
+                    &part[5], &used) != 6 ||
+        text.ends_with("BC"))
+      return false;
+    const char* rest = text.c_str() + used;
+    int nanos = 0;
+    if (*rest == '.')
+      for (int unit = 100'000'000; *++rest >= '0' && *rest <= '9'; unit /= 10) nanos += (*rest - '0') * unit;
+    std::array<int, 3> zone{};
+    if (*rest != '\0' && std::sscanf(rest, "%*1[+-]%2d:%2d:%2d", &zone[0], &zone[1], &zone[2]) < 1) return false;
+    const auto date = year(part[0]) / part[1] / part[2];
+    const auto offset = (hours(zone[0]) + minutes(zone[1]) + seconds(zone[2])) * (*rest == '-' ? -1 : 1);
+    value.set_seconds(
+        (sys_days(date) + hours(part[3]) + minutes(part[4]) + seconds(part[5]) - offset).time_since_epoch().count());
+    value.set_nanos(nanos);
+    return date.ok();
   }
 };
 

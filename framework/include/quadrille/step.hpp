@@ -1,5 +1,6 @@
 #pragma once
 
+#include "quadrille/copy_by_name.hpp"
 #include "quadrille/recordable.hpp"
 #include "quadrille/sql.hpp"
 #include "quadrille/step_hooks.hpp"
@@ -8,6 +9,7 @@
 #include <concepts>
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <optional>
 #include <span>
 #include <string>
@@ -55,12 +57,23 @@ class Step : public detail::StepHooks {
   [[nodiscard]] std::string idempotency_key() const override = 0;
 
   /// Calls another system. `call` receives the call's idempotency key, which is the same in every attempt, and returns
-  /// a Recordable answer. It throws Unknown if the answer does not come. `request` describes the call, such as
+  /// nothing or a Recordable answer. It throws Unknown if the answer does not come. `request` describes the call, as in
   /// "charge 1900 EUR", and must contain no secrets. A retry of the step and a replay return the stored answer
   /// instead of running `call`.
   template <class Call>
   [[nodiscard]] auto outside(std::string_view request, const Call& call) -> decltype(call(std::string())) {
-    return recorded_call(request, call, false).value();
+    using Answer = decltype(call(std::string()));
+    static_assert(std::is_void_v<Answer> || Recordable<Answer>,
+                  "an outside call returns nothing, a std::string, a number, a bool or a Protobuf message");
+    if constexpr (std::is_void_v<Answer>) {
+      const auto answered = [&](std::string call_key) {
+        call(std::move(call_key));
+        return std::string();
+      };
+      recorded_call(request, answered, false);
+    } else if constexpr (Recordable<Answer>) {
+      return recorded_call(request, call, false).value();
+    }
   }
 
   /// Like the other overload, for any type of answer. If the answer was not recorded, replay calls `recorded` to derive
@@ -76,11 +89,36 @@ class Step : public detail::StepHooks {
 
   /// The calls that a step of this participant, by its rpc name, has made for this saga and aggregate, oldest first.
   /// The step's compensation gets those that it has not reversed yet. Waits while the result of one is unknown.
-  [[nodiscard]] std::vector<RecordedCall> calls(std::string_view step) const { return find_calls(step); }
+  [[nodiscard]] std::vector<RecordedCall> calls(std::string_view step) const {
+    admission().must_ask_for_calls = false;
+    return find_calls(step);
+  }
 
   /// The step's question has been settled before (a repetition, or another step came first): nothing is recorded and
   /// nothing is said. `return step.already_recorded();`
   [[nodiscard]] virtual AlreadyRecorded already_recorded() = 0;
+
+  /// A failure event with its field `reason` set, and the fields of the same name from each source.
+  template <class Event, class... Sources>
+  [[nodiscard]] static Event refuse(const std::string& reason, const Sources&... sources) {
+    Event event;
+    (detail::copy_with_member(sources, event), ...);
+    event.set_reason(reason);
+    return event;
+  }
+
+  /// Takes `amount` of a counted resource; false when less is free. A refusal of the step undoes it. A negative amount,
+  /// or one beyond 63 bits, is an Error(park).
+  template <std::integral Amount>
+  [[nodiscard]] bool take(std::string_view resource, Amount amount) {
+    return exchange_amount(resource, -checked_amount("take", resource, amount));
+  }
+  /// Adds `amount` to a counted resource. A refusal undoes it only as part of an exchange: if the step has taken
+  /// something, or tries to afterwards.
+  template <std::integral Amount>
+  void give(std::string_view resource, Amount amount) {
+    exchange_amount(resource, checked_amount("give", resource, amount));
+  }
 
   /// Sets a semantic lock on `amount` of a counted resource ("account/alice") for this saga; false when less is free.
   /// One statement, commutative with all others. A saga has one hold on a resource: a second one in a step is an
@@ -92,7 +130,8 @@ class Step : public detail::StepHooks {
   virtual std::int64_t release(std::string_view resource) = 0;
   /// Takes what this saga holds of the resource for good; the amount, 0 when there is nothing (a repetition).
   virtual std::int64_t settle(std::string_view resource) = 0;
-  /// Adds to (or, negative, takes from) what is free of the resource; false when less is free.
+  /// Adds to (or, negative, takes from) what is free of the resource; false when less is free. Unlike take(), it stays
+  /// in effect when the step refuses.
   [[nodiscard]] virtual bool add(std::string_view resource, std::int64_t delta) = 0;
 
   /// Sets when a timer step that this step arms will run, instead of after the time its contract says. Error(park) when
@@ -138,11 +177,26 @@ class Step : public detail::StepHooks {
   void cancel_timer(std::string_view timer_step) { change_timer(timer_step, std::nullopt); }
 
  private:
+  template <class Amount>
+  static std::int64_t checked_amount(const char* function, std::string_view resource, Amount amount) {
+    if (std::cmp_less(+amount, 0) || std::cmp_greater(+amount, std::numeric_limits<std::int64_t>::max()))
+      throw Error(Disposition::park, std::string("cannot ") + function + " " + std::to_string(amount) + " of " +
+                                         std::string(resource) + "; pass an amount from 0 to 2^63 - 1");
+    return static_cast<std::int64_t>(amount);
+  }
+
+  bool exchange_amount(std::string_view resource, std::int64_t delta) {
+    if (delta == 0) return true;
+    const bool done = add(resource, delta);
+    note_exchange({});
+    return done;
+  }
+
   template <class Call>
   auto recorded_call(std::string_view request, const Call& call, bool can_derive)
       -> std::optional<decltype(call(std::string()))> {
     using Answer = decltype(call(std::string()));
-    static_assert(Recordable<Answer>, "an outside call returns a std::string, a number, a bool or a Protobuf message");
+    if (admission().must_ask_for_calls) throw detail::Admission::IgnoresCalls();
     std::optional<Answer> answer;
     const auto bytes = call_outside(
         request, [&](std::string call_key) { return detail::encode_answer(answer.emplace(call(std::move(call_key)))); },
@@ -154,6 +208,7 @@ class Step : public detail::StepHooks {
   template <class Call>
   auto unrecorded_call(const Call& call) -> decltype(call(std::string())) {
     using Answer = decltype(call(std::string()));
+    if (admission().must_ask_for_calls) throw detail::Admission::IgnoresCalls();
     if constexpr (std::is_void_v<Answer>) {
       call_unrecorded([&](std::string call_key) { call(std::move(call_key)); });
     } else if constexpr (std::is_move_constructible_v<Answer>) {

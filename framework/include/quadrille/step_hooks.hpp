@@ -4,6 +4,7 @@
 #include "quadrille/recordable.hpp"
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -33,6 +34,24 @@ struct RecordedCall {
 /// @cond
 namespace detail {
 
+/// What the contract's rules say about the running step. The defaults allow everything.
+class Admission {
+ public:
+  virtual ~Admission() = default;
+  enum class Verdict : std::uint8_t { run, forbidden, nothing_to_undo };
+  [[nodiscard]] virtual Verdict verdict() { return Verdict::run; }
+  /// A second start on one aggregate, or a command for which no saga waits. A step that takes its state decides itself.
+  [[nodiscard]] virtual bool is_out_of_turn() { return false; }
+  /// The serialized events that a compensation undoes, or the one that a timer step without code copies.
+  [[nodiscard]] virtual std::vector<std::string> events() { return {}; }
+  /// From now on, Step::calls() returns only the calls that belong to this one of events().
+  virtual void select(std::size_t /*index*/) {}
+
+  /// Ends a compensation that runs only for the calls of its step, but makes a call of its own without asking for them.
+  struct IgnoresCalls {};
+  bool must_ask_for_calls = false;
+};
+
 /// What the runtime, replay and the test kit implement behind the functions of Step. Steps need none of it.
 class StepHooks {
  public:
@@ -60,6 +79,16 @@ class StepHooks {
   [[nodiscard]] virtual std::string find_call_key(std::string_view step) const {
     return saga_id() + ":" + std::string(step) + ":do";
   }
+
+  [[nodiscard]] virtual Admission& admission() const {
+    static thread_local Admission everything;
+    return everything;
+  }
+  /// For a compensation without an event to undo: whether a call of its step stands. If so, the run's changes to the
+  /// database are discarded, because that step has committed none.
+  [[nodiscard]] virtual bool undoes_calls() { return false; }
+  /// The last add() belongs to Step::take() or Step::give(). `undone` may be empty.
+  virtual void note_exchange(std::function<void()> /*undone*/) {}
 
   /// Implements Step::move_timer() and Step::cancel_timer().
   virtual void change_timer(std::string_view /*timer_step*/, std::optional<std::chrono::milliseconds> /*after*/) {

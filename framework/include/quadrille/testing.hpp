@@ -54,9 +54,9 @@ class ScenarioBase {
 template <class Service>
 class Scenario {
  public:
-  Scenario() = default;
+  Scenario() { detail::require_steps<Service>(); }
   /// Runs the steps on Database::store() (testing/database.hpp), which must outlive the scenario.
-  explicit Scenario(Store& store) : base_(service_, &store) {}
+  explicit Scenario(Store& store) : base_(service_, &store) { detail::require_steps<Service>(); }
 
   /// The service under test, for example to point it at a test server.
   [[nodiscard]] Service& service() { return service_; }

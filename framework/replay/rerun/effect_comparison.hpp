@@ -25,6 +25,11 @@ class EffectComparison {
   [[nodiscard]] std::vector<std::string> differences(bool ran_to_end) const;
   [[nodiscard]] const std::set<std::string>& unchecked() const { return unchecked_; }
 
+  /// Whether the original step's code has done anything.
+  [[nodiscard]] bool has_effects() const {
+    return record_->effect_size() > 0 && record_->effect(0).function() != "timer";
+  }
+
   /// Whether the original step ended with the exception of this effect.
   [[nodiscard]] bool ended_step(const Effect& recorded) const;
 

@@ -5,6 +5,7 @@
 #include "replay/rerun/replayed_step.hpp"
 
 #include <csignal>
+#include <limits>
 #include <optional>
 #include <span>
 
@@ -21,6 +22,9 @@ class WatchedStep final : public Step {
   [[nodiscard]] const std::string& key() const override { return inner_.key(); }
   [[nodiscard]] std::chrono::system_clock::time_point now() const override { return inner_.now(); }
   [[nodiscard]] AlreadyRecorded already_recorded() override { return inner_.already_recorded(); }
+  [[nodiscard]] detail::Admission& admission() const override { return inner_.admission(); }
+  [[nodiscard]] bool undoes_calls() override { return watch_.effects && watch_.effects->has_effects(); }
+  void note_exchange(std::function<void()> /*undone*/) override { inner_.note_exchange(std::exchange(undo_, {})); }
 
   [[nodiscard]] std::string idempotency_key() const override {
     // Whoever asks for the key is about to call the outside; a rerun must not charge a card again.
@@ -65,11 +69,12 @@ class WatchedStep final : public Step {
     if (delta < 0) {
       answer_from_outcome("whether " + std::to_string(-delta) + " of " + std::string(resource) + " was free");
       note_wanted(resource, -delta, !watch_.said_no);
-      if (watch_.said_no) return false;
+      if (watch_.said_no) return inner_.add(resource, -std::numeric_limits<std::int64_t>::max());  // never free
       static_cast<void>(inner_.add(resource, -delta));  // so that it is free
     }
     const bool done = inner_.add(resource, delta);
     if (done) at(resource).set_added(at(resource).added() + delta);
+    undo_ = [&entry = at(resource), delta] { entry.set_added(entry.added() - delta); };
     return done;
   }
 
@@ -115,6 +120,7 @@ class WatchedStep final : public Step {
   Watch& watch_;
   Ledger& ledger_;
   const bool has_tables_;
+  std::function<void()> undo_;  ///< of the last add() in the ledger
 };
 
 }  // namespace

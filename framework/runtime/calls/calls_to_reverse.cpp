@@ -18,13 +18,40 @@ std::vector<CallRecord> StepCalls::read(std::string_view step) {
     calls = past_calls(run_.part, transaction, *run_.part.declared().find_step(step), run_.cause);
   });
   const auto item = Scope::of(run_.cause.traceparent).item_text();
-  std::erase_if(calls, [this](const CallRecord& call) { return call.is_pending() && call.job == job(); });
+  std::erase_if(calls, [this](const CallRecord& call) {
+    return (call.is_pending() && call.job == job()) || (is_wanted_ && compensates(call.step) && !is_wanted_(call));
+  });
   for (const auto& call : calls) {
     // The items of another fan-out each choose among all calls.
     if (compensates(call.step) && !call.handed_over && (item.empty() || item == call.item))
       (run_.journal.handed_over[{call.saga_id, call.name}] = call).handed_over = true;
   }
   return calls;
+}
+
+bool StepCalls::has_call_to_reverse() {
+  bool found = false;
+  for (const auto& step : run_.part.declared().steps) {
+    if (step.compensated_by != run_.step.name) continue;
+    std::vector<CallRecord> calls;
+    run_.database.read([&](Transaction& transaction) {
+      if (!transaction.calls().of_saga(run_.cause.saga_id, step.name, "").empty())
+        calls = past_calls(run_.part, transaction, step, run_.cause);
+    });
+    for (const auto& call : calls) {
+      if (!may_stand(call) || call.job == job()) continue;
+      run_.database.before_outside_call();  // a batch would not see the results of its own steps
+      if (call.is_open() && call.is_unknown()) throw AwaitsCall(call, run_.now);
+      found = true;
+    }
+  }
+  return found;
+}
+
+void StepCalls::abandon_run() {
+  for (auto& call : records_)
+    if (is_own(call) && may_stand(call)) abandon(call, run_.now);
+  std::erase_if(run_.journal.handed_over, [this](const auto& entry) { return compensates(entry.second.step); });
 }
 
 std::vector<RecordedCall> StepCalls::calls_of(std::string_view step) {

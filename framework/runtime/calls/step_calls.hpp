@@ -37,6 +37,11 @@ class StepCalls {
   /// Step::calls() and key_of_call().
   [[nodiscard]] std::vector<RecordedCall> calls_of(std::string_view step);
   [[nodiscard]] std::string key_of(std::string_view step);
+  void list_only(std::function<bool(const CallRecord&)> wanted) { is_wanted_ = std::move(wanted); }
+  /// Whether a step that this one compensates has a call that stands. Waits while the result of one is unknown.
+  [[nodiscard]] bool has_call_to_reverse();
+  /// The step's result is rolled back, so its calls are listed for an operator.
+  void abandon_run();
 
   void step_returned();
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.
@@ -83,6 +88,7 @@ class StepCalls {
   std::optional<std::size_t> bare_;     ///< begun by key(); the step may make the call itself
   Status before_ = Status::failed;      ///< of the last call, before this attempt
   std::vector<std::string> listed_keys_;
+  std::function<bool(const CallRecord&)> is_wanted_;
   std::set<std::string> displaced_;  ///< requests whose record another request has taken
 };
 

@@ -124,6 +124,7 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
   transaction.idempotency().put(rows.new_responses, response_retention);
   transaction.commit();
   unit.tally().report(context.instruments.metrics);
+  for (const auto& [text, fields] : unit.tally().warnings) context.log.warn(text, fields);
   if (const auto& spans = context.instruments.spans) spans->add(step_spans(unit.tally()));
   return job.response();
 } catch (...) {

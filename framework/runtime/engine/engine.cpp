@@ -196,6 +196,7 @@ void Engine::transact(StepSession& session, std::span<const JobPtr> jobs) {
   if (result.committed) {
     context_.publish(std::move(result.recorded));
     result.tally.report(metrics);
+    for (const auto& [text, fields] : result.tally.warnings) context_.log.warn(text, fields);
     if (const auto& spans = context_.instruments.spans) spans->add(step_spans(result.tally));
     metrics.observe(telemetry::Histogram::transaction_duration, watch.seconds(), {jobs.front()->source.traits.label});
   }

@@ -22,6 +22,7 @@ struct Cause {
   std::string request{};             ///< distinguishes the commands that continue one saga
   bool joined = false;               ///< the trigger already has all events of its join
   std::string command_key{};         ///< of an orchestrator's command; the same when it is sent again
+  bool is_scenario = false;          ///< a unit test, whose triggers have neither a saga nor a history of their own
 };
 
 }  // namespace quadrille::runtime

@@ -20,6 +20,9 @@ class EffectStep : public Step {
   [[nodiscard]] Round round() const override { return inner_.round(); }
   [[nodiscard]] AlreadyRecorded already_recorded() override { return inner_.already_recorded(); }
   [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override { return inner_.recorded_outcome(); }
+  [[nodiscard]] detail::Admission& admission() const override { return inner_.admission(); }
+  [[nodiscard]] bool undoes_calls() override { return inner_.undoes_calls(); }
+  void note_exchange(std::function<void()> undone) override { inner_.note_exchange(std::move(undone)); }
 
   [[nodiscard]] std::string idempotency_key() const override;
   std::optional<std::string> call_outside(std::string_view request, const std::function<std::string(std::string)>& call,

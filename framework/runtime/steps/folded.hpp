@@ -3,6 +3,7 @@
 #include "core/clock.hpp"
 #include "core/recent.hpp"
 #include "quadrille/participant.hpp"
+#include "runtime/steps/saga_facts.hpp"
 
 #include <cstdint>
 #include <map>
@@ -18,6 +19,7 @@ struct Folded {
   std::uint64_t stored = 0;                        ///< the version of its newest snapshot; 0: there is none
   std::map<std::string, std::uint64_t> commanded;  ///< versions of its streams of commands, by category
   TimePoint loaded_at{};                           ///< when it was read from the beginning or from a snapshot
+  SagaFacts facts{};
 };
 
 /// Erasure and retention change stored events, so an aggregate in memory is read anew after this time.

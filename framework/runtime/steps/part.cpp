@@ -70,6 +70,7 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
     dynamic_ = factory;
   }
   check_laws(declared());
+  rules_ = std::make_unique<history::Rules>(model_, declared());
   participant.upcasters(upcasters_);
   if (const auto shape = participant.new_aggregate()->shape(); !shape.empty())
     snapshot_shape_ = sha256(fingerprint_ + shape);

@@ -3,10 +3,12 @@
 #include "contract/model.hpp"
 #include "core/event.hpp"
 #include "core/stream_name.hpp"
+#include "history/rules.hpp"
 #include "quadrille/participant.hpp"
 
 #include <google/protobuf/message.h>
 
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
@@ -40,6 +42,7 @@ struct PlannedStep {
   std::string fan_out;                                 ///< contract::Step::fan_out()
   std::string correlation;                             ///< contract::correlation_field()
   bool outside_sagas = false;
+  mutable std::atomic<bool> has_warned_of_add = false;
 
   [[nodiscard]] bool is_compensation() const { return declared->kind == v1::COMPENSATION; }
 };
@@ -55,6 +58,7 @@ class Part {
   [[nodiscard]] Participant& participant() const { return participant_; }
   [[nodiscard]] const contract::Participant& declared() const { return model_.participants.front(); }
   [[nodiscard]] const contract::Model& model() const { return model_; }
+  [[nodiscard]] const history::Rules& rules() const { return *rules_; }
   [[nodiscard]] const std::string& name() const { return declared().name; }
   [[nodiscard]] const std::string& fingerprint() const { return fingerprint_; }
   /// What a snapshot of its aggregate depends on; empty where its state cannot be stored.
@@ -106,6 +110,7 @@ class Part {
   Participant& participant_;
   std::shared_ptr<google::protobuf::MessageFactory> dynamic_;  ///< for a contract that was loaded at run time
   contract::Model model_;
+  std::unique_ptr<const history::Rules> rules_;
   std::string fingerprint_;
   std::string snapshot_shape_;
   std::vector<std::unique_ptr<PlannedStep>> steps_;

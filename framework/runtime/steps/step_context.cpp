@@ -10,11 +10,12 @@
 
 namespace quadrille::runtime {
 
-StepContext::StepContext(const Part& part, const PlannedStep& step, StepDatabase& database, const Cause& cause,
+StepContext::StepContext(const Part& part, const PlannedStep& step, StepAdmission& admission, const Cause& cause,
                          TimePoint now, StepCalls& calls)
     : part_(part),
       step_(step),
-      database_(database),
+      admission_(admission),
+      database_(admission.database()),
       key_(cause.key),
       saga_id_(cause.saga_id),
       now_(now),
@@ -82,21 +83,48 @@ bool StepContext::resize_hold(Quantities& quantities, std::string_view resource,
   return amount == 0 || quantities.place(resource, saga_id_, amount, hold_expiry()).placed;
 }
 
-void StepContext::release_holds_if_refused(const std::multiset<std::string>& events) {
-  if (held_.empty()) return;
+bool StepContext::is_refusal(const std::multiset<std::string>& events) const {
   const auto fails = [&](const std::string& name) { return part_.event_type(name).failure; };
   bool refused = nothing_new_;
   for (const auto& group : step_.declared->outcomes) {
     if (group.repeated || std::ranges::none_of(group.events, fails)) continue;
     if (std::ranges::none_of(group.events, [&](const auto& name) { return fails(name) && events.contains(name); }) &&
         !nothing_new_)
-      return;  // one of its decisions is a success, which may need the holds
+      return false;  // one of its decisions is a success, which may need the holds
     refused = true;
   }
-  if (!refused) return;
-  database_.use([this](Transaction& transaction) {
-    for (const auto& [resource, before] : held_) resize_hold(database_.quantities(transaction), resource, before);
-  });
+  return refused;
+}
+
+bool StepContext::undo_if_refused(const std::multiset<std::string>& events) {
+  if ((held_.empty() && changes_.empty()) || !is_refusal(events)) return false;
+  if (!held_.empty())
+    database_.use([this](Transaction& transaction) {
+      for (const auto& [resource, before] : held_) resize_hold(database_.quantities(transaction), resource, before);
+    });
+  undo_exchanges();
+  std::map<std::string, long double> added;
+  for (const auto& change : changes_)
+    if (change.done && !change.is_exchange) added[change.resource] += change.delta;
+  return std::ranges::any_of(added, [](const auto& entry) { return entry.second < 0; });
+}
+
+void StepContext::undo_exchanges() {
+  // A step that only gives, such as a timeout that frees stock, means that to stay.
+  bool exchanges = std::ranges::any_of(changes_, [](const Change& one) { return one.is_exchange && one.done && one.delta < 0; });
+  for (auto change = changes_.rbegin(); change != changes_.rend(); ++change) {
+    if (!change->is_exchange) continue;
+    exchanges |= change->delta < 0;
+    if (!exchanges || !change->done) continue;
+    if (!database_.query([&](Transaction& transaction) { return database_.quantities(transaction).add(change->resource, -change->delta); }))
+      throw Error(Disposition::park, "step " + step_.declared->name + " refuses, but has used up what it gave to " + change->resource + "; use take() instead of add()", ReasonClass::technical);
+    if (change->undone) change->undone();
+  }
+}
+
+void StepContext::note_exchange(std::function<void()> undone) {
+  changes_.back().is_exchange = true;
+  changes_.back().undone = std::move(undone);
 }
 
 void StepContext::forget(std::string_view resource) {
@@ -116,8 +144,10 @@ std::int64_t StepContext::settle(std::string_view resource) {
 }
 
 bool StepContext::add(std::string_view resource, std::int64_t delta) {
-  return database_.query(
+  const bool done = database_.query(
       [&](Transaction& transaction) { return database_.quantities(transaction).add(resource, delta); });
+  changes_.push_back({std::string(resource), delta, done});
+  return done;
 }
 
 void StepContext::deadline(std::string_view timer_step, std::chrono::milliseconds after) {

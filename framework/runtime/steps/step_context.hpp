@@ -5,6 +5,7 @@
 #include "quadrille/step.hpp"
 #include "runtime/calls/step_calls.hpp"
 #include "runtime/steps/part.hpp"
+#include "runtime/steps/step_admission.hpp"
 #include "runtime/steps/step_database.hpp"
 #include "runtime/steps/timer_plan.hpp"
 
@@ -19,7 +20,7 @@ namespace quadrille::runtime {
 /// The Step that a service author sees, over the open transaction.
 class StepContext final : public Step {
  public:
-  StepContext(const Part& part, const PlannedStep& step, StepDatabase& database, const Cause& cause, TimePoint now,
+  StepContext(const Part& part, const PlannedStep& step, StepAdmission& admission, const Cause& cause, TimePoint now,
               StepCalls& calls);
 
   [[nodiscard]] const std::string& saga_id() const override { return saga_id_; }
@@ -44,13 +45,27 @@ class StepContext final : public Step {
   [[nodiscard]] Round round() const override { return round_; }
   void change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override;
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override;
+  [[nodiscard]] StepAdmission& admission() const override { return admission_; }
+  [[nodiscard]] bool undoes_calls() override { return admission_.undoes_calls(); }
+  void note_exchange(std::function<void()> undone) override;
 
   [[nodiscard]] bool nothing_new() const { return nothing_new_; }
   [[nodiscard]] const TimerRequests& timer_requests() const { return timers_; }
-  /// No step compensates a refusal, so the holds of this run end with it.
-  void release_holds_if_refused(const std::multiset<std::string>& events);
+  /// No step compensates a refusal, so it ends the holds of this run and returns what take() has taken. Returns true if
+  /// the step has refused and keeps something that add() has taken.
+  bool undo_if_refused(const std::multiset<std::string>& events);
 
  private:
+  struct Change {
+    std::string resource;
+    std::int64_t delta = 0;
+    bool done = false;
+    bool is_exchange = false;  ///< by take() or give()
+    std::function<void()> undone{};
+  };
+  [[nodiscard]] bool is_refusal(const std::multiset<std::string>& events) const;
+  void undo_exchanges();
+
   /// It may be held anew.
   void forget(std::string_view resource);
 
@@ -60,7 +75,9 @@ class StepContext final : public Step {
 
   const Part& part_;
   const PlannedStep& step_;
+  StepAdmission& admission_;
   StepDatabase& database_;
+  std::vector<Change> changes_;
   std::string key_;
   std::string saga_id_;
   TimePoint now_;

@@ -15,6 +15,7 @@ void Tally::add_steps(const Tally& other) {
   append(started, other.started);
   append(finished, other.finished);
   append(runs, other.runs);
+  append(warnings, other.warnings);
 }
 
 void Tally::report(const telemetry::Metrics& metrics) const {

@@ -2,6 +2,7 @@
 
 #include "core/clock.hpp"
 #include "quadrille/error.hpp"
+#include "telemetry/log.hpp"
 #include "telemetry/metrics.hpp"
 
 #include <cstdint>
@@ -31,6 +32,7 @@ struct Tally {
   std::vector<std::string> started;                                    ///< sagas
   std::vector<Finish> finished;
   std::vector<std::shared_ptr<RecordedRun>> runs;  ///< for step records and spans
+  std::vector<std::pair<std::string, telemetry::Fields>> warnings;
   std::map<ReasonClass, std::uint64_t> retries;
   std::map<ReasonClass, std::uint64_t> parked;
   std::uint64_t resumed = 0;

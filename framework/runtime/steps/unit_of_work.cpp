@@ -1,21 +1,14 @@
 #include "runtime/steps/unit_of_work.hpp"
 
-#include "contract/items.hpp"
-#include "core/envelope.hpp"
 #include "core/key.hpp"
 #include "core/needs_other_version.hpp"
-#include "core/subject.hpp"
-#include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 #include "quadrille/error.hpp"
-#include "runtime/steps/exports.hpp"
 #include "runtime/steps/join.hpp"
 #include "runtime/steps/patience.hpp"
 #include "runtime/steps/personal_text.hpp"
-#include "runtime/steps/rounds.hpp"
 #include "runtime/steps/step_context.hpp"
 #include "runtime/steps/step_recorder.hpp"
-#include "runtime/steps/waits.hpp"
 #include "telemetry/instruments.hpp"
 
 #include <algorithm>
@@ -30,20 +23,6 @@ namespace {
 
 /// Folding this many takes a fraction of a millisecond: storing a state more often would cost more than it saves.
 constexpr std::uint64_t events_between_snapshots = 100;
-
-/// Of a saga that an event of this role ends; empty for roles that end none.
-std::string end_state(v1::SagaRole::Role role) {
-  switch (role) {
-    case v1::SagaRole::END_DONE:
-      return "completed";
-    case v1::SagaRole::END_UNDONE:
-      return "cancelled";
-    case v1::SagaRole::END_STUCK:
-      return "stuck";
-    default:
-      return "";
-  }
-}
 
 std::uint64_t event_count(const Folded& folded) {
   auto count = folded.version;
@@ -96,7 +75,11 @@ bool UnitOfWork::apply(const Decision& decision) {
   for (const auto& event : decision.events) {
     auto& target = loaded(event.stream.key);
     const bool own = event.stream.category == part_.declared().aggregate;
-    if (own) target.aggregate->apply(*part_.parse(event.type, event.payload));
+    if (own) {
+      const auto message = part_.parse(event.type, event.payload);
+      target.aggregate->apply(*message);
+      target.facts.add(part_, event, *message);
+    }
     (own ? target.version : target.commanded[event.stream.category]) = event.version;
   }
   return true;
@@ -112,8 +95,10 @@ std::vector<StreamRest> UnitOfWork::recall(const std::set<std::string>& keys, Kn
   std::vector<StreamRest> streams;
   for (const auto& key : keys) {
     if (auto aggregate = known.take(key);
-        aggregate && std::chrono::abs(now_ - aggregate->loaded_at) < aggregate_lifetime)
+        aggregate && std::chrono::abs(now_ - aggregate->loaded_at) < aggregate_lifetime) {
+      aggregate->facts.trim(aggregate->version);
       loaded_[key] = std::move(*aggregate);
+    }
     std::ranges::move(rest_of(key), std::back_inserter(streams));
   }
   return streams;
@@ -159,10 +144,15 @@ void UnitOfWork::take_in(const StreamRest& rest, const std::map<StreamName, Hist
     folded.aggregate = part_.participant().new_aggregate();
     folded.aggregate->restore(snapshot.state);
     folded.version = folded.stored = snapshot.version;
+    folded.facts.skip_to(snapshot.version);
   }
   for (const auto& event : events) {
-    for (const auto& message : part_.read(event.type, event.payload)) apply_stored(part_, *folded.aggregate, *message);
+    for (const auto& message : part_.read(event.type, event.payload)) {
+      apply_stored(part_, *folded.aggregate, *message);
+      folded.facts.add(part_, event, *message);
+    }
     folded.version = event.version;
+    folded.facts.trim(folded.version);
   }
 }
 
@@ -203,7 +193,8 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   Join join(step, database_);
   const auto* input = join.arrive(trigger, cause);
   StepCalls calls({part_, *step.declared, cause, database_, journal_, event_count(loaded(cause.key)), now_});
-  StepContext context(part_, step, database_, cause, now_, calls);
+  StepAdmission admission(part_, *step.declared, cause, loaded(cause.key).facts, database_, calls);
+  StepContext context(part_, step, admission, cause, now_, calls);
   StepRecorder recorder(context, part_, step, trigger, cause, event_count(loaded(cause.key)), tally_);
   if (input != nullptr) {
     const telemetry::Stopwatch watch;
@@ -218,8 +209,16 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
     calls.step_returned();
     tally_.step_seconds[running_step_].push_back(watch.seconds());
     if (cause.recorded_at) tally_.triggered[running_step_].push_back(*cause.recorded_at);
-    result.recorded = conclude(step, *outcome, cause, context);
-    if (result.recorded.empty()) ++tally_.steps[{running_step_, "nothing"}];
+    std::vector<google::protobuf::Message*> events;
+    if (!context.nothing_new()) events = part_.events_of(step, *outcome);
+    const auto objection = admission.review(events);
+    if (objection.empty()) {
+      result.recorded = conclude(step, events, cause, context);
+    } else {
+      static_cast<void>(recorder.already_recorded());
+      tally_.warnings.push_back({objection, {.saga = cause.saga_id, .step = running_step_, .event = cause.id}});
+    }
+    if (result.recorded.empty()) ++tally_.steps[{running_step_, objection.empty() ? "nothing" : "overruled"}];
     join.finish();
   }
   recorder.finish(result, events_, rows_.timers.armed);
@@ -229,124 +228,6 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
 
 std::string UnitOfWork::shown(std::string error) const {
   return failed_join_ ? without_personal(std::move(error), *failed_join_) : error;
-}
-
-std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step, google::protobuf::Message& outcome, Cause cause,
-                                              StepContext& context) {
-  constexpr std::uint32_t max_items = 2000;
-  std::vector<google::protobuf::Message*> events;
-  if (!context.nothing_new()) events = part_.events_of(step, outcome);
-  std::multiset<std::string> types;
-  for (const auto* event : events) types.insert(std::string(event->GetTypeName()));
-  const auto is_item = [&](const auto* event) { return contract::is_item_of(*step.declared, event->GetTypeName()); };
-  const auto items = step.fan_out.empty() ? 0U : static_cast<std::uint32_t>(std::ranges::count_if(events, is_item));
-  if (items > max_items)
-    throw Error(Disposition::park,
-                "step " + running_step_ + " fans out over " + std::to_string(items) + " items, and the limit is " +
-                    std::to_string(max_items) + "; put several items into one event",
-                ReasonClass::contract);
-  context.release_holds_if_refused(types);
-  const auto scope = scope_after(step, Scope::of(cause.traceparent), types);
-  const auto trace = scope.into(cause.traceparent);
-  const auto version = loaded(cause.key).version;
-  std::vector<std::string> ids;
-  cause.traceparent = trace;
-  for (std::uint32_t item = 0; auto* event : events) {
-    if (!step.fan_out.empty()) {
-      auto inner = scope;
-      inner.enter_item(part_.stream_of(cause.key).text() + "@" + std::to_string(version),
-                       {is_item(event) ? ++item : 0, items});
-      cause.traceparent = inner.into(trace);
-    }
-    ids.push_back(record(step, *event, cause));
-  }
-  cause.traceparent = trace;
-  const auto recorded = ids.empty() ? std::span<Event>() : std::span(events_.at(cause.key)).last(ids.size());
-  rows_.timers.add(plan_timers(part_, step, cause, recorded, context.timer_requests(), now_, newer_.get()));
-  return ids;
-}
-
-void UnitOfWork::note_end(const contract::EventType& type, const std::string& saga_id) {
-  if (!type.is_end() || type.has_role(v1::SagaRole::START) || part_.orchestrates()) return;  // another saga may go on
-  rows_.ended_sagas.push_back(saga_id);
-  // Only a participant with a timer can hold.
-  if (std::ranges::count(part_.declared().steps, contract::Start::timer, &contract::Step::start) > 0)
-    rows_.ended_holders.push_back(saga_id);
-}
-
-void UnitOfWork::count(const PlannedStep& step, const contract::EventType& type, const std::string& saga_id) {
-  ++tally_.steps[{step.declared->name, type.short_name}];
-  for (const auto& role : type.roles) {
-    if (role.role() == v1::SagaRole::START) tally_.started.push_back(role.saga());
-    const auto state = end_state(role.role());
-    if (state.empty()) continue;
-    Tally::Finish finish{role.saga(), state, {}};
-    // The participant that begins a saga puts the time into its id. Clocks of two machines may differ a little.
-    if (const auto began = time_of_uuid(saga_id))
-      finish.seconds = std::max(0.0, std::chrono::duration<double>(now_ - *began).count());
-    tally_.finished.push_back(std::move(finish));
-  }
-}
-
-std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Message& message, const Cause& cause) {
-  const auto& type = part_.event_type(std::string(message.GetTypeName()));
-  if (part_.key_of(message).empty()) part_.set_key(message, cause.key);
-  if (part_.key_of(message) != cause.key)
-    throw Error(Disposition::park,
-                "step " + step.declared->name + " for key '" + cause.key + "' returned " + type.short_name +
-                    " of key '" + part_.key_of(message) +
-                    "'; a step decides for its own aggregate only; name another one with the step option `key`",
-                ReasonClass::contract);
-  if (const StreamName stream{type.aggregate, cause.key}; stream.text().size() > longest_header)
-    throw Error(Disposition::park,
-                "event " + type.name + " has a key of " + std::to_string(cause.key.size()) + " bytes; with '" +
-                    type.aggregate + "-' before it, it has at most " + std::to_string(longest_header),
-                ReasonClass::contract);
-  auto& target = loaded(cause.key);
-  Event event;
-  event.id = new_time_uuid(now_);  // so that the indexes of events and inboxes grow at their ends
-  event.type = type.name;
-  event.source = part_.name();
-  event.subject = event_subject(cause.key, type.context, type.aggregate, type.short_name);
-  const bool commands = !type.command_to.empty();
-  auto& version = commands ? target.commanded.at(type.aggregate) : target.version;
-  event.stream = {type.aggregate, cause.key};
-  event.version = version + 1;
-  event.saga_id = cause.saga_id;
-  event.causation_id = cause.id;
-  event.hops = cause.hops + 1;
-  event.contract = part_.fingerprint();
-  event.traceparent = next_traceparent(cause.traceparent);
-  event.recorded_at = now_;
-  event.attempt = cause.attempt;
-  event.payload = message.SerializeAsString();
-  if (const std::unique_ptr<google::protobuf::Message> read(message.New()); !read->ParseFromString(event.payload))
-    throw Error(Disposition::park,
-                "event " + type.name +
-                    " cannot be parsed by its consumers: a string in it is not UTF-8 (declare bytes, or cut text "
-                    "between characters)",
-                ReasonClass::contract);
-  const auto copy = type.publish_to.empty() ? std::nullopt : std::optional(export_of(type, event, message));
-  // Building the headers is slow, and no more than twenty of them, fully percent-encoded, can matter only near the
-  // limit.
-  const bool is_small = event.payload.size() + std::size_t{60} * longest_header < limits_.max_message_bytes;
-  const auto external_bytes = copy ? wire_bytes(*copy) : 0;
-  if (const auto bytes = std::max(is_small ? 0 : wire_bytes(to_message(event)), external_bytes);
-      bytes > limits_.max_message_bytes)
-    throw Error(Disposition::park,
-                "event " + type.name + " takes " + std::to_string(bytes) + " bytes, the broker's limit is " +
-                    std::to_string(limits_.max_message_bytes) +
-                    " (max_payload); record a reference instead of the content",
-                ReasonClass::contract);
-  if (copy) rows_.exports.push_back(export_row(event, copy));
-  count(step, type, cause.saga_id);
-  note_end(type, cause.saga_id);
-  store_correlations(part_, database_, message, cause.key);
-  if (!commands) target.aggregate->apply(message);
-  version = event.version;
-  auto id = event.id;
-  events_[cause.key].push_back(std::move(event));
-  return id;
 }
 
 void UnitOfWork::keep_snapshots(Transaction& transaction) {

@@ -106,8 +106,8 @@ class UnitOfWork {
   void count(const PlannedStep& step, const contract::EventType& type, const std::string& saga_id);
   std::string record(const PlannedStep& step, google::protobuf::Message& message, const Cause& cause);
   /// Records the events of an outcome and plans the step's timers. Returns the events' ids.
-  std::vector<std::string> conclude(const PlannedStep& step, google::protobuf::Message& outcome, Cause cause,
-                                    StepContext& context);
+  std::vector<std::string> conclude(const PlannedStep& step, std::span<google::protobuf::Message* const> events,
+                                    Cause cause, StepContext& context);
 
   const Part& part_;
   std::shared_ptr<const std::set<std::string>> newer_;

@@ -57,16 +57,17 @@ class RandomParticipant final : public OfContract<Participant> {
                     pb::MessageFactory& factory, const Effects* effects)
       : OfContract(service, factory), declared_(declared), effects_(effects) {}
 
-  std::unique_ptr<Aggregate> new_aggregate() const override { return std::make_unique<Seen>(); }
+  std::unique_ptr<Aggregate> new_aggregate() const override { return std::make_unique<NoState>(); }
 
-  runtime::MessagePtr handle(int index, const pb::Message& input, const Aggregate& aggregate, Step& step) override {
+  runtime::MessagePtr handle(int index, const pb::Message& input, const Aggregate&, Step& step) override {
     const auto& rpc = declared_.steps.at(index);
     const auto& type = *contract().method(index)->output_type();
     auto outcome = create(&type);
     const auto& trigger = first_event(input);
     const bool is_timer = rpc.start == contract::Start::timer;
     const auto id = is_timer ? step.key() : runtime::string_field(trigger, "id");
-    if (is_preempted(rpc, static_cast<const Seen&>(aggregate), id)) {
+    // Generated code asks the same before it calls a step.
+    if (step.admission().verdict() == detail::Admission::Verdict::forbidden || step.admission().is_out_of_turn()) {
       static_cast<void>(step.already_recorded());
       return outcome;
     }
@@ -98,11 +99,8 @@ class RandomParticipant final : public OfContract<Participant> {
   }
 
  private:
-  struct Seen final : Aggregate {
-    std::set<std::pair<std::string, std::string>> events;
-    void apply(const pb::Message& event) override {
-      events.emplace(runtime::string_field(event, "id"), event.GetTypeName());
-    }
+  struct NoState final : Aggregate {
+    void apply(const pb::Message&) override {}
   };
 
   static const pb::Message& first_event(const pb::Message& input) {
@@ -110,18 +108,6 @@ class RandomParticipant final : public OfContract<Participant> {
     input.GetReflection()->ListFields(input, &fields);
     const bool is_bundle = !fields.empty() && fields.front()->message_type() != nullptr;
     return is_bundle ? input.GetReflection()->GetMessage(input, fields.front()) : input;
-  }
-
-  bool is_preempted(const contract::Step& rpc, const Seen& state, const std::string& id) const {
-    const auto seen = [&](const std::string& event) { return state.events.contains({id, event}); };
-    const auto preempts = [&](const contract::Step& other) {
-      const bool undone = other.null_safe && (&other == &rpc || other.name == rpc.compensated_by);
-      const bool answered = rpc.wait_is_inferred && (&other == &rpc || other.is_rival_of(rpc));
-      const bool timed_out = rpc.start != contract::Start::command && other.timeout && other.is_rival_of(rpc);
-      return (undone || answered || timed_out) && std::ranges::any_of(other.emits(), seen);
-    };
-    return std::ranges::any_of(declared_.steps, preempts) ||
-           (rpc.wait_is_inferred && std::ranges::none_of(rpc.continues, seen));
   }
 
   // The plain recipe, with no regard for rounds, items, races or repetitions.

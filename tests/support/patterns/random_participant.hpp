@@ -19,8 +19,7 @@ struct Effects {
   std::function<void(quadrille::Step&, const std::string& path)> write;
 };
 
-/// A participant that decides at random, and keeps only the promises of its contract: holds, releases, null_safe,
-/// bound, and settles for a late reply and for a command without `continues`. The arguments outlive it.
+/// A participant that decides at random. It has no state and no guard. The arguments outlive it.
 [[nodiscard]] std::unique_ptr<quadrille::Participant> random_participant(
     const google::protobuf::DescriptorPool& pool, const quadrille::contract::Participant& declared,
     google::protobuf::MessageFactory& factory, const Effects* effects = nullptr);

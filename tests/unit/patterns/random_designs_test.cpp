@@ -18,6 +18,24 @@ using namespace std::chrono_literals;
 using ::testing::HasSubstr;
 namespace pb = google::protobuf;
 
+/// An oracle for the rules that shares no code with them. In these designs, no loop contains a rival or a compensation.
+void expect_rules_kept(const contract::Participant& participant, const std::vector<std::string>& events) {
+  const auto places_of = [&](const contract::Step& step) {
+    std::vector<std::size_t> places;
+    for (std::size_t i = 0; i < events.size(); ++i)
+      if (std::ranges::count(step.emits(), "random" + events[i].substr(events[i].find('.'))) > 0) places.push_back(i);
+    return places;
+  };
+  for (const auto& step : participant.steps) {
+    SCOPED_TRACE(step.full_name() + " in " + ::testing::PrintToString(events));
+    for (const auto& rival : step.settles)
+      EXPECT_LE(places_of(step).size() + places_of(*participant.find_step(rival)).size(), 1U);
+    if (const auto* undo = participant.find_step(step.compensated_by)) {
+      EXPECT_LE(places_of(*undo).size(), 1U);
+    }
+  }
+}
+
 /// Runs three sagas under reordering, duplicates and crashes. Returns how many completed.
 int run_design(const pb::DescriptorPool& pool, const contract::Model& model, std::uint32_t seed) {
   pb::DynamicMessageFactory factory;
@@ -62,6 +80,7 @@ int run_design(const pb::DescriptorPool& pool, const contract::Model& model, std
     };
     EXPECT_EQ(count("p0.Done") + count("p0.Cancelled"), 1) << ::testing::PrintToString(events);
     completed += count("p0.Done");
+    for (const auto* participant : running) expect_rules_kept(*participant, events);
   }
   for (const auto* participant : running) {
     EXPECT_EQ(system.held(participant->name, "stock"), 0) << participant->name;

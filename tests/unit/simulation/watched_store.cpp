@@ -207,6 +207,8 @@ class WatchedTransaction final : public Transaction {
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return inner_->sql(statement, parameters);
   }
+  void savepoint() override { inner_->savepoint(); }
+  void roll_back_to_savepoint() override { inner_->roll_back_to_savepoint(); }
   std::vector<Outbox::Entry> commit() override {
     store_.ledger_.check(*inner_, store_.owner_());
     return inner_->commit();

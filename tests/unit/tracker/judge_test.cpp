@@ -139,10 +139,10 @@ TEST_F(Judge, ALateSuccessIsOwedItsUndoing) {
   saga_.say("order", "OrderRejected", declined);
   ASSERT_EQ(saga_.standing().state, State::cancelled);
   const int authorized = saga_.say("payment", "PaymentAuthorized", placed);  // after all
-  EXPECT_EQ(saga_.standing().state, State::compensating);
+  EXPECT_EQ(saga_.standing().state, State::stuck) << "one order was both declined and authorized";
   EXPECT_THAT(saga_.standing().owed(), ElementsAre("payment.Void"));
   saga_.say("payment", "PaymentVoided", authorized);
-  EXPECT_EQ(saga_.standing().state, State::cancelled);
+  EXPECT_EQ(saga_.standing().nominal_state, State::cancelled);
 }
 
 TEST_F(Judge, OneCompensationUndoesAllEarlierRunsOnItsAggregate) {

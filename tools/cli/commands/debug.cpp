@@ -1,13 +1,16 @@
 #include "cli/commands/case_options.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "core/trace_context.hpp"
+#include "history/standing.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "replay/casefile/case_events.hpp"
 #include "replay/casefile/report_text.hpp"
 #include "replay/cases/collect.hpp"
 #include "replay/cases/debugger.hpp"
+#include "replay/cases/descriptors.hpp"
 #include "replay/cases/program.hpp"
 #include "replay/cases/tally.hpp"
 #include "replay/timeline.hpp"
@@ -31,7 +34,14 @@ casefile::v1::Case case_to_debug(DebugOptions options) {
   if (options.case_file.empty()) {
     if (!find_source(options.source)) options.source.nats.url = "nats://127.0.0.1:4222";
     cases::SagaFinder finder(options.source);
-    return cases::collect(finder, resolve_saga(finder, options.id));
+    auto one = cases::collect(finder, resolve_saga(finder, options.id));
+    try {
+      if (!one.event().empty()) cases::describe(one, contracts_for({}, options.source));
+    } catch (const std::exception& error) {
+      std::cerr << "quadrille: the saga is not checked against its contract: " << terminal::printable(error.what())
+                << "\n";
+    }
+    return one;
   }
   casefile::v1::Case found;
   for_each_case(options.case_file, [&](const casefile::v1::Case& one) {
@@ -43,8 +53,22 @@ casefile::v1::Case case_to_debug(DebugOptions options) {
   return found;
 }
 
+std::string violations_text(const casefile::v1::Case& one, const std::vector<Event>& events) {
+  const auto pool = cases::pool_of(one);
+  std::vector<const google::protobuf::FileDescriptor*> files;
+  for (const auto& file : one.header().descriptors().file()) files.push_back(pool->FindFileByName(file.name()));
+  const auto reading = contract::read(files);
+  if (!reading.faults.empty()) return {};
+  const history::Declared declared(reading.model);
+  std::string text;
+  for (const auto& part : history::standings(&declared, events, TimePoint{}))
+    for (const auto& found : part.violations)
+      text += "broken rule " + std::string(found.code) + ": " + found.what + "\n";
+  return text;
+}
+
 /// Errors and operator actions. Step records also know the errors of steps that are still being retried.
-std::string incidents_text(const casefile::v1::Case& one) {
+std::string incidents_text(const casefile::v1::Case& one, const std::vector<Event>& events) {
   std::map<std::string, std::string> errors;
   std::string actions;
   for (const auto& record : one.header().step_record())
@@ -56,7 +80,7 @@ std::string incidents_text(const casefile::v1::Case& one) {
     if (v1::ActTaken action; event.type() == action.GetTypeName() && action.ParseFromString(event.payload()))
       actions += "action by " + action.who() + ": " + action.act() + " (" + action.why() + ")\n";
   }
-  std::string text;
+  auto text = violations_text(one, events);
   for (const auto& [step, error] : errors)
     text.append("error in ").append(step).append(": ").append(error).append("\n");
   return (text.empty() ? "no error was recorded\n" : text) + actions;
@@ -67,7 +91,8 @@ void print_history(const casefile::v1::Case& one) {
   std::erase_if(events, [&](const Event& event) { return event.saga_id != one.header().saga_id(); });
   const auto trace = trace_id(events.at(0).traceparent);
   std::cout << terminal::printable_lines("saga " + one.header().saga_id() + (trace.empty() ? "" : ", trace " + trace) +
-                                         "\n" + replay::as_text(replay::timeline(events)) + "\n" + incidents_text(one))
+                                         "\n" + replay::as_text(replay::timeline(events)) + "\n" +
+                                         incidents_text(one, events))
             << std::flush;
 }
 

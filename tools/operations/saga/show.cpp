@@ -33,6 +33,8 @@ std::string about(const Json& saga, TimePoint now) {
     const auto& stuck = saga["stuck"].front();
     return text_of(stuck, "step") + ": " + text_of(stuck, "error") + " (" + text_of(stuck, "class") + ")";
   }
+  if (saga.contains("violations"))
+    return text_of(saga["violations"].front(), "code") + ": " + text_of(saga["violations"].front(), "message");
   std::string waits;
   for (const auto& waiting : saga["waiting"])
     waits += (waits.empty() ? "" : ", ") + text_of(waiting, "step") + " for " + age_of(waiting, "since", now);
@@ -51,6 +53,8 @@ void add_part(std::string& text, const Json& part, TimePoint now) {
   else if (part["deadline_at"].is_string())
     text += ", deadline " + text_of(part, "deadline_at");
   text += "\n";
+  for (const auto& violation : part.value("violations", Json::array()))
+    text += "  broken rule " + text_of(violation, "code") + ": " + text_of(violation, "message") + "\n";
   for (const auto& stuck : part["stuck"]) {
     const auto tries = stuck.value("attempts", 0U);
     text += "  STUCK at " + text_of(stuck, "step") + " since " + age_of(stuck, "since", now) + ", " +

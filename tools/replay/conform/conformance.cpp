@@ -1,10 +1,9 @@
 #include "replay/conform/conformance.hpp"
 
 #include "checker/metrics.hpp"
-#include "contract/identity.hpp"
 #include "core/time_text.hpp"
-#include "history/ledger.hpp"
 #include "history/supervision.hpp"
+#include "history/violations.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -14,7 +13,6 @@ namespace quadrille::conform {
 namespace {
 
 using checker::Severity;
-using history::Happening;
 using history::Instance;
 
 constexpr Graph::Node nobody = -1;
@@ -37,12 +35,6 @@ Conformance::Conformance(const Graph& graph, const std::vector<checker::SagaView
   for (const auto& saga : sagas) {
     const checker::SagaFlow flow(graph, saga);
     hop_limits_.push_back(checker::measure(flow).longest_way);
-    // What leads round a loop that the pivot itself bounds has decided nothing yet.
-    for (const auto pivot : flow.steps_of(v1::PIVOT))
-      for (const auto said : graph.next(pivot))
-        if (!graph.is_step(said) && !graph.event(said).failure &&
-            !(graph.step(pivot).bound && flow.reaches(said, pivot)))
-          decides_.insert({pivot, said});
   }
 }
 
@@ -62,7 +54,7 @@ void Conformance::tally(const char* code, Severity severity, const std::string& 
 void Conformance::take(const Event& event) {
   if (history::is_supervision(event)) {
     for (const auto& act : history::supervision_of({event}).acts)
-      if (act.act.starts_with("resolve:")) resolved_.insert(event.saga_id);
+      if (const auto state = history::resolved_state(act)) resolved_[event.saga_id] = *state;
     return;
   }
   ++events_;
@@ -153,27 +145,13 @@ void Conformance::judge_order(const Event& event, const history::Instances::Adde
 
 void Conformance::judge_instance(const Instance& instance, TimePoint now, Report& report) {
   ++report.instances;
-  if (instance.saga < 0) {
-    ++report.running;
-    return;
-  }
+  const auto state = resolved_.contains(instance.saga_id) ? resolved_.at(instance.saga_id)
+                                                          : history::state_of(declared_, instances_, instance);
+  ++(state == history::State::completed   ? report.completed
+     : state == history::State::cancelled ? report.cancelled
+                                          : report.running);
+  if (instance.saga < 0) return;
   const auto& view = sagas_[static_cast<std::size_t>(instance.saga)];
-  const auto done = std::ranges::count_if(
-      instance.ends, [&](Graph::Node end) { return std::ranges::find(view.done, end) != view.done.end(); });
-  if (!instance.has_ended() || !graph_.event(instance.ends.front()).is_end())
-    ++report.running;
-  else
-    ++(done > 0 ? report.completed : report.cancelled);
-  if (instance.ends.size() > 1 && instance.ends.front() == instance.ends.back())
-    tally("QDR205", Severity::error,
-          "saga " + view.name + " emitted " + graph_.event(instance.ends.front()).short_name +
-              ", its end, more than once",
-          "emit it once, from one step", instance.ends, instance.saga_id, view.name);
-  if (std::set<Graph::Node>(instance.ends.begin(), instance.ends.end()).size() > 1)
-    tally("QDR205", Severity::error,
-          "saga " + view.name + " ended in two ways: " + graph_.event(instance.ends.front()).short_name + " and " +
-              graph_.event(instance.ends.back()).short_name,
-          "one participant has to decide: see QDR160", instance.ends, instance.saga_id, view.name);
   if (view.declared != nullptr && view.declared->deadline.count() > 0 && !instance.has_ended() &&
       !resolved_.contains(instance.saga_id) && now - instance.started > view.declared->deadline) {
     const auto waits = instances_.waits_for(instance);
@@ -183,9 +161,10 @@ void Conformance::judge_instance(const Instance& instance, TimePoint now, Report
           "find out what blocks the step, and fix it", waits.empty() ? view.starts : std::vector{waits.front().step},
           instance.saga_id, view.name);
   }
-  judge_pivot_and_undo(instance, view.name);
-  judge_loops(instance, view.name);
-  judge_repetition(instance, view.name);
+  for (const auto& found : history::violations(declared_, instance))
+    tally(found.code, found.is_error ? Severity::error : Severity::warning, found.what, found.hint, found.about,
+          instance.saga_id, view.name);
+  judge_hops(instance, view.name);
   // Tokens: what is heard by a step that has to answer.
   for (const auto& happening : instance.happened)
     if (happening.event >= 0 && !view.is_end(happening.event))
@@ -198,116 +177,7 @@ void Conformance::judge_instance(const Instance& instance, TimePoint now, Report
         instances_.unanswered(instance), [&](const history::Wait& wait) { return !graph_.conducts(wait.step); }));
 }
 
-void Conformance::judge_pivot_and_undo(const Instance& instance, const std::string& saga) {
-  TimePoint passed = TimePoint::max();
-  for (const auto& happening : instance.happened)
-    if (happening.step >= 0 && decides_.contains({happening.step, happening.event}))
-      passed = std::min(passed, happening.recorded_at);
-  TimePoint ended = TimePoint::max();
-  for (const auto& happening : instance.happened)
-    if (std::ranges::count(instance.ends, happening.event) > 0 && graph_.event(happening.event).is_end())
-      ended = std::min(ended, happening.recorded_at);
-  // What led to it came first, whatever the clocks say.
-  const auto led_to = [&](const Happening& earlier, const Happening& later) {
-    const Happening* at = &later;
-    for (std::size_t hops = 0; at->cause >= 0 && hops <= instance.happened.size(); ++hops) {
-      at = &instance.happened[static_cast<std::size_t>(at->cause)];
-      if (at == &earlier) return true;
-    }
-    return false;
-  };
-  // A new try after an undo: the pivot that it came to knew of the undo.
-  const auto before_a_new_try = [&](const Happening& undo) {
-    return std::ranges::all_of(instance.happened, [&](const Happening& other) {
-      return other.step < 0 || graph_.step(other.step).kind != v1::PIVOT || graph_.event(other.event).failure ||
-             led_to(undo, other);
-    });
-  };
-  const auto ledger = history::compensation_ledger(graph_, instance);
-  const auto has_had_effect = [&](const Happening& one) {
-    const auto& step = graph_.step(one.step);
-    if (step.kind == v1::COMPENSATION && step.null_safe)
-      return std::ranges::count(ledger, one.step, &history::Debt::compensation) > 0;
-    return checker::has_effect(step) && !graph_.event(one.event).failure;
-  };
-  bool failed = false;
-  for (const auto& happening : instance.happened) {
-    if (happening.step < 0) continue;
-    const auto& step = graph_.step(happening.step);
-    failed = failed || graph_.event(happening.event).failure;
-    if (step.kind == v1::COMPENSATION && passed != TimePoint::max() && !before_a_new_try(happening))
-      tally("QDR206", Severity::error,
-            graph_.label(happening.step) + " undid something in a saga whose pivot had passed",
-            "past the pivot a saga only goes forward: see QDR127 and QDR161", {happening.step}, instance.saga_id, saga);
-    if (happening.recorded_at > ended && has_had_effect(happening) &&
-        std::ranges::find(instance.ends, happening.event) == instance.ends.end())
-      tally("QDR205", Severity::error,
-            graph_.label(happening.step) + " emitted " + graph_.event(happening.event).short_name +
-                " after the saga had ended",
-            "emit the END event last: see QDR112", {happening.step, happening.event}, instance.saga_id, saga);
-  }
-  for (const auto& [done, undo, proof] : ledger) {
-    const auto& happening = instance.happened[done];
-    const auto* undone = proof ? &instance.happened[*proof] : nullptr;
-    if (undone == nullptr) {
-      const bool cancelled = std::ranges::any_of(instance.ends, [&](Graph::Node end) {
-        return checker::has_role(graph_.event(end), v1::SagaRole::END_UNDONE);
-      });
-      if (failed && cancelled)
-        tally("QDR207", Severity::error,
-              graph_.label(happening.step) + " had been done in a cancelled saga and was not undone by " +
-                  graph_.label(undo),
-              "an operator must check and undo the remaining effect", {happening.step, undo}, instance.saga_id, saga);
-    } else if (undone->recorded_at < happening.recorded_at && !led_to(*undone, happening)) {
-      tally("QDR209", Severity::warning,
-            graph_.label(undo) + " came before " + graph_.label(happening.step) + ", which it undoes",
-            graph_.step(undo).null_safe ? "it is null_safe, so that is allowed" : "set null_safe: see QDR126",
-            {undo, happening.step}, instance.saga_id, saga);
-    }
-  }
-}
-
-/// One step answers one cause once: of each group of its outcome one event.
-void Conformance::judge_repetition(const Instance& instance, const std::string& saga) {
-  std::map<std::array<Graph::Node, 3>, std::uint32_t> said;  // by cause, step and the first event of the group
-  for (const auto& happening : instance.happened) {
-    if (happening.step < 0 || happening.cause < 0 || happening.event < 0) continue;
-    const auto& groups = graph_.step(happening.step).outcomes;
-    const auto group = std::ranges::find_if(groups, [&](const contract::OutcomeGroup& one) {
-      return std::ranges::find(one.events, graph_.event(happening.event).name) != one.events.end();
-    });
-    if (group == groups.end() || group->repeated) continue;
-    // An orchestrator records a move together with its commands, and one move can arm several timers.
-    const bool conducts = graph_.conducts(happening.step);
-    if (conducts && graph_.step(happening.step).timeout) continue;
-    const auto choice = conducts ? happening.event : graph_.event_node(group->events.front());
-    if (++said[{happening.cause, happening.step, choice}] == 2)
-      tally("QDR213", Severity::error,
-            graph_.label(happening.step) + " answered one " +
-                graph_.event(instance.happened[static_cast<std::size_t>(happening.cause)].event).short_name +
-                " twice, the second time by " + graph_.event(happening.event).short_name,
-            "an effect was applied twice, or a choice was made twice: look at its inbox",
-            {happening.step, happening.event}, instance.saga_id, saga);
-  }
-}
-
-void Conformance::judge_loops(const Instance& instance, const std::string& saga) {
-  std::map<std::string, std::uint32_t> rounds;  // by loop, as the runtime counts them
-  const Happening* last = nullptr;
-  for (const auto& happening : instance.happened) {
-    if (happening.step < 0 || graph_.is_per_item(happening.step)) continue;
-    const auto& step = graph_.step(happening.step);
-    if (!step.bound) continue;
-    const auto* before = std::exchange(last, &happening);
-    const bool same_run = before != nullptr && before->step == happening.step && before->cause == happening.cause;
-    auto& count = rounds[contract::loop_name(step)];
-    if (!same_run && ++count > step.bound->max + 1 && step.bound->max > 0)  // the exit is said once more
-      tally("QDR208", Severity::error,
-            graph_.label(happening.step) + " ran more often than its bound of " + std::to_string(step.bound->max),
-            "the loop has to be left by " + step.bound->exit, {happening.step}, instance.saga_id, saga);
-    if (graph_.event(happening.event).name == step.loop_exit()) count = 0;
-    for (const auto& inner : step.bound->resets) rounds.erase(inner);
-  }
+void Conformance::judge_hops(const Instance& instance, const std::string& saga) {
   const auto limit = hop_limits_[static_cast<std::size_t>(instance.saga)];
   std::vector<std::uint64_t> hops(instance.happened.size(), 1);
   for (std::size_t i = 0; i < instance.happened.size(); ++i) {

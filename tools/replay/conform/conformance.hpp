@@ -2,6 +2,7 @@
 
 #include "checker/graph.hpp"
 #include "history/instances.hpp"
+#include "history/standing.hpp"
 
 #include <array>
 #include <chrono>
@@ -80,17 +81,14 @@ class Conformance {
   void judge_event(const Event& event, const history::Instances::Added& added);
   void judge_order(const Event& event, const history::Instances::Added& added);
   void judge_instance(const history::Instance& instance, TimePoint now, Report& report);
-  void judge_pivot_and_undo(const history::Instance& instance, const std::string& saga);
-  void judge_loops(const history::Instance& instance, const std::string& saga);
-  void judge_repetition(const history::Instance& instance, const std::string& saga);
+  void judge_hops(const history::Instance& instance, const std::string& saga);
   void never_seen(Report& report);
 
   const Graph& graph_;
   const std::vector<checker::SagaView>& sagas_;
-  std::vector<std::uint64_t> hop_limits_;                  ///< by saga
-  std::set<std::pair<Graph::Node, Graph::Node>> decides_;  ///< pivot and what it says when it goes ahead
+  std::vector<std::uint64_t> hop_limits_;  ///< by saga
   std::set<std::string> fingerprints_;
-  std::set<std::string> resolved_;  ///< sagas that an operator has ended
+  std::map<std::string, history::State> resolved_;  ///< sagas that an operator has ended
   const history::Declared declared_;
   history::Instances instances_;
   std::uint64_t events_ = 0;

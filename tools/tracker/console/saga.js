@@ -35,6 +35,7 @@ function standsCard(part) {
       part.deadline_at && !part.ended_at && [element('dt', {}, 'Deadline'), element('dd', {}, age(part.deadline_at))],
       element('dt', {}, 'Pivot'), element('dd', {}, pivots[part.pivot]),
       part.failure && [element('dt', {}, 'Failure'), element('dd', {}, part.failure.event + ' of ' + part.failure.participant)],
+      (part.violations ?? []).map((broken) => [element('dt', {}, 'Broken rule'), element('dd', {}, code(broken.code), ' ', broken.message)]),
       element('dt', {}, 'Waits for'), element('dd', {}, part.waiting.length === 0 ? none.cloneNode(true) :
           part.waiting.map(({step, since}, index) => [index > 0 && ', ', step, ' for ', age(since)])),
       part.stuck.map((reason) => reason.message_id ? [element('dt', {}, 'Stuck message'), element('dd', {}, code(reason.message_id))] : null),

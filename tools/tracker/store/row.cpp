@@ -43,6 +43,8 @@ Json summary_of(const Standing& standing) {
   for (const auto& waited : standing.waiting)
     row["waiting"].push_back({{"step", waited.step}, {"since", to_rfc3339(waited.since)}});
   for (const auto& reason : standing.stuck) row["stuck"].push_back(stuck_json(reason));
+  for (const auto& violation : standing.violations)
+    row["violations"].push_back({{"code", violation.code}, {"message", violation.what}});
   if (standing.failure)
     row["failure"] = {{"participant", standing.failure->participant}, {"event", standing.failure->event}};
   return row;

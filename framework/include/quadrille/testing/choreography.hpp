@@ -13,6 +13,10 @@
 #include <string_view>
 #include <vector>
 
+namespace quadrille {
+class Store;
+}  // namespace quadrille
+
 /// A whole saga as a test: no server, no thread, and hours pass in milliseconds.
 namespace quadrille::testing {
 
@@ -52,11 +56,16 @@ class Choreography {
   /// A participant takes part.
   template <class Service>
   Choreography& add() {
+    detail::require_steps<Service>();
     return add(std::make_unique<Service>());
   }
   Choreography& add(std::unique_ptr<Participant> participant);
   /// Adds to what there is of a counted resource at a participant.
   Choreography& resource(const std::string& participant, std::string_view name, std::int64_t amount);
+  /// Runs a participant's SQL on Database::store(), which outlives this object. All changes roll back when it ends.
+  Choreography& tables(const std::string& participant, Store& database);
+  /// Runs a statement on those tables, with the privileges of the service.
+  std::vector<Step::Row> sql(const std::string& participant, const std::string& statement);
 
   /// A command arrives at the edge of its participant; the saga it begins or continues. It is sent again while
   /// the result of its outside call is unknown.
@@ -103,6 +112,11 @@ class Choreography {
   [[nodiscard]] std::vector<std::string> said(const std::string& saga_id);
   /// Exactly this was said in the saga, in this order.
   void expect_said(const std::string& saga_id, const std::vector<std::string>& expected);
+  /// How many events of this type all sagas have recorded.
+  template <class Event>
+  [[nodiscard]] int count() {
+    return static_cast<int>(count_events(std::string(Event::descriptor()->full_name())));
+  }
   /// What is free (total - held), and what is held, of a resource at a participant; 0 where there is none.
   [[nodiscard]] std::int64_t free(const std::string& participant, std::string_view resource);
   [[nodiscard]] std::int64_t held(const std::string& participant, std::string_view resource);
@@ -114,8 +128,11 @@ class Choreography {
  private:
   Choreography& duplicate_event(const std::string& type);
   Choreography& delay_event(const std::string& type, std::chrono::milliseconds length);
+  std::size_t count_events(const std::string& type);
 
+  friend class ExploredRun;
   struct Impl;
+  explicit Choreography(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };
 

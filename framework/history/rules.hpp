@@ -1,0 +1,100 @@
+#pragma once
+
+#include "contract/model.hpp"
+#include "core/scope.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+/// The four rules that keep a contract's promises: framework/docs/steps.md. They are a pure function of one
+/// participant's contract and of one saga's events on one aggregate.
+namespace quadrille::history {
+
+/// An event as the rules see it.
+struct Fact {
+  const contract::EventType* type = nullptr;
+  const contract::Step* step = nullptr;  ///< null if several steps emit the type, and the event has no mark
+  Scope scope{};
+  std::uint32_t mark = 0;  ///< of its own run; 0 if the run needed none, or an earlier release recorded it
+  std::string cause_id{};
+  std::uint64_t version = 0;
+  std::string payload{};  ///< only if Rules::needs_payload()
+};
+
+enum class Rule : std::uint8_t { none, first_wins, not_after_compensation, undoes_once, ends_once };
+
+/// What the rules say about one run of a step. It points into the facts.
+struct Ruling {
+  Rule forbids = Rule::none;
+  const Fact* because = nullptr;
+  const Fact* end = nullptr;  ///< of a saga that the step can end too
+  bool nothing_to_undo = false;
+  std::vector<const Fact*> to_undo{};
+  bool is_unassigned = false;  ///< an item of a fan-out undoes something, but no event is known to be this item's
+
+  /// Why it is forbidden, as a clause.
+  [[nodiscard]] std::string reason() const;
+};
+
+/// Immutable and thread-safe. The model outlives it.
+class Rules {
+ public:
+  Rules(const contract::Model& model, const contract::Participant& participant);
+
+  /// Empty for an event that no rule looks at.
+  [[nodiscard]] std::optional<Fact> fact_of(const std::string& type, std::string_view trace_context) const;
+  [[nodiscard]] bool needs_payload(const Fact& fact) const { return with_payload_.contains(fact.type); }
+  /// False if no fact can change what judge() and mark() do.
+  [[nodiscard]] bool need_facts(const contract::Step& step) const;
+
+  /// `facts` are in the order of their stream, and `scope` is that of the step's trigger.
+  [[nodiscard]] Ruling judge(const contract::Step& step, const Scope& scope, std::span<const Fact> facts) const;
+  /// Whether the event of a forbidden run turns the saga both ways. Any other one may handle a late arrival on purpose.
+  [[nodiscard]] bool contradicts(const contract::Step& step, const Ruling& ruling,
+                                 const contract::EventType& event) const;
+  /// Adds the run to the scope of its events, if later rulings have to know what it has led to.
+  void mark(const contract::Step& step, Scope& scope, std::span<const Fact> facts) const;
+
+  /// The steps that this one undoes, or its compensation, if they name their aggregate by another field.
+  [[nodiscard]] const std::vector<const contract::Step*>& distant_steps(const contract::Step& step) const {
+    return plans_.at(&step).distant;
+  }
+  /// A command outside all sagas competes with every saga of its aggregate. These are the events that win against it,
+  /// or by which it wins against this step.
+  [[nodiscard]] const std::set<const contract::EventType*>& decisions_of_any_saga(const contract::Step& step) const {
+    return plans_.at(&step).of_any_saga;
+  }
+
+ private:
+  using Types = std::set<const contract::EventType*>;
+  struct Plan {
+    std::string mark;  ///< empty if its runs need none
+    Types emits;
+    Types decisions;  ///< the events that settle its question
+    Types of_any_saga;
+    /// By a rival's timeout or an own decision: the events that open its wait again.
+    std::map<const contract::EventType*, Types> reopened_by;
+    const contract::Step* compensation = nullptr;
+    std::vector<const contract::Step*> undoes;
+    std::vector<const contract::Step*> distant;
+    std::set<std::string> ends;  ///< sagas
+  };
+  void plan_rivals(const contract::Step& step, Plan& plan) const;
+  [[nodiscard]] bool is_by(const Fact& fact, const contract::Step& step) const;
+  [[nodiscard]] bool has_led_to(const Fact& fact, const Scope& scope) const;
+  [[nodiscard]] Ruling judge_compensation(const contract::Step& step, const Scope& scope,
+                                          std::span<const Fact> facts) const;
+
+  const contract::Model& model_;
+  const contract::Participant& participant_;
+  std::map<const contract::Step*, Plan> plans_;
+  std::map<std::string, std::vector<const contract::Step*>> emitters_;  ///< of the events that the rules look at
+  Types with_payload_;
+};
+
+}  // namespace quadrille::history

@@ -1,0 +1,219 @@
+#include "testing/explored_run.hpp"
+
+#include "core/envelope.hpp"
+#include "core/short_name.hpp"
+#include "core/time_text.hpp"
+#include "runtime/steps/effect_step.hpp"
+#include "testing/call_faults.hpp"
+
+#include <algorithm>
+#include <limits>
+
+namespace quadrille::testing {
+namespace {
+
+/// The outcome of a step that refuses with this event. Null if only the step's code can fill it.
+Witness::Outcome refusal_of(const runtime::Part& part, const contract::Step& step, const contract::EventType& failure,
+                            const google::protobuf::Message& trigger) {
+  if (step.outcomes.size() != 1 || !step.outcomes.front().exclusive || step.bound ||
+      step.start == contract::Start::all_of)
+    return nullptr;
+  auto outcome = part.parse(step.output, "");
+  const auto& group = step.outcomes.front();
+  const auto& name =
+      group.fields.at(static_cast<std::size_t>(std::ranges::find(group.events, failure.name) - group.events.begin()));
+  auto& event =
+      *outcome->GetReflection()->MutableMessage(outcome.get(), outcome->GetDescriptor()->FindFieldByName(name));
+  const auto& source = detail::unwrapped(trigger);
+  for (int i = 0; i < event.GetDescriptor()->field_count(); ++i) {
+    const auto& field = *event.GetDescriptor()->field(i);
+    const auto* origin = source.GetDescriptor()->FindFieldByName(field.name());
+    if (origin != nullptr ? !detail::same_type(*origin, field)
+                          : field.name() != "reason" && field.name() != failure.key_field)
+      return nullptr;
+  }
+  detail::copy_by_name(source, event);
+  part.set_key(event, "");
+  return outcome;
+}
+
+}  // namespace
+
+/// Lets a resource run short, so that the step's own code refuses.
+class ExploredRun::RefusingStep final : public runtime::EffectStep {
+ public:
+  RefusingStep(Step& inner, ExploredRun& run, std::string name)
+      : EffectStep(inner), run_(run), name_(std::move(name)) {}
+
+  [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override {
+    return EffectStep::add(resource, delta < 0 && lacks(resource) ? -std::numeric_limits<std::int64_t>::max() : delta);
+  }
+  [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override {
+    return !lacks(resource) && EffectStep::hold(resource, amount);
+  }
+
+  bool has_asked = false;
+
+ private:
+  void perform(Effect& /*effect*/, const std::function<void()>& execute) const override { execute(); }
+  bool lacks(std::string_view resource) {
+    has_asked = true;
+    return run_.hits(name_ + " finds too little of " + std::string(resource));
+  }
+
+  ExploredRun& run_;
+  const std::string name_;
+};
+
+// With batches of one, each commit belongs to one saga.
+ExploredRun::ExploredRun(Plan plan)
+    : system(std::make_unique<Choreography::Impl>(1, World::Settings{.batch = 1})), plan_(std::move(plan)) {
+  system.impl_->director = this;
+  world().broker().decide_fates(
+      [this](const auto& consumer, const auto& message) { return fate_of(consumer, message); });
+  inject_call_faults(system, provider, [this](const std::string& request) {
+    const auto call = "call " + std::to_string(++uses_["call"]);
+    story.push_back(call + " asks the provider to '" + request + "'");
+    const auto fault =
+        std::ranges::find_if(call_faults, [&](const CallFault& one) { return hits(call + " is " + one.name); });
+    return fault == call_faults.end() ? nullptr : &*fault;
+  });
+}
+
+bool ExploredRun::hits(const std::string& fault) {
+  const bool is_planned = std::ranges::count(plan_, fault) > 0;
+  if (std::ranges::count(possible, fault) == 0) {
+    possible.push_back(fault);
+    if (is_planned) story.push_back("FAULT: " + fault);
+  }
+  return is_planned;
+}
+
+TimePoint ExploredRun::end_of(const std::string& fault, std::chrono::milliseconds wait) {
+  const auto end = world().clock().now() + wait +
+                   std::chrono::milliseconds(100) * (1 + (std::ranges::find(plan_, fault) - plan_.begin()));
+  faults_end_ = std::max<TimePoint>(faults_end_, end);
+  return end;
+}
+
+std::string ExploredRun::numbered(const std::string& name) {
+  const auto use = ++uses_[name];
+  return use == 1 ? name : name + " #" + std::to_string(use);
+}
+
+void ExploredRun::added(World::Actor& actor) {
+  const auto& declared = actor.role.part.declared();
+  for (const auto& step : declared.steps)
+    if (step.timeout)
+      timeouts_.emplace(step.timeout->after, "the " + duration_text(step.timeout->after) + " of " + step.full_name());
+  actor.role.witness.around([this, &actor](int index, const auto& trigger, Step& step, const auto& code) {
+    return run_step(actor.role, index, trigger, step, code);
+  });
+  actor.role.witness.on_run([this](const StepRun& run) { note(run); });
+  actor.on_commit = [this, &actor, totals = std::map<std::string, std::int64_t>()]() mutable {
+    const auto& participant = actor.role.part.name();
+    for (const auto& [name, quantity] : actor.store.resources())
+      changes[working_on_[participant]][{participant, name}] +=
+          quantity.total - std::exchange(totals[name], quantity.total);
+  };
+}
+
+void ExploredRun::note(const StepRun& run) {
+  std::string result;
+  for (const auto& event : run.said) result += (result.empty() ? " emits " : ", ") + short_name(event);
+  const auto line = run.participant + "." + run.step + " (" + run.key + ") handles " + short_name(run.trigger) +
+                    (run.again        ? " and does nothing"
+                     : result.empty() ? ""
+                                      : " and" + result);
+  auto& own = steps[run.participant];
+  if (!own.empty() && own.back() == line) return;  // another attempt
+  own.push_back(line);
+  story.push_back(line);
+}
+
+Witness::Outcome ExploredRun::run_step(const Role& role, int index, const google::protobuf::Message& trigger,
+                                       Step& step, const Witness::Code& code) {
+  const auto& part = role.part;
+  working_on_[part.name()] = step.saga_id();
+  if (part.orchestrates()) return code(step);
+  const auto& declared = part.declared().steps.at(static_cast<std::size_t>(index));
+  auto failures = declared.emits();
+  const auto successes =
+      std::erase_if(failures, [&](const std::string& event) { return !part.event_type(event).failure; });
+  if (failures.empty() || successes == 0 || step.admission().verdict() != detail::Admission::Verdict::run)
+    return code(step);
+  const auto round = step.round().number;
+  const auto name =
+      declared.full_name() + " (" + step.key() + (round > 1 ? ", round " + std::to_string(round) : "") + ")";
+  const auto fault = [&](const std::string& failure) { return name + " refuses with " + short_name(failure); };
+  for (const auto& failure : failures)
+    if (std::ranges::count(plan_, fault(failure)) > 0)
+      if (auto outcome = refusal_of(part, declared, part.event_type(failure), trigger); outcome && hits(fault(failure)))
+        return outcome;
+  RefusingStep refusing(step, *this, name);
+  auto outcome = code(refusing);
+  if (!refusing.has_asked || failures.size() > 1)
+    for (const auto& failure : failures)
+      if (refusal_of(part, declared, part.event_type(failure), trigger)) hits(fault(failure));
+  return outcome;
+}
+
+Fate ExploredRun::fate_of(const std::string& consumer, const Message& message) {
+  const auto participant = consumer.substr(0, consumer.find('-'));
+  if (!message.subject.starts_with("evt.")) return {};  // its copy within the participant gets the faults
+  const auto event = to_event(message);
+  auto& paused_until = system.impl_->instance(participant).paused_until;
+  auto& held_until = held_until_[{participant, event.stream}];
+  if (!world().actor(participant).role.part.started_by(event.type).empty() &&
+      seen_.emplace(participant, event.id).second) {
+    const auto gets = numbered(participant + " gets " + short_name(event.type) + " (" + event.stream.key + ")");
+    const auto offer = [&](const std::string& how, std::chrono::milliseconds wait, TimePoint& until) {
+      if (hits(gets + how)) until = std::max(until, end_of(gets + how, wait));
+    };
+    offer(" after the events of other streams", {}, held_until);
+    for (const auto& [wait, name] : timeouts_) {
+      offer(" after being away for " + name, wait, paused_until);
+      offer(" only after " + name, wait, held_until);
+    }
+  }
+  // The later events of its stream wait with it.
+  if (const auto wait = std::max(paused_until, held_until) - world().clock().now(); wait.count() > 0)
+    return {.lost = std::chrono::ceil<std::chrono::milliseconds>(wait)};
+  if (hits("every message is delivered twice")) return {.twice = doubled_.emplace(participant, event.id).second};
+  return system.impl_->way.fate(consumer, message);
+}
+
+std::string ExploredRun::send(const google::protobuf::Message& command) {
+  const auto advance_to = [this](TimePoint time) {
+    world().advance(std::chrono::ceil<std::chrono::milliseconds>(time - world().clock().now()));
+  };
+  const auto name = numbered("the command " + std::string(command.GetDescriptor()->name()));
+  for (const auto& [wait, timeout] : timeouts_)
+    if (const auto fault = name + " comes after " + timeout; !steps.empty() && hits(fault))
+      advance_to(end_of(fault, wait));
+  constexpr int max_resends = 100;
+  for (int resends = 0;; ++resends) try {
+      return world().command(command);
+    } catch (const World::Refused& refused) {
+      if (plan_.empty()) throw;
+      const auto next = world().next_moment();
+      if (refused.status != 404 || !next || resends == max_resends) {
+        story.push_back(name + " is answered with " + std::to_string(refused.status));
+        return {};
+      }
+      advance_to(*next);  // it has come before its saga waits for it
+    }
+}
+
+void ExploredRun::finish() {
+  std::chrono::milliseconds patience = std::chrono::days(1);
+  for (const auto& [wait, name] : timeouts_) patience += wait;
+  for (const auto& actor : world().actors())
+    for (const auto& saga : actor->role.part.model().sagas) patience = std::max(patience, saga.deadline);
+  faults_end_ = std::max(faults_end_, world().clock().now());
+  while (world().clock().now() < faults_end_ + patience)
+    world().advance(std::chrono::ceil<std::chrono::milliseconds>(faults_end_ + patience - world().clock().now()));
+  provider.apply_late_calls();
+}
+
+}  // namespace quadrille::testing

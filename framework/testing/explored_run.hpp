@@ -1,0 +1,54 @@
+#pragma once
+
+#include "quadrille/testing/explore.hpp"
+#include "testing/choreography_impl.hpp"
+
+namespace quadrille::testing {
+
+/// One run of a story under a plan of faults. A fault is named by its description, so that it means the same in every
+/// run. The run notes each fault that it could have had.
+class ExploredRun final : Director {
+ public:
+  using Plan = std::vector<std::string>;
+  explicit ExploredRun(Plan plan);
+
+  /// Lets time pass until the faults are over and nothing more happens, or until the sagas are overdue.
+  void finish();
+  [[nodiscard]] World& world() { return system.impl_->world; }
+
+  Plan possible;
+  std::vector<std::string> story;                         ///< faults and steps, in their order
+  std::map<std::string, std::vector<std::string>> steps;  ///< by participant
+  /// By saga, then by participant and resource: what its steps have added to the total.
+  std::map<std::string, std::map<std::pair<std::string, std::string>, std::int64_t>> changes;
+  FakeProvider provider;
+  Choreography system;
+
+ private:
+  class RefusingStep;
+  void added(World::Actor& actor) override;
+  void prepares(const std::string& participant) override { working_on_.erase(participant); }
+  std::string send(const google::protobuf::Message& command) override;
+
+  /// Whether the plan has this fault.
+  bool hits(const std::string& fault);
+  /// Faults that wait for the same time end in the order of the plan.
+  [[nodiscard]] TimePoint end_of(const std::string& fault, std::chrono::milliseconds wait);
+  /// Adds a number to the name from its second use on.
+  [[nodiscard]] std::string numbered(const std::string& name);
+  [[nodiscard]] Fate fate_of(const std::string& consumer, const Message& message);
+  [[nodiscard]] Witness::Outcome run_step(const Role& role, int index, const google::protobuf::Message& trigger,
+                                          Step& step, const Witness::Code& code);
+  void note(const StepRun& run);
+
+  const Plan plan_;
+  std::map<std::chrono::milliseconds, std::string> timeouts_;
+  std::map<std::string, int> uses_;
+  std::set<std::pair<std::string, std::string>> seen_;     ///< participant and message
+  std::set<std::pair<std::string, std::string>> doubled_;  ///< the same
+  std::map<std::pair<std::string, StreamName>, TimePoint> held_until_;
+  std::map<std::string, std::string> working_on_;  ///< by participant: the saga of its latest step
+  TimePoint faults_end_{};
+};
+
+}  // namespace quadrille::testing

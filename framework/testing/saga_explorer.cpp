@@ -1,0 +1,89 @@
+#include "testing/explored_run.hpp"
+
+#include <algorithm>
+#include <deque>
+
+namespace quadrille::testing {
+namespace {
+
+void judge_standing(const history::Standing& saga, std::vector<std::string>& problems) {
+  const auto name = "saga " + saga.saga + " (" + saga.key + ")";
+  for (const auto& violation : saga.violations)
+    problems.push_back(name + " breaks " + violation.code + ": " + violation.what);
+  // An END_STUCK event is a declared way to hand a saga to an operator.
+  if (history::is_over(saga.nominal_state) ||
+      (saga.nominal_state == history::State::stuck && saga.ended_at && saga.stuck.empty()))
+    return;
+  auto text = name + " does not end";
+  for (const auto& waited : saga.waiting) text += "; it waits for " + waited.step;
+  for (const auto& owed : saga.owed()) text += "; it lacks the compensation " + owed;
+  for (const auto& stuck : saga.stuck) text += "; " + stuck.step + " is stuck: " + stuck.error;
+  problems.push_back(text);
+}
+
+std::vector<std::string> problems_of(ExploredRun& run, const ExploreOptions& options) {
+  std::vector<std::string> problems;
+  const auto model = run.world().model();
+  const history::Declared declared(model);
+  std::map<std::string, std::vector<Event>> sagas;
+  for (auto& event : run.world().recorded()) sagas[event.saga_id].push_back(std::move(event));
+  bool awaits_operator = false;
+  for (auto& [id, events] : sagas) {
+    const auto parts = history::standings(&declared, std::move(events), TimePoint{});
+    for (const auto& part : parts) judge_standing(part, problems);
+    awaits_operator |= std::ranges::count(parts, history::State::stuck, &history::Standing::state) > 0;
+    if (std::ranges::count(parts, history::State::cancelled, &history::Standing::state) < std::ssize(parts)) continue;
+    for (const auto& [place, change] : run.changes[id])
+      if (const auto& resource = place.second;
+          change != 0 &&
+          std::ranges::none_of(options.may_change, [&](const auto& name) { return resource.starts_with(name); }))
+        problems.push_back("saga " + parts.front().saga + " (" + parts.front().key +
+                           ") is cancelled, but has changed " + resource + " of " + place.first + " by " +
+                           std::to_string(change));
+  }
+  if (!awaits_operator) {
+    for (const auto& actor : run.world().actors())
+      for (const auto& [name, quantity] : actor->store.resources())
+        if (quantity.held != 0)
+          problems.push_back(actor->role.part.name() + " still holds " + std::to_string(quantity.held) + " of " + name);
+    for (auto& violation : run.provider.violations([&](const std::string& saga) { return run.system.state(saga); }))
+      problems.push_back(std::move(violation));
+  }
+  if (options.invariant && !options.invariant(run.system)) problems.emplace_back("the invariant does not hold");
+  return problems;
+}
+
+}  // namespace
+
+Explored explore_saga(const std::function<void(Choreography&, FakeProvider&)>& story, const ExploreOptions& options) {
+  Explored explored;
+  std::set<decltype(ExploredRun::steps)> known;
+  std::deque<ExploredRun::Plan> plans(1);
+  for (; !plans.empty() && explored.runs < options.max_runs; plans.pop_front(), ++explored.runs) {
+    const auto& plan = plans.front();
+    ExploredRun run(plan);
+    std::vector<std::string> problems;
+    try {
+      story(run.system, run.provider);
+      run.finish();
+      problems = problems_of(run, options);
+    } catch (const std::exception& error) {
+      problems.emplace_back(error.what());
+    }
+    if (!problems.empty()) {
+      std::string text;
+      for (const auto& problem : problems) text += problem + "\n";
+      text += plan.empty() ? "in this story without a fault:" : "in this story:";
+      for (const auto& line : run.story) text += "\n  " + line;
+      throw std::runtime_error(text + "\n");
+    }
+    // A fault that has changed no participant's steps adds nothing to further faults.
+    if (plan.size() == options.depth || !known.insert(run.steps).second) continue;
+    for (const auto& fault : run.possible)
+      if (std::ranges::count(plan, fault) == 0) plans.emplace_back(plan).push_back(fault);
+  }
+  explored.is_complete = plans.empty();
+  return explored;
+}
+
+}  // namespace quadrille::testing
