@@ -52,8 +52,7 @@ const std::vector<RuleText>& rule_book() {
        "It waits for two events of which only one can come: the saga hangs.",
        "Join with ANY, or let both branches run."},
       {"QDR114", "a step that runs twice", "Parallel branches each trigger it: charged twice, shipped twice.",
-       "Let only one of them trigger it. Or let it choose by its state: Nothing when it has run, an event that only "
-       "records the arrival while it waits for more. (join: ALL is for participants with external: true.)"},
+       "Let only one of them trigger it, or wait for both with join: ALL. A compensation needs only null_safe: true."},
       {"QDR115", "a join that may wait forever",
        "A partial join waits without a timeout, or combines unrelated events.",
        "Join events of one key, and arm a timer or give the saga a deadline."},
@@ -86,7 +85,7 @@ const std::vector<RuleText>& rule_book() {
        "Take the failure out of its outcome, or move the step before the pivot."},
       {"QDR126", "a compensation that may overtake its step",
        "The compensation finds nothing to undo. The step then runs late, and its effect is never compensated.",
-       "Record that the compensation ran first, make the step check for that, and set null_safe: true."},
+       "Set null_safe: true. A function with the older signature (trigger, state, step) must also check its state."},
       {"QDR127", "a compensation after the pivot", "Something is undone in a saga that is going to be completed.",
        "Let the failure come before the pivot, or make the step retriable."},
       {"QDR128", "a compensation that no failure triggers",
@@ -172,6 +171,9 @@ const std::vector<RuleText>& rule_book() {
        "Nothing closes the command's wait, so it can still cause an effect after the pivot or the saga's end. Nothing "
        "undoes or settles that effect.",
        "Name the command in the `settles` of the step that decides."},
+      {"QDR168", "an observer that can get an effect before its cause",
+       "Events of different streams arrive in any order, so an UPDATE can come before its INSERT and change nothing.",
+       "Let each step insert or update only its own columns, with ON CONFLICT DO UPDATE, or observe a single stream."},
       {"QDR170", "an event without a key", "It has no stream, and therefore no ordering or version check.",
        "Mark the string field that names its aggregate with [(quadrille.v1.field).key = true]."},
       {"QDR171", "a key that changes on the way",
@@ -269,6 +271,9 @@ const std::vector<RuleText>& rule_book() {
        "Check how the emitter generates ids."},
       {"QDR213", "one event handled twice", "An effect was applied twice, or both branches of a choice were taken.",
        "Check the inbox of the participant that handled it."},
+      {"QDR214", "a step that ran against a rule",
+       "It ran after a competing step had decided, after its own compensation, or to undo something a second time.",
+       "Give its function the signature (trigger, step), unless it handles a late arrival on purpose."},
       {"QDR301", "a part of an AsyncAPI document that is not read",
        "Without a payload schema, the report lacks its fields. Without a trait, binding or server, connections can be "
        "wrong.",

@@ -1,9 +1,5 @@
 #include "checker/rules.hpp"
 
-#include <algorithm>
-#include <array>
-#include <string_view>
-
 namespace quadrille::checker {
 namespace {
 
@@ -13,20 +9,9 @@ void tell(const Context& context, const contract::Location& location, const std:
       {"QDR178", Severity::warning, location, std::move(message), std::move(hint), {}, {about}, ""});
 }
 
-/// `Reserved`, but not `Feed`.
-bool past_tense(const std::string& name) {
-  static constexpr std::array<std::string_view, 11> imperatives{
-      "Feed", "Need", "Seed", "Speed", "Proceed", "Exceed", "Embed", "Succeed", "Shed", "Bleed", "Wed"};
-  return name.ends_with("ed") && std::ranges::none_of(imperatives, [&](auto word) { return name.ends_with(word); });
-}
-
 /// QDR178: what a reader at night misses.
 void names(const Context& context, const contract::Participant& participant) {
   for (const auto& step : participant.steps) {
-    if (past_tense(step.name))
-      tell(context, step.location, step.full_name(),
-           step.full_name() + " is named in the past tense: a step is something to do, an event something done",
-           "name it by a verb, such as Reserve");
     for (const auto emitted : context.graph.next(context.graph.step_node(step)))
       if (const auto* event = context.graph.is_step(emitted) ? nullptr : &context.graph.event(emitted);
           event != nullptr && event->short_name == step.name)

@@ -74,10 +74,14 @@ void fires_twice(const Context& context, const SagaFlow& saga, Graph::Node node)
   const auto& step = graph.step(node);
   if (step.kind == v1::OBSERVER || step.null_safe || may_leave_it(graph, step) || settled_by_a_pivot(saga, node))
     return;
+  // The runtime lets a participant end a saga once.
+  if (step.passes_on && graph.model().events.at(step.output).is_end()) return;
   const auto tell = [&](Graph::Node one, Graph::Node other, const std::string& how) {
     context.add("QDR114", Severity::warning, {node, one, other}, graph.label(node) + " may run twice: " + how,
-                "let only one of them trigger it, or name the rivals in settles; or let it have a choice: Nothing when "
-                "its state shows that it has run, an event that only records the arrival while it waits for more",
+                step.kind == v1::COMPENSATION
+                    ? "set null_safe: true, so that it undoes once"
+                    : "let only one of them trigger it, or wait for both with join: ALL; if two steps decide one "
+                      "question, name one in the other's settles",
                 {}, saga.saga().name);
   };
   const auto triggers = triggers_in(saga, step);

@@ -65,10 +65,16 @@ void after_the_pivot(const Context& context, const SagaFlow& saga, Graph::Node p
       auto witness = stations(graph, way);
       witness.insert(witness.begin(), {graph.label(pivot) + " (pivot)", graph.location(pivot)});
       const bool forgiven = law.kind == v1::PIVOT && has_way_forward(saga, node);
+      // Without the mark, a refusal of the pivot looks like its success.
+      const bool is_choice = !graph.is_step(way.front()) && graph.step(pivot).emits().size() > 1;
+      const auto mark = law.kind != v1::COMPENSATION || !is_choice || can_fail(graph, pivot)
+                            ? ""
+                            : "if " + graph.label(way.front()) +
+                                  " is a refusal, mark it with `option (quadrille.v1.event).failure = true;`; ";
       context.add(law.code, forgiven ? Severity::warning : Severity::error, {node, pivot},
                   std::string(law.what) + " " + graph.label(node) + " comes after pivot " + graph.label(pivot) +
                       (forgiven ? "; each of its failures has another way forward" : ""),
-                  law.hint, std::move(witness), saga.saga().name);
+                  mark + law.hint, std::move(witness), saga.saga().name);
     }
 }
 

@@ -223,7 +223,11 @@ void order_decides_the_state(const Context& context, const SagaFlow& saga) {
           "QDR165", Severity::warning, {steps[i], steps[k]},
           graph.label(steps[i]) + " and " + graph.label(steps[k]) +
               " change one aggregate in either order, and are not declared to commute",
-          "set write: DELTA on both if they add and subtract, or name one in the other's settles if the first one wins",
+          one.timeout || other.timeout
+              ? "if " + (one.timeout ? one : other).name + " only reminds, make it an OBSERVER; then, or if the " +
+                    "first one wins, name it in the settles of " + (one.timeout ? other : one).name
+              : "set write: DELTA on both if they add and subtract, or name one in the other's settles if the first "
+                "one wins",
           {}, saga.saga().name);
     }
   }

@@ -16,7 +16,12 @@ void check_size(const Context& context) {
                   metrics.saga);
     constexpr std::size_t few = 4;  // choreography up to three simple steps: the rule of the field
     std::size_t forward = 0;
-    for (const auto kind : {v1::COMPENSATABLE, v1::PIVOT, v1::RETRIABLE}) forward += saga.steps_of(kind).size();
+    for (const auto kind : {v1::COMPENSATABLE, v1::PIVOT, v1::RETRIABLE})
+      for (const auto step : saga.steps_of(kind)) {
+        const auto& next = context.graph.next(step);
+        const bool only_records_the_end = kind == v1::RETRIABLE && next.size() == 1 && saga.saga().is_end(next.front());
+        forward += only_records_the_end || context.graph.step(step).passes_on ? 0 : 1;
+      }
     const auto& beginning = context.graph.before(start);
     const bool conducted = !beginning.empty() && context.graph.conducts(beginning.front());
     if (!conducted && forward >= few && !saga.steps_of(v1::COMPENSATION).empty())

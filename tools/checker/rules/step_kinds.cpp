@@ -1,28 +1,16 @@
 #include "checker/rules.hpp"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
-#include <string_view>
 
 namespace quadrille::checker {
 namespace {
-
-/// Words for what somebody has to take back when the saga is cancelled.
-bool sounds_like_a_change(const std::string& event) {
-  static constexpr std::array<std::string_view, 18> endings{
-      "Reserved", "Charged", "Authorized", "Captured", "Booked",     "Debited",
-      "Credited", "Shipped", "Allocated",  "Blocked",  "Deducted",   "Withdrawn",
-      "Paid",     "Granted", "Purchased",  "Locked",   "Dispatched", "Transferred"};
-  return std::ranges::any_of(endings, [&](std::string_view ending) { return event.ends_with(ending); });
-}
 
 /// QDR129: a step that is said to leave nothing, and leaves something.
 void query_that_changes(const Context& context) {
   const auto& graph = context.graph;
   for (const auto& saga : context.sagas) {
-    const auto pivots = saga.steps_of(v1::PIVOT);
     for (const auto node : saga.steps()) {
       const auto& step = graph.step(node);
       if (step.kind != v1::QUERY && step.kind != v1::OBSERVER) continue;
@@ -31,17 +19,11 @@ void query_that_changes(const Context& context) {
         why = "takes the hold " + step.holds.front();
       else if (step.write != v1::WRITE_UNSPECIFIED)
         why = "declares how it writes";
-      else if (step.start != contract::Start::timer &&
-               std::ranges::any_of(pivots, [&](Graph::Node pivot) { return saga.reaches(node, pivot); }))
-        for (const auto& emitted : step.emits())
-          if (const auto& event = graph.model().events.at(emitted);
-              !event.failure && sounds_like_a_change(event.short_name))
-            why = "emits " + event.short_name + " before the pivot";
       if (why.empty()) continue;
       context.add(
           "QDR129", Severity::warning, {node},
           graph.label(node) + " is " + v1::StepKind_Name(step.kind) + ", which leaves nothing to undo, but " + why,
-          "make it COMPENSATABLE with a compensation, or rename the event if nothing was changed", {},
+          "make it COMPENSATABLE with a compensation, or remove that option if it changes nothing", {},
           saga.saga().name);
     }
   }
@@ -81,11 +63,40 @@ void steps_of_one_name(const Context& context) {
   }
 }
 
+/// QDR168: a read model of several streams.
+void observer_of_several_streams(const Context& context) {
+  const auto& graph = context.graph;
+  for (const auto& participant : graph.model().participants) {
+    std::vector<std::pair<Graph::Node, Graph::Node>> observed;  // step and event
+    for (const auto& step : participant.steps)
+      if (step.kind == v1::OBSERVER && step.start != contract::Start::all_of && step.emits().empty() &&
+          !participant.external)
+        for (const auto& name : step.triggers) observed.emplace_back(graph.step_node(step), graph.event_node(name));
+    if (observed.size() < 2) continue;
+    for (const auto& cause : observed) {
+      const auto effect = std::ranges::find_if(observed, [&](const auto& other) {
+        return graph.event(other.second).context != graph.event(cause.second).context &&
+               std::ranges::any_of(context.sagas, [&](const SagaFlow& saga) {
+                 return !saga.outside(cause.second) && !saga.outside(other.second) &&
+                        saga.reaches(cause.second, other.second);
+               });
+      });
+      if (effect == observed.end()) continue;
+      context.add("QDR168", Severity::note, {effect->first, cause.first},
+                  participant.name + " can get " + graph.label(effect->second) + " before its cause " +
+                      graph.label(cause.second) + ", because they are in different streams",
+                  "if both write one row, let each set only its own columns, with INSERT ... ON CONFLICT DO UPDATE");
+      break;
+    }
+  }
+}
+
 }  // namespace
 
 void check_step_kinds(const Context& context) {
   steps_of_one_name(context);
   query_that_changes(context);
+  observer_of_several_streams(context);
   outside_call_without_a_key(context);
 }
 
