@@ -1,6 +1,6 @@
 # The examples of framework/docs/patterns.md.
 quadrille_contract(manual_contracts
-  PROTOS booking.proto cart.proto holiday.proto invoice.proto lending.proto
+  PROTOS board.proto booking.proto cart.proto holiday.proto invoice.proto lending.proto
          offer.proto transfer.proto)
 target_include_directories(manual_contracts INTERFACE ${PROJECT_SOURCE_DIR}/services)
 

@@ -10,19 +10,19 @@
 namespace booking {
 
 struct Hall : HallSteps<> {
-  HoldResult hold(const BookingRequested& booking, const State&, Step& step) override {
+  HoldResult hold(const BookingRequested& booking, Step& step) override {
     if (booking.seats() > 0 && step.hold("seats", booking.seats())) return SeatsHeld{};
     return SoldOut{};
   }
-  SeatsSold sell(const Paid&, const State&, Step& step) override {
+  SeatsSold sell(const Paid&, Step& step) override {
     step.settle("seats");
     return {};
   }
-  SeatsFreed free(const PaymentExpired&, const State&, Step& step) override {
+  SeatsFreed free(const PaymentExpired&, Step& step) override {
     step.release("seats");
     return {};
   }
-  WatchResult watch(const quadrille::v1::Timer&, const State&, Step&) override { return {}; }
+  void watch(const quadrille::v1::Timer&, Step&) override {}
 };
 
 /// Compares the header X-Token with a secret that the provider also has.

@@ -5,12 +5,12 @@
 namespace invoice {
 
 struct Invoices : InvoicesSteps<> {
-  ChargeResult charge(const Due&, const State& state, Step& step) override {
+  ChargeResult charge(const Due&, Step& step, const State& state) override {
     const auto& issued = state.last<Issued>();
-    if (step.add("balance/" + issued.account(), -std::int64_t{issued.cents()})) return Paid{};
+    if (step.take("balance/" + issued.account(), issued.cents())) return Paid{};
     return Declined{};
   }
-  PauseResult pause(const Declined&, const State&, Step& step) override {
+  PauseResult pause(const Declined&, Step& step) override {
     if (step.round().last) return Abandoned{};
     return Paused{};
   }

@@ -12,11 +12,11 @@ Event costing(std::uint64_t cents) {
 }
 
 struct Quotes : QuotesSteps<> {
-  FlightFound find_flight(const Asked&, const State&, Step&) override { return costing<FlightFound>(30000); }
-  HotelFound find_hotel(const Asked& trip, const State&, Step&) override {
+  FlightFound find_flight(const Asked&, Step&) override { return costing<FlightFound>(30000); }
+  HotelFound find_hotel(const Asked& trip, Step&) override {
     return costing<HotelFound>(std::uint64_t{8000} * trip.nights());
   }
-  Quoted quote(const Offers& offers, const State&, Step&) override {
+  Quoted quote(const Offers& offers, Step&) override {
     return costing<Quoted>(offers.flight().cents() + offers.hotel().cents());
   }
 };

@@ -36,15 +36,15 @@ struct Account {
 };
 
 struct Accounts : AccountsSteps<Account> {
-  AccountOpened open(const OpenAccount& command, const Account& account, Step& step) override {
+  AccountOpened open(const OpenAccount& command, Step& step, const Account& account) override {
     if (account.is_open) return step.already_recorded();
     return from<AccountOpened>(command);
   }
-  DebitResult debit(const TransferRequested& transfer, const Account& source, Step&) override {
+  DebitResult debit(const TransferRequested& transfer, Step&, const Account& source) override {
     if (source.cents < transfer.cents()) return from<DebitRefused>(transfer);
     return from<Debited>(transfer);
   }
-  CreditResult credit(const Debited& transfer, const Account& target, Step&) override {
+  CreditResult credit(const Debited& transfer, Step&, const Account& target) override {
     if (!target.is_open) return from<CreditRefused>(transfer);
     return from<Credited>(transfer);
   }

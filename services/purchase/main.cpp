@@ -1,5 +1,5 @@
 #include "steps.hpp"
 
-int main(int argc, char** argv) {
-  return quadrille::run<purchase::Order, purchase::Payment, purchase::Shipping>(argc, argv);
-}
+using namespace purchase;
+
+int main(int argc, char** argv) { return quadrille::run<Order, Payment, Shipping>(argc, argv); }

@@ -1,7 +1,7 @@
 #include "steps.hpp"
 
 #include "quadrille/testing.hpp"
-#include "quadrille/testing/choreography.hpp"
+#include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
 
 #include <gtest/gtest.h>
@@ -54,6 +54,20 @@ TEST_F(PurchaseSaga, TimesOutWhilePaymentIsDown) {
   system.advance(16min).back("payment").advance(1min);
   system.expect_state(saga, SagaState::cancelled);
   EXPECT_EQ(system.free("payment", "balance/ada"), 500);
+}
+
+TEST(Purchase, SurvivesEveryFault) {
+  const auto story = [](Choreography& system) {
+    system.add<Order>().add<Payment>().add<Shipping>();
+    system.resource("payment", "balance/ada", 500).resource("shipping", "stock/book", 5);
+    system.when(message<PlaceOrder>("order_id: '1' account: 'ada' cents: 349 item: 'book'"));
+  };
+  const auto pays_for_each_parcel = [](Choreography& system) {
+    const auto parcels = system.count<ParcelShipped>();
+    return system.free("payment", "balance/ada") == 500 - 349 * parcels &&
+           system.free("shipping", "stock/book") == 5 - parcels;
+  };
+  explore_saga(story, {.invariant = pays_for_each_parcel});
 }
 
 }  // namespace

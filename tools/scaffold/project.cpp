@@ -2,6 +2,7 @@
 
 #include "scaffold/short_contract.hpp"
 #include "scaffold/short_project.hpp"
+#include "scaffold/story.hpp"
 #include "scaffold/words.hpp"
 #include "support/data/data_folder.hpp"
 
@@ -134,6 +135,11 @@ void Project::add_participant(Edits& edits, const std::string& participant) cons
   else
     fill(edits, "participant",
          {{"project", name_}, {"participant", participant}, {"Participant", camel_case(participant)}});
+  if (form_ == Form::long_form &&
+      add_to_story(edits, long_story_file,
+                   "system.add<" + participant + "::" + camel_case(participant) + "Service>();", false))
+    edits.insert_sorted(long_story_file, "#include \"",
+                        "#include \"" + participant + "/" + participant + "_service.hpp\"");
   add_containers(edits, participant);
 }
 
@@ -157,7 +163,10 @@ void Project::add_example(Edits& edits) const {
   for (const auto& part : parts)
     for (const auto& entry : fs::recursive_directory_iterator(example / part)) {
       const auto path = entry.path().lexically_relative(example);
-      if (entry.is_regular_file()) edits.create(renamed(path.string()), renamed(originals.text(path)));
+      if (path == long_story_file)
+        edits.set(path, renamed(originals.text(path)));
+      else if (entry.is_regular_file())
+        edits.create(renamed(path.string()), renamed(originals.text(path)));
     }
   for (const auto* participant : example_participants) add_containers(edits, participant);
 }

@@ -75,7 +75,11 @@ bool ShortContract::has_message(const std::string& name) const {
   return declaration(text(), "message", name).has_value();
 }
 
-bool ShortContract::is_shared() const { return !first_match(service().text, R"(\bshared\s*[:=]\s*(true))").empty(); }
+bool ShortContract::starts_saga(const std::vector<std::string>& events) const {
+  return std::ranges::any_of(events, [this](const std::string& event) {
+    return !first_match(text(), R"((started_by\s*:\s*(\[[^\]]*)?")" + event + "\")").empty();
+  });
+}
 
 std::string ShortContract::saga_key() const { return saga_key_in(text()); }
 

@@ -27,8 +27,7 @@ class ShortContract {
   [[nodiscard]] Block service() const;
   [[nodiscard]] bool has_step(const std::string& name) const;
   [[nodiscard]] bool has_message(const std::string& name) const;
-  /// Many sagas use one shared aggregate, so an earlier event does not mean that a step has decided for this saga.
-  [[nodiscard]] bool is_shared() const;
+  [[nodiscard]] bool starts_saga(const std::vector<std::string>& events) const;
   [[nodiscard]] std::string saga_key() const;
   [[nodiscard]] std::string key_of(const std::string& message) const;
 

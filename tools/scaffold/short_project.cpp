@@ -1,6 +1,7 @@
 #include "scaffold/short_project.hpp"
 
 #include "scaffold/short_contract.hpp"
+#include "scaffold/story.hpp"
 #include "scaffold/words.hpp"
 
 #include <stdexcept>
@@ -58,21 +59,23 @@ class StepWriter {
     if (contract_.has_step(step_.name)) throw std::runtime_error(file + " declares step " + step_.name + " already");
     declare_input();
     declare_events();
-    if (events_.size() > 1) contract_.add_message(step_.name + "Outcome", one_of("result", events_));
-    const auto output = events_.empty()      ? "quadrille.v1.Nothing"
-                        : events_.size() > 1 ? step_.name + "Outcome"
-                                             : events_[0];
+    const bool has_outcome = events_.size() > 1 && !uses_or_fails();
+    if (has_outcome) contract_.add_message(step_.name + "Outcome", one_of("result", events_));
+    const auto output = events_.empty() ? "quadrille.v1.Nothing" : has_outcome ? step_.name + "Outcome" : events_[0];
+    auto option = option_of(step_);
+    if (uses_or_fails())
+      for (const auto& failure : step_.failures) option += ", or_fails: \"" + failure + "\"";
     contract_.add_rpc("  rpc " + step_.name + "(" + (step_.armed_by.empty() ? input_ : "quadrille.v1.Timer") +
-                      ") returns (" + output + ") {\n    option (quadrille.v1.step) = { " + option_of(step_) +
-                      " };\n  }\n");
+                      ") returns (" + output + ") {\n    option (quadrille.v1.step) = { " + option + " };\n  }\n");
     for (const auto& event : events_) add_apply(edits_, contract_, event);
     const auto code = implementation(edits_, contract_);
-    const bool once = !events_.empty() && !contract_.is_shared() && state_of(code).empty();
-    write_function(code, once);
-    if (edits_.exists(tests_file)) write_test(code.name, once);
+    write_function(code);
+    if (edits_.exists(tests_file)) write_test(code.name);
   }
 
  private:
+  [[nodiscard]] bool uses_or_fails() const { return step_.says.size() == 1; }
+
   void declare_input() {
     for (const auto& text : step_.on) {
       const auto dot = text.find('.');
@@ -99,7 +102,7 @@ class StepWriter {
         contract_.add_event({.participant = step_.participant,
                              .name = name,
                              .key = step_.key,
-                             .failure = failure,
+                             .failure = failure && !uses_or_fails(),
                              .is_public = step_.is_public});
       if (!failure) contract_.add_role(name, step_.starts, v1::SagaRole::START);
       if (!failure) contract_.add_role(name, step_.completes, v1::SagaRole::END_DONE);
@@ -107,31 +110,32 @@ class StepWriter {
     }
   }
 
-  void write_function(const Block& code, bool once) {
-    const std::string unused = once ? "" : "[[maybe_unused]] ";
+  void write_function(const Block& code) {
     std::string text = code.text.find(';') == std::string::npos ? "" : "\n";
     if (code.text.starts_with("class")) text += " public:\n";
-    text += "  " + step_.name + "Result " + contract::step_function(step_.name) + "(" +
-            (events_.empty() ? unused : "") + "const " + input_ + "& trigger, " + unused + "const State& state, " +
-            unused + "Step& step) override {\n";
-    if (once) text += "    if (state.has<" + listed(events_) + ">()) return step.already_recorded();\n";
+    text += "  " + (events_.empty() ? "void " : step_.name + "Result ") + contract::step_function(step_.name) +
+            (events_.empty() ? "([[maybe_unused]] const " : "(const ") + input_ +
+            "& trigger, [[maybe_unused]] Step& step) override {\n";
     if (events_.empty())
-      text += "    return {};  // first write to your tables with step.sql()\n";
+      text += "    // Write to your tables with step.query().\n";
     else
-      text += "    return from<" + events_[0] + ">(trigger);" +
+      text += "    return quadrille::from<" + events_[0] + ">(trigger);" +
               (events_.size() > 1 ? "  // or " + listed({events_.begin() + 1, events_.end()}) : "") + "\n";
     edits_.set(code_file, with_last_lines(edits_.text(code_file), code, text + "  }\n"));
   }
 
-  void write_test(const std::string& type, bool once) {
+  void write_test(const std::string& type) {
     const auto when = triggers_.empty() ? "  scenario.when_timer(\"" + step_.name + "\", \"1\")"
                                         : "  scenario.when(message<" + triggers_[0] + ">(\"" +
                                               contract_.key_of(triggers_[0]) + ": '1'\"))";
-    const auto name = events_.empty() ? "EmitsNothing" : "Emits" + events_[0] + (once ? "Once" : "");
+    const auto name = events_.empty() ? "EmitsNothing" : "Emits" + events_[0];
     edits_.insert_before(tests_file, "}  // namespace",
                          "TEST(" + type + ", " + step_.name + name + ") {\n  Scenario<" + type + "> scenario;\n" +
-                             when + ".then_among(" + (events_.empty() ? "" : events_[0] + "()") + ");\n" +
-                             (once ? when + ".then();  // a duplicate emits nothing\n" : "") + "}\n\n");
+                             when + ".then_among(" + (events_.empty() ? "" : events_[0] + "()") + ");\n}\n\n");
+    if (!step_.command.empty() && contract_.starts_saga(events_))
+      add_to_story(edits_, tests_file,
+                   "system.when(message<" + step_.command + ">(\"" + contract_.key_of(step_.command) + ": '1'\"));",
+                   true);
   }
 
   Edits& edits_;
@@ -156,6 +160,7 @@ void add_participant(Edits& edits, const Project& project, const std::string& pa
   const auto scope = contract::cpp_scope(first_match(without_comments(contract.text()), R"(\bpackage\s+([\w.]+))"));
   edits.insert_before(code_file, "}  // namespace " + scope,
                       "struct " + type + " : " + type + (type.ends_with("Steps") ? "" : "Steps") + "<> {\n};\n\n");
+  add_to_story(edits, tests_file, "system.add<" + type + ">();", false);
   const auto qualified = scope + "::" + type;
   if (!edits.exists(main_file))
     return edits.create(

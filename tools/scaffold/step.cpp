@@ -2,6 +2,7 @@
 
 #include "contract/cpp_names.hpp"
 #include "scaffold/short_project.hpp"
+#include "scaffold/story.hpp"
 #include "scaffold/words.hpp"
 
 #include <regex>
@@ -163,46 +164,26 @@ void edit_contract(Edits& edits, const Plan& plan) {
                                    ") {\n    option (quadrille.v1.step) = { " + option_of(step) + " };\n  }\n");
 }
 
-/// Many sagas use one shared aggregate, so an earlier event does not mean that the step has decided for this saga.
-bool has_shared_aggregate(Edits& edits, const Plan& plan) {
-  return std::regex_search(edits.text(plan.project.events_file(plan.step.participant)),
-                           std::regex(R"(\bshared\s*[:=]\s*true)"));
-}
-
 void edit_service(Edits& edits, const Plan& plan) {
   const auto& step = plan.step;
   const auto function = contract::step_function(step.name);
-  const auto arguments = "const " + plan.input_cpp + "& trigger, const " + plan.type() + "& " + step.participant +
-                         ", quadrille::Step& step)";
+  const auto result = plan.outcomes.empty() ? "void" : "v1::" + plan.outcome();
+  const auto trigger = "const " + plan.input_cpp + "& trigger, ";
   edits.insert_at_end_of_block(Project::service_file(step.participant, "_service.hpp"),
                                "class " + plan.type() + "Service",
-                               "  v1::" + plan.outcome() + " " + function + "(" + arguments + " override;\n");
-  const auto end = "}  // namespace " + plan.project.name() + "::" + step.participant;
-  const auto head = "v1::" + plan.outcome() + " " + plan.type() + "Service::" + function + "(\n    ";
-  if (plan.outcomes.empty()) {
-    edits.insert_before(
-        Project::service_file(step.participant, "_service.cpp"), end,
-        head + "[[maybe_unused]] const " + plan.input_cpp + "& trigger, const " + plan.type() +
-            "&,\n    [[maybe_unused]] quadrille::Step& step) {\n  // Write to your tables with step.sql(), in the "
-            "transaction that handles the event.\n  v1::" +
-            plan.outcome() + " outcome;\n  outcome.mutable_nothing();\n  return outcome;\n}\n\n");
-    return;
-  }
-  std::string said;
+                               "  " + result + " " + function + "(" + trigger + "quadrille::Step& step) override;\n");
   std::string others;
-  const auto& state = edits.text(Project::service_file(step.participant, ".hpp"));
-  for (const auto& event : plan.outcomes) {
-    if (state.find("bool " + snake_case(event) + " ") != std::string::npos)
-      said += (said.empty() ? "" : " || ") + step.participant + "." + snake_case(event);
+  for (const auto& event : plan.outcomes)
     if (event != plan.outcomes.front())
       others += (others.empty() ? "  // or mutable_" : ", mutable_") + snake_case(event) + "()";
-  }
-  if (said.empty()) said = "false /* replace with a test of the state: has this step decided before? */";
-  const auto guard = has_shared_aggregate(edits, plan) ? "" : "  if (" + said + ") return step.already_recorded();\n";
-  edits.insert_before(Project::service_file(step.participant, "_service.cpp"), end,
-                      head + "[[maybe_unused]] " + arguments + " {\n" + guard + "  v1::" + plan.outcome() +
-                          " outcome;\n  outcome.mutable_" + snake_case(plan.outcomes.front()) + "();" + others +
-                          "\n  return outcome;\n}\n\n");
+  const auto body = plan.outcomes.empty()
+                        ? "  // Write to your tables with step.sql(), in the transaction that handles the event.\n"
+                        : "  " + result + " outcome;\n  outcome.mutable_" + snake_case(plan.outcomes.front()) + "();" +
+                              others + "\n  return outcome;\n";
+  edits.insert_before(Project::service_file(step.participant, "_service.cpp"),
+                      "}  // namespace " + plan.project.name() + "::" + step.participant,
+                      result + " " + plan.type() + "Service::" + function + "(\n    [[maybe_unused]] " + trigger +
+                          "[[maybe_unused]] quadrille::Step& step) {\n" + body + "}\n\n");
 }
 
 /// The first command of a participant comes with a view of what has become of it.
@@ -242,15 +223,17 @@ void edit_test(Edits& edits, const Plan& plan) {
     when = "when(trigger)";
   }
   const bool silent = plan.outcomes.empty();
-  const bool once = !has_shared_aggregate(edits, plan);
   const auto expected = silent ? ".then_among();  // other steps with this trigger may emit events\n"
-                               : ".then_among(v1::" + plan.outcomes.front() + "());\n" +
-                                     (once ? "  scenario." + when + ".then();  // a duplicate emits nothing\n" : "");
+                               : ".then_among(v1::" + plan.outcomes.front() + "());\n";
   edits.insert_before(Project::service_file(step.participant, "_test.cpp"), "}  // namespace",
                       "TEST(" + plan.type() + "Service, " + step.name +
-                          (silent ? "EmitsNothing" : "Emits" + plan.outcomes.front() + (once ? "Once" : "")) + ") {\n" +
+                          (silent ? "EmitsNothing" : "Emits" + plan.outcomes.front()) + ") {\n" +
                           trigger + "  Scenario<" + plan.type() + "Service> scenario;\n  scenario." + when + expected +
                           "}\n\n");
+  if (!step.command.empty())
+    add_to_story(edits, long_story_file,
+                 "system.when(message<" + step.participant + "::" + plan.input_cpp + ">(\"" + step.key + ": '1'\"));",
+                 true);
 }
 
 }  // namespace

@@ -11,8 +11,7 @@ using recipes::post;
 struct CardService final : v1::PaymentSteps<Payment> {
   std::string url;  ///< of the provider
 
-  v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, const Payment& payment, Step& step) override {
-    if (payment.decided()) return step.already_recorded();
+  v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, Step& step) override {
     const httplib::Params form{{"account", order.account()}, {"cents", std::to_string(order.cents())}};
     const auto call = [&](const std::string& key) { return post(url, "/charges", key, form, 402).status != 402; };
     v1::ChargeOutcome outcome;

@@ -8,7 +8,7 @@
 #include "patterns/offer.hpp"
 #include "patterns/transfer.hpp"
 #include "quadrille/testing.hpp"
-#include "quadrille/testing/choreography.hpp"
+#include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
 
 #include <gmock/gmock.h>
@@ -26,6 +26,37 @@ TEST(ManualExamples, HaveNoFinding) {
   const auto answer = quadrille::docs::shell("for file in services/patterns/*.proto; do quadrille check $file; done");
   EXPECT_EQ(answer.exit_code, 0);
   EXPECT_THAT(answer.output, testing::Not(testing::ContainsRegex("(warning|error) QDR")));
+}
+
+TEST(ManualExamples, SurviveEveryFault) {
+  const std::function<void(Choreography&)> stories[]{
+      [](Choreography& system) {
+        system.add<booking::Hall>().add<booking::Checkout>().resource("hall", "seats", 5);
+        system.when(message<booking::RequestBooking>("booking_id: '1' seats: 2"));
+        system.when(message<booking::ConfirmPayment>("booking_id: '1'"));
+      },
+      [](Choreography& system) {
+        system.add<cart::Carts>().add<cart::Stock>().resource("stock", "pen", 2).resource("stock", "ink", 1);
+        system.when(message<cart::PlaceCart>("cart_id: '1' skus: ['pen', 'ink', 'pen']"));
+      },
+      [](Choreography& system) {
+        system.add<holiday::Agency>().add<holiday::Hotel>().add<holiday::Airline>();
+        system.resource("hotel", "Oslo", 1).resource("airline", "Oslo", 1);
+        system.when(message<holiday::BookTrip>("trip_id: '1' city: 'Oslo'"));
+      },
+      [](Choreography& system) {
+        system.add<invoice::Invoices>().resource("invoices", "balance/ada", 5);
+        system.when(message<invoice::IssueInvoice>("invoice_id: '1' account: 'ada' cents: 3"));
+      }};
+  for (const auto& story : stories) EXPECT_GT(quadrille::testing::explore_saga(story, {.depth = 1}).runs, 3U);
+}
+
+TEST(ManualExamples, AReminderLeavesTheWaitOpen) {
+  Choreography library;
+  library.add<lending::Loans>();
+  const auto saga = library.when(message<lending::LendBook>("loan_id: '1'"));
+  library.advance(61min).when(message<lending::ReturnBook>("loan_id: '1'"));
+  library.expect_said(saga, {"loans.Lent", "loans.Reminded", "loans.Returned"});
 }
 
 TEST(ManualExamples, TransferIsRefundedWhenTheTargetIsUnknown) {

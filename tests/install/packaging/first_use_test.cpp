@@ -49,7 +49,7 @@ TEST_F(FirstUse, ExampleTakesTheProjectNameAndHasNoFinding) {
   EXPECT_THAT(output, testing::HasSubstr("choose another name"));
 }
 
-TEST_F(FirstUse, ScaffoldingGuardsAStepUnlessItsAggregateIsShared) {
+TEST_F(FirstUse, ScaffoldingWritesNoGuardAndExploresEachParticipant) {
   bash(R"sh(
     for form in '' --long; do
       rm -rf bank && quadrille new project bank $form && cd bank
@@ -59,8 +59,9 @@ TEST_F(FirstUse, ScaffoldingGuardsAStepUnlessItsAggregateIsShared) {
               s/context: "account"/&, shared: true/' $(find contracts -name '*.proto')
       quadrille new step account.Debit --on desk.DeskOpened --emits Debited --key account_id
       grep -riE 'debited' services
-      grep -riE 'desk_?opened.*already_recorded' services
-      if grep -riE 'debited.*already_recorded|DebitedOnce' services; then false; fi
+      grep -rE 'system.add<.*Account' services
+      grep -rE 'system.when.*OpenDesk' services
+      if grep -r already_recorded services; then false; fi
       cd ..
     done)sh");
 }

@@ -234,7 +234,7 @@ TEST_F(Installed, BeginsAProjectWhoseTestsPassAndRefusesToGarbleOne) {
   EXPECT_EQ(made.exit_code, 0) << made.output;
   EXPECT_THAT(made.output, HasSubstr("0 errors, 0 warnings"));
   EXPECT_THAT(made.output, HasSubstr("100% tests passed"));
-  EXPECT_THAT(made.output, HasSubstr("oven_test.cpp: 6 tests"));
+  EXPECT_THAT(made.output, HasSubstr("oven_test.cpp: 1 test"));
   EXPECT_THAT(made.output, HasSubstr("Every branch is covered or has a test skeleton."));
   EXPECT_THAT(made.output, testing::ContainsRegex("oven.Open emits OvenOpened +success +[1-9]"));
   EXPECT_THAT(made.output, testing::ContainsRegex("oven.Watch emits OvenLost +failure +no test"));

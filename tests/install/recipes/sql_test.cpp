@@ -1,10 +1,13 @@
 // The table recipe, on the PostgreSQL server of the test kit.
+#include "patterns/board.hpp"
 #include "patterns/webshop/office_service.hpp"
 #include "quadrille/testing/database.hpp"
+#include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
 #include "support/places.hpp"
 
 #include <gmock/gmock.h>
+#include <google/protobuf/timestamp.pb.h>
 
 namespace recipes {
 namespace {
@@ -57,3 +60,57 @@ TEST(TestKit, NamesAMissingFolderAndInvalidText) {
 
 }  // namespace
 }  // namespace recipes
+
+namespace board {
+namespace {
+
+using namespace quadrille::testing;
+
+template <class Board>
+void explore_board() {
+  std::filesystem::current_path(quadrille::root() / "services/patterns");
+  Database database("migrations/board");
+  const auto story = [&](Choreography& system) {
+    system.add<OrdersSteps<>>().add<WarehouseSteps<>>().add<Board>();
+    system.tables("board", database.store());
+    system.when(message<PlaceOrder>("order_id: '1' item: 'book'"));
+  };
+  const auto row_is_right = [](Choreography& system) {
+    return system.sql("board", "SELECT FROM orders WHERE item = 'book' AND shipped").size() == 1;
+  };
+  explore_saga(story, {.invariant = row_is_right});
+}
+
+TEST(ReadModel, IsRightInAnyOrderUnlikeAPlainUpdate) {
+  struct Plain : Board {
+    void note_shipped(const Shipped& order, Step& step) override {
+      step.query("UPDATE orders SET shipped = true WHERE id = $1", order.order_id());
+    }
+  };
+  explore_board<Board>();
+  EXPECT_THAT(explore_board<Plain>, recipes::fails_with("board gets Placed (1) after the events of other streams"));
+}
+
+TEST(ReadModel, TimestampsKeepTheirValueInEveryZone) {
+  using google::protobuf::Timestamp;
+  struct Clock : Board {
+    void note_placed(const Placed&, Step& step) override {
+      for (const auto* zone : {"UTC", "Asia/Kolkata", "America/St_Johns"})
+        for (const auto* text : {"seconds: 1800000000 nanos: 120000", "seconds: -3000000001", "nanos: 500000000"}) {
+          const auto time = message<Timestamp>(text);
+          step.query("SELECT set_config('TimeZone', $1, true)", zone);
+          const auto [read, seconds] =
+              step.query<Timestamp, std::int64_t>("SELECT $1::timestamptz, floor(extract(epoch FROM $1::timestamptz))",
+                                                  time)
+                  .at(0);
+          EXPECT_EQ(read.SerializeAsString(), time.SerializeAsString()) << zone << " " << text;
+          EXPECT_EQ(seconds, time.seconds());
+        }
+    }
+  };
+  Database database(quadrille::root() / "services/patterns/migrations/board");
+  Scenario<Clock>(database.store()).when(message<Placed>("order_id: '1'"));
+}
+
+}  // namespace
+}  // namespace board

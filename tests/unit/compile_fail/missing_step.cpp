@@ -1,5 +1,6 @@
 // A participant without one of its steps.
 #include "payment/payment.hpp"
+#include "quadrille/run.hpp"
 #include "shop/payment/v1/payment.quadrille.hpp"
 
 namespace shop::payment {
@@ -14,6 +15,6 @@ class Incomplete final : public v1::PaymentSteps<Payment> {
   }
 };
 
-Incomplete incomplete;
+const int incomplete = quadrille::run<Incomplete>(0, nullptr);
 
 }  // namespace shop::payment

@@ -9,10 +9,10 @@ PaymentSteps<>::ChargeResult undeclared() { return ParcelShipped(); }
 bool foreign(const PaymentSteps<>::State& state) { return state.has<OrderPlaced>(); }
 
 struct Order : OrderSteps<> {
-  OrderCompleted complete(const ParcelShipped&, const State&, Step&) override { return {}; }
+  OrderCompleted complete(const ParcelShipped&, Step&) override { return {}; }
 };
 
 struct Shipping : ShippingSteps<> {};
-Shipping incomplete;
+const int incomplete = quadrille::run<Shipping>(0, nullptr);
 
 }  // namespace purchase

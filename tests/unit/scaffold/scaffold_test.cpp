@@ -45,18 +45,16 @@ TEST(NewStep, CancelsASagaByItsNoWhereItHasOne) {
               HasSubstr(event("Refused", "{ role: { saga: \"booking\", role: END_UNDONE } }")));
 }
 
-TEST(NewStep, GuardsAgainstRepetitionUnlessTheAggregateIsShared) {
-  for (const bool shared : {false, true}) {
-    const embedded::TemporaryFolder folder;
-    const auto project = Project::make(folder.path(), "cinema", Form::long_form, {});
-    Edits edits(project.root());
-    project.add_participant(edits, "hall");
-    if (shared) edits.replace(project.events_file("hall"), "context:", "shared: true, context:");
-    static_cast<void>(edits.write());
-    add_step(edits, project, {.participant = "hall", .name = "Seat", .command = "Ask", .says = {"Taken"}, .key = "id"});
-    EXPECT_EQ(edits.text(Project::service_file("hall", "_service.cpp")).find("already_recorded") == std::string::npos,
-              shared);
-  }
+TEST(NewStep, HasNoGuardAndJoinsTheExploration) {
+  const embedded::TemporaryFolder folder;
+  const auto project = Project::make(folder.path(), "cinema", Form::long_form, {});
+  Edits edits(project.root());
+  project.add_participant(edits, "hall");
+  static_cast<void>(edits.write());
+  add_step(edits, project, {.participant = "hall", .name = "Seat", .command = "Ask", .says = {"Taken"}, .key = "id"});
+  EXPECT_EQ(edits.text(Project::service_file("hall", "_service.cpp")).find("already_recorded"), std::string::npos);
+  EXPECT_THAT(edits.text("services/saga_test.cpp"),
+              HasSubstr("system.add<hall::HallService>();\n    system.when(message<hall::v1::Ask>("));
 }
 
 TEST(NewParticipant, IsNotCalledWhatCannotBeBuilt) {

@@ -13,25 +13,19 @@ struct Provider {
 struct CardPayment : PaymentSteps<> {
   Provider provider;
 
-  ChargeResult charge(const OrderPlaced& order, const State& payment, Step& step) override {
-    if (!payment.empty()) return step.already_recorded();
+  ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto request = "charge " + std::to_string(order.cents()) + " for order " + order.order_id();
     const auto call = [&](const std::string& key) { return provider.charge(key, request, order.cents()); };
-    if (step.outside(request, call)) return from<PaymentCharged>(order);
-    return because<PaymentDeclined>("card declined");
+    if (step.outside(request, call)) return quadrille::from<PaymentCharged>(order);
+    return step.refuse<PaymentDeclined>("card declined");
   }
 
-  PaymentRefunded refund(const ShipmentRefused& refused, const State& payment, Step& step) override {
-    if (payment.has<PaymentRefunded>()) return step.already_recorded();
+  PaymentRefunded refund(const PaymentCharged& charged, Step& step, const ShipmentRefused& refused) override {
     for (const auto& charge : step.calls("Charge")) {
       if (charge.answer_as<bool>() == false) continue;  // declined, so there is nothing to cancel
-      const auto call = [&](const std::string& key) {
-        provider.cancel(key, charge.key);
-        return true;
-      };
-      static_cast<void>(step.outside("cancel " + charge.key, call));
+      step.outside("cancel " + charge.key, [&](const std::string& key) { provider.cancel(key, charge.key); });
     }
-    return from<PaymentRefunded>(payment.last<PaymentCharged>(), refused);
+    return quadrille::from<PaymentRefunded>(charged, refused);
   }
 };
 

@@ -31,8 +31,15 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
       {"OrderCompleted { string order_id = 1; }", "OrderCompleted {}", "add `string order_id = 1;`"},
       {"started_by: \"OrderPlaced\"", "started_by: \"Placed\"", "names 'Placed', which no step of this file emits"},
       {"returns (OrderCompleted)", "returns (ShipmentRefused)", "is emitted by Order and Shipping"},
-      {"option (quadrille.v1.step).kind = QUERY;", "", "cannot fill the field reason of ShipmentRefused"},
-      {"kind: PIVOT, ", "", "step Ship does not declare its kind"},
+      {"OrderCompleted { ", "OrderCompleted { string note = 2; ", "cannot fill the field note of OrderCompleted"},
+      {"ShipmentRefused { ", "ShipmentRefused { int32 left = 3; ", "OrderPlaced cannot fill the field left"},
+      {"or_fails: \"PaymentDeclined\"", "or_fails: \"Declined\"", "names 'Declined', which is not a message"},
+      {"or_fails: \"PaymentDeclined\"", "or_fails: \"PaymentCharged\"", "which the step emits already"},
+      {"kind: PIVOT", "kind: QUERY", "its start leads to 0 pivots"},
+      {"timeout: { seconds: 900 }", "timeout: {}", "has a timeout, but no time"},
+      {"cancelled_by: \"OrderCancelled\"", "cancelled_by: [\"OrderCancelled\", \"PaymentDeclined\"]",
+       "could end twice"},
+      {", kind: PIVOT", "", "step Ship does not declare its kind"},
       {"oneof cause { PaymentDeclined declined = 1;", "PaymentDeclined declined = 1; oneof cause {", "into a oneof"},
       {"key: \"order_id\", ", "", "uses options of the short form but has no key"}};
   const embedded::TemporaryFolder folder;
@@ -44,6 +51,57 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
     EXPECT_THAT(answer.output, ::testing::HasSubstr(complaint));
     EXPECT_THAT(answer.output, ::testing::ContainsRegex("purchase.proto:[1-9]"));
   }
+}
+
+/// Each edit follows the hint of the finding before it.
+TEST(Hints, LeadToASoundDesign) {
+  struct Edit {
+    std::string before, after, report;
+  };
+  const std::string clean = "0 errors, 0 warnings";
+  const std::vector<std::pair<std::string, std::vector<Edit>>> walks{
+      {"patterns/lending.proto",
+       {{"[\"WriteOff\", \"Remind\"]", "\"WriteOff\"", clean},
+        {"PUBLIC; string", "PUBLIC; string text = 2; string", clean},
+        {"kind: OBSERVER, ", "", "OBSERVER;` for a reminder"},
+        {"{ timeout: {", "{ kind: RETRIABLE, timeout: {", "if Remind only reminds, make it an OBSERVER"},
+        {"RETRIABLE", "OBSERVER", clean}}},
+      {"patterns/cart.proto",
+       {{"returns (Accepted)", "returns (Choice)", "or_fails needs"},
+        {"or_fails: \"Rejected\", ", "", "if Rejected is a refusal, mark it"},
+        {"message Rejected {", "message Rejected { option (quadrille.v1.event).failure = true;", clean}}},
+      {"patterns/booking.proto",
+       {{"cancelled_by: [\"SoldOut\", \"SeatsFreed\"]", "cancelled_by: [\"Dropped\", \"SeatsFreed\"]", "Dropped"},
+        {"(BookingRequested);",
+         "(BookingRequested) { option (quadrille.v1.step).compensated_by = \"Drop\"; }\n"
+         "rpc Drop(Cause) returns (Dropped);",
+         "QDR112"},
+        {"[\"Dropped\", \"SeatsFreed\"]", "\"Dropped\"", clean}}}};
+  const std::map<std::string, std::string> further{
+      {"patterns/cart.proto", "message Choice { oneof result { Accepted accepted = 1; Rejected rejected = 2; } }"},
+      {"patterns/booking.proto",
+       "message Dropped { string booking_id = 1; } message Cause { oneof of { SoldOut sold = 1; SeatsFreed freed = 2; "
+       "} }"}};
+  const embedded::TemporaryFolder folder;
+  for (const auto& [file, edits] : walks) {
+    auto text = content(root() / "services" / file) + (further.contains(file) ? further.at(file) : "");
+    for (const auto& [before, after, report] : edits) {
+      std::ofstream(folder.path() / "saga.proto") << text.replace(text.find(before), before.size(), after);
+      EXPECT_THAT(run({(binaries() / "quadrille").string(), "check", folder.path().string()}).output,
+                  ::testing::HasSubstr(report))
+          << after;
+    }
+  }
+}
+
+TEST(ShortForm, ExpandShowsWhatTheTimeoutAndOrFailsStandFor) {
+  const auto text =
+      run({(binaries() / "quadrille").string(), "expand", (root() / "services/purchase").string()}).output;
+  for (const auto* part :
+       {"rpc Expire(.quadrille.v1.Timer) returns (.purchase.OrderExpired)",
+        "rpc Abandon(.purchase.OrderExpired) returns (.purchase.ShipmentRefused)", "settles: \"Abandon\"",
+        "null_safe: true", "reason: \"timed out\"", "message ChargeOutcome", "failure: true"})
+    EXPECT_THAT(text, ::testing::HasSubstr(part));
 }
 
 TEST(ShortForm, GeneratesTheProgressEventsOfAnOrchestrator) {
@@ -65,13 +123,17 @@ TEST(ShortForm, GeneratesTheProgressEventsOfAnOrchestrator) {
               ::testing::ContainsRegex("holiday.proto:[1-9].*cannot be generated.*returns the saga's data"));
 }
 
-TEST(ShortForm, ExampleHasAtMost130Lines) {
+TEST(ShortForm, ExampleHasAtMost75LinesAndNoGuard) {
   int count = 0;
   for (const auto* name : {"purchase.proto", "steps.hpp", "main.cpp"}) {
     std::ifstream file(root() / "services/purchase" / name);
-    for (std::string line; std::getline(file, line);) count += line.empty() ? 0 : 1;
+    for (std::string line; std::getline(file, line);) {
+      count += line.empty() ? 0 : 1;
+      EXPECT_LE(line.size(), 120U);
+      EXPECT_THAT(line, ::testing::Not(::testing::ContainsRegex("already_recorded|null_safe|settles|_cast|template")));
+    }
   }
-  EXPECT_THAT(count, ::testing::AllOf(::testing::Gt(50), ::testing::Le(130)));
+  EXPECT_THAT(count, ::testing::AllOf(::testing::Gt(50), ::testing::Le(75)));
 }
 
 }  // namespace

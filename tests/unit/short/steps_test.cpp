@@ -15,6 +15,7 @@
 namespace purchase {
 namespace {
 
+using quadrille::from;
 using quadrille::testing::Choreography;
 using quadrille::testing::message;
 using quadrille::testing::SagaState;

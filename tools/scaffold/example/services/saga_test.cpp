@@ -1,6 +1,6 @@
 #include "order/order_service.hpp"
 #include "payment/payment_service.hpp"
-#include "quadrille/testing/choreography.hpp"
+#include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
 #include "shipping/shipping_service.hpp"
 
@@ -32,12 +32,14 @@ TEST_F(Purchase, IsRefundedWhenOutOfStock) {
   EXPECT_EQ(system.free("payment", "balance/ada"), 500);
 }
 
-TEST_F(Purchase, TimesOutWhilePaymentIsDown) {
-  system.away("payment");
-  const auto saga = buy("book");
-  system.advance(std::chrono::minutes(16)).back("payment").advance(std::chrono::minutes(1));
-  system.expect_state(saga, SagaState::cancelled);
-  EXPECT_EQ(system.free("payment", "balance/ada"), 500);
+TEST(Saga, SurvivesEveryFault) {
+  using namespace quadrille::testing;
+  const auto story = [](Choreography& system) {
+    system.add<order::OrderService>().add<payment::PaymentService>().add<shipping::ShippingService>();
+    system.resource("payment", "balance/ada", 500).resource("shipping", "stock/book", 1);
+    system.when(message<order::v1::PlaceOrder>("order_id: '1' account: 'ada' cents: 349 item: 'book'"));
+  };
+  explore_saga(story);
 }
 
 }  // namespace webshop

@@ -10,8 +10,6 @@ namespace webshop::order {
 struct Order {
   std::string status;
 
-  [[nodiscard]] bool open() const { return status == "placed"; }
-
   void apply(const v1::OrderPlaced&) { status = "placed"; }
   void apply(const v1::OrderExpired&) {}  // the order stays open until shipping decides
   void apply(const v1::OrderCompleted&) { status = "shipped"; }

@@ -17,10 +17,10 @@ TEST(Order, IsPlacedOnce) {
   Scenario<OrderService>().when(command).then(placed()).when(command).then();
 }
 
-TEST(Order, DoesNotExpireAfterShipping) {
+TEST(Order, EndsOnce) {
   Scenario<OrderService> scenario;
   scenario.given(placed()).when(message<shipping::v1::ParcelShipped>("order_id: '1'")).then(v1::OrderCompleted());
-  scenario.when_timer("Expire", "1").then();
+  scenario.when(message<payment::v1::PaymentDeclined>("order_id: '1'")).then();
 }
 
 }  // namespace

@@ -15,8 +15,6 @@ struct Payment {
   std::string account;
   std::uint32_t cents = 0;
 
-  [[nodiscard]] bool decided() const { return payment_charged || payment_declined || payment_refunded; }
-
   void apply(const v1::PaymentCharged& event) {
     payment_charged = true;
     account = event.account();

@@ -10,8 +10,8 @@ using quadrille::Step;
 
 class PaymentService final : public v1::PaymentSteps<Payment> {
  public:
-  v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, const Payment& payment, Step& step) override;
-  v1::PaymentRefunded refund(const shipping::v1::ShipmentRefused& refused, const Payment& payment, Step& step) override;
+  v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, Step& step) override;
+  v1::PaymentRefunded refund(const shipping::v1::ShipmentRefused& refused, Step& step, const Payment& payment) override;
 };
 
 }  // namespace webshop::payment

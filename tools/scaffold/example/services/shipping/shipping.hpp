@@ -9,8 +9,6 @@ struct Shipping {
   bool parcel_shipped = false;
   bool shipment_refused = false;
 
-  [[nodiscard]] bool decided() const { return parcel_shipped || shipment_refused; }
-
   void apply(const v1::ParcelShipped&) { parcel_shipped = true; }
   void apply(const v1::ShipmentRefused&) { shipment_refused = true; }
 };

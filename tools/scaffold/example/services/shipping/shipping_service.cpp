@@ -8,19 +8,16 @@ static std::string carrier_for(const std::string& item) {
   throw quadrille::Error(quadrille::Disposition::park, "no carrier for " + item);
 }
 
-v1::ShipOutcome ShippingService::ship(const payment::v1::PaymentCharged& charged, const Shipping& shipping,
-                                      Step& step) {
-  if (shipping.decided()) return step.already_recorded();
+v1::ShipOutcome ShippingService::ship(const payment::v1::PaymentCharged& charged, Step& step) {
   v1::ShipOutcome outcome;
-  if (step.add("stock/" + charged.item(), -1))
+  if (step.take("stock/" + charged.item(), 1))
     outcome.mutable_shipped()->set_carrier(carrier_for(charged.item()));
   else
     outcome.mutable_refused()->set_reason("out of stock");
   return outcome;
 }
 
-v1::ShipmentRefused ShippingService::abandon(const order::v1::OrderExpired&, const Shipping& shipping, Step& step) {
-  if (shipping.decided()) return step.already_recorded();
+v1::ShipmentRefused ShippingService::abandon(const order::v1::OrderExpired&, Step&) {
   v1::ShipmentRefused refused;
   refused.set_reason("timed out");
   return refused;

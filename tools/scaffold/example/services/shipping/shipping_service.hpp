@@ -10,8 +10,8 @@ using quadrille::Step;
 
 class ShippingService final : public v1::ShippingSteps<Shipping> {
  public:
-  v1::ShipOutcome ship(const payment::v1::PaymentCharged& charged, const Shipping& shipping, Step& step) override;
-  v1::ShipmentRefused abandon(const order::v1::OrderExpired&, const Shipping& shipping, Step& step) override;
+  v1::ShipOutcome ship(const payment::v1::PaymentCharged& charged, Step& step) override;
+  v1::ShipmentRefused abandon(const order::v1::OrderExpired&, Step& step) override;
 };
 
 }  // namespace webshop::shipping

@@ -1,0 +1,225 @@
+#include "lease.quadrille.hpp"
+#include "quadrille/testing.hpp"
+#include "quadrille/testing/explore.hpp"
+#include "quadrille/testing/message.hpp"
+#include "runtime/calls/call_journal.hpp"
+#include "steps.hpp"
+#include "testing/world.hpp"
+
+#include <gmock/gmock.h>
+
+namespace lease {
+namespace {
+
+using namespace quadrille::testing;
+using namespace std::chrono_literals;
+using quadrille::from;
+using ::testing::Contains;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+struct Desk : DeskSteps<> {
+  Asked ask(const AskForLease& command, Step&, const State&) override { return from<Asked>(command); }
+  CountResult count(const Lacking& lacking, Step& step) override {
+    if (step.round().last) return GaveUp{};
+    return from<Again>(lacking);
+  }
+};
+
+/// It is stored in snapshots, which skip the events that the rules need.
+struct Debt {
+  std::uint32_t cents = 0;
+  void apply(const Debited& event) { cents += event.cents(); }
+  void apply(const Lacking&) {}
+  void apply(const Repaid& event) {
+    EXPECT_LE(event.cents(), cents);
+    cents -= event.cents();
+  }
+  [[nodiscard]] Repaid snapshot() const { return message<Repaid>("cents: " + std::to_string(cents)); }
+  void restore(const Repaid& stored) { cents = stored.cents(); }
+};
+
+struct Bank : BankSteps<Debt> {
+  DebitResult debit(const Due& due, Step& step) override {
+    if (step.take(step.key(), from<Debited>(due).cents())) return from<Debited>(due);
+    return from<Lacking>(due);
+  }
+  Repaid repay(const Debited& debited, Step& step) override {
+    step.give(step.key(), debited.cents());
+    return from<Repaid>(debited);
+  }
+};
+
+struct Depot : DepotSteps<> {
+  HandOverResult hand_over(const Debited& debited, Step& step) override {
+    if (step.take("lock", 1) && step.take("bicycle", 1)) return HandedOver{};
+    return from<Refused>(debited);
+  }
+};
+
+void open_shop(Choreography& system, int bicycles) {
+  system.add<Desk>().add<Bank>().add<Depot>();
+  system.resource("bank", "ada", 9000).resource("depot", "lock", 5).resource("depot", "bicycle", bicycles);
+}
+std::string ask(Choreography& system, int id) {
+  return system.when(
+      message<AskForLease>("account: 'ada' id: '" + std::to_string(id) + "' cents: " + std::to_string(id)));
+}
+
+TEST(Rules, HoldAcrossRoundsOnASharedAggregate) {
+  const auto story = [](Choreography& system) {
+    open_shop(system, 1);
+    ask(system, 30);
+  };
+  EXPECT_GT(explore_saga(story, {.depth = 2}).runs, 50U);
+}
+
+TEST(Rules, ASecondSagaOnOneKeyIsJudgedByItself) {
+  Choreography system;
+  open_shop(system, 0);
+  system.expect_state(ask(system, 30), SagaState::cancelled);
+  system.resource("depot", "bicycle", 1);
+  system.expect_state(ask(system, 30), SagaState::completed);
+  system.expect_state(ask(system, 30), SagaState::cancelled);
+  EXPECT_EQ(system.free("bank", "ada"), 8970);
+  EXPECT_EQ(system.free("depot", "lock"), 4);
+}
+
+TEST(Rules, ACompensationFindsItsEventBehindASnapshot) {
+  Choreography system;
+  open_shop(system, 0);
+  system.away("depot");
+  for (int id = 1; id <= 110; ++id) ask(system, id);
+  system.away("bank").back("bank").back("depot").advance(1min);
+  EXPECT_EQ(system.count<Dropped>(), 110);
+  EXPECT_EQ(system.free("bank", "ada"), 9000);
+}
+
+TEST(ShortForm, CompletionKeepsOnlyTheWrittenJsonNames) {
+  EXPECT_TRUE(Leased::descriptor()->field(0)->has_json_name());
+  EXPECT_FALSE(purchase::OrderPlaced::descriptor()->field(0)->has_json_name());
+}
+
+/// Runs `code` in a step that refuses. Returns what is free of two resources that began with 10.
+std::pair<std::int64_t, std::int64_t> after_refusal(std::function<void(quadrille::Step&)> code) {
+  struct Refusing : DepotSteps<> {
+    HandOverResult hand_over(const Debited&, Step& step) override {
+      body(step);
+      return Refused{};
+    }
+    std::function<void(Step&)> body;
+  };
+  Scenario<Refusing> scenario;
+  scenario.service().body = std::move(code);
+  scenario.resource("a", 10).resource("b", 10).when(message<Debited>("id: '1' account: 'ada'"));
+  return {scenario.free("a"), scenario.free("b")};
+}
+
+TEST(Rules, ARefusalUndoesAnExchangeButNotAFeeOrAGift) {
+  using Free = std::pair<std::int64_t, std::int64_t>;
+  EXPECT_EQ(after_refusal([](auto& step) {
+              if (step.take("a", 3)) step.give("b", 3);
+            }),
+            Free(10, 10));
+  EXPECT_EQ(after_refusal([](auto& step) {
+              if (step.take("a", 3)) step.give("a", 3);
+            }),
+            Free(10, 10));
+  EXPECT_EQ(after_refusal([](auto& step) {
+              step.give("a", 1);
+              return step.take("b", 11);
+            }),
+            Free(10, 10));
+  EXPECT_EQ(after_refusal([](auto& step) { step.give("a", 1); }), Free(11, 10));
+  EXPECT_EQ(after_refusal([](auto& step) { return step.add("a", -1) && step.take("b", 2); }), Free(9, 10));
+  EXPECT_THROW(after_refusal([](auto& step) { return step.take("a", -1); }), quadrille::Error);
+  EXPECT_THROW(after_refusal([](auto& step) { step.give("a", std::uint64_t{1} << 63U); }), quadrille::Error);
+  EXPECT_THROW(after_refusal([](auto& step) { step.give("a", INT64_MAX); }), quadrille::Error);
+}
+
+/// The README's saga, in which shipping gets the timeout before the charge.
+struct LateCharge {
+  explicit LateCharge(quadrille::Participant& shipping) : roles{Role(order), Role(payment), Role(shipping)} {
+    for (auto& role : roles) {
+      world.add(role);
+      const auto transaction = world.actor(role.part.name()).store.begin();
+      EXPECT_TRUE(transaction->quantities().add("balance/ada", 500) && transaction->quantities().add("stock/book", 5));
+      transaction->commit();
+    }
+    const auto end = world.clock().now() + 16min;
+    world.broker().decide_fates([&, end](const std::string& consumer, const auto&) {
+      const bool waits = consumer.starts_with("shipping-payment") && world.clock().now() < end;
+      return quadrille::memory::MemoryBroker::Fate{.lost = waits ? std::optional(30s) : std::nullopt};
+    });
+    world.command(message<purchase::PlaceOrder>("order_id: '1' account: 'ada' cents: 300 item: 'book'"));
+    world.advance(20min);
+  }
+  std::int64_t books() { return world.actor("shipping").store.resources().at("stock/book").total; }
+  std::vector<std::string> types() {
+    std::vector<std::string> names;
+    for (const auto& event : world.recorded()) names.push_back(event.type);
+    return names;
+  }
+  quadrille::history::Standing standing(std::vector<quadrille::Event> events) {
+    const auto model = world.model();
+    const quadrille::history::Declared declared(model);
+    return quadrille::history::standings(&declared, std::move(events), {}).front();
+  }
+
+  purchase::Order order;
+  purchase::Payment payment;
+  std::array<Role, 3> roles;
+  World world;
+};
+
+TEST(Rules, AnOlderStepThatContradictsTheSagaIsRolledBackAndItsCallListed) {
+  struct Unguarded : purchase::ShippingSteps<> {
+    ShipResult ship(const purchase::PaymentCharged&, const State&, Step& step) override {
+      step.outside("book a van", [](const std::string&) {});
+      EXPECT_TRUE(step.add("stock/book", -1));
+      return purchase::ParcelShipped{};
+    }
+  } shipping;
+  LateCharge run(shipping);
+  EXPECT_THAT(run.types(), Not(Contains("purchase.ParcelShipped")));
+  EXPECT_EQ(run.books(), 5);
+  EXPECT_EQ(
+      quadrille::runtime::unknown_calls(*run.world.actor("shipping").store.begin(), run.world.clock().now(), 9).size(),
+      1U);
+}
+
+TEST(Rules, AnOlderStepMayHandleALateArrivalOnPurpose) {
+  struct Careful : purchase::ShippingSteps<> {
+    ShipResult ship(const purchase::PaymentCharged&, const State& state, Step& step) override {
+      if (state.empty()) return purchase::ParcelShipped{};
+      EXPECT_TRUE(step.add("stock/book", 2));
+      return purchase::ShipmentRefused{};
+    }
+  } shipping;
+  LateCharge run(shipping);
+  EXPECT_THAT(run.types(), Contains("purchase.ShipmentRefused").Times(2));
+  EXPECT_THAT(run.types(), Contains("purchase.PaymentRefunded").Times(1));
+  EXPECT_EQ(run.books(), 7);
+  EXPECT_EQ(run.standing(run.world.recorded()).state, quadrille::history::State::cancelled);
+}
+
+TEST(Rules, ASagaThatAnEarlierReleaseShippedAndRefundedIsStuck) {
+  purchase::Shipping shipping;
+  LateCharge run(shipping);
+  auto events = run.world.recorded();
+  EXPECT_TRUE(run.standing(events).violations.empty());
+  auto shipped = *std::ranges::find(events, "purchase.ShipmentRefused", &quadrille::Event::type);
+  shipped.id = "late";
+  shipped.type = "purchase.ParcelShipped";
+  shipped.causation_id = std::ranges::find(events, "purchase.PaymentCharged", &quadrille::Event::type)->id;
+  ++shipped.version;
+  events.push_back(shipped);
+  EXPECT_THAT(run.standing(events).violations.back().what, HasSubstr("although ShipmentRefused had decided first"));
+  for (auto& event : events) event.traceparent.clear();
+  const auto standing = run.standing(events);
+  EXPECT_EQ(standing.state, quadrille::history::State::stuck);
+  EXPECT_THAT(standing.stuck.at(0).error, HasSubstr("pivot had passed"));
+}
+
+}  // namespace
+}  // namespace lease
