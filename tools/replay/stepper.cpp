@@ -1,7 +1,9 @@
 #include "replay/stepper.hpp"
 
 #include "core/short_name.hpp"
+#include "replay/personal.hpp"
 #include "replay/step_text.hpp"
+#include "replay/timeline.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>
@@ -18,7 +20,7 @@ constexpr const char* help =
     "break X          stop at an event type (PaymentVoided), a step (Void) or an event's field\n"
     "                 (reason=too late, contact.town=Ulm)\n"
     "clear            remove all breakpoints\n"
-    "state, s         show all fields of the aggregate's state before and after\n"
+    "state, s         show all fields of the aggregate's state, and its merged payloads, before and after\n"
     "event, e         show the step's events as JSON, with their envelopes\n"
     "why, w           show the steps that led to this one\n"
     "list, l          list all steps\n"
@@ -63,7 +65,11 @@ bool needs_a_look(const nlohmann::ordered_json& step) {
 
 }  // namespace
 
-Stepper::Stepper(nlohmann::ordered_json saga) : notes_(saga["notes"]), steps_(std::move(saga["steps"])) {
+Stepper::Stepper(nlohmann::ordered_json saga, const std::vector<Event>& events,
+                 const google::protobuf::DescriptorPool& pool, bool personal)
+    : notes_(saga["notes"]), steps_(std::move(saga["steps"])), versions_(versions(events, pool, personal)) {
+  for (const auto& entry : as_json(timeline(events))) timeline_.emplace(plain_text(entry["id"]), entry);
+  for (const auto& event : events) timeline_[event.id]["content"] = content_of(event, pool, personal);
   const auto text = [&](const char* name) { return saga.value(name, ""); };
   for (const auto& name : saga["sagas"]) heading_ += name.get<std::string>() + " ";
   heading_ += text("key") + " " + text("state") + ", saga " + text("saga_id");
@@ -109,10 +115,9 @@ bool Stepper::obey(const std::string& line, std::ostream& output) {
     breakpoints_.clear();
     output << "no breakpoints\n";
   } else if (word == "state" || word == "s") {
-    output << state_text(steps_[at_], true);
+    show_state(output);
   } else if (word == "event" || word == "e") {
-    for (const auto& event : all_events(steps_[at_]))
-      output << event.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) << "\n";
+    show_events(output);
   } else if (word == "why" || word == "w") {
     tell_why(output);
   } else if (word == "list" || word == "l") {
@@ -156,6 +161,32 @@ void Stepper::stand(std::ostream& output) const {
   output << at_ + 1 << "/" << steps_.size() << "  " << plain_text(step["at"]).substr(11, 15) << "  "
          << step_summary(step) << "\n"
          << step_details(step);
+}
+
+/// Scripts read both the fields of the step's description and those of `replay --format json`.
+void Stepper::show_events(std::ostream& output) const {
+  for (auto& event : all_events(steps_[at_])) {
+    if (const auto entry = timeline_.find(plain_text(event["id"])); entry != timeline_.end())
+      for (const auto& [name, value] : entry->second.items())
+        if (!event.contains(name)) event[name] = value;
+    output << event.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) << "\n";
+  }
+}
+
+/// The merged payloads need no program, so they are there even if the service's state is not.
+void Stepper::show_state(std::ostream& output) const {
+  output << state_text(steps_[at_], true);
+  for (const auto& event : steps_[at_]["events"]) {
+    const auto found = versions_.find(plain_text(event["id"]));
+    if (found == versions_.end()) continue;
+    const auto& after = found->second;
+    const auto before = std::ranges::find_if(versions_, [&](const auto& entry) {
+      return entry.second.event.stream == after.event.stream && entry.second.event.version + 1 == after.event.version;
+    });
+    output << "  merged payloads at " << terminal::printable(event_label(event)) << " (not the service's state)\n"
+           << "  before " << (before == versions_.end() ? "{}" : plain_text(before->second.state)) << "\n"
+           << "  after  " << plain_text(after.state) << "\n";
+  }
 }
 
 void Stepper::tell_why(std::ostream& output) const {

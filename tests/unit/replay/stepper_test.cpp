@@ -47,7 +47,8 @@ casefile::v1::Case case_with(const std::vector<Event>& events) {
 
 std::string say(const std::string& commands, bool understood = true,
                 const casefile::v1::Case& one = case_with(small_saga()), bool personal = false) {
-  Stepper stepper(describe_saga(one, *google::protobuf::DescriptorPool::generated_pool(), {}, {.personal = personal}));
+  const auto& pool = *google::protobuf::DescriptorPool::generated_pool();
+  Stepper stepper(describe_saga(one, pool, {}, {.personal = personal}), casefile::events_of(one), pool, personal);
   std::istringstream input(commands);
   std::ostringstream output;
   EXPECT_EQ(stepper.run(input, output, false), understood);
@@ -158,6 +159,21 @@ TEST(Stepper, TellsWhyAndDoesNotPassPayloadsOffAsState) {
   EXPECT_NE(said.find("add --personal"), std::string::npos) << said;
   EXPECT_NE(said.find("because of OrderPlaced, emitted by order in step 1"), std::string::npos) << said;
   EXPECT_NE(said.find("\"causation\": \"a\""), std::string::npos) << said;
+}
+
+TEST(Stepper, EventHasTheFieldsThatScriptsRead) {
+  auto event = nlohmann::json::parse(say("next\nevent\n").substr(say("next\n").size()));
+  EXPECT_EQ(event["time"], event["recorded_at"]);
+  EXPECT_EQ(event["event"], event["type"]);
+  EXPECT_EQ(event["content"], event["payload"]);
+  EXPECT_EQ(event["since_start_us"], 1'000'000);
+  EXPECT_EQ(event["cause"], "OrderPlaced order@1");
+}
+
+TEST(Stepper, StateShowsMergedPayloadsWithoutAProgram) {
+  EXPECT_THAT(say("next\nstate\n"),
+              testing::ContainsRegex("not the service's state.\n  before ..stage.:.OrderPlaced.*\n"
+                                     "  after  ..stage.:.OrderRejected.*clock"));
 }
 
 TEST(Stepper, StopsAtAStuckStepAndShowsItsErrorWithoutAContractForIt) {

@@ -161,7 +161,8 @@ TEST_F(Redact, HidesItWhereASagaOrAStreamIsReplayed) {
     std::ostringstream told;
     casefile::v1::Case one;
     *one.add_event() = casefile::to_recorded(event);
-    replay::Stepper(replay::describe_saga(one, pool, contracts_->reading().model, {.personal = personal}))
+    replay::Stepper(replay::describe_saga(one, pool, contracts_->reading().model, {.personal = personal}), {event},
+                    pool, personal)
         .run(commands, told, false);
     told << replay::as_text(replay::history({event}, pool, personal)) << replay::standing({event}, pool, personal);
     EXPECT_EQ(told.str().find("(personal)") == std::string::npos, personal) << told.str();

@@ -117,13 +117,15 @@ int show_steps(const ReplayOptions& options, casefile::v1::Case one,
   if (!options.programs.participants.empty())
     for (auto& query : replay::state_queries(one, model)) *one.mutable_header()->add_state_query() = std::move(query);
   for (const auto& program : options.programs.programs()) shown.reruns.push_back(cases::run(program, {one}).front());
-  auto saga = replay::describe_saga(one, contracts ? contracts->pool() : no_types, model, shown);
+  const auto& pool = contracts ? contracts->pool() : no_types;
+  auto saga = replay::describe_saga(one, pool, model, shown);
   if (!options.step) {
     std::cout << tracker::offline_page(saga, model);
     return 0;
   }
   const bool person = isatty(STDIN_FILENO) != 0;
-  return replay::Stepper(std::move(saga)).run(std::cin, std::cout, person) || person ? 0 : 2;
+  replay::Stepper stepper(std::move(saga), casefile::events_of(one), pool, options.personal);
+  return stepper.run(std::cin, std::cout, person) || person ? 0 : 2;
 }
 
 /// Where the saga stood, and each of its streams.
