@@ -1,6 +1,6 @@
 #include "graph/connections.hpp"
 
-#include "checker/components.hpp"
+#include "checker/rules.hpp"
 
 #include <algorithm>
 #include <set>
@@ -9,11 +9,17 @@
 namespace quadrille::graph {
 namespace {
 
-template <class Key>
-bool in_same_part(const std::map<Key, std::size_t>& parts, const Key& a, const Key& b) {
-  const auto first = parts.find(a);
-  const auto second = parts.find(b);
-  return first != parts.end() && second != parts.end() && first->second == second->second;
+using CyclesByName = std::map<std::string, std::vector<std::size_t>>;
+
+const std::vector<std::size_t>& cycles_of(const CyclesByName& cycles, const std::string& name) {
+  static const std::vector<std::size_t> none;
+  const auto found = cycles.find(name);
+  return found == cycles.end() ? none : found->second;
+}
+
+bool share_a_cycle(const CyclesByName& cycles, const std::string& one, const std::string& other) {
+  const auto& own = cycles_of(cycles, one);
+  return std::ranges::find_first_of(own, cycles_of(cycles, other)) != own.end();
 }
 
 std::string service_subtitle(const contract::Model& model, const contract::Participant& participant) {
@@ -30,36 +36,35 @@ std::vector<checker::Graph::Node> or_outside(const std::vector<checker::Graph::N
 }  // namespace
 
 Cycles::Cycles(const checker::Graph& graph) : graph_(graph) {
-  const auto loops = checker::cyclic_components(graph);
-  for (std::size_t i = 0; i < loops.size(); ++i)
-    for (const auto node : loops[i]) {
-      loop_of_node_[node] = i;
-      if (graph.is_step(node)) loop_of_step_[graph.label(node)] = i;
+  std::vector<checker::Finding> findings;
+  checker::check_cycles({graph, {}, findings});
+  for (std::size_t i = 0; i < findings.size(); ++i) {
+    const auto& code = findings[i].code;
+    for (const auto& name : findings[i].about) {
+      if (code == "QDR142") circles_of_service_[name].push_back(i);
+      if (code == "QDR140" || code == "QDR141" || code == "QDR143") loops_of_step_[name].push_back(i);
     }
-  const auto circles = checker::service_circles(graph);
-  for (std::size_t i = 0; i < circles.size(); ++i)
-    for (const auto& name : circles[i]) circle_of_service_[name] = i;
+  }
 }
 
 void Cycles::mark(Drawing& steps) const {
   for (auto& edge : steps.edges)
-    if (in_same_part(loop_of_step_, edge.from, edge.to)) edge.cycle = Cycle::loop;
+    if (share_a_cycle(loops_of_step_, edge.from, edge.to)) edge.cycle = Cycle::loop;
 }
 
 Cycle Cycles::between(checker::Graph::Node from, checker::Graph::Node event, checker::Graph::Node to) const {
-  if (in_same_part(loop_of_node_, from, to)) return Cycle::loop;
+  if (share_a_cycle(loops_of_step_, graph_.label(from), graph_.label(to))) return Cycle::loop;
   const auto& sender = graph_.step(from).participant;
   const auto& receiver = graph_.step(to).participant;
   const bool depends = sender != receiver && graph_.event(event).command_to.empty();
-  return depends && in_same_part(circle_of_service_, sender, receiver) ? Cycle::dependency : Cycle::none;
+  return depends && share_a_cycle(circles_of_service_, sender, receiver) ? Cycle::dependency : Cycle::none;
 }
 
-std::vector<checker::Graph::Node> Cycles::representatives(const std::vector<checker::Graph::Node>& steps,
-                                                          checker::Graph::Node event) const {
-  std::set<std::pair<std::string, bool>> seen;
+std::vector<checker::Graph::Node> Cycles::representatives(const std::vector<checker::Graph::Node>& steps) const {
+  std::set<std::pair<std::string, std::vector<std::size_t>>> seen;
   std::vector<checker::Graph::Node> kept;
   for (const auto step : steps)
-    if (seen.emplace(graph_.step(step).participant, in_same_part(loop_of_node_, step, event)).second)
+    if (seen.emplace(graph_.step(step).participant, cycles_of(loops_of_step_, graph_.label(step))).second)
       kept.push_back(step);
   return kept;
 }
@@ -69,8 +74,8 @@ Drawing service_connections(const checker::Graph& graph, const Cycles& cycles) {
   for (const auto& service : graph.model().participants)
     drawing.nodes.push_back({service.name, service.name, service_subtitle(graph.model(), service), Kind::participant});
   for (const auto event : graph.all_events()) {
-    const auto receivers = or_outside(cycles.representatives(graph.next(event), event));
-    for (const auto from : or_outside(cycles.representatives(graph.before(event), event)))
+    const auto receivers = or_outside(cycles.representatives(graph.next(event)));
+    for (const auto from : or_outside(cycles.representatives(graph.before(event))))
       for (const auto to : receivers) {
         if (from < 0 && to < 0) continue;
         auto& edge = drawing.edges.emplace_back(
@@ -95,8 +100,7 @@ Drawing step_connections(const checker::Graph& graph, const Cycles& cycles) {
     if (graph.before(event).empty() && graph.next(event).empty()) continue;
     std::vector<std::string> receivers;
     for (const auto to : graph.next(event)) receivers.push_back(graph.label(to));
-    if (checker::ends_a_saga(type))
-      receivers.emplace_back(type.has_role(v1::SagaRole::END_DONE) ? "COMPLETED" : "CANCELLED");
+    if (checker::ends_a_saga(type)) receivers.push_back(end_name(type));
     if (receivers.empty()) receivers.emplace_back(unknown_receiver);
     for (const auto from : or_outside(graph.before(event)))
       for (const auto& to : receivers)
@@ -109,8 +113,7 @@ Drawing step_connections(const checker::Graph& graph, const Cycles& cycles) {
 Drawing bundled(Drawing drawing) {
   std::map<std::tuple<bool, std::string, std::string, Line>, Edge> bundles;
   for (auto& edge : drawing.edges) {
-    const bool unmatched = edge.from == unknown_sender || edge.to == unknown_receiver;
-    const auto [found, added] = bundles.try_emplace({unmatched, edge.from, edge.to, edge.line}, edge);
+    const auto [found, added] = bundles.try_emplace({is_loose(edge), edge.from, edge.to, edge.line}, edge);
     auto& bundle = found->second;
     bundle.cycle = std::max(bundle.cycle, edge.cycle);
     if (added || edge.events.empty() || std::ranges::count(bundle.events, edge.events.front()) > 0) continue;
@@ -141,16 +144,16 @@ Drawing with_message_nodes(const checker::Graph& graph, Drawing drawing) {
       continue;
     }
     auto message = message_node(graph, edge.events.front());
-    const auto add = [&](const std::string& from, const std::string& to) {
+    const auto add = [&](const std::string& from, const std::string& to, Line line) {
       const auto [found, added] = drawn.try_emplace({from, to}, edges.size());
-      if (added) edges.push_back({from, to, {}, edge.line});
+      if (added) edges.push_back({from, to, {}, line});
       edges[found->second].cycle = std::max(edges[found->second].cycle, edge.cycle);
     };
-    add(edge.from, message.id);
+    add(edge.from, message.id, edge.line == Line::assumed ? Line::forward : edge.line);
     if (edge.to == unknown_receiver)
       message.subtitle = "no receiver";
     else
-      add(message.id, edge.to);
+      add(message.id, edge.to, edge.line);
     if (messages.insert(edge.events.front()).second) drawing.nodes.push_back(std::move(message));
   }
   drawing.edges = std::move(edges);

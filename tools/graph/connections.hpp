@@ -7,7 +7,7 @@
 /// The whole system as one drawing with an edge for each message, from which the views are derived.
 namespace quadrille::graph {
 
-/// Knows which connections are part of a cycle.
+/// Knows which connections are part of a cycle that `check` reports.
 class Cycles {
  public:
   explicit Cycles(const checker::Graph& graph);
@@ -16,15 +16,14 @@ class Cycles {
   void mark(Drawing& steps) const;
   /// For the connection from one step to another through an event, in a drawing of services.
   [[nodiscard]] Cycle between(checker::Graph::Node from, checker::Graph::Node event, checker::Graph::Node to) const;
-  /// One of these steps for each distinct connection: per service, one on the event's loop and one off it.
-  [[nodiscard]] std::vector<checker::Graph::Node> representatives(const std::vector<checker::Graph::Node>& steps,
-                                                                  checker::Graph::Node event) const;
+  /// One of these steps for each distinct connection, that is, for each service and set of loops.
+  [[nodiscard]] std::vector<checker::Graph::Node> representatives(const std::vector<checker::Graph::Node>& steps) const;
 
  private:
   const checker::Graph& graph_;
-  std::map<checker::Graph::Node, std::size_t> loop_of_node_;
-  std::map<std::string, std::size_t> loop_of_step_;
-  std::map<std::string, std::size_t> circle_of_service_;
+  // Both hold the numbers of the findings that name a step or a service.
+  std::map<std::string, std::vector<std::size_t>> loops_of_step_;
+  std::map<std::string, std::vector<std::size_t>> circles_of_service_;
 };
 
 /// Messages without a sender or receiver lead from `unknown_sender` and to `unknown_receiver`.

@@ -32,7 +32,8 @@ const char* look(Kind kind) {
       {Kind::pivot, "shape=hexagon, fillcolor=\"#ffe3a8\", penwidth=2"},
       {Kind::retriable, "shape=box, style=\"filled,rounded\", fillcolor=\"#dff2df\""},
       {Kind::compensation, "shape=box, style=\"filled,dashed\", fillcolor=\"#f9dede\""},
-      {Kind::query, "shape=diamond, fillcolor=\"#f1e6f7\""},
+      {Kind::query, "shape=invtrapezium, fillcolor=\"#f1e6f7\""},
+      {Kind::decision, "shape=diamond, fillcolor=\"#f1e6f7\""},
       {Kind::observer, "shape=ellipse, fillcolor=\"#f2f2f2\""},
       {Kind::done, "shape=doublecircle, fillcolor=\"#bfe3bf\""},
       {Kind::undone, "shape=doublecircle, fillcolor=\"#f2bcbc\""},
@@ -52,6 +53,8 @@ const char* look(Line line) {
       return ", color=\"#999999\", fontcolor=\"#777777\", style=dotted";
     case Line::undeclared:
       return ", color=\"#b03030\", fontcolor=\"#b03030\", penwidth=3";
+    case Line::assumed:
+      return ", style=dashed";
     case Line::forward:
       return "";
   }

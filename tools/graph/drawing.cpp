@@ -36,15 +36,14 @@ void draw_outcome(const checker::Graph& graph, const checker::SagaView& saga, ch
     drawing.edges.push_back(event_edge(graph, graph.label(step), to, event));
   };
   for (const auto hearer : hearers(graph, saga, event)) add(graph.label(hearer));
-  if (std::ranges::find(saga.done, event) != saga.done.end()) add("COMPLETED");
-  if (std::ranges::find(saga.undone, event) != saga.undone.end()) add("CANCELLED");
+  if (saga.is_end(event)) add(end_name(type, saga.name));
   if (graph.next(event).empty() && !saga.is_end(event) && (type.is_public || !checker::begins_a_delay(graph, event)))
     add(type.is_public || !type.publish_to.empty() ? "anybody" : "nobody");
 }
 
 }  // namespace
 
-Kind kind_of(v1::StepKind kind) {
+Kind kind_of(v1::StepKind kind, bool chooses) {
   switch (kind) {
     case v1::COMPENSATABLE:
       return Kind::compensatable;
@@ -55,7 +54,7 @@ Kind kind_of(v1::StepKind kind) {
     case v1::COMPENSATION:
       return Kind::compensation;
     case v1::QUERY:
-      return Kind::query;
+      return chooses ? Kind::decision : Kind::query;
     default:
       return Kind::observer;
   }
@@ -69,7 +68,9 @@ bool is_marked_external(const contract::Model& model, const std::string& name) {
 
 Node step_node(const checker::Graph& graph, checker::Graph::Node index) {
   const auto& step = graph.step(index);
-  Node node{graph.label(index), graph.label(index), kind_text(step), kind_of(step.kind)};
+  const bool chooses =
+      std::ranges::any_of(step.outcomes, [](const auto& group) { return group.exclusive && group.events.size() > 1; });
+  Node node{graph.label(index), graph.label(index), kind_text(step), kind_of(step.kind, chooses)};
   if (is_marked_external(graph.model(), step.participant)) node.subtitle += ", external";
   node.joins = step.start == contract::Start::all_of;
   return node;
@@ -86,6 +87,16 @@ Edge timer_edge(const checker::Graph& graph, checker::Graph::Node step, checker:
   return {graph.label(step), graph.label(timer), {when}, Line::timer};
 }
 
+std::string end_name(const contract::EventType& event, const std::string& saga) {
+  for (const auto& role : event.roles) {
+    if (!saga.empty() && role.saga() != saga) continue;
+    if (role.role() == v1::SagaRole::END_DONE) return "COMPLETED";
+    if (role.role() == v1::SagaRole::END_UNDONE) return "CANCELLED";
+    if (role.role() == v1::SagaRole::END_STUCK) return "STUCK";
+  }
+  return "";
+}
+
 const char* outside_sender(const contract::EventType& event) {
   return event.said_by_framework() ? framework_sender : unknown_sender;
 }
@@ -93,6 +104,7 @@ const char* outside_sender(const contract::EventType& event) {
 void add_outside_nodes(Drawing& drawing) {
   static const std::vector<Node> nodes{{"COMPLETED", "COMPLETED", "", Kind::done},
                                        {"CANCELLED", "CANCELLED", "", Kind::undone},
+                                       {"STUCK", "STUCK", "needs an operator", Kind::undone},
                                        {"anybody", "anybody", "public event", Kind::outside},
                                        {"nobody", "no consumer", "unused event", Kind::outside},
                                        {unknown_sender, "unknown sender", "", Kind::outside},
@@ -156,8 +168,7 @@ Drawing draw_steps(const checker::Graph& graph, const std::set<checker::Graph::N
       };
       for (const auto hearer : graph.next(follower))
         if (steps.contains(hearer)) add(graph.label(hearer));
-      if (checker::ends_a_saga(event))
-        add(checker::has_role(event, v1::SagaRole::END_DONE) ? "COMPLETED" : "CANCELLED");
+      if (checker::ends_a_saga(event)) add(end_name(event));
     }
   }
   add_outside_nodes(drawing);

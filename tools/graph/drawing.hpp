@@ -21,7 +21,8 @@ enum class Kind {
   undone,
   outside,
   message,
-  group
+  group,
+  decision  ///< a query that chooses between events
 };
 
 struct Node {
@@ -40,6 +41,7 @@ enum class Line {
   timer,
   never,       ///< declared, and not taken in the traffic that is shown
   undeclared,  ///< taken, and not declared
+  assumed,     ///< likely, but not proved by the AsyncAPI documents
 };
 
 enum class Cycle {
@@ -70,7 +72,6 @@ struct Drawing {
   std::vector<Node> nodes;
   std::vector<Edge> edges;
   bool swimlanes = false;  ///< one column per participant, instead of a straight happy path
-  bool fit = false;        ///< the layout may shorten or drop labels to fit a screen
   /// Set for a tree around the first node, in which ids may repeat. Edge i joins node i + 1 to its parent.
   std::optional<std::vector<Branch>> tree = {};
   std::string note = {};  ///< a sentence under the picture
@@ -78,7 +79,7 @@ struct Drawing {
 
 /// The mark is left out if all services are external, as they are in AsyncAPI documents.
 [[nodiscard]] bool is_marked_external(const contract::Model& model, const std::string& name);
-[[nodiscard]] Kind kind_of(v1::StepKind kind);
+[[nodiscard]] Kind kind_of(v1::StepKind kind, bool chooses);
 [[nodiscard]] Node step_node(const checker::Graph& graph, checker::Graph::Node step);
 [[nodiscard]] Edge event_edge(const checker::Graph& graph, std::string from, std::string to,
                               checker::Graph::Node event);
@@ -90,6 +91,12 @@ inline constexpr const char* unknown_sender = "(unknown sender)";
 inline constexpr const char* unknown_receiver = "(unknown receiver)";
 inline constexpr const char* framework_sender = "(framework)";
 
+[[nodiscard]] inline bool is_loose(const Edge& edge) {
+  return edge.from == unknown_sender || edge.to == unknown_receiver;
+}
+
+/// COMPLETED, CANCELLED or STUCK, or empty if the event does not end the saga. Without a name, any saga counts.
+[[nodiscard]] std::string end_name(const contract::EventType& event, const std::string& saga = "");
 /// The source of an event that no step emits.
 [[nodiscard]] const char* outside_sender(const contract::EventType& event);
 /// Appends a node for each such id, and for each end of a saga, that an edge uses and the drawing lacks.

@@ -10,9 +10,8 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cmath>
-#include <map>
 #include <stdexcept>
+#include <utility>
 
 namespace quadrille::graph {
 namespace {
@@ -58,10 +57,14 @@ void mirror(Layout& layout) {
   }
 }
 
-/// Graphviz needs many seconds for denser graphs, and their layers cannot be read.
+bool is_loose_end(const Node& node) { return node.id == unknown_sender || node.id == unknown_receiver; }
+
+/// Graphviz needs many seconds for denser graphs, and their layers cannot be read. An overview changes to a ring
+/// sooner, because it has no message names to lose.
 bool suits_layers(const Drawing& drawing) {
-  const std::size_t max_surplus_edges = drawing.fit ? 40 : 110;
-  return drawing.edges.size() <= 250 && drawing.edges.size() <= drawing.nodes.size() + max_surplus_edges;
+  const auto edges = std::ssize(drawing.edges) - std::ranges::count_if(drawing.edges, is_loose);
+  const auto nodes = std::ssize(drawing.nodes) - std::ranges::count_if(drawing.nodes, is_loose_end);
+  return edges <= 250 && edges <= nodes + (is_overview(drawing) ? 40 : 110) && std::cmp_less_equal(nodes, most_nodes);
 }
 
 /// Copies Graphviz's positions into the measured layout.
@@ -86,69 +89,19 @@ void place_layers(const Drawing& drawing, const std::string& json, Layout& layou
   const auto& lanes = layout.lanes;
   const auto start = layout.nodes.front().box.middle_x();
   const double limit = layout.width * (drawing.nodes.front().row < 0 ? 0.7 : 0.5);
-  if (layout.downwards && (lanes.empty() ? start > limit : lanes.front().box.x > lanes.back().box.x)) mirror(layout);
-}
-
-double width_of_labels(const Layout& layout) {
-  double sum = 1;
-  for (const auto& edge : layout.edges) sum += edge.label.width;
-  return sum;
-}
-
-/// The least width of a top-down layout if its layers were columns.
-double width_sideways(const Layout& downwards) {
-  constexpr double gap = 40;
-  std::map<long, double> widest;  // by layer
-  for (const auto& node : downwards.nodes) {
-    auto& width = widest[std::lround(node.box.middle_y())];
-    width = std::max(width, node.box.width);
-  }
-  double sum = -gap;
-  for (const auto& [layer, width] : widest) sum += width + gap;
-  return sum;
-}
-
-/// Whether a drawing whose first layout, with names and top-down, was too wide has a chance to fit in another way.
-/// The estimates are optimistic. They spare Graphviz most of its runs on a large system.
-bool may_fit(const Layout& first, const Layout& sizes) {
-  if (!sizes.downwards) return width_sideways(first) <= screen_width;
-  return first.width * width_of_labels(sizes) / width_of_labels(first) <= screen_width;
-}
-
-/// Lays out the drawings with the indexes in `pending` in layers. Returns those that must fit a screen and do not.
-/// These keep their first layout.
-std::vector<std::size_t> try_layers(std::span<const Drawing> drawings, const std::vector<std::size_t>& pending,
-                                    Labels labels, bool downwards, std::vector<Layout>& layouts) {
-  std::vector<std::size_t> too_wide;
-  std::vector<std::pair<std::size_t, Layout>> attempts;
-  std::vector<std::string> sources;
-  for (const auto i : pending) {
-    auto sizes = measure(drawings[i], labels);
-    sizes.downwards = downwards;
-    if (drawings[i].swimlanes) assign_lanes(drawings[i], sizes);
-    if (!layouts[i].nodes.empty() && !may_fit(layouts[i], sizes)) {
-      too_wide.push_back(i);
-      continue;
-    }
-    sources.push_back(layout_source(drawings[i], sizes));
-    attempts.emplace_back(i, std::move(sizes));
-  }
-  if (sources.empty()) return too_wide;
-  const auto placed = run_graphviz(sources);
-  for (std::size_t k = 0; k < attempts.size(); ++k) {
-    auto& [i, layout] = attempts[k];
-    place_layers(drawings[i], placed[k], layout);
-    const bool fits = !drawings[i].fit || layout.width <= screen_width;
-    if (fits)
-      adjust_labels(layout);
-    else
-      too_wide.push_back(i);
-    if (fits || layouts[i].nodes.empty()) layouts[i] = std::move(layout);
-  }
-  return too_wide;
+  if (lanes.empty() ? start > limit : lanes.front().box.x > lanes.back().box.x) mirror(layout);
 }
 
 }  // namespace
+
+Drawing with_separate_loose_ends(Drawing drawing) {
+  if (drawing.tree || !shows_services(drawing) || !suits_layers(drawing)) return drawing;
+  std::erase_if(drawing.nodes, is_loose_end);
+  for (const auto* id : {unknown_sender, unknown_receiver})
+    for (const auto& edge : drawing.edges)
+      if (edge.from == id || edge.to == id) drawing.nodes.push_back({id, loose_end_title, "", Kind::outside});
+  return drawing;
+}
 
 std::vector<Layout> lay_out_all(std::span<const Drawing> drawings) {
   std::vector<Layout> layouts(drawings.size());
@@ -158,7 +111,7 @@ std::vector<Layout> lay_out_all(std::span<const Drawing> drawings) {
     if (drawing.nodes.empty()) continue;
     if (drawing.tree)
       layouts[i] = lay_out_tree(drawing, *drawing.tree);
-    else if (drawing.nodes.size() > most_nodes && !drawing.fit)
+    else if (drawing.nodes.size() > most_nodes && !shows_services(drawing))
       throw std::runtime_error(
           "the drawing has " + std::to_string(drawing.nodes.size()) + " nodes, and the limit is " +
           std::to_string(most_nodes) +
@@ -168,10 +121,18 @@ std::vector<Layout> lay_out_all(std::span<const Drawing> drawings) {
     else
       layouts[i] = lay_out_ring(drawing);
   }
-  for (const auto labels : {Labels::names, Labels::counts})
-    for (const bool downwards : {true, false}) pending = try_layers(drawings, pending, labels, downwards, layouts);
-  pending = try_layers(drawings, pending, Labels::none, true, layouts);
-  for (const auto i : pending) layouts[i] = lay_out_ring(drawings[i]);
+  if (pending.empty()) return layouts;
+  std::vector<std::string> sources;
+  for (const auto i : pending) {
+    layouts[i] = measure(drawings[i], Labels::names);
+    if (drawings[i].swimlanes) assign_lanes(drawings[i], layouts[i]);
+    sources.push_back(layout_source(drawings[i], layouts[i]));
+  }
+  const auto placed = run_graphviz(sources);
+  for (std::size_t k = 0; k < pending.size(); ++k) {
+    place_layers(drawings[pending[k]], placed[k], layouts[pending[k]]);
+    adjust_labels(layouts[pending[k]]);
+  }
   return layouts;
 }
 

@@ -41,16 +41,19 @@ struct Layout {
   std::vector<PlacedEdge> edges;
   std::vector<Swimlane> lanes;
   bool downwards = true;  ///< the flow runs from top to bottom
-  bool weighted = false;  ///< labels are shortened or left out, so line widths show the numbers of messages
+  bool weighted = false;  ///< line widths show the numbers of messages
 };
 
 inline constexpr std::size_t most_nodes = 300;
-/// With its margins, a layout of this width fits the report in a window of 1,440 px.
-inline constexpr double screen_width = 1320;
+
+/// In a drawing of services, gives each edge from an unknown sender or to an unknown receiver a small end of its own,
+/// so that it stays beside its service. These ends share their id. Trees and rings are returned unchanged.
+[[nodiscard]] Drawing with_separate_loose_ends(Drawing drawing);
+inline constexpr const char* loose_end_title = "?";
 
 /// Places nodes, edges and labels: as a tree if the drawing is one, in layers by Graphviz, or on a ring if it is too
 /// dense for layers. The result depends only on the drawing and the Graphviz version. Throws std::runtime_error if
-/// Graphviz fails, and above `most_nodes` unless the drawing is a tree or has `fit`.
+/// Graphviz fails, and above `most_nodes` unless the drawing is a tree or shows services.
 [[nodiscard]] Layout lay_out(const Drawing& drawing);
 
 /// The same for each drawing. Starting Graphviz takes longer than most layouts, so they share its runs.

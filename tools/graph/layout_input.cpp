@@ -14,11 +14,6 @@ namespace {
 constexpr std::size_t max_label_characters = 44;
 constexpr double points_per_inch = 72;
 
-bool shows_services(const Drawing& drawing) {
-  const auto first = drawing.nodes.front().kind;
-  return first == Kind::participant || first == Kind::group;
-}
-
 /// A step's id is PARTICIPANT.STEP. An end joins the lane of a step that leads to it.
 std::string lane_name(const Drawing& drawing, const Node& node) {
   if (shows_services(drawing)) return {};
@@ -30,13 +25,12 @@ std::string lane_name(const Drawing& drawing, const Node& node) {
 }
 
 PlacedEdge measure_edge(const Edge& edge, Labels labels, bool numbered) {
-  constexpr std::size_t max_lines = 4;
+  constexpr std::size_t max_lines = 20;
   PlacedEdge placed;
   if (labels != Labels::none)
     for (const auto& label : edge.labels) placed.lines.push_back(shortened(label, max_label_characters));
   else if (numbered)
     placed.lines = {std::to_string(edge.events.size())};
-  if (labels == Labels::counts && placed.lines.size() > 1) placed.lines = {counted(edge.labels.size(), "message")};
   if (placed.lines.size() > max_lines) {
     placed.lines.resize(max_lines - 1);
     placed.lines.push_back("and " + std::to_string(edge.labels.size() - placed.lines.size()) + " more");
@@ -48,7 +42,7 @@ PlacedEdge measure_edge(const Edge& edge, Labels labels, bool numbered) {
 }
 
 const char* graphviz_shape(Kind kind) {
-  if (kind == Kind::query) return "diamond";
+  if (kind == Kind::decision) return "diamond";
   return kind == Kind::observer ? "ellipse" : "box";
 }
 
@@ -124,6 +118,10 @@ void stack_parts(std::ostream& dot, std::size_t nodes, const EdgeEnds& ends) {
 
 bool is_overview(const Drawing& drawing) { return !drawing.nodes.empty() && drawing.nodes.front().kind == Kind::group; }
 
+bool shows_services(const Drawing& drawing) {
+  return is_overview(drawing) || (!drawing.nodes.empty() && drawing.nodes.front().kind == Kind::participant);
+}
+
 Layout measure(const Drawing& drawing, Labels labels) {
   constexpr std::size_t max_numbered_edges = 100;
   const bool numbered = is_overview(drawing) && drawing.edges.size() <= max_numbered_edges;
@@ -156,16 +154,20 @@ void assign_lanes(const Drawing& drawing, Layout& sizes) {
 
 EdgeEnds edge_ends(const Drawing& drawing) {
   std::map<std::string_view, std::size_t> indexes;
-  for (std::size_t i = 0; i < drawing.nodes.size(); ++i) indexes[drawing.nodes[i].id] = i;
+  for (std::size_t i = 0; i < drawing.nodes.size(); ++i) indexes.emplace(drawing.nodes[i].id, i);
+  const auto take = [&](const std::string& id) {
+    auto& index = indexes.at(id);
+    return index + 1 < drawing.nodes.size() && drawing.nodes[index + 1].id == id ? index++ : index;
+  };
   EdgeEnds ends;
-  for (const auto& edge : drawing.edges) ends.emplace_back(indexes.at(edge.from), indexes.at(edge.to));
+  for (const auto& edge : drawing.edges) ends.emplace_back(take(edge.from), take(edge.to));
   return ends;
 }
 
 std::string layout_source(const Drawing& drawing, const Layout& sizes) {
   std::ostringstream dot;
   dot << R"(digraph{nodesep=0.22;ranksep=0.35;node[fixedsize=true,label=""];)"
-      << (sizes.downwards ? "\n" : "rankdir=LR;\n");
+      << "\n";
   // Labels keep the layers apart, so a drawing without them needs a larger gap. So do the long edges between services,
   // which would otherwise bend sharply around the labels.
   if (shows_services(drawing) || std::ranges::all_of(sizes.edges, [](const auto& edge) { return edge.lines.empty(); }))

@@ -4,9 +4,11 @@
 
 namespace quadrille::graph {
 
-/// What stands beside an edge with several messages. With `none`, an overview keeps bare numbers unless it is too
-/// dense.
-enum class Labels { names, counts, none };
+/// What stands beside an edge. With `none`, an overview keeps bare numbers unless it is too dense.
+enum class Labels { names, none };
+
+/// Whether the drawing shows services or groups, as opposed to steps.
+[[nodiscard]] bool shows_services(const Drawing& drawing);
 
 /// Whether the drawing shows groups, and the number of messages on each edge.
 [[nodiscard]] bool is_overview(const Drawing& drawing);
@@ -17,7 +19,7 @@ enum class Labels { names, counts, none };
 /// Adds a swimlane for each participant, and drops the participant from the titles of its steps.
 void assign_lanes(const Drawing& drawing, Layout& sizes);
 
-/// The indexes of the two nodes of each edge.
+/// The indexes of the two nodes of each edge. Adjacent nodes that share an id take its edges in turn.
 using EdgeEnds = std::vector<std::pair<std::size_t, std::size_t>>;
 [[nodiscard]] EdgeEnds edge_ends(const Drawing& drawing);
 

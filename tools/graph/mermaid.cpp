@@ -41,9 +41,10 @@ struct Shape {
 Shape shape(Kind kind) {
   static const std::map<Kind, Shape> shapes{
       {Kind::participant, {"[", "]"}}, {Kind::compensatable, {"[", "]"}},  {Kind::pivot, {"{{", "}}"}},
-      {Kind::retriable, {"(", ")"}},   {Kind::compensation, {"[/", "/]"}}, {Kind::query, {"{", "}"}},
+      {Kind::retriable, {"(", ")"}},   {Kind::compensation, {"[/", "/]"}}, {Kind::decision, {"{", "}"}},
       {Kind::observer, {"([", "])"}},  {Kind::done, {"((", "))"}},         {Kind::undone, {"((", "))"}},
-      {Kind::outside, {"[", "]"}},     {Kind::message, {">", "]"}},        {Kind::group, {"[[", "]]"}}};
+      {Kind::outside, {"[", "]"}},     {Kind::message, {">", "]"}},        {Kind::group, {"[[", "]]"}},
+      {Kind::query, {"[\\", "/]"}}};
   return shapes.at(kind);
 }
 

@@ -72,6 +72,7 @@ Edge Network::edge_of(const Hop& hop, const Focus& focus, bool upstream) const {
   auto edge = *hop.edge;
   if (hop.parent != 0 || index_.contains(focus.node.id)) return edge;
   (upstream ? edge.to : edge.from) = focus.node.id;
+  if (upstream && edge.line == Line::assumed) edge.line = Line::forward;  // only the receiver is in doubt
   edge.labels.clear();
   return edge;
 }

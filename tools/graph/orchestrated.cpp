@@ -55,7 +55,7 @@ class OrchestratedDrawer {
     ids_[&step] = id;
     const bool joins = step.kind != v1::COMPENSATION && stage > 0 && stages_[stage - 1].size() > 1;
     drawing_.nodes.push_back({id, id, lower_case(v1::StepKind_Name(step.kind)) + (joins ? ", join" : ""),
-                              kind_of(step.kind), "", joins, row});
+                              kind_of(step.kind, step.ok.size() + step.no.size() > 1), "", joins, row});
   }
 
   Edge& connect(const std::string& from, const std::string& to, const std::vector<std::string>& events, Line line) {

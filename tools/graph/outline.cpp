@@ -30,9 +30,7 @@ class Outline {
   static constexpr std::size_t step_width = 22;
 
   [[nodiscard]] std::string ending(Graph::Node event) const {
-    if (std::ranges::find(saga_.done, event) != saga_.done.end()) return "  => COMPLETED";
-    if (std::ranges::find(saga_.undone, event) != saga_.undone.end()) return "  => CANCELLED";
-    return "";
+    return saga_.is_end(event) ? "  => " + end_name(graph_.event(event), saga_.name) : "";
   }
 
   void line(const std::string& indent, Graph::Node step, Graph::Node event) {

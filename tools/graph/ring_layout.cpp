@@ -74,7 +74,7 @@ Layout lay_out_ring(const Drawing& drawing) {
   const auto count = layout.nodes.size();
   const auto rows = (count + 1) / 2;
   const double pitch = std::max(size.height + 12, std::min(110.0, 700 / static_cast<double>(rows)));
-  layout.width = std::min(screen_width, 2 * size.width + 760);
+  layout.width = 2 * size.width + 760;
   layout.height = pitch * static_cast<double>(rows - 1) + size.height;
   const double centre = layout.width / 2;
   const auto ends = edge_ends(drawing);

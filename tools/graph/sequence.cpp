@@ -1,4 +1,5 @@
 #include "core/time_text.hpp"
+#include "graph/drawing.hpp"
 #include "graph/mermaid_limits.hpp"
 #include "graph/scenario.hpp"
 
@@ -76,9 +77,7 @@ class Writer {
              "after " + duration_text(graph_.step(beat.from).timeout->after) + ": " + graph_.step(beat.from).name);
         return;
       case Beat::Kind::end:
-        note(beat.from, checker::has_role(graph_.event(beat.event), v1::SagaRole::END_DONE)    ? "COMPLETED"
-                        : checker::has_role(graph_.event(beat.event), v1::SagaRole::END_STUCK) ? "STUCK"
-                                                                                               : "CANCELLED");
+        note(beat.from, end_name(graph_.event(beat.event)));
         return;
       case Beat::Kind::message:
         message(beat);

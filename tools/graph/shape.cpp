@@ -14,6 +14,7 @@ constexpr std::size_t longest_title = 44;
 constexpr double bold = 1.1;
 constexpr double point_of_hexagon = 14;
 constexpr double depth_of_box = 6;
+constexpr double slant = 7;
 constexpr double corner = 12;
 constexpr double ring = 4;  // between the two lines of an end
 constexpr double bracket = 6;
@@ -92,7 +93,7 @@ Box size_of(const Node& node) {
   const double lines = node.subtitle.empty() ? line_height : 2 * line_height;
   Box box{0, 0, text + 24, lines + 14};
   switch (node.kind) {
-    case Kind::query:
+    case Kind::decision:
       return {0, 0, text * 1.5 + 24, lines * 2.4 + 10};
     case Kind::observer:
       return {0, 0, text * 1.25 + 24, lines * 1.3 + 16};
@@ -148,6 +149,8 @@ std::string border(Kind kind, const Box& box) {
                       {right - point_of_hexagon, bottom},
                       {box.x + point_of_hexagon, bottom}});
     case Kind::query:
+      return polygon({{box.x, box.y}, {right, box.y}, {right - slant, bottom}, {box.x + slant, bottom}});
+    case Kind::decision:
       return polygon(
           {{box.x, box.middle_y()}, {box.middle_x(), box.y}, {right, box.middle_y()}, {box.middle_x(), bottom}});
     case Kind::observer:
@@ -202,6 +205,7 @@ const char* name_of(Kind kind) {
     case Kind::compensation:
       return "compensation";
     case Kind::query:
+    case Kind::decision:
       return "query";
     case Kind::observer:
       return "observer";
@@ -231,6 +235,8 @@ const char* name_of(Line line) {
       return "never";
     case Line::undeclared:
       return "undeclared";
+    case Line::assumed:
+      return "assumed";
   }
   return "";
 }

@@ -146,8 +146,8 @@ const char* note_on_labels(const Drawing& drawing, const Layout& layout) {
   for (std::size_t i = 0; layout.weighted && i < drawing.edges.size(); ++i) {
     const auto& placed = layout.edges[i];
     if (placed.lines.size() < drawing.edges[i].labels.size())
-      return is_overview(drawing) ? "Message counts are left out to fit the screen. The text format lists them."
-                                  : "Message names are left out to fit the screen. The text format lists them.";
+      return is_overview(drawing) ? "The lines are too dense for message counts. The text format lists them."
+                                  : "The lines are too dense for message names. The text format lists them.";
     if (is_overview(drawing) && is_bare_count(placed)) return "The number on a line counts its messages.";
   }
   return nullptr;
@@ -179,7 +179,8 @@ Legend draw_legend(const Drawing& drawing, const Layout& layout) {
                                                            {Line::failure, "failure"},
                                                            {Line::timer, "timeout"},
                                                            {Line::never, "never seen"},
-                                                           {Line::undeclared, "undeclared"}};
+                                                           {Line::undeclared, "undeclared"},
+                                                           {Line::assumed, "assumed connection"}};
   if (std::ranges::any_of(drawing.edges, [](const Edge& edge) { return edge.line != Line::forward; }))
     for (const auto& [line, meaning] : meanings)
       if (std::ranges::count(drawing.edges, line, &Edge::line) > 0) add_line(name_of(line), meaning);
@@ -188,6 +189,8 @@ Legend draw_legend(const Drawing& drawing, const Layout& layout) {
   if (std::ranges::count(drawing.edges, Cycle::loop, &Edge::cycle) > 0) add_line("forward loop", "message loop");
   if (layout.weighted && std::ranges::any_of(drawing.edges, [](const Edge& edge) { return *weight_class(edge) != 0; }))
     add_note("Wider lines carry more messages.");
+  if (std::ranges::count(drawing.nodes, loose_end_title, &Node::title) > 0)
+    add_note("[ ? ] is an unknown sender or receiver.");
   if (const auto* note = note_on_labels(drawing, layout)) add_note(note);
   if (!drawing.note.empty()) {
     std::istringstream notes(drawing.note);
@@ -248,7 +251,8 @@ std::vector<PlacedPiece> paint(const Drawing& drawing, const Layout& layout, Sty
 
 std::string as_svg(const Drawing& drawing, Style style) {
   Pieces pieces;
-  return pieces.join(paint(drawing, lay_out(drawing), style, pieces));
+  const auto shown = with_separate_loose_ends(drawing);
+  return pieces.join(paint(shown, lay_out(shown), style, pieces));
 }
 
 }  // namespace quadrille::graph

@@ -38,6 +38,7 @@ constexpr const char* geometry_rules =
 .drawing .halo{fill:none;stroke-width:9;stroke-opacity:.28}
 .drawing .failure .line{stroke-dasharray:7 4}
 .drawing .timer .line{stroke-dasharray:2 4;stroke-linecap:round;stroke-width:2}
+.drawing .assumed .line{stroke-dasharray:4 4}
 .drawing .never .line{stroke-dasharray:3 3;opacity:.45}
 .drawing .never .head{opacity:.45}
 .drawing .undeclared .line{stroke-width:3}

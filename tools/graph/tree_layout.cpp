@@ -9,25 +9,21 @@
 namespace quadrille::graph {
 namespace {
 
-/// Works in two coordinates: `along` the flow, and `across` it. Parents come before their children.
+/// Parents come before their children.
 class TreePlacer {
  public:
-  TreePlacer(Layout sizes, const std::vector<Branch>& branches, bool downwards)
+  TreePlacer(Layout sizes, const std::vector<Branch>& branches)
       : layout_(std::move(sizes)), branches_(branches), level_(layout_.nodes.size()), middle_(level_.size()) {
-    layout_.downwards = downwards;
+    layout_.downwards = false;
   }
 
   Layout place() {
-    const auto size = point(place_levels(), place_across());
-    layout_.width = size.x;
-    layout_.height = size.y;
+    layout_.width = place_levels();
+    layout_.height = place_across();
     for (std::size_t node = 0; node < level_.size(); ++node) {
       auto& box = layout_.nodes[node].box;
       const auto& level = levels_.at(level_[node]);
-      (layout_.downwards ? box.height : box.width) = level.length;
-      const auto corner = point(level.start, middle_[node] - across(box) / 2);
-      box.x = corner.x;
-      box.y = corner.y;
+      box = {level.start, middle_[node] - box.height / 2, level.length, box.height};
       if (node > 0) route(node);
     }
     return std::move(layout_);
@@ -41,31 +37,23 @@ class TreePlacer {
   };
   static constexpr double arrow = 10;
   static constexpr double spacing = 12;
+  static constexpr double bend = 60;
 
-  [[nodiscard]] Point point(double along_flow, double across_flow) const {
-    return layout_.downwards ? Point{across_flow, along_flow} : Point{along_flow, across_flow};
-  }
-  [[nodiscard]] double along(const Box& box) const { return layout_.downwards ? box.height : box.width; }
-  [[nodiscard]] double across(const Box& box) const { return layout_.downwards ? box.width : box.height; }
-  [[nodiscard]] double bend() const { return layout_.downwards ? 44 : 60; }
-
-  /// How far a label reaches from its edge. It stands above a horizontal edge.
-  [[nodiscard]] double reach(const PlacedEdge& edge) const {
-    return layout_.downwards ? edge.label.width : edge.label.height + 1;
-  }
+  /// How far a label reaches above its edge.
+  [[nodiscard]] static double reach(const PlacedEdge& edge) { return edge.label.height + 1; }
 
   double place_levels() {
-    levels_[0].length = along(layout_.nodes[0].box);
+    levels_[0].length = layout_.nodes[0].box.width;
     for (std::size_t node = 1; node < level_.size(); ++node) {
       const auto& branch = branches_[node - 1];
       level_[node] = level_[branch.parent] + (branch.upstream ? -1 : 1);
       auto& level = levels_[level_[node]];
-      level.length = std::max(level.length, along(layout_.nodes[node].box));
-      level.labels = std::max(level.labels, along(layout_.edges[node - 1].label) + 4);
+      level.length = std::max(level.length, layout_.nodes[node].box.width);
+      level.labels = std::max(level.labels, layout_.edges[node - 1].label.width + 4);
     }
     double end = 0;
     for (auto& [index, level] : levels_) {
-      const double gap = index == 0 ? 0 : level.labels + bend() + arrow;
+      const double gap = index == 0 ? 0 : level.labels + bend + arrow;
       level.start = index > 0 ? end + gap : end;
       end += level.length + gap;
     }
@@ -77,7 +65,7 @@ class TreePlacer {
     std::vector<double> band(level_.size());
     std::vector<std::array<double, 2>> children(level_.size());  // their bands' sum: downstream, upstream
     for (auto node = level_.size(); node-- > 0;) {
-      const double own = std::max(across(layout_.nodes[node].box), node == 0 ? 0 : 2 * reach(layout_.edges[node - 1]));
+      const double own = std::max(layout_.nodes[node].box.height, node == 0 ? 0 : 2 * reach(layout_.edges[node - 1]));
       band[node] = std::max({own + spacing, children[node][0], children[node][1]});
       if (node > 0) children[branches_[node - 1].parent][branches_[node - 1].upstream ? 1 : 0] += band[node];
     }
@@ -100,21 +88,20 @@ class TreePlacer {
     const double start = levels_.at(level_[from]).start + levels_.at(level_[from]).length;
     const double end = levels_.at(level_[to]).start - arrow;
     auto& edge = layout_.edges[node - 1];
-    edge.tip = point(end + arrow, middle_[to]);
+    edge.tip = {end + arrow, middle_[to]};
     edge.curve.reserve(7);
-    edge.curve.push_back(point(start, middle_[from]));
+    edge.curve.push_back({start, middle_[from]});
     const auto run = [&](double first, double last, std::size_t leaves, std::size_t arrives) {
       const double half = (first + last) / 2;
       edge.curve.insert(edge.curve.end(),
-                        {point(half, middle_[leaves]), point(half, middle_[arrives]), point(last, middle_[arrives])});
+                        {{half, middle_[leaves]}, {half, middle_[arrives]}, {last, middle_[arrives]}});
     };
-    const double knot = branch.upstream ? end - bend() : start + bend();
+    const double knot = branch.upstream ? end - bend : start + bend;
     run(start, knot, from, node == from ? from : to);
     run(knot, end, node == from ? from : to, to);
     const double centre = (knot + (branch.upstream ? start : end)) / 2;
-    const auto corner = point(centre - along(edge.label) / 2, middle_[node] - (layout_.downwards ? 0 : reach(edge)));
-    edge.label.x = corner.x;
-    edge.label.y = corner.y;
+    edge.label.x = centre - edge.label.width / 2;
+    edge.label.y = middle_[node] - reach(edge);
   }
 
   Layout layout_;
@@ -127,11 +114,7 @@ class TreePlacer {
 }  // namespace
 
 Layout lay_out_tree(const Drawing& drawing, const std::vector<Branch>& branches) {
-  auto sideways = TreePlacer(measure(drawing, Labels::names), branches, false).place();
-  if (sideways.width <= screen_width) return sideways;
-  auto downwards = TreePlacer(measure(drawing, Labels::names), branches, true).place();
-  if (downwards.width < sideways.width) return downwards;
-  return sideways;
+  return TreePlacer(measure(drawing, Labels::names), branches).place();
 }
 
 }  // namespace quadrille::graph

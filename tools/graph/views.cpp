@@ -14,8 +14,6 @@ namespace {
 /// More services than this are hard to read in one picture.
 constexpr std::size_t max_ungrouped_services = 20;
 
-constexpr const char* with_cycle = ", with a cycle";
-
 Node group_node(const Group& group, std::size_t services) {
   return {"group:" + group.name, group.name, counted(services, "service"), Kind::group};
 }
@@ -28,30 +26,28 @@ std::string finding_title(const std::string& code, bool asyncapi) {
   return title;
 }
 
-/// A colour that most edges of a large drawing share tells nothing, and hides the message loops.
-void unmark_common_cycles(Drawing& drawing) {
-  constexpr std::size_t max_marked = 12;
-  const auto marked = static_cast<std::size_t>(std::ranges::count(drawing.edges, Cycle::dependency, &Edge::cycle));
-  if (marked <= max_marked || 2 * marked <= drawing.edges.size()) return;
-  for (auto& edge : drawing.edges)
-    if (edge.cycle == Cycle::dependency) edge.cycle = Cycle::none;
-  for (auto& node : drawing.nodes)
-    if (node.subtitle.ends_with(with_cycle)) node.state.clear();
-  drawing.note += drawing.note.empty() ? "" : "\n";
-  drawing.note += "Most lines are part of a dependency cycle and are not coloured. See the finding QDR142.";
-}
-
 }  // namespace
 
 Views::Views(const checker::Graph& graph, const ViewOptions& options)
     : graph_(graph),
       asyncapi_(options.asyncapi),
+      assumed_(options.assumed),
       cycles_(graph),
       grouping_(group_services(graph.model(), options.domains, options.group_by)),
       connections_(service_connections(graph, cycles_)) {
   for (const auto& group : grouping_.shown)
     for (const auto& service : group.services) group_of_[service] = group_node(group, 0).id;
   for (const auto step : graph.all_steps()) step_by_id_[graph.label(step)] = step;
+  mark_assumed(connections_);
+}
+
+void Views::mark_assumed(Drawing& drawing) const {
+  for (auto& edge : drawing.edges) {
+    const auto step = step_by_id_.find(edge.to);
+    const auto& receiver = step == step_by_id_.end() ? edge.to : graph_.step(step->second).participant;
+    if (!edge.events.empty() && assumed_.contains({graph_.event(edge.events.front()).name, receiver}))
+      edge.line = Line::assumed;
+  }
 }
 
 bool Views::is_large() const { return connections_.nodes.size() > max_ungrouped_services; }
@@ -65,7 +61,6 @@ Drawing Views::connections(Messages messages) const {
 
 Drawing Views::finish_services(Drawing connections, Messages messages) const {
   if (messages == Messages::on_edges) return bundled(std::move(connections));
-  connections.fit = true;
   return with_message_nodes(graph_, std::move(connections));
 }
 
@@ -78,6 +73,7 @@ Drawing Views::finish_steps(Drawing steps, Messages messages) const {
         steps.edges.push_back(event_edge(graph_, outside_sender(graph_.event(event)), node.id, event));
   }
   add_outside_nodes(steps);
+  mark_assumed(steps);
   cycles_.mark(steps);
   if (messages == Messages::as_nodes) return with_message_nodes(graph_, std::move(steps));
   return steps;
@@ -89,9 +85,7 @@ Drawing Views::opening(Messages messages) const {
   if (connections_.nodes.size() == 1 &&
       (messages == Messages::as_nodes || connections_.edges.size() > max_listed_messages))
     return service_network(Messages::as_nodes).tree(service_focus(connections_.nodes.front().id), {});
-  auto drawing = services(messages);
-  drawing.fit = true;
-  return drawing;
+  return services(messages);
 }
 
 Drawing Views::services(Messages messages) const { return finish_services(connections(messages), messages); }
@@ -114,28 +108,24 @@ Drawing Views::overview() const {
     auto& node = connections.nodes.emplace_back(group_node(group, sizes.at(id)));
     if (inside[id] == Cycle::none) continue;
     node.state = "cyclic";
-    node.subtitle += inside[id] == Cycle::loop ? ", with a loop" : with_cycle;
+    node.subtitle += inside[id] == Cycle::loop ? ", with a loop" : ", with a cycle";
   }
   auto drawing = bundled(std::move(connections));
   for (auto& edge : drawing.edges) edge.labels = {counted(edge.events.size(), "message")};
-  drawing.fit = true;
   drawing.title = counted(connections_.nodes.size(), "service") +
                   (grouping_.by == "name" ? " in alphabetical groups" : " by " + grouping_.by);
-  unmark_common_cycles(drawing);
   return drawing;
 }
 
-Drawing Views::group(const Group& group, bool fit, Messages messages) const {
+Drawing Views::group(const Group& group, bool summarize, Messages messages) const {
   constexpr std::size_t max_drawn_in_full = 60;
   constexpr std::ptrdiff_t max_crowded_neighbours = 5;
   auto drawing = around_group(group, false, messages);
-  const bool crowded = fit && std::max(drawing.nodes.size(), drawing.edges.size()) > max_drawn_in_full;
+  const bool crowded = summarize && std::max(drawing.nodes.size(), drawing.edges.size()) > max_drawn_in_full;
   if (crowded && std::ranges::count(drawing.nodes, Kind::group, &Node::kind) > max_crowded_neighbours) {
     drawing = around_group(group, true, messages);
-    drawing.note = "The other groups are merged to fit the screen. The text format names them.";
+    drawing.note = "The other groups are merged. The text format names them.";
   }
-  drawing.fit = crowded;
-  unmark_common_cycles(drawing);
   return drawing;
 }
 
@@ -194,7 +184,7 @@ Drawing Views::of_messages(const std::vector<std::string>& events) const {
   return drawing;
 }
 
-Drawing Views::finding(const checker::Finding& finding, bool fit, Messages messages) const {
+Drawing Views::finding(const checker::Finding& finding, bool summarize, Messages messages) const {
   constexpr std::size_t max_services_of_cycle = 12;
   const bool dependency_cycle = finding.code == "QDR142";
   // In AsyncAPI, only a message loop is about operations.
@@ -203,7 +193,7 @@ Drawing Views::finding(const checker::Finding& finding, bool fit, Messages messa
   if (!dependency_cycle) drawing = of_steps ? draw_finding(graph_, finding) : of_messages(finding.about);
   const bool has_steps = of_steps && !drawing.nodes.empty();
   if (drawing.nodes.empty()) drawing = among_services(finding.about);
-  if (const auto services = drawing.nodes.size(); dependency_cycle && fit && services > max_services_of_cycle) {
+  if (const auto services = drawing.nodes.size(); dependency_cycle && summarize && services > max_services_of_cycle) {
     std::erase_if(drawing.edges, [&](const Edge& edge) {
       return edge.cycle == Cycle::none || !graph_.event(edge.events.front()).command_to.empty();
     });

@@ -13,6 +13,8 @@ struct ViewOptions {
   bool asyncapi = false;
   std::map<std::string, std::string> domains = {};  ///< by service
   std::string group_by = {};                        ///< see group_services()
+  /// The event name and the receiving service of each connection that is drawn as doubtful.
+  std::set<std::pair<std::string, std::string>> assumed = {};
 };
 
 enum class Messages { on_edges, as_nodes };
@@ -26,18 +28,18 @@ class Views {
   /// A large system opens as an overview.
   [[nodiscard]] bool is_large() const;
 
-  /// The first picture of a system, which always fits a screen unless it shows the messages of a single service.
+  /// The first picture of a system: its services, its overview, or the messages of its only service.
   [[nodiscard]] Drawing opening(Messages messages = Messages::on_edges) const;
   [[nodiscard]] Drawing services(Messages messages = Messages::on_edges) const;
   /// The groups, and the number of messages between them.
   [[nodiscard]] Drawing overview() const;
-  /// The services of a group, and the groups that they exchange messages with. With `fit`, a crowded drawing merges
-  /// those groups.
-  [[nodiscard]] Drawing group(const Group& group, bool fit, Messages messages = Messages::on_edges) const;
+  /// The services of a group, and the groups that they exchange messages with. With `summarize`, a crowded drawing
+  /// merges those groups.
+  [[nodiscard]] Drawing group(const Group& group, bool summarize, Messages messages = Messages::on_edges) const;
   [[nodiscard]] Drawing saga(const checker::SagaView& saga, Messages messages = Messages::on_edges) const;
-  /// Empty if the finding is about no step, event or service. With `fit`, a large dependency cycle is reduced to a
-  /// shortest one.
-  [[nodiscard]] Drawing finding(const checker::Finding& finding, bool fit,
+  /// Empty if the finding is about no step, event or service. With `summarize`, a large dependency cycle is reduced to
+  /// a shortest one.
+  [[nodiscard]] Drawing finding(const checker::Finding& finding, bool summarize,
                                 Messages messages = Messages::on_edges) const;
 
   /// For the views around a service, and around an event.
@@ -48,6 +50,7 @@ class Views {
   [[nodiscard]] Focus event_focus(checker::Graph::Node event) const { return {message_node(graph_, event), event}; }
 
  private:
+  void mark_assumed(Drawing& drawing) const;
   [[nodiscard]] Drawing connections(Messages messages) const;
   [[nodiscard]] Drawing finish_services(Drawing connections, Messages messages) const;
   [[nodiscard]] Drawing finish_steps(Drawing steps, Messages messages) const;
@@ -57,6 +60,7 @@ class Views {
 
   const checker::Graph& graph_;
   bool asyncapi_;
+  std::set<std::pair<std::string, std::string>> assumed_;
   Cycles cycles_;
   Grouping grouping_;
   Drawing connections_;

@@ -100,7 +100,7 @@ TEST_F(GraphViews, GroupNamesItsNeighboursUnlessItsPictureIsCrowded) {
   const Names view{"--view", "group:core", "--group-by", "domain"};
   service("core0", all, {}, "tags: [{name: core}]");
   EXPECT_THAT(svg(view),
-              testing::AllOf(HasSubstr(">far6</text>"), HasSubstr(">Fromfar6</text>"), Not(HasSubstr("to fit"))));
+              testing::AllOf(HasSubstr(">far6</text>"), HasSubstr(">Fromfar6</text>"), Not(HasSubstr("merged"))));
   for (int i = 1; i < 9; ++i) service("core" + std::to_string(i), all, {}, "tags: [{name: core}]");
   EXPECT_THAT(svg(view),
               testing::AllOf(HasSubstr(">senders in other groups<"), HasSubstr("The other groups are merged")));
@@ -115,7 +115,7 @@ TEST_F(GraphViews, DenseOverviewCountsMessagesAndALargeCycleShowsAShortestOne) {
             {message(i)}, "tags: [{name: d" + std::to_string(i) + "}]");
   const auto overview = svg({"--view", "overview", "--group-by", "domain"});
   EXPECT_EQ(occurrences(overview, ">1</text>"), 5 * count);
-  EXPECT_THAT(overview, testing::AllOf(HasSubstr("are not coloured"), Not(HasSubstr("cycle\" data-from"))));
+  EXPECT_EQ(occurrences(overview, "cycle\" data-from"), 5 * count);
   const auto cycle = svg({"--view", "finding:QDR142"});
   EXPECT_EQ(occurrences(cycle, "class=\"node participant"), 3);
   EXPECT_EQ(occurrences(cycle, "cycle\" data-from"), 3);
@@ -214,14 +214,33 @@ TEST_F(GraphViews, CyclesAreMarkedAndOtherEdgesAreNot) {
   EXPECT_THAT(svg({"--view", "downstream:Ping"}), HasSubstr("b (shown elsewhere)"));
 }
 
-TEST_F(GraphViews, TrafficPictureMarksTheEdgesOfALoop) {
+TEST_F(GraphViews, OnlyLoopsThatCheckReportsAreMarked) {
+  const auto marked = [&](const std::string& contracts) {
+    expect_answer(tool({"conform", contracts, "--file", write("none.ndjson", ""), "--graph", at("traffic.svg")}), 0);
+    return occurrences(content(at("traffic.svg")), "loop\" data-from");
+  };
+  EXPECT_EQ(marked("tests/unit/checker/retry"), 0);
+  EXPECT_EQ(marked(build_folder() / "rule-examples/QDR140/faulty"), 1);
+}
+
+TEST_F(GraphViews, SmallCompensatingSagaHasNoDependencyCycle) {
+  const std::string contracts = "tools/checker/examples/bases/three_services";
+  EXPECT_THAT(tool({"check", contracts}).output, Not(HasSubstr("QDR142")));
+  EXPECT_THAT(tool({"graph", contracts, "--view", "services", "--format", "svg"}).output,
+              testing::AllOf(HasSubstr("forward\" data-from"), Not(HasSubstr("cycle\" data-from"))));
+}
+
+TEST_F(GraphViews, StuckEndLeadsToStuck) {
+  const std::string contracts = build_folder() / "rule-examples/QDR124/faulty";
+  for (const auto* view : {"saga", "event:Stuck", "finding:QDR124"})
+    expect_answer(tool({"graph", contracts, "--view", view, "--format", "dot"}), 0, {R"(-> "STUCK")"});
+  expect_answer(tool({"graph", contracts}), 0, {"=> STUCK", "=> CANCELLED"});
+}
+
+TEST_F(GraphViews, OnlyAQueryWithAChoiceIsADiamond) {
   expect_answer(
-      tool({"conform", "tests/unit/checker/retry", "--file", write("none.ndjson", ""), "--graph", at("traffic.svg")}),
-      0);
-  const auto picture = content(at("traffic.svg"));
-  EXPECT_THAT(picture, HasSubstr(R"(loop" data-from="bank.Try" data-to="desk.Again")"));
-  EXPECT_THAT(picture, HasSubstr(R"(loop" data-from="desk.Again" data-to="bank.Try")"));
-  EXPECT_EQ(occurrences(picture, "loop\" data-from"), 2);
+      tool({"graph", "tests/support/patterns/dunning", "-I", "tests/support/patterns", "--format", "mermaid"}), 0,
+      {R"([\"invoices.Issue)", R"({"invoices.Pause)"});
 }
 
 TEST_F(GraphViews, LargeTreeCountsEveryServiceThatItLeavesOut) {
@@ -235,15 +254,23 @@ TEST_F(GraphViews, LargeTreeCountsEveryServiceThatItLeavesOut) {
   EXPECT_EQ(rows({"--view", "downstream:Level0"}).size(), 100U);
 }
 
-TEST_F(GraphViews, FirstViewKeepsItsLayersIfOnlyTheLabelsDoNotFit) {
+TEST_F(GraphViews, WidePictureNamesEveryMessage) {
   const auto message = [](int i) { return "MessageWithAnUncommonlyWideNameOfNumber" + std::to_string(i); };
   service("hub", {}, {message(0)});
   for (int i = 1; i <= 8; ++i)
     service("service-with-a-long-name-" + std::to_string(i), {message(0), message(i)}, {message(i + 1)});
   const auto picture = svg({});
   EXPECT_THAT(picture, HasSubstr("from top to bottom"));
-  EXPECT_THAT(picture, HasSubstr("Message names are left out"));
-  EXPECT_THAT(picture, Not(HasSubstr(">" + message(0) + "</text>")));
+  for (int i = 0; i <= 9; ++i) EXPECT_THAT(picture, HasSubstr(">" + message(i) + "</text>"));
+}
+
+TEST_F(GraphViews, EachServiceHasItsOwnLooseEnds) {
+  service("a", {"Configured"}, {"Done", "Audited"});
+  service("b", {"Done", "Reset"}, {"Logged", "Counted"});
+  const auto picture = svg({});
+  EXPECT_EQ(occurrences(picture, "data-node=\"(unknown sender)"), 2);
+  EXPECT_EQ(occurrences(picture, "data-node=\"(unknown receiver)"), 2);
+  EXPECT_THAT(picture, HasSubstr("is an unknown sender or receiver"));
 }
 
 TEST_F(GraphViews, TooManyServicesForOnePictureBecomeAnOverview) {

@@ -45,7 +45,7 @@ TEST_F(PictureFiles, EveryKindLooksTheSameInLibrsvgAndChromium) {
       {"saga", {"contracts/shop"}},
       {"swimlanes", {"contracts/shop", "--swimlanes"}},
       {"orchestrated", {"contracts/orchestrated"}},
-      {"loop", {"tests/unit/checker/retry"}},
+      {"loop", {build_folder() / "rule-examples/QDR140/faulty"}},
       {"services", {"contracts/shop", "--view", "services"}},
       {"messages", {"tests/unit/asyncapi/samples", "--messages"}},
       {"finding", {"contracts/shop", "--view", "finding:QDR142"}},

@@ -44,10 +44,10 @@ json look(const std::string& page, const std::string& script, int width = 1280) 
 
 const std::string visit_all = R"(
   const seen = {};
-  for (const hash of ['#/findings', '#/services', '#/services/order', '#/saga/checkout', '#/saga/checkout/1', '#/event', '#/matrix',
+  for (const hash of ['', '#/findings', '#/services', '#/services/order', '#/saga/checkout', '#/saga/checkout/1', '#/event', '#/matrix',
                       '#/event/shop.payment.v1.PaymentDeclined/3', '#/participant', '#/participant/payment', '#/rule',
                       '#/rule/QDR161', '#/search/Pay']) {
-    await go(hash);
+    await (hash ? go(hash) : settle());
     const main = page().getElementById('main');
     const current = page().querySelector('#tabs [aria-current]');
     seen[hash] = {view: main.dataset.view, heading: main.querySelector('h1').textContent, title: page().title,
@@ -67,6 +67,7 @@ TEST(Report, HasAViewForEveryLink) {
     EXPECT_THAT(one["title"].get<std::string>(), HasSubstr(heading));
     EXPECT_THAT(one["text"].get<std::string>(), HasSubstr(text)) << hash;
   };
+  expect("", "saga", "Saga checkout", "Sagas", "after 15 min");
   expect("#/findings", "findings", "Findings", "Findings", "they are released and understood together");
   expect("#/services", "services", "Services", "Services", "warehouse-team");
   expect("#/services/order", "services", "Around order", "Services", "money-team");

@@ -198,14 +198,21 @@ TEST(Layout, LabelsStayBesideTheirEdgesAmongUnconnectedNodes) {
   EXPECT_GT(std::abs(layout.edges[0].curve.front().x - layout.edges[1].tip.x), 4) << "two directions, two lines";
 }
 
-TEST(Layout, DenseDrawingFitsAScreen) {
-  auto drawing = tangle(30, 400);
-  drawing.fit = true;
-  expect_well_drawn(drawing);
-  EXPECT_LE(lay_out(drawing).width, screen_width);
+TEST(Layout, LooseEndsStayAtTheirService) {
+  auto drawing = chain(6);
+  for (auto& node : drawing.nodes) {
+    node.kind = Kind::participant;
+    drawing.edges.push_back({unknown_sender, node.id, {"In"}});
+    drawing.edges.push_back({node.id, unknown_receiver, {"Out"}});
+  }
+  add_outside_nodes(drawing);
+  for (const auto& edge : lay_out(with_separate_loose_ends(drawing)).edges)
+    EXPECT_LT(std::abs(edge.tip.y - edge.curve.front().y), 100);
 }
 
-TEST(Layout, TreesRunSidewaysOrIfLongDownwardsWithoutOverlap) {
+TEST(Layout, DenseDrawingHasNoOverlap) { expect_well_drawn(tangle(30, 400)); }
+
+TEST(Layout, TreesRunSidewaysWithoutOverlap) {
   for (const std::size_t children : {1U, 5U}) {
     auto drawing = tangle(13, 12);
     std::vector<Branch> branches;
@@ -217,14 +224,16 @@ TEST(Layout, TreesRunSidewaysOrIfLongDownwardsWithoutOverlap) {
     }
     drawing.tree = branches;
     expect_well_drawn(drawing);
-    EXPECT_EQ(lay_out(drawing).downwards, children == 1);
+    EXPECT_FALSE(lay_out(drawing).downwards);
   }
 }
 
 TEST(Layout, CountsTheLabelsThatAreTooMany) {
   auto drawing = chain(2);
-  drawing.edges[0].labels = {"A", "B", "C", "D", "E", "F"};
-  EXPECT_EQ(lay_out(drawing).edges[0].lines, (std::vector<std::string>{"A", "B", "C", "and 3 more"}));
+  drawing.edges[0].labels.assign(20, "A");
+  EXPECT_EQ(lay_out(drawing).edges[0].lines, drawing.edges[0].labels);
+  drawing.edges[0].labels.assign(22, "A");
+  EXPECT_EQ(lay_out(drawing).edges[0].lines.back(), "and 3 more");
 }
 
 /// A long chain in which everybody hears the first, too: the longest edges there can be.

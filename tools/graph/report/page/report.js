@@ -20,7 +20,8 @@ function partsOfAddress() {
 }
 
 function open(focus) {
-  const [name, ...rest] = partsOfAddress();
+  const [asked, ...rest] = partsOfAddress();
+  const name = asked || (model.sagas.length === 1 ? 'saga' : 'services');
   const [key, title, render] = [...views, ...withoutTab].find(([tab, , , address = tab]) => address === name) || views[0];
   const main = byId('main');
   main.replaceChildren();
