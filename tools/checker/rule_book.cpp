@@ -277,7 +277,7 @@ const std::vector<RuleText>& rule_book() {
        "If the file was meant to describe a service, that service is missing from the graph.",
        "Correct the file, or pass only the AsyncAPI documents."},
       {"QDR303", "an assumed connection between AsyncAPI documents",
-       "The messages have different keys, or a channel has no fixed address, so the documents do not prove the "
+       "The messages have different names, or a channel has no fixed address, so the documents do not prove the "
        "connection.",
        "Give both messages the same name, and both channels the same address."},
   };

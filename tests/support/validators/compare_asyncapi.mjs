@@ -8,7 +8,7 @@ import {Parser} from '@asyncapi/parser';
 import {stringify} from 'yaml';
 import {generateSystem, protocols, segments} from './asyncapi_systems.mjs';
 
-/** @typedef {{service: string, step: string, sends: boolean, name: string, protocol: string, reach: string[]}} Use */
+/** @typedef {{service: string, step: string, sends: boolean, name: string, protocol: string, address: string, reach: string[]}} Use */
 
 const [quadrille, folder, firstSeed, count, option] = process.argv.slice(2);
 const withoutSchemas = {'asyncapi-document-resolved': 'off', 'asyncapi-document-unresolved': 'off'};
@@ -54,7 +54,7 @@ async function readWithParser(file) {
     const service = document.info().title();
     // The parser does not always apply traits to the messages of a reply.
     const nameOf = (/** @type {any} */ message) => message.name() ?? message.traits().all().at(-1).name();
-    return messages.all().map(nameOf).map((/** @type {string} */ name) => ({service, step, sends, name, protocol, reach}));
+    return messages.all().map(nameOf).map((/** @type {string} */ name) => ({service, step, sends, name, protocol, address, reach}));
   };
   return document.operations().all().flatMap(operation => {
     const id = operation.operationId() ?? operation.id();
@@ -72,13 +72,18 @@ async function readWithParser(file) {
 function expectedEdges(uses) {
   const edges = new Set();
   const label = (/** @type {Use} */ use) => `${use.service}.${use.step}`;
+  /** @type {(one: Use, other: Use) => boolean} */
+  const meet = (one, other) => other.sends !== one.sends && other.protocol === one.protocol &&
+    (one.protocol !== 'ws' || other.service !== one.service) && other.reach.some(address => one.reach.includes(address));
+  const isSole = (/** @type {Use} */ use) =>
+    uses.every(other => other.service !== use.service || other.address !== use.address || other.name === use.name);
+  const hasNamesake = (/** @type {Use} */ use) =>
+    uses.some(other => other.service !== use.service && other.name === use.name && meet(use, other));
   for (const use of uses) {
-    const peers = uses.filter(other => other.sends !== use.sends && other.name === use.name &&
-      other.protocol === use.protocol && (use.protocol !== 'ws' || other.service !== use.service) &&
-      other.reach.some(address => use.reach.includes(address)));
-    for (const peer of peers.length > 0 ? peers.map(label) : ['?']) {
-      edges.add(use.sends ? `${label(use)} -> ${peer}: ${use.name}` : `${peer} -> ${label(use)}: ${use.name}`);
-    }
+    const peers = uses.filter(other => meet(use, other) && (other.name === use.name ||
+      (other.service !== use.service && [use, other].every(isSole) && ![use, other].every(hasNamesake))));
+    if (peers.length === 0) edges.add(use.sends ? `${label(use)} -> ?: ${use.name}` : `? -> ${label(use)}: ${use.name}`);
+    for (const peer of use.sends ? peers : []) edges.add(`${label(use)} -> ${label(peer)}: ${use.name}`);
   }
   return edges;
 }

@@ -118,14 +118,27 @@ TEST_F(AsyncApiConnections, KeepAReceivedMessageThatNobodySends) {
       {{"receive", "address: /live, messages: {PlaceBid: {}}"}, {"send", "address: /live, messages: {LotSold: {}}"}});
   EXPECT_EQ(edges(), (Edges{"?>room PlaceBid", "room>? LotSold"}));
   service("board", "", {{"send", "address: /live, messages: {PriceRaised: {}}"}});
-  service("clerk", "", {{"receive", "address: /live, messages: {LotWithdrawn: {}}"}});
-  EXPECT_EQ(edges(), (Edges{"?>room PlaceBid", "room>? LotSold", "board>? PriceRaised", "?>clerk LotWithdrawn"}));
+  EXPECT_EQ(edges(), (Edges{"?>room PlaceBid", "room>? LotSold", "board>? PriceRaised"}));
   expect_answer(tool({"check", at("")}), 0,
-                {"warning QDR101: clerk receives LotWithdrawn at /live, but no document",
+                {"warning QDR101: room receives PlaceBid at /live, but no document",
                  "board sends PriceRaised at /live; if that is the same message"});
 }
 
-TEST_F(AsyncApiConnections, JoinGeneratedAndSimilarKeys) {
+TEST_F(AsyncApiConnections, JoinTheOnlyMessagesAtAnAddressAndDrawThemAsAssumed) {
+  service("a", "", {{"send", "address: loans, messages: {m: {name: Overdue}}"}});
+  service("b", "", {{"receive", "address: loans, messages: {m: {name: Late}}"}});
+  service("c", "", {{"receive", "address: loans, messages: {m: {name: Overdue}}"}});
+  EXPECT_EQ(edges(), (Edges{"a>b Overdue", "a>c Overdue"}));
+  expect_answer(tool({"graph", at(""), "--format", "svg"}), 0,
+                {"note QDR303", R"(assumed" data-from="a" data-to="b")", R"(forward" data-from="a" data-to="c")",
+                 ">assumed connection<"});
+  expect_answer(tool({"graph", at(""), "--format", "dot", "--messages"}), 0,
+                {R"("a" -> "message:Overdue" [label=""])", R"(-> "b" [label="", style=dashed])"});
+  service("d", "", {{"send", "address: loans, messages: {m: {name: Late}}"}});
+  EXPECT_EQ(edges(), (Edges{"d>b Late", "a>c Overdue"}));
+}
+
+TEST_F(AsyncApiConnections, JoinGeneratedAndLocalKeys) {
   service("a", "amqp",
           {{"send", "address: rides, messages: {Message: {}}"},
            {"send", "address: sums, messages: {requestSum: {}}"},

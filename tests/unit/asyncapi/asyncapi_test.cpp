@@ -15,6 +15,31 @@ TEST_F(AsyncApi, ConnectsVersions2And3AcrossFiles) {
                 {"A customer has ordered.", "string (uuid)", "Chosen by the shop."});
 }
 
+TEST_F(AsyncApi, SaysHowItReadsPublishAndCanReverseIt) {
+  write("a.yaml", "asyncapi: 2.6.0\ninfo: {title: a}\nchannels: {x: {publish: {message: {name: M}}}}");
+  write("b.yaml", "asyncapi: 2.6.0\ninfo: {title: b}\nchannels: {x: {subscribe: {message: {name: M}}}}");
+  expect_answer(tool({"graph", at("")}), 0, {"add --publish-means=send", "b     a   M"});
+  expect_answer(tool({"graph", at(""), "--publish-means=send"}), 0, {"what the service sends", "a     b   M"});
+  expect_answer(tool({"check", at("a.yaml"), "--publish-means=send"}), 0, {"a sends M"});
+  EXPECT_THAT(tool({"graph", "tests/install/docs/asyncapi"}).output, Not(HasSubstr("publish")));
+}
+
+TEST_F(AsyncApi, DocumentsOfOneTitleAreOneService) {
+  std::filesystem::copy(root() / samples, at(""));
+  const auto check = [&] {
+    expect_answer(tool({"check", at(""), "-o", at("findings.txt")}), 0);
+    return content(at("findings.txt"));
+  };
+  const auto without_copies = check();
+  write("orders2.yaml", content(at("orders.yaml")));
+  write("billing2.json", content(at("billing.json")));
+  EXPECT_EQ(check(), without_copies);
+  write("part.yaml",
+        "asyncapi: 2.6.0\ninfo: {title: orders, contact: {name: red}}\nchannels: {audit: {subscribe: {}}}");
+  expect_answer(tool({"graph", at(""), "--format", "dot"}), 0,
+                {"are read as one service, orders", R"(orders\nred)", R"([label="audit"])", R"([label="OrderPlaced")"});
+}
+
 TEST_F(AsyncApi, ExportOfTheShopHasTheSameServiceGraph) {
   for (const std::string name : {"order", "payment", "inventory", "shipping"})
     expect_answer(tool({"export", "contracts/shop", "--format", "asyncapi", "--of", name, "-o", at(name + ".json")}),

@@ -3,16 +3,18 @@
 #include "checker/asyncapi/known_keys.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 namespace quadrille::asyncapi {
 namespace {
 
 class OperationReader {
  public:
-  OperationReader(Documents& documents, const Value& root, std::string service, System& system)
+  OperationReader(Documents& documents, const Value& root, std::string service, bool publish_sends, System& system)
       : documents_(documents),
         root_(root),
         version_2_(root["asyncapi"].text().starts_with("2.")),
+        publish_sends_(publish_sends),
         service_(std::move(service)),
         system_(system),
         channels_(documents, root, version_2_),
@@ -55,13 +57,13 @@ class OperationReader {
     }
   }
 
-  /// Version 2 takes the client's view: others `publish` what the application receives.
+  /// The specification of version 2 takes the client's view: others `publish` what the application receives.
   void add_version_2(const Value& entry) {
     const auto channel = documents_.resolve(entry);
     check_keys(channel, ObjectKind::channel);
     const std::string address(entry.key);
     for (const bool sends : {false, true}) {
-      const auto declared = channel[sends ? "subscribe" : "publish"];
+      const auto declared = channel[sends == publish_sends_ ? "publish" : "subscribe"];
       if (!declared.exists()) continue;
       const auto source = documents_.resolve(declared);
       check_keys(source, ObjectKind::operation);
@@ -183,6 +185,7 @@ class OperationReader {
   Documents& documents_;
   Value root_;
   bool version_2_;
+  bool publish_sends_;
   std::string service_;
   System& system_;
   ChannelReader channels_;
@@ -229,25 +232,28 @@ std::vector<Operation> group_into_steps(const Value& declared, std::vector<Opera
 
 }  // namespace
 
-void read_application(Documents& documents, const Value& root, System& system) {
+void read_application(Documents& documents, const Value& root, bool publish_sends, System& system) {
   const auto version = root["asyncapi"].text();
   if (!version.starts_with("2.") && !version.starts_with("3."))
     root["asyncapi"].fail("expected an AsyncAPI version 2.x or 3.x, such as \"3.0.0\"");
   const auto info = documents.resolve(root["info"]);
-  Application application;
-  auto& participant = application.participant;
-  participant.name = participant.service = info["title"].text();
-  if (participant.name.empty()) info["title"].fail("info.title is missing; it names the service");
-  participant.owner =
-      first_text({info["x-quadrille-owner"].text(), documents.resolve_or_skip(info["contact"])["name"].text()});
-  participant.description = info["description"].text();
+  const auto title = info["title"].text();
+  if (title.empty()) info["title"].fail("info.title is missing; it names the service");
+  if (system.applications.empty() || system.applications.back().participant.name != title) {
+    auto& added = system.applications.emplace_back().participant;
+    added.name = added.service = title;
+    added.external = true;
+    added.location = root["info"].location();
+  }
+  auto& [participant, operations, domain] = system.applications.back();
+  participant.owner = first_text(
+      {participant.owner, info["x-quadrille-owner"].text(), documents.resolve_or_skip(info["contact"])["name"].text()});
+  participant.description = first_text({participant.description, info["description"].text()});
   const auto tags = documents.entries_or_skip((version.starts_with("2.") ? root : info)["tags"]);
-  if (!tags.empty()) application.domain = tags.front()["name"].text();
-  participant.external = true;
-  participant.location = root["info"].location();
-  application.operations = group_into_steps(root["x-quadrille-steps"],
-                                            OperationReader(documents, root, participant.name, system).read(), system);
-  system.applications.push_back(std::move(application));
+  if (domain.empty() && !tags.empty()) domain = tags.front()["name"].text();
+  auto read = OperationReader(documents, root, title, publish_sends, system).read();
+  std::ranges::move(group_into_steps(root["x-quadrille-steps"], std::move(read), system),
+                    std::back_inserter(operations));
 }
 
 }  // namespace quadrille::asyncapi

@@ -38,7 +38,7 @@ struct Exchange {
   MessageIds replies;
 };
 
-/// One AsyncAPI document, independent of its version.
+/// The documents of one service, independent of their versions.
 struct Application {
   contract::Participant participant;  ///< without steps
   std::vector<Operation> operations;
@@ -51,7 +51,7 @@ struct System {
   std::vector<Exchange> exchanges;
 };
 
-/// Adds one document. Throws InputError.
-void read_application(Documents& documents, const Value& root, System& system);
+/// Adds one document. Documents of one title must follow each other, and become one application. Throws InputError.
+void read_application(Documents& documents, const Value& root, bool publish_sends, System& system);
 
 }  // namespace quadrille::asyncapi

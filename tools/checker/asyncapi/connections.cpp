@@ -28,7 +28,10 @@ struct Direction {
   PatternSet patterns;
 };
 
-bool can_meet(const Route& from, const Route& to) {
+bool can_meet(const RouteGroup& sent, const RouteGroup& received) {
+  if (sent.reply && received.reply && (sent.to_requester || received.to_requester)) return false;  // see join_replies()
+  const auto& from = *sent.route;
+  const auto& to = *received.route;
   const auto differ = [](std::string_view one, std::string_view other) {
     return !one.empty() && !other.empty() && one != other;
   };
@@ -38,14 +41,20 @@ bool can_meet(const Route& from, const Route& to) {
   return !differ(from.protocol->system, to.protocol->system) && !differ(from.scope, to.scope) && !reserved;
 }
 
-bool have_same_fields(const Payload& one, const Payload& other) {
-  const auto name = [](const auto& entry) -> const std::string& { return entry.first; };
-  return one.fields.size() > 1 && std::ranges::equal(one.descriptions, other.descriptions, {}, name, name);
+/// Whether the two addresses are known well enough to connect messages without a common name.
+bool have_fixed_addresses(const RouteGroup& from, const RouteGroup& to) {
+  return !from.route->is_unknown() && !to.route->is_unknown() &&
+         (from.only_parameters == to.only_parameters || from.has_wildcard || to.has_wildcard);
+}
+
+bool are_brokered(const RouteGroup& from, const RouteGroup& to) {
+  return from.route->protocol->brokered && to.route->protocol->brokered;
 }
 
 class Connector {
  public:
-  explicit Connector(const System& system) : system_(system), messages_(system.messages) {
+  explicit Connector(const System& system)
+      : system_(system), messages_(system.messages), has_namesake_(messages_.size()) {
     result_.receivers.resize(messages_.size());
     group_by_route();
   }
@@ -53,7 +62,10 @@ class Connector {
   Connections run() {
     auto pairs = sent_.patterns.overlaps(received_.patterns);
     add_pairs_without_address(pairs);
-    for (const auto& [from, to] : pairs) join(sent_.groups[from], received_.groups[to]);
+    std::erase_if(pairs,
+                  [&](const auto& pair) { return !can_meet(sent_.groups[pair.first], received_.groups[pair.second]); });
+    for (const auto& [from, to] : pairs) join_by_name(sent_.groups[from], received_.groups[to]);
+    for (const auto& [from, to] : pairs) join_by_address(sent_.groups[from], received_.groups[to]);
     join_replies();
     for (auto& receivers : result_.receivers) {
       std::ranges::sort(receivers);
@@ -67,24 +79,19 @@ class Connector {
   }
 
  private:
-  struct Words {
-    std::set<std::string> name;
-    std::set<std::string> address;
-  };
-
   void group_by_route() {
-    std::map<std::pair<std::string, std::string>, int> at_address;
-    for (const auto& message : messages_) ++at_address[{message.service, message.channel->label()}];
+    std::map<std::pair<std::string, std::string>, std::set<std::string>> at_address;
+    for (const auto& message : messages_)
+      at_address[{message.service, message.channel->label()}].insert(comparable(message.label()));
     for (std::size_t id = 0; id < messages_.size(); ++id) {
       const auto& message = messages_[id];
-      sole_.push_back(!message.name.nameless && at_address[{message.service, message.channel->label()}] == 1);
-      words_.push_back({telling_words(message.name.text), telling_words(message.channel->address)});
+      const bool sole = !message.name.nameless && at_address[{message.service, message.channel->label()}].size() == 1;
       for (const auto& route : message.channel->routes) {
         auto& group = group_for(message, route);
         count();
         group.all.push_back(id);
         if (message.name.nameless) group.nameless.push_back(id);
-        if (sole_[id]) group.sole.push_back(id);
+        if (sole) group.sole.push_back(id);
         for (const auto& key : message.name.search_keys()) group.by_name[key].push_back(id);
       }
     }
@@ -120,17 +127,12 @@ class Connector {
     }
   }
 
-  void join(const RouteGroup& from, RouteGroup& to) {
-    if (!can_meet(*from.route, *to.route)) return;
-    if (from.reply && to.reply && (from.to_requester || to.to_requester)) return;  // see join_replies()
-    const bool uncertain = from.route->is_unknown() || to.route->is_unknown() ||
-                           (from.only_parameters != to.only_parameters && !from.has_wildcard && !to.has_wildcard);
-    const bool brokered = from.route->protocol->brokered && to.route->protocol->brokered;
-    const auto matched = join_by_name(from, to, uncertain, brokered && !uncertain);
-    if (uncertain) return;
+  /// Connects messages without a common name. It needs the results of join_by_name() for all routes.
+  void join_by_address(const RouteGroup& from, RouteGroup& to) {
+    if (!have_fixed_addresses(from, to)) return;
     if (to.neighbours.size() < 8) to.neighbours.insert(to.neighbours.end(), {from.all.front(), from.all.back()});
     // Only a broker hands a service its own messages, and without names nothing else suggests that it does.
-    const bool echoes = brokered && !to.route->protocol->name.empty();
+    const bool echoes = are_brokered(from, to) && !to.route->protocol->name.empty();
     const auto link_all = [&](const MessageIds& senders, const MessageIds& receivers) {
       if (senders.empty() || receivers.empty()) return;
       for (const auto sender : senders)
@@ -140,16 +142,20 @@ class Connector {
     link_all(from.all, to.nameless);
     link_all(from.nameless, to.all);
     for (const auto receiver : to.sole) {
-      if (matched.contains(receiver)) continue;
-      const auto& words = words_[receiver];
-      for (const auto sender : std::ranges::includes(words.address, words.name) ? from.all : from.sole)
-        if (is_probably_same(sender, receiver)) link(sender, receiver, true);
+      // A key that no sender uses is local to its document, and may stand for all messages at the address.
+      const bool takes_all = !messages_[receiver].name.declared && !has_namesake_[receiver];
+      for (const auto sender : takes_all ? from.all : from.sole) {
+        const bool both_matched = has_namesake_[sender] && has_namesake_[receiver];
+        if (!both_matched && !is_own(sender, receiver) && !messages_[sender].name.nameless)
+          link(sender, receiver, true);
+      }
     }
   }
 
-  /// Returns the received messages that found a sender. Costs as much as the smaller group.
-  std::set<std::size_t> join_by_name(const RouteGroup& from, const RouteGroup& to, bool assumed, bool with_own) {
-    std::set<std::size_t> matched;
+  /// Costs as much as the smaller group.
+  void join_by_name(const RouteGroup& from, const RouteGroup& to) {
+    const bool assumed = !have_fixed_addresses(from, to);
+    const bool with_own = !assumed && are_brokered(from, to);
     for (const auto& entry : from.by_name.size() < to.by_name.size() ? from.by_name : to.by_name) {
       const auto senders = from.by_name.find(entry.first);
       const auto receivers = to.by_name.find(entry.first);
@@ -159,27 +165,9 @@ class Connector {
           if ((!with_own && is_own(sender, receiver)) || !messages_[sender].name.is_same(messages_[receiver].name))
             continue;
           link(sender, receiver, assumed);
-          matched.insert(receiver);
+          if (!is_own(sender, receiver)) has_namesake_[sender] = has_namesake_[receiver] = true;
         }
     }
-    return matched;
-  }
-
-  /// Keys are local to a document, so two teams may choose different ones for the only message at an address.
-  [[nodiscard]] bool is_probably_same(std::size_t sender, std::size_t receiver) const {
-    const auto& sent = messages_[sender];
-    const auto& received = messages_[receiver];
-    if (is_own(sender, receiver) || sent.name.nameless || (sent.name.declared && received.name.declared)) return false;
-    const auto& from = words_[sender];
-    const auto& to = words_[receiver];
-    if (!sole_[sender])
-      return !received.name.declared && !to.name.empty() && std::ranges::includes(from.address, to.name);
-    const auto is_within = [](const Words& part, const Words& whole) {
-      return !part.name.empty() && std::ranges::all_of(part.name, [&](const std::string& word) {
-        return whole.name.contains(word) || whole.address.contains(word);
-      });
-    };
-    return is_within(to, from) || is_within(from, to) || have_same_fields(sent.payload, received.payload);
   }
 
   /// A reply without a fixed address goes to whoever sent the request.
@@ -206,7 +194,7 @@ class Connector {
         const auto& received = messages_[receiver].name;
         if (sent.nameless || received.nameless || sent.is_same(received))
           link(sender, receiver, false);
-        else if (senders.size() == 1 && receivers.size() == 1 && !(sent.declared && received.declared))
+        else if (senders.size() == 1 && receivers.size() == 1)
           link(sender, receiver, true);
       }
   }
@@ -229,8 +217,7 @@ class Connector {
 
   const System& system_;
   const std::vector<Message>& messages_;
-  std::vector<bool> sole_;
-  std::vector<Words> words_;
+  std::vector<bool> has_namesake_;  ///< whether a message is connected to another service by its name
   Direction sent_;
   Direction received_;
   Connections result_;

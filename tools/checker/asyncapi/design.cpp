@@ -37,19 +37,44 @@ class DesignBuilder {
     add_unsent_events();
     mark_requests();
     choose_labels();
-    for (const auto& [receiver, sender] : connections_.assumed)
-      add_notice(system_.messages[sender], system_.messages[receiver]);
-    for (const auto& application : system_.applications) {
-      auto& participant = design_.model.participants.emplace_back(application.participant);
-      design_.domains[participant.name] = application.domain;
-      UniqueNames names;
-      for (const auto& operation : application.operations)
-        participant.steps.push_back(step_for(operation, names.take(operation.name), participant.name));
-    }
+    mark_assumptions();
+    for (const auto& application : system_.applications) add_participant(application);
     return std::move(design_);
   }
 
  private:
+  /// An operation that several documents of the service repeat becomes one step.
+  void add_participant(const Application& application) {
+    auto& participant = design_.model.participants.emplace_back(application.participant);
+    design_.domains[participant.name] = application.domain;
+    UniqueNames names;
+    std::set<std::tuple<std::string, std::set<std::string>, std::set<std::string>>> known;
+    for (const auto& operation : application.operations)
+      if (known.emplace(operation.name, events_of(operation.receives), events_of(operation.sends)).second)
+        participant.steps.push_back(step_for(operation, names.take(operation.name), participant.name));
+  }
+
+  [[nodiscard]] std::set<std::string> events_of(const MessageIds& messages) const {
+    std::set<std::string> events;
+    for (const auto id : messages) events.insert(events_[id].begin(), events_[id].end());
+    return events;
+  }
+
+  /// Adds one notice for each received message. A service that also gets the event for certain is not in doubt.
+  void mark_assumptions() {
+    std::set<std::pair<std::string, std::string>> noticed;
+    for (const auto& [receiver, sender] : connections_.assumed) {
+      const auto& received = system_.messages[receiver];
+      design_.assumed.emplace(events_[sender].front(), received.service);
+      if (noticed.emplace(received.service, describe_message(received)).second)
+        add_notice(system_.messages[sender], received);
+    }
+    for (std::size_t sender = 0; sender < system_.messages.size(); ++sender)
+      for (const auto receiver : connections_.receivers[sender])
+        if (!connections_.assumed.contains({receiver, sender}))
+          design_.assumed.erase({events_[sender].front(), system_.messages[receiver].service});
+  }
+
   /// Senders share an event only if they reach the same receivers. Otherwise each would gain the edges of the other.
   void add_sent_events() {
     std::map<std::tuple<std::string, std::string, MessageIds>, std::string> known;
@@ -168,18 +193,17 @@ class DesignBuilder {
   }
 
   void add_notice(const Message& sent, const Message& received) {
-    design_.notices.push_back(
-        {assumed_connection,
-         checker::Severity::note,
-         received.location,
-         received.service + " receives " + describe_message(received) + "; this is taken to be " +
-             describe_message(sent) + ", which " + sent.service + " sends",
-         sent.name.is_same(received.name)
-             ? "to make it certain, give both channels the same address"
-             : "give both messages a `name`: the same to confirm this, or different ones to separate them",
-         {},
-         {received.service, received.label()},
-         ""});
+    design_.notices.push_back({assumed_connection,
+                               checker::Severity::note,
+                               received.location,
+                               received.service + " receives " + describe_message(received) + "; this is taken to be " +
+                                   describe_message(sent) + ", which " + sent.service + " sends",
+                               sent.name.is_same(received.name)
+                                   ? "to make it certain, give both channels the same address"
+                                   : "to make it certain, give both messages the same `name`",
+                               {},
+                               {received.service, received.label()},
+                               ""});
   }
 
   [[nodiscard]] contract::Step step_for(const Operation& operation, const std::string& name,
@@ -188,8 +212,7 @@ class DesignBuilder {
     step.name = step.rpc = step.input = name;
     step.participant = step.service = service;
     step.location = operation.location;
-    std::set<std::string> triggers;
-    for (const auto id : operation.receives) triggers.insert(events_[id].begin(), events_[id].end());
+    const auto triggers = events_of(operation.receives);
     step.triggers.assign(triggers.begin(), triggers.end());
     step.trigger_fields.resize(triggers.size());
     if (triggers.size() != 1) step.start = triggers.empty() ? contract::Start::command : contract::Start::any_of;
@@ -208,18 +231,19 @@ class DesignBuilder {
 
 }  // namespace
 
-std::optional<Design> read_design(const std::vector<std::filesystem::path>& paths) {
+std::optional<Design> read_design(const std::vector<std::filesystem::path>& paths, bool publish_sends) {
   Documents documents;
   auto roots = find_documents(paths, documents);
   if (roots.empty()) return std::nullopt;
   const auto title = [&](const Value& root) { return documents.resolve(root["info"])["title"].text(); };
   std::ranges::stable_sort(roots, {}, title);
   System system;
-  for (const auto& root : roots) read_application(documents, root, system);
-  if (const auto twin = std::ranges::adjacent_find(roots, {}, title); twin != roots.end())
-    (*std::next(twin))["info"].fail("this document and " + twin->file->path.string() +
-                                    " have the same info.title; pass one document per service");
+  for (const auto& root : roots) read_application(documents, root, publish_sends, system);
   auto design = DesignBuilder(system).build();
+  for (const auto& root : roots) {
+    design.files[title(root)].push_back(root.file->path.string());
+    design.has_version_2 |= root["asyncapi"].text().starts_with("2.");
+  }
   design.notices.insert(design.notices.end(), documents.findings().begin(), documents.findings().end());
   return design;
 }

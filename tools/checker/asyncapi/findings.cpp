@@ -88,11 +88,12 @@ std::vector<checker::Finding> check_design(const Design& design) {
 std::vector<checker::Finding> gaps_in_design(const Design& design) {
   auto findings = check_design(design);
   std::erase_if(findings, [](const checker::Finding& finding) {
+    if (finding.code == "QDR303") return false;
     return finding.severity == Severity::note || (finding.code != "QDR101" && !finding.code.starts_with("QDR3"));
   });
   for (auto& finding : findings) {
     if (finding.severity == Severity::error) finding.message += " (an error in `quadrille check`)";
-    finding.severity = Severity::warning;
+    finding.severity = std::min(finding.severity, Severity::warning);
   }
   return findings;
 }

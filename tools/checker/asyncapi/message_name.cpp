@@ -77,12 +77,6 @@ std::string without_package(const std::string& name) {
   return is_type && has_package && !is_version && !is_generic(last) ? last : name;
 }
 
-std::set<std::string> telling_words(const std::string& text) {
-  auto words = words_of(text);
-  std::erase_if(words, is_filler);
-  return words;
-}
-
 bool is_generic(const std::string& name) {
   const auto words = words_of(name);
   return std::ranges::all_of(words, is_filler) && std::ranges::any_of(words, means_message);

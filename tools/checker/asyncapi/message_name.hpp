@@ -24,10 +24,6 @@ struct MessageName {
 /// Drops the package of shop.v1.OrderPlaced, but leaves order.placed and order.placed.V1 whole.
 [[nodiscard]] std::string without_package(const std::string& name);
 
-/// The words of a name or address in lower case and without a plural s. Words such as "message" and "send" are left
-/// out.
-[[nodiscard]] std::set<std::string> telling_words(const std::string& text);
-
 /// Whether a name only says that something is a message, as `event` and `publish.message` do.
 [[nodiscard]] bool is_generic(const std::string& name);
 

@@ -142,7 +142,7 @@ std::string report(const CheckOptions& options, const contract::Model& model, bo
 }
 
 int run(const CheckOptions& options) {
-  const auto design = asyncapi::read_design(options.contracts.paths);
+  const auto design = options.contracts.load_asyncapi();
   if (design && !options.server.empty())
     throw std::runtime_error("--server needs Protobuf contracts; omit it for AsyncAPI documents");
   const auto contracts = design ? std::nullopt : std::optional(options.contracts.load());
@@ -193,9 +193,7 @@ void add_check(CLI::App& app, int& exit_code) {
       "      waiver { code: \"QDR172\" about: \"shop.order.v1.OrderPlaced.email\" reason: \"...\"\n"
       "               owner: \"...\" expires: \"2027-03-31\" }\n\n"
       "Exit code: 0 passed, 1 errors (or warnings with --strict), 2 contracts not found.");
-  options->contracts.add_to(*command);
-  auto* inputs = command->get_option("contracts");
-  inputs->description(inputs->get_description() + "; or AsyncAPI files (.yaml, .json) and folders of them");
+  options->contracts.add_with_asyncapi_to(*command);
   command->add_option("--format", options->format, "text, json, sarif (2.1.0, for code scanning) or junit")
       ->check(CLI::IsMember({"text", "json", "sarif", "junit"}))
       ->capture_default_str();

@@ -30,6 +30,35 @@ void ContractArguments::add_to(CLI::App& command) {
   runtime::add_nats_login(command, flags_of(login), "contracts");
 }
 
+void ContractArguments::add_with_asyncapi_to(CLI::App& command) {
+  add_to(command);
+  auto* inputs = command.get_option("contracts");
+  inputs->description(inputs->get_description() + "; or AsyncAPI files (.yaml, .json) and folders of them");
+  command
+      .add_option("--publish-means", publish_means,
+                  "What a service does with the messages under `publish` in AsyncAPI 2: receive, as the specification "
+                  "says, or send")
+      ->check(CLI::IsMember({"receive", "send"}))
+      ->capture_default_str();
+}
+
+std::optional<asyncapi::Design> ContractArguments::load_asyncapi() const {
+  const bool publish_sends = publish_means == "send";
+  auto design = asyncapi::read_design(paths, publish_sends);
+  if (!design) return design;
+  if (design->has_version_2)
+    std::cerr << "note: `publish` in AsyncAPI 2 is read as what the service "
+              << (publish_sends ? "sends, and `subscribe` as what it receives\n"
+                                : "receives, as the specification says; if the documents mean what it sends, add "
+                                  "--publish-means=send\n");
+  for (const auto& [service, files] : design->files)
+    for (std::size_t i = 1; i < files.size(); ++i)
+      std::cerr << terminal::printable("note: " + files.front() + " and " + files[i] +
+                                       " have the same info.title and are read as one service, " + service)
+                << "\n";
+  return design;
+}
+
 namespace {
 
 bool is_server(const std::string& path) { return path.starts_with("nats://") || path.starts_with("tls://"); }

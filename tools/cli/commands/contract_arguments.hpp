@@ -1,5 +1,6 @@
 #pragma once
 
+#include "checker/asyncapi/design.hpp"
 #include "checker/load.hpp"
 #include "replay/traffic/sources.hpp"
 
@@ -16,8 +17,13 @@ struct ContractArguments {
   std::vector<std::filesystem::path> paths;
   std::vector<std::filesystem::path> import_roots;
   jetstream::JetStreamSettings login;  ///< for the registry of a running system
+  std::string publish_means = "receive";
 
   void add_to(CLI::App& command);
+  /// The same for a command that also reads AsyncAPI documents.
+  void add_with_asyncapi_to(CLI::App& command);
+  /// Reads AsyncAPI documents, and says on standard error how it interprets them. Empty if the paths contain none.
+  [[nodiscard]] std::optional<asyncapi::Design> load_asyncapi() const;
   /// Reads them. Throws std::runtime_error when there is nothing to read or no participant in it.
   [[nodiscard]] checker::Contracts load() const;
   /// Where the contracts are what runs at a server: older versions that still run beside the newest, one a participant

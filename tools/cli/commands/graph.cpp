@@ -87,8 +87,8 @@ std::string picture(const GraphOptions& options, const checker::Graph& graph, co
   const auto& format = options.format;
   if (format == "html") {
     if (!options.request.view.empty())
-      std::cerr << "warning: --view is ignored, because a report has its own views and opens on the services; for one "
-                   "view, write .svg, .png or .pdf\n";
+      std::cerr << "warning: --view is ignored, because a report has its own views; for one view, write .svg, .png "
+                   "or .pdf\n";
     return everything(graph, sagas, source);
   }
   auto request = options.request;
@@ -153,14 +153,14 @@ void refuse_conflicting_options(const GraphOptions& options) {
 
 int run(const GraphOptions& options) {
   refuse_conflicting_options(options);
-  if (const auto design = asyncapi::read_design(options.contracts.paths)) {
+  if (const auto design = options.contracts.load_asyncapi()) {
     if (options.request.view.starts_with("saga"))
       throw std::runtime_error("--view " + options.request.view +
                                ": AsyncAPI documents declare no sagas; use --view services or --view event:NAME");
     std::cerr << checker::as_text(asyncapi::gaps_in_design(*design), false);
     const auto check = [&](const checker::Graph&) { return asyncapi::check_design(*design); };
-    write_picture(options, design->model,
-                  {check, design->comments, {true, design->domains, options.group_by}, design->protocols});
+    const graph::ViewOptions views{true, design->domains, options.group_by, design->assumed};
+    write_picture(options, design->model, {check, design->comments, views, design->protocols});
     return 0;
   }
   const auto contracts = options.contracts.load();
@@ -180,7 +180,7 @@ void add_graph(CLI::App& app, int& exit_code) {
   auto* command = app.add_subcommand(
       "graph",
       "Draw the flow that the contracts declare.\n\n"
-      "Also reads AsyncAPI 2 and 3 documents, one per service. Pictures and HTML need Graphviz. PNG and PDF\n"
+      "Also reads AsyncAPI 2 and 3 documents. Pictures and HTML need Graphviz. PNG and PDF\n"
       "also need rsvg-convert.\n\n"
       "  quadrille graph orders.yaml billing.json -o services.svg\n"
       "  quadrille graph asyncapi/ --group-by owner -o overview.png       a large system, in groups\n"
@@ -194,9 +194,7 @@ void add_graph(CLI::App& app, int& exit_code) {
       "  quadrille graph contracts/shop --format sequence                 a page of diagrams, one per scenario:\n"
       "                                                                   happy path, each failure, each timeout\n"
       "  quadrille graph contracts/shop --format plantuml --scenario 'happy path'");
-  options->contracts.add_to(*command);
-  auto* inputs = command->get_option("contracts");
-  inputs->description(inputs->get_description() + "; or AsyncAPI files (.yaml, .json) and folders of them");
+  options->contracts.add_with_asyncapi_to(*command);
   command->add_option(
       "--view", options->request.view,
       "saga[:NAME], services, overview, group:NAME, service:NAME[:DEPTH], event:TYPE[:DEPTH], "
