@@ -3,6 +3,7 @@
 #include "core/uuid.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace quadrille::contract {
 namespace {
@@ -97,6 +98,14 @@ void resolve_wait(const Participant& participant, Step& step, Reading& reading) 
   }
 }
 
+std::set<std::string> key_fields(const Model& model, const Step& step) {
+  std::set<std::string> fields;
+  for (const auto& name : step.triggers) fields.insert(step.key_in(model.events.at(name)));
+  if (fields.empty())
+    for (const auto& name : step.emits()) fields.insert(model.events.at(name).key_field);
+  return fields;
+}
+
 }  // namespace
 
 std::string correlation_field(const Model& model, const Step& step) {
@@ -109,6 +118,10 @@ std::string correlation_field(const Model& model, const Step& step) {
     return event.key_field != field && event.find_field(field) != nullptr;
   });
   return correlates ? field : "";
+}
+
+bool have_same_key(const Model& model, const Step& one, const Step& other) {
+  return key_fields(model, one) == key_fields(model, other);
 }
 
 std::string loop_name(const Step& step) {

@@ -15,6 +15,9 @@ void resolve_identities(Participant& participant, Reading& reading);
 /// A command that neither starts nor continues a saga.
 [[nodiscard]] bool is_outside_sagas(const Model& model, const Step& step);
 
+/// The two steps name their aggregates by fields of the same name.
+[[nodiscard]] bool have_same_key(const Model& model, const Step& one, const Step& other);
+
 /// The name under which the rounds of a step's loop are counted.
 [[nodiscard]] std::string loop_name(const Step& step);
 

@@ -33,6 +33,8 @@ std::string Step::loop_exit() const {
   return {};
 }
 
+bool Step::leaves_open(const EventType& event) const { return std::ranges::count(open_events, event.short_name) > 0; }
+
 bool Step::is_rival_of(const Step& other) const {
   return (std::ranges::count(settles, other.name) > 0 || std::ranges::count(other.settles, name) > 0) &&
          service == other.service;

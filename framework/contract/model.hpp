@@ -131,12 +131,14 @@ struct Step {
   std::vector<std::string> gathers{};    ///< the triggers in repeated fields
   bool passes_on = false;                ///< it has no code
   std::string copies{};                  ///< of such a timer step: the arming event whose fields it takes
+  std::vector<std::string> open_events{};  ///< short names, from the option leaves_open
 
   /// The field of a trigger that names this step's aggregate.
   [[nodiscard]] const std::string& key_in(const EventType& trigger) const;
   /// The event that it emits per item, and the one that leaves its loop; empty if there is none.
   [[nodiscard]] std::string fan_out() const;
   [[nodiscard]] std::string loop_exit() const;
+  [[nodiscard]] bool leaves_open(const EventType& event) const;
   /// One of the two names the other in `settles`.
   [[nodiscard]] bool is_rival_of(const Step& other) const;
 

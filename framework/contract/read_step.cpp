@@ -63,6 +63,14 @@ struct StepReader {
             "QUERY or OBSERVER");
     input(*method.input_type(), step);
     output(*method.output_type(), step);
+    for (const auto& name : option.leaves_open()) {
+      step.open_events.push_back(name);
+      if (std::ranges::none_of(step.emits(),
+                               [&](const auto& emitted) { return ("." + emitted).ends_with("." + name); }) ||
+          name.find('.') != std::string::npos)
+        fault(step.location, "step " + step.name + ": leaves_open names '" + name + "', which it does not emit",
+              "name one of its events, without the package");
+    }
     if (auto needs_code = passing_fault(method)) faults.push_back(std::move(*needs_code));
     return step;
   }

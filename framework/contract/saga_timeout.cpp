@@ -3,6 +3,7 @@
 #include "contract/declared.hpp"
 #include "contract/durations.hpp"
 #include "contract/file_editor.hpp"
+#include "contract/identity.hpp"
 #include "contract/read_step.hpp"
 #include "contract/short_form.hpp"
 
@@ -42,6 +43,7 @@ class SagaTimeout {
       : file_(file), model_(model), index_(index), saga_(file.options().GetExtension(v1::saga, index)) {
     fault_ = find_steps();
     if (!fault_) fault_ = find_refusal();
+    if (!fault_) fault_ = check_compensations();
   }
   [[nodiscard]] const std::optional<Fault>& fault() const { return fault_; }
 
@@ -60,6 +62,9 @@ class SagaTimeout {
     if (start_->key_field != refusal_->key_field) option_of(rival).set_key(refusal_->key_field);
     if (has_reason(*refusal_)) option_of(rival).set_reason("timed out");
     option_of(at_pivot.rpc()).add_settles(rival.name());
+    for (const auto& name : pivot_->emits())
+      if (const auto& event = model_.events.at(name); event.failure && !cancels(event) && !pivot_->leaves_open(event))
+        option_of(at_pivot.rpc()).add_leaves_open(event.short_name);
     for (const auto* step : steps_after(model_, saga_.name(), refusal_->name))
       if (step->kind == v1::COMPENSATION) option_of(FileEditor(rpc_of(*step), copy).rpc()).set_null_safe(true);
     copy.mutable_options()->MutableExtension(v1::saga, index_)->clear_timeout();
@@ -126,13 +131,33 @@ class SagaTimeout {
     return std::nullopt;
   }
 
-  /// The last failure of the pivot that does not lead back to it, and whose fields the START event can fill.
+  /// The failure leads to the saga's cancellation, and not back to the pivot.
+  [[nodiscard]] bool cancels(const EventType& failure) const {
+    const auto ends = [this](const std::string& event) { return plays(event, v1::SagaRole::END_UNDONE); };
+    const auto steps = steps_after(model_, saga_.name(), failure.name);
+    return ends(failure.name) ||
+           (!steps.contains(pivot_) && !pivot_->leaves_open(failure) &&
+            std::ranges::any_of(steps, [&](const Step* step) { return std::ranges::any_of(step->emits(), ends); }));
+  }
+
+  /// The timeout lets a compensation overtake its step, and only one aggregate can put the two in order.
+  [[nodiscard]] std::optional<Fault> check_compensations() const {
+    for (const auto* undo : steps_after(model_, saga_.name(), refusal_->name))
+      for (const auto& step : model_.find_participant(undo->participant)->steps)
+        if (step.compensated_by == undo->name && &step != starter_ && !have_same_key(model_, step, *undo))
+          return refuse(undo->name + " names its aggregate by another field than " + step.name +
+                            ", which it undoes, so it could miss that step",
+                        "give both steps the same option `key`, and add that field to their triggers");
+    return std::nullopt;
+  }
+
+  /// The last failure of the pivot that cancels, and whose fields the START event can fill.
   std::optional<Fault> find_refusal() {
     std::string what = "its pivot " + pivot_->name + " has no failure that cancels it";
     std::string repair;
     for (const auto& name : pivot_->emits()) {
       const auto& event = model_.events.at(name);
-      if (!event.failure || steps_after(model_, saga_.name(), name).contains(pivot_)) continue;
+      if (!event.failure || !cancels(event)) continue;
       const auto lacking = std::ranges::find_if(event.fields, [&](const Field& field) {
         const auto* source = start_->find_field(field.name);
         return (source == nullptr || source->type != field.type) && (field.name != "reason" || !has_reason(event));

@@ -120,7 +120,8 @@ bool ends_wait(const Model& model, const Step& timer, const Step& step, const Ev
   if (limits_other_outcome(model, timer, step, event) && ((!event.is_public && others_may_repeat(model, step)) ||
                                                           surely_goes_on(model, *participant, *arming, event.name)))
     return true;
-  if (!arms && step.is_rival_of(timer) && (!step.bound || exits) && std::ranges::count(step.continues, event.name) == 0)
+  if (!arms && step.is_rival_of(timer) && !step.leaves_open(event) && (!step.bound || exits) &&
+      std::ranges::count(step.continues, event.name) == 0)
     return true;
   if (!event.is_end() || !is_timeout(model, timer) || (arms && !is_a_choice(model, step, event))) return false;
   return (arms || !cleans_up(timer) || event.has_role(v1::SagaRole::END_DONE)) &&

@@ -88,7 +88,8 @@ WaitRules wait_rules(const Model& model, const Participant& participant, const S
     for (const auto& name : other.emits()) {
       const auto& event = model.events.at(name);
       if (&other != &step && forecloses(model, participant, step, other, event)) rules.foreclosed_by.insert(name);
-      if (other.name == step.name || ((!other.is_rival_of(step) || other.kind == v1::OBSERVER) && !event.is_end()))
+      if (other.name == step.name ||
+          ((!other.is_rival_of(step) || other.kind == v1::OBSERVER || other.leaves_open(event)) && !event.is_end()))
         continue;
       // A stored event does not name its step, so of two steps that emit it, the one that leaves more open counts.
       auto& effect = rules.effects[name];

@@ -135,7 +135,7 @@ std::vector<Wait> Instances::unanswered(const Instance& instance) const {
   std::set<std::pair<Graph::Node, Graph::Node>> answered_once;  // by the event that it was, wherever it stood
   for (const auto& happening : happened) {
     if (happening.step < 0) continue;
-    ran.insert(happening.step);
+    if (!graph.step(happening.step).leaves_open(graph.event(happening.event))) ran.insert(happening.step);
     if (happening.cause < 0) continue;
     const auto cause = static_cast<std::size_t>(happening.cause);
     answers.emplace(cause, happening.step);

@@ -20,18 +20,11 @@ bool ends_one_of(const EventType& event, const std::set<std::string>& sagas) {
 }
 
 /// An observer decides nothing. Nor does an event that keeps a wait open, or that only begins the next round of a loop.
-bool is_decision(const contract::Step& step, const std::string& event) {
-  if (step.kind == v1::OBSERVER || std::ranges::count(step.continues, event) > 0) return false;
+bool is_decision(const contract::Step& step, const EventType& event) {
+  if (step.kind == v1::OBSERVER || step.leaves_open(event) || std::ranges::count(step.continues, event.name) > 0)
+    return false;
   const auto exit = step.loop_exit();
-  return exit.empty() || event == exit || step.emits().size() > 2;
-}
-
-std::set<std::string> key_fields(const contract::Model& model, const contract::Step& step) {
-  std::set<std::string> fields;
-  for (const auto& name : step.triggers) fields.insert(step.key_in(model.events.at(name)));
-  if (fields.empty())
-    for (const auto& name : step.emits()) fields.insert(model.events.at(name).key_field);
-  return fields;
+  return exit.empty() || event.name == exit || step.emits().size() > 2;
 }
 
 /// The step has no other event of this kind to choose, so this one cannot mean "too late".
@@ -80,9 +73,7 @@ Rules::Rules(const contract::Model& model, const contract::Participant& particip
     undoing.undoes.push_back(&step);
     with_payload_.insert(plan.emits.begin(), plan.emits.end());
     for (const auto& name : plan.compensation->emits()) relevant.insert(&model.events.at(name));
-    if (key_fields(model, step) == key_fields(model, *plan.compensation)) continue;
-    plan.distant.push_back(plan.compensation);
-    undoing.distant.push_back(&step);
+    if (!contract::have_same_key(model, step, *plan.compensation)) undoing.distant.push_back(&step);
   }
   relevant.insert(with_payload_.begin(), with_payload_.end());
   for (const auto& [step, plan] : plans_)
@@ -113,7 +104,7 @@ void Rules::plan_rivals(const contract::Step& step, Plan& plan) const {
     const auto* arming = rival.timeout ? participant_.find_step(rival.timeout->armed_by) : nullptr;
     for (const auto& name : rival.emits()) {
       const auto* event = &model_.events.at(name);
-      if (!is_decision(rival, name) || awaited.contains(event)) continue;
+      if (!is_decision(rival, *event) || awaited.contains(event)) continue;
       plan.decisions.insert(event);
       if (!event->shared && (contract::is_outside_sagas(model_, step) || contract::is_outside_sagas(model_, rival)))
         plan.of_any_saga.insert(event);
@@ -124,7 +115,7 @@ void Rules::plan_rivals(const contract::Step& step, Plan& plan) const {
     }
   }
   for (const auto* event : plan.emits)
-    if (decides_once && is_decision(step, event->name) && plan.decisions.insert(event).second && event->failure)
+    if (decides_once && is_decision(step, *event) && plan.decisions.insert(event).second && event->failure)
       plan.reopened_by[event] = awaited;
 }
 
@@ -187,7 +178,7 @@ Ruling Rules::judge(const contract::Step& step, const Scope& scope, std::span<co
         !has_led_to(fact, scope))
       decided.push_back(&fact);
     if (plan.compensation != nullptr && is_by(fact, *plan.compensation) && !is_by(fact, step) &&
-        scope.is_within(fact.scope) && !has_led_to(fact, scope))
+        !scope.excludes(fact.scope) && !has_led_to(fact, scope))
       undone = &fact;
   }
   if (!decided.empty()) return {Rule::first_wins, decided.back(), end};
@@ -201,6 +192,7 @@ Ruling Rules::judge_compensation(const contract::Step& step, const Scope& scope,
   std::vector<const Fact*> open;  // done, and not undone
   const Fact* earlier = nullptr;
   const Fact* previous = nullptr;
+  const Fact* doubt = nullptr;
   std::ptrdiff_t unanswered_runs = 0;
   std::size_t other_items = 0;  // runs of this compensation that found no event of their own item
   bool refused = false;
@@ -211,12 +203,17 @@ Ruling Rules::judge_compensation(const contract::Step& step, const Scope& scope,
     if (std::ranges::any_of(undoes, [&](const auto* done) { return is_by(fact, *done); })) {
       if (scope.excludes(fact.scope)) continue;
       refused |= fact.type->failure;
+      doubt = nullptr;
       if (fact.type->failure) continue;
       open.push_back(&fact);
       unanswered_runs += is_new_run && fact.scope.item_text().empty() ? 1 : 0;
-    } else if (is_by(fact, step) && is_new_run) {
+    } else if (is_by(fact, step) && is_new_run && !step.leaves_open(*fact.type)) {
       --unanswered_runs;
       const auto closed = std::erase_if(open, [&](const Fact* done) { return done->scope.is_within(fact.scope); });
+      const auto& choice = step.outcomes.front();
+      const bool may_postpone =
+          step.open_events.empty() && choice.events.size() > 1 && fact.type->name != choice.events.front();
+      if (closed > 0 && may_postpone && scope.is_within(fact.scope) && has_led_to(fact, scope)) doubt = &fact;
       other_items = open.empty() ? 0 : other_items + (closed == 0 ? 1 : 0);
       if (scope.is_within(fact.scope) && !has_led_to(fact, scope)) earlier = &fact;
     }
@@ -225,6 +222,7 @@ Ruling Rules::judge_compensation(const contract::Step& step, const Scope& scope,
   for (const auto* done : open)
     if (done->scope.is_within(scope)) ruling.to_undo.push_back(done);
   if (!ruling.to_undo.empty()) return ruling;
+  if (doubt != nullptr) return {.may_have_postponed = doubt};
   if (earlier != nullptr) {
     // Without null_safe, `check` has shown that no two branches ask for it, so each trigger belongs to another run.
     if (!step.null_safe && unanswered_runs > 0) return ruling;
@@ -263,9 +261,13 @@ bool Rules::contradicts(const contract::Step& step, const Ruling& ruling, const 
   const auto cancels = [&](const contract::Step& by, const EventType& with, const contract::Step& pivot) {
     if (with.has_role(v1::SagaRole::END_UNDONE)) return true;
     if (with.failure && plans_.at(&pivot).emits.contains(&with)) return true;
-    return (with.failure || by.kind == v1::COMPENSATION) && has_no_alternative(model_, by, with);
+    return ((with.failure && !with.is_public) || by.kind == v1::COMPENSATION) && has_no_alternative(model_, by, with);
   };
-  if (ruling.forbids == Rule::not_after_compensation) return first.step->null_safe && succeeds(step, event);
+  const auto follows_up = [&](const contract::Step& own) {
+    return own.kind != v1::OBSERVER && std::ranges::count(own.triggers, event.name) > 0;
+  };
+  if (ruling.forbids == Rule::not_after_compensation)
+    return first.step->null_safe && std::ranges::none_of(participant_.steps, follows_up) && succeeds(step, event);
   if (ruling.forbids != Rule::first_wins || first.step == &step) return false;
   if (step.kind == v1::PIVOT) return succeeds(step, event) && cancels(*first.step, *first.type, step);
   return first.step->kind == v1::PIVOT && succeeds(*first.step, *first.type) && cancels(step, event, *first.step);

@@ -36,6 +36,7 @@ struct Ruling {
   bool nothing_to_undo = false;
   std::vector<const Fact*> to_undo{};
   bool is_unassigned = false;  ///< an item of a fan-out undoes something, but no event is known to be this item's
+  const Fact* may_have_postponed = nullptr;  ///< the compensation's own second choice has led straight back to it
 
   /// Why it is forbidden, as a clause.
   [[nodiscard]] std::string reason() const;
@@ -60,7 +61,7 @@ class Rules {
   /// Adds the run to the scope of its events, if later rulings have to know what it has led to.
   void mark(const contract::Step& step, Scope& scope, std::span<const Fact> facts) const;
 
-  /// The steps that this one undoes, or its compensation, if they name their aggregate by another field.
+  /// The steps that this one undoes, if they name their aggregate by another field.
   [[nodiscard]] const std::vector<const contract::Step*>& distant_steps(const contract::Step& step) const {
     return plans_.at(&step).distant;
   }

@@ -179,6 +179,7 @@ class Judgement {
     auto found = Pivot::open;
     for (const auto& happening : instance_.happened) {
       if (happening.step < 0 || !decides(happening.step)) continue;
+      if (graph_.step(happening.step).leaves_open(graph_.event(happening.event))) continue;
       if (!graph_.event(happening.event).failure) return Pivot::passed;
       found = Pivot::refused;
     }

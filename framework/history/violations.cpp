@@ -26,7 +26,8 @@ struct Inspection {
   /// An event that leads round a loop which the pivot itself bounds has decided nothing yet.
   [[nodiscard]] bool passes_pivot(const Happening& one) const {
     const auto& step = graph.step(one.step);
-    if (step.kind != v1::PIVOT || graph.event(one.event).failure) return false;
+    if (step.kind != v1::PIVOT || graph.event(one.event).failure || step.leaves_open(graph.event(one.event)))
+      return false;
     return !step.bound || !graph.reach({one.event}, [&](auto node) { return view.is_end(node); }).contains(one.step);
   }
 

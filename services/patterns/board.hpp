@@ -4,7 +4,7 @@
 
 namespace board {
 
-struct Board : BoardSteps<> {
+struct Board : BoardSteps<>::WithRules {
   void note_placed(const Placed& order, Step& step) override {
     step.query("INSERT INTO orders (id, item) VALUES ($1, $2) ON CONFLICT (id) DO UPDATE SET item = $2",
                order.order_id(), order.item());

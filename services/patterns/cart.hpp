@@ -6,7 +6,7 @@ namespace cart {
 
 using quadrille::from;
 
-struct Carts : CartsSteps<> {
+struct Carts : CartsSteps<>::WithRules {
   PlaceResult place(const PlaceCart& cart, Step&) override {
     std::vector<Requested> items;
     for (const auto& sku : cart.skus()) items.emplace_back().set_sku(sku);
@@ -18,7 +18,7 @@ struct Carts : CartsSteps<> {
   }
 };
 
-struct Stock : StockSteps<> {
+struct Stock : StockSteps<>::WithRules {
   TakeResult take(const Requested& item, Step& step) override {
     if (step.take(item.sku(), 1)) return from<Taken>(item);
     return from<Lacking>(item);

@@ -6,7 +6,7 @@ namespace holiday {
 
 struct Agency : AgencySteps {};
 
-struct Hotel : HotelSteps<> {
+struct Hotel : HotelSteps<>::WithRules {
   BookResult book(const BookRoom& command, Step& step) override {
     if (step.take(command.city(), 1)) return RoomBooked{};
     return RoomRefused{};
@@ -17,7 +17,7 @@ struct Hotel : HotelSteps<> {
   }
 };
 
-struct Airline : AirlineSteps<> {
+struct Airline : AirlineSteps<>::WithRules {
   BookResult book(const BookFlight& command, Step& step) override {
     if (!step.take(command.city(), 1)) return FlightRefused{};
     FlightBooked booked;

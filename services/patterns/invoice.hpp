@@ -4,7 +4,7 @@
 
 namespace invoice {
 
-struct Invoices : InvoicesSteps<> {
+struct Invoices : InvoicesSteps<>::WithRules {
   ChargeResult charge(const Due&, Step& step, const State& state) override {
     const auto& issued = state.last<Issued>();
     if (step.take("balance/" + issued.account(), issued.cents())) return Paid{};

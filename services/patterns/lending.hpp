@@ -4,7 +4,7 @@
 
 namespace lending {
 
-struct Loans : LoansSteps<> {
+struct Loans : LoansSteps<>::WithRules {
   Renewed renew(const RenewLoan&, Step& step) override {
     step.move_timer("WriteOff", std::chrono::hours(2));
     step.cancel_timer("Remind");

@@ -41,6 +41,7 @@ void check_gathers(const Context& context);  // QDR120
 void check_size(const Context& context);     // QDR117 QDR180
 // Saga semantics
 void check_compensation(const Context& context);   // QDR121 QDR122 QDR124 QDR125 QDR126 QDR128
+void check_enforcement(const Context& context);    // QDR110 QDR126
 void check_undo_design(const Context& context);    // QDR123 QDR181 QDR183
 void check_pivot(const Context& context);          // QDR127 QDR130 QDR131 QDR132
 void check_step_kinds(const Context& context);     // QDR129 QDR134 QDR168 QDR182

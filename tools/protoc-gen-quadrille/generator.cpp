@@ -98,7 +98,7 @@ void write_class(Printer& out, const ServiceDescriptor& service, const contract:
       short_code ? ", public ::quadrille::Routes" : "", "aliases",
       short_code ? "  using State = StateType;\n  using Step = ::quadrille::Step;\n" : "");
   for (int i = 0; i < service.method_count(); ++i) write_step(out, *service.method(i), model, participant);
-  write_step_check(out, service, model, participant);
+  out.Print("\n  class WithRules;\n");
   if (short_code) write_program_members(out, service, participant);
   out.Print(
       "\n  const ::google::protobuf::ServiceDescriptor& contract() const final {\n"
@@ -109,6 +109,7 @@ void write_class(Printer& out, const ServiceDescriptor& service, const contract:
       "lookup", service_lookup(service), "fingerprint", contract::fingerprint(service));
   write_dispatch(out, service);
   out.Print("};\n\n");
+  write_class_with_rules(out, service, model, participant);
 }
 
 /// A conductor's class: of each step the command, and what is remembered of its reply.
@@ -240,8 +241,7 @@ bool StepsGenerator::Generate(const FileDescriptor* source, const std::string& p
   if (file->service_count() > 0 && contract::participant_option(*file->service(0)).short_code())
     for (const char* header : {"from", "history", "result", "routes", "run"})
       out.Print("#include \"quadrille/$header$.hpp\"\n", "header", header);
-  // An author overrides one function of each step, which hides the others.
-  out.Print("\n#pragma GCC diagnostic push\n#pragma GCC diagnostic ignored \"-Woverloaded-virtual\"\n\n");
+  out.Print("\n");
   const auto scope = contract::cpp_scope(std::string(file->package()));
   if (!scope.empty()) out.Print("namespace $namespace$ {\n\n", "namespace", scope);
   for (int i = 0; i < file->service_count(); ++i)
@@ -253,7 +253,6 @@ bool StepsGenerator::Generate(const FileDescriptor* source, const std::string& p
         write_class(out, *file->service(i), reading.model, participant);
     }
   if (!scope.empty()) out.Print("}  // namespace $namespace$\n", "namespace", scope);
-  out.Print("\n#pragma GCC diagnostic pop\n");
   return true;
 }
 

@@ -61,6 +61,7 @@ Variables variables_of(const MethodDescriptor& method, const contract::Model& mo
   return {{"rpc", rpc},
           {"name", contract::step_function(rpc)},
           {"place", std::string(method.file()->name()) + ":" + std::to_string(step.location.line)},
+          {"repair", method.options().GetExtension(v1::step).passes_on() ? "remove passes_on" : "declare its kind"},
           {"result", result},
           {"own_result", step.emits().empty() ? "void" : result},
           {"trigger", "const " + cpp_type(*method.input_type()) + "&"},
@@ -73,24 +74,17 @@ Variables variables_of(const MethodDescriptor& method, const contract::Model& mo
                         fields_left_empty(method, model, step, undone) + "})"}};
 }
 
-void write_step_without_code(google::protobuf::io::Printer& out, Variables names, const MethodDescriptor& method,
+void write_step_without_code(google::protobuf::io::Printer& out, const Variables& names, const MethodDescriptor& method,
                              const contract::Step& step) {
-  names["repair"] = method.options().GetExtension(v1::step).passes_on() ? "remove passes_on" : "declare its kind";
-  // The compiler quotes the first lines to an author who overrides the function.
-  for (const char* state : {"", ", const State&"}) {
-    names["state"] = state;
-    out.Print(names,
-              "  virtual $result$ $name$($trigger$, $step$$state$) final { return {}; }  // to write this step in C++, "
-              "$repair$ in $place$\n");
-  }
+  // The compiler quotes the first line to an author who overrides the function.
   out.Print(names,
             "  virtual $result$ $name$($trigger$ trigger, const State&, $step$ step) final {  // to write this step in "
             "C++, $repair$ in $place$\n"
             "    auto& admission = step.admission();\n"
             "    if (admission.verdict() == $verdict$::forbidden || admission.is_out_of_turn()) return "
             "step.already_recorded();\n");
-  // The author's state would add up the amounts of an event that has undone nothing.
-  if (step.kind == v1::COMPENSATION)
+  // The state of a shared aggregate would add up the amounts of an event that has undone nothing.
+  if (step.kind == v1::COMPENSATION && contract::stream_option(*method.output_type()).shared())
     out.Print(names, "    if ($folds$ && admission.verdict() == $verdict$::nothing_to_undo) return $first$;\n");
   out.Print(names, "    auto event = ::quadrille::from<$result$>(trigger);\n");
   if (!step.copies.empty())
@@ -128,7 +122,7 @@ void write_step_with_code(google::protobuf::io::Printer& out, const Variables& n
             "    return this->$name$(trigger, step);\n"
             "  }\n"
             "  /// The older signature. An override of it also runs when a rule of the contract forbids the step.\n"
-            "  virtual $result$ $name$($trigger$ trigger, const State& state, $step$ step) {\n"
+            "  $result$ $name$($trigger$ trigger, const State& state, $step$ step) override {\n"
             "    if (step.admission().verdict() == $verdict$::forbidden) return step.already_recorded();\n");
   if (step.kind == v1::COMPENSATION)
     out.Print(names,
@@ -138,6 +132,35 @@ void write_step_with_code(google::protobuf::io::Printer& out, const Variables& n
               "    }\n");
   out.Print(names, is_silent ? "    this->$name$(trigger, step, state);\n    return $first$;\n  }\n"
                              : "    return this->$name$(trigger, step, state);\n  }\n");
+}
+
+/// Writes the function that refuses to compile for a class which leaves out a step.
+void write_step_check(google::protobuf::io::Printer& out, const google::protobuf::ServiceDescriptor& service,
+                      const contract::Model& model, const contract::Participant& participant) {
+  out.Print("\n  template <class Service>\n  static constexpr void RequireStepsOf() {\n");
+  for (const auto& step : participant.steps) {
+    if (step.passes_on) continue;
+    auto names = variables_of(*service.FindMethodByName(step.rpc), model, participant);
+    std::vector<std::string> signatures{"$own_result$($trigger$, $step$)",
+                                        "$own_result$($trigger$, $step$, const State&)",
+                                        "$result$($trigger$, const State&, $step$)"};
+    if (!names.at("undone").empty())
+      signatures.insert(signatures.end(),
+                        {"$own_result$(const $undone$&, $step$)", "$own_result$(const $undone$&, $step$, $trigger$)"});
+    std::string inherits_all = "requires { ";
+    std::string overrides_one = "!requires { &Service::$name$; }";  // a private function cannot be inspected
+    for (const auto& signature : signatures) {
+      inherits_all += "::quadrille::detail::has_signature<" + signature + ", WithRules>(&Service::$name$); ";
+      overrides_one += " || requires { ::quadrille::detail::has_signature<" + signature + ">(&Service::$name$); }";
+    }
+    names["hint"] = contract::cpp_literal("step " + step.rpc + " is declared in " + names.at("place") +
+                                          "; add to your class: " + names.at("own_result") + " " + names.at("name") +
+                                          "(" + names.at("trigger") + ", Step&) override");
+    out.Print(names, ("    constexpr bool has_$rpc$ = !" + inherits_all + "} && (" + overrides_one +
+                      ");\n    static_assert(has_$rpc$, $hint$);\n")
+                         .c_str());
+  }
+  out.Print("  }\n");
 }
 
 }  // namespace
@@ -157,37 +180,35 @@ void write_step(google::protobuf::io::Printer& out, const MethodDescriptor& meth
   if (step.passes_on)
     write_step_without_code(out, names, method, step);
   else
-    write_step_with_code(out, names, step);
+    out.Print(names,
+              "  virtual $result$ $name$($trigger$ trigger, const State& state, $step$ step) = 0;"
+              "  // step $rpc$ is declared in $place$; for the signature (trigger, step), derive from this class's "
+              "::WithRules\n");
 }
 
-void write_step_check(google::protobuf::io::Printer& out, const google::protobuf::ServiceDescriptor& service,
-                      const contract::Model& model, const contract::Participant& participant) {
+void write_class_with_rules(google::protobuf::io::Printer& out, const google::protobuf::ServiceDescriptor& service,
+                            const contract::Model& model, const contract::Participant& participant) {
+  // An author overrides one function of each step, which hides the others.
   out.Print(
-      "\n  using GeneratedSteps = $class$;\n  template <class Service>\n  static constexpr void RequireStepsOf() {\n",
-      "class", contract::long_name(service));
+      "#pragma GCC diagnostic push\n#pragma GCC diagnostic ignored \"-Woverloaded-virtual\"\n"
+      "/// Derive from this class. It calls a step only if the rules of the contract allow it.\n"
+      "template <class $state$>\nclass $class$<$state$>::WithRules : public $class$<$state$> {\n public:",
+      "class", contract::long_name(service), "state",
+      contract::participant_option(service).short_code() ? "StateType" : "State");
   for (const auto& step : participant.steps) {
-    if (step.passes_on) continue;
-    auto names = variables_of(*service.FindMethodByName(step.rpc), model, participant);
-    std::vector<std::string> signatures{"$own_result$($trigger$, $step$)",
-                                        "$own_result$($trigger$, $step$, const State&)",
-                                        "$result$($trigger$, const State&, $step$)"};
-    if (!names.at("undone").empty())
-      signatures.insert(signatures.end(),
-                        {"$own_result$(const $undone$&, $step$)", "$own_result$(const $undone$&, $step$, $trigger$)"});
-    std::string inherits_all = "requires { ";
-    std::string overrides_one = "!requires { &Service::$name$; }";  // a private function cannot be inspected
-    for (const auto& signature : signatures) {
-      inherits_all += "::quadrille::detail::has_signature<" + signature + ", GeneratedSteps>(&Service::$name$); ";
-      overrides_one += " || requires { ::quadrille::detail::has_signature<" + signature + ">(&Service::$name$); }";
-    }
-    names["hint"] = contract::cpp_literal("step " + step.rpc + " is declared in " + names.at("place") +
-                                          "; add to your class: " + names.at("own_result") + " " + names.at("name") +
-                                          "(" + names.at("trigger") + ", Step&) override");
-    out.Print(names, ("    constexpr bool has_$rpc$ = !" + inherits_all + "} && (" + overrides_one +
-                      ");\n    static_assert(has_$rpc$, $hint$);\n")
-                         .c_str());
+    const auto names = variables_of(*service.FindMethodByName(step.rpc), model, participant);
+    out.Print("\n");
+    if (step.passes_on)
+      out.Print(names,
+                "  virtual $result$ $name$($trigger$, $step$) final { return {}; }  // to write this step in C++, "
+                "$repair$ in $place$\n"
+                "  virtual $result$ $name$($trigger$, $step$, const State&) final { return {}; }  // to write this "
+                "step in C++, $repair$ in $place$\n");
+    else
+      write_step_with_code(out, names, step);
   }
-  out.Print("  }\n");
+  write_step_check(out, service, model, participant);
+  out.Print("};\n#pragma GCC diagnostic pop\n\n");
 }
 
 }  // namespace quadrille

@@ -68,6 +68,7 @@ class StepWriter {
     contract_.add_rpc("  rpc " + step_.name + "(" + (step_.armed_by.empty() ? input_ : "quadrille.v1.Timer") +
                       ") returns (" + output + ") {\n    option (quadrille.v1.step) = { " + option + " };\n  }\n");
     for (const auto& event : events_) add_apply(edits_, contract_, event);
+    derive_with_rules(edits_, code_file, implementation(edits_, contract_).begin);
     const auto code = implementation(edits_, contract_);
     write_function(code);
     if (edits_.exists(tests_file)) write_test(code.name);
@@ -158,8 +159,9 @@ void add_participant(Edits& edits, const Project& project, const std::string& pa
   contract.add_service();
   const auto type = camel_case(participant);
   const auto scope = contract::cpp_scope(first_match(without_comments(contract.text()), R"(\bpackage\s+([\w.]+))"));
-  edits.insert_before(code_file, "}  // namespace " + scope,
-                      "struct " + type + " : " + type + (type.ends_with("Steps") ? "" : "Steps") + "<> {\n};\n\n");
+  edits.insert_before(
+      code_file, "}  // namespace " + scope,
+      "struct " + type + " : " + type + (type.ends_with("Steps") ? "" : "Steps") + "<>::WithRules {\n};\n\n");
   add_to_story(edits, tests_file, "system.add<" + type + ">();", false);
   const auto qualified = scope + "::" + type;
   if (!edits.exists(main_file))

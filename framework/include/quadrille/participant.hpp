@@ -131,8 +131,7 @@ namespace detail {
 /// Does not compile if the class leaves out a step of its contract.
 template <class Service>
 constexpr void require_steps() {
-  if constexpr (requires { typename Service::GeneratedSteps; })
-    Service::GeneratedSteps::template RequireStepsOf<Service>();
+  if constexpr (requires { Service::template RequireStepsOf<Service>(); }) Service::template RequireStepsOf<Service>();
 }
 }  // namespace detail
 

@@ -29,6 +29,13 @@ std::vector<CallRecord> StepCalls::read(std::string_view step) {
   return calls;
 }
 
+void StepCalls::begin_part(std::function<bool(const CallRecord&)> wanted) {
+  step_returned();
+  first_.reset();
+  bare_.reset();
+  is_wanted_ = std::move(wanted);
+}
+
 bool StepCalls::has_call_to_reverse() {
   bool found = false;
   for (const auto& step : run_.part.declared().steps) {

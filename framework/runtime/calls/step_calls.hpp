@@ -37,7 +37,8 @@ class StepCalls {
   /// Step::calls() and key_of_call().
   [[nodiscard]] std::vector<RecordedCall> calls_of(std::string_view step);
   [[nodiscard]] std::string key_of(std::string_view step);
-  void list_only(std::function<bool(const CallRecord&)> wanted) { is_wanted_ = std::move(wanted); }
+  /// The compensation goes on to another event, whose calls `wanted` selects. key() then begins a new call.
+  void begin_part(std::function<bool(const CallRecord&)> wanted);
   /// Whether a step that this one compensates has a call that stands. Waits while the result of one is unknown.
   [[nodiscard]] bool has_call_to_reverse();
   /// The step's result is rolled back, so its calls are listed for an operator.

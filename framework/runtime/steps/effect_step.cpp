@@ -38,6 +38,7 @@ std::int64_t EffectStep::perform_numeric(Effect effect, const std::function<std:
 }
 
 std::string EffectStep::idempotency_key() const {
+  if (admission().must_ask_for_calls) throw detail::Admission::IgnoresCalls();
   auto effect = make_effect("idempotency_key", {});
   std::string result;
   perform(effect, [&] { result = inner_.idempotency_key(); });

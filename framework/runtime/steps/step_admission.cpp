@@ -29,18 +29,14 @@ StepAdmission::StepAdmission(const Part& part, const contract::Step& step, const
   if (ruling_.forbids != history::Rule::none && !cause.is_scenario) effects_.begin();
 }
 
-/// One compensation may undo what its step has done on several aggregates, such as those of a fan-out's items.
+/// One compensation may undo what its step has done on several aggregates, such as those of a fan-out's items. It
+/// has no lock on those, so `check` requires that it follows from their events.
 void StepAdmission::add_facts_of_other_aggregates() {
   const auto& distant = part_.rules().distant_steps(step_);
   const auto is_distant = [&](const history::Fact& fact) { return std::ranges::count(distant, fact.step) > 0; };
   if (distant.empty() || std::ranges::any_of(facts_, is_distant)) return;
-  const bool undoes = step_.kind == v1::COMPENSATION;
-  if (!undoes && !distant.front()->null_safe) return;  // `check` has shown that it cannot come first
-  const auto types = distant.front()->emits();
-  auto facts = stored_facts(part_, database_, cause_.saga_id,
-                            [&](const Event& event) { return undoes || std::ranges::count(types, event.type) > 0; });
-  std::erase_if(facts,
-                [&](const auto& fact) { return !is_distant(fact) || (undoes && !fact.scope.is_within(scope_)); });
+  auto facts = stored_facts(part_, database_, cause_.saga_id, [](const Event&) { return true; });
+  std::erase_if(facts, [&](const auto& fact) { return !is_distant(fact) || !fact.scope.is_within(scope_); });
   if (facts.empty()) return;
   // Each of them precedes this aggregate's facts, unless one of those has led to it.
   const auto own_mark = Scope::mark_id(step_.full_name());
@@ -60,6 +56,11 @@ StepAdmission::Verdict StepAdmission::verdict() {
   if (ruling_.forbids != history::Rule::none) return Verdict::forbidden;
   for (const auto* decision : part_.rules().decisions_of_any_saga(step_))
     if (known_.types(part_, database_, cause_.key).contains(decision)) return Verdict::forbidden;
+  if (const auto* earlier = ruling_.may_have_postponed)
+    throw Error(Disposition::park,
+                "compensation " + step_.name + " is asked again after " + earlier->type->short_name +
+                    "; if that event means that nothing was undone yet, name it in the step's option leaves_open",
+                ReasonClass::contract);
   return ruling_.nothing_to_undo ? Verdict::nothing_to_undo : Verdict::run;
 }
 
@@ -103,7 +104,7 @@ std::vector<std::string> StepAdmission::events() {
 }
 
 void StepAdmission::select(std::size_t index) {
-  calls_.list_only([this, index](const CallRecord& call) {
+  calls_.begin_part([this, index](const CallRecord& call) {
     const auto& facts = ruling_.to_undo;
     const auto own = std::ranges::find_if(facts, [&](const auto* fact) { return fact->cause_id == call.cause_id; });
     return own == facts.end() ? index == 0 : *own == facts[index];

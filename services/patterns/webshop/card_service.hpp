@@ -8,7 +8,7 @@ namespace webshop::payment {
 using recipes::post;
 
 /// The example's payment participant with a card provider in place of prepaid accounts.
-struct CardService final : v1::PaymentSteps<Payment> {
+struct CardService final : v1::PaymentSteps<Payment>::WithRules {
   std::string url;  ///< of the provider
 
   v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, Step& step) override {

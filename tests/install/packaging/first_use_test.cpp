@@ -76,6 +76,7 @@ TEST_F(FirstUse, ScaffoldingExtendsAHandWrittenShortProjectOrChangesNothing) {
     quadrille new step mail.Again --after 1h --armed-by Tell --kind observer
     grep -A1 'end = "}";$' services/steps.hpp | grep 'void apply(const Told&)'
     quadrille expand contracts | grep 'rpc Again'
+    grep 'MailSteps<Sent>::WithRules {' services/steps.hpp
     before=$(find . -type f | sort | xargs cat | md5sum)
     for wrong in 'step mail.Tell --on Told --emits Twice' 'step post.Send --on Told --emits Sent' 'participant mail' \
         'step mail.Send --on Lost --emits Sent' 'step mail.Send --after 1h --armed-by Write --emits Sent' \

@@ -11,7 +11,7 @@ function(must_not_compile name words)
   set_tests_properties(CompileFail.${name} PROPERTIES PASS_REGULAR_EXPRESSION "${words}" LABELS unit)
 endfunction()
 
-must_not_compile(missing_step "step Void is declared in")
+must_not_compile(missing_step "abstract type.*Incomplete|void_")
 must_not_compile(undeclared_event "no member named .*mutable_voided")
 must_not_compile(missing_apply "the state needs `void apply.const Event&.` for every event its participant records")
 must_not_compile(short_steps "declare its kind in purchase.proto:[1-9].*does not emit that event.*only the events that this participant emits.*step Ship is declared in purchase.proto:[1-9]")

@@ -1,6 +1,5 @@
 // A participant without one of its steps.
 #include "payment/payment.hpp"
-#include "quadrille/run.hpp"
 #include "shop/payment/v1/payment.quadrille.hpp"
 
 namespace shop::payment {
@@ -15,6 +14,6 @@ class Incomplete final : public v1::PaymentSteps<Payment> {
   }
 };
 
-const int incomplete = quadrille::run<Incomplete>(0, nullptr);
+Incomplete incomplete;
 
 }  // namespace shop::payment

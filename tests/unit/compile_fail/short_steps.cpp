@@ -8,11 +8,11 @@ PaymentSteps<>::ChargeResult undeclared() { return ParcelShipped(); }
 
 bool foreign(const PaymentSteps<>::State& state) { return state.has<OrderPlaced>(); }
 
-struct Order : OrderSteps<> {
+struct Order : OrderSteps<>::WithRules {
   OrderCompleted complete(const ParcelShipped&, Step&) override { return {}; }
 };
 
-struct Shipping : ShippingSteps<> {};
+struct Shipping : ShippingSteps<>::WithRules {};
 const int incomplete = quadrille::run<Shipping>(0, nullptr);
 
 }  // namespace purchase

@@ -10,7 +10,7 @@ struct Provider {
   std::function<void(const std::string& key, const std::string& charge_key)> cancel;
 };
 
-struct CardPayment : PaymentSteps<> {
+struct CardPayment : PaymentSteps<>::WithRules {
   Provider provider;
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {

@@ -35,6 +35,7 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
       {"ShipmentRefused { ", "ShipmentRefused { int32 left = 3; ", "OrderPlaced cannot fill the field left"},
       {"or_fails: \"PaymentDeclined\"", "or_fails: \"Declined\"", "names 'Declined', which is not a message"},
       {"or_fails: \"PaymentDeclined\"", "or_fails: \"PaymentCharged\"", "which the step emits already"},
+      {"compensated_by:", "key: \"account\", compensated_by:", "so it could miss that step"},
       {"kind: PIVOT", "kind: QUERY", "its start leads to 0 pivots"},
       {"timeout: { seconds: 900 }", "timeout: {}", "has a timeout, but no time"},
       {"cancelled_by: \"OrderCancelled\"", "cancelled_by: [\"OrderCancelled\", \"PaymentDeclined\"]",
@@ -60,6 +61,13 @@ TEST(Hints, LeadToASoundDesign) {
   };
   const std::string clean = "0 errors, 0 warnings";
   const std::vector<std::pair<std::string, std::vector<Edit>>> walks{
+      {"../tests/unit/short/rematch.proto", {{", leaves_open: \"Denied\"", "", "add leaves_open: \"Denied\" to Stop"}}},
+      {"purchase/purchase.proto",
+       {{"(CancelCause) returns (OrderCancelled);",
+         "(PaymentRefunded) returns (OrderCancelled) { option (quadrille.v1.step).key = \"item\"; }",
+         "not a string field"},
+        {"message PaymentRefunded {", "message PaymentRefunded { string item = 9;",
+         "add item to each trigger of Refund"}}},
       {"patterns/lending.proto",
        {{"[\"WriteOff\", \"Remind\"]", "\"WriteOff\"", clean},
         {"PUBLIC; string", "PUBLIC; string text = 2; string", clean},

@@ -2,6 +2,7 @@
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
+#include "rematch.quadrille.hpp"
 #include "runtime/calls/call_journal.hpp"
 #include "steps.hpp"
 #include "testing/world.hpp"
@@ -18,7 +19,7 @@ using ::testing::Contains;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-struct Desk : DeskSteps<> {
+struct Desk : DeskSteps<>::WithRules {
   Asked ask(const AskForLease& command, Step&, const State&) override { return from<Asked>(command); }
   CountResult count(const Lacking& lacking, Step& step) override {
     if (step.round().last) return GaveUp{};
@@ -39,7 +40,7 @@ struct Debt {
   void restore(const Repaid& stored) { cents = stored.cents(); }
 };
 
-struct Bank : BankSteps<Debt> {
+struct Bank : BankSteps<Debt>::WithRules {
   DebitResult debit(const Due& due, Step& step) override {
     if (step.take(step.key(), from<Debited>(due).cents())) return from<Debited>(due);
     return from<Lacking>(due);
@@ -50,7 +51,7 @@ struct Bank : BankSteps<Debt> {
   }
 };
 
-struct Depot : DepotSteps<> {
+struct Depot : DepotSteps<>::WithRules {
   HandOverResult hand_over(const Debited& debited, Step& step) override {
     if (step.take("lock", 1) && step.take("bicycle", 1)) return HandedOver{};
     return from<Refused>(debited);
@@ -102,7 +103,7 @@ TEST(ShortForm, CompletionKeepsOnlyTheWrittenJsonNames) {
 
 /// Runs `code` in a step that refuses. Returns what is free of two resources that began with 10.
 std::pair<std::int64_t, std::int64_t> after_refusal(std::function<void(quadrille::Step&)> code) {
-  struct Refusing : DepotSteps<> {
+  struct Refusing : DepotSteps<>::WithRules {
     HandOverResult hand_over(const Debited&, Step& step) override {
       body(step);
       return Refused{};
@@ -135,6 +136,54 @@ TEST(Rules, ARefusalUndoesAnExchangeButNotAFeeOrAGift) {
   EXPECT_THROW(after_refusal([](auto& step) { return step.take("a", -1); }), quadrille::Error);
   EXPECT_THROW(after_refusal([](auto& step) { step.give("a", std::uint64_t{1} << 63U); }), quadrille::Error);
   EXPECT_THROW(after_refusal([](auto& step) { step.give("a", INT64_MAX); }), quadrille::Error);
+}
+
+TEST(Rules, ADeclinedCallIsNotRefundedByACompensationThatIgnoresCalls) {
+  struct Card : purchase::PaymentSteps<>::WithRules {
+    ChargeResult charge(const purchase::OrderPlaced&, Step& step) override {
+      step.outside("charge", [](const std::string&) {});
+      return purchase::PaymentDeclined{};
+    }
+    purchase::PaymentRefunded refund(const purchase::PaymentCharged&, Step& step) override {
+      step.give("points", 5);
+      const auto key = step.idempotency_key();
+      ADD_FAILURE() << "refunded under " << key;
+      return {};
+    }
+  };
+  Choreography system;
+  system.add<purchase::Order>().add<Card>().add<purchase::Shipping>().delay<purchase::PaymentDeclined>(15min + 1s);
+  const auto saga = system.when(message<purchase::PlaceOrder>("order_id: '1'"));
+  system.advance(1h).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(system.count<purchase::PaymentRefunded>(), 1);
+  EXPECT_EQ(system.free("payment", "points"), 0);
+}
+
+TEST(Rules, AnEventCanLeaveItsQuestionOpen) {
+  struct Player : rematch::PlayerSteps<>::WithRules {
+    rematch::Entered enter(const rematch::EnterMatch&, Step&) override { return {}; }
+    RepayResult repay(const rematch::Entered&, Step& step) override {
+      if (!step.round().last) return rematch::Postponed{};
+      step.give("fee", 1);
+      return rematch::Repaid{};
+    }
+  };
+  struct Umpire : rematch::UmpireSteps<>::WithRules {
+    ScoreResult score(const rematch::Served&, Step& step) override {
+      if (step.take("luck", 1)) return rematch::Won{};
+      return rematch::Missed{};
+    }
+    StopResult stop(const rematch::Pleaded&, Step&) override { return rematch::Denied{}; }
+  };
+  for (const int luck : {0, 1}) {
+    Choreography system;
+    const auto saga = system.add<Player>().add<Umpire>().when(message<rematch::EnterMatch>("id: '1'"));
+    system.when(message<rematch::ServeBall>("id: '1'"));
+    system.when(message<rematch::AskToStop>("id: '1'"));
+    system.resource("umpire", "luck", luck).when(message<rematch::ServeBall>("id: '1'"));
+    system.advance(1h).expect_state(saga, luck > 0 ? SagaState::completed : SagaState::cancelled);
+    EXPECT_EQ(system.free("player", "fee"), 1 - luck);
+  }
 }
 
 /// The README's saga, in which shipping gets the timeout before the charge.
@@ -190,9 +239,12 @@ TEST(Rules, AnOlderStepThatContradictsTheSagaIsRolledBackAndItsCallListed) {
 
 TEST(Rules, AnOlderStepMayHandleALateArrivalOnPurpose) {
   struct Careful : purchase::ShippingSteps<> {
-    ShipResult ship(const purchase::PaymentCharged&, const State& state, Step& step) override {
+    static bool ship(const purchase::PaymentCharged&, Step& step) {
+      return step.add("stock/book", 2);
+    }  // a helper with the newer parameters
+    ShipResult ship(const purchase::PaymentCharged& order, const State& state, Step& step) override {
       if (state.empty()) return purchase::ParcelShipped{};
-      EXPECT_TRUE(step.add("stock/book", 2));
+      EXPECT_TRUE(ship(order, step));
       return purchase::ShipmentRefused{};
     }
   } shipping;

@@ -85,6 +85,11 @@ TEST_F(Rulings, ASecondFanOutUndoesEachItemOfTheFirstOnce) {
   EXPECT_EQ(judge("Undo", item("b", 2)).to_undo, std::vector<const Fact*>{&facts[1]});
 }
 
+TEST_F(Rulings, AnItemOfASecondFanOutCanOvertakeItsStep) {
+  record("Undo", item("b", 1));
+  EXPECT_EQ(judge("Do", item("a", 1)).forbids, Rule::not_after_compensation);
+}
+
 TEST_F(Rulings, ACallerCannotSetMarks) {
   const auto context = record("Expire", {}).into("");
   EXPECT_EQ(judge("Accept", Scope::of(context)).forbids, Rule::none);

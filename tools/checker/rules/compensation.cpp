@@ -84,7 +84,7 @@ void failure_that_undoes_too_little(const Context& context) {
                       "failure " + graph.event(failure).name + " of " + graph.label(sayer) + " never reaches " +
                           graph.label(undo) + ", which undoes " + graph.label(node),
                       "let " + graph.label(undo) + " be triggered by " + graph.event(failure).short_name +
-                          " or by something that follows it",
+                          " or by something that follows it before the saga's END event",
                       stations(graph, graph.path({node}, [&](Graph::Node other) { return other == failure; })),
                       saga.saga().name);
         }
@@ -182,27 +182,6 @@ void compensation_that_may_overtake(const Context& context) {
     }
 }
 
-/// QDR126 again: a compensation undoes the work of its own saga only.
-void compensation_of_another_saga(const Context& context) {
-  const auto& graph = context.graph;
-  for (const auto& saga : context.sagas)
-    for (const auto undo : saga.steps_of(v1::COMPENSATION)) {
-      std::vector<Graph::Node> done;
-      for (const auto& step : graph.model().find_participant(graph.step(undo).participant)->steps)
-        if (step.compensated_by == graph.step(undo).name) done.push_back(graph.step_node(step));
-      const auto is_elsewhere = [&](Graph::Node step) {
-        return saga.outside(step) && !graph.reach({step}).contains(saga.saga().starts.front()) &&
-               std::ranges::any_of(context.sagas, [&](const SagaFlow& other) { return !other.outside(step); });
-      };
-      if (done.empty() || !std::ranges::all_of(done, is_elsewhere)) continue;
-      context.add("QDR126", Severity::warning, {undo, done.front()},
-                  graph.label(undo) + " finds nothing to undo in saga " + saga.saga().name + ", because " +
-                      graph.label(done.front()) + " belongs to another saga",
-                  "give this saga a RETRIABLE step of its own, which reads the earlier event from its state", {},
-                  saga.saga().name);
-    }
-}
-
 /// QDR128
 void compensation_nobody_triggers(const Context& context) {
   const auto& graph = context.graph;
@@ -232,7 +211,7 @@ void check_compensation(const Context& context) {
   cancelled_without_a_failure(context);
   may_not_fail(context);
   compensation_that_may_overtake(context);
-  compensation_of_another_saga(context);
+  check_enforcement(context);
   compensation_nobody_triggers(context);
 }
 

@@ -93,10 +93,16 @@ void command_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
     if (way.empty()) continue;
     auto witness = stations(graph, way);
     witness.insert(witness.begin(), {graph.label(node) + " (command)", graph.location(node)});
+    // An own timer on the only way to the pivot is a grace period.
+    std::string hint;
+    for (const auto timer : saga.steps())
+      if (graph.step(timer).timeout && graph.step(timer).service == graph.step(node).service &&
+          saga.depends_on(pivot, timer) && !saga.settle_each_other(timer, node))
+        hint = settles_hint(graph, node, timer) + "; otherwise ";
     context.add("QDR133", Severity::error, {node, pivot},
                 "command " + graph.label(node) + " leads to " + graph.label(way.back()) + " while pivot " +
                     graph.label(pivot) + " may succeed: both may win",
-                "let the command emit a request, and add a step to " + graph.step(pivot).service +
+                hint + "let the command emit a request, and add a step to " + graph.step(pivot).service +
                     " that takes it and is named in the pivot's settles",
                 std::move(witness), saga.saga().name);
   }

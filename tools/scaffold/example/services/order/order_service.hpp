@@ -8,7 +8,7 @@ namespace webshop::order {
 
 using quadrille::Step;
 
-class OrderService final : public v1::OrderSteps<Order> {
+class OrderService final : public v1::OrderSteps<Order>::WithRules {
  public:
   v1::OrderPlaced place(const v1::PlaceOrder& command, Step& step) override;
   v1::OrderCancelled cancel(const v1::CancelCause& cause, Step& step) override;

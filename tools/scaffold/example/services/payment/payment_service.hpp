@@ -8,7 +8,7 @@ namespace webshop::payment {
 
 using quadrille::Step;
 
-class PaymentService final : public v1::PaymentSteps<Payment> {
+class PaymentService final : public v1::PaymentSteps<Payment>::WithRules {
  public:
   v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, Step& step) override;
   v1::PaymentRefunded refund(const shipping::v1::ShipmentRefused& refused, Step& step, const Payment& payment) override;

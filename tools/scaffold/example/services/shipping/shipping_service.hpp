@@ -8,7 +8,7 @@ namespace webshop::shipping {
 
 using quadrille::Step;
 
-class ShippingService final : public v1::ShippingSteps<Shipping> {
+class ShippingService final : public v1::ShippingSteps<Shipping>::WithRules {
  public:
   v1::ShipOutcome ship(const payment::v1::PaymentCharged& charged, Step& step) override;
   v1::ShipmentRefused abandon(const order::v1::OrderExpired&, Step& step) override;

@@ -6,7 +6,7 @@
 
 namespace @project@::@participant@ {
 
-class @Participant@Service final : public v1::@Participant@Steps<@Participant@> {
+class @Participant@Service final : public v1::@Participant@Steps<@Participant@>::WithRules {
  public:
 };
 

@@ -1,0 +1,118 @@
+// Designs in which the runtime's four rules would not do what their author means.
+#include "checker/rules.hpp"
+#include "contract/identity.hpp"
+
+#include <algorithm>
+
+namespace quadrille::checker {
+namespace {
+
+/// QDR126: a compensation undoes the work of its own saga only.
+void compensation_of_another_saga(const Context& context) {
+  const auto& graph = context.graph;
+  for (const auto& saga : context.sagas)
+    for (const auto undo : saga.steps_of(v1::COMPENSATION)) {
+      std::vector<Graph::Node> done;
+      for (const auto& step : graph.model().find_participant(graph.step(undo).participant)->steps)
+        if (step.compensated_by == graph.step(undo).name) done.push_back(graph.step_node(step));
+      const auto is_elsewhere = [&](Graph::Node step) {
+        return saga.outside(step) && !graph.reach({step}).contains(saga.saga().starts.front()) &&
+               std::ranges::any_of(context.sagas, [&](const SagaFlow& other) { return !other.outside(step); });
+      };
+      if (done.empty() || !std::ranges::all_of(done, is_elsewhere)) continue;
+      context.add("QDR126", Severity::warning, {undo, done.front()},
+                  graph.label(undo) + " finds nothing to undo in saga " + saga.saga().name + ", because " +
+                      graph.label(done.front()) + " belongs to another saga",
+                  "give this saga a RETRIABLE step of its own, which reads the earlier event from its state", {},
+                  saga.saga().name);
+    }
+}
+
+/// QDR126: a compensation with nothing to undo has only its trigger to fill its event from.
+void field_lost_without_the_step(const Context& context, const SagaFlow& saga, Graph::Node done, Graph::Node undo) {
+  const auto& graph = context.graph;
+  const auto emits_field = [&](Graph::Node step, const std::string& field) {
+    return std::ranges::any_of(graph.next(step), [&](Graph::Node event) {
+      return !graph.is_step(event) && !graph.event(event).failure && graph.event(event).roles.empty() &&
+             graph.event(event).find_field(field) != nullptr;
+    });
+  };
+  for (const auto& name : graph.step(undo).emits()) {
+    const auto& event = graph.model().events.at(name);
+    for (const auto& field : event.fields) {
+      const auto has_it = [&](const auto& trigger) {
+        return graph.model().events.at(trigger).find_field(field.name) != nullptr;
+      };
+      const bool is_amount =
+          !field.text && emits_field(done, field.name) && (!graph.step(undo).passes_on || event.shared);
+      if (field.name == event.key_field || (!is_amount && std::ranges::all_of(graph.step(undo).triggers, has_it)))
+        continue;
+      for (const auto next : graph.next(graph.event_node(name))) {
+        const bool is_key = graph.step(next).key == field.name;
+        const auto needs_it = [&](Graph::Node step) {
+          return compensation_of(graph, graph.step(step)) == next && emits_field(step, field.name);
+        };
+        if (!is_key && std::ranges::none_of(saga.steps(), needs_it)) continue;
+        context.add("QDR126", Severity::warning, {undo, next},
+                    graph.label(next) + " gets no " + field.name + " from " + event.short_name + " when " +
+                        graph.label(undo) + " has nothing to undo",
+                    is_key ? "add " + field.name + " to each trigger of " + graph.step(undo).name
+                           : "remove or rename that field of " + event.short_name + ", and let " +
+                                 graph.step(next).name + " take the event that it undoes",
+                    {}, saga.saga().name);
+      }
+    }
+  }
+}
+
+/// QDR126: what null_safe cannot make safe.
+void overtaking_compensation(const Context& context, const SagaFlow& saga, Graph::Node done) {
+  const auto& graph = context.graph;
+  const auto undo = compensation_of(graph, graph.step(done));
+  if (undo < 0 || saga.outside(undo) || !graph.step(undo).null_safe || std::ranges::count(saga.saga().roots, done) > 0)
+    return;
+  if (saga.way_without(saga.saga().roots, undo, [&](Graph::Node other) { return other == done; }).empty()) return;
+  field_lost_without_the_step(context, saga, done, undo);
+  if (!contract::have_same_key(graph.model(), graph.step(done), graph.step(undo)))
+    context.add("QDR126", Severity::warning, {undo, done},
+                graph.label(undo) + " may run before " + graph.label(done) +
+                    " and names its aggregate by another field, so the two can miss each other",
+                "give both steps the same option `key`, and add that field to their triggers", {}, saga.saga().name);
+}
+
+/// QDR110: an event wins against the pivot or its rival, and nothing follows it.
+void decision_that_leads_nowhere(const Context& context, const SagaFlow& saga, Graph::Node winner, Graph::Node loser) {
+  const auto& graph = context.graph;
+  const auto& step = graph.step(winner);
+  if (step.kind == v1::OBSERVER || graph.step(loser).kind == v1::OBSERVER || step.outcomes.size() != 1) return;
+  for (const auto& name : step.emits()) {
+    const auto node = graph.event_node(name);
+    const auto& event = graph.event(node);
+    const auto goes_on = [&](Graph::Node next) { return graph.is_step(next) && graph.step(next).kind != v1::OBSERVER; };
+    if (!event.is_public || !event.roles.empty() || step.leaves_open(event) ||
+        std::ranges::any_of(graph.next(node), goes_on) || std::ranges::any_of(graph.next(winner), goes_on))
+      continue;
+    context.add("QDR110", Severity::warning, {winner, node},
+                graph.label(winner) + " wins against " + graph.label(loser) + " with " + event.short_name +
+                    ", and nothing follows",
+                "if that event decides nothing, add leaves_open: \"" + event.short_name + "\" to " + step.name, {},
+                saga.saga().name);
+  }
+}
+
+}  // namespace
+
+void check_enforcement(const Context& context) {
+  compensation_of_another_saga(context);
+  for (const auto& saga : context.sagas) {
+    for (const auto step : saga.steps_of(v1::COMPENSATABLE)) overtaking_compensation(context, saga, step);
+    for (const auto pivot : saga.steps_of(v1::PIVOT))
+      for (const auto rival : saga.steps()) {
+        if (rival == pivot || !saga.settle_each_other(pivot, rival)) continue;
+        decision_that_leads_nowhere(context, saga, pivot, rival);
+        decision_that_leads_nowhere(context, saga, rival, pivot);
+      }
+  }
+}
+
+}  // namespace quadrille::checker
