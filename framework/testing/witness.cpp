@@ -63,11 +63,12 @@ std::unique_ptr<Message> Witness::handle(int step_index, const Message& trigger,
     throw Error(Disposition::retry, failing->second.what);
   }
   WitnessedStep witnessed(step);
-  const Code code = [&](Step& given) { return inner_.handle(step_index, trigger, aggregate, given); };
+  bool has_run = false;  // an outcome that the explorer has forced covers no code
+  const Code code = [&](Step& given) { has_run = true; return inner_.handle(step_index, trigger, aggregate, given); };
   auto outcome = around_ ? around_(step_index, trigger, witnessed, code) : code(witnessed);
   StepRun run{name_, step_name, trigger_name(trigger), step.key(), step.saga_id(), {}, witnessed.again};
   if (!run.again) run.said = events_in(*outcome);
-  CoverageRecord::of_this_process().add(run);
+  if (has_run) CoverageRecord::of_this_process().add(run);
   if (on_run_) on_run_(run);
   return outcome;
 }
