@@ -73,7 +73,8 @@ TEST_F(Outputs, EveryPictureParsesInTheFormatOfItsExtension) {
   // One saga only, so some edges are never taken, and with a reaction that no step declares.
   const auto traffic = content(root() / "contracts/examples/bookshop/traffic.ndjson");
   write("t.ndjson", replaced(traffic.substr(0, traffic.find("{\"id\": \"pA2")), {{"OrderShipped", "OrderRefunded"}}));
-  const auto contracts = kitchen("p", {{"rpc Serve", "rpc Served"}});
+  const auto contracts =
+      kitchen("p", {{"rpc Serve", "rpc CupServed"}, {"returns (CupServed)", "returns (.tea.CupServed)"}});
   std::map<std::string, std::vector<std::filesystem::path>> pictures;
   for (const auto& [extension, reader] :
        Replacements{{".svg", "xml"}, {".graphml", "xml"}, {".mmd", "mermaid"}, {".dot", "dot"}}) {

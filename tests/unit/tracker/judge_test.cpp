@@ -1,4 +1,5 @@
 // Where a saga stands, told from its events.
+#include "local_servers/embedded/child_process.hpp"
 #include "shop_sagas.hpp"
 #include "support/test_seed.hpp"
 #include "tracker/projection/flow_drawing.hpp"
@@ -7,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <fstream>
 #include <random>
 
 namespace quadrille::tracker {
@@ -37,8 +39,14 @@ TEST_F(Judge, PathHighlightsOnlyStepsThatRecordedAnEvent) {
   EXPECT_THAT(visited, ElementsAre("order.Place", "order.GiveUp"));
 }
 
-TEST_F(Judge, TrafficAndPathMarkTheEdgesOfALoop) {
-  const Choreography retry(checker::Contracts({root() / "tests/unit/checker/retry"}, {}));
+TEST_F(Judge, TrafficAndPathMarkTheEdgesOfALoopWithoutABound) {
+  const embedded::TemporaryFolder folder;
+  std::filesystem::copy(root() / "tests/unit/checker/retry", folder.path());
+  std::string desk;
+  std::getline(std::ifstream(folder.path() / "desk.proto"), desk, '\0');
+  const auto bound = desk.find(", bound:");
+  std::ofstream(folder.path() / "desk.proto") << desk.erase(bound, desk.find('}', bound) + 1 - bound);
+  const Choreography retry(checker::Contracts({folder.path()}, {}));
   saga_.say("order", "OrderPlaced", -1);
   for (const auto& drawing : {draw_traffic(retry, retry.sagas.front(), {}, {}, {}),
                               draw_path(retry, retry.sagas.front(), ShopSagas::trail_of(saga_.events), {})}) {
