@@ -1,4 +1,5 @@
 #include "history/rules.hpp"
+#include "quadrille/generated.hpp"
 
 #include <gtest/gtest.h>
 
