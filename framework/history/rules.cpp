@@ -163,8 +163,10 @@ Ruling Rules::judge(const contract::Step& step, const Scope& scope, std::span<co
   const auto& plan = plans_.at(&step);
   const Fact* end = nullptr;
   const Fact* undone = nullptr;
+  bool has_run = false;
   std::vector<const Fact*> decided;
   for (const auto& fact : facts) {
+    has_run |= is_by(fact, step) && !scope.excludes(fact.scope);
     if (ends_one_of(*fact.type, plan.ends) && std::ranges::count(step.continues, fact.type->name) == 0) {
       if (!fact.type->has_role(v1::SagaRole::START) || (fact.mark > 0 && !has_led_to(fact, scope))) end = &fact;
     } else if (plays_in(*fact.type, plan.ends, v1::SagaRole::START)) {
@@ -182,7 +184,11 @@ Ruling Rules::judge(const contract::Step& step, const Scope& scope, std::span<co
       undone = &fact;
   }
   if (!decided.empty()) return {Rule::first_wins, decided.back(), end};
-  if (undone != nullptr) return {Rule::not_after_compensation, undone, end};
+  if (undone != nullptr)
+    return {.forbids = Rule::not_after_compensation,
+            .because = undone,
+            .end = end,
+            .is_repeated = scope.has_later_round_than({}) || has_run};
   if (end != nullptr) return {Rule::ends_once, end, end};
   return plan.undoes.empty() ? Ruling{} : judge_compensation(step, scope, facts);
 }
@@ -267,7 +273,8 @@ bool Rules::contradicts(const contract::Step& step, const Ruling& ruling, const 
     return own.kind != v1::OBSERVER && std::ranges::count(own.triggers, event.name) > 0;
   };
   if (ruling.forbids == Rule::not_after_compensation)
-    return first.step->null_safe && std::ranges::none_of(participant_.steps, follows_up) && succeeds(step, event);
+    return !ruling.is_repeated && first.step->null_safe && std::ranges::none_of(participant_.steps, follows_up) &&
+           succeeds(step, event);
   if (ruling.forbids != Rule::first_wins || first.step == &step) return false;
   if (step.kind == v1::PIVOT) return succeeds(step, event) && cancels(*first.step, *first.type, step);
   return first.step->kind == v1::PIVOT && succeeds(*first.step, *first.type) && cancels(step, event, *first.step);

@@ -33,6 +33,7 @@ struct Ruling {
   Rule forbids = Rule::none;
   const Fact* because = nullptr;
   const Fact* end = nullptr;  ///< of a saga that the step can end too
+  bool is_repeated = false;   ///< older code may have meant its compensation for an earlier run alone
   bool nothing_to_undo = false;
   std::vector<const Fact*> to_undo{};
   bool is_unassigned = false;  ///< an item of a fan-out undoes something, but no event is known to be this item's
