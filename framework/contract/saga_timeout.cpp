@@ -14,8 +14,9 @@ namespace {
 
 using google::protobuf::FileDescriptor;
 
-/// The steps that an event leads to before the saga ends.
-std::set<const Step*> steps_after(const Model& model, const std::string& saga, const std::string& first) {
+/// The steps that an event leads to before the saga ends, or before `last` has run.
+std::set<const Step*> steps_after(const Model& model, const std::string& saga, const std::string& first,
+                                  const Step* last = nullptr) {
   std::set<std::string> events{first};
   std::set<const Step*> steps;
   for (auto known = steps.size() + 1; known != steps.size();) {
@@ -30,7 +31,7 @@ std::set<const Step*> steps_after(const Model& model, const std::string& saga, c
           continue;
         steps.insert(&step);
         for (const auto& name : step.emits())
-          if (!model.events.at(name).is_end()) events.insert(name);
+          if (&step != last && !model.events.at(name).is_end()) events.insert(name);
       }
   }
   return steps;
@@ -43,7 +44,7 @@ class SagaTimeout {
       : file_(file), model_(model), index_(index), saga_(file.options().GetExtension(v1::saga, index)) {
     fault_ = find_steps();
     if (!fault_) fault_ = find_refusal();
-    if (!fault_) fault_ = check_compensations();
+    if (!fault_) fault_ = check_aggregates();
   }
   [[nodiscard]] const std::optional<Fault>& fault() const { return fault_; }
 
@@ -63,7 +64,8 @@ class SagaTimeout {
     if (has_reason(*refusal_)) option_of(rival).set_reason("timed out");
     option_of(at_pivot.rpc()).add_settles(rival.name());
     for (const auto& name : pivot_->emits())
-      if (const auto& event = model_.events.at(name); event.failure && !cancels(event) && !pivot_->leaves_open(event))
+      if (const auto& event = model_.events.at(name);
+          (event.failure ? !cancels(event) : only_repeats(event)) && !pivot_->leaves_open(event))
         option_of(at_pivot.rpc()).add_leaves_open(event.short_name);
     for (const auto* step : steps_after(model_, saga_.name(), refusal_->name))
       if (step->kind == v1::COMPENSATION) option_of(FileEditor(rpc_of(*step), copy).rpc()).set_null_safe(true);
@@ -140,8 +142,21 @@ class SagaTimeout {
             std::ranges::any_of(steps, [&](const Step* step) { return std::ranges::any_of(step->emits(), ends); }));
   }
 
-  /// The timeout lets a compensation overtake its step, and only one aggregate can put the two in order.
-  [[nodiscard]] std::optional<Fault> check_compensations() const {
+  /// The event leads back to the pivot, and only the pivot can then complete the saga.
+  [[nodiscard]] bool only_repeats(const EventType& event) const {
+    const auto completes = [this](const std::string& name) { return plays(name, v1::SagaRole::END_DONE); };
+    auto steps = steps_after(model_, saga_.name(), event.name, pivot_);
+    return !event.is_end() && steps.erase(pivot_) > 0 &&
+           std::ranges::none_of(steps, [&](const Step* step) { return std::ranges::any_of(step->emits(), completes); });
+  }
+
+  /// The timeout races the pivot, and lets a compensation overtake its step. Only one aggregate can order each pair.
+  [[nodiscard]] std::optional<Fault> check_aggregates() const {
+    for (const auto& trigger : pivot_->triggers)
+      if (const auto key = pivot_->key_in(model_.events.at(trigger)); key != refusal_->key_field)
+        return refuse(pivot_->name + " names its aggregate by " + key + " and " + refusal_->short_name + " by " +
+                          refusal_->key_field + ", so both the pivot and the timeout could win",
+                      "name the key field of " + refusal_->short_name + " " + key);
     for (const auto* undo : steps_after(model_, saga_.name(), refusal_->name))
       for (const auto& step : model_.find_participant(undo->participant)->steps)
         if (step.compensated_by == undo->name && &step != starter_ && !have_same_key(model_, step, *undo))
