@@ -58,6 +58,8 @@ Variables variables_of(const MethodDescriptor& method, const contract::Model& mo
   const auto result = short_code ? rpc + "Result" : result_type(method);
   const auto undone = undone_events(model, participant, step);
   const bool takes_undone = undone.size() == 1 && *undone.begin() != step.input;
+  std::vector<std::string> left_open;
+  for (const auto& name : step.open_events) left_open.push_back(contract::cpp_literal(name));
   return {{"rpc", rpc},
           {"name", contract::step_function(rpc)},
           {"place", std::string(method.file()->name()) + ":" + std::to_string(step.location.line)},
@@ -71,7 +73,7 @@ Variables variables_of(const MethodDescriptor& method, const contract::Model& mo
           {"folds", step.emits().empty() ? "false" : "::quadrille::detail::is_own_state<State>"},
           {"first", "::quadrille::detail::first_outcome<" + cpp_type(*method.output_type()) +
                         (contract::is_event(*method.output_type()) ? ", true" : ", false") + ">(trigger, {" +
-                        fields_left_empty(method, model, step, undone) + "})"}};
+                        fields_left_empty(method, model, step, undone) + "}, {" + join(left_open, ", ") + "})"}};
 }
 
 void write_step_without_code(google::protobuf::io::Printer& out, const Variables& names, const MethodDescriptor& method,
@@ -112,9 +114,13 @@ void write_step_with_code(google::protobuf::io::Printer& out, const Variables& n
         "step); }\n"
         "  virtual $own_result$ $name$($trigger$ trigger, $step$ step) {\n");
     if (!is_silent) out.Print(names, "    $result$ result = $first$;\n");
+    const bool chooses = step.emits().size() > 1;
+    if (chooses) out.Print("    ::quadrille::detail::UndoResults results;\n");
     out.Print(names, "    ::quadrille::detail::undo_each<$undone$>(step, $folds$, [&](const auto& undone) { ");
-    out.Print(names, is_silent ? "this->$name$(undone, step, trigger); });\n  }\n"
-                               : "result = this->$name$(undone, step, trigger); });\n    return result;\n  }\n");
+    if (!is_silent) out.Print("result = ");
+    out.Print(names,
+              chooses ? "results.add(this->$name$(undone, step, trigger))" : "this->$name$(undone, step, trigger)");
+    out.Print(is_silent ? "; });\n  }\n" : "; });\n    return result;\n  }\n");
   }
   out.Print(names, "  virtual $own_result$ $name$($trigger$ trigger, $step$ step, const State&) {\n");
   if (!is_silent) out.Print("    if (step.admission().is_out_of_turn()) return step.already_recorded();\n");

@@ -5,8 +5,10 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <optional>
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 /// @cond
 /// What the generated function of a step does before it calls the author's.
@@ -22,10 +24,10 @@ inline constexpr bool is_own_state<EventHistory<Events...>> = false;
 }
 
 /// The first event of each of the outcome's groups, with the trigger's fields of the same name and type. The fields
-/// that `left_empty` names are not copied.
+/// that `left_empty` names are not copied. An event of `left_open` is chosen only if its group has no other.
 template <class Outcome, bool is_event>
-Outcome first_outcome(const google::protobuf::Message& trigger,
-                      std::initializer_list<std::string_view> left_empty = {}) {
+Outcome first_outcome(const google::protobuf::Message& trigger, std::initializer_list<std::string_view> left_empty = {},
+                      std::initializer_list<std::string_view> left_open = {}) {
   const auto skips = [&](const google::protobuf::FieldDescriptor& source,
                          const google::protobuf::FieldDescriptor& target) {
     return !same_type(source, target) || std::ranges::count(left_empty, std::string(target.name())) > 0;
@@ -39,7 +41,8 @@ Outcome first_outcome(const google::protobuf::Message& trigger,
     // Nothing is the only member without fields. An event takes its place, so that the saga goes on.
     const auto* chosen =
         choice == nullptr ? nullptr : outcome.GetReflection()->GetOneofFieldDescriptor(outcome, choice);
-    if (!field->is_repeated() && (chosen == nullptr || chosen->message_type()->field_count() == 0))
+    if (!field->is_repeated() && (chosen == nullptr || chosen->message_type()->field_count() == 0 ||
+                                  std::ranges::count(left_open, std::string(chosen->message_type()->name())) > 0))
       copy_with_member(trigger, *outcome.GetReflection()->MutableMessage(&outcome, field), skips);
   }
   return outcome;
@@ -85,6 +88,33 @@ void undo_each(Step& step, bool folds, const Code& code) {
     code(parsed_event<Event>(events[index]));
   }
 }
+
+/// The results of one compensation for several events. Only one is recorded, so all have to choose the same events.
+class UndoResults {
+ public:
+  template <class Result>
+  Result add(Result result) {
+    if constexpr (std::is_base_of_v<google::protobuf::Message, Result>)
+      compare(result);
+    else
+      compare(result.outcome());
+    return result;
+  }
+
+ private:
+  void compare(const google::protobuf::Message& outcome) {
+    std::vector<const google::protobuf::FieldDescriptor*> fields;
+    outcome.GetReflection()->ListFields(outcome, &fields);
+    if (chosen_.value_or(fields) != fields)
+      throw Error(Disposition::park,
+                  "the compensation returned different events for the events that it undoes, but records one result; "
+                  "throw an exception to try all of them again, or trigger it once for each item",
+                  ReasonClass::contract);
+    chosen_ = fields;
+  }
+
+  std::optional<std::vector<const google::protobuf::FieldDescriptor*>> chosen_;
+};
 
 /// Well-formed if the member function has that signature, and belongs to `Class` if that is given.
 template <class Signature, class Class>

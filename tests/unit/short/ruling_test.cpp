@@ -1,5 +1,6 @@
 #include "history/rules.hpp"
 #include "quadrille/generated.hpp"
+#include "rematch.quadrille.hpp"
 
 #include <gtest/gtest.h>
 
@@ -89,6 +90,32 @@ TEST_F(Rulings, ASecondFanOutUndoesEachItemOfTheFirstOnce) {
 TEST_F(Rulings, AnItemOfASecondFanOutCanOvertakeItsStep) {
   record("Undo", item("b", 1));
   EXPECT_EQ(judge("Do", item("a", 1)).forbids, Rule::not_after_compensation);
+}
+
+TEST_F(Rulings, OlderCodeMayRunAgainBesideTheCompensationOfAnEarlierRun) {
+  const auto is_rolled_back = [&](const Scope& scope) {
+    return rules->contradicts(step("Do"), judge("Do", scope), model.events.at("Do"));
+  };
+  record("Undo", {});
+  EXPECT_TRUE(is_rolled_back({}));
+  Scope second_round;
+  second_round.set_rounds("loop", 1);
+  EXPECT_FALSE(is_rolled_back(second_round));
+  facts.clear();
+  record("Undo", record("Do", {}));
+  EXPECT_FALSE(is_rolled_back({}));
+}
+
+TEST(CompensationResult, WithNothingToUndoIsNoEventThatLeavesItOpen) {
+  EXPECT_TRUE((detail::first_outcome<rematch::RepayOutcome, false>(rematch::Lost(), {}, {"Repaid"}).has_postponed()));
+}
+
+TEST(CompensationResult, IsTheSameChoiceForAllUndoneEvents) {
+  using Choice = Result<rematch::RepayOutcome, rematch::Repaid, rematch::Postponed>;
+  detail::UndoResults results;
+  results.add(Choice(rematch::Repaid()));
+  results.add(Choice(rematch::Repaid()));
+  EXPECT_THROW(results.add(Choice(rematch::Postponed())), Error);
 }
 
 TEST_F(Rulings, ACallerCannotSetMarks) {
