@@ -36,6 +36,7 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
       {"or_fails: \"PaymentDeclined\"", "or_fails: \"Declined\"", "names 'Declined', which is not a message"},
       {"or_fails: \"PaymentDeclined\"", "or_fails: \"PaymentCharged\"", "which the step emits already"},
       {"compensated_by:", "key: \"account\", compensated_by:", "so it could miss that step"},
+      {"kind: PIVOT", "kind: PIVOT, key: \"account\"", "both the pivot and the timeout could win"},
       {"kind: PIVOT", "kind: QUERY", "its start leads to 0 pivots"},
       {"timeout: { seconds: 900 }", "timeout: {}", "has a timeout, but no time"},
       {"cancelled_by: \"OrderCancelled\"", "cancelled_by: [\"OrderCancelled\", \"PaymentDeclined\"]",
@@ -62,6 +63,13 @@ TEST(Hints, LeadToASoundDesign) {
   const std::string clean = "0 errors, 0 warnings";
   const std::vector<std::pair<std::string, std::vector<Edit>>> walks{
       {"../tests/unit/short/rematch.proto", {{", leaves_open: \"Denied\"", "", "add leaves_open: \"Denied\" to Stop"}}},
+      {"../tests/unit/short/rounds.proto",
+       {{"kind: PIVOT", "leaves_open: \"Busy\", kind: PIVOT", "remove Busy from the leaves_open of Ship"},
+        {"leaves_open: \"Busy\", ", "", clean},
+        {"Retry(Released)", "Retry(Busy)", "begin the next round with an event of Release"},
+        {"Abandon(Expired)", "Abandon(Placed)", "add leaves_open: \"Busy\" to Ship"},
+        {"}\nmessage Placed {", "string van = 2; } message Placed { string van = 2;", "QDR126"},
+        {"returns (Refused);", "returns (Refused) { option (quadrille.v1.step).key = \"van\"; }", "so both can win"}}},
       {"purchase/purchase.proto",
        {{"(CancelCause) returns (OrderCancelled);",
          "(PaymentRefunded) returns (OrderCancelled) { option (quadrille.v1.step).key = \"item\"; }",
@@ -100,6 +108,22 @@ TEST(Hints, LeadToASoundDesign) {
           << after;
     }
   }
+}
+
+TEST(ShortForm, ATimeoutStillWinsAfterAnEventThatOnlyRepeatsThePivot) {
+  auto text =
+      content(root() / "tests/unit/short/rematch.proto") +
+      "message Let { string id = 1; } message Point { oneof result { Won won = 1; Let let = 2; Lost lost = 3; } }";
+  for (const auto& [before, after] :
+       std::map<std::string, std::string>{{"returns (Won)", "returns (Point)"},
+                                          {R"(or_fails: ["Lost", "Missed"],)", ""},
+                                          {"  rpc Plead(", "  rpc Repeat(Let) returns (Served);\n  rpc Plead("},
+                                          {"message Missed", "// "}})
+    text.replace(text.find(before), before.size(), after);
+  const embedded::TemporaryFolder folder;
+  std::ofstream(folder.path() / "saga.proto") << text;
+  EXPECT_THAT(run({(binaries() / "quadrille").string(), "expand", folder.path().string()}).output,
+              ::testing::HasSubstr("leaves_open: \"Let\""));
 }
 
 TEST(ShortForm, ExpandShowsWhatTheTimeoutAndOrFailsStandFor) {

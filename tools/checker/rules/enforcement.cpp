@@ -100,17 +100,93 @@ void decision_that_leads_nowhere(const Context& context, const SagaFlow& saga, G
   }
 }
 
+/// Whether `from` leads to `to` within the saga and without the step `avoided`.
+bool leads_to(const SagaFlow& saga, const std::vector<Graph::Node>& from, Graph::Node to, Graph::Node avoided = -1) {
+  return !saga.way_without(from, to, [&](Graph::Node node) { return node == avoided; }).empty();
+}
+
+/// QDR126: the rules know a new round by its cause. If one event leads both to a compensation and, past it, to the next
+/// run of its step, then that run counts as late, or is undone with the earlier one.
+void compensation_beside_its_loop(const Context& context, const SagaFlow& saga, Graph::Node done) {
+  const auto& graph = context.graph;
+  const auto undo = compensation_of(graph, graph.step(done));
+  if (undo < 0 || saga.outside(undo) || graph.conducts(undo) || !leads_to(saga, graph.next(done), done, undo)) return;
+  for (const auto& finding : context.findings)
+    if (finding.code == "QDR122" && finding.saga == saga.saga().name) return;  // its repair changes these branches
+  for (const auto event : saga.events()) {
+    if (!saga.reaches(done, event) || !leads_to(saga, {event}, done, undo)) continue;
+    for (const auto branch : graph.next(event)) {
+      // A timeout or a command from outside cancels all rounds.
+      if (saga.outside(branch) || graph.step(branch).timeout || !graph.step(branch).continues.empty()) continue;
+      if (branch != undo && (branch == done || leads_to(saga, {branch}, done, undo) || !leads_to(saga, {branch}, undo)))
+        continue;
+      return context.add(
+          "QDR126", Severity::warning, {undo, done},
+          graph.label(event) + " leads to " + graph.label(undo) + " and, beside it, to another run of " +
+              graph.label(done) + ", so the compensation can prevent or undo that run too",
+          "begin the next round with an event of " + graph.step(undo).name + ", or leave the loop before it runs", {},
+          saga.saga().name);
+    }
+  }
+}
+
+/// QDR110: a rival competes with one round of the pivot if it begins a next one, and otherwise with all rounds.
+void rival_of_a_repeated_pivot(const Context& context, const SagaFlow& saga, Graph::Node pivot, Graph::Node rival) {
+  const auto& graph = context.graph;
+  const auto& step = graph.step(pivot);
+  if (graph.step(rival).kind == v1::OBSERVER || step.bound) return;
+  const bool is_per_round = std::ranges::any_of(graph.next(rival), [&](Graph::Node event) {
+    return !graph.is_step(event) && !graph.step(rival).leaves_open(graph.event(event)) &&
+           leads_to(saga, {event}, pivot);
+  });
+  for (const auto node : graph.next(pivot)) {
+    if (graph.is_step(node) || !leads_to(saga, {node}, pivot)) continue;
+    const auto& event = graph.event(node);
+    if (step.leaves_open(event) && is_per_round)
+      context.add("QDR110", Severity::warning, {pivot, node},
+                  graph.label(rival) + " can still run after " + event.short_name + ", and both begin a round of " +
+                      graph.label(pivot),
+                  "remove " + event.short_name + " from the leaves_open of " + step.name, {}, saga.saga().name);
+    if (!step.leaves_open(event) && !is_per_round && !saga.reaches(node, rival) &&
+        std::ranges::count(step.continues, event.name) == 0)
+      context.add("QDR110", Severity::warning, {pivot, node},
+                  graph.label(pivot) + " wins against " + graph.label(rival) + " with " + event.short_name +
+                      ", although it runs again",
+                  "if that event decides nothing, add leaves_open: \"" + event.short_name + "\" to " + step.name, {},
+                  saga.saga().name);
+  }
+}
+
+/// QDR160: only one aggregate can tell which of two steps came first.
+void rivals_on_two_aggregates(const Context& context, const SagaFlow& saga, Graph::Node pivot, Graph::Node rival) {
+  const auto& graph = context.graph;
+  const auto& one = graph.step(pivot);
+  const auto& other = graph.step(rival);
+  if ((one.key.empty() && other.key.empty()) || one.triggers.empty() || other.triggers.empty() ||
+      !one.continues.empty() || !other.continues.empty() || contract::have_same_key(graph.model(), one, other))
+    return;
+  context.add(
+      "QDR160", Severity::warning, {rival, pivot},
+      graph.label(rival) + " names its aggregate by another field than " + graph.label(pivot) + ", so both can win",
+      "give both steps the same option `key`, and add that field to their triggers", {}, saga.saga().name);
+}
+
 }  // namespace
 
 void check_enforcement(const Context& context) {
   compensation_of_another_saga(context);
   for (const auto& saga : context.sagas) {
-    for (const auto step : saga.steps_of(v1::COMPENSATABLE)) overtaking_compensation(context, saga, step);
+    for (const auto step : saga.steps_of(v1::COMPENSATABLE)) {
+      overtaking_compensation(context, saga, step);
+      compensation_beside_its_loop(context, saga, step);
+    }
     for (const auto pivot : saga.steps_of(v1::PIVOT))
       for (const auto rival : saga.steps()) {
         if (rival == pivot || !saga.settle_each_other(pivot, rival)) continue;
         decision_that_leads_nowhere(context, saga, pivot, rival);
         decision_that_leads_nowhere(context, saga, rival, pivot);
+        rival_of_a_repeated_pivot(context, saga, pivot, rival);
+        rivals_on_two_aggregates(context, saga, pivot, rival);
       }
   }
 }
