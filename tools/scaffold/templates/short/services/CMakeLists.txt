@@ -15,3 +15,9 @@ if(tests)
   quadrille_precompile_headers(@project@_test <gtest/gtest.h> <quadrille/testing.hpp> <quadrille/testing/explore.hpp>)
   gtest_discover_tests(@project@_test WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} DISCOVERY_TIMEOUT 60)
 endif()
+
+# A design with a warning can lose or stall work, so it fails the tests.
+find_program(QUADRILLE_TOOL quadrille HINTS ${QUADRILLE_CONTRACTS_DIR}/../../../bin)
+if(tests AND QUADRILLE_TOOL)
+  add_test(NAME Contracts.HaveNoWarning COMMAND ${QUADRILLE_TOOL} check --strict contracts WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+endif()
