@@ -46,6 +46,7 @@ std::vector<Fault> durations_out_of_range(const google::protobuf::FileDescriptor
       check("timeout.after", step.timeout().after());
       check("objective", step.objective());
       check("patience", step.patience());
+      check("resend_within", step.resend_within());
     }
   return faults;
 }

@@ -132,6 +132,7 @@ struct Step {
   bool passes_on = false;                ///< it has no code
   std::string copies{};                  ///< of such a timer step: the arming event whose fields it takes
   std::vector<std::string> open_events{};  ///< short names, from the option leaves_open
+  std::optional<std::chrono::milliseconds> resend_within{};  ///< negative: no limit
 
   /// The field of a trigger that names this step's aggregate.
   [[nodiscard]] const std::string& key_in(const EventType& trigger) const;

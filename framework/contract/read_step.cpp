@@ -52,6 +52,7 @@ struct StepReader {
     step.location = locate(method, *method.file());
     if (option.has_timeout())
       step.timeout = Timeout{option.timeout().armed_by(), to_milliseconds(option.timeout().after())};
+    if (option.has_resend_within()) step.resend_within = to_milliseconds(option.resend_within());
     if (option.has_bound())
       step.bound = Bound{option.bound().loop(),
                          option.bound().max(),
