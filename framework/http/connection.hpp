@@ -167,7 +167,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     const auto* route = site_.routes.find({from.target().data(), from.target().size()}, request, refusal);
     if (route == nullptr) return write(std::move(refusal));
     if (!route->chunks)
-      return work([route, request = std::move(request)](Site& site) { return answer(site, *route, request); });
+      return work(route->method == "POST" ? site_.post_pools.at(route->path) : *site_.pool, [route, request = std::move(request)](Site& site) { return answer(site, *route, request); });
     if (site_.streams >= site_.limits.most_streams)
       return write(problem(503, "Too many streams", "Close another open page first."));
     begin_stream(*route, std::move(request));
@@ -191,8 +191,8 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
 
   /// Has a worker find the answer, and writes it.
   template <class Work>
-  void work(Work work) {
-    boost::asio::post(*site_.pool, [self = self(), guard = boost::asio::make_work_guard(site_.io), work]() mutable {
+  void work(WorkerPool& pool, Work work) {
+    pool.post([self = self(), guard = boost::asio::make_work_guard(site_.io), work]() mutable {
       auto& site = self->site_;
       auto found = work(site);
       boost::asio::post(
@@ -249,7 +249,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
   void begin_stream(const Route& route, Request request) {
     ++site_.streams;
     streaming_ = std::shared_ptr<void>(nullptr, [&site = site_](void*) { --site.streams; });
-    boost::asio::post(*site_.pool, [self = self(), guard = boost::asio::make_work_guard(site_.io), &route,
+    site_.pool->post([self = self(), guard = boost::asio::make_work_guard(site_.io), &route,
                                     request = std::move(request)]() mutable {
       auto& site = self->site_;
       auto refused = site.guard ? site.guard(request) : std::nullopt;
@@ -282,7 +282,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     timer_.cancel();
     site_.crowd.work_for(*this);
     if (site_.stopping) return;
-    boost::asio::post(*site_.pool, [self = self(), guard = boost::asio::make_work_guard(site_.io)]() mutable {
+    site_.pool->post([self = self(), guard = boost::asio::make_work_guard(site_.io)]() mutable {
       auto& io = self->site_.io;
       auto piece = self->next_();
       boost::asio::post(io, [self = std::move(self), piece = std::move(piece)]() mutable {

@@ -116,6 +116,7 @@ void HttpServer::get_below(const std::string& path, Handler handler) {
 }
 
 void HttpServer::post(const std::string& path, Handler handler) {
+  impl_->site.post_pools.try_emplace(path, impl_->site.limits.workers);
   impl_->site.routes.add({.method = "POST", .path = path, .handler = std::move(handler)});
 }
 
@@ -170,7 +171,8 @@ void HttpServer::stop() {
     impl_->site.crowd.finish();
   });
   impl_->thread.join();  // what is worked on is answered before
-  impl_->site.pool->join();
+  impl_->site.pool.reset();
+  impl_->site.post_pools.clear();
 }
 
 }  // namespace quadrille::http

@@ -22,7 +22,7 @@ struct Limits {
 
   std::uint32_t requests_per_second = 0;  ///< of one client, by its address; 0: as many as it likes
 
-  std::size_t workers = 64;       ///< requests that are worked on at a time; the others wait for their turn
+  std::size_t workers = 64;       ///< requests in progress for each POST route, and for all other routes together
   std::size_t most_streams = 16;  ///< answers that go on; each takes a worker of its own
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/worker_pool.hpp"
 #include "http/crowd.hpp"
 #include "http/limits.hpp"
 #include "http/rate.hpp"
@@ -7,7 +8,6 @@
 
 #include <atomic>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/thread_pool.hpp>
 #include <map>
 #include <optional>
 #include <string>
@@ -29,7 +29,9 @@ struct Site {
   Rate rate;                ///< likewise
   Crowd crowd;
   boost::asio::io_context io{1};
-  std::optional<boost::asio::thread_pool> pool;
+  std::optional<WorkerPool> pool;
+  /// By path. A POST may wait for another system, and must not keep other routes waiting.
+  std::map<std::string, WorkerPool> post_pools;
 };
 
 }  // namespace quadrille::http

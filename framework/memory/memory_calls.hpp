@@ -10,7 +10,13 @@ class MemoryCalls final : public Calls {
  public:
   MemoryCalls(Tables& tables, TimePoint now) : tables_(tables), now_(now) {}
 
-  [[nodiscard]] CallRecord start(const CallRecord& record, bool reopens) override { return upsert(record, reopens); }
+  [[nodiscard]] CallRecord start(const CallRecord& record, bool reopens) override {
+    for (const auto& row : *tables_.calls)
+      if (!reopens && row->name == record.name && row->saga_id == record.saga_id && row->stands() &&
+          row->first_sent_at != TimePoint{} && row->first_sent_at != record.first_sent_at)
+        return *row;
+    return upsert(record, reopens);
+  }
   void put(std::span<const CallRecord> records) override {
     for (const auto& record : records) upsert(record, !record.is_pending());
   }
@@ -38,14 +44,20 @@ class MemoryCalls final : public Calls {
     auto found = select([&](const CallRecord& call) {
       using Status = CallRecord::Status;
       const bool orphaned =
-          (call.has_answer() || (call.status == Status::failed && call.rejections > 0)) && call.is_pending() &&
-          !tables_.deadlines->contains(call.job) &&
+          call.has_answer() && call.is_pending() && !tables_.deadlines->contains(call.job) &&
           std::ranges::none_of(*tables_.waiting, [&](auto& row) { return row.first.second == call.job; });
-      return !call.handed_over && (call.status == Status::unknown || call.is_abandoned() ||
-                                   ((call.status == Status::started || orphaned) && call.started_at < overdue));
+      const bool replayed =
+          call.is_pending() && call.status == Status::failed && call.thrown != CallRecord::Thrown::nothing;
+      return !call.handed_over &&
+             (call.status == Status::unknown || call.is_abandoned() ||
+              ((call.status == Status::started || orphaned || replayed) && call.started_at < overdue));
     });
     found.resize(std::min(found.size(), limit));
     return found;
+  }
+  [[nodiscard]] std::string saga_of(const std::string& key) override {
+    const auto found = select([&](const CallRecord& call) { return call.name == key; });
+    return found.size() == 1 ? found.front().saga_id : "";
   }
   void shorten(std::span<const std::string> saga_ids, TimePoint expires_at) override {
     for (auto& row : tables_.calls.change())

@@ -18,7 +18,7 @@ struct CallRecord {
     started = 1,
     answered = 2,
     unknown = 3,    ///< it may have been applied
-    failed = 4,     ///< the step was told to try again, or that it cannot succeed
+    failed = 4,     ///< its function has reported that it was not applied
     dismissed = 5,  ///< an operator has found that nothing remains of it at the provider
     confirmed = 6,  ///< an operator has supplied its answer
   };
@@ -26,13 +26,17 @@ struct CallRecord {
   enum class Stage : std::uint8_t {
     pending = 1,    ///< the step is still being tried
     abandoned = 2,  ///< the provider may have applied the call, and no step will record it unless a client resends
-    concluded = 3,  ///< the step has committed or declined, or nothing remains of the call
+    concluded = 3,  ///< the step has committed, or nothing remains of the call
   };
+  /// A kind of exception. Stored: never renumber.
+  enum class Thrown : std::uint8_t { nothing = 0, unknown = 1, retry = 2, not_yet = 3, park = 4, other = 5 };
+  /// From this many rejections on, Step::outside() asks the provider again.
+  static constexpr std::uint32_t max_rejections = 3;
   /// Separates a step's first key from the identity of a further call.
   static constexpr const char* further = ":k";
 
   std::string saga_id{};
-  std::string name{};      ///< unique in its saga
+  std::string name{};      ///< unique in its saga; of Step::call(), its key
   std::string identity{};  ///< a hash of its trigger and its position
   std::string step{};
   std::string aggregate{};  ///< as index_key() gives it
@@ -52,20 +56,38 @@ struct CallRecord {
   std::string command_hash{};  ///< empty unless its job is a command
   std::string command{};       ///< a control.v1.StoredCommand, while it is pending
   TimePoint started_at{};
-  TimePoint expires_at{};  ///< of request and answer; written only
+  TimePoint expires_at{};     ///< of request and answer; written only
+  TimePoint first_sent_at{};  ///< begins its resend window; zero if an operator has allowed a new one
+  TimePoint step_time{};      ///< Step::now() when it was sent
+  std::string answer_type{};  ///< detail::answer_type(); empty if it is not known
+  /// Of Step::call(): an error that its step has caught, whose text is in `answer`. Of Step::outside(): what its step
+  /// has thrown after the answer.
+  Thrown thrown = Thrown::nothing;
 
+  /// Step::call() has made it.
+  [[nodiscard]] bool is_exact() const { return name == identity; }
   /// The idempotency key.
   [[nodiscard]] std::string key() const {
+    if (is_exact()) return name;
     const auto suffix = position <= shared ? name.rfind(further + identity) : std::string::npos;
     return saga_id + ":" + name.substr(0, suffix);
+  }
+  /// Its request contains the other call's key. The key of a step's first call is also the beginning of its other keys.
+  [[nodiscard]] bool names(const CallRecord& other) const {
+    const auto wanted = other.key();
+    for (auto at = request.find(wanted); at != std::string::npos; at = request.find(wanted, at + 1))
+      if (!request.substr(at + wanted.size()).starts_with(further)) return true;
+    return false;
   }
   [[nodiscard]] bool is_unknown() const { return status == Status::started || status == Status::unknown; }
   [[nodiscard]] bool has_answer() const { return status == Status::answered || status == Status::confirmed; }
   [[nodiscard]] bool is_pending() const { return stage == Stage::pending; }
-  /// The provider has applied it or may have, and its step may still record that.
-  [[nodiscard]] bool is_open() const {
-    return is_pending() && !handed_over && status != Status::failed && status != Status::dismissed;
-  }
+  /// The provider has applied it or may have, and no compensation has got it.
+  [[nodiscard]] bool stands() const { return !handed_over && (has_answer() || is_unknown()); }
+  /// Its step waits for another answer, which only Step::outside() allows.
+  [[nodiscard]] bool is_poll() const { return status == Status::answered && thrown == Thrown::not_yet; }
+  /// It stands, and its step is expected to record that.
+  [[nodiscard]] bool is_open() const { return is_pending() && stands() && !is_poll(); }
   /// It stays listed until a resend takes it up, a compensation gets it, or an operator dismisses it.
   [[nodiscard]] bool is_abandoned() const { return stage == Stage::abandoned && !handed_over; }
 };
@@ -77,8 +99,9 @@ class Calls {
   /// How long the calls of a command are found by its idempotency key, unless one is pending or abandoned.
   static constexpr std::chrono::hours command_retention{24};
 
-  /// Stores the record if its name is free, or is taken by the same identity. A record that is no longer pending is
-  /// replaced only with `reopens`. Returns the record that has the name afterwards.
+  /// Stores the record if its name is free, or is taken by the same identity. A record that is no longer pending, or
+  /// that stands with another `first_sent_at`, is replaced only with `reopens`. Returns the record that has the name
+  /// afterwards.
   [[nodiscard]] virtual CallRecord start(const CallRecord& record, bool reopens) = 0;
   /// Adds or replaces records. A pending one does not replace one that is no longer pending.
   virtual void put(std::span<const CallRecord> records) = 0;
@@ -89,8 +112,11 @@ class Calls {
   /// Oldest first. An empty step or aggregate stands for all.
   [[nodiscard]] virtual std::vector<CallRecord> of_saga(const std::string& saga_id, const std::string& step,
                                                         const std::string& aggregate) = 0;
-  /// The unknown and the abandoned calls, oldest first. A started one counts if it started before `overdue`.
+  /// The unknown and the abandoned calls, oldest first. Of those that started before `overdue`, also one without a
+  /// result, one that has lost its job, and one whose error is replayed.
   [[nodiscard]] virtual std::vector<CallRecord> unknown(TimePoint overdue, std::size_t limit) = 0;
+  /// The saga of the Step::call() with this key, at least while that is pending or listed. Otherwise empty.
+  [[nodiscard]] virtual std::string saga_of(const std::string& key) = 0;
   /// The requests and answers of these sagas expire no later than this.
   virtual void shorten(std::span<const std::string> saga_ids, TimePoint expires_at) = 0;
 };

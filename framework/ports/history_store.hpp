@@ -17,6 +17,15 @@ class HistoryStore {
 
   /// Reads return up to this many rows whose position is above `after`, keyed by position.
   static constexpr std::size_t page_rows = 500;
+  /// Passes each row of each page that `read(after)` returns to `take`.
+  static void read_pages(const auto& read, const auto& take) {
+    for (std::uint64_t after = 0;;) {
+      auto page = read(after);
+      for (auto& [position, row] : page) take(row);
+      if (page.size() < page_rows) return;
+      after = page.rbegin()->first;
+    }
+  }
 
   struct Record {
     std::string saga_id;

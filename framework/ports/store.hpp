@@ -101,6 +101,8 @@ class Transaction {
   /// Marks the state of the counted resources and of the service's own tables, and returns to the newest mark.
   virtual void savepoint() { sql("SAVEPOINT quadrille_step", {}); }
   virtual void roll_back_to_savepoint() { sql("ROLLBACK TO SAVEPOINT quadrille_step", {}); }
+  /// Whether the statements of sql() have written, locked and set nothing, so that a rollback loses nothing of them.
+  [[nodiscard]] virtual bool has_only_read() { return false; }
   /// From now on, a statement that waits this long for a lock throws Busy. Zero removes the limit. A limit that the
   /// service has set itself stays.
   virtual void limit_lock_waits(std::chrono::milliseconds /*longest*/) {}

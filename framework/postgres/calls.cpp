@@ -11,24 +11,34 @@ namespace {
 
 #define CALL_FIELDS                                                                                             \
   "saga_id, name, identity, step, aggregate, job, cause_id, item, version, position, shared, request, answer, " \
-  "status, rejections, stage, handed_over, command_hash, command"
-#define CALL_COLUMNS CALL_FIELDS ", (extract(epoch FROM started_at) * 1000000)::bigint"
+  "status, rejections, stage, handed_over, command_hash, command, answer_type, thrown"
+#define CALL_COLUMNS                                                              \
+  CALL_FIELDS                                                                     \
+  ", (extract(epoch FROM started_at) * 1000000)::bigint, "                        \
+  "(extract(epoch FROM coalesce(first_sent_at, started_at)) * 1000000)::bigint, " \
+  "(extract(epoch FROM coalesce(step_time, started_at)) * 1000000)::bigint"
 // Sorted, so that transactions lock their rows in one order.
 #define UPSERT_CALLS                                                                                                 \
-  "INSERT INTO quadrille.calls AS c (" CALL_FIELDS ", started_at, expires_at) SELECT " CALL_FIELDS                   \
-  ", to_timestamp(started / 1000000.0), to_timestamp(expires / 1000000.0) FROM unnest($1::text[], $2::text[], "      \
+  "INSERT INTO quadrille.calls AS c (" CALL_FIELDS                                                                   \
+  ", started_at, expires_at, first_sent_at, step_time) SELECT " CALL_FIELDS                                          \
+  ", to_timestamp(started / 1000000.0), to_timestamp(expires / 1000000.0), to_timestamp(sent / 1000000.0), "         \
+  "to_timestamp(decided / 1000000.0) FROM unnest($1::text[], $2::text[], "                                           \
   "$3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::bigint[], $10::bigint[], "            \
   "$11::bigint[], $12::bytea[], $13::bytea[], $14::bigint[], $15::bigint[], $16::bigint[], $17::text[]::boolean[], " \
-  "$18::text[], $19::bytea[], $20::bigint[], $21::bigint[]) AS g (" CALL_FIELDS                                      \
-  ", started, expires) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET "                  \
+  "$18::text[], $19::bytea[], $20::text[], $21::bigint[], $22::bigint[], $23::bigint[], $24::bigint[], "             \
+  "$25::bigint[]) AS g (" CALL_FIELDS                                                                                \
+  ", started, expires, sent, decided) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET "   \
   "job = excluded.job, cause_id = excluded.cause_id, version = excluded.version, position = excluded.position, "     \
   "request = excluded.request, answer = excluded.answer, status = excluded.status, "                                 \
   "rejections = excluded.rejections, stage = excluded.stage, handed_over = excluded.handed_over, "                   \
   "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "             \
-  "expires_at = excluded.expires_at WHERE c.identity = excluded.identity AND "
+  "first_sent_at = excluded.first_sent_at, step_time = excluded.step_time, answer_type = excluded.answer_type, "     \
+  "thrown = excluded.thrown, expires_at = excluded.expires_at WHERE c.identity = excluded.identity AND "
 
-constexpr Statement start_calls{"start calls",
-                                UPSERT_CALLS "(c.stage = 1 OR c.saga_id || ':' || c.name = ANY ($22::text[]))"};
+constexpr Statement start_calls{"start calls", UPSERT_CALLS
+                                "((c.stage = 1 AND (c.status IN (4, 5) OR c.handed_over OR "
+                                "coalesce(c.first_sent_at, 'epoch') IN ('epoch', excluded.first_sent_at))) OR "
+                                "c.saga_id || ':' || c.name = ANY ($26::text[]))"};
 constexpr Statement put_calls{"store calls", UPSERT_CALLS "(c.stage = 1 OR excluded.stage <> 1)"};
 constexpr Statement read_named_calls{
     "read calls",
@@ -62,12 +72,16 @@ constexpr Statement read_unknown_calls{
     "SELECT " CALL_COLUMNS
     " FROM quadrille.calls WHERE (stage = 1 OR ((stage = 2 OR status = 3) AND NOT handed_over)) AND NOT handed_over "
     "AND (stage = 2 OR status = 3 OR "
-    "(started_at < to_timestamp($1::bigint / 1000000.0) AND (status = 1 OR "
+    "(started_at < to_timestamp($1::bigint / 1000000.0) AND (status = 1 OR (status = 4 AND thrown > 0) OR "
     "((status IN (2, 6) OR (status = 4 AND rejections > 0)) AND NOT EXISTS (SELECT FROM "
     "quadrille.waiting WHERE consumer = (SELECT participant FROM quadrille.identity) AND message_id = job OFFSET 0) "
     "AND NOT EXISTS (SELECT FROM quadrille.deadlines AS d WHERE d.id = CASE WHEN job ~ "
     "'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN job::uuid END OFFSET 0))))) ORDER BY sequence LIMIT $2::bigint",
     Statement::Effect::reads};
+constexpr Statement find_saga_of_call{"find the saga of a call",
+                                      "SELECT saga_id FROM quadrille.calls WHERE name = $1 AND (stage = 1 OR ((stage = "
+                                      "2 OR status = 3) AND NOT handed_over))",
+                                      Statement::Effect::reads};
 constexpr Statement shorten_calls{
     "set when calls expire",
     "UPDATE quadrille.calls SET expires_at = to_timestamp($2::bigint / 1000000.0) WHERE ctid = ANY (ARRAY(SELECT "
@@ -76,7 +90,7 @@ constexpr Statement shorten_calls{
     "stage <> 1 AND (expires_at > to_timestamp($2::bigint / 1000000.0)) IS TRUE FOR UPDATE SKIP LOCKED) AS c))"};
 
 ParameterList columns_of_calls(std::span<const CallRecord> records) {
-  std::array<BinaryArray, 21> columns;
+  std::array<BinaryArray, 25> columns;
   for (const auto& call : records) {
     auto* column = columns.data();
     for (const auto* text : {&call.saga_id, &call.name, &call.identity, &call.step, &call.aggregate, &call.job,
@@ -93,10 +107,19 @@ ParameterList columns_of_calls(std::span<const CallRecord> records) {
     column++->add(call.handed_over ? "true" : "false");
     column++->add(call.command_hash);
     column++->add_bytes(call.command);
-    column++->add(call.started_at.time_since_epoch().count());
-    column->add(call.expires_at.time_since_epoch().count());
+    column++->add(call.answer_type);
+    column++->add(static_cast<std::int64_t>(call.thrown));
+    for (const auto time : {call.started_at, call.expires_at, call.first_sent_at, call.step_time})
+      column++->add(time.time_since_epoch().count());
   }
   return {columns.begin(), columns.end()};
+}
+
+/// Format 3 stored a call as failed if its step threw afterwards. It stands all the same.
+void upgrade(CallRecord& call) {
+  if (call.status != CallRecord::Status::failed || call.rejections == 0) return;
+  call.status = call.answer ? CallRecord::Status::answered : CallRecord::Status::unknown;
+  call.rejections = CallRecord::max_rejections;
 }
 
 std::string full_name(const CallRecord& call) { return call.saga_id + ":" + call.name; }
@@ -146,7 +169,12 @@ std::vector<CallRecord> read_calls(const Rows& rows) {
                      .handed_over = rows.truth(i, 16),
                      .command_hash = rows.text(i, 17),
                      .command = from_bytea(rows.view(i, 18)),
-                     .started_at = rows.time(i, 19)});
+                     .started_at = rows.time(i, 21),
+                     .first_sent_at = rows.time(i, 22),
+                     .step_time = rows.time(i, 23),
+                     .answer_type = rows.text(i, 19),
+                     .thrown = static_cast<CallRecord::Thrown>(rows.number(i, 20))});
+  for (auto& call : calls) upgrade(call);
   return calls;
 }
 
@@ -171,6 +199,11 @@ std::vector<CallRecord> PostgresCalls::of_saga(const std::string& saga_id, const
 
 std::vector<CallRecord> PostgresCalls::unknown(TimePoint overdue, std::size_t limit) {
   return read_calls(session_.run(read_unknown_calls, {micros(overdue), std::to_string(limit)}));
+}
+
+std::string PostgresCalls::saga_of(const std::string& key) {
+  const auto rows = session_.run(find_saga_of_call, {key});
+  return rows.size() == 1 ? rows.text(0, 0) : "";
 }
 
 void PostgresCalls::shorten(std::span<const std::string> saga_ids, TimePoint expires_at) {

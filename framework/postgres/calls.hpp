@@ -20,6 +20,7 @@ class PostgresCalls final : public Calls {
   [[nodiscard]] std::vector<CallRecord> of_saga(const std::string& saga_id, const std::string& step,
                                                 const std::string& aggregate) override;
   [[nodiscard]] std::vector<CallRecord> unknown(TimePoint overdue, std::size_t limit) override;
+  [[nodiscard]] std::string saga_of(const std::string& key) override;
   void shorten(std::span<const std::string> saga_ids, TimePoint expires_at) override;
 
  private:

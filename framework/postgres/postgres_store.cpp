@@ -2,6 +2,7 @@
 
 #include "core/backoff.hpp"
 #include "core/redact.hpp"
+#include "core/sql_statement.hpp"
 #include "core/time_text.hpp"
 #include "postgres/applied_versions.hpp"
 #include "postgres/batch_start.hpp"
@@ -27,12 +28,19 @@ namespace quadrille::postgres {
 namespace {
 
 /// The newest migration of framework/ this program relies on.
-constexpr const char* needed_migration = "framework/0026_items.sql";
+constexpr const char* needed_migration = "framework/0028_call_windows.sql";
 
 constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM quadrille.migrations WHERE name = $1"};
 constexpr Statement tell_time{"read the database time",
                               "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
                               Statement::Effect::reads};
+
+// A write or a row lock assigns a transaction id. Settings, notifications and advisory locks need a volatile function.
+constexpr Statement check_only_read{
+    "check whether a step has only read",
+    "SELECT txid_current_if_assigned() IS NULL AND current_setting('transaction_isolation') = 'read committed' AND "
+    "NOT EXISTS (SELECT FROM pg_proc WHERE provolatile = 'v' AND proname = ANY (ARRAY(SELECT unnest(ARRAY[word[1], "
+    "lower(word[1])])::name FROM regexp_matches($1::text, '[[:alnum:]_$]+', 'g') AS word)))"};
 
 /// A wrong statement is the fault of its step, not of the whole set-up: the message waits, the others go on.
 template <class Work>
@@ -69,8 +77,12 @@ class PostgresTransaction final : public Transaction {
   Calls& calls() override { return calls_; }
   HistoryStore* history() override { return &history_; }
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
+    constexpr std::size_t max_checked_bytes = 64U << 10U;
+    only_queries_ = only_queries_ && (only_reads(statement) || statement.starts_with("WITH ")) && queries_.size() < max_checked_bytes;
+    if (only_queries_) queries_.append(statement) += '\n';
     return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); }, statement);
   }
+  [[nodiscard]] bool has_only_read() override { return only_queries_ && session_.run(check_only_read, {queries_}).truth(0, 0); }
   void limit_lock_waits(std::chrono::milliseconds longest) override { session_.limit_lock_waits(longest); }
   void check() override {
     as_fault_of_step([this] {
@@ -86,6 +98,8 @@ class PostgresTransaction final : public Transaction {
   }
 
  private:
+  bool only_queries_ = true;
+  std::string queries_;
   Session session_;
   PostgresEventLog events_{session_};
   PostgresOutbox outbox_{session_};

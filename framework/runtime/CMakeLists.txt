@@ -55,7 +55,6 @@ quadrille_library(runtime
     engine/step_transaction.cpp
     engine/timer_retry.cpp
     engine/watchdog.cpp
-    engine/worker_pool.cpp
     fencing/lease_keeper.cpp
     fencing/lease_round.cpp
     outbox/exporter.cpp
@@ -68,6 +67,7 @@ quadrille_library(runtime
     calls/call_journal.cpp
     calls/calls_to_reverse.cpp
     calls/past_calls.cpp
+    calls/released_calls.cpp
     calls/step_calls.cpp
     steps/edited_retry.cpp
     steps/effect_step.cpp

@@ -16,22 +16,29 @@ std::string describe_stuck(Choreography& system, const std::string& saga) {
   }
 }
 
-/// Returns the number of requests at which a fault can begin.
-std::size_t run_with_faults(const Story& story, const FaultPlan& plan, CallExploration& found) {
+/// Returns the faults that can begin at each request.
+std::vector<std::span<const CallFault>> run_with_faults(const Story& story, const FaultPlan& plan,
+                                                        CallExploration& found) {
   FakeProvider provider;
   Choreography system;
-  std::size_t count = 0;
+  std::vector<std::span<const CallFault>> requests;
   std::string faults;
-  inject_call_faults(system, provider, [&](const std::string& request) -> const CallFault* {
-    const auto planned = plan.find(count++);
+  CallFaults injected(system, provider, [&](const std::string& request, auto possible) -> const CallFault* {
+    const auto planned = plan.find(requests.size());
+    requests.push_back(possible);
     if (planned == plan.end()) return nullptr;
     faults += (faults.empty() ? "when '" : " and '") + request + "' is " + planned->second->name;
     return planned->second;
   });
   std::vector<std::string> violations;
   try {
-    story(system, provider);
-    system.advance(std::chrono::hours(24));
+    try {
+      story(system, provider);
+    } catch (const World::Refused&) {
+      if (!injected.needs_repair()) throw;
+    }
+    injected.advance(std::chrono::hours(24));
+    injected.repair();
     provider.apply_late_calls();
     std::string stuck;
     violations = provider.violations([&](const std::string& saga) {
@@ -47,7 +54,7 @@ std::size_t run_with_faults(const Story& story, const FaultPlan& plan, CallExplo
   ++found.runs;
   for (auto& violation : violations)
     found.violations.push_back(violation.append(", ").append(faults.empty() ? "without a fault" : faults));
-  return count;
+  return requests;
 }
 
 }  // namespace
@@ -60,8 +67,8 @@ CallExploration explore_calls(const Story& story, std::size_t depth) {
     const auto requests = run_with_faults(story, plan, found);
     // Further faults would only repeat a violation.
     if (plan.size() == depth || (next == 0 && !found.violations.empty())) continue;
-    for (auto request = plan.empty() ? 0 : plan.rbegin()->first + 1; request < requests; ++request)
-      for (const auto& fault : call_faults) plans.emplace_back(plan)[request] = &fault;
+    for (auto request = plan.empty() ? 0 : plan.rbegin()->first + 1; request < requests.size(); ++request)
+      for (const auto& fault : requests[request]) plans.emplace_back(plan)[request] = &fault;
   }
   return found;
 }

@@ -152,7 +152,7 @@ Choreography& Choreography::disorder(std::uint64_t seed) {
 }
 
 SagaState Choreography::state(const std::string& saga_id) {
-  const auto state = impl_->world.state(saga_id);
+  const auto state = impl_->world.state(impl_->saga_of(saga_id));
   return state ? static_cast<SagaState>(*state) : SagaState::unknown;
 }
 
@@ -175,7 +175,7 @@ void Choreography::expect_state(const std::string& saga_id, SagaState expected) 
 
 std::vector<std::string> Choreography::said(const std::string& saga_id) {
   std::vector<std::string> names;
-  for (const auto& event : impl_->world.recorded(saga_id))
+  for (const auto& event : impl_->world.recorded(impl_->saga_of(saga_id)))
     names.push_back(event.source + event.type.substr(event.type.rfind('.')));
   return names;
 }

@@ -64,6 +64,11 @@ struct Choreography::Impl {
   [[nodiscard]] Quantities::Quantity quantity(const std::string& participant, std::string_view name) {
     return world.actor(participant).store.begin()->quantities().find(name).value_or(Quantities::Quantity{});
   }
+  [[nodiscard]] std::string saga_of(const std::string& saga_or_call) {
+    for (const auto& actor : world.actors())
+      if (auto saga = actor->store.begin()->calls().saga_of(saga_or_call); !saga.empty()) return saga;
+    return saga_or_call;
+  }
 
   SeededRandom random;
   Way way;

@@ -4,7 +4,6 @@
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
 #include "runtime/steps/effect_step.hpp"
-#include "testing/call_faults.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -71,13 +70,13 @@ ExploredRun::ExploredRun(Plan plan)
   system.impl_->director = this;
   world().broker().decide_fates(
       [this](const auto& consumer, const auto& message) { return fate_of(consumer, message); });
-  inject_call_faults(system, provider, [this](const std::string& request) {
-    const auto call = "call " + std::to_string(++uses_["call"]);
-    story.push_back(call + " asks the provider to '" + request + "'");
-    const auto fault =
-        std::ranges::find_if(call_faults, [&](const CallFault& one) { return hits(call + " is " + one.name); });
-    return fault == call_faults.end() ? nullptr : &*fault;
-  });
+}
+
+const CallFault* ExploredRun::fault_of(const std::string& request, std::span<const CallFault> faults) {
+  const auto call = "call " + std::to_string(++uses_["call"]);
+  story.push_back(call + " asks the provider to '" + request + "'");
+  const auto fault = std::ranges::find_if(faults, [&](const CallFault& one) { return hits(call + " is " + one.name); });
+  return fault == faults.end() ? nullptr : &*fault;
 }
 
 bool ExploredRun::hits(const std::string& fault) {
@@ -210,9 +209,16 @@ void ExploredRun::finish() {
   for (const auto& [wait, name] : timeouts_) patience += wait;
   for (const auto& actor : world().actors())
     for (const auto& saga : actor->role.part.model().sagas) patience = std::max(patience, saga.deadline);
-  faults_end_ = std::max(faults_end_, world().clock().now());
-  while (world().clock().now() < faults_end_ + patience)
-    world().advance(std::chrono::ceil<std::chrono::milliseconds>(faults_end_ + patience - world().clock().now()));
+  const auto await_ends = [&] {
+    faults_end_ = std::max(faults_end_, world().clock().now());
+    while (world().clock().now() < faults_end_ + patience)
+      call_faults_.advance(std::chrono::ceil<std::chrono::milliseconds>(faults_end_ + patience - world().clock().now()));
+  };
+  await_ends();
+  if (call_faults_.needs_repair()) {
+    call_faults_.repair();
+    await_ends();
+  }
   provider.apply_late_calls();
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "quadrille/testing/explore.hpp"
+#include "testing/call_faults.hpp"
 #include "testing/choreography_impl.hpp"
 
 namespace quadrille::testing {
@@ -39,6 +40,7 @@ class ExploredRun final : Director {
   [[nodiscard]] Fate fate_of(const std::string& consumer, const Message& message);
   [[nodiscard]] Witness::Outcome run_step(const Role& role, int index, const google::protobuf::Message& trigger,
                                           Step& step, const Witness::Code& code);
+  [[nodiscard]] const CallFault* fault_of(const std::string& request, std::span<const CallFault> faults);
   void note(const StepRun& run);
 
   const Plan plan_;
@@ -49,6 +51,8 @@ class ExploredRun final : Director {
   std::map<std::pair<std::string, StreamName>, TimePoint> held_until_;
   std::map<std::string, std::string> working_on_;  ///< by participant: the saga of its latest step
   TimePoint faults_end_{};
+  CallFaults call_faults_{system, provider,
+                          [this](const auto& request, auto faults) { return fault_of(request, faults); }};
 };
 
 }  // namespace quadrille::testing

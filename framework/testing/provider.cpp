@@ -13,42 +13,83 @@ void FakeProvider::inject(Faults faults) {
 }
 
 bool FakeProvider::charge(const std::string& key, const std::string& request, std::int64_t amount) {
+  return !create_charge(key, request, amount).empty();
+}
+
+std::string FakeProvider::create_charge(const std::string& key, const std::string& request, std::int64_t amount) {
   return receive({{key, request, amount, true}});
+}
+
+void FakeProvider::limit(const Limits& limits) {
+  const std::scoped_lock lock(mutex_);
+  limits_ = limits;
+}
+
+void FakeProvider::advance(std::chrono::milliseconds length) {
+  const std::scoped_lock lock(mutex_);
+  age_ += length;
+}
+
+void FakeProvider::refund(const std::string& key, const std::string& charge_id) {
+  if (const std::scoped_lock lock(mutex_);
+      std::ranges::none_of(ledger_, [&](const Entry& entry) { return entry.is_charge && entry.id == charge_id; }))
+    throw Error(Disposition::park, "the provider has no charge with the id '" + charge_id + "'");
+  receive({{key, "refund " + charge_id}, charge_id});
 }
 
 void FakeProvider::send(const std::string& key, const std::string& request) { receive({{key, request}}); }
 
 void FakeProvider::reverse(const std::string& key, const std::string& charge_key) {
+  if (const std::scoped_lock lock(mutex_); limits_ && limits_->refunds_by_id)
+    throw Error(Disposition::park, "the provider refunds only by the id of a charge");
   receive({{key, "reverse " + charge_key}, charge_key});
 }
 
-bool FakeProvider::receive(const Request& request) {
+std::string FakeProvider::receive(const Request& request) {
   const auto& key = request.entry.key;
   const auto& text = request.entry.request;
   const std::scoped_lock lock(mutex_);
   ++requests_;
   const auto fault = faults_ ? faults_(key, text) : Fault::none;
   if (fault == Fault::lose_request) throw Unknown(text);
-  if (const auto& first = request_by_key_.try_emplace(key, text).first->second; first != text)
-    dropped_.insert("'" + text + "' was dropped, because '" + first + "' has the same key " + key);
+  const auto limits = limits_.value_or(Limits{});
+  if (limits.max_key_length > 0 && key.size() > limits.max_key_length) {
+    const auto refusal = "the provider refuses a key of " + std::to_string(key.size()) + " characters";
+    dropped_.insert(refusal);
+    throw Error(Disposition::park, refusal);
+  }
   if (const auto late = late_.extract(key)) apply(late.mapped());
-  if (!answers_.contains(key)) {
+  const auto now = age_ + (clock_ ? clock_() : std::chrono::milliseconds());
+  auto& known = keys_.try_emplace(key, Key{text, now}).first->second;
+  if (limits.key_lifetime && now - known.since >= *limits.key_lifetime && !known.is_looked_up) known = {text, now};
+  if (known.request != text && limits.compares_requests)
+    throw Error(Disposition::park,
+                "the provider refuses '" + text + "', because '" + known.request + "' has the same key");
+  if (known.request != text)
+    dropped_.insert("'" + text + "' was dropped, because '" + known.request + "' has the same key " + key);
+  if (!known.answer) {
+    known.has_failed = limits.repeats_errors && fault == Fault::lose_answer;
     if (fault == Fault::apply_late)
       late_.emplace(key, request);
     else if (fault == Fault::decline && request.entry.is_charge)
-      answers_[key] = false;
+      known.answer = "";
     else
       apply(request);
   }
-  if (fault == Fault::lose_answer || fault == Fault::apply_late) throw Unknown(text);
-  return answers_.at(key);
+  if (fault == Fault::lose_answer || fault == Fault::apply_late || (known.has_failed && !known.is_looked_up))
+    throw Unknown(text);
+  return known.answer.value_or("");
 }
 
 void FakeProvider::apply(const Request& request) {
-  answers_[request.entry.key] = true;
-  if (request.reverses.empty()) return ledger_.push_back(request.entry);
-  if (const auto charge = std::ranges::find(ledger_, request.reverses, &Entry::key); charge != ledger_.end())
-    ++charge->reversals;
+  auto entry = request.entry;
+  entry.id = (entry.is_charge ? "ch_" : "op_") + std::to_string(ledger_.size() + 1);
+  keys_.at(entry.key).answer = entry.id;
+  if (request.reverses.empty()) return ledger_.push_back(std::move(entry));
+  const auto is_meant = [&](const Entry& other) {
+    return other.key == request.reverses || other.id == request.reverses;
+  };
+  if (const auto charge = std::ranges::find_if(ledger_, is_meant); charge != ledger_.end()) ++charge->reversals;
 }
 
 void FakeProvider::apply_late_calls() {
@@ -78,12 +119,13 @@ std::vector<std::string> FakeProvider::violations(const std::function<SagaState(
   std::map<std::string, std::string> key_by_request;
   std::map<std::string, SagaState> states;
   for (const auto& entry : ledger_) {
+    if (written_off_.contains(entry.key)) continue;
     const auto [saga, is_new] = states.try_emplace(entry.key.substr(0, entry.key.find(':')));
     if (is_new) saga->second = state_of(saga->first);
     const auto state = saga->second;
     std::ostringstream problem;
-    if (const auto& first = key_by_request.try_emplace(entry.request, entry.key).first->second; first != entry.key)
-      problem << "was applied twice, first under the key " << first;
+    if (const auto [first, is_first] = key_by_request.try_emplace(entry.request, entry.key); !is_first)
+      problem << "was applied twice, first under the key " << first->second;
     else if (entry.reversals > 1)
       problem << "was reversed " << entry.reversals << " times";
     else if (state != SagaState::completed && state != SagaState::cancelled)

@@ -17,7 +17,9 @@ using google::protobuf::Message;
 /// Passes everything on, and remembers whether the step says that it has said it before.
 class WitnessedStep final : public runtime::EffectStep {
  public:
-  using EffectStep::EffectStep;
+  WitnessedStep(Step& inner, const std::function<void()>& after_call) : EffectStep(inner), after_call_(after_call) {}
+  /// Passes the step's own handlers.
+  struct Interruption {};
 
   [[nodiscard]] AlreadyRecorded already_recorded() override {
     again = true;
@@ -25,9 +27,21 @@ class WitnessedStep final : public runtime::EffectStep {
   }
 
   bool again = false;
+  mutable std::exception_ptr failure;
 
  private:
-  void perform(Effect& /*effect*/, const std::function<void()>& execute) const override { execute(); }
+  void perform(Effect& effect, const std::function<void()>& execute) const override {
+    if (failure) throw Interruption();
+    execute();
+    try {
+      if (after_call_ && effect.function() == "outside") after_call_();
+    } catch (...) {
+      failure = std::current_exception();
+      throw Interruption();
+    }
+  }
+
+  const std::function<void()>& after_call_;
 };
 
 bool is_event(const Message& message) { return contract::is_event(*message.GetDescriptor()); }
@@ -62,10 +76,16 @@ std::unique_ptr<Message> Witness::handle(int step_index, const Message& trigger,
     --failing->second.times;
     throw Error(Disposition::retry, failing->second.what);
   }
-  WitnessedStep witnessed(step);
+  WitnessedStep witnessed(step, after_call_);
   bool has_run = false;  // an outcome that the explorer has forced covers no code
   const Code code = [&](Step& given) { has_run = true; return inner_.handle(step_index, trigger, aggregate, given); };
-  auto outcome = around_ ? around_(step_index, trigger, witnessed, code) : code(witnessed);
+  Outcome outcome;
+  try {
+    outcome = around_ ? around_(step_index, trigger, witnessed, code) : code(witnessed);
+  } catch (...) {
+    if (!witnessed.failure) throw;
+  }
+  if (witnessed.failure) std::rethrow_exception(witnessed.failure);
   StepRun run{name_, step_name, trigger_name(trigger), step.key(), step.saga_id(), {}, witnessed.again};
   if (!run.again) run.said = events_in(*outcome);
   if (has_run) CoverageRecord::of_this_process().add(run);

@@ -37,6 +37,8 @@ class Witness final : public Participant {
   using Code = std::function<Outcome(Step&)>;
   using Around = std::function<Outcome(int step_index, const google::protobuf::Message& trigger, Step&, const Code&)>;
   void around(Around call) { around_ = std::move(call); }
+  /// Runs after each answered outside call. What it throws ends the step, as if the step had thrown it.
+  void after_call(std::function<void()> call) { after_call_ = std::move(call); }
   /// The next `times` calls of the step throw Error(retry).
   void fail(const std::string& step, std::uint32_t times, const std::string& what) { failing_[step] = {times, what}; }
 
@@ -59,6 +61,7 @@ class Witness final : public Participant {
   const std::string name_;
   std::function<void(const StepRun&)> on_run_;
   Around around_;
+  std::function<void()> after_call_;
   std::map<std::string, Failing> failing_;
 };
 

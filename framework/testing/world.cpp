@@ -182,12 +182,16 @@ void World::settle() {
   }
 }
 
-void World::advance(std::chrono::milliseconds length) {
+void World::advance(std::chrono::milliseconds length, bool skips_retries) {
   const auto end = clock_.now() + length;
   settle();
+  auto quiet_since = clock_.now();
   for (auto next = next_moment(); next && *next < end; next = next_moment()) {
-    clock_.set(*next);
+    const auto changes = broker_.changes();
+    const TimePoint earliest = clock_.now() + (clock_.now() - quiet_since) / 3;
+    clock_.set(skips_retries ? std::clamp(earliest, *next, end) : *next);
     settle();
+    if (broker_.changes() != changes) quiet_since = clock_.now();
   }
   clock_.set(end);
   settle();

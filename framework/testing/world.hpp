@@ -101,7 +101,8 @@ class World : public runtime::Stopper {
   /// Steps all who can until nothing changes any more. Time stands still.
   void settle();
   /// Everything that is due until then, each at its time.
-  void advance(std::chrono::milliseconds length);
+  /// With `skips_retries`, the steps of time grow while no message moves, so that days of waiting cost little.
+  void advance(std::chrono::milliseconds length, bool skips_retries = false);
   /// When something is due next; nothing: never, if nobody does anything.
   [[nodiscard]] std::optional<TimePoint> next_moment();
   /// Grows with everything that happens.

@@ -9,7 +9,7 @@
 
 namespace quadrille {
 
-/// A result of Step::outside() that can be recorded for replay: a string, a number, a bool or a Protobuf message.
+/// The answer of an outside call that can be recorded for replay: a string, a number, a bool or a Protobuf message.
 template <class Answer>
 concept Recordable = std::same_as<Answer, std::remove_cvref_t<Answer>> &&
                      (std::same_as<Answer, std::string> || std::is_arithmetic_v<Answer> ||
@@ -30,11 +30,27 @@ std::string encode_answer(const Answer& answer) {
   }
 }
 
+/// Stored with a call, so that an operator's answer can be checked. A message is named with a leading dot.
+template <class Answer>
+std::string answer_type() {
+  if constexpr (std::same_as<Answer, bool>)
+    return "bool";
+  else if constexpr (std::is_integral_v<Answer>)
+    return (std::is_signed_v<Answer> ? "int" : "uint") + std::to_string(8 * sizeof(Answer));
+  else if constexpr (std::is_floating_point_v<Answer>)
+    return "double";
+  else if constexpr (requires { Answer::descriptor()->full_name(); })
+    return "." + std::string(Answer::descriptor()->full_name());
+  else
+    return "string";
+}
+
 template <Recordable Answer>
 Answer decode_answer(const std::string& bytes) {
   if constexpr (std::same_as<Answer, std::string>) {
     return bytes;
   } else if constexpr (std::is_arithmetic_v<Answer>) {
+    if (std::same_as<Answer, bool> && (bytes == "true" || bytes == "false")) return bytes == "true";
     auto number = +Answer{};
     const auto* end = bytes.data() + bytes.size();
     const auto read = std::from_chars(bytes.data(), end, number);

@@ -50,30 +50,41 @@ class Step : public detail::StepHooks {
   /// Key of the aggregate this step decides for.
   [[nodiscard]] virtual const std::string& key() const = 0;
   /// One time for the whole step, by the clock of the participant's database: use it instead of a clock of your own, so
-  /// that a replay decides the same.
+  /// that a replay decides the same. It stays the same in later attempts while a call() stands.
   [[nodiscard]] virtual std::chrono::system_clock::time_point now() const = 0;
-  /// The key of the step's first outside call, or of the call in progress. Prefer outside(), which also stores the
-  /// answer.
-  [[nodiscard]] std::string idempotency_key() const override = 0;
 
-  /// Calls another system. `call` receives the call's idempotency key, which is the same in every attempt, and returns
-  /// nothing or a Recordable answer. It throws Unknown if the answer does not come. `request` describes the call, as in
-  /// "charge 1900 EUR", and must contain no secrets. A retry of the step and a replay return the stored answer
-  /// instead of running `call`.
+  /// Changes something in another system. `function` receives the call's idempotency key, a UUID, and returns nothing or
+  /// a Recordable answer. It throws an Error if the provider has not applied the call, and Unknown if it may have.
+  /// `request` identifies the call within the step, as in "charge 1900 EUR". It contains all that the provider acts
+  /// on, and no secrets. A retry of the step and a replay get the stored answer instead of running `function`.
+  template <class Function>
+  auto call(std::string_view request, const Function& function) -> decltype(function(std::string())) {
+    return described_call(detail::CallKind::call, request, function);
+  }
+  /// Asks another system for something that changes nothing there, such as a status or a token. Every attempt of the
+  /// step asks again. A replay gets the recorded answer.
+  template <class Function>
+  [[nodiscard]] auto read(std::string_view request, const Function& function) -> decltype(function()) {
+    return described_call(detail::CallKind::read, request, [&](const std::string&) { return function(); });
+  }
+  /// The answered calls that a step of this participant, by its rpc name, has made for this saga and aggregate, oldest
+  /// first. The step's compensation gets those that it has not reversed yet. The running step goes no further while
+  /// the answer to one is missing.
+  [[nodiscard]] std::vector<StandingCall> standing_calls(std::string_view step) const {
+    std::vector<StandingCall> standing;
+    for (auto& made : calls(step))
+      if (made.answer) standing.push_back({std::move(made.key), std::move(made.request), std::move(*made.answer)});
+    require_answers();
+    return standing;
+  }
+
+  /// The key of the step's first outside call, or of the call in progress. Prefer call().
+  [[nodiscard]] std::string idempotency_key() const override = 0;
+  /// The older form of call(). Its keys are longer, it finds a changed request by its position, and it asks the
+  /// provider again if the step throws after the answer.
   template <class Call>
   [[nodiscard]] auto outside(std::string_view request, const Call& call) -> decltype(call(std::string())) {
-    using Answer = decltype(call(std::string()));
-    static_assert(std::is_void_v<Answer> || Recordable<Answer>,
-                  "an outside call returns nothing, a std::string, a number, a bool or a Protobuf message");
-    if constexpr (std::is_void_v<Answer>) {
-      const auto answered = [&](std::string call_key) {
-        call(std::move(call_key));
-        return std::string();
-      };
-      recorded_call(request, answered, false);
-    } else if constexpr (Recordable<Answer>) {
-      return recorded_call(request, call, false).value();
-    }
+    return described_call(detail::CallKind::outside, request, call);
   }
 
   /// Like the other overload, for any type of answer. If the answer was not recorded, replay calls `recorded` to derive
@@ -81,14 +92,13 @@ class Step : public detail::StepHooks {
   template <class Outcome, class Call, class Recorded>
   [[nodiscard]] auto outside(const Call& call, const Recorded& recorded) -> decltype(call(std::string())) {
     if constexpr (Recordable<decltype(call(std::string()))>) {
-      if (auto answer = recorded_call({}, call, true)) return std::move(*answer);
+      if (auto answer = recorded_call(detail::CallKind::outside, {}, call, true)) return std::move(*answer);
     }
     if (const auto* outcome = recorded_outcome()) return recorded(dynamic_cast<const Outcome&>(*outcome));
     return unrecorded_call(call);
   }
 
-  /// The calls that a step of this participant, by its rpc name, has made for this saga and aggregate, oldest first.
-  /// The step's compensation gets those that it has not reversed yet. Waits while the result of one is unknown.
+  /// The older form of standing_calls(), which also returns calls without an answer. It waits only while one is resent.
   [[nodiscard]] std::vector<RecordedCall> calls(std::string_view step) const {
     admission().must_ask_for_calls = false;
     return find_calls(step);
@@ -193,10 +203,27 @@ class Step : public detail::StepHooks {
   }
 
   template <class Call>
-  auto recorded_call(std::string_view request, const Call& call, bool can_derive)
+  auto described_call(detail::CallKind kind, std::string_view request, const Call& call) -> decltype(call(std::string())) {
+    using Answer = decltype(call(std::string()));
+    static_assert(std::is_void_v<Answer> || Recordable<Answer>,
+                  "an outside call returns nothing, a std::string, a number, a bool or a Protobuf message");
+    if constexpr (std::is_void_v<Answer>) {
+      const auto answered = [&](std::string call_key) {
+        call(std::move(call_key));
+        return std::string();
+      };
+      recorded_call(kind, request, answered, false);
+    } else if constexpr (Recordable<Answer>) {
+      return recorded_call(kind, request, call, false).value();
+    }
+  }
+
+  template <class Call>
+  auto recorded_call(detail::CallKind kind, std::string_view request, const Call& call, bool can_derive)
       -> std::optional<decltype(call(std::string()))> {
     using Answer = decltype(call(std::string()));
-    if (admission().must_ask_for_calls) throw detail::Admission::IgnoresCalls();
+    if (admission().must_ask_for_calls && kind != detail::CallKind::read) throw detail::Admission::IgnoresCalls();
+    prepare_call(kind, detail::answer_type<Answer>());
     std::optional<Answer> answer;
     const auto bytes = call_outside(
         request, [&](std::string call_key) { return detail::encode_answer(answer.emplace(call(std::move(call_key)))); },

@@ -31,6 +31,19 @@ struct RecordedCall {
   }
 };
 
+/// An outside call that the provider has answered: see Step::standing_calls().
+struct StandingCall {
+  std::string key;      ///< the idempotency key that the provider was given
+  std::string request;  ///< its first 1,024 bytes
+  std::string answer;   ///< as it is if the call returned a string; empty if it returned nothing
+
+  /// The answer as the type that the call returned.
+  template <Recordable Answer>
+  [[nodiscard]] Answer answer_as() const {
+    return detail::decode_answer<Answer>(answer);
+  }
+};
+
 /// @cond
 namespace detail {
 
@@ -52,6 +65,9 @@ class Admission {
   bool must_ask_for_calls = false;
 };
 
+/// Which function of Step makes an outside call.
+enum class CallKind : std::uint8_t { outside, call, read };
+
 /// What the runtime, replay and the test kit implement behind the functions of Step. Steps need none of it.
 class StepHooks {
  public:
@@ -59,6 +75,8 @@ class StepHooks {
   [[nodiscard]] virtual const std::string& saga_id() const = 0;
   [[nodiscard]] virtual std::string idempotency_key() const = 0;
 
+  /// Describes the call_outside() that follows.
+  virtual void prepare_call(CallKind /*kind*/, const std::string& /*answer_type*/) {}
   /// Returns the encoded answer. Returns nothing only if the caller `can_derive` the answer from recorded_outcome().
   virtual std::optional<std::string> call_outside([[maybe_unused]] std::string_view request,
                                                   const std::function<std::string(std::string)>& call,
@@ -75,6 +93,8 @@ class StepHooks {
   [[nodiscard]] virtual std::vector<RecordedCall> find_calls(std::string_view step) const {
     return {{find_call_key(step), {}, {}}};
   }
+  /// Throws if a call that the last find_calls() has returned without an answer may have been applied.
+  virtual void require_answers() const {}
   /// Implements key_of_call().
   [[nodiscard]] virtual std::string find_call_key(std::string_view step) const {
     return saga_id() + ":" + std::string(step) + ":do";

@@ -38,62 +38,67 @@ bool may_oppose(const Part& part, const std::string& name, const contract::Step&
 bool must_await(const Part& part, const CallRecord& call, const std::set<std::string>& steps) {
   const auto* caller = part.declared().find_step(call.step);
   if (caller == nullptr) return decides_saga(part, call);
-  // Its compensation may cancel it by its key, or wait for it in Step::calls().
-  if (!decides_saga(part, call) || steps.contains(caller->compensated_by)) return false;
-  return call.is_unknown() ||
-         std::ranges::any_of(steps, [&](const std::string& step) { return may_oppose(part, step, *caller); });
-}
-
-/// The key of a step's first call is also the beginning of its other keys.
-bool names_key(std::string_view request, const std::string& key) {
-  for (auto at = request.find(key); at != std::string_view::npos; at = request.find(key, at + 1))
-    if (!request.substr(at + key.size()).starts_with(CallRecord::further)) return true;
-  return false;
-}
-
-/// A provider repeats its answer to a call that was reversed since, so only an operator's answer can be trusted then.
-void check_reverses_none(const CallRecord& left_out, const CallJournal& journal) {
-  for (const auto index : journal.reached) {
-    const auto& call = journal.calls.records[index];
-    if (!may_stand(call) || call.status == CallRecord::Status::confirmed || !names_key(left_out.request, call.key()))
-      continue;
-    throw Error(Disposition::park,
-                "step " + call.step + " no longer makes its call " + left_out.key() + ", which may have reversed " +
-                    call.key() + "; check that call at the provider, and give it an answer with `quadrille calls " +
-                    "settle`: that of a decline if it is reversed",
-                ReasonClass::business);
-  }
+  // Its compensation may cancel it by its key, or wait for its answer.
+  if (steps.contains(caller->compensated_by) || caller->kind == v1::OBSERVER) return false;
+  if (caller->kind == v1::QUERY && !call.is_exact() && !caller->timeout) return false;  // a released poll
+  return std::ranges::any_of(steps, [&](const std::string& name) {
+    const auto* step = part.declared().find_step(name);
+    if (decides_saga(part, call) && (call.is_unknown() || may_oppose(part, name, *caller))) return true;
+    return step != nullptr && (step->is_rival_of(*caller) || (step == caller && step->kind == v1::COMPENSATION));
+  });
 }
 
 }  // namespace
 
+CallRecord::Status status_after(CallRecord::Status status, CallEvent event) {
+  using Status = CallRecord::Status;
+  if (event == CallEvent::dismissed) return Status::dismissed;
+  if (event == CallEvent::confirmed) return Status::confirmed;
+  if (event == CallEvent::answered) return Status::answered;
+  if (event == CallEvent::only_read) return Status::failed;
+  if (event == CallEvent::sent) return Status::started;
+  return event == CallEvent::not_answered || status == Status::started ? Status::unknown : status;
+}
+
+void apply(CallRecord& call, CallEvent event, std::optional<std::string> answer) {
+  call.status = status_after(call.status, event);
+  if (call.status == CallRecord::Status::failed || event == CallEvent::confirmed) call.rejections = 0;
+  if (event != CallEvent::answered && event != CallEvent::confirmed) return;
+  call.answer = std::move(answer);
+  call.thrown = CallRecord::Thrown::nothing;
+}
+
+Error needs_operator(const CallRecord& call, const std::string& why) {
+  return {Disposition::park,
+          "the call " + call.key() + " of step " + call.step + " " + why +
+              "; check it at the provider, reverse it if necessary, and run `quadrille calls settle`"};
+}
+
 void CallJournal::check_none_is_left(const Part& part) const {
+  using Status = CallRecord::Status;
   for (std::size_t i = 0; i < calls.records.size(); ++i) {
-    const auto& call = calls.records[i];
-    if (reached.contains(i) || kind_of_caller(part, call) == v1::QUERY) continue;
-    if (!awaits_its_step(call)) {
-      if (may_stand(call)) check_reverses_none(call, *this);
+    const auto& left = calls.records[i];
+    if (reached.contains(i) || !left.stands() || (!left.is_exact() && kind_of_caller(part, left) == v1::QUERY))
       continue;
-    }
-    throw Error(Disposition::park,
-                "step " + call.step + " no longer makes its call " + call.key() + ", which " +
-                    (call.is_unknown() ? "may have been applied" : "was answered") +
-                    " in an earlier attempt; check it at the provider, reverse it if necessary, and run `quadrille "
-                    "calls settle`",
-                ReasonClass::business);
+    if (left.status != Status::confirmed && (left.is_open() || left.is_exact()))
+      throw needs_operator(left, "may have been applied, but the step no longer makes it");
+    // The answer of a call outlives its reversal, so only an operator's answer can be trusted then.
+    for (const auto index : reached)
+      if (const auto& call = calls.records[index]; call.stands() && call.status != Status::confirmed &&
+                                                   (left.names(call) || left.thrown == CallRecord::Thrown::park))
+        throw needs_operator(call, "needs the answer of a decline if " + left.key() + " has reversed it");
   }
 }
 
-// Such a call counts as one that has used up its time. It stays open, so the next attempt gets its answer.
-void CallJournal::let_others_pass(const Part& part, TimePoint now) {
+void CallJournal::let_others_pass(TimePoint now) {
   for (auto& call : calls.records)
-    if (call.is_open() && call.has_answer() && kind_of_caller(part, call) != v1::QUERY)
+    if (call.is_open() && call.has_answer())
       call.started_at = std::min<TimePoint>(call.started_at, now - open_call_patience);
 }
 
 void CallJournal::end_command() {
   for (std::size_t i = 0; i < calls.records.size(); ++i)
-    if (auto& call = calls.records[i]; may_stand(call) && (!reached.contains(i) || is_rejected(call)))
+    if (auto& call = calls.records[i]; call.stands() && (!reached.contains(i) || call.is_poll()))
       call.command_hash.clear();
 }
 
@@ -101,17 +106,17 @@ CallsByName CallJournal::conclude(TimePoint now) {
   auto all = std::exchange(handed_over, {});
   for (auto& [name, call] : all) call.expires_at = now + call_retention;
   for (std::size_t i = 0; i < calls.records.size(); ++i)
-    if (auto& call = calls.records[i]; call.is_open() && !awaits_its_step(call) && !reached.contains(i))
+    if (auto& call = calls.records[i];
+        call.is_open() && call.status == CallRecord::Status::confirmed && !reached.contains(i))
       abandon(call, now);
   close_attempt(calls.records, true, now);
-  for (auto& call : calls.records) all[{call.saga_id, call.name}] = call;
-  calls.records.clear();
-  reached.clear();
+  for (auto& call : std::exchange(calls.records, {})) all[{call.saga_id, call.name}] = call;
+  reached = unsaved = {};
   return all;
 }
 
 void abandon(CallRecord& call, TimePoint now) {
-  if (call.status != CallRecord::Status::confirmed) call.status = CallRecord::Status::unknown;
+  if (call.is_unknown()) apply(call, CallEvent::not_answered);
   call.stage = CallRecord::Stage::abandoned;
   call.command.clear();
   call.expires_at = now + call_retention_without_end;
@@ -119,10 +124,10 @@ void abandon(CallRecord& call, TimePoint now) {
 
 void close_attempt(std::span<CallRecord> records, bool for_good, TimePoint now) {
   for (auto& call : records) {
-    if (call.status == CallRecord::Status::started) call.status = CallRecord::Status::unknown;
+    if (call.is_unknown()) apply(call, CallEvent::not_answered);
     call.expires_at = now + (call.handed_over ? call_retention : call_retention_without_end);
     if (!for_good) continue;
-    if (is_rejected(call)) abandon(call, now);
+    if (call.stands() && call.is_poll()) abandon(call, now);
     if (call.is_pending()) call.stage = CallRecord::Stage::concluded;
     call.command.clear();
   }
@@ -148,8 +153,14 @@ const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> 
   for (const auto& call : calls) {
     if (!call.is_open() || call.job == job) continue;
     if (std::ranges::none_of(aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; })) continue;
-    const bool is_recent = kind_of_caller(part, call) != v1::QUERY && now < call.started_at + open_call_patience;
-    if ((call.saga_id == saga_id && must_await(part, call, steps)) || (is_recent && !has_open_call)) found = &call;
+    const auto holds_it_up = [&](const auto& own) {
+      return is_own_and_open(own) && must_await(part, own, {call.step});
+    };
+    const bool is_recent =
+        (call.is_exact() || kind_of_caller(part, call) != v1::QUERY) && now < call.started_at + open_call_patience;
+    const bool is_rival = call.saga_id == saga_id && must_await(part, call, steps) &&
+                          (decides_saga(part, call) || std::ranges::none_of(calls, holds_it_up));
+    if (is_rival || (is_recent && !has_open_call)) found = &call;
   }
   return found;
 }

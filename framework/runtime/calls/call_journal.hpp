@@ -8,6 +8,12 @@
 
 namespace quadrille::runtime {
 
+/// What a call's own function, or an operator, says about it.
+enum class CallEvent : std::uint8_t { sent, answered, not_answered, not_applied, only_read, confirmed, dismissed };
+/// For the result of a sending, `status` is the one before it: an error says nothing about an earlier sending.
+[[nodiscard]] CallRecord::Status status_after(CallRecord::Status status, CallEvent event);
+void apply(CallRecord& call, CallEvent event, std::optional<std::string> answer = {});
+
 /// What a job knows about its outside calls from one attempt to the next.
 struct JobCalls {
   std::string job{};  ///< CallRecord::job; empty if the steps run outside the engine
@@ -28,12 +34,13 @@ using CallsByName = std::map<std::pair<std::string, std::string>, CallRecord>;
 struct CallJournal {
   JobCalls calls;
   std::set<std::size_t> reached;  ///< indexes into calls.records
+  std::set<std::size_t> unsaved;  ///< whose results commit with the start of the next call
   CallsByName handed_over;
 
   /// Throws Error(park) if an earlier attempt has made a call that this one has not reached.
   void check_none_is_left(const Part& part) const;
-  /// A step waits for other work, so the answered calls of the job's earlier steps hold that up no longer.
-  void let_others_pass(const Part& part, TimePoint now);
+  /// A step waits for other work or for an operator, so the job's answered calls hold up only its rivals.
+  void let_others_pass(TimePoint now);
   /// The command commits, so no resend takes up the abandoned calls that it has left out.
   void end_command();
   /// Empties the journal. Returns the records as they commit with the job's steps.
@@ -45,25 +52,13 @@ inline constexpr std::chrono::days call_retention{7};
 /// A participant may never learn that a saga has ended.
 inline constexpr std::chrono::days call_retention_without_end{400};
 
-/// The provider has answered, and the step has refused to go on with that answer. The call holds up no other step.
-[[nodiscard]] inline bool is_rejected(const CallRecord& call) {
-  return call.status == CallRecord::Status::failed && call.rejections > 0 && !call.handed_over;
-}
+/// Parks a step until an operator has settled a call. `why` continues "the call KEY of step NAME".
+[[nodiscard]] Error needs_operator(const CallRecord& call, const std::string& why);
 
-/// The provider has applied the call or may have, and nothing has reversed it.
-[[nodiscard]] inline bool may_stand(const CallRecord& call) {
-  return is_rejected(call) || (!call.handed_over && (call.has_answer() || call.is_unknown()));
-}
-
-/// Its step must make the call again, or an operator must settle it, before the step can commit.
-[[nodiscard]] inline bool awaits_its_step(const CallRecord& call) {
-  return call.is_open() && call.status != CallRecord::Status::confirmed;
-}
-
-/// Marks a call whose effect no step will record. A resend asks the provider again, unless an operator has answered.
+/// Marks a call whose effect no step will record.
 void abandon(CallRecord& call, TimePoint now);
 
-/// Prepares the records of a job that has ended its attempt, and with `for_good` will not run again. Its rejected calls
+/// Prepares the records of a job that has ended its attempt, and with `for_good` will not run again. Its polls
 /// are abandoned then, and its other pending calls concluded.
 void close_attempt(std::span<CallRecord> records, bool for_good, TimePoint now);
 

@@ -29,13 +29,6 @@ std::vector<CallRecord> StepCalls::read(std::string_view step) {
   return calls;
 }
 
-void StepCalls::begin_part(std::function<bool(const CallRecord&)> wanted) {
-  step_returned();
-  first_.reset();
-  bare_.reset();
-  is_wanted_ = std::move(wanted);
-}
-
 bool StepCalls::has_call_to_reverse() {
   bool found = false;
   for (const auto& step : run_.part.declared().steps) {
@@ -46,7 +39,7 @@ bool StepCalls::has_call_to_reverse() {
         calls = past_calls(run_.part, transaction, step, run_.cause);
     });
     for (const auto& call : calls) {
-      if (!may_stand(call) || call.job == job()) continue;
+      if (!call.stands() || call.job == job()) continue;
       run_.database.before_outside_call();  // a batch would not see the results of its own steps
       if (call.is_open() && call.is_unknown()) throw AwaitsCall(call, run_.now);
       found = true;
@@ -57,7 +50,7 @@ bool StepCalls::has_call_to_reverse() {
 
 void StepCalls::abandon_run() {
   for (auto& call : records_)
-    if (is_own(call) && may_stand(call)) abandon(call, run_.now);
+    if (is_own(call) && call.stands()) abandon(call, run_.now);
   std::erase_if(run_.journal.handed_over, [this](const auto& entry) { return compensates(entry.second.step); });
 }
 
@@ -68,38 +61,50 @@ std::vector<RecordedCall> StepCalls::calls_of(std::string_view step) {
                     run_.part.name() + "; use the name of its rpc",
                 ReasonClass::contract);
   std::vector<RecordedCall> calls;
-  for (auto& call : read(step)) {
-    if (call.is_open() && call.is_unknown()) {
-      run_.journal.handed_over.clear();  // in case the step catches this
-      throw AwaitsCall(call, run_.now);
-    }
-    if (call.status != Status::dismissed && !(call.handed_over && compensates(call.step)) &&
-        std::ranges::count(calls, call.key(), &RecordedCall::key) == 0)
-      calls.push_back({listed_keys_.emplace_back(call.key()), std::move(call.request),
-                       call.is_unknown() || call.status == Status::failed ? std::nullopt : std::move(call.answer)});
+  auto made = read(step);
+  if (made.empty() && run_.step.kind != v1::COMPENSATION) check_saga_of(*run_.part.declared().find_step(step));
+  for (auto& call : made) {
+    if (call.is_open() && call.is_unknown()) stop(AwaitsCall(call, run_.now));
+    // Released programs also cancel a call that has failed, and one whose status code their step has rejected.
+    const bool is_void = call.status == Status::dismissed || (call.status == Status::failed && call.is_exact());
+    const bool is_code = call.answer == "0" || call.answer_type == "int32";
+    if (!call.has_answer() || (is_code && call.rejections >= CallRecord::max_rejections)) call.answer.reset();
+    if (is_void || (call.handed_over && compensates(call.step)) ||
+        std::ranges::count(calls, call.key(), &RecordedCall::key) > 0)
+      continue;
+    calls.push_back({call.key(), call.request, call.answer});
+    listed_.push_back(std::move(call));
   }
   return calls;
 }
 
-std::string StepCalls::key_of(std::string_view step) {
-  auto key = run_.cause.saga_id + ":" + std::string(step) + ":do";
-  if (run_.part.declared().find_step(step) == nullptr) return key;  // of another participant
-  bool replaced = false;  // the first call of the latest run has left nothing, so its successor stands for it
-  for (const auto& call : read(step)) {
-    if (call.position != 1 && !replaced) continue;
-    key = call.key();
-    replaced = call.status == Status::dismissed || (call.status == Status::failed && !is_rejected(call));
-  }
-  // The compensation does not learn the keys of the step's further calls. People are shown them instead.
-  for (auto& [name, call] : run_.journal.handed_over) {
-    if (call.step != step || call.position <= std::max(call.shared, 1U) || call.status == Status::dismissed ||
-        call.key() == key)
-      continue;
-    call.handed_over = false;
-    call.command_hash.clear();
-    abandon(call, run_.now);
-  }
-  return key;
+void StepCalls::require_answers(bool only_records) {
+  std::vector<CallRecord> missing;
+  for (const auto& call : listed_)
+    if (call.stands() && !call.answer && (!only_records || call.identity == derived_identity))
+      apply(missing.emplace_back(call), CallEvent::not_answered);
+  const bool is_lost = !missing.empty() && missing.back().identity == derived_identity;
+  stop_for(std::move(missing), is_lost ? "stands for calls whose records are lost, and whose keys may differ"
+                                       : "has no answer, which step " + run_.step.name + " needs");
+}
+
+void StepCalls::check_saga_of(const contract::Step& step) {
+  const auto emitted = step.emits();
+  const auto stream = run_.part.stream_of(run_.cause.key);
+  bool is_elsewhere = false;
+  run_.database.read([&](Transaction& transaction) {
+    auto events = std::move(transaction.events().load(std::span(&stream, 1))[stream]);
+    std::erase_if(events, [&](const Event& event) { return std::ranges::count(emitted, event.type) == 0; });
+    if (events.empty() || std::ranges::count(events, run_.cause.saga_id, &Event::saga_id) > 0) return;
+    const auto& type = run_.part.event_type(events.back().type);
+    for (const auto& call : transaction.calls().of_saga(events.back().saga_id, step.name, ""))
+      is_elsewhere |= call.stands() && (call.is_exact() || (!type.shared && !type.failure));
+  });
+  if (is_elsewhere)
+    stop(Error(Disposition::park,
+               "step " + run_.step.name + " asks for the calls of " + step.name +
+                   ", which ran in an earlier saga; put the provider's id into its event, and read that from the state",
+               ReasonClass::contract));
 }
 
 }  // namespace quadrille::runtime

@@ -5,6 +5,7 @@
 #include "ports/history_store.hpp"
 #include "quadrille/control/v1/history.pb.h"
 #include "runtime/steps/rounds.hpp"
+#include "runtime/steps/saga_facts.hpp"
 
 #include <algorithm>
 
@@ -13,23 +14,13 @@ namespace {
 
 using control::v1::StepRecord;
 
-template <class Read, class Take>
-void read_pages(const Read& read, const Take& take) {
-  for (std::uint64_t after = 0;;) {
-    auto page = read(after);
-    for (auto& [position, row] : page) take(row);
-    if (page.size() < HistoryStore::page_rows) return;
-    after = page.rbegin()->first;
-  }
-}
-
 std::vector<StepRecord> step_records_of(HistoryStore* history, const std::string& saga_id) {
   std::vector<StepRecord> records;
   if (history != nullptr)
-    read_pages([&](std::uint64_t after) { return history->records(std::span(&saga_id, 1), after); },
-               [&](const std::string& bytes) {
-                 if (!records.emplace_back().ParseFromString(bytes)) records.pop_back();
-               });
+    HistoryStore::read_pages([&](std::uint64_t after) { return history->records(std::span(&saga_id, 1), after); },
+                             [&](const std::string& bytes) {
+                               if (!records.emplace_back().ParseFromString(bytes)) records.pop_back();
+                             });
   return records;
 }
 
@@ -39,27 +30,14 @@ std::uint32_t calls_in(const StepRecord& record) {
   }));
 }
 
-/// The saga's events on the aggregate of the cause whose runs may have made a call without a record.
-std::vector<Event> events_in_doubt(const Part& part, Transaction& transaction, const Cause& cause) {
-  std::vector<Event> events;
-  const auto stream = part.stream_of(cause.key);
-  if (auto* history = transaction.history()) {
-    read_pages([&](std::uint64_t after) { return history->saga_events(cause.saga_id, after); },
-               [&](Event& event) { events.push_back(std::move(event)); });
-  } else {
-    events = std::move(transaction.events().load(std::span(&stream, 1))[stream]);
-    std::erase_if(events, [](const Event& event) { return !event.contract.empty(); });  // only a test gives others
-  }
-  std::erase_if(events, [&](const Event& event) { return event.stream != stream || event.saga_id != cause.saga_id; });
-  return events;
-}
-
 void add_unrecorded(const Part& part, Transaction& transaction, const contract::Step& step, const Cause& cause,
                     std::vector<CallRecord>& calls) {
   const auto emitted = step.emits();
-  auto events = events_in_doubt(part, transaction, cause);
+  auto events = events_of_saga(transaction, cause.saga_id);
   std::erase_if(events, [&](const Event& event) {
-    return std::ranges::count(emitted, event.type) == 0 || part.event_type(event.type).failure ||
+    // In memory, only the events that a test has given lack their records.
+    return event.stream != part.stream_of(cause.key) || (transaction.history() == nullptr && !event.contract.empty()) ||
+           std::ranges::count(emitted, event.type) == 0 || part.event_type(event.type).failure ||
            std::ranges::count(calls, event.causation_id, &CallRecord::cause_id) > 0;
   });
   if (events.empty()) return;
@@ -68,7 +46,9 @@ void add_unrecorded(const Part& part, Transaction& transaction, const contract::
   for (const auto& event : events) {
     const auto run = std::ranges::find_if(
         records, [&](const StepRecord& record) { return std::ranges::count(record.event_id(), event.id) > 0; });
-    if (run != records.end() && (run->step() != step.name || (calls_in(*run) == 0 && !run->truncated()))) continue;
+    if (run != records.end() &&
+        (run->step() != step.name || run->has_call_records() || (calls_in(*run) == 0 && !run->truncated())))
+      continue;
     const auto scope = scope_before(step, Scope::of(event.traceparent));
     std::vector<std::string> suffixes;
     if (run != records.end() && step.start == contract::Start::command && !event.causation_id.empty())
@@ -79,7 +59,7 @@ void add_unrecorded(const Part& part, Transaction& transaction, const contract::
       continue;
     derived.push_back({.saga_id = cause.saga_id,
                        .name = std::move(name),
-                       .identity = "derived",
+                       .identity = derived_identity,
                        .step = step.name,
                        .aggregate = index_key(cause.key),
                        .job = event.id,

@@ -5,12 +5,9 @@
 #include "runtime/steps/cause.hpp"
 #include "runtime/steps/step_database.hpp"
 
-#include <functional>
-#include <optional>
-
 namespace quadrille::runtime {
 
-/// Gives each outside call of one run of a step its record and its key: framework/docs/outside-calls.md.
+/// The outside calls of one run of a step, by the six rules of framework/docs/outside-calls.md.
 class StepCalls {
  public:
   /// Everything outlives this object.
@@ -23,74 +20,75 @@ class StepCalls {
     std::uint64_t version = 0;  ///< of the aggregate
     TimePoint now{};
   };
-  static constexpr std::size_t max_request_bytes = 1024;
   static constexpr std::size_t max_answer_bytes = 64U << 10U;
-
-  explicit StepCalls(const Run& run) : run_(run), records_(run.journal.calls.records), basis_(run.version) {}
-
-  /// The key of the call in progress, or else of the step's first call, which begins now if it has not yet.
-  [[nodiscard]] std::string key();
   using Function = std::function<std::optional<std::string>(std::string key)>;
-  /// Makes the call, unless `replayable` is set and an earlier attempt has stored its answer.
-  std::optional<std::string> call(std::string_view request, const Function& function, bool replayable);
 
-  /// Step::calls() and key_of_call().
+  explicit StepCalls(const Run& run);
+  virtual ~StepCalls() = default;
+
+  [[nodiscard]] TimePoint step_time() const { return step_time_; }
+  /// Precedes every outside call, also one that only reads.
+  void prepare(std::string answer_type = {});
+  std::optional<std::string> call(std::string_view request, const Function& function);
+  virtual void step_returned();
+  /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.
+  virtual void step_threw(bool by_effect);
+
+  // calls_to_reverse.cpp
   [[nodiscard]] std::vector<RecordedCall> calls_of(std::string_view step);
-  [[nodiscard]] std::string key_of(std::string_view step);
-  /// The compensation goes on to another event, whose calls `wanted` selects. key() then begins a new call.
-  void begin_part(std::function<bool(const CallRecord&)> wanted);
+  /// Stops the step if calls_of() has returned a standing call without its answer, or only if one has no record.
+  void require_answers(bool only_records = false);
+  /// The compensation goes on to another event, whose calls `wanted` selects.
+  virtual void begin_part(std::function<bool(const CallRecord&)> wanted) { is_wanted_ = std::move(wanted); }
   /// Whether a step that this one compensates has a call that stands. Waits while the result of one is unknown.
   [[nodiscard]] bool has_call_to_reverse();
   /// The step's result is rolled back, so its calls are listed for an operator.
   void abandon_run();
 
-  void step_returned();
-  /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.
-  void step_threw(bool by_effect);
-
- private:
+ protected:
   using Status = CallRecord::Status;
-  using Stage = CallRecord::Stage;
+  using Thrown = CallRecord::Thrown;
+  using Index = std::optional<std::size_t>;  ///< into records_
 
+  [[nodiscard]] static Thrown classify_thrown();
+  [[nodiscard]] static std::string stored_request(std::string_view request);
   [[nodiscard]] const std::string& job() const;
-  [[nodiscard]] bool is_own(const CallRecord& record) const;
-  /// Among the records that this attempt has not reached: one with the same request, one with the same basis, or the
-  /// first.
-  [[nodiscard]] std::optional<std::size_t> closest_record(const std::optional<std::string>& request) const;
-  /// Throws Error(park) if a call with a new key could repeat one that an earlier attempt has left at the provider.
-  void check_replacement() const;
-  /// The record of an earlier attempt for the step's next call.
-  [[nodiscard]] std::optional<std::size_t> match(const std::optional<std::string>& request);
-  [[nodiscard]] std::size_t begin_new(const std::string& request);
-  void begin_again(std::size_t index);
-  [[nodiscard]] std::string trigger_of(const std::string& request, std::uint32_t position);
-  /// The request of a compensation names a key that calls_of() has returned.
-  [[nodiscard]] bool reverses_listed_call(const std::string& request) const;
-  [[nodiscard]] std::uint32_t shared_positions();
-  [[nodiscard]] bool first_key_is_used(const std::string& name);
-  /// False if another call has the record's name. A call that an earlier job has given up passes on what is known of
-  /// it.
-  [[nodiscard]] bool commit_start(CallRecord& record);
+  /// What makes this run's calls differ from those of the step's other runs in the saga.
+  [[nodiscard]] std::string trigger() const;
+  [[nodiscard]] bool is_own(const CallRecord& call) const;
+  /// The step's first record that matches, among those that this run has or has not reached.
+  [[nodiscard]] Index find(bool reached, const std::function<bool(const CallRecord&)>& matches) const;
+  [[nodiscard]] CallRecord new_record(const std::string& request) const;
+  /// Commits the start of a new call, or takes up the one that an ended job has left. Nothing if its name is used up.
+  [[nodiscard]] Index claim(CallRecord record);
   void reach(std::size_t index);
-  /// The step gets this answer, so its later calls may depend on it.
-  std::optional<std::string> learn(std::optional<std::string> answer);
-  /// The command has refused its request. It has left nothing of the calls whose answers it has seen.
-  void decline();
+  [[nodiscard]] bool may_resend(const CallRecord& call) const;
+  /// Commits that the call is sent. Returns its status before.
+  Status begin_sending(std::size_t index, bool is_allowed);
+  std::optional<std::string> send(std::size_t index, Status before, const Function& function);
+  /// Ends the step with this error, even if it catches it.
+  [[noreturn]] void stop(const auto& error) { std::rethrow_exception(stop_ = std::make_exception_ptr(error)); }
+  /// Stops the step for calls that are not its own, and lists them.
+  void stop_for(std::vector<CallRecord> calls, const std::string& why);
   [[nodiscard]] std::vector<CallRecord> read(std::string_view step);
-  [[nodiscard]] bool compensates(const std::string& step) const;
 
   const Run run_;
-  std::vector<CallRecord>& records_;
-  std::uint64_t basis_;             ///< of the next call
-  std::set<std::size_t> replaced_;  ///< records in whose position a new call was made
-  std::optional<std::size_t> first_;
-  std::optional<std::size_t> last_;
-  std::optional<std::size_t> current_;  ///< whose function runs
-  std::optional<std::size_t> bare_;     ///< begun by key(); the step may make the call itself
-  Status before_ = Status::failed;      ///< of the last call, before this attempt
-  std::vector<std::string> listed_keys_;
+  std::vector<CallRecord>& records_ = run_.journal.calls.records;
+  std::vector<CallRecord> listed_;  ///< by calls_of()
+  Index current_;                   ///< whose function runs
+
+ private:
+  CallRecord commit(const CallRecord& record, bool reopens);
+  [[nodiscard]] std::size_t begin_call(const std::string& request);
+  void check_saga_of(const contract::Step& step);
+  [[nodiscard]] bool compensates(const std::string& step) const;
+
+  TimePoint step_time_ = run_.now;
+  std::string answer_type_;
+  Index claimed_;  ///< its start is committed already
+  std::map<std::size_t, std::exception_ptr> errors_;
+  std::exception_ptr stop_;
   std::function<bool(const CallRecord&)> is_wanted_;
-  std::set<std::string> displaced_;  ///< requests whose record another request has taken
 };
 
 }  // namespace quadrille::runtime

@@ -69,14 +69,15 @@ void EdgeService::serve(http::HttpServer& server) {
       throw Error(Disposition::stop,
                   "webhook " + route.path +
                       " needs `id`, the place of the delivery id, and `verify`, a function that checks the signature");
-    server.post(route.path, [this, &route](const Request& request) {
-      return in_turn(command_places_, std::chrono::seconds(2),
+    auto& places = command_places_.try_emplace(route.path, max_commands).first->second;
+    server.post(route.path, [this, &route, &places](const Request& request) {
+      return in_turn(places, std::chrono::seconds(2),
                      [&](MessagePtr& asked) { return with_policy_link(command(route, request, asked)); });
     });
   }
   if (!edge_.commands().empty())
     server.get_below(sagas_path, [this](const Request& request) {
-      return in_turn(command_places_, std::chrono::seconds(2),
+      return in_turn(saga_places_, std::chrono::seconds(2),
                      [&](MessagePtr&) { return saga(request.asked("key"), request.rest, request); });
     });
   server.get(idempotency_policy_path, [](const Request&) { return idempotency_policy(); });

@@ -30,7 +30,7 @@ class EdgeService {
     std::ptrdiff_t most_at_once = 4;
   };
 
-  /// Commands in the engine at a time. The server has more threads, so it still answers probes and refuses overload.
+  /// Commands of one route in the engine at a time. The route has more threads, so it still refuses overload.
   static constexpr std::ptrdiff_t max_commands = 96;
   static constexpr std::size_t server_threads = 128;
 
@@ -64,7 +64,8 @@ class EdgeService {
   std::atomic<bool> stopping_ = false;
   Places waiting_places_{max_commands / 2};
   Places view_places_;
-  Places command_places_{max_commands};
+  Places saga_places_{max_commands};
+  std::map<std::string, Places> command_places_;  ///< by path
 };
 
 }  // namespace quadrille::runtime

@@ -8,7 +8,7 @@
 namespace quadrille::runtime {
 namespace {
 
-bool needs_proof(const CallRecord& call) { return call.stage == CallRecord::Stage::concluded && may_stand(call); }
+bool needs_proof(const CallRecord& call) { return call.stage == CallRecord::Stage::concluded && call.stands(); }
 
 /// A command that is submitted again after its response has expired starts its calls again, and needs new proofs.
 IdempotencyKeys::Name proof_of_commit(const CallRecord& call) {
@@ -33,6 +33,7 @@ void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, Tim
         }))
       calls.push_back(std::move(older));
   std::erase_if(calls, [&](const CallRecord& call) {
+    if (call.is_open() && call.status == CallRecord::Status::answered) return false;  // its step has failed
     return !needs_proof(call) || !transaction.idempotency().find(std::vector{proof_of_commit(call)}).empty();
   });
   for (auto& call : calls) abandon(call, now);

@@ -40,8 +40,13 @@ class Acts {
   /// Gives an open or unknown call its answer, or with none declares that nothing remains of it. Its step is retried
   /// now. False if there is no such call. Throws Refusal while a step runs on its key.
   [[nodiscard]] bool settle_call(const std::string& key, const std::optional<std::string>& answer);
+  /// Like settle_call(), but lets the step send the call again under its key.
+  [[nodiscard]] bool resend_call(const std::string& key);
+  /// Does that for up to 100 unknown calls that the step still tries, and has first sent before this time. Returns their keys.
+  [[nodiscard]] std::vector<std::string> resend_calls(const std::string& step, TimePoint before);
 
  private:
+  bool change_call(const std::string& key, const std::string& act, const std::function<void(CallRecord&)>& change);
   /// The calls of a discarded message hold nothing up any more. An unknown one stays listed.
   void abandon_calls(Transaction& transaction, const WaitingMessage& message) const;
   /// Says and records an act on a timer's saga, and commits.

@@ -1,5 +1,6 @@
 #include "runtime/control/desk.hpp"
 
+#include "core/timestamp.hpp"
 #include "runtime/control/acts.hpp"
 #include "runtime/control/control_messages.hpp"
 #include "runtime/control/history_query.hpp"
@@ -29,6 +30,7 @@ bool is_act(const Ask& ask) {
     case Ask::kFireTimer:
     case Ask::kNote:
     case Ask::kSettleCall:
+    case Ask::kResendCalls:
       return true;
     default:
       return false;
@@ -60,6 +62,7 @@ void Desk::answer(const Ask& ask, Answer& answer) const {
       case Ask::kFireTimer:
       case Ask::kNote:
       case Ask::kSettleCall:
+      case Ask::kResendCalls:
         return act(ask, *answer.mutable_done());
       default:
         throw Refusal(Why::REFUSED, "unknown request type (this instance runs framework " QUADRILLE_VERSION ")");
@@ -91,6 +94,14 @@ void Desk::act(const Ask& ask, control::v1::ActDone& done) const {
     const auto& call = ask.settle_call();
     check_found(acts.settle_call(call.key(), call.has_answer() ? std::optional(call.answer()) : std::nullopt),
                 "no call with the key " + call.key() + " is open here");
+  } else if (const auto& resend = ask.resend_calls(); resend.has_key()) {
+    check_found(acts.resend_call(resend.key()), "no call with the key " + resend.key() + " is open here");
+    done.add_message_id(resend.key());
+  } else if (ask.has_resend_calls()) {
+    const auto before = resend.has_sent_before() ? to_time(resend.sent_before()) : clock_.now();
+    for (const auto& key : acts.resend_calls(resend.step(), before)) done.add_message_id(key);
+    done.set_more(done.message_id_size() > 0);
+    *done.mutable_next()->mutable_first_failed_at() = to_timestamp(before);
   } else {
     acts.note(ask.note().saga_id(), ask.note().act());
   }

@@ -130,7 +130,7 @@ void Questions::locate_saga(const std::string& saga_id, Transaction& transaction
   for (const auto& message : look(transaction, {.saga_id = saga_id}, most_of_a_saga))
     *located.add_waiting() = summary_of(message);
   for (const auto& call : transaction.calls().of_saga(saga_id, "", ""))
-    if (call.is_unknown() && !call.handed_over && std::cmp_less(located.call_size(), most_of_a_saga))
+    if ((call.is_unknown() || call.is_abandoned()) && !call.handed_over && std::cmp_less(located.call_size(), most_of_a_saga))
       describe_call(call, *located.add_call());
   for (const auto& deadline : transaction.deadlines().armed(saga_id, most_of_a_saga)) {
     auto& armed = *located.add_deadline();

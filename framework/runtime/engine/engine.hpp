@@ -1,9 +1,9 @@
 #pragma once
 
+#include "core/worker_pool.hpp"
 #include "runtime/common/drive.hpp"
 #include "runtime/engine/scheduler.hpp"
 #include "runtime/engine/step_transaction.hpp"
-#include "runtime/engine/worker_pool.hpp"
 #include "runtime/outbox/relay.hpp"
 #include "telemetry/instruments.hpp"
 

@@ -25,7 +25,7 @@ void Job::load_calls(std::span<const CallRecord> stored, TimePoint now) {
                        (!needs_run() || (result->status == CallRecord::Status::answered && call.is_unknown()));
     auto& record = records.emplace_back(newer ? *result : call);
     // The command runs again, so it has not committed after all: the caller of `submit` may have rolled back.
-    if (!newer && !call.is_pending() && may_stand(call)) abandon(record, now);
+    if (!newer && !call.is_pending() && call.stands()) abandon(record, now);
   }
 }
 

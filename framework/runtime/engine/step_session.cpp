@@ -26,6 +26,7 @@ void StepSession::enter(JobPtr job, bool follows) {
   entered_ = clock_.steady();
   queued_ = {};
   usage_ = {};
+  only_sql_ = true;
 }
 
 StepSession::Exit StepSession::leave() {
@@ -40,8 +41,7 @@ StepSession::Exit StepSession::leave() {
 }
 
 void StepSession::check_not_revoked() const {
-  if (mode_ == Mode::void_run || mode_ == Mode::abandoned)
-    throw Error(Disposition::retry, "the step took too long, and its transaction was rolled back");
+  if (mode_ == Mode::void_run || mode_ == Mode::abandoned) throw Restart();
 }
 
 void StepSession::use(const std::function<void(Transaction&)>& operation) {
@@ -57,6 +57,7 @@ void StepSession::use(const std::function<void(Transaction&)>& operation) {
     connection_ = std::move(connection);
   }
   usage_.touched_database = true;
+  only_sql_ = false;
   // After an outside call, giving up may mean calling again.
   const auto timeout = usage_.called_outside ? longest_lock_timeout : lock_timeout_;
   run_statement(lock, [&] {
@@ -72,10 +73,12 @@ Quantities& StepSession::quantities(Transaction& transaction) {
 
 void StepSession::use_for_sql(const std::function<void(Transaction&)>& operation) {
   const auto before = usage_.database_time;  // only this thread writes it
+  const bool only_sql = only_sql_;
   use([&](Transaction& transaction) {
     if (mode_ == Mode::batch && resources_ != nullptr) resources_->flush();
     operation(transaction);
   });
+  only_sql_ = only_sql;
   usage_.sql_time += usage_.database_time - before;
 }
 
@@ -114,20 +117,27 @@ void StepSession::read(const std::function<void(Transaction&)>& operation) {
   std::unique_lock lock(mutex_);
   const bool alone = mode_ == Mode::isolated && !transaction_;
   lock.unlock();
+  const bool only_sql = only_sql_;
   use(operation);
-  if (!alone) return;
-  lock.lock();
+  only_sql_ = only_sql;
+  if (alone) end_reading();
+}
+
+void StepSession::end_reading() {
+  std::unique_lock lock(mutex_);
   usage_.touched_database = false;
   const Revoked ended{std::move(connection_), std::move(transaction_)};
   lock.unlock();
 }
 
 void StepSession::before_outside_call() {
-  const std::scoped_lock lock(mutex_);
+  std::unique_lock lock(mutex_);
   usage_.called_outside = true;
-  check_not_revoked();
-  if (mode_ != Mode::isolated)
-    throw Error(Disposition::retry, "the step restarts outside its batch before it calls another system");
+  if (mode_ != Mode::isolated) throw Restart();
+  if (!transaction_ || !only_sql_) return;
+  run_statement(lock, [this] { only_sql_ = transaction_->has_only_read(); });
+  lock.unlock();
+  if (only_sql_) end_reading();
 }
 
 StepSession::Watched StepSession::watch() const {

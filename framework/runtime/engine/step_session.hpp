@@ -46,6 +46,7 @@ class StepSession final : public StepDatabase {
   [[nodiscard]] Quantities& quantities(Transaction& transaction) override;
   void read(const std::function<void(Transaction&)>& operation) override;
   void before_outside_call() override;
+  [[nodiscard]] bool has_failed() const override { return usage_.database_failed; }
   [[nodiscard]] CallRecord start_call(const CallStart& start) override;
 
   /// The running step as the watchdog sees it.
@@ -66,6 +67,10 @@ class StepSession final : public StepDatabase {
   [[nodiscard]] std::shared_ptr<Revoked> revoke(const JobPtr& job);
 
  private:
+  /// Ends a run whose result the engine discards. It is no std::exception, so that it passes a step's own handlers.
+  struct Restart {};
+  /// Gives back the connection of an isolated step that has only read.
+  void end_reading();
   void check_not_revoked() const;
   /// Runs a database operation without the lock. The watchdog waits for it.
   void run_statement(std::unique_lock<std::mutex>& lock, const std::function<void()>& operation);
@@ -82,6 +87,7 @@ class StepSession final : public StepDatabase {
   std::chrono::nanoseconds queued_{};  ///< for a connection
   bool follows_ = false;
   bool in_statement_ = false;
+  bool only_sql_ = true;  ///< nothing but the step's own statements can have changed its transaction
   StepUsage usage_;
   BatchResources* resources_ = nullptr;
   std::chrono::milliseconds lock_timeout_{};

@@ -23,6 +23,10 @@ class EffectStep : public Step {
   [[nodiscard]] detail::Admission& admission() const override { return inner_.admission(); }
   [[nodiscard]] bool undoes_calls() override { return inner_.undoes_calls(); }
   void note_exchange(std::function<void()> undone) override { inner_.note_exchange(std::move(undone)); }
+  void prepare_call(detail::CallKind kind, const std::string& answer_type) override {
+    inner_.prepare_call(kind, answer_type);
+  }
+  void require_answers() const override { inner_.require_answers(); }
 
   [[nodiscard]] std::string idempotency_key() const override;
   std::optional<std::string> call_outside(std::string_view request, const std::function<std::string(std::string)>& call,

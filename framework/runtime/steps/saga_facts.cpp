@@ -18,6 +18,8 @@ std::optional<history::Fact> to_fact(const Part& part, const Event& event, const
   return fact;
 }
 
+}  // namespace
+
 std::vector<Event> events_of_saga(Transaction& transaction, const std::string& saga_id) {
   std::vector<Event> events;
   auto* history = transaction.history();
@@ -26,15 +28,10 @@ std::vector<Event> events_of_saga(Transaction& transaction, const std::string& s
       if (event.saga_id == saga_id) events.push_back(std::move(event));
     return events;
   }
-  for (std::uint64_t after = 0;;) {
-    auto page = history->saga_events(saga_id, after);
-    for (auto& [position, event] : page) events.push_back(std::move(event));
-    if (page.size() < HistoryStore::page_rows) return events;
-    after = page.rbegin()->first;
-  }
+  HistoryStore::read_pages([&](std::uint64_t after) { return history->saga_events(saga_id, after); },
+                           [&](Event& event) { events.push_back(std::move(event)); });
+  return events;
 }
-
-}  // namespace
 
 SagaFacts::Facts stored_facts(const Part& part, StepDatabase& database, const std::string& saga_id,
                               const std::function<bool(const Event&)>& wanted) {

@@ -38,6 +38,8 @@ class SagaFacts {
   bool lacks_types_ = false;
 };
 
+/// The stored events of a saga, oldest first.
+[[nodiscard]] std::vector<Event> events_of_saga(Transaction& transaction, const std::string& saga_id);
 /// The facts among the participant's stored events of a saga that `wanted` selects.
 [[nodiscard]] SagaFacts::Facts stored_facts(const Part& part, StepDatabase& database, const std::string& saga_id,
                                             const std::function<bool(const Event&)>& wanted);

@@ -29,14 +29,25 @@ StepAdmission::StepAdmission(const Part& part, const contract::Step& step, const
   if (ruling_.forbids != history::Rule::none && !cause.is_scenario) effects_.begin();
 }
 
-/// One compensation may undo what its step has done on several aggregates, such as those of a fan-out's items. It
-/// has no lock on those, so `check` requires that it follows from their events.
+/// One compensation may undo what its step has done on several aggregates, such as those of a fan-out's items.
 void StepAdmission::add_facts_of_other_aggregates() {
   const auto& distant = part_.rules().distant_steps(step_);
   const auto is_distant = [&](const history::Fact& fact) { return std::ranges::count(distant, fact.step) > 0; };
   if (distant.empty() || std::ranges::any_of(facts_, is_distant)) return;
   auto facts = stored_facts(part_, database_, cause_.saga_id, [](const Event&) { return true; });
   std::erase_if(facts, [&](const auto& fact) { return !is_distant(fact) || !fact.scope.is_within(scope_); });
+  // No lock keeps a late step from taking effect on its own aggregate, so its compensation must not overtake it.
+  std::set<std::string> runs;
+  std::uint32_t expected = step_.null_safe && !step_.passes_on ? 1 : 0;
+  for (const auto& fact : facts) {
+    runs.insert(fact.scope.item_text());
+    if (const auto item = fact.scope.item(); item && expected > 0 && !scope_.item())
+      expected = std::max(expected, item->count);
+  }
+  if (runs.size() < expected && ruling_.forbids == history::Rule::none && !cause_.is_scenario)
+    throw NotYet(
+        "compensation " + step_.name + " waits for " + distant.front()->name +
+        ", which names its aggregate by another field; if that step may never run, give both the same option `key`");
   if (facts.empty()) return;
   // Each of them precedes this aggregate's facts, unless one of those has led to it.
   const auto own_mark = Scope::mark_id(step_.full_name());

@@ -11,7 +11,7 @@
 namespace quadrille::runtime {
 
 StepContext::StepContext(const Part& part, const PlannedStep& step, StepAdmission& admission, const Cause& cause,
-                         TimePoint now, StepCalls& calls)
+                         TimePoint now, ReleasedCalls& calls)
     : part_(part),
       step_(step),
       admission_(admission),
@@ -23,12 +23,20 @@ StepContext::StepContext(const Part& part, const PlannedStep& step, StepAdmissio
       round_(round_of(step, scope_)),
       calls_(calls) {}
 
+std::optional<std::string> StepContext::call_outside(std::string_view request, const std::function<std::string(std::string)>& call, bool /*can_derive*/) {
+  const auto [kind, answer_type] = std::exchange(next_call_, {});
+  calls_.prepare(answer_type);
+  if (kind == detail::CallKind::read) return call("");
+  return kind == detail::CallKind::call ? calls_.call(request, call) : calls_.outside(request, call, true);
+}
+
 void StepContext::call_unrecorded(const std::function<void(std::string)>& call) {
   const auto without_answer = [&](std::string key) {
     call(std::move(key));
     return std::nullopt;
   };
-  calls_.call({}, without_answer, false);
+  calls_.prepare();
+  calls_.outside({}, without_answer, false);
 }
 
 AlreadyRecorded StepContext::already_recorded() {

@@ -3,7 +3,7 @@
 #include "core/scope.hpp"
 #include "ports/store.hpp"
 #include "quadrille/step.hpp"
-#include "runtime/calls/step_calls.hpp"
+#include "runtime/calls/released_calls.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/step_admission.hpp"
 #include "runtime/steps/step_database.hpp"
@@ -21,16 +21,16 @@ namespace quadrille::runtime {
 class StepContext final : public Step {
  public:
   StepContext(const Part& part, const PlannedStep& step, StepAdmission& admission, const Cause& cause, TimePoint now,
-              StepCalls& calls);
+              ReleasedCalls& calls);
 
   [[nodiscard]] const std::string& saga_id() const override { return saga_id_; }
   [[nodiscard]] const std::string& key() const override { return key_; }
-  [[nodiscard]] std::chrono::system_clock::time_point now() const override { return now_; }
+  [[nodiscard]] std::chrono::system_clock::time_point now() const override { return calls_.step_time(); }
   [[nodiscard]] std::string idempotency_key() const override { return calls_.key(); }
   std::optional<std::string> call_outside(std::string_view request, const std::function<std::string(std::string)>& call,
-                                          bool /*can_derive*/) override {
-    return calls_.call(request, call, true);
-  }
+                                          bool can_derive) override;
+  void prepare_call(detail::CallKind kind, const std::string& answer_type) override { next_call_ = {kind, answer_type}; }
+  void require_answers() const override { calls_.require_answers(); }
   void call_unrecorded(const std::function<void(std::string)>& call) override;
   [[nodiscard]] std::vector<RecordedCall> find_calls(std::string_view step) const override {
     return calls_.calls_of(step);
@@ -84,7 +84,8 @@ class StepContext final : public Step {
   bool nothing_new_ = false;
   Scope scope_;
   Round round_;
-  StepCalls& calls_;
+  ReleasedCalls& calls_;
+  std::pair<detail::CallKind, std::string> next_call_{};
   TimerRequests timers_;
   std::map<std::string, std::int64_t, std::less<>> held_;  ///< the resources of this run, with the amount held before
 };

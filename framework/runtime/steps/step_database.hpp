@@ -17,8 +17,10 @@ class StepDatabase {
   [[nodiscard]] virtual Quantities& quantities(Transaction& transaction) { return transaction.quantities(); }
   /// For rows that the key lock protects. Leaves no transaction open that was not open before.
   virtual void read(const std::function<void(Transaction&)>& operation) { use(operation); }
-  /// The step is about to call another system. Throws Error(retry) if the step must leave its batch first.
+  /// The step is about to call another system. Throws if the step must leave its batch first.
   virtual void before_outside_call() {}
+  /// An operation of this step has thrown.
+  [[nodiscard]] virtual bool has_failed() const { return false; }
   /// Commits before the step's transaction does, where the step can outlive that transaction.
   [[nodiscard]] virtual CallRecord start_call(const CallStart& start) {
     CallRecord stored;

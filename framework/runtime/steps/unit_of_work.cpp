@@ -192,7 +192,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   StepResult result{cause.saga_id, {}};
   Join join(step, database_);
   const auto* input = join.arrive(trigger, cause);
-  StepCalls calls({part_, *step.declared, cause, database_, journal_, event_count(loaded(cause.key)), now_});
+  ReleasedCalls calls({part_, *step.declared, cause, database_, journal_, event_count(loaded(cause.key)), now_});
   StepAdmission admission(part_, *step.declared, cause, loaded(cause.key).facts, database_, calls);
   StepContext context(part_, step, admission, cause, now_, calls);
   StepRecorder recorder(context, part_, step, trigger, cause, event_count(loaded(cause.key)), tally_);
@@ -202,8 +202,8 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
     try {
       outcome = part_.participant().handle(step.index, *input, aggregate, recorder);
     } catch (...) {
-      calls.step_threw(recorder.last_effect_threw());
       failed_join_ = join.take_whole();
+      calls.step_threw(recorder.last_effect_threw());
       throw;
     }
     calls.step_returned();

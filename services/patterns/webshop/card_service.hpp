@@ -2,6 +2,7 @@
 
 #include "patterns/webshop/provider.hpp"
 #include "payment/payment_service.hpp"
+#include "quadrille/from.hpp"
 
 namespace webshop::payment {
 
@@ -13,9 +14,13 @@ struct CardService final : v1::PaymentSteps<Payment>::WithRules {
 
   v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, Step& step) override {
     const httplib::Params form{{"account", order.account()}, {"cents", std::to_string(order.cents())}};
-    const auto call = [&](const std::string& key) { return post(url, "/charges", key, form, 402).status != 402; };
+    const auto id =
+        step.call("charge " + std::to_string(order.cents()) + " to " + order.account(), [&](const auto& key) {
+          const auto response = post(url, "/charges", key, form, 402);
+          return response.status == 402 ? "" : response.body;
+        });
     v1::ChargeOutcome outcome;
-    if (step.outside("charge " + std::to_string(order.cents()), call)) {
+    if (!id.empty()) {
       outcome.mutable_charged()->set_item(order.item());
       outcome.mutable_charged()->set_cents(order.cents());
     } else {
@@ -24,20 +29,14 @@ struct CardService final : v1::PaymentSteps<Payment>::WithRules {
     return outcome;
   }
 
-  v1::PaymentRefunded refund(const shipping::v1::ShipmentRefused& refused, const Payment& payment,
-                             Step& step) override {
-    if (payment.payment_refunded) return step.already_recorded();
-    for (const auto& charge : step.calls("Charge")) {
-      if (charge.answer_as<bool>() == false) continue;  // declined
-      const auto call = [&](const std::string& key) {
-        return post(url, "/cancellations", key, {{"charge", charge.key}}).status;
-      };
-      static_cast<void>(step.outside("cancel " + charge.key, call));
+  v1::PaymentRefunded refund(const v1::PaymentCharged& charged, Step& step,
+                             const shipping::v1::ShipmentRefused& refused) override {
+    for (const auto& charge : step.standing_calls("Charge")) {
+      if (charge.answer.empty()) continue;  // declined
+      step.call("refund " + charge.answer,
+                [&](const auto& key) { post(url, "/refunds", key, {{"charge", charge.answer}}); });
     }
-    v1::PaymentRefunded refunded;
-    refunded.set_cents(payment.cents);
-    refunded.set_reason(refused.reason());
-    return refunded;
+    return quadrille::from<v1::PaymentRefunded>(charged, refused);
   }
 };
 

@@ -24,7 +24,7 @@ struct OfficeService final : office::v1::OfficeSteps<Office> {
     const httplib::Params mail{{"to", order.account()}, {"subject", "We received order " + order.order_id()}};
     const auto send = [&](const std::string& key) { return post(url, "/mails", key, mail).body; };
     MailSent sent;
-    sent.set_mail_id(step.outside("mail about " + order.order_id(), send));
+    sent.set_mail_id(step.call("mail about " + order.order_id(), send));
     return sent;
   }
 

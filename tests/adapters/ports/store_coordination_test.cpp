@@ -34,6 +34,12 @@ TEST_P(StoreContract, GivesACallsNameToOneIdentityAndKeepsItsStartThroughARollba
   ASSERT_EQ(pending().size(), 1U);
   EXPECT_EQ(pending()[0].request, call.request);
 
+  call.first_sent_at = now;
+  EXPECT_EQ(store().start_call({call}).first_sent_at, now);
+  other = call;
+  other.first_sent_at += hours(1);
+  EXPECT_EQ(store().start_call({other}).first_sent_at, now) << "only one run sends it first";
+
   auto done = call;
   done.stage = CallRecord::Stage::concluded;
   done.status = CallRecord::Status::answered;

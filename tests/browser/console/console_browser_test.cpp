@@ -2,6 +2,7 @@
 #include "browser/browser.hpp"
 #include "console_system.hpp"
 #include "local_servers/embedded/probe.hpp"
+#include "support/program.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -83,6 +84,24 @@ TEST_F(Console, ShowsWhatIsThereInEveryView) {
   browser_.await("document.getElementById('main').innerText.includes('QDR142')");
   system_.mend_the_card_network();
   expect_clean();
+}
+
+TEST_F(Console, NamesTheRuleThatASagaHasBrokenAsDebugDoes) {
+  system_.start_tracker();
+  system_.place(1);
+  ASSERT_TRUE(system_.await_sagas("COMPLETED", 1));
+  const auto id = first_saga("COMPLETED");
+  // The participant's last event is recorded a second time.
+  system_.sql(system_.system().owner_url("order"),
+              "CREATE TEMPORARY TABLE twice AS SELECT * FROM quadrille.events ORDER BY position DESC LIMIT 1;"
+              "UPDATE twice SET id = gen_random_uuid(), position = position + 1000, version = version + 1;"
+              "INSERT INTO quadrille.events OVERRIDING SYSTEM VALUE SELECT * FROM twice;"
+              "INSERT INTO quadrille.outbox (position) SELECT position FROM twice ON CONFLICT DO NOTHING");
+  ASSERT_TRUE(system_.await_sagas("STUCK", 1));
+  open("#/saga/" + id);
+  browser_.await("document.querySelector('.timeline li')");
+  EXPECT_THAT(main_text(), testing::ContainsRegex("Broken rule\\s+QDR2"));
+  EXPECT_THAT(tool({"debug", id, "--nats-url", system_.system().nats_url("operator")}).output, HasSubstr("broken rule QDR2"));
 }
 
 TEST_F(Console, SaysOnEveryPageWhoIsSilent) {

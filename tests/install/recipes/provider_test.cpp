@@ -31,12 +31,14 @@ class ProviderRecipe : public testing::Test {
       const std::scoped_lock lock(mutex_);
       ++calls;
       response.status = status == lost_response ? 200 : status.load();
-      if (response.status == 200) effects_.insert(request.get_header_value("Idempotency-Key"));
+      const auto id = "id of " + request.get_header_value("Idempotency-Key");
+      if (response.status == 200) effects_.insert(id);
+      if (status == 200) response.set_content(id, "text/plain");
       if (status == lost_response)
         response.set_content_provider(1, "text/plain",
                                       [](std::size_t, std::size_t, httplib::DataSink&) { return false; });
     });
-    server_.Post("/cancellations", [this](const httplib::Request& request, httplib::Response&) {
+    server_.Post("/refunds", [this](const httplib::Request& request, httplib::Response&) {
       const std::scoped_lock lock(mutex_);
       effects_.erase(request.get_param_value("charge"));
     });

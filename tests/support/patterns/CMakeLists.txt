@@ -17,6 +17,7 @@ quadrille_contract(patterns_contract PROTOS
   fair/fair.proto
   gala/gala.proto
   hire/hire.proto
+  kiosk/kiosk.proto
   market/market_events.proto
   market/packer.proto
   meal/meal.proto

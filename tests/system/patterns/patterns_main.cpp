@@ -3,6 +3,7 @@
 #include "support/patterns/dunning/steps.hpp"
 #include "support/patterns/fair/steps.hpp"
 #include "support/patterns/fees/steps.hpp"
+#include "support/patterns/kiosk/steps.hpp"
 #include "support/patterns/loan/steps.hpp"
 #include "support/patterns/retail/steps.hpp"
 #include "support/patterns/seats/signature.hpp"
@@ -41,6 +42,19 @@ struct FairOverHttp : fair::Fair {
   }
 };
 
+struct KioskOverHttp : kiosk::Kiosk {
+  KioskOverHttp() {
+    provider = [](const std::string& action, const std::string& key, const std::string& subject) {
+      const char* url = std::getenv("FAIR_PROVIDER");
+      const httplib::Params form{{"action", action}, {"key", key}, {"subject", subject}};
+      const auto answer = httplib::Client(url == nullptr ? "" : url).Post("/kiosk", form);
+      if (!answer || answer->status >= 500) throw quadrille::Unknown(action);
+      if (answer->status != 200) throw quadrille::Error(quadrille::Disposition::park, answer->body);
+      return answer->body;
+    };
+  }
+};
+
 quadrille::Edge fair_routes() {
   auto edge = route<fair::OrderTickets>("Order");
   edge.webhook<fair::ConfirmVisit>("/confirmed", "Confirm",
@@ -60,6 +74,7 @@ int main(int argc, char** argv) {
   if (name == "checkout") return run<seats::Checkout>(argc, argv, provider_route("test secret"));
   if (name == "baskets") return run<basket::Baskets>(argc, argv, route<basket::PlaceBasket>("Place"));
   if (name == "fair") return run<FairOverHttp>(argc, argv, fair_routes());
+  if (name == "kiosk") return run<KioskOverHttp>(argc, argv);
   if (name == "fees") return run<fees::Fees>(argc, argv, route<fees::AssessFee>("Assess"));
   if (name == "stock") return run<basket::Stock>(argc, argv);
   if (name == "invoices") return run<dunning::Invoices>(argc, argv, route<dunning::IssueInvoice>("Issue"));

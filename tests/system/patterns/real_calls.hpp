@@ -1,6 +1,7 @@
 #pragma once
 
 #include "support/patterns/fair/providers.hpp"
+#include "support/patterns/kiosk/steps.hpp"
 #include "support/program.hpp"
 #include "system/patterns/pattern_system.hpp"
 
@@ -16,7 +17,17 @@ using quadrille::testing::FakeProvider;
 /// A FakeProvider on loopback. A lost answer is a status 504.
 class HttpProvider {
  public:
-  explicit HttpProvider(FakeProvider& fake) {
+  HttpProvider(FakeProvider& fake, FakeProvider& mails) {
+    server_.Post("/kiosk", [provider = kiosk::provider_of(fake, mails)](const httplib::Request& request,
+                                                                        httplib::Response& response) {
+      const auto value = [&](const char* name) { return request.get_param_value(name); };
+      try {
+        response.body = provider(value("action"), value("key"), value("subject"));
+      } catch (const Error& error) {
+        response.status = error.disposition() == Disposition::park ? 400 : 500;
+        response.body = error.what();
+      }
+    });
     server_.Post(
         "/", [provider = fair::provider_of(fake)](const httplib::Request& request, httplib::Response& response) {
           const auto value = [&](const char* name) { return request.get_param_value(name); };
@@ -67,7 +78,8 @@ class RealCalls : public PatternSystem {
   }
 
   FakeProvider provider_;
-  HttpProvider http_{provider_};
+  FakeProvider mails_;
+  HttpProvider http_{provider_, mails_};
 };
 
 }  // namespace patterns

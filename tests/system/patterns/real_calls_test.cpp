@@ -139,7 +139,7 @@ TEST_F(RealCalls, SubmitInASnapshotNeitherOvertakesNorRepeatsACall) {
     commits ? work.commit() : work.abort();
     ASSERT_TRUE(eventually(
         [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
-    EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE status = 3"), commits ? 0 : 1)
+    EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE stage = 2"), commits ? 0 : 1)
         << "the call of a command that was rolled back is listed";
   }
   EXPECT_EQ(saga_ids.size(), 1U);
@@ -176,7 +176,7 @@ TEST_F(RealCalls, EveryCallOfASubmitThatDidNotCommitIsListed) {
   const auto listed = [&](const std::string& id) {
     EXPECT_TRUE(eventually(
         [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
-    return sql("fair", "SELECT count(*) FROM quadrille.calls WHERE status = 3 AND aggregate = '" + id + "'");
+    return sql("fair", "SELECT count(*) FROM quadrille.calls WHERE stage = 2 AND aggregate = '" + id + "'");
   };
   EXPECT_EQ(listed("busy"), 1);
   EXPECT_EQ(listed("changed"), 1);

@@ -161,6 +161,25 @@ TEST(HttpServer, EndsSlowRequestsAndServesOthersMeanwhile) {
   EXPECT_EQ(silent.hear(), "") << "who has asked for nothing gets no answer";
 }
 
+TEST(HttpServer, ServesOtherRoutesWhileAllWorkersOfAPostWait) {
+  std::atomic<int> waiting = 0;
+  std::promise<void> release;
+  HttpServer server({}, {.workers = 2, .most_streams = 0});
+  server.post("/echo", [&, released = release.get_future().share()](const Request&) {
+    ++waiting;
+    released.wait();
+    return Response{200};
+  });
+  server.post("/quick", [](const Request&) { return Response{200}; });
+  const int port = server.start("127.0.0.1:0", "http");
+  std::vector<RawClient> slow;
+  while (slow.size() < 5) EXPECT_TRUE(slow.emplace_back(port).say(post_head(1) + "a"));
+  EXPECT_TRUE(embedded::await([&] { return waiting == 2; }, std::chrono::seconds(20)));
+  EXPECT_TRUE(httplib::Client("127.0.0.1", port).Post("/quick", "a", "text/plain"));
+  EXPECT_EQ(waiting, 2);
+  release.set_value();
+}
+
 TEST(HttpServer, LetsThoseGoThatItWaitsForLongestWhereOthersNeedTheirPlace) {
   Limits limits;
   limits.most_connections = 10;

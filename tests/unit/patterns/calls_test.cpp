@@ -147,7 +147,7 @@ TEST_F(OutsideCalls, ACallThatTheRetryLeavesOutWaitsForAnOperator) {
   order();
   world_.advance(1min);
   EXPECT_EQ(count("Paid"), 0U);
-  EXPECT_THAT(stuck().reason, HasSubstr("no longer makes its call"));
+  EXPECT_THAT(stuck().reason, HasSubstr("no longer makes it"));
   EXPECT_TRUE(settle(keys_["once of a"].at(0), std::nullopt));
   EXPECT_EQ(count("Paid"), 1U);
 }
@@ -161,6 +161,70 @@ TEST_F(OutsideCalls, ACaughtUnknownStaysListedUntilItIsCompensated) {
   EXPECT_EQ(count("Refunded"), 1U);
   EXPECT_EQ(provider_.balance(), 0);
   EXPECT_THAT(unknown(), IsEmpty());
+}
+
+TEST_F(OutsideCalls, ARequestThatIsRepeatedAfterALostAnswerKeepsItsKey) {
+  unanswered_ = "ticket";
+  service_.instead_of_pay = [&](Step& step) {
+    EXPECT_THROW(service_.ask(step, "charge", "ticket", 5), Unknown);
+    unanswered_.clear();
+    service_.ask(step, "charge", "ticket", 5);
+  };
+  order();
+  EXPECT_EQ(provider_.balance(), 5);
+}
+
+TEST_F(OutsideCalls, APollIsAskedAgainAtAnyAgeUnlikeTheChargeBeforeIt) {
+  bool is_captured = false;
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "ticket", 5);
+    if (!step.outside("status", [&](const std::string&) { return is_captured; })) throw NotYet("pending");
+  };
+  order();
+  world_.advance(72h);
+  keys_.clear();
+  is_captured = true;
+  ASSERT_TRUE(acts().retry(stuck().message_id));
+  world_.settle();
+  EXPECT_EQ(count("Paid"), 1U);
+  EXPECT_FALSE(keys_.contains("ticket of a"));
+}
+
+TEST(KeyOfCall, StopsACompensationThatMayHaveDerivedSeveralKeysFromIt) {
+  struct InParts : fair::Fair {
+    fair::Refunded refund(const fair::Released&, const fair::Visit&, Step& step) override {
+      const auto charge = key_of_call(step, "Pay");
+      for (const std::string part : {"/fee", "/deposit"})
+        step.outside("cancel " + part, [&](const auto& key) { provider("reverse", key, charge + part, 0); });
+      return {};
+    }
+  };
+  FakeProvider provider;
+  Choreography system;
+  visit_fair<InParts>(system, provider);
+  EXPECT_THAT(system.stuck("fair"), ::testing::ElementsAre(HasSubstr(":Pay:do:k")));
+  EXPECT_EQ(system.count<fair::Refunded>(), 0);
+}
+
+TEST(RestartOutsideABatch, PassesTheHandlersOfItsStep) {
+  struct Service : fair::Fair {
+    int caught = 0;
+    int calls = 0;
+    fair::NoOutcome give(const fair::Donate&, const fair::Visit&, Step& step) override {
+      try {
+        step.call("thanks", [&](const std::string&) { ++calls; });
+      } catch (const std::exception&) {
+        ++caught;
+      }
+      return nothing();
+    }
+  } service;
+  quadrille::testing::Role role(service);
+  quadrille::testing::World world(quadrille::testing::World::Settings{.trial_runs = 0});
+  world.add(role);
+  world.command(make<fair::Donate>("id: 'a'"));
+  EXPECT_EQ(service.calls, 1);
+  EXPECT_EQ(service.caught, 0);
 }
 
 TEST_F(OutsideCalls, AResentCommandKeepsItsSagaAndItsGeneratedKey) {

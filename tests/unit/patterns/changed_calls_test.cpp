@@ -204,7 +204,7 @@ TEST_F(ReversedCharges, AreNotBookedByARetry) {
   is_ready_ = true;
   world_.advance(1min);
   ASSERT_EQ(count("Paid"), 0U) << "the balance is " << provider_.balance();
-  EXPECT_NE(stuck().reason.find("may have reversed"), std::string::npos) << stuck().reason;
+  EXPECT_NE(stuck().reason.find("has reversed it"), std::string::npos) << stuck().reason;
   EXPECT_TRUE(settle(charge_, "0"));
   EXPECT_EQ(stuck().reason, "declined");
 }

@@ -33,14 +33,13 @@ TEST_F(FailingCallers, TheChargeOfACommandThatGivesUpIsListedUntilItIsSentAgain)
   EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents);
 }
 
-TEST_F(FailingCallers, TheChargeOfACommandThatKeepsFailingOutlivesItsSaga) {
+TEST_F(FailingCallers, ATimerWaitsForAPivotThatKeepsFailingAfterItsCharge) {
   order();
   service_.after_confirm = [](Step&) { throw Error(Disposition::retry, "the cache is down"); };
   EXPECT_EQ(confirm(), 503);
   world_.advance(24h);
-  EXPECT_EQ(count("Refunded"), 1U);
-  ASSERT_THAT(unknown(), SizeIs(1));
-  EXPECT_EQ(unknown().at(0).request, "deposit of a");
+  EXPECT_EQ(count("Expired"), 0U);
+  EXPECT_EQ(count("StepStuck"), 1U);
 }
 
 TEST_F(FailingCallers, ATimerWaitsForAPivotWhoseChargeIsAnswered) {
@@ -109,7 +108,7 @@ TEST_F(FailingCallers, AnEditDoesNotPassOffAnOldChargeAsANewOne) {
     return make<fair::Ordered>("id: 'a' seats: 4").SerializeAsString();
   }));
   world_.advance(1min);
-  EXPECT_THAT(stuck().reason, HasSubstr("the edit changes the call " + saga_ + ":Pay:do"));
+  EXPECT_THAT(stuck().reason, HasSubstr(saga_ + ":Pay:do of step Pay may have been applied, but an edit"));
   provider_.reverse("by hand", saga_ + ":Pay:do");
   EXPECT_TRUE(settle(saga_ + ":Pay:do", std::nullopt));
   EXPECT_EQ(count("Paid"), 1U);
@@ -168,18 +167,17 @@ TEST_F(FailingCallers, ATimerWaitsForAPivotThatAnOperatorHasAnswered) {
   EXPECT_EQ(count("Confirmed"), 1U);
 }
 
-TEST_F(FailingCallers, ATimerWithAnOpenCallWaitsForThePivot) {
+TEST_F(FailingCallers, APivotWaitsForATimerWhoseCallIsUnknown) {
   order();
   unanswered_ = "reminder";
   world_.advance(901s);
-  provider_.inject([](const std::string&, const std::string& request) {
-    return request.starts_with("deposit") ? FakeProvider::Fault::lose_answer : FakeProvider::Fault::none;
-  });
   EXPECT_EQ(confirm(), 503);
   world_.advance(10min);
-  provider_.inject({});
-  world_.advance(24h);
-  EXPECT_EQ(count("Expired"), 0U);
+  EXPECT_EQ(confirm(), 503);
+  unanswered_.clear();
+  world_.advance(1h);
+  EXPECT_EQ(confirm(), 410);
+  EXPECT_EQ(provider_.balance(), 0);
 }
 
 TEST_F(FailingCallers, ADiscardAfterAnOperatorsAnswerLeavesTheChargeListed) {
@@ -207,11 +205,16 @@ TEST_F(FailingCallers, ACommandThatGaveUpKeepsItsChargeListedAfterAResendThatIsN
   EXPECT_THAT(unknown(), SizeIs(1));
 }
 
-TEST_F(FailingCallers, ACommandThatDeclinesWithAnErrorListsNothing) {
+TEST_F(FailingCallers, ARefusedCommandListsAChargeButNotADecline) {
   order();
-  service_.after_confirm = [](Step&) { throw Error(Disposition::park, "the card was declined"); };
+  service_.after_confirm = [](Step&) { throw Error(Disposition::park, "refused"); };
+  provider_.inject([](const std::string&, const std::string&) { return FakeProvider::Fault::decline; });
   EXPECT_EQ(confirm(), 422);
   EXPECT_THAT(unknown(), IsEmpty());
+  provider_.inject({});
+  for (int time = 0; time < 2; ++time) EXPECT_EQ(confirm(), 422);
+  EXPECT_THAT(unknown(), SizeIs(1));
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents);
 }
 
 TEST_F(FailingCallers, ADifferentRequestAfterADismissalGetsANewKey) {

@@ -61,6 +61,16 @@ TEST(Hints, NameTheMissingOptionOfAContinuingCommand) {
   EXPECT_THAT(report([](auto& step) { step.input_key = "reference"; }), HasSubstr("only if reference holds the id"));
 }
 
+TEST(CommandOutsideAllSagas, IsNotRunningForConform) {
+  const auto model = model_of("kiosk");
+  const checker::Graph graph(model);
+  const auto views = checker::sagas(graph);
+  conform::Conformance conformance(graph, views, {});
+  conformance.take({.id = "1", .type = "kiosk.Returned", .source = "kiosk", .saga_id = "outside"});
+  conformance.take({.id = "2", .type = "kiosk.Opened", .source = "kiosk", .saga_id = "sale"});
+  EXPECT_EQ(conformance.finish({}).running, 1U);
+}
+
 TEST(FanOut, ConformCountsTheCompensationsOfItems) {
   auto model = model_of("basket");
   model.participants.at(1).steps.at(3).triggers = {"basket.Reserved"};

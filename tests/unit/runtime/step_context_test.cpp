@@ -13,7 +13,7 @@ class Holding : public PaymentBench {
   std::optional<runtime::OpenTransaction> database_;
   const runtime::Cause cause_{"order-1", "saga-1"};
   runtime::CallJournal journal_;
-  std::optional<runtime::StepCalls> calls_;
+  std::optional<runtime::ReleasedCalls> calls_;
   runtime::SagaFacts facts_;
   std::optional<runtime::StepAdmission> admission_;
   /// What step the event starts, in a transaction of its own with 100 cents of ada's.

@@ -4,10 +4,11 @@
 
 namespace purchase {
 
-/// The provider's API. Both functions send the key as Idempotency-Key, and throw quadrille::Unknown without an answer.
+/// The provider's API. Both functions send the key as Idempotency-Key.
 struct Provider {
-  std::function<bool(const std::string& key, const std::string& request, std::uint32_t cents)> charge;
-  std::function<void(const std::string& key, const std::string& charge_key)> cancel;
+  /// Returns the id of the charge, or an empty text for a decline.
+  std::function<std::string(const std::string& key, const std::string& request, std::uint32_t cents)> charge;
+  std::function<void(const std::string& key, const std::string& charge_id)> refund;
 };
 
 struct CardPayment : PaymentSteps<>::WithRules {
@@ -15,15 +16,15 @@ struct CardPayment : PaymentSteps<>::WithRules {
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto request = "charge " + std::to_string(order.cents()) + " for order " + order.order_id();
-    const auto call = [&](const std::string& key) { return provider.charge(key, request, order.cents()); };
-    if (step.outside(request, call)) return quadrille::from<PaymentCharged>(order);
-    return step.refuse<PaymentDeclined>("card declined");
+    const auto id = step.call(request, [&](const auto& key) { return provider.charge(key, request, order.cents()); });
+    if (id.empty()) return step.refuse<PaymentDeclined>("card declined");
+    return quadrille::from<PaymentCharged>(order);
   }
 
   PaymentRefunded refund(const PaymentCharged& charged, Step& step, const ShipmentRefused& refused) override {
-    for (const auto& charge : step.calls("Charge")) {
-      if (charge.answer_as<bool>() == false) continue;  // declined, so there is nothing to cancel
-      step.outside("cancel " + charge.key, [&](const std::string& key) { provider.cancel(key, charge.key); });
+    for (const auto& charge : step.standing_calls("Charge")) {
+      if (charge.answer.empty()) continue;  // declined
+      step.call("refund " + charge.answer, [&](const auto& key) { provider.refund(key, charge.answer); });
     }
     return quadrille::from<PaymentRefunded>(charged, refused);
   }

@@ -90,8 +90,8 @@ Explored explore_card() {
   return explore_saga(
       [](Choreography& system, FakeProvider& fake) {
         auto payment = std::make_unique<Till>();
-        payment->provider = {std::bind_front(&FakeProvider::charge, &fake),
-                             std::bind_front(&FakeProvider::reverse, &fake)};
+        payment->provider = {std::bind_front(&FakeProvider::create_charge, &fake),
+                             std::bind_front(&FakeProvider::refund, &fake)};
         system.add<Order>().add(std::move(payment)).template add<Shipping>().resource("shipping", "stock/book", 1);
         system.when(message<PlaceOrder>("order_id: '1' item: 'book' cents: 300"));
       },

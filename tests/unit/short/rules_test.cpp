@@ -4,8 +4,10 @@
 #include "quadrille/testing/message.hpp"
 #include "rematch.quadrille.hpp"
 #include "runtime/calls/call_journal.hpp"
+#include "runtime/steps/unit_of_work.hpp"
 #include "steps.hpp"
 #include "testing/world.hpp"
+#include "voucher.quadrille.hpp"
 
 #include <gmock/gmock.h>
 
@@ -94,6 +96,47 @@ TEST(Rules, ACompensationFindsItsEventBehindASnapshot) {
   system.away("bank").back("bank").back("depot").advance(1min);
   EXPECT_EQ(system.count<Dropped>(), 110);
   EXPECT_EQ(system.free("bank", "ada"), 9000);
+}
+
+TEST(Rules, ACompensationOnAnotherAggregateWaitsForItsStep) {
+  struct Auditor : voucher::AuditorSteps<>::WithRules {
+    voucher::Vetoed veto(const voucher::Wanted&, Step&) override { return {}; }
+  };
+  struct Counter : voucher::CounterSteps<>::WithRules {
+    voucher::Wanted want(const voucher::WantVoucher& command, Step&) override { return from<voucher::Wanted>(command); }
+  };
+  struct Safe : voucher::SafeSteps<>::WithRules {
+    voucher::Drawn draw(const voucher::Wanted& wanted, Step& step) override {
+      EXPECT_TRUE(step.take(wanted.series(), 1));
+      return from<voucher::Drawn>(wanted);
+    }
+    voucher::Restored restore(const voucher::Drawn& drawn, Step& step) override {
+      step.give(drawn.series(), 1);
+      return {};
+    }
+  };
+  Choreography system;
+  system.add<Counter>().add<Auditor>().add<Safe>().resource("safe", "spring", 5).fail("safe", "Draw", 2);
+  const auto saga = system.when(message<voucher::WantVoucher>("id: '1' series: 'spring'"));
+  system.advance(1h).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(system.free("safe", "spring"), 5);
+}
+
+TEST(Rules, ARefusalThatKeepsWhatAddHasTakenWarnsOnce) {
+  struct Charging : DepotSteps<>::WithRules {
+    HandOverResult hand_over(const Debited&, Step& step) override {
+      EXPECT_TRUE(step.add("fees", -1));
+      return Refused{};
+    }
+  } service;
+  const Role role(service);
+  const VirtualClock clock;
+  quadrille::memory::MemoryStore store(clock);
+  const auto transaction = store.begin();
+  ASSERT_TRUE(transaction->quantities().add("fees", 5));
+  quadrille::runtime::UnitOfWork unit(role.part, *transaction, {}, clock.now());
+  for (const auto* key : {"1", "2"}) unit.run(role.part.step("HandOver"), Debited(), {.key = key});
+  EXPECT_EQ(unit.tally().warnings.size(), 1U);
 }
 
 TEST(ShortForm, CompletionKeepsOnlyTheWrittenJsonNames) {

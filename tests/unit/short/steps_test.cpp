@@ -50,14 +50,16 @@ TEST(ShortSteps, OnlyCommandsWithoutARouteGetTheDefaultOne) {
 }
 
 TEST(ShortSteps, CardIsChargedOnceAndRefundedUnderEveryFault) {
-  const auto found =
-      quadrille::testing::explore_calls([](Choreography& system, quadrille::testing::FakeProvider& fake) {
-        auto payment = std::make_unique<CardPayment>();
-        payment->provider = {std::bind_front(&quadrille::testing::FakeProvider::charge, &fake),
-                             std::bind_front(&quadrille::testing::FakeProvider::reverse, &fake)};
-        system.add<Order>().add(std::move(payment)).add<Shipping>();
-        system.when(message<PlaceOrder>("order_id: '1' item: 'lamp' cents: 300"));
-      });
+  using quadrille::testing::FakeProvider;
+  const auto story = [](Choreography& system, FakeProvider& fake) {
+    fake.limit(FakeProvider::strict());
+    auto payment = std::make_unique<CardPayment>();
+    payment->provider.charge = std::bind_front(&FakeProvider::create_charge, &fake);
+    payment->provider.refund = std::bind_front(&FakeProvider::refund, &fake);
+    system.add<Order>().add(std::move(payment)).add<Shipping>();
+    system.when(message<PlaceOrder>("order_id: '1' item: 'lamp' cents: 300"));
+  };
+  const auto found = quadrille::testing::explore_calls(story, 2);
   EXPECT_GT(found.runs, 5U);
   EXPECT_THAT(found.violations, ::testing::IsEmpty());
 }

@@ -76,7 +76,7 @@ void overtaking_compensation(const Context& context, const SagaFlow& saga, Graph
   if (!contract::have_same_key(graph.model(), graph.step(done), graph.step(undo)))
     context.add("QDR126", Severity::warning, {undo, done},
                 graph.label(undo) + " may run before " + graph.label(done) +
-                    " and names its aggregate by another field, so the two can miss each other",
+                    " and names its aggregate by another field, so it has to wait for that step",
                 "give both steps the same option `key`, and add that field to their triggers", {}, saga.saga().name);
 }
 

@@ -25,6 +25,8 @@ struct CallsOptions : ParticipantArguments {
   std::string key;
   std::optional<std::string> answer;
   std::string answer_file;
+  std::string step;
+  bool resend = false;
 };
 
 int list_calls(CallsOptions options) {
@@ -61,11 +63,28 @@ int list_calls(CallsOptions options) {
   return exit_code;
 }
 
+int resend_calls(const CallsOptions& options, control::v1::Ask act) {
+  auto& resend = *act.mutable_resend_calls();
+  options.step.empty() ? resend.set_key(options.key) : resend.set_step(options.step);
+  for (int count = 0;;) {
+    const auto answer = options.ask(act);
+    if (answer.has_failure()) return report_failure(answer, calls_listing);
+    for (const auto& key : answer.done().message_id())
+      std::cout << "to be resent: " << terminal::printable(key) << "\n";
+    count += answer.done().message_id_size();
+    *resend.mutable_sent_before() = answer.done().next().first_failed_at();
+    if (answer.done().more()) continue;
+    if (count == 0) std::cerr << "quadrille: no call of that step waits to be resent; " << calls_listing << "\n";
+    return count == 0 ? 1 : 0;
+  }
+}
+
 int settle_call(const CallsOptions& options) {
   options.person.check();
   control::v1::Ask act;
   act.set_who(options.person.name());
   act.set_why(options.person.why);
+  if (options.resend) return resend_calls(options, act);
   auto& settle = *act.mutable_settle_call();
   settle.set_key(options.key);
   if (options.answer) settle.set_answer(*options.answer);
@@ -87,13 +106,14 @@ void add_calls(CLI::App& app, int& exit_code) {
   auto* calls = app.add_subcommand(
       "calls",
       "List and settle outside calls whose result is unknown.\n\n"
-      "A participant repeats such a call under its idempotency key until it is answered. If that cannot\n"
-      "succeed, look the key up at the provider and settle the call. The action is written to the\n"
+      "A participant repeats such a call under its idempotency key until it is answered or its resend\n"
+      "window ends. Then look the key up at the provider and settle the call. The action is written to the\n"
       "participant's audit trail and recorded as ActTaken. A call whose step has given up stays listed\n"
       "with your answer until its command is sent again, a compensation gets it, or you dismiss it.\n\n"
       "  quadrille calls list\n"
-      "  quadrille calls settle --participant payment --key 019b...:Charge:do --answer 1 --why \"ticket 41\"\n"
-      "  quadrille calls settle --participant payment --key 019b...:Charge:do --dismiss --why \"never arrived\"");
+      "  quadrille calls settle --participant payment --key 7c1e... --answer ch_81 --why \"ticket 41\"\n"
+      "  quadrille calls settle --participant payment --key 7c1e... --dismiss --why \"never arrived\"\n"
+      "  quadrille calls settle --participant payment --step Charge --resend --why \"the provider was down\"");
   calls->require_subcommand(1);
   auto* list = calls->add_subcommand("list", "List the calls with an unknown result, oldest first");
   options->add_to(*list, true);
@@ -103,22 +123,32 @@ void add_calls(CLI::App& app, int& exit_code) {
 
   auto* settle = calls->add_subcommand("settle", "Record what became of a call, and retry its step now");
   options->add_to(*settle, false);
-  settle->add_option("--key", options->key, "The call's idempotency key")->required();
-  auto* answer = settle->add_option(
-      "--answer", options->answer,
-      "The step continues with this answer: a string, a number, or 1 or 0 for a bool, as its call returns it");
+  auto* key = settle->add_option("--key", options->key, "The call's idempotency key");
+  auto* answer = settle->add_option("--answer", options->answer,
+                                    "The step continues with this answer: a string, a number, true or false, as its "
+                                    "call returns it. Any text will do for a call that returns nothing");
   auto* file =
       settle->add_option("--answer-file", options->answer_file, "The same from a file, such as a serialized message")
           ->check(CLI::ExistingFile)
           ->excludes(answer);
   const std::string dismiss_help =
-      "Nothing remains of the call at the provider. A step that is still being tried makes it again under the same "
-      "key, so if you have reversed such a call, give the answer of a decline instead";
+      "Nothing remains of the call at the provider. A step that is still being tried makes it again. With "
+      "step.outside it keeps its key, so if you have reversed such a call, give the answer of a decline instead";
   auto* dismiss = settle->add_flag("--dismiss")->description(dismiss_help)->excludes(answer, file);
+  auto* resend = settle
+                     ->add_flag("--resend", options->resend,
+                                "Send the call again under its key. Use this only if the provider "
+                                "has not applied it, or still knows the key")
+                     ->excludes(answer, file, dismiss);
+  auto* step =
+      settle->add_option("--step", options->step, "In place of --key: all unknown calls that this step still tries")
+          ->needs(resend)
+          ->excludes(key);
   options->person.add_to(*settle);
   settle->callback([=, &exit_code] {
-    if (answer->count() + file->count() + dismiss->count() == 0)
-      throw CLI::RequiredError("--answer, --answer-file or --dismiss");
+    if (key->count() + step->count() == 0) throw CLI::RequiredError("--key");
+    if (answer->count() + file->count() + dismiss->count() == 0 && !options->resend)
+      throw CLI::RequiredError("--answer, --answer-file, --dismiss or --resend");
     exit_code = settle_call(*options);
   });
 }

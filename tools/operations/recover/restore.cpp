@@ -248,7 +248,8 @@ class Restoration {
       static_cast<void>(transaction_->inbox().claim(participant_.name, std::span(&key, 1)));
       transaction_->pending().remove_waiting(participant_.name, std::span(&id, 1));
       query(*transaction_,
-            "WITH ended AS (UPDATE quadrille.calls SET stage = 3, status = 2 WHERE stage = 1 AND job = $1) "
+            "WITH ended AS (UPDATE quadrille.calls SET stage = 3, status = 2, thrown = 0, "
+            "answer = CASE WHEN status IN (2, 6) THEN answer END WHERE stage = 1 AND job = $1) "
             "DELETE FROM quadrille.attempts WHERE job = $1",
             {id});
     }

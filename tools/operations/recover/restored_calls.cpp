@@ -17,7 +17,9 @@ void end_restored_calls(const contract::Step& step, const Event& event, Transact
   });
   IdempotencyKeys::Entries responses;
   for (auto& call : calls) {
-    call.status = CallRecord::Status::answered;
+    // The lost attempt may have asked again, so only an answer that the step had accepted still holds.
+    const bool holds = call.has_answer() && call.rejections == 0;
+    runtime::apply(call, runtime::CallEvent::answered, holds ? call.answer : std::nullopt);
     call.stage = CallRecord::Stage::concluded;
     control::v1::StoredCommand command;
     if (!command.ParseFromString(call.command) || command.key().empty()) continue;

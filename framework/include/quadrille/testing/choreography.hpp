@@ -106,6 +106,7 @@ class Choreography {
   /// From now on deliveries are doubled, or lost and repeated up to a minute later, as the seed has it.
   Choreography& disorder(std::uint64_t seed);
 
+  /// The key of a Step::call() stands for its saga.
   [[nodiscard]] SagaState state(const std::string& saga_id);
   void expect_state(const std::string& saga_id, SagaState expected);
   /// What was said in a saga, `payment.PaymentAuthorized`, each after its cause.
@@ -130,6 +131,7 @@ class Choreography {
   Choreography& delay_event(const std::string& type, std::chrono::milliseconds length);
   std::size_t count_events(const std::string& type);
 
+  friend class CallFaults;
   friend class ExploredRun;
   struct Impl;
   explicit Choreography(std::unique_ptr<Impl> impl);

@@ -2,10 +2,12 @@
 
 #include "quadrille/testing/choreography.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -30,6 +32,24 @@ class FakeProvider {
   using Faults = std::function<Fault(const std::string& key, const std::string& request)>;
   void inject(Faults faults);
 
+  /// How a real provider differs from an ideal one. It refuses a request with Error(park).
+  struct Limits {
+    std::optional<std::chrono::milliseconds> key_lifetime{};  ///< then it forgets the key; 0: it has no keys
+    std::size_t max_key_length = 0;                           ///< 0: any
+    bool repeats_errors = false;     ///< a key whose answer was lost gets none later either, as after a stored 500
+    bool compares_requests = false;  ///< it refuses another request under a known key
+    bool refunds_by_id = false;      ///< it refuses reverse()
+  };
+  /// The strictest of what payment providers document.
+  [[nodiscard]] static Limits strict() { return {std::chrono::hours(6), 38, true, true, true}; }
+  void limit(const Limits& limits);
+  /// Lets its keys grow older. In an explorer they also follow the story's time.
+  void advance(std::chrono::milliseconds length);
+
+  /// Like charge(), but returns the id of the charge, or an empty text if it is declined.
+  [[nodiscard]] std::string create_charge(const std::string& key, const std::string& request, std::int64_t amount = 0);
+  /// Reverses the charge with this id, and refuses any other.
+  void refund(const std::string& key, const std::string& charge_id);
   /// A call that a cancelled saga has to reverse. False if it is declined.
   [[nodiscard]] bool charge(const std::string& key, const std::string& request, std::int64_t amount = 0);
   /// A call that cannot be reversed, such as a mail.
@@ -44,6 +64,7 @@ class FakeProvider {
     std::int64_t amount = 0;
     bool is_charge = false;
     std::uint32_t reversals = 0;
+    std::string id{};
   };
   /// The applied charges and sends, oldest first.
   [[nodiscard]] std::vector<Entry> ledger() const;
@@ -53,7 +74,8 @@ class FakeProvider {
   [[nodiscard]] std::size_t requests() const;
 
   /// What breaks these rules: each intended call is applied once, a saga with a call has ended, a cancelled saga has no
-  /// charge left, and a completed one has none reversed.
+  /// charge left, and a completed one has none reversed. The key of a Step::call() does not name its saga, so
+  /// `state_of` gets that key, which Choreography::state() accepts.
   [[nodiscard]] std::vector<std::string> violations(
       const std::function<SagaState(const std::string& saga_id)>& state_of) const;
 
@@ -62,17 +84,28 @@ class FakeProvider {
     Entry entry;
     std::string reverses{};
   };
-  bool receive(const Request& request);
+  struct Key {
+    std::string request;
+    std::chrono::milliseconds since{};
+    std::optional<std::string> answer{};  ///< the id of what it has applied; empty for a decline
+    bool has_failed = false;
+    bool is_looked_up = false;  ///< by the explorer's operator, so no limit applies to it
+  };
+  friend class CallFaults;
+  std::string receive(const Request& request);
   void apply(const Request& request);
 
   mutable std::mutex mutex_;
   Faults faults_;
+  std::optional<Limits> limits_;
+  std::function<std::chrono::milliseconds()> clock_;
+  std::chrono::milliseconds age_{};
   std::size_t requests_ = 0;
-  std::map<std::string, std::string> request_by_key_;
-  std::map<std::string, bool> answers_;
+  std::map<std::string, Key> keys_;
   std::map<std::string, Request> late_;
   std::vector<Entry> ledger_;
   std::set<std::string> dropped_;
+  std::set<std::string> written_off_;  ///< keys that the explorer's operator has dealt with
 };
 
 /// What explore_calls() has found.
@@ -84,6 +117,9 @@ struct CallExploration {
 /// Runs `story` with every choice of up to `depth` faults at its outside calls: a decline, a lost request, a lost
 /// answer, a late call, an outage of about an hour, or a crash before the step commits. After each run a day passes,
 /// and the provider's ledger is compared with the sagas. The story adds the participants and sends the commands.
+///
+/// With Step::call() or FakeProvider::limit(), the step also fails after each call, in each way that a step can. Three
+/// days after a fault, an operator settles the listed calls truthfully and retries the parked messages.
 [[nodiscard]] CallExploration explore_calls(const std::function<void(Choreography&, FakeProvider&)>& story,
                                             std::size_t depth = 1);
 

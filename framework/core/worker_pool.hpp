@@ -7,11 +7,14 @@
 #include <mutex>
 #include <thread>
 
-namespace quadrille::runtime {
+namespace quadrille {
 
 /// Runs each task at once, on an idle thread or a new one. Threads end after some idle time. Thread-safe.
 class WorkerPool {
  public:
+  WorkerPool() = default;
+  /// Tasks beyond this many wait for their turn. One thread always remains, so post() does not throw.
+  explicit WorkerPool(std::size_t max_threads);
   /// Waits for all tasks.
   ~WorkerPool();
   /// If the system refuses another thread, the task waits for a free one.
@@ -22,6 +25,7 @@ class WorkerPool {
   void work(Threads::iterator self);
   void grow();
 
+  const std::size_t max_threads_ = 0;  ///< 0: no limit
   std::mutex mutex_;
   std::condition_variable posted_;
   std::condition_variable ended_;
@@ -32,4 +36,4 @@ class WorkerPool {
   Threads retired_;
 };
 
-}  // namespace quadrille::runtime
+}  // namespace quadrille

@@ -1,8 +1,13 @@
-#include "runtime/engine/worker_pool.hpp"
+#include "core/worker_pool.hpp"
 
 #include <system_error>
 
-namespace quadrille::runtime {
+namespace quadrille {
+
+WorkerPool::WorkerPool(std::size_t max_threads) : max_threads_(max_threads) {
+  const std::scoped_lock lock(mutex_);
+  grow();
+}
 
 WorkerPool::~WorkerPool() {
   std::unique_lock lock(mutex_);
@@ -21,6 +26,7 @@ void WorkerPool::post(std::function<void()> task) {
 }
 
 void WorkerPool::grow() {
+  if (max_threads_ > 0 && threads_.size() >= max_threads_) return;
   const auto place = threads_.emplace(threads_.end());
   try {
     *place = std::jthread([this, place] { work(place); });
@@ -34,7 +40,10 @@ void WorkerPool::grow() {
 void WorkerPool::work(Threads::iterator self) {
   constexpr std::chrono::seconds max_idle{10};
   std::unique_lock lock(mutex_);
-  while (posted_.wait_for(lock, max_idle, [this] { return closing_ || !tasks_.empty(); }) && !tasks_.empty()) {
+  for (;;) {
+    posted_.wait_for(lock, max_idle, [this] { return closing_ || !tasks_.empty(); });
+    if (tasks_.empty() && (closing_ || max_threads_ == 0 || threads_.size() > 1)) break;
+    if (tasks_.empty()) continue;
     auto task = std::move(tasks_.front());
     tasks_.pop_front();
     // Growing by one at a time lets a few threads finish many short tasks.
@@ -51,4 +60,4 @@ void WorkerPool::work(Threads::iterator self) {
   ended_.notify_all();
 }
 
-}  // namespace quadrille::runtime
+}  // namespace quadrille

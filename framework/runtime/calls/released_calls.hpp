@@ -1,0 +1,47 @@
+#pragma once
+
+#include "runtime/calls/step_calls.hpp"
+
+namespace quadrille::runtime {
+
+/// Adds Step::outside(), idempotency_key() and key_of_call(): framework/docs/reference/calls.md. They keep their key
+/// names, find a changed request by its position, and ask the provider again if the step throws after an answer.
+class ReleasedCalls final : public StepCalls {
+ public:
+  using StepCalls::StepCalls;
+
+  /// The key of the call in progress, or else of the step's first call, which begins now if it has not yet.
+  [[nodiscard]] std::string key();
+  std::optional<std::string> outside(std::string_view request, const Function& function, bool replayable);
+  [[nodiscard]] std::string key_of(std::string_view step);
+
+  void begin_part(std::function<bool(const CallRecord&)> wanted) override;
+  void step_returned() override;
+  void step_threw(bool by_effect) override;
+
+ private:
+  using Request = std::optional<std::string>;
+  /// Among the records that this run has not reached: one with the same request, one with the same basis, or the first.
+  [[nodiscard]] Index closest_record(const Request& request) const;
+  /// The record of an earlier attempt for the step's next call.
+  [[nodiscard]] Index match(const Request& request);
+  [[nodiscard]] std::size_t next_call(const Request& request);
+  [[nodiscard]] std::size_t begin_new(const std::string& request);
+  [[nodiscard]] std::uint32_t shared_positions();
+  [[nodiscard]] bool may_ask_again(const CallRecord& call) const;
+  /// The step gets this answer, so its later calls may depend on it.
+  std::optional<std::string> learn(std::optional<std::string> answer);
+  void end_bare_call(CallEvent event);
+  [[nodiscard]] std::vector<CallRecord> past_calls_of(const contract::Step& step);
+
+  std::uint64_t basis_ = run_.version;  ///< of the next call
+  std::vector<std::size_t> made_;
+  std::set<std::string> replaced_;   ///< names of records in whose position a new call was made
+  std::set<std::string> displaced_;  ///< requests whose record another request has taken
+  std::vector<CallRecord> unnamed_;  ///< further calls, whose keys key_of() could not return
+  Index first_;
+  Index bare_;  ///< begun by key(); the step may make the call itself
+  Status before_bare_ = Status::failed;
+};
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,60 @@
+#pragma once
+
+#include "kiosk/kiosk.quadrille.hpp"
+
+#include <functional>
+
+namespace kiosk {
+
+/// Takes "charge", "parcel", "mail" or "refund", the key, and the sale or the id of a charge.
+using Provider = std::function<std::string(const std::string&, const std::string&, const std::string&)>;
+constexpr std::int64_t price = 1000;
+
+struct Kiosk : KioskSteps<>::WithRules {
+  Provider provider;
+  bool is_released = false;  ///< uses Step::outside()
+
+  std::string ask(Step& step, const std::string& action, const std::string& subject) const {
+    const auto call = [&](const std::string& key) { return provider(action, key, subject); };
+    return is_released ? step.outside(action + " " + subject, call) : step.call(action + " " + subject, call);
+  }
+  void refund_all(Step& step) const {
+    for (const auto& charge : step.standing_calls("Charge"))
+      if (!charge.answer.empty()) ask(step, "refund", charge.answer);
+  }
+
+  Opened open(const OpenSale& sale, Step&) override { return quadrille::from<Opened>(sale); }
+  ChargeResult charge(const Opened& sale, Step& step) override {
+    if (ask(step, "charge", sale.id()).empty()) return Declined{};
+    return quadrille::from<Charged>(sale);
+  }
+  ShipResult ship(const Charged& sale, Step& step) override {
+    if (sale.item() == "lamp") return SoldOut{};
+    ask(step, "parcel", sale.id());
+    return Shipped{};
+  }
+  Refunded refund(const Charged&, Step& step) override {
+    refund_all(step);
+    return {};
+  }
+  Mailed mail(const Shipped& sale, Step& step) override {
+    ask(step, "mail", sale.id());
+    return {};
+  }
+  Returned take_back(const ReturnItem&, Step& step) override {
+    refund_all(step);
+    return {};
+  }
+};
+
+/// A parcel counts as a charge, because a cancelled saga must not have one.
+Provider provider_of(auto& cards, auto& mails) {
+  return [&](const std::string& action, const std::string& key, const std::string& subject) {
+    if (action == "charge" || action == "parcel")
+      return cards.create_charge(key, action + " " + subject, action == "charge" ? price : 0);
+    action == "mail" ? mails.send(key, "mail " + subject) : cards.refund(key, subject);
+    return std::string();
+  };
+}
+
+}  // namespace kiosk

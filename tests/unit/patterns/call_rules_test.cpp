@@ -1,0 +1,322 @@
+// The six rules of outside calls, against a provider with the limits of real ones.
+#include "support/patterns/kiosk/steps.hpp"
+#include "support/patterns/outside_calls.hpp"
+
+#include <gmock/gmock.h>
+
+#include <random>
+
+namespace patterns::six_rules {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
+using ::testing::ThrowsMessage;
+using Fault = FakeProvider::Fault;
+
+TEST(CallStatus, ChangesByThisTable) {
+  using enum CallRecord::Status;
+  using runtime::CallEvent;
+  constexpr std::array before{started, answered, unknown, failed, dismissed, confirmed};
+  const std::map<CallEvent, std::array<CallRecord::Status, 6>> table{
+      {CallEvent::sent, {started, started, started, started, started, started}},
+      {CallEvent::answered, {answered, answered, answered, answered, answered, answered}},
+      {CallEvent::not_answered, {unknown, unknown, unknown, unknown, unknown, unknown}},
+      {CallEvent::not_applied, {unknown, answered, unknown, failed, dismissed, confirmed}},
+      {CallEvent::only_read, {failed, failed, failed, failed, failed, failed}},
+      {CallEvent::confirmed, {confirmed, confirmed, confirmed, confirmed, confirmed, confirmed}},
+      {CallEvent::dismissed, {dismissed, dismissed, dismissed, dismissed, dismissed, dismissed}}};
+  for (const auto& [event, after] : table)
+    for (std::size_t i = 0; i < before.size(); ++i)
+      EXPECT_EQ(runtime::status_after(before.at(i), event), after.at(i)) << static_cast<int>(event) << ", " << i;
+}
+
+std::vector<std::string> explore_kiosk(bool is_released, FakeProvider::Limits limits, std::size_t depth = 1) {
+  const auto story = [&](quadrille::testing::Choreography& system, FakeProvider& fake) {
+    fake.limit(limits);
+    auto service = std::make_unique<kiosk::Kiosk>();
+    service->provider = kiosk::provider_of(fake, fake);
+    service->is_released = is_released;
+    system.add(std::move(service));
+    for (const auto* sale : {"id: 'a' item: 'book'", "id: 'b' item: 'lamp'"}) system.when(make<kiosk::OpenSale>(sale));
+  };
+  return quadrille::testing::explore_calls(story, depth).violations;
+}
+
+TEST(CallExplorer, FindsNoFaultAgainstAStrictProvider) {
+  EXPECT_THAT(explore_kiosk(false, FakeProvider::strict()), IsEmpty());
+  EXPECT_THAT(explore_kiosk(true, {24h, 255, true, true, true}), IsEmpty());
+}
+
+TEST(CallExplorer, FindsKeysThatAreTooLongAndWindowsThatAreTooWide) {
+  EXPECT_THAT(explore_kiosk(true, {.max_key_length = 45}), ::testing::Not(IsEmpty()));
+  for (const auto lifetime : {0h, 1h})
+    EXPECT_THAT(explore_kiosk(false, {.key_lifetime = lifetime, .repeats_errors = true}),
+                ::testing::Contains(HasSubstr("applied twice")));
+}
+
+/// The kiosk, with a Charge and a TakeBack that each test can replace.
+class CallRules : public ::testing::Test {
+ public:
+  struct Service : kiosk::Kiosk {
+    std::function<void(Step&)> on_charge;
+    std::function<void(Step&)> on_return;
+    ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
+      if (!on_charge) return Kiosk::charge(sale, step);
+      on_charge(step);
+      return from<kiosk::Charged>(sale);
+    }
+    kiosk::Returned take_back(const kiosk::ReturnItem& command, Step& step) override {
+      if (!on_return) return Kiosk::take_back(command, step);
+      on_return(step);
+      return {};
+    }
+  };
+  CallRules() {
+    cards.limit({.key_lifetime = 6h, .max_key_length = 36, .compares_requests = true});
+    service.provider = kiosk::provider_of(cards, cards);
+    cards.inject([this](const std::string& key, const std::string& request) {
+      keys[request].push_back(key);
+      if (refused.contains(request)) throw Error(Disposition::retry, "429");
+      return faults[request];
+    });
+    world.add(role);
+  }
+  void TestBody() override {}
+  void pass(std::chrono::seconds time) {
+    world.advance(time);
+    cards.advance(time);
+  }
+  void sell(const std::string& item = "book") {
+    world.command(make<kiosk::OpenSale>("id: 'a' item: '" + item + "'"));
+    pass(1min);
+  }
+  int take_back() {
+    const auto command = make<kiosk::ReturnItem>("id: 'a'");
+    response = world.instances()[0]->loops->commands().run(role.part.step("TakeBack"), command,
+                                                           runtime::library_request(command, "k"));
+    return response.status;
+  }
+  std::string charge(Step& step, const std::string& card) const { return service.ask(step, "charge", card); }
+  bool has(const std::string& event) {
+    return std::ranges::count(world.recorded(), "kiosk." + event, &Event::type) == 1;
+  }
+  Store& store() { return world.actor("kiosk").store; }
+  runtime::Acts acts() { return {store(), world.clock(), {"kiosk", ""}, {"ada", "asked the provider"}}; }
+  std::vector<CallRecord> listed() { return runtime::unknown_calls(*store().begin(), world.clock().now(), 10); }
+  std::vector<WaitingMessage> stuck() { return store().begin()->pending().look("kiosk", {.stuck = true}, 9); }
+  void retry() {
+    for (const auto& message : stuck()) EXPECT_TRUE(acts().retry(message.message_id));
+    pass(1min);
+  }
+  void settle(const std::string& request, const std::optional<std::string>& answer) {
+    EXPECT_TRUE(acts().settle_call(keys.at(request).back(), answer));
+    pass(1min);
+  }
+
+  FakeProvider cards;
+  std::map<std::string, std::vector<std::string>> keys;
+  std::map<std::string, Fault> faults;
+  std::set<std::string> refused;
+  int runs = 0;
+  http::Response response;
+  Service service;
+  quadrille::testing::Role role{service};
+  quadrille::testing::World world;
+};
+
+TEST_F(CallRules, RepeatingAnUnknownRequestIsTheSameCallAndAnAnsweredOneTheNext) {
+  faults["charge x"] = Fault::lose_answer;
+  service.on_charge = [&](Step& step) {
+    EXPECT_THROW(charge(step, "x"), Unknown);
+    faults.clear();
+    EXPECT_EQ(charge(step, "x"), "ch_1");
+    EXPECT_EQ(charge(step, "x"), "ch_2");
+  };
+  sell();
+  EXPECT_EQ(cards.balance(), 2 * kiosk::price);
+}
+
+TEST_F(CallRules, AnAnswerAndTheStepsTimeOutliveTheKeyButAReadDoesNot) {
+  service.on_charge = [&](Step& step) {
+    charge(step, std::to_string(step.now().time_since_epoch().count()));
+    if (step.read("status", [&] { return ++runs; }) == 1) throw Error(Disposition::park, "no tax rate");
+  };
+  sell();
+  pass(72h);
+  retry();
+  EXPECT_TRUE(has("Shipped"));
+  EXPECT_EQ(cards.balance(), kiosk::price);
+}
+
+TEST_F(CallRules, ACaughtErrorThatLedToAnotherCallIsReplayed) {
+  refused = {"charge first"};
+  service.on_charge = [&](Step& step) {
+    EXPECT_THAT([&] { charge(step, "first"); }, ThrowsMessage<Error>("429"));
+    refused.clear();
+    charge(step, "second");
+    if (++runs < 3) throw std::runtime_error("a bug");
+  };
+  sell("lamp");
+  EXPECT_THAT(keys["charge first"], SizeIs(1));
+  EXPECT_TRUE(has("Refunded"));
+  EXPECT_EQ(cards.balance(), 0);
+}
+
+TEST_F(CallRules, AChangedRequestIsParkedUnsentEvenIfTheStepCatchesThat) {
+  service.on_charge = [&](Step& step) {
+    try {
+      charge(step, ++runs == 1 ? "old" : "new");
+    } catch (const std::exception&) {
+      return;
+    }
+    if (runs == 1) throw NotYet("later");
+  };
+  sell();
+  EXPECT_THAT(stuck().at(0).reason, HasSubstr(keys["charge old"].at(0)));
+  EXPECT_FALSE(keys.contains("charge new"));
+  settle("charge old", std::nullopt);
+  EXPECT_NE(keys["charge new"].at(0), keys["charge old"].at(0));
+  EXPECT_TRUE(has("Shipped"));
+}
+
+TEST_F(CallRules, AnUnknownCallWaitsForAnOperatorAfterItsWindow) {
+  faults["charge a"] = Fault::lose_request;
+  sell();
+  pass(5h);
+  faults.clear();
+  pass(48h);
+  retry();
+  EXPECT_EQ(cards.balance(), 0);
+  EXPECT_THAT(stuck().at(0).reason, HasSubstr("resend window"));
+  EXPECT_THAT(acts().resend_calls("Ship", world.clock().now()), IsEmpty());
+  EXPECT_THAT(acts().resend_calls("Charge", world.clock().now()), ElementsAre(keys["charge a"].at(0)));
+  pass(1min);
+  EXPECT_TRUE(has("Shipped"));
+}
+
+TEST_F(CallRules, AWindowOfZeroSendsOnceForEachPermission) {
+  faults["mail a"] = Fault::lose_request;
+  sell();
+  EXPECT_TRUE(acts().resend_call(listed().at(0).key()));
+  pass(1h);
+  EXPECT_THAT(keys["mail a"], SizeIs(2));
+  faults.clear();
+  settle("mail a", std::nullopt);
+  EXPECT_NE(keys["mail a"].at(2), keys["mail a"].at(0)) << "the provider may have stored an error";
+  EXPECT_TRUE(has("Mailed"));
+}
+
+TEST_F(CallRules, ANegativeWindowNeverEnds) {
+  service.on_return = [&](Step& step) { charge(step, "fee"); };
+  faults["charge fee"] = Fault::lose_request;
+  EXPECT_EQ(take_back(), 503);
+  pass(48h);
+  faults.clear();
+  EXPECT_EQ(take_back(), 201);
+}
+
+TEST_F(CallRules, ACompensationStopsForACallWithoutAnAnswer) {
+  faults["charge a"] = Fault::lose_answer;
+  service.on_charge = [&](Step& step) { EXPECT_THROW(charge(step, "a"), Unknown); };
+  sell("lamp");
+  pass(24h);
+  EXPECT_THAT(stuck().at(0).reason, HasSubstr("has no answer, which step Refund needs"));
+  settle("charge a", "ch_1");
+  EXPECT_TRUE(has("Refunded"));
+  EXPECT_EQ(cards.balance(), 0);
+}
+
+TEST_F(CallRules, ARefusedCommandListsItsChargeAndAResendFindsIt) {
+  service.on_return = [&](Step& step) {
+    charge(step, "fee");
+    if (++runs < 3) throw Error(Disposition::park, "sold out");
+  };
+  for (const int status : {422, 422, 201}) {
+    EXPECT_EQ(take_back(), status);
+    EXPECT_THAT(listed(), SizeIs(status == 422 ? 1 : 0));
+    pass(72h);
+  }
+  EXPECT_THAT(keys["charge fee"], SizeIs(1));
+}
+
+TEST_F(CallRules, ALaterSagaIsNotToldThatThereWasNoCharge) {
+  sell();
+  EXPECT_GE(take_back(), 400);
+  EXPECT_FALSE(has("Returned"));
+}
+
+TEST_F(CallRules, AnOperatorsAnswerIsCheckedAtOnce) {
+  const auto lost = []<class Answer>(Answer) { return [](const std::string&) -> Answer { throw Unknown("call"); }; };
+  service.on_charge = [&](Step& step) {
+    EXPECT_FALSE(step.call("bool", lost(true)));
+    EXPECT_EQ(step.call("byte", lost(std::uint8_t())), 255);
+    EXPECT_EQ(step.call("message", lost(kiosk::Opened())).id(), "x");
+  };
+  sell();
+  for (const auto& answers : {std::pair{"no", "false"}, {"256", "255"}, {"{}", "\n\1x"}}) {
+    EXPECT_THAT([&] { return acts().settle_call(listed().at(0).key(), answers.first); },
+                ThrowsMessage<Error>(HasSubstr("this call returns")));
+    EXPECT_TRUE(acts().settle_call(listed().at(0).key(), answers.second));
+    pass(1min);
+  }
+  EXPECT_TRUE(has("Charged"));
+}
+
+/// Each attempt wants other charges, and fails at random. The oracle is the provider's ledger.
+void charge_at_random(std::uint32_t seed) {
+  std::mt19937 random(seed);
+  CallRules test;
+  std::vector<std::string> wanted;
+  std::set<std::string> booked;
+  bool is_calm = false;
+  test.service.on_charge = [&](Step& step) {
+    booked.clear();
+    for (const auto& card : wanted) {
+      booked.insert(test.charge(step, card));
+      if (!is_calm && random() % 2 == 0) throw Error(Disposition::park, "a bug");
+    }
+  };
+  const auto operate = [&] {
+    for (const auto& message : test.stuck()) {
+      if (!message.reason.starts_with("the call ")) continue;
+      const auto key = message.reason.substr(9, 36);
+      test.cards.reverse(std::to_string(random()), key);
+      EXPECT_TRUE(test.acts().settle_call(key, std::nullopt));
+    }
+    test.retry();
+  };
+  for (int round = 0; round < 16 && !test.has("Charged"); ++round) {
+    is_calm = round > 4;
+    test.faults.clear();
+    test.refused.clear();
+    if (!is_calm) {
+      wanted.resize(1 + random() % 3);
+      for (auto& card : wanted) card = std::to_string(random() % 3);
+      test.faults["charge " + std::to_string(random() % 4)] =
+          random() % 2 == 0 ? Fault::lose_answer : Fault::lose_request;
+      test.refused.insert("charge " + std::to_string(random() % 6));
+    }
+    round == 0 ? test.sell() : operate();
+    test.pass(8h);
+  }
+  ASSERT_TRUE(test.has("Charged"));
+  std::set<std::string> kept;
+  for (const auto& entry : test.cards.ledger())
+    if (entry.amount > 0 && entry.reversals == 0) kept.insert(entry.id);
+  EXPECT_EQ(kept, booked);
+  EXPECT_EQ(kept.size(), wanted.size());
+}
+
+TEST(RandomCalls, TheProviderKeepsExactlyWhatTheStepHasBooked) {
+  for (std::uint32_t seed = 1; seed <= 60; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    charge_at_random(seed);
+  }
+}
+
+}  // namespace
+}  // namespace patterns::six_rules
