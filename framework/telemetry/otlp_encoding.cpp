@@ -22,6 +22,7 @@ constexpr int scope_name = 1;
 constexpr int spans = 2;
 constexpr int trace_id = 1;
 constexpr int span_id = 2;
+constexpr int trace_state = 3;
 constexpr int parent_span_id = 4;
 constexpr int name = 5;
 constexpr int kind = 6;
@@ -82,6 +83,7 @@ void encode_span(const Span& span, const SpanLimits& limits, WireMessage& messag
   };
   add_hex_id(message, otlp::trace_id, span.trace_id);
   add_hex_id(message, otlp::span_id, span.span_id);
+  if (!span.trace_state.empty()) message.AddLengthDelimited(otlp::trace_state, to_text(span.trace_state));
   add_hex_id(message, otlp::parent_span_id, span.parent_id);
   message.AddLengthDelimited(otlp::name, to_text(span.name));
   message.AddVarint(otlp::kind, static_cast<std::uint64_t>(span.kind));

@@ -30,6 +30,7 @@ struct Span {
   std::chrono::system_clock::time_point ended;
   Attributes attributes;
   std::string error;
+  std::string trace_state{};
 };
 
 struct SpanLimits {

@@ -1,5 +1,6 @@
 #include "runtime/steps/step_spans.hpp"
 
+#include "core/scope.hpp"
 #include "core/trace_context.hpp"
 #include "runtime/steps/step_recorder.hpp"
 #include "telemetry/sampler.hpp"
@@ -32,6 +33,11 @@ void describe_destination(Span& span, const std::string& operation, const std::s
   span.attributes.emplace_back("messaging.destination.template", pattern);
 }
 
+/// The request's entries, without those in which the runtime counts rounds and decisions.
+std::string trace_state_in(const std::string& trace_context) {
+  return std::string(split_trace_context(Scope().into(trace_context)).tracestate);
+}
+
 Span span_of_step(const RecordedRun& run, const std::string& traceparent) {
   const auto& record = run.record;
   Span span{.trace_id = trace_id(traceparent),
@@ -41,7 +47,8 @@ Span span_of_step(const RecordedRun& run, const std::string& traceparent) {
             .began = run.began,
             .ended = run.ended,
             .attributes = {{"quadrille.saga.id", record.saga_id()}, {"quadrille.step", record.step()}},
-            .error = run.public_error};
+            .error = run.public_error,
+            .trace_state = trace_state_in(run.cause.traceparent)};
   if (!run.error_class.empty()) span.attributes.emplace_back("error.type", run.error_class);
   if (run.step != nullptr && run.step->start == contract::Start::command) {
     span.kind = Span::Kind::server;
@@ -61,7 +68,8 @@ Span span_of_output(const RecordedRun& run, const RecordedRun::Output& output, c
             .span_id = span_id_in(output.traceparent),
             .name = "schedule " + output.name,
             .began = run.ended,
-            .ended = run.ended};
+            .ended = run.ended,
+            .trace_state = trace_state_in(output.traceparent)};
   // After a trigger without a trace context, each output starts its own trace.
   if (span.trace_id == parent.trace_id) span.parent_id = parent.span_id;
   if (output.event_id.empty()) return span;

@@ -35,7 +35,7 @@ TEST_F(Tracing, ExportsOneConnectedTraceThatTheOpenTelemetryDecoderReads) {
   const std::string trace(32, 'a');
   const std::string caller(16, 'b');
   order("unsampled", 1900, 1, {{"traceparent", "00-" + std::string(32, 'c') + "-" + caller + "-00"}});
-  const httplib::Headers sampled{{"traceparent", "00-" + trace + "-" + caller + "-01"}};
+  const httplib::Headers sampled{{"traceparent", "00-" + trace + "-" + caller + "-01"}, {"tracestate", "ot=th:8,a=1"}};
   order("good", 1900, 1, sampled);
   order("bad", overflowing_amount, 1, sampled);
   await_finished(2);
@@ -50,6 +50,7 @@ TEST_F(Tracing, ExportsOneConnectedTraceThatTheOpenTelemetryDecoderReads) {
     ++kinds[span.at("kind")];
     EXPECT_EQ(span.at("request"), "/v1/traces application/x-protobuf secret");
     EXPECT_EQ(span.at("trace"), trace);
+    EXPECT_EQ(span.at("state"), "ot=th:8,a=1");
     EXPECT_GT(std::min(span.at("start"), span.at("end")), 1.7e18);
     EXPECT_TRUE(span.at("kind") == 2 ? span.at("parent") == caller : spans.contains(span.at("parent")));
     if (span.at("status") == 2) failures.push_back(span.value("service.name", "") + ": " + span.value("name", ""));

@@ -19,6 +19,7 @@ https.createServer({cert: fs.readFileSync(certificate), key: fs.readFileSync(key
       console.log(JSON.stringify({
         request: [request.url, request.headers['content-type'], request.headers['x-api-key']].join(' '),
         name: span.name, kind: span.kind, trace: hex(span.traceId), id: hex(span.spanId), parent: hex(span.parentSpanId),
+        state: span.traceState,
         link: hex(span.links[0]?.spanId), start: Number(span.startTimeUnixNano), end: Number(span.endTimeUnixNano),
         status: span.status?.code ?? 0, ...attributes(resource.attributes), ...attributes(span.attributes),
       }));
