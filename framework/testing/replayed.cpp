@@ -3,6 +3,9 @@
 #include "core/sql_statement.hpp"
 #include "runtime/steps/effect_step.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace quadrille::testing {
 
 namespace {
@@ -47,6 +50,12 @@ class StepAnswers::AnsweredStep final : public runtime::EffectStep {
     return call ? runtime::to_recorded_calls(call->rows) : EffectStep::find_calls(step);
   }
 
+  [[nodiscard]] std::string find_call_key(std::string_view step) const override {
+    auto key = EffectStep::find_call_key(step);
+    const auto& own = EffectStep::saga_id();
+    return key.starts_with(own) ? key.replace(0, own.size(), saga_id()) : key;
+  }
+
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> /*parameters*/) override {
     if (const auto call = take(std::string(statement))) return call->rows;
     if (!asks_for_rows(statement)) return {};
@@ -68,6 +77,58 @@ class StepAnswers::AnsweredStep final : public runtime::EffectStep {
 
   StepAnswers& answers_;
 };
+
+class StepAnswers::NotingStep final : public runtime::EffectStep {
+ public:
+  NotingStep(std::unique_ptr<Step> inner, StepAnswers& answers)
+      : EffectStep(*inner), answered_(std::move(inner)), answers_(answers) {}
+
+ private:
+  void perform(Effect& effect, const std::function<void()>& execute) const override {
+    answers_.note_effect(effect.function(), {effect.argument().begin(), effect.argument().end()});
+    execute();
+  }
+
+  std::unique_ptr<Step> answered_;
+  StepAnswers& answers_;
+};
+
+StepAnswers& StepAnswers::expects(std::string function, std::vector<std::optional<std::string>> arguments) {
+  expected_.emplace_back(std::move(function), std::move(arguments));
+  return *this;
+}
+
+StepAnswers& StepAnswers::expects_no_more() {
+  allows_more_ = false;
+  return *this;
+}
+
+void StepAnswers::note_effect(std::string function, std::vector<std::optional<std::string>> arguments) {
+  performed_.emplace_back(std::move(function), std::move(arguments));
+}
+
+void StepAnswers::compare_effects(const std::string& step) {
+  const auto expected = std::exchange(expected_, {});
+  auto performed = std::exchange(performed_, {});
+  if (std::exchange(allows_more_, true)) performed.resize(std::min(performed.size(), expected.size()));
+  const auto matches = [](const auto& wanted, const auto& actual) {
+    return wanted.first == actual.first &&
+           std::ranges::equal(wanted.second, actual.second,
+                              [](const auto& one, const auto& other) { return !one || one == other; });
+  };
+  if (std::ranges::equal(expected, performed, matches)) return;
+  const auto lines = [](const Effects& effects) {
+    std::string text = effects.empty() ? "\n  nothing" : "";
+    for (const auto& [function, arguments] : effects) {
+      text += "\n  " + function + "(";
+      for (const auto& argument : arguments)
+        text += (&argument == arguments.data() ? "" : ", ") + argument.value_or("*");
+      text += ")";
+    }
+    return text;
+  };
+  throw std::runtime_error("expected of " + step + ":" + lines(expected) + "\nbut it did:" + lines(performed));
+}
 
 StepAnswers& StepAnswers::in_saga(std::string saga_id, std::int64_t time_us) {
   saga_id_ = std::move(saga_id);
@@ -110,6 +171,9 @@ StepAnswers& StepAnswers::outcome(const google::protobuf::Message& recorded) {
   return *this;
 }
 
-std::unique_ptr<Step> StepAnswers::decorate(Step& inner) { return std::make_unique<AnsweredStep>(inner, *this); }
+std::unique_ptr<Step> StepAnswers::decorate(Step& inner) {
+  performed_.clear();
+  return std::make_unique<NotingStep>(std::make_unique<AnsweredStep>(inner, *this), *this);
+}
 
 }  // namespace quadrille::testing

@@ -5,6 +5,7 @@
 #include "memory/memory_store.hpp"
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/replayed.hpp"
+#include "runtime/steps/effect_step.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/unit_of_work.hpp"
 #include "runtime/steps/waits.hpp"
@@ -77,6 +78,13 @@ struct ScenarioBase::Impl {
     } catch (const NotYet& not_yet) {
       not_yet_said = not_yet.what();
       return;
+    }
+    if (replayed != nullptr) {
+      auto& answers = replayed->current_answers(step.declared->name);
+      if (std::ranges::any_of(unit.said(), [](const auto& stream) { return !stream.second.empty(); }))
+        for (const auto& timer : runtime::timer_effects(part, step))
+          answers.note_effect(timer.function(), {timer.argument().begin(), timer.argument().end()});
+      answers.compare_effects(step.declared->name);
     }
     unit.flush();
     transaction->commit();

@@ -1,8 +1,8 @@
 # The commands that tools/demo runs, and what all commands share.
 quadrille_library(cli
-  SOURCES called_environment.cpp command_line.cpp completion.cpp unknown_command.cpp commands/case_files.cpp commands/case_program.cpp
+  SOURCES called_environment.cpp command_line.cpp completion.cpp login_help.cpp unknown_command.cpp commands/case_files.cpp commands/case_program.cpp
           commands/check.cpp commands/contract_arguments.cpp commands/dev.cpp commands/graph.cpp commands/graph_views.cpp commands/nats_arguments.cpp
-          commands/replay.cpp commands/saga_reference.cpp commands/source_arguments.cpp commands/view_names.cpp
+          commands/project_defaults.cpp commands/replay.cpp commands/saga_reference.cpp commands/source_arguments.cpp commands/view_names.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::archive quadrille::asyncapi quadrille::checker quadrille::console quadrille::deploy quadrille::dev quadrille::evolution quadrille::graph
        quadrille::inspect quadrille::jetstream quadrille::lookup quadrille::replay quadrille::report quadrille::runtime
@@ -15,7 +15,7 @@ file(MAKE_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/demo)
 file(CREATE_LINK ../quadrille-demo ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/demo/quadrille SYMBOLIC)
 
 quadrille_program(quadrille
-  SOURCES main.cpp commands/archive.cpp commands/case.cpp commands/case_runs.cpp commands/conform.cpp
+  SOURCES main.cpp commands/archive.cpp commands/case.cpp commands/case_runs.cpp commands/case_to_test.cpp commands/conform.cpp
           commands/coverage.cpp commands/debug.cpp commands/deploy.cpp commands/diff.cpp commands/explain.cpp commands/export.cpp
           commands/expand.cpp commands/manual.cpp commands/migrate.cpp commands/new.cpp commands/new_tests.cpp commands/parked.cpp commands/person.cpp
           commands/read_model.cpp commands/rebuild.cpp commands/recover.cpp commands/republish.cpp commands/retire.cpp

@@ -11,7 +11,7 @@ int main(int argc, char** argv) {
       "  quadrille dev run                            run NATS, PostgreSQL and the shop locally\n"
       "  quadrille coverage contracts --record FILE   report the branches that tests cover\n"
       "  quadrille graph contracts/shop --view saga   draw a saga\n"
-      "  quadrille debug ORDER-ID --program PATH      find a saga's error and rerun it\n"
+      "  quadrille debug ORDER-ID                     find a saga's error and rerun it\n"
       "  quadrille replay --saga ID                   show a saga's history\n"
       "  quadrille where ID                           locate an event or a saga's pending work\n"
       "  quadrille case export --saga ID              save a saga for reruns and tests\n"

@@ -184,6 +184,7 @@ class AsRecorded {
     if (const auto& effects = did.watch.effects) {
       for (auto& text : effects->differences(!did.watch.unanswerable)) line.add_difference(std::move(text));
       for (const auto& text : effects->unchecked()) line.add_unchecked(text);
+      line.mutable_effect()->Assign(effects->calls().begin(), effects->calls().end());
     } else {
       line.add_unchecked("holds, timers, SQL and outside calls, because the recording has no step record");
     }

@@ -9,9 +9,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
+#include <cxxabi.h>
 #include <fstream>
 #include <iostream>
 #include <map>
+#include <memory>
 #include <vector>
 
 namespace quadrille::rerun {
@@ -28,13 +31,24 @@ struct Options {
   std::string break_at;
 };
 
-int run_file(const Options& options, const std::string& file, Rerunner& rerunner, std::ostream& output) {
+std::string class_of(const Participant& participant) {
+  const std::unique_ptr<char, void (*)(void*)> name(
+      abi::__cxa_demangle(typeid(participant).name(), nullptr, nullptr, nullptr), std::free);
+  return name ? name.get() : "";
+}
+
+int run_file(const Options& options, const std::string& file, const Participant& participant, Rerunner& rerunner,
+             std::ostream& output) {
   std::ifstream input(file, std::ios::binary);
   if (!input) throw std::runtime_error("cannot read " + file);
   casefile::Reader reader(input, file);
   int exit_code = 0;
   while (const auto one = reader.next()) {
-    const auto report = options.fuzz.tries == 0 ? rerunner.run(*one) : rerunner.fuzz(*one, options.fuzz);
+    auto report = options.fuzz.tries == 0 ? rerunner.run(*one) : rerunner.fuzz(*one, options.fuzz);
+    if (one->header().for_test())
+      report.set_service_class(class_of(participant));
+    else
+      for (auto& run : *report.mutable_run()) run.clear_effect();
     if (options.format == "json")
       output << casefile::to_json(report) << std::endl;
     else
@@ -122,7 +136,8 @@ int case_command(int argc, char** argv, Participant& participant, const std::str
     if (!options.report_file.empty()) report_file.open(options.report_file);
     auto& output = options.report_file.empty() ? std::cout : report_file;
     int exit_code = 0;
-    for (const auto& file : options.files) exit_code = std::max(exit_code, run_file(options, file, rerunner, output));
+    for (const auto& file : options.files)
+      exit_code = std::max(exit_code, run_file(options, file, participant, rerunner, output));
     if (!report_file) throw std::runtime_error("--report-file: cannot write " + options.report_file);
     return exit_code;
   } catch (const CLI::ParseError& error) {

@@ -29,6 +29,7 @@ EffectComparison::EffectComparison(const control::v1::StepRecord& record) : reco
 }
 
 const control::v1::Effect* EffectComparison::match(const Effect& call) {
+  calls_.push_back(call);
   const auto found =
       std::ranges::find_if(unused_, [&](const Effect* recorded) { return is_same_call(*recorded, call); });
   if (found == unused_.end()) {

@@ -24,6 +24,8 @@ class EffectComparison {
   /// `ran_to_end`: replay did not stop the step, so recorded effects that it did not repeat count too.
   [[nodiscard]] std::vector<std::string> differences(bool ran_to_end) const;
   [[nodiscard]] const std::set<std::string>& unchecked() const { return unchecked_; }
+  /// All that match() has been asked for.
+  [[nodiscard]] const std::vector<Effect>& calls() const { return calls_; }
 
   /// Whether the original step's code has done anything.
   [[nodiscard]] bool has_effects() const {
@@ -36,6 +38,7 @@ class EffectComparison {
  private:
   const control::v1::StepRecord* record_;
   std::vector<const Effect*> unused_;
+  std::vector<Effect> calls_;
   std::vector<std::string> added_;
   std::string reordered_;
   std::set<std::string> unchecked_;

@@ -31,11 +31,15 @@ TEST_F(ToTest, GeneratedTestsAnswerSqlAndOutsideCallsFromTheRecording) {
   }
   source += replaced(content(at("Healthy.cpp")),
                      {{"namespace {", "namespace edited {"}, {"Healthy", "Unanswered"}, {R"(.outside("0.1"))", ""}});
+  source +=
+      replaced(content(at("Healthy.cpp")),
+               {{"namespace {", "namespace corrected {"}, {"Healthy", "Corrected"}, {R"("1900"})", R"("1999"})"}});
   expect_answer(
       run({"sh", "-c", compile_command(write("all.cpp", source) + " " + QUADRILLE_MUTANT_OBJECTS, at("all"))}), 0);
-  expect_answer(run({at("all")}), 1,
-                {"OK ] PaymentCase.Healthy", "OK ] ShippingCase.Redacted", "the recorded call was not answered",
-                 "no answer for the outside call 'score private-row"});
+  expect_answer(
+      run({at("all")}), 1,
+      {"OK ] PaymentCase.Healthy", "OK ] ShippingCase.Redacted", "FAILED  ] PaymentCase.Corrected",
+       "but it did:", "the recorded call was not answered", "no answer for the outside call 'score private-row"});
 }
 
 }  // namespace

@@ -108,6 +108,7 @@ void add_export_case(CLI::App& cases, int& exit_code) {
   add_source(*command, options->source);
   add_rate(*command, options->source.rate);
   auto* saga = command->add_option("--saga", options->saga, saga_reference_help);
+  auto* id = command->add_option("id", options->saga, "The same as --saga")->excludes(saga);
   auto* all = command->add_flag("--all", options->all, "Export all sagas of the source to one file")->excludes(saga);
   command
       ->add_option(
@@ -119,7 +120,8 @@ void add_export_case(CLI::App& cases, int& exit_code) {
                     "Keep direct personal data, commands, SQL values and the answers of outside calls");
   command->add_option("-o,--output", options->output, "File to write; default: <saga>.case");
   command->callback([=, &exit_code] {
-    if (saga->empty() == all->empty()) throw CLI::ValidationError("case export", "needs --saga ID or --all");
+    if ((saga->empty() && id->empty()) == all->empty())
+      throw CLI::ValidationError("case export", "needs --saga ID or --all");
     if (options->all && options->output.empty()) throw CLI::ValidationError("--all", "needs --output FILE");
     need_source(options->source);
     exit_code = export_case(*options);
@@ -129,24 +131,48 @@ void add_export_case(CLI::App& cases, int& exit_code) {
 void add_show_case(CLI::App& cases, int& exit_code) {
   struct Options {
     std::vector<std::string> files;
+    traffic::Source source;
     std::string format = "text";
   };
   auto options = std::make_shared<Options>();
   auto* command = cases.add_subcommand("show", "Show the origin, contracts, timeline and payloads of case files");
-  command->add_option("files", options->files, "Case files")->required()->check(CLI::ExistingFile);
+  command->add_option("sagas", options->files, case_reference_help)->required();
+  add_source(*command, options->source);
   command->add_option("--format", options->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   command->callback([options, &exit_code] {
+    const auto show = [&](const Case& one) {
+      std::cout << (options->format == "json" ? cases::as_json(one) : cases::as_text(one));
+    };
     for (const auto& file : options->files)
-      for_each_case(file, [&](const Case& one) {
-        std::cout << (options->format == "json" ? cases::as_json(one) : cases::as_text(one));
-      });
+      if (names_case_file(file))
+        for_each_case(file, show);
+      else
+        std::ranges::for_each(cases_of(file, options->source, true), show);
     exit_code = 0;
   });
 }
 
 }  // namespace
+
+std::vector<Case> cases_of(const std::string& reference, traffic::Source source, bool redacts) {
+  std::vector<Case> all;
+  if (std::error_code error; reference.ends_with(".case") || (std::filesystem::exists(reference, error) &&
+                                                              !std::filesystem::is_directory(reference, error))) {
+    for_each_case(reference, [&](const Case& one) { all.push_back(one); });
+    return all;
+  }
+  if (!find_source(source))
+    throw std::runtime_error("the file '" + reference + "' does not exist; to look up a saga of that name, start " +
+                             "`quadrille dev run --project .` or set QUADRILLE_NATS_URL");
+  cases::SagaFinder finder(source);
+  auto& one = all.emplace_back(cases::collect(finder, resolve_saga(finder, reference)));
+  if (one.event().empty())
+    throw std::runtime_error("'" + reference + "' is no case file, and no saga in " + source.text() + " has that key or id");
+  finish(one, {.source = source, .with_personal_data = !redacts}, contracts_for({}, source));
+  return all;
+}
 
 void add_case(CLI::App& app, int& exit_code) {
   auto* cases = app.add_subcommand("case", "Export, inspect and rerun recorded sagas, or turn them into tests.");
@@ -154,6 +180,7 @@ void add_case(CLI::App& app, int& exit_code) {
   add_export_case(*cases, exit_code);
   add_show_case(*cases, exit_code);
   add_case_runs(*cases, exit_code);
+  add_case_to_test(*cases, exit_code);
 }
 
 }  // namespace quadrille::tool

@@ -1,6 +1,7 @@
 #include "cli/commands/case_options.hpp"
 #include "replay/casefile/case_file.hpp"
 
+#include <filesystem>
 #include <fstream>
 #include <stdexcept>
 
@@ -11,6 +12,16 @@ void for_each_case(const std::string& file, const std::function<void(const casef
   if (!input) throw std::runtime_error("cannot read " + file);
   casefile::Reader reader(input, file);
   while (const auto one = reader.next()) take(*one);
+}
+
+bool names_case_file(const std::string& reference) {
+  if (std::error_code error; !std::filesystem::is_regular_file(reference, error)) return false;
+  try {
+    std::ifstream input(reference, std::ios::binary);
+    return reference.ends_with(".case") || casefile::Reader(input, reference).next();
+  } catch (const std::exception&) {
+    return false;
+  }
 }
 
 }  // namespace quadrille::tool

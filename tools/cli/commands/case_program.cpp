@@ -1,5 +1,6 @@
 #include "cli/commands/case_program.hpp"
 
+#include "cli/commands/project_defaults.hpp"
 #include "replay/casefile/case_file.hpp"
 #include "support/temporary/output_file.hpp"
 
@@ -13,8 +14,8 @@ void ProgramOptions::add_to(CLI::App& command) {
   command
       .add_option(
           "--participant", participants,
-          "Participant and program to run, such as payment=build/dev/bin/shop-payment; repeat for each participant")
-      ->required()
+          "Participant and program to run, such as payment=build/dev/bin/shop-payment; repeat for each participant. "
+          "In a project, the name is enough, and the default is all participants")
       ->type_name("NAME=PROGRAM");
   command
       .add_option("--timeout", timeouts,
@@ -39,24 +40,36 @@ std::vector<std::string> timeouts_of(const std::string& participant, const std::
   return own;
 }
 
+cases::Program named_program(const std::string& text) {
+  if (text.find('=') == std::string::npos)
+    for (const auto& program : project_programs())
+      if (program.participant == text) return program;
+  return cases::Program::parse(text);
+}
+
 }  // namespace
 
 std::vector<cases::Program> ProgramOptions::programs() const {
-  std::vector<cases::Program> all;
+  auto all = participants.empty() ? project_programs() : std::vector<cases::Program>();
   for (const auto& participant : participants) {
-    auto& program = all.emplace_back(cases::Program::parse(participant));
+    const auto& program = all.emplace_back(named_program(participant));
     if (std::ranges::count(all, program.participant, &cases::Program::participant) > 1)
       throw CLI::ValidationError("--participant", "'" + participant + "': " + program.participant +
                                                       " has a program already; name each participant once");
-    program.timeouts = timeouts_of(program.participant, timeouts);
   }
+  if (all.empty()) throw CLI::RequiredError("Outside of a project that is built, --participant");
+  for (auto& program : all) program.timeouts = timeouts_of(program.participant, timeouts);
   return all;
 }
 
-cases::Program ProgramOptions::program() const {
-  if (participants.size() > 1)
-    throw CLI::ValidationError("--participant", "'" + participants.back() + "' is one more than this command takes");
-  return programs().front();
+std::vector<cases::Program> ProgramOptions::programs_for(const std::vector<Case>& sagas) const {
+  auto all = programs();
+  if (!participants.empty()) return all;
+  std::erase_if(all, [&](const cases::Program& program) {
+    return std::ranges::none_of(sagas, [&](const Case& one) { return cases::takes_part(one, program.participant); });
+  });
+  if (all.empty()) throw std::runtime_error("no participant of this project has run in the saga; name one with --participant");
+  return all;
 }
 
 void FuzzArguments::add_to(CLI::App& command) {

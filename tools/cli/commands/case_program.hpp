@@ -18,8 +18,8 @@ struct ProgramOptions {
   std::vector<std::string> timeouts;
 
   void add_to(CLI::App& command);
-  /// The one that a command which runs one was given.
-  [[nodiscard]] cases::Program program() const;
+  /// Those that were named, or else those of the project that take part in one of the sagas.
+  [[nodiscard]] std::vector<cases::Program> programs_for(const std::vector<casefile::v1::Case>& sagas) const;
   /// Throws CLI::ValidationError where one is named twice.
   [[nodiscard]] std::vector<cases::Program> programs() const;
 };

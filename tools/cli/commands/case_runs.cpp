@@ -14,7 +14,6 @@
 #include "replay/cases/program.hpp"
 #include "replay/cases/scratch_server.hpp"
 #include "replay/cases/tally.hpp"
-#include "replay/cases/test_text.hpp"
 #include "replay/cases/vary.hpp"
 #include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"
@@ -33,10 +32,14 @@ namespace {
 using casefile::v1::Case;
 
 /// A folder stands for the case files in it.
-void read_cases(const std::vector<std::filesystem::path>& paths, const std::function<void(const Case&)>& take) {
+void read_cases(const std::vector<std::filesystem::path>& paths, const traffic::Source& source,
+                const std::function<void(const Case&)>& take) {
   for (const auto& path : paths) {
     if (!std::filesystem::is_directory(path)) {
-      for_each_case(path.string(), take);
+      if (names_case_file(path))
+        for_each_case(path.string(), take);
+      else
+        std::ranges::for_each(cases_of(path, source, false), take);
       continue;
     }
     std::vector<std::filesystem::path> files;
@@ -46,12 +49,6 @@ void read_cases(const std::vector<std::filesystem::path>& paths, const std::func
     std::ranges::sort(files);
     for (const auto& file : files) for_each_case(file.string(), take);
   }
-}
-
-std::vector<Case> read_cases(const std::vector<std::filesystem::path>& paths) {
-  std::vector<Case> all;
-  read_cases(paths, [&](const Case& one) { all.push_back(one); });
-  return all;
 }
 
 bool began_in(const archive::Window& window, const Case& one) {
@@ -124,6 +121,7 @@ void add_run(CLI::App& cases, int& exit_code) {
   struct Options {
     ProgramOptions program;
     FuzzArguments fuzz;
+    traffic::Source source;
     std::vector<std::filesystem::path> files;
     std::string store = "memory";
     bool strict = false;
@@ -137,10 +135,12 @@ void add_run(CLI::App& cases, int& exit_code) {
       "Reports each step as identical, different (field by field), newly failing, or requesting unrecorded\n"
       "data. Holds, timers, SQL and outside calls are compared with the recording and answered from it. --store\n"
       "postgres starts a server and also executes writes to the steps' own tables.\n\n"
+      "  quadrille case run order-42\n"
       "  quadrille case run double.case --participant payment=build/dev/bin/shop-payment\n"
       "  quadrille case run double.case --participant payment=bin/shop-payment --fuzz 1000\n\n"
       "Exit code: 0 identical, 1 different, 2 the case could not be run.");
-  command->add_option("files", options->files, "Case files")->required()->check(CLI::ExistingFile);
+  command->add_option("sagas", options->files, case_reference_help)->required();
+  add_source(*command, options->source);
   options->program.add_to(*command);
   command->add_flag("--strict", options->strict, strict_help);
   command->add_option("--store", options->store, "Store to run on: memory or postgres")
@@ -161,11 +161,13 @@ void add_run(CLI::App& cases, int& exit_code) {
     const bool in_postgres = options->store == "postgres";
     if (in_postgres && options->fuzz.tries > 0)
       throw CLI::ValidationError("--fuzz", "runs in memory only, because each run would need its own database");
-    const auto all = read_cases(options->files);
+    std::vector<Case> all;
+    for (const auto& file : options->files)
+      std::ranges::move(cases_of(file, options->source, false), std::back_inserter(all));
     std::optional<cases::ScratchServer> server;
     if (in_postgres) server.emplace(options->migrations);
     bool saved = false;
-    for (auto& program : options->program.programs()) {
+    for (auto& program : options->program.programs_for(all)) {
       program.options = options->fuzz.options();
       if (server) program.environment["QUADRILLE_SCRATCH_DATABASE"] = server->new_database(program.participant);
       const auto reports = cases::run(program, all);
@@ -198,6 +200,7 @@ void add_vary(CLI::App& cases, int& exit_code) {
   struct Options {
     ProgramOptions program;
     FuzzArguments fuzz;
+    traffic::Source source;
     std::string file;
     std::vector<std::string> set;
     std::vector<std::string> drop;
@@ -217,7 +220,8 @@ void add_vary(CLI::App& cases, int& exit_code) {
       "  quadrille case vary double.case --participant payment=bin/shop-payment --participant order=bin/shop-order "
       "--drop StockReserved\n\n"
       "Exit code: 0 outcome reported, 1 --fuzz found a divergence, 2 the case could not be run.");
-  command->add_option("file", options->file, "Case file")->required()->check(CLI::ExistingFile);
+  command->add_option("saga", options->file, case_reference_help)->required();
+  add_source(*command, options->source);
   options->program.add_to(*command);
   command->add_option("--drop", options->drop, "Do not deliver this event");
   command->add_option("--twice", options->twice, "Deliver this event twice in a row");
@@ -239,7 +243,7 @@ void add_vary(CLI::App& cases, int& exit_code) {
       changes.push_back({Kind::delay, delay.substr(0, equals), *later});
     }
     for (const auto& set : options->set) changes.push_back(cases::Change::parse_set(set));
-    const auto all = read_cases({options->file});
+    const auto all = cases_of(options->file, options->source, false);
     auto programs = options->program.programs();
     bool saved = false;
     for (auto& program : programs) {
@@ -279,7 +283,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
       "--participant\n"
       "    payment=build/dev/bin/shop-payment\n\n"
       "Exit code: 0 no changes, 1 changes found, 2 a saga could not be run or checked.");
-  command->add_option("files", options->files, "Case files, or folders of *.case")->check(CLI::ExistingPath);
+  command->add_option("files", options->files, "Case files, folders of *.case, business keys or saga ids");
   add_source(*command, options->source);
   add_rate(*command, options->source.rate);
   add_window(*command, options->began, "Only sagas started");
@@ -309,7 +313,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
         progress->at(++done);
       });
     }
-    read_cases(options->files, [&](const Case& one) {
+    read_cases(options->files, options->source, [&](const Case& one) {
       if (options->began.is_open() || began_in(options->began, one)) add(one);
     });
     for (const auto& compared : all) {
@@ -326,61 +330,12 @@ void add_what_if(CLI::App& cases, int& exit_code) {
   });
 }
 
-void add_to_test(CLI::App& cases, int& exit_code) {
-  struct Options {
-    ProgramOptions program;
-    std::string file;
-    std::filesystem::path output;
-    cases::TestNames names;
-  };
-  auto options = std::make_shared<Options>();
-  auto* command = cases.add_subcommand(
-      "to-test",
-      "Generate a given/when/then GoogleTest from a participant's part in a recorded saga.\n\n"
-      "The test passes with the recorded program. To reproduce a bug, correct the expectation in `then`;\n"
-      "the test then fails until the program is fixed. SQL and outside calls are answered from the\n"
-      "recording. A step that failed in the recording also fails in the test.\n\n"
-      "  quadrille case to-test double.case --participant payment=build/dev/bin/shop-payment -o double_test.cpp");
-  command->add_option("file", options->file, "Case file with a single case")->required()->check(CLI::ExistingFile);
-  options->program.add_to(*command);
-  command->add_option("--service", options->names.service,
-                      "Class that implements the steps; default: <package>::<Participant>Service");
-  command->add_option("--header", options->names.header,
-                      "Header that declares the class; default: <participant>/<participant>_service.hpp");
-  command->add_option("--suite", options->names.suite, "Test suite name; default: <Participant>Case");
-  command->add_option("--test", options->names.test, "Test name; default: Saga<id>");
-  command->add_option("-o,--output", options->output, "File to write; default: standard output");
-  command->callback([options, &exit_code] {
-    const auto program = options->program.program();
-    const auto all = read_cases({options->file});
-    if (all.size() != 1)
-      throw std::runtime_error(options->file + " holds " + std::to_string(all.size()) +
-                               " cases; export the one that is to be a test");
-    const auto report = cases::run(program, all).front();
-    auto names = cases::usual_names(all.front(), program.participant, report.contract_package());
-    const auto take = [](std::string& name, const std::string& given) {
-      if (!given.empty()) name = given;
-    };
-    take(names.service, options->names.service);
-    take(names.header, options->names.header);
-    take(names.suite, options->names.suite);
-    take(names.test, options->names.test);
-    write_output(options->output, cases::as_test(all.front(), report, names), {options->file});
-    for (const auto& step : report.run())
-      for (const auto& missing : step.asked())
-        std::cerr << terminal::printable("warning: the test may fail in " + step.step() + " until you add " + missing)
-                  << "\n";
-    exit_code = 0;
-  });
-}
-
 }  // namespace
 
 void add_case_runs(CLI::App& cases, int& exit_code) {
   add_run(cases, exit_code);
   add_vary(cases, exit_code);
   add_what_if(cases, exit_code);
-  add_to_test(cases, exit_code);
 }
 
 }  // namespace quadrille::tool

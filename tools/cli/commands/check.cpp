@@ -221,6 +221,7 @@ void add_check(CLI::App& app, int& exit_code) {
   command->callback([options, command, &exit_code] {
     infer_format(*command, options->output, {{".json", "json"}, {".sarif", "sarif"}, {".xml", "junit"}},
                  options->format);
+    options->contracts.default_to_project();
     exit_code = run(*options);
   });
 }

@@ -3,6 +3,7 @@
 #include "checker/check.hpp"
 #include "checker/report.hpp"
 #include "cli/commands/nats_arguments.hpp"
+#include "cli/commands/project_defaults.hpp"
 #include "core/redact.hpp"
 #include "jetstream/tool_settings.hpp"
 #include "support/deployment/registry.hpp"
@@ -33,13 +34,20 @@ void ContractArguments::add_to(CLI::App& command) {
 void ContractArguments::add_with_asyncapi_to(CLI::App& command) {
   add_to(command);
   auto* inputs = command.get_option("contracts");
-  inputs->description(inputs->get_description() + "; or AsyncAPI files (.yaml, .json) and folders of them");
+  inputs->description(inputs->get_description() + "; or AsyncAPI files (.yaml, .json) and folders of them. "
+                                                  "Default: the project's contracts");
+  inputs->required(false);
   command
       .add_option("--publish-means", publish_means,
                   "What a service does with the messages under `publish` in AsyncAPI 2: receive, as the specification "
                   "says, or send")
       ->check(CLI::IsMember({"receive", "send"}))
       ->capture_default_str();
+}
+
+void ContractArguments::default_to_project() {
+  if (paths.empty()) paths = project_contracts();
+  if (paths.empty()) throw CLI::RequiredError("Outside of a project, the argument contracts");
 }
 
 std::optional<asyncapi::Design> ContractArguments::load_asyncapi() const {
@@ -113,7 +121,8 @@ checker::Contracts contracts_for(const std::vector<std::filesystem::path>& given
       return {archive.header().descriptors(), source.archive};
   if (given.empty() && !source.nats.url.empty())
     return {deploy::newest_contracts(read_running(arguments, source.nats.url)), without_password(source.nats.url)};
-  if (given.empty())
+  if (given.empty()) arguments.paths = project_contracts();
+  if (arguments.paths.empty())
     throw std::runtime_error(
         "--contracts is missing: the contracts are needed to decode events; give the folder of the .proto files, or "
         "nats://HOST where they run");

@@ -22,6 +22,8 @@ struct ContractArguments {
   void add_to(CLI::App& command);
   /// The same for a command that also reads AsyncAPI documents.
   void add_with_asyncapi_to(CLI::App& command);
+  /// Such a command calls this first, because its paths are optional.
+  void default_to_project();
   /// Reads AsyncAPI documents, and says on standard error how it interprets them. Empty if the paths contain none.
   [[nodiscard]] std::optional<asyncapi::Design> load_asyncapi() const;
   /// Reads them. Throws std::runtime_error when there is nothing to read or no participant in it.

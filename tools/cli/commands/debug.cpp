@@ -1,6 +1,7 @@
 #include "cli/commands/case_options.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/project_defaults.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "core/trace_context.hpp"
@@ -17,6 +18,7 @@
 #include "support/terminal/table.hpp"
 
 #include <iostream>
+#include <utility>
 
 namespace quadrille::tool {
 namespace {
@@ -31,6 +33,12 @@ struct DebugOptions {
 };
 
 casefile::v1::Case case_to_debug(DebugOptions options) {
+  if (options.case_file.empty() && names_case_file(options.id)) {
+    auto all = cases_of(options.id, {}, false);
+    if (all.size() == 1) return std::move(all.front());
+    throw std::runtime_error(options.id + " holds " + std::to_string(all.size()) +
+                             " sagas; run `quadrille debug ID --case " + options.id + "`");
+  }
   if (options.case_file.empty()) {
     if (!find_source(options.source)) options.source.nats.url = "nats://127.0.0.1:4222";
     cases::SagaFinder finder(options.source);
@@ -100,30 +108,56 @@ bool needs_attention(const casefile::v1::Run& step) {
   return !step.error().empty() || step.verdict() == casefile::v1::DIFFERENT;
 }
 
-int rerun_for_debugging(const DebugOptions& options, const casefile::v1::Case& one) {
-  casefile::v1::Report report;
+casefile::v1::Report rerun_for_debugging(const DebugOptions& options, const cases::Program& program,
+                                         const casefile::v1::Case& one) {
   try {
-    report = cases::run({.path = options.program}, {one}).front();
+    auto report = cases::run(program, {one}).front();
+    report.clear_standing();  // payloads may hold personal data
+    std::cout << "\n" << terminal::printable_lines(casefile::as_text(report)) << std::flush;
+    return report;
   } catch (const std::runtime_error& error) {
     if (!options.gdb) throw;
     std::cerr << terminal::printable(error.what()) << "\n";
-    cases::exec_gdb(options.program, one, nullptr);  // gdb stops at the crash
+    cases::exec_gdb(program, one, nullptr);  // gdb stops at the crash
   }
-  report.clear_standing();  // payloads may hold personal data
-  std::cout << "\n" << terminal::printable_lines(casefile::as_text(report)) << std::flush;
-  if (!report.could_not().empty()) return 2;
-  if (report.run().empty())
-    throw std::runtime_error(report.participant() + " has no step in this saga; pass another --program");
-  if (const auto why = cases::why_incomplete(one, report); !why.empty()) throw std::runtime_error(why);
-  if (!options.gdb) return casefile::has_findings(report) || std::ranges::any_of(report.run(), needs_attention) ? 1 : 0;
+}
+
+int debug_with(const DebugOptions& options, const std::vector<cases::Program>& programs,
+               const casefile::v1::Case& one) {
+  int exit_code = 0;
   std::string steps;
-  for (const auto& step : report.run()) {
-    if (options.step.empty() ? needs_attention(step) : step.step() == options.step)
-      cases::exec_gdb(options.program, one, &step);
-    steps += " " + step.step();
+  for (const auto& program : programs) {
+    const auto report = rerun_for_debugging(options, program, one);
+    if (!report.could_not().empty()) return 2;
+    if (report.run().empty() && programs.size() == 1)
+      throw std::runtime_error(report.participant() + " has no step in this saga; pass another --program");
+    if (const auto why = cases::why_incomplete(one, report); !why.empty()) throw std::runtime_error(why);
+    if (casefile::has_findings(report) || std::ranges::any_of(report.run(), needs_attention)) exit_code = 1;
+    for (const auto& step : report.run()) {
+      if (options.gdb && (options.step.empty() ? needs_attention(step) : step.step() == options.step))
+        cases::exec_gdb(program, one, &step);
+      steps += " " + step.step();
+    }
   }
+  if (!options.gdb) return exit_code;
   throw std::runtime_error((options.step.empty() ? "no step fails or differs" : options.step + " did not run") +
                            "; choose where to stop with --step, one of:" + steps);
+}
+
+/// Scripts call `debug ID` for the timeline, so a rerun that nobody has asked for does not change the exit code.
+int debug_in_project(const DebugOptions& options, const casefile::v1::Case& one) {
+  try {
+    auto programs = project_programs();
+    std::erase_if(programs, [&](const auto& program) { return !cases::takes_part(one, program.participant); });
+    if (options.gdb && programs.empty())
+      throw std::runtime_error("--gdb requires --program outside of a project that is built");
+    const int exit_code = debug_with(options, programs, one);
+    return options.gdb ? exit_code : 0;
+  } catch (const std::runtime_error& error) {
+    if (options.gdb) throw;
+    std::cerr << "quadrille: " << terminal::printable(error.what()) << "\n";
+    return 0;
+  }
 }
 
 }  // namespace
@@ -137,12 +171,11 @@ void add_debug(CLI::App& app, int& exit_code) {
       "  quadrille debug order-42\n"
       "  quadrille debug order-42 --program build/dev/bin/shop-payment\n"
       "  quadrille debug order-42 --program build/dev/bin/shop-payment --gdb\n\n"
-      "Exit code: 0 no step fails or differs in the rerun, 1 one does, 2 the saga was not found or not run.");
-  command->add_option("id", options->id, saga_reference_help)->required();
-  auto* program = command->add_option("--program", options->program, "Participant program to rerun the saga with")
-                      ->type_name("PATH");
-  auto* gdb =
-      command->add_flag("--gdb", options->gdb, "Stop in gdb at the first step that fails or differs")->needs(program);
+      "Exit code: 1 a step of --program fails or differs, 2 the saga was not found or not run, otherwise 0.");
+  command->add_option("id", options->id, std::string(saga_reference_help) + ", or a case file")->required();
+  command->add_option("--program", options->program, "Program to rerun the saga with; default: the project's")
+      ->type_name("PATH");
+  auto* gdb = command->add_flag("--gdb", options->gdb, "Stop in gdb at the first step that fails or differs");
   command->add_option("--step", options->step, "Stop at this step instead, such as Authorize")->needs(gdb);
   command->add_option("--case", options->case_file, "Read the saga from this case file")->check(CLI::ExistingFile);
   add_source(*command, options->source);
@@ -152,7 +185,8 @@ void add_debug(CLI::App& app, int& exit_code) {
       throw std::runtime_error("no saga has the business key, saga id or event id '" + options->id +
                                "'; check the id and the event source");
     print_history(one);
-    if (!options->program.empty()) exit_code = rerun_for_debugging(*options, one);
+    exit_code = options->program.empty() ? debug_in_project(*options, one)
+                                         : debug_with(*options, cases::programs_in(options->program, one), one);
   });
 }
 

@@ -236,6 +236,7 @@ void add_graph(CLI::App& app, int& exit_code) {
                   {".md", "sequence"},
                   {".puml", "plantuml"}},
                  options->format);
+    options->contracts.default_to_project();
     exit_code = run(*options);
   });
 }

@@ -3,6 +3,7 @@
 #include "cli/commands/case_program.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/project_defaults.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "core/short_name.hpp"
@@ -34,6 +35,7 @@
 #include <optional>
 #include <stdexcept>
 #include <unistd.h>
+#include <utility>
 
 namespace quadrille::tool {
 namespace {
@@ -116,7 +118,8 @@ int show_steps(const ReplayOptions& options, casefile::v1::Case one,
   replay::DescriptionOptions shown{.personal = options.personal, .trace_url = options.trace_url};
   if (!options.programs.participants.empty())
     for (auto& query : replay::state_queries(one, model)) *one.mutable_header()->add_state_query() = std::move(query);
-  for (const auto& program : options.programs.programs()) shown.reruns.push_back(cases::run(program, {one}).front());
+  if (!options.programs.participants.empty())
+    for (const auto& program : options.programs.programs()) shown.reruns.push_back(cases::run(program, {one}).front());
   const auto& pool = contracts ? contracts->pool() : no_types;
   auto saga = replay::describe_saga(one, pool, model, shown);
   if (!options.step) {
@@ -290,10 +293,10 @@ void add_replay(CLI::App& app, int& exit_code) {
       "  quadrille replay --case double.case --participant payment=./shop-payment --format html > saga.html\n"
       "  quadrille replay --saga 7f3c... --archive november.qarc\n"
       "  quadrille replay --saga 7f3c... --follow\n\n"
-      "The default source is QUADRILLE_NATS_URL, or else nats://127.0.0.1:4222. --step reads commands from\n"
-      "the terminal or from a script on standard input; `help` lists them.");
+      "The default source is QUADRILLE_NATS_URL, the project's `quadrille dev`, or nats://127.0.0.1:4222.\n"
+      "--step reads commands from the terminal or from a script on standard input; `help` lists them.");
   auto* saga = command->add_option("--saga", options->saga, saga_reference_help);
-  auto* id = command->add_option("id", options->saga, "The same as --saga")->excludes(saga);
+  auto* id = command->add_option("id", options->saga, "The same as --saga, or a case file")->excludes(saga);
   command->add_option("--stream", options->stream, "Name of a stream, <aggregate>-<key>")->excludes(saga)->excludes(id);
   command->add_option("--case", options->case_file, "Read the saga from this case file instead of --nats-url")
       ->check(CLI::ExistingFile)
@@ -305,7 +308,6 @@ void add_replay(CLI::App& app, int& exit_code) {
   command->add_flag("--step", options->step, "Step through the saga in the terminal");
   command->add_flag("--personal", options->personal, "Show personal data, including state and step records");
   options->programs.add_to(*command);
-  command->get_option("--participant")->required(false);
   command->add_option("--trace-url", options->trace_url, replay::trace_url_help)
       ->envname("QUADRILLE_TRACE_URL")
       ->type_name("URL")
@@ -321,7 +323,12 @@ void add_replay(CLI::App& app, int& exit_code) {
   add_source(*command, options->source);
   command->callback([options, &exit_code] {
     const bool saga_told = !options->saga.empty() || !options->case_file.empty();
-    if (!find_source(options->source)) options->source.nats.url = "nats://127.0.0.1:4222";
+    if (names_case_file(options->saga)) options->case_file = std::exchange(options->saga, {});
+    // A rerun adds places where `continue` stops, which a script does not expect.
+    if (options->programs.participants.empty() &&
+        (options->step ? isatty(STDIN_FILENO) != 0 : options->format == "html"))
+      for (const auto& program : project_programs()) options->programs.participants.push_back(program.participant);
+    if (options->case_file.empty() && !find_source(options->source)) options->source.nats.url = "nats://127.0.0.1:4222";
     if (!options->programs.participants.empty() && !options->shows_steps())
       throw CLI::ValidationError("--participant", "needs --step or --format html");
     if (options->follow) {

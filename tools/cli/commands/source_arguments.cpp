@@ -1,6 +1,7 @@
 #include "cli/commands/source_arguments.hpp"
 
 #include "cli/commands/nats_arguments.hpp"
+#include "cli/commands/project_defaults.hpp"
 #include "core/time_text.hpp"
 
 #include <cstdlib>
@@ -11,7 +12,8 @@ namespace quadrille::tool {
 void add_source(CLI::App& command, traffic::Source& source) {
   auto* group = command.add_option_group("Event source");
   group->add_option("--nats-url", source.nats.url,
-                    "NATS URL, such as nats://127.0.0.1:4222; default if no source is given: QUADRILLE_NATS_URL");
+                    "NATS URL, such as nats://127.0.0.1:4222; default if no source is given: QUADRILLE_NATS_URL, "
+                    "or the project's running `quadrille dev`");
   group->add_option("--database-url", source.database_url,
                     "A participant's event store (libpq connection string; password in PGPASSWORD)");
   group->add_option("--file", source.file, "NDJSON file with one event per line")->check(CLI::ExistingFile);
@@ -30,6 +32,7 @@ void add_rate(CLI::App& command, std::uint32_t& rate) {
 bool find_source(traffic::Source& source) {
   if (source.is_set()) return true;
   if (const auto* url = std::getenv("QUADRILLE_NATS_URL"); url != nullptr) source.nats.url = url;
+  if (!source.is_set()) source.nats.url = project_nats_url();
   return source.is_set();
 }
 

@@ -15,7 +15,7 @@ void add_source(CLI::App& command, traffic::Source& source);
 /// `--rate`, for commands that work through all events.
 void add_rate(CLI::App& command, std::uint32_t& rate);
 
-/// Takes QUADRILLE_NATS_URL where nothing was given; false where that is not set either.
+/// Without a source, takes QUADRILLE_NATS_URL or the project's running system. False if there is neither.
 [[nodiscard]] bool find_source(traffic::Source& source);
 /// Throws CLI::RequiredError that names what may be given.
 void need_source(traffic::Source& source);

@@ -12,6 +12,7 @@
 #include <stdexcept>
 #include <sys/file.h>
 #include <system_error>
+#include <unistd.h>
 
 namespace quadrille::dev {
 namespace {
@@ -28,6 +29,16 @@ void lock_folder(const std::filesystem::path& folder) {
   if (descriptor >= 0 && flock(descriptor, LOCK_EX | LOCK_NB) == 0) return;
   if (errno != EWOULDBLOCK) throw std::system_error(errno, std::generic_category(), "cannot lock " + folder.string());
   throw std::runtime_error("another `quadrille dev` uses " + folder.string() + "; stop it or choose another --folder");
+}
+
+std::string running_nats_url(const std::filesystem::path& folder) {
+  const int descriptor = open((folder / "lock").c_str(), O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0) return {};
+  const bool is_running = flock(descriptor, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  close(descriptor);
+  int port = 0;
+  return is_running && std::ifstream(folder / "ports" / "nats-1") >> port ? "nats://127.0.0.1:" + std::to_string(port)
+                                                                          : "";
 }
 
 int saved_port(const std::filesystem::path& folder, const std::string& name) {

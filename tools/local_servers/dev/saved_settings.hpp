@@ -16,4 +16,7 @@ void lock_folder(const std::filesystem::path& folder);
 /// The password in `folder`/passwords/`name`, created on first use.
 [[nodiscard]] std::string saved_password(const std::filesystem::path& folder, const std::string& name);
 
+/// Empty unless a process holds the lock of the folder.
+[[nodiscard]] std::string running_nats_url(const std::filesystem::path& folder);
+
 }  // namespace quadrille::dev

@@ -5,6 +5,7 @@
 #include "replay/cases/gdb_printers.hpp"
 #include "support/terminal/table.hpp"
 
+#include <cstdlib>
 #include <fstream>
 #include <iostream>
 #include <sys/mman.h>
@@ -12,7 +13,7 @@
 
 namespace quadrille::cases {
 
-void exec_gdb(const std::string& program, const casefile::v1::Case& one, const casefile::v1::Run* step) {
+void exec_gdb(const Program& program, const casefile::v1::Case& one, const casefile::v1::Run* step) {
   // The case is not redacted. A file in memory is inherited by the program and disappears with gdb.
   const auto file = "/proc/self/fd/" + std::to_string(memfd_create("case", 0));
   std::ofstream output(file, std::ios::binary);
@@ -28,10 +29,11 @@ void exec_gdb(const std::string& program, const casefile::v1::Case& one, const c
   if (step != nullptr)
     arguments.insert(arguments.end(), {"-ex", "tbreak " + contract::step_function(step->step()), "-ex", "catch throw",
                                        "-ex", "continue"});
-  arguments.insert(arguments.end(), {"--args", program, "case", "run", file});
+  arguments.insert(arguments.end(), {"--args", program.path, "case", "run", file});
   if (step != nullptr) arguments.insert(arguments.end(), {"--break-at", step->step() + ":" + step->cause_id()});
   std::vector<char*> pointers(arguments.size() + 1);
   for (std::size_t i = 0; i < arguments.size(); ++i) pointers[i] = arguments[i].data();
+  if (!program.participant.empty()) setenv("QUADRILLE_PARTICIPANT", program.participant.c_str(), 1);
   execvp(pointers.front(), pointers.data());
   throw std::runtime_error("cannot start gdb; install the package gdb");
 }

@@ -5,10 +5,12 @@
 #include "replay/casefile/report_text.hpp"
 #include "support/terminal/table.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstring>
 #include <fstream>
 #include <iostream>
+#include <sstream>
 #include <stdexcept>
 
 namespace quadrille::cases {
@@ -32,6 +34,32 @@ Program Program::parse(const std::string& text) {
   if (equals == std::string::npos || equals == 0 || equals + 1 == text.size())
     throw std::runtime_error("--participant '" + text + "' is not NAME=PROGRAM, such as payment=bin/shop-payment");
   return {text.substr(0, equals), text.substr(equals + 1), {}, {}};
+}
+
+bool takes_part(const casefile::v1::Case& one, const std::string& participant) {
+  return std::ranges::any_of(one.event(), [&](const auto& event) { return event.source() == participant; }) ||
+         std::ranges::any_of(one.header().step_record(),
+                             [&](const auto& record) { return record.participant() == participant; });
+}
+
+std::vector<Program> programs_in(const std::string& path, const casefile::v1::Case& one) {
+  const embedded::TemporaryFolder folder;
+  embedded::ChildProcess child({.arguments = {path, "case", "run", "--help"}, .output = folder.path() / "help"});
+  static_cast<void>(child.wait(std::chrono::minutes(1)));
+  constexpr std::string_view heading = "This program holds the participants ";  // in every release
+  std::ifstream help(folder.path() / "help");
+  for (std::string line; std::getline(help, line);) {
+    if (!line.starts_with(heading)) continue;
+    std::vector<Program> programs;
+    std::istringstream names(line.substr(heading.size()));
+    for (std::string name; names >> name;) {
+      name.pop_back();  // a comma or the full stop
+      if (takes_part(one, name)) programs.push_back({.participant = name, .path = path});
+    }
+    if (programs.empty()) throw std::runtime_error(path + " has no step in this saga; pass another --program");
+    return programs;
+  }
+  return {{.path = path}};
 }
 
 std::vector<casefile::v1::Report> run(const Program& program, const std::vector<casefile::v1::Case>& cases) {

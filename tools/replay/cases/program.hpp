@@ -21,6 +21,13 @@ struct Program {
   static Program parse(const std::string& text);
 };
 
+/// The participant has recorded an event or a step in the case.
+[[nodiscard]] bool takes_part(const casefile::v1::Case& one, const std::string& participant);
+
+/// The participants of a program from `quadrille::run<A, B, C>` that take part in the case. Any other program is
+/// returned alone and without a name.
+[[nodiscard]] std::vector<Program> programs_in(const std::string& path, const casefile::v1::Case& one);
+
 /// Hands the cases to the program, all in one go; a report each, in their order. Copies the program's own output to
 /// stderr. Throws std::runtime_error when it does not answer for all of them.
 [[nodiscard]] std::vector<casefile::v1::Report> run(const Program& program,

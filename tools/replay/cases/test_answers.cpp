@@ -2,6 +2,7 @@
 
 #include "contract/cpp_names.hpp"
 
+#include <algorithm>
 #include <sstream>
 
 namespace quadrille::cases {
@@ -59,6 +60,21 @@ std::string answer_calls(const control::v1::StepRecord& record) {
         !effect.argument().empty() && !effect.redacted_result())
       source += "\n      " + call_source(effect);
   return source;
+}
+
+std::string effect_calls(const google::protobuf::RepeatedPtrField<Effect>& effects) {
+  std::string source;
+  for (const auto& effect : effects) {
+    if (effect.function() == "idempotency_key") continue;
+    source += "\n      .expects(" + bytes_source(effect.function()) + ", {";
+    const auto& redacted = effect.redacted_argument();
+    for (int i = 0; i < effect.argument_size(); ++i) {
+      const bool is_known = std::count(redacted.begin(), redacted.end(), static_cast<std::uint32_t>(i)) == 0;
+      source.append(i == 0 ? "" : ", ").append(is_known ? bytes_source(effect.argument(i)) : "std::nullopt");
+    }
+    source += "})";
+  }
+  return source + "\n      .expects_no_more()";
 }
 
 }  // namespace quadrille::cases

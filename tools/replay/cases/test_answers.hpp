@@ -7,4 +7,7 @@ namespace quadrille::cases {
 /// C++ source: the chained testing::StepAnswers calls that repeat the record's SQL results and outside answers.
 [[nodiscard]] std::string answer_calls(const control::v1::StepRecord& record);
 
+/// C++ source: the chained calls that expect exactly these effects.
+[[nodiscard]] std::string effect_calls(const google::protobuf::RepeatedPtrField<control::v1::Effect>& effects);
+
 }  // namespace quadrille::cases

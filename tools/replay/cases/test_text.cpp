@@ -62,16 +62,25 @@ std::vector<JointRuns> joint_runs_in(const casefile::v1::Report& report) {
 
 class TestWriter {
  public:
-  TestWriter(const casefile::v1::Case& one, const TestNames& names) : case_(one), pool_(pool_of(one)), names_(names) {}
+  TestWriter(const casefile::v1::Case& one, const TestNames& names, bool accepts)
+      : case_(one), pool_(pool_of(one)), names_(names), accepts_(accepts) {}
 
   void add(const JointRuns& runs) {
     const auto& first = *runs.front();
+    if (changed_keys_.contains(first.key())) {
+      if (!first.step().empty()) body_ += "  // " + first.step() + " is left out, because it ran on the earlier result.\n";
+      return;
+    }
     if (first.verdict() == casefile::v1::NOT_RUN) {
       for (const auto& said : first.recorded()) body_ += "  scenario.given(" + message(said) + ");\n";
       return;
     }
     bool unfinished = false;
     for (const auto* run : runs) {
+      if (accepts_) {
+        accept(*run);
+        continue;
+      }
       unfinished |= !run->recorded_error().empty() || run->verdict() == casefile::v1::IN_FLIGHT;
       if (!run->recorded_error().empty())
         body_ += "  // " + run->step() +
@@ -82,12 +91,13 @@ class TestWriter {
       body_ += "  // No outcome was recorded. This fails while the step throws; add the events that you expect.\n";
     std::string said;
     for (const auto* run : runs) {
-      prepare(*run);
+      prepare(*run, !unfinished);
       if (run->key() != first.key()) {  // Scenario::then() looks at the aggregate of the first step
         body_ += "  // " + run->step() + " runs too, on another aggregate, whose events are not compared.\n";
         continue;
       }
-      for (const auto& one : run->recorded()) said += (said.empty() ? "" : ",\n                ") + message(one);
+      for (const auto& one : accepts_ ? run->said() : run->recorded())
+        said += (said.empty() ? "" : ",\n                ") + message(one);
     }
     body_ += first.start() == Run::TIMER ? "  scenario.when_timer(" + contract::cpp_literal(first.step()) + ", " +
                                                contract::cpp_literal(first.key()) + ")"
@@ -96,25 +106,28 @@ class TestWriter {
     ++runs_;
   }
 
-  [[nodiscard]] std::string text(const std::string& saga_id) const {
-    if (runs_ == 0)
-      throw std::runtime_error("saga " + saga_id + " started no step of this participant that could be tested");
-    std::string includes;
-    for (const auto& header : headers_) includes += "#include \"" + header + "\"\n";
-    return "// The recorded steps of saga " + contract::cpp_literal(saga_id) +
-           ", written by `quadrille case to-test`.\n#include \"" + names_.header +
-           "\"\n#include \"quadrille/testing.hpp\"\n#include \"quadrille/testing/replayed.hpp\"\n" + includes +
-           "\n#include <google/protobuf/text_format.h>\n#include <gtest/gtest.h>\n\n#include <stdexcept>\n\nnamespace "
-           "{\n\ntemplate <class Message>\nMessage recorded(const char* text) {\n  Message message;\n  if "
-           "(!google::protobuf::TextFormat::ParseFromString(text, &message)) throw std::runtime_error(text);\n  return "
-           "message;\n}\n\nTEST(" +
-           names_.suite + ", " + names_.test + ") {\n  quadrille::testing::Scenario<quadrille::testing::Replayed<" +
-           names_.service + ">> scenario;\n" + body_ + "}\n\n}  // namespace\n";
+  [[nodiscard]] TestSource source(const std::string& saga_id) const {
+    if (runs_ == 0) throw NothingToTest("saga " + saga_id + " started no step of this participant that could be tested");
+    auto headers = names_.header_has_messages ? std::set<std::string>() : headers_;
+    headers.insert(names_.header);
+    return {headers, "TEST(" + names_.suite + ", " + names_.test +
+                         ") {\n  quadrille::testing::Scenario<quadrille::testing::Replayed<" + names_.service +
+                         ">> scenario;\n" + body_ + "}\n"};
   }
 
  private:
-  void prepare(const Run& run) {
-    add_answers(run);
+  void accept(const Run& run) {
+    if (!run.error().empty())
+      throw std::runtime_error("--accept: step " + run.step() + " has no result: " + run.error() +
+                               "; write the test without --accept, and correct its expectation in the file");
+    const auto same = [](const Said& one, const Said& other) {
+      return one.type() == other.type() && one.json() == other.json();
+    };
+    if (!std::ranges::equal(run.said(), run.recorded(), same)) changed_keys_.insert(run.key());
+  }
+
+  void prepare(const Run& run, bool is_finished) {
+    add_answers(run, is_finished);
     for (const auto& wanted : run.wanted())
       if (wanted.granted())
         body_ += "  scenario.resource(" + contract::cpp_literal(wanted.resource()) + ", " +
@@ -122,7 +135,7 @@ class TestWriter {
     if (run.start() == Run::COMMAND && !run.note().empty()) body_ += "  // " + contract::cpp_literal(run.note()) + "\n";
   }
 
-  void add_answers(const Run& run) {
+  void add_answers(const Run& run, bool is_finished) {
     control::v1::StepRecord record;
     record.set_time_us(to_time(run.at()).time_since_epoch() / std::chrono::microseconds(1));
     if (run.has_step_record()) record = case_.header().step_record().at(run.step_record());
@@ -140,7 +153,9 @@ class TestWriter {
       if (event.id() == run.cause_id() && !Scope::of(event.traceparent()).empty())
         body_ += "\n      .in_trace(" + contract::cpp_literal(event.traceparent()) + ")";
     if (run.has_outcome()) body_ += "\n      .outcome(" + message(run.outcome()) + ")";
-    body_ += ";\n";
+    const bool has_effects = run.has_step_record() && (accepts_ || !record.truncated());
+    if (has_effects && is_finished) body_ += effect_calls(accepts_ ? run.effect() : record.effect());
+    body_ += has_effects ? ";\n" : ";  // without a complete step record, only events are compared\n";
   }
 
   std::string message(const Said& said) {
@@ -149,7 +164,7 @@ class TestWriter {
       throw std::runtime_error("the case does not describe " + said.type() +
                                "; export it with the contracts that declare it");
     if (contract::field_of_type(*type, std::string(v1::SagaMove::descriptor()->full_name())) != nullptr)
-      throw std::runtime_error(
+      throw NothingToTest(
           "an orchestrator's events contain ids and times that differ in each run, so no test can expect them: keep "
           "the case file as the test and run it with the program's `case run FILE`, or generate a test for a "
           "participant that it commands");
@@ -174,6 +189,8 @@ class TestWriter {
   const casefile::v1::Case& case_;
   std::unique_ptr<google::protobuf::DescriptorPool> pool_;
   const TestNames& names_;
+  const bool accepts_;
+  std::set<std::string> changed_keys_;  ///< aggregates whose recorded history no longer holds
   std::set<std::string> headers_;
   std::string body_;
   int runs_ = 0;
@@ -202,6 +219,7 @@ TestNames usual_names(const casefile::v1::Case& one, const std::string& particip
   if (short_code) {  // as `quadrille new project` names them
     names.service = contract::cpp_scope(package) + "::" + contract::camel_case(participant);
     names.header = "steps.hpp";
+    names.header_has_messages = true;
   }
   names.suite = upper_first(participant) + "Case";
   names.test = "Saga";
@@ -210,14 +228,29 @@ TestNames usual_names(const casefile::v1::Case& one, const std::string& particip
   return names;
 }
 
-std::string as_test(const casefile::v1::Case& one, const casefile::v1::Report& report, const TestNames& names) {
+TestSource test_source(const casefile::v1::Case& one, const casefile::v1::Report& report, const TestNames& names,
+                       bool accepts) {
   if (names.service.empty())
     throw std::runtime_error("the case has no contract of " + report.participant() +
                              "; name the class with its steps in --service");
   if (!report.could_not().empty()) throw std::runtime_error(report.could_not());
-  TestWriter writer(one, names);
+  TestWriter writer(one, names, accepts);
   for (const auto& runs : joint_runs_in(report)) writer.add(runs);
-  return writer.text(report.saga_id());
+  return writer.source(report.saga_id());
+}
+
+std::string test_file(const std::string& saga_id, const std::vector<TestSource>& tests) {
+  std::set<std::string> headers{"quadrille/testing.hpp", "quadrille/testing/replayed.hpp"};
+  for (const auto& test : tests) headers.insert(test.headers.begin(), test.headers.end());
+  auto text = "// The recorded steps of saga " + contract::cpp_literal(saga_id) + ", written by `quadrille case to-test`.\n";
+  for (const auto& header : headers) text += "#include \"" + header + "\"\n";
+  text +=
+      "\n#include <google/protobuf/text_format.h>\n#include <gtest/gtest.h>\n\n#include <stdexcept>\n\nnamespace "
+      "{\n\ntemplate <class Message>\nMessage recorded(const char* text) {\n  Message message;\n  if "
+      "(!google::protobuf::TextFormat::ParseFromString(text, &message)) throw std::runtime_error(text);\n  return "
+      "message;\n}\n";
+  for (const auto& test : tests) text += "\n" + test.text;
+  return text + "\n}  // namespace\n";
 }
 
 }  // namespace quadrille::cases

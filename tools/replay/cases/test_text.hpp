@@ -3,7 +3,10 @@
 #include "quadrille/casefile/v1/case.pb.h"
 #include "quadrille/casefile/v1/report.pb.h"
 
+#include <set>
+#include <stdexcept>
 #include <string>
+#include <vector>
 
 namespace quadrille::cases {
 
@@ -13,6 +16,7 @@ struct TestNames {
   std::string header;   ///< that declares it
   std::string suite;
   std::string test;
+  bool header_has_messages = false;  ///< the files of an expanded contract have no headers
 };
 
 /// As services/ name them: shop::payment::PaymentService in payment/payment_service.hpp for a contract of package
@@ -20,9 +24,20 @@ struct TestNames {
 [[nodiscard]] TestNames usual_names(const casefile::v1::Case& one, const std::string& participant,
                                     std::string package = {});
 
-/// A given/when/then GoogleTest of what the participant recorded in the saga. `report`: of a run of the case, which
-/// knows in which order things were and what was held. Throws std::runtime_error where there is nothing to test.
-[[nodiscard]] std::string as_test(const casefile::v1::Case& one, const casefile::v1::Report& report,
-                                  const TestNames& names);
+struct NothingToTest : std::runtime_error {
+  using runtime_error::runtime_error;
+};
+
+struct TestSource {
+  std::set<std::string> headers;
+  std::string text;
+};
+
+/// A given/when/then GoogleTest of one participant's part in the saga. `report` is from a rerun of the case. The test
+/// expects what was recorded, or with `accepts` what that rerun did. Throws NothingToTest or std::runtime_error.
+[[nodiscard]] TestSource test_source(const casefile::v1::Case& one, const casefile::v1::Report& report,
+                                     const TestNames& names, bool accepts = false);
+
+[[nodiscard]] std::string test_file(const std::string& saga_id, const std::vector<TestSource>& tests);
 
 }  // namespace quadrille::cases

@@ -29,6 +29,16 @@ class StepAnswers {
   StepAnswers& calls(const std::string& step, std::vector<Step::Row> rows = {});
   /// The outcome from which `Step::outside<Outcome>` derives an answer that was not given.
   StepAnswers& outcome(const google::protobuf::Message& recorded);
+  /// The step's next effect, as `quadrille case run` shows it: `.expects("add", {"balance/ada", "1200"})`. std::nullopt
+  /// stands for any argument. A Scenario throws if the step does something else.
+  StepAnswers& expects(std::string function, std::vector<std::optional<std::string>> arguments);
+  /// The step has no effect after the expected ones.
+  StepAnswers& expects_no_more();
+
+  /// @cond
+  void note_effect(std::string function, std::vector<std::optional<std::string>> arguments);
+  void compare_effects(const std::string& step);
+  /// @endcond
 
   /// The value of in_trace(); empty by default.
   [[nodiscard]] const std::string& trace() const { return trace_; }
@@ -37,6 +47,8 @@ class StepAnswers {
 
  private:
   class AnsweredStep;
+  class NotingStep;
+  using Effects = std::vector<std::pair<std::string, std::vector<std::optional<std::string>>>>;
   struct Call {
     std::optional<std::string> statement;  ///< absent for an outside call
     std::vector<Step::Row> rows;
@@ -45,6 +57,9 @@ class StepAnswers {
   };
 
   std::vector<Call> calls_;
+  Effects expected_;
+  Effects performed_;
+  bool allows_more_ = true;
   std::string saga_id_;
   std::string trace_;
   std::optional<std::chrono::system_clock::time_point> now_;

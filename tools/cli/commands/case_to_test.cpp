@@ -1,0 +1,120 @@
+#include "cli/commands/case_options.hpp"
+#include "cli/commands/case_program.hpp"
+#include "cli/commands/contract_arguments.hpp"
+#include "cli/commands/project_defaults.hpp"
+#include "cli/commands/source_arguments.hpp"
+#include "replay/cases/test_text.hpp"
+#include "support/terminal/table.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <iostream>
+
+namespace quadrille::tool {
+namespace {
+
+struct ToTestOptions {
+  ProgramOptions program;
+  traffic::Source source;
+  std::string saga;
+  std::filesystem::path output;
+  cases::TestNames names;
+  bool accepts = false;
+  bool with_personal_data = false;
+
+  /// No program is named by its path, so all are the project's.
+  [[nodiscard]] bool is_for_project() const {
+    return std::ranges::none_of(program.participants,
+                                [](const auto& one) { return one.find('=') != std::string::npos; });
+  }
+};
+
+cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case& one, const cases::Program& program) {
+  const auto report = cases::run(program, {one}).front();
+  if (options.accepts && report.service_class().empty())
+    throw std::runtime_error("--accept needs a program of this release; rebuild " + program.path);
+  auto names = cases::usual_names(one, program.participant, report.contract_package());
+  const auto take = [](std::string& name, const std::string& given) {
+    if (!given.empty()) name = given;
+  };
+  if (options.is_for_project()) take(names.service, report.service_class());
+  take(names.service, options.names.service);
+  take(names.header, options.names.header);
+  take(names.suite, options.names.suite);
+  take(names.test, options.names.test);
+  auto test = cases::test_source(one, report, names, options.accepts);
+  for (const auto& step : report.run())
+    for (const auto& missing : step.asked())
+      std::cerr << terminal::printable("warning: the test may fail in " + step.step() + " until you add " + missing)
+                << "\n";
+  return test;
+}
+
+std::filesystem::path file_in_project(const ToTestOptions& options) {
+  auto name = names_case_file(options.saga) ? std::filesystem::path(options.saga).stem().string() : options.saga;
+  std::ranges::replace_if(name, [](unsigned char letter) { return std::isalnum(letter) == 0; }, '_');
+  auto file = project_test_folder() / ("saga_" + name + "_test.cpp");
+  if (!options.accepts && std::filesystem::exists(file))
+    throw std::runtime_error(file.string() + " exists; to replace it, add --accept or name it with --output");
+  return file;
+}
+
+void write_tests(const ToTestOptions& options) {
+  auto all = cases_of(options.saga, options.source, !options.with_personal_data);
+  if (all.size() != 1)
+    throw std::runtime_error(options.saga + " holds " + std::to_string(all.size()) +
+                             " cases; export the one that is to be a test");
+  all.front().mutable_header()->set_for_test(true);
+  const auto programs = options.program.programs_for(all);
+  if (programs.size() > 1 && !(options.names.service + options.names.suite).empty())
+    throw CLI::ValidationError("--service and --suite", "are for one participant; name it with --participant");
+  std::vector<cases::TestSource> tests;
+  for (const auto& program : programs) try {
+      tests.push_back(test_of(options, all.front(), program));
+    } catch (const cases::NothingToTest& error) {
+      if (!options.program.participants.empty() || (tests.empty() && &program == &programs.back())) throw;
+      std::cerr << terminal::printable("note: no test for " + program.participant + ": " + error.what()) << "\n";
+    }
+  const bool chooses_file = options.output.empty() && options.is_for_project();
+  const auto file = chooses_file ? file_in_project(options) : options.output;
+  write_output(file, cases::test_file(all.front().header().saga_id(), tests), inputs(options.source, {options.saga}));
+  if (chooses_file)
+    std::cout << file.string() << " expects " << (options.accepts ? "what the program does now" : "what was recorded")
+              << "\n";
+}
+
+}  // namespace
+
+void add_case_to_test(CLI::App& cases, int& exit_code) {
+  auto options = std::make_shared<ToTestOptions>();
+  auto* command = cases.add_subcommand(
+      "to-test",
+      "Turn a recorded saga into a GoogleTest for each participant.\n\n"
+      "The test expects the recorded events, amounts, timers, SQL and outside calls, and answers the last two\n"
+      "from the recording. To pin a bug, correct the expectation in the file, or fix the step, rebuild, and add\n"
+      "--accept. A step that failed in the recording also fails in the test.\n\n"
+      "  quadrille case to-test order-42\n"
+      "  quadrille case to-test order-42 --accept\n"
+      "  quadrille case to-test double.case --participant payment=build/dev/bin/shop-payment -o double_test.cpp");
+  command->add_option("saga", options->saga, case_reference_help)->required();
+  options->program.add_to(*command);
+  command->add_flag("--accept", options->accepts, "Expect what the program does now, and replace the test's file");
+  command->add_flag("--with-personal-data", options->with_personal_data,
+                    "Keep direct personal data, commands, SQL values and the answers of outside calls");
+  command->add_option("--service", options->names.service,
+                      "Class that implements the steps; default: the project's, or <package>::<Participant>Service");
+  command->add_option("--header", options->names.header,
+                      "Header that declares the class; default: steps.hpp or <participant>/<participant>_service.hpp");
+  command->add_option("--suite", options->names.suite, "Test suite name; default: <Participant>Case");
+  command->add_option("--test", options->names.test, "Test name; default: Saga<id>");
+  command->add_option(
+      "-o,--output", options->output,
+      "File to write; default: the project's services/saga_<saga>_test.cpp, or standard output with NAME=PROGRAM");
+  add_source(*command, options->source);
+  command->callback([options, &exit_code] {
+    write_tests(*options);
+    exit_code = 0;
+  });
+}
+
+}  // namespace quadrille::tool

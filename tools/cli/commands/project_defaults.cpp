@@ -1,0 +1,70 @@
+#include "cli/commands/project_defaults.hpp"
+
+#include "local_servers/dev/saved_settings.hpp"
+#include "scaffold/project.hpp"
+#include "support/terminal/table.hpp"
+
+#include <iostream>
+#include <optional>
+#include <set>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace quadrille::tool {
+namespace {
+
+std::optional<scaffold::Project> current_project() {
+  try {
+    return scaffold::Project::find(".");
+  } catch (const std::runtime_error&) {
+    return std::nullopt;
+  }
+}
+
+/// Another user can make a shared folder above the working folder look like a project.
+bool is_own_file(const std::filesystem::path& file) {
+  struct stat status{};
+  return ::lstat(file.c_str(), &status) == 0 && status.st_uid == ::geteuid();
+}
+
+void note_choice(const std::string& choice) {
+  static std::set<std::string> noted;
+  if (noted.insert(choice).second) std::cerr << terminal::printable("note: using " + choice) << "\n";
+}
+
+}  // namespace
+
+std::vector<std::filesystem::path> project_contracts() {
+  const auto project = current_project();
+  if (!project) return {};
+  const auto folder = std::filesystem::proximate(project->root() / "contracts");
+  note_choice("the contracts in " + folder.string() + "/");
+  return {folder};
+}
+
+std::string project_nats_url() {
+  const auto project = current_project();
+  if (!project || !is_own_file(project->root() / ".dev")) return {};
+  auto url = dev::running_nats_url(project->root() / ".dev");
+  if (!url.empty()) note_choice("the running `quadrille dev` at " + url);
+  return url;
+}
+
+std::vector<cases::Program> project_programs() {
+  std::vector<cases::Program> programs;
+  const auto project = current_project();
+  if (!project || !is_own_file(project->root() / "build")) return programs;
+  for (const auto& name : project->participants()) {
+    if (!is_own_file(project->program(name))) continue;
+    programs.push_back({.participant = name, .path = project->program(name)});
+    note_choice("the program " + std::filesystem::proximate(project->program(name)).string());
+  }
+  return programs;
+}
+
+std::filesystem::path project_test_folder() {
+  const auto project = current_project();
+  return project ? std::filesystem::proximate(project->root() / "services") : std::filesystem::path();
+}
+
+}  // namespace quadrille::tool

@@ -1,0 +1,21 @@
+#pragma once
+
+#include "replay/cases/program.hpp"
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+/// What a command takes from the project around the working folder, if neither a flag nor a variable says it. Each
+/// result is empty outside of a project, and each choice is named once on standard error.
+namespace quadrille::tool {
+
+[[nodiscard]] std::vector<std::filesystem::path> project_contracts();
+/// Of the `quadrille dev` that runs for the project.
+[[nodiscard]] std::string project_nats_url();
+/// One for each participant whose program is built.
+[[nodiscard]] std::vector<cases::Program> project_programs();
+/// Where the project's build finds tests that may use all participants.
+[[nodiscard]] std::filesystem::path project_test_folder();
+
+}  // namespace quadrille::tool
