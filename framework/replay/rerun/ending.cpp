@@ -129,4 +129,21 @@ std::vector<std::string> divergence(const Report& undisturbed, const Report& dis
   return lines;
 }
 
+std::string broken_rule(const runtime::Part& part, const Report& report) {
+  std::map<std::string, std::vector<history::Fact>> facts;  // by key
+  for (const auto& run : report.run()) {
+    const auto* step = part.declared().find_step(run.step());
+    if (step == nullptr || run.event().empty()) continue;
+    const auto ruling = part.rules().judge(*step, Scope::of(run.event(0).traceparent()), facts[run.key()]);
+    if (ruling.because != nullptr)
+      return "broken rule: " + run.step() + " emits " + short_name(run.event(0).type()) + " although " + ruling.reason();
+    for (const auto& event : run.event())
+      if (auto fact = part.rules().fact_of(event.type(), event.traceparent())) {
+        fact->cause_id = run.cause_id();
+        facts[run.key()].push_back(std::move(*fact));
+      }
+  }
+  return {};
+}
+
 }  // namespace quadrille::rerun

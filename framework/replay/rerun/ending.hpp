@@ -1,6 +1,7 @@
 #pragma once
 
 #include "quadrille/casefile/v1/report.pb.h"
+#include "runtime/steps/part.hpp"
 
 #include <set>
 #include <string>
@@ -14,5 +15,8 @@ namespace quadrille::rerun {
 [[nodiscard]] std::vector<std::string> divergence(const casefile::v1::Report& undisturbed,
                                                   const casefile::v1::Report& disturbed,
                                                   const std::set<std::string>& tolerated);
+
+/// Describes the first event of a varied run that one of the four rules forbids. Empty if there is none.
+[[nodiscard]] std::string broken_rule(const runtime::Part& part, const casefile::v1::Report& report);
 
 }  // namespace quadrille::rerun

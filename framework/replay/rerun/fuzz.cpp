@@ -45,12 +45,17 @@ class Fuzzer {
       auto all = draw(deliveries_, options_.latest, random);
       if (!diverges(all)) continue;
       fuzz.set_diverged(fuzz.diverged() + 1);
+      const bool breaks = !broken_rule(role_.part, run(all)).empty();
+      if (only_broken_ && !breaks) continue;
+      if (breaks && !std::exchange(only_broken_, true)) smallest.clear();
       all = shrink(std::move(all));
       if (smallest.empty() || size(all) < size(smallest)) smallest = std::move(all);
     }
     if (!smallest.empty()) {
       auto runs = run(smallest);
       for (const auto& line : divergence(undisturbed_, runs, options_.tolerated)) fuzz.add_divergence(line);
+      const auto broken = broken_rule(role_.part, runs);
+      fuzz.add_divergence(broken.empty() ? "the four rules hold, so this can be another legal outcome" : broken);
       for (const auto& one : smallest) fuzz.add_disturbance(text(one, deliveries_));
       *fuzz.mutable_smallest() = case_.header().variation();
       const auto found = std::move(*report.mutable_fuzz());
@@ -108,6 +113,10 @@ class Fuzzer {
     return !divergence(undisturbed_, run(all), options_.tolerated).empty();
   }
 
+  bool is_wanted(const std::vector<Disturbance>& all) {
+    return diverges(all) && (!only_broken_ || !broken_rule(role_.part, run(all)).empty());
+  }
+
   static std::pair<std::size_t, std::int64_t> size(const std::vector<Disturbance>& all) {
     std::int64_t amount = 0;
     for (const auto& one : all) amount += std::abs(one.amount);
@@ -119,7 +128,7 @@ class Fuzzer {
     for (std::size_t i = 0; i < all.size() && all.size() > 1;) {
       auto fewer = all;
       fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
-      if (diverges(fewer)) {
+      if (is_wanted(fewer)) {
         all = std::move(fewer);
         i = 0;
       } else {
@@ -138,7 +147,7 @@ class Fuzzer {
       const auto middle = too_little + (enough - too_little) / 2;
       auto smaller = all;
       smaller[i].amount = sign * middle;
-      (diverges(smaller) ? enough : too_little) = middle;
+      (is_wanted(smaller) ? enough : too_little) = middle;
     }
     all[i].amount = sign * enough;
   }
@@ -151,6 +160,7 @@ class Fuzzer {
   std::string base_;  ///< name of the variation that is disturbed further
   std::vector<Delivered> deliveries_;
   Report undisturbed_;
+  bool only_broken_ = false;  ///< a run has broken a rule, which a smaller legal one must not hide
 };
 
 }  // namespace

@@ -89,6 +89,7 @@ TEST_F(CourseOfASaga, OfALostMessageIsWhatTheTimersOfTheOthersMakeOfIt) {
   const auto text = told(one, {{Kind::drop, "PaymentAuthorized", {}}});
   EXPECT_THAT(text, HasSubstr("recorded    COMPLETED by OrderConfirmed"));
   EXPECT_THAT(text, HasSubstr("varied      CANCELLED by OrderRejected, after 15 min")) << "order gives up";
+  EXPECT_THAT(text, HasSubstr("this outcome keeps the rules"));
   EXPECT_THAT(text, HasSubstr("no longer   StockReserved of o-3 (inventory)"));
   EXPECT_THAT(text, HasSubstr("no longer   ShipmentBooked of o-3 (shipping)"));
   EXPECT_THAT(text, HasSubstr("new         PaymentVoided of o-3 (payment)")) << "on inventory's new refusal";

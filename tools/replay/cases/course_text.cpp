@@ -47,6 +47,22 @@ class Teller {
            time_of(last, saga);
   }
 
+  /// Tells a broken rule from another legal outcome.
+  [[nodiscard]] std::string verdict(const Course& course) const {
+    std::vector<Event> events;
+    for (const auto& event : course.saga.event())
+      if (counts(event)) events.push_back(casefile::to_event(event));
+    const history::Declared declared(model_);
+    if (events.empty() || !declared.is_complete()) return {};
+    const auto parts = history::standings(&declared, std::move(events), TimePoint{});
+    std::string text;
+    for (const auto& part : parts)
+      for (const auto& found : part.violations)
+        text += "  broken rule " + std::string(found.code) + ": " + found.what + "\n";
+    const bool has_ended = !history::leading_part(parts).end_event_id.empty() && course.waits.empty();
+    return text.empty() && has_ended ? "  legal       this outcome keeps the rules of the contract\n" : text;
+  }
+
   /// One line each.
   [[nodiscard]] std::vector<std::string> difference(const Case& saga) const {
     std::vector<std::string> lines;
@@ -129,7 +145,7 @@ std::string as_text(const Case& recorded, const Course& unchanged, const Course&
   auto text = "the saga as a whole\n  recorded    " + teller.end(recorded) + "\n";
   if (const auto different = lines(unchanged); !different.empty())
     text += "  unchanged   " + teller.end(unchanged.saga) + ", by the current programs\n" + different;
-  text += "  varied      " + teller.end(course.saga) + "\n" + lines(course);
+  text += "  varied      " + teller.end(course.saga) + "\n" + lines(course) + teller.verdict(course);
   return text;
 }
 
