@@ -8,7 +8,7 @@ set(console_sources ${console}/act.js ${console}/api.js ${console}/base.css ${co
     ${console}/saga.js ${console}/start.js ${console}/time.js ${console}/token.js ${console}/view.js ${console}/views.css
     ${console}/words.js ${console}/bulk.js ${console}/calls.js ${console}/diagram.js
     ${console}/debugger.css ${console}/debugger.js ${console}/inspector.js ${console}/offline.js ${console}/path.js
-    ${console}/steps.js ${console}/timeline.js ${console}/trend.js)
+    ${console}/lanes.js ${console}/steps.js ${console}/timeline.js ${console}/trend.js)
 set(console_cpp ${CMAKE_CURRENT_BINARY_DIR}/console_files.cpp)
 quadrille_embed(${console_cpp} tracker/api/console_files.hpp quadrille::tracker::console_files ${console_sources})
 

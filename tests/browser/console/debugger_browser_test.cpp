@@ -116,6 +116,22 @@ TEST_F(SagaDebugger, ShowsTheCauseOfEachPlantedBugWithinThreeClicks) {
   EXPECT_LE(clicks_, 3);
   screenshots("wrong-amount");
 
+  EXPECT_EQ(browser_.evaluate("[...document.querySelectorAll('.lanes b')].map((one) => one.textContent).join(' ')"),
+            "order payment inventory shipping ");
+  const auto left = [&](const std::string& step) {
+    return browser_.evaluate(select("[data-run='" + step + "']") + ".getBoundingClientRect().x");
+  };
+  EXPECT_LT(left("payment.Authorize"), left("inventory.Reserve"));
+  EXPECT_LT(left("inventory.Reserve"), left("payment.Capture"));
+  click("[data-run='inventory.Reserve']");
+  await_text(".inspector h2", "inventory.Reserve");
+  EXPECT_EQ(browser_.evaluate(select(".lanes .chosen") + ".dataset.run"), "inventory.Reserve");
+  EXPECT_EQ(
+      browser_.evaluate("import('/console/lanes.js').then(({timeScale}) => { const times = [0, 3e3, 9e8, 9e8 + 2e3]; "
+                        "return times.map(timeScale(times).percent).map(Math.round).join(' '); })"),
+      "0 50 67 100")
+      << "a timeout leaves room for the race after it";
+
   find("sql-1043");
   await_on_screen(".attempts .threw", "INSERT INTO receipts (order_id, pieces) VALUES ($1, $2)$1 = sql-1043, $2 = 0");
   await_on_screen(".incident", "receipts_pieces_check");

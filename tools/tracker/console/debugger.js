@@ -2,6 +2,7 @@
 
 import {button, element} from './dom.js';
 import {inspect} from './inspector.js';
+import {lanes} from './lanes.js';
 import {morphChildren} from './morph.js';
 import {follow, markPath, nodesOf} from './path.js';
 import {fails} from './steps.js';
@@ -23,6 +24,9 @@ export class SagaDebugger {
   #saga = null;
   /** @type {HTMLElement[]} */
   #rows = [];
+  /** @type {HTMLElement[]} */
+  #marks = [];
+  #lanes = element('div', {class: 'lanes', role: 'img', 'aria-label': 'The steps of each participant on one time axis', tabindex: '0'});
   /** @type {SVGSVGElement[]} */
   #diagrams = [];
   #at = 0;
@@ -47,6 +51,7 @@ export class SagaDebugger {
       element('div', {class: 'controls'}, button('◀', () => this.#go(this.#at - 1), {'aria-label': 'Previous step'}),
               button('▶', () => this.#go(this.#at + 1), {'aria-label': 'Next step'}), this.#slider, this.#position,
               element('span', {class: 'soft keys'}, 'Keys: ← →')),
+      this.#lanes,
       element('div', {class: 'panes'}, this.#timeline, this.#inspector, element('div', {class: 'path'}, this.#frame, this.#options)));
 
   /** @param {() => Element} locked draws what stands in the place of hidden state and records */
@@ -92,6 +97,9 @@ export class SagaDebugger {
     this.showNotes(saga.notes);
     this.#rows = timelineRows(saga.steps);
     this.#timeline.replaceChildren(...this.#rows);
+    const {rows, marks} = lanes(saga.steps, (index) => this.#go(index));
+    this.#lanes.replaceChildren(...rows);
+    this.#marks = marks;
     this.#slider.max = String(saga.steps.length);
     const chosen = saga.steps.findIndex((step) => step.id === this.#chosen);
     const notable = saga.steps.findIndex((step) => fails(step) || step.rerun?.differs);
@@ -116,6 +124,8 @@ export class SagaDebugger {
     const [saga, row] = [this.#saga, this.#rows[index]];
     if (!saga || !row) return;
     this.#rows[this.#at]?.setAttribute('aria-selected', 'false');
+    this.#marks[this.#at]?.classList.remove('chosen');
+    this.#marks[index].classList.add('chosen');
     if (index !== this.#at) this.#inspector.scrollTop = 0;
     this.#at = index;
     row.setAttribute('aria-selected', 'true');
