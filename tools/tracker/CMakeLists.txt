@@ -6,7 +6,7 @@ set(console_sources ${console}/act.js ${console}/api.js ${console}/base.css ${co
     ${console}/findings.js ${console}/flow.js ${console}/health.js ${console}/icon.svg ${console}/list.css ${console}/list.js ${console}/live.js
     ${console}/morph.js ${console}/overview.js ${console}/pages.js ${console}/parked.js ${console}/participants.js ${console}/rows.js
     ${console}/saga.js ${console}/start.js ${console}/time.js ${console}/token.js ${console}/view.js ${console}/views.css
-    ${console}/words.js ${console}/bulk.js ${console}/calls.js ${console}/diagram.js
+    ${console}/words.js ${console}/bulk.js ${console}/calls.js ${console}/command.js ${console}/diagram.js
     ${console}/debugger.css ${console}/debugger.js ${console}/inspector.js ${console}/offline.js ${console}/path.js
     ${console}/lanes.js ${console}/steps.js ${console}/timeline.js ${console}/trend.js)
 set(console_cpp ${CMAKE_CURRENT_BINARY_DIR}/console_files.cpp)
@@ -25,7 +25,7 @@ quadrille_library(tracker
           projection/census.cpp projection/contract_watch.cpp projection/engine.cpp projection/external_contracts.cpp
           projection/flow_drawing.cpp projection/fold.cpp projection/projection.cpp
           access/access.cpp access/operators.cpp access/token.cpp
-          api/act_body.cpp api/acts.cpp api/answering.cpp api/console_routes.cpp api/control_client.cpp api/filter_query.cpp
+          api/act_body.cpp api/acts.cpp api/answering.cpp api/console_routes.cpp api/control_client.cpp api/dev_routes.cpp api/filter_query.cpp
           api/inquiries.cpp api/metrics.cpp api/payloads.cpp api/question.cpp api/saga_steps.cpp api/server.cpp api/view.cpp
           verdict/causes.cpp verdict/choreographies.cpp verdict/holdups.cpp verdict/legal_acts.cpp verdict/standing.cpp
           verdict/trail.cpp

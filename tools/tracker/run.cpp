@@ -37,7 +37,7 @@ bool serve(Settings settings, const telemetry::Log& log, const StopSignals& sign
   Inquiries inquiries(view, control, settings.trace_url);
   const Answering answering(engine, view, control, clock);
   Acts acts(engine, view, control, log);
-  Server server(engine, view, inquiries, acts, clock, {settings.http, tokens, settings.tls});
+  Server server(engine, view, inquiries, acts, clock, {settings.http, tokens, settings.tls, settings.dev_services});
   const int port = server.start();
   log.info("ready, http on port " + std::to_string(port));
   bool asked = false;

@@ -116,6 +116,10 @@ void add_behaviour(CLI::App& app, Settings& settings) {
          "Contracts folder or descriptor set that describes the external services, which register no contract")
       ->envname("QUADRILLE_EXTERNAL_CONTRACTS")
       ->type_name("PATH");
+  app.add_option("--dev-services", settings.dev_services,
+                 "Set by `quadrille dev` for the console's command form; ignored unless --http is on loopback")
+      ->envname("QUADRILLE_DEV_SERVICES")
+      ->type_name("FILE");
   app.add_option("--trace-url", settings.trace_url, replay::trace_url_help)
       ->envname("QUADRILLE_TRACE_URL")
       ->type_name("URL")

@@ -22,6 +22,7 @@ struct Settings {
   std::string operators_file;
   std::string proxy_user_header = "X-Forwarded-User";
   std::string trace_url;
+  std::string dev_services;
   telemetry::Level log_level = telemetry::Level::info;
   telemetry::Format log_format = telemetry::Format::text;
 };

@@ -96,6 +96,11 @@ TEST_F(SagaDebugger, ShowsTheCauseOfEachPlantedBugWithinThreeClicks) {
   ASSERT_TRUE(system_.await_sagas("COMPLETED", 2));
   ASSERT_TRUE(system_.await_sagas("STUCK", 1));
 
+  browser_.open(system_.url() + "#/start?token=" + ConsoleSystem::token);
+  browser_.await(select("[data-view=overview][data-ready]"));
+  EXPECT_EQ(text("#token"), "Token: none") << "only `quadrille dev` takes a token from a link";
+  EXPECT_EQ(system_.client().Get("/api/commands")->status, 404);
+
   find("apply-1041");
   EXPECT_EQ(text("h1"), "checkout apply-1041");
   click(".timeline [data-step='payment.Authorize']");

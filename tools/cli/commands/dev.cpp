@@ -9,6 +9,7 @@
 #include "scaffold/project.hpp"
 
 #include <csignal>
+#include <fstream>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -123,6 +124,7 @@ void run(const DevOptions& options, bool start_services) {
   if (shop) services = options.orchestrated ? dev::orchestrated_services(binaries) : dev::shop_services(binaries);
   const bool tracker = start_services && !options.no_tracker;
   if (tracker) services.push_back(dev::tracker_service(binaries, folder));
+  if (tracker) services.back().environment["QUADRILLE_DEV_SERVICES"] = folder / "services.json";
   // Contracts in the middle of an edit must not keep the built programs from running.
   if (const auto contracts = options.project / "contracts";
       tracker && !options.project.empty() && checker::Contracts(std::vector{contracts}, {}).reading().faults.empty())
@@ -140,6 +142,7 @@ void run(const DevOptions& options, bool start_services) {
   if (start_services) {
     system.start_all();
     system.await_all_ready();
+    if (tracker) embedded::write_private(folder / "services.json", dev::services_json(system));
   }
   print_urls(system);
   if (start_services)
@@ -149,6 +152,9 @@ void run(const DevOptions& options, bool start_services) {
     std::cout << "\nWatch sagas at http://" << system.http("tracker")
               << " or with\n  quadrille saga list --tracker http://" << system.http("tracker")
               << "\nToken for operator actions: " << (folder / "tracker-token").string() << "\n";
+  if (std::string token; tracker && std::ifstream(folder / "tracker-token") >> token)
+    std::cout << "\nOpen the console with that token, and start a saga there:\n  http://" << system.http("tracker")
+              << "/#/start?token=" << token << "\n";
   if (start_services && shop)
     std::cout << "\nPlace an order:\n  curl -i http://" << system.http(services.front().participant)
               << (options.orchestrated ? "/checkouts" : "/orders") << " -H 'Idempotency-Key: 1' \\\n"

@@ -1,6 +1,9 @@
 #include "local_servers/dev/exports.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include <cctype>
+#include <fstream>
 
 namespace quadrille::dev {
 namespace {
@@ -38,6 +41,22 @@ std::string export_lines(System& system, bool services_started) {
     add(variable_prefix(name) + "_DATABASE", system.service_url(name));
   }
   return lines;
+}
+
+std::string services_json(System& system) {
+  const embedded::TemporaryFolder folder;
+  auto services = nlohmann::ordered_json::object();
+  for (const auto& service : system.services()) {
+    if (service.owns_schema) continue;
+    const auto output = folder.path() / service.participant;
+    embedded::ChildProcess program(
+        {.arguments = {service.program.string(), "openapi"}, .environment = service.environment, .output = output});
+    if (program.wait(std::chrono::seconds(20)) != 0) continue;
+    if (auto document = nlohmann::ordered_json::parse(std::ifstream(output), nullptr, false); document.is_object())
+      services[service.participant] = {{"url", "http://" + system.http(service.participant)},
+                                       {"openapi", std::move(document)}};
+  }
+  return services.dump();
 }
 
 }  // namespace quadrille::dev

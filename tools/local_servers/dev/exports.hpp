@@ -12,4 +12,7 @@ namespace quadrille::dev {
 /// Shell `export` lines with the addresses of a system. They contain the database passwords.
 [[nodiscard]] std::string export_lines(System& system, bool services_started);
 
+/// The address and the OpenAPI document of each running participant, as the tracker's command form reads them.
+[[nodiscard]] std::string services_json(System& system);
+
 }  // namespace quadrille::dev

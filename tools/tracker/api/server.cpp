@@ -2,6 +2,7 @@
 
 #include "http/body.hpp"
 #include "tracker/api/console_routes.hpp"
+#include "tracker/api/dev_routes.hpp"
 #include "tracker/api/filter_query.hpp"
 #include "tracker/api/metrics.hpp"
 #include "tracker/api/question.hpp"
@@ -50,6 +51,7 @@ Server::Server(Engine& engine, View& view, Inquiries& inquiries, Acts& acts, con
       acts_(acts),
       clock_(clock),
       address_(settings.address),
+      is_dev_(!settings.dev_services.empty() && http::is_loopback(address_)),
       access_(settings.tokens, settings.address, settings.tls),
       http_(settings.tls) {
   access_.check_start();
@@ -58,6 +60,7 @@ Server::Server(Engine& engine, View& view, Inquiries& inquiries, Acts& acts, con
   route_reads();
   route_operations();
   route_participants();
+  if (is_dev_) route_dev_commands(http_, access_, settings.dev_services);
   route_health();
 }
 
@@ -104,7 +107,9 @@ void Server::route_reads() {
 void Server::route_operations() {
   http_.get("/api/me", answered({}, [this](const Request& request) {
               const auto identity = access_.identify(request);
-              return json({{"name", identity.name}, {"role", identity.role == Role::act ? "act" : "read"}});
+              View::Json caller{{"name", identity.name}, {"role", identity.role == Role::act ? "act" : "read"}};
+              if (is_dev_ && identity.role == Role::act) caller["dev"] = true;
+              return json(caller);
             }));
   http_.get("/api/find", answered({"id"}, [this](const Request& request) {
               return json({{"saga_ids", inquiries_.find_sagas(request.asked("id"))}});

@@ -13,6 +13,7 @@ struct ServerSettings {
   std::string address;
   Tokens tokens;
   http::Tls tls;
+  std::string dev_services{};  ///< the file of dev_routes.hpp; empty outside of `quadrille dev`
 };
 
 /// The tracker's HTTP interface: the console at /, JSON for it and for tools, /metrics, /live, /ready.
@@ -62,6 +63,7 @@ class Server {
   Acts& acts_;
   const Clock& clock_;
   const std::string address_;
+  const bool is_dev_;
   Access access_;
   http::HttpServer http_;
 };

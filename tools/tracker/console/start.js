@@ -1,6 +1,7 @@
 // Which view the address asks for, and what keeps it up.
 
 import {get, query} from './api.js';
+import {commandView, enterDev} from './command.js';
 import {byId, element} from './dom.js';
 import {findingsView} from './findings.js';
 import {flowView} from './flow.js';
@@ -39,7 +40,13 @@ function showTabs(chosen) {
       element('a', {href: '#/' + name + search, 'aria-current': name === chosen ? 'page' : null}, text)));
 }
 
+/** @returns {Promise<void>} */
+async function offerCommands() {
+  if (await enterDev() && !views.some(([name]) => name === 'start')) views.push(['start', 'Start a saga', commandView]);
+}
+
 async function open(focus) {
+  if (!current || location.hash.includes('token=')) await offerCommands();
   const {parts: [name, ...rest], parameters} = parse(location.hash);
   const [key, , make] = [...views, ...withoutTab].find(([one]) => one === name) || views[0];
   if (current) current.unmount();

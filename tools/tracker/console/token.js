@@ -1,5 +1,5 @@
-// The token of who acts: typed by a person, kept for this tab only. It never stands in an address or a cookie, so
-// nothing but this page can send it.
+// The token of who acts: typed by a person, kept for this tab only. It is in no cookie, so nothing but this page can
+// send it. Only the link that `quadrille dev` prints carries it in an address: command.js.
 
 import {button, byId, element} from './dom.js';
 
