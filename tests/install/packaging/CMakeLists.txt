@@ -4,5 +4,7 @@ quadrille_tests(packaging_tests IN system_test
 target_compile_definitions(packaging_tests PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
 
 add_test(NAME QuickStart.RunsChangesRepairsAndExtendsTheExample COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/quickstart ${PROJECT_BINARY_DIR})
-set_tests_properties(QuickStart.RunsChangesRepairsAndExtendsTheExample PROPERTIES LABELS integration TIMEOUT 1800 COST 200 PROCESSORS 3
+add_test(NAME DebuggingGuide.FindsPinsAndFixesAPlantedBug COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/quickstart ${PROJECT_BINARY_DIR} debugging.md)
+set_tests_properties(QuickStart.RunsChangesRepairsAndExtendsTheExample DebuggingGuide.FindsPinsAndFixesAPlantedBug
+  PROPERTIES LABELS integration TIMEOUT 1800 COST 200 PROCESSORS 3
   ENVIRONMENT "${project_toolchain};QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")

@@ -1,4 +1,4 @@
-# The planted bug of framework/docs/debugging.md: a payment that voids what it has captured, and recorded traffic of it.
+# A planted bug: a payment that voids what it has captured, and recorded traffic of it.
 quadrille_library(double_void
   SOURCES double_void.cpp recorded_shop.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tests

@@ -1,4 +1,3 @@
-#include "install/docs/page_blocks.hpp"
 #include "local_servers/embedded/child_process.hpp"
 #include "support/compile_command.hpp"
 #include "support/places.hpp"
@@ -18,7 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Runs the page's commands and looks at what they answer.
+/// Debugs the shop from a file of recorded traffic, without a project or a server.
 class Walkthrough : public ::testing::Test {
  protected:
   Answer shell(const std::string& script) {
@@ -30,31 +29,18 @@ class Walkthrough : public ::testing::Test {
     return {exit_code.value_or(-1), content(output)};
   }
 
-  struct Command {
-    std::string script;
-    std::string shown;  ///< lines of what the page says that it answers
-  };
-  /// The shell blocks of the page, in its order.
-  static std::vector<Command> commands() {
-    std::vector<Command> commands;
-    std::ifstream page(root() / "framework/docs/debugging.md");
-    std::string* into = nullptr;
-    for (std::string line; std::getline(page, line);) {
-      if (line == "```sh")
-        into = &commands.emplace_back().script;
-      else if (line == "```text output")
-        into = &commands.back().shown;
-      else if (line.starts_with("```"))
-        into = nullptr;
-      else if (into != nullptr)
-        *into += line + "\n";
-    }
-    return commands;
-  }
-  Answer follow(const Command& command) {
-    auto answer = shell(command.script);
-    EXPECT_EQ(docs::missing_line(command.shown, answer.output), "") << answer.output;
-    return answer;
+  static std::vector<std::string> commands() {
+    return {
+        R"sh($BIN/quadrille debug o-0 --file traffic.ndjson --program $BIN/shop-payment-double-void
+$BIN/quadrille case export --saga o-0 --file traffic.ndjson --contracts $ROOT/contracts/shop --output double.case
+$BIN/quadrille case show double.case)sh",
+        R"sh(printf 'break Void\ncontinue\nwhy\n' | $BIN/quadrille replay --case double.case --step --participant payment=$BIN/shop-payment-double-void)sh",
+        R"sh($BIN/quadrille case run double.case --participant payment=$BIN/shop-payment-double-void)sh",
+        R"sh($BIN/quadrille case run double.case --participant payment=$BIN/shop-payment-double-void --fuzz 1000)sh",
+        R"sh($BIN/quadrille case to-test double.case --participant payment=$BIN/shop-payment-double-void --service shop::payment::DoubleVoidService --header install/walkthrough/double_void.hpp --output recorded_test.cpp
+sed 's/\.then(.*PaymentVoided>.*/.then();/' recorded_test.cpp > wanted_test.cpp)sh",
+        R"sh($BIN/quadrille case what-if --file traffic.ndjson --participant payment=$BIN/shop-payment --show 1)sh",
+    };
   }
 
   /// Compiles a test as a project that installs the test kit would, and runs it.
@@ -74,29 +60,28 @@ TEST_F(Walkthrough, FindsThePlantedBugFromARecordedSagaOnly) {
   ASSERT_EQ(shell("$BIN/record-shop 1000 > traffic.ndjson").exit_code, 0);
   // The first PaymentVoided of the traffic is the planted one: order 0 is the first of the hundredths.
   const auto page = commands();
-  ASSERT_EQ(page.size(), 6U);
 
-  const auto exported = follow(page[0]);
+  const auto exported = shell(page[0]);
   EXPECT_EQ(exported.exit_code, 0) << exported.output;
   EXPECT_TRUE(has(exported.output, "personal data redacted")) << exported.output;
   EXPECT_TRUE(has(exported.output, "PaymentCaptured payment-o-0@2")) << exported.output;
   EXPECT_LT(fs::file_size(folder_.path() / "double.case"), 100'000U);
 
-  const auto stepped = follow(page[1]);
+  const auto stepped = shell(page[1]);
   EXPECT_EQ(stepped.exit_code, 0);
   EXPECT_TRUE(has(stepped.output, "payment.Void  PaymentVoided payment-o-0@3")) << stepped.output;
   EXPECT_TRUE(has(stepped.output, "~ stage: captured -> voided")) << stepped.output;
   EXPECT_TRUE(has(stepped.output, "because of StockRefused")) << stepped.output;
 
-  const auto run = follow(page[2]);
+  const auto run = shell(page[2]);
   EXPECT_EQ(run.exit_code, 0) << run.output;
   EXPECT_TRUE(has(run.output, "3 same")) << run.output;
 
-  const auto fuzzed = follow(page[3]);
+  const auto fuzzed = shell(page[3]);
   EXPECT_EQ(fuzzed.exit_code, 0) << fuzzed.output;
   EXPECT_TRUE(has(fuzzed.output, "fuzzed 1000 times from seed 1: always the same outcome")) << fuzzed.output;
 
-  ASSERT_EQ(follow(page[4]).exit_code, 0);
+  ASSERT_EQ(shell(page[4]).exit_code, 0);
   const auto recorded = build_and_run("recorded_test.cpp");
   EXPECT_EQ(recorded.exit_code, 0) << recorded.output;
   const auto wanted = build_and_run("wanted_test.cpp");
@@ -106,7 +91,7 @@ TEST_F(Walkthrough, FindsThePlantedBugFromARecordedSagaOnly) {
   const auto fixed = build_and_run("wanted_test.cpp");
   EXPECT_EQ(fixed.exit_code, 0) << fixed.output;
 
-  const auto what_if = follow(page[5]);
+  const auto what_if = shell(page[5]);
   EXPECT_EQ(what_if.exit_code, 1);
   EXPECT_TRUE(has(what_if.output, "1000 sagas: 990 the same, 10 different")) << what_if.output;
   EXPECT_TRUE(has(what_if.output, "10 x  Void on StockRefused: PaymentVoided -> nothing (different)"))
@@ -115,7 +100,7 @@ TEST_F(Walkthrough, FindsThePlantedBugFromARecordedSagaOnly) {
 
 TEST_F(Walkthrough, ADamagedCaseIsToldByItsOffsetAndNotRun) {
   ASSERT_EQ(shell("$BIN/record-shop 1 > traffic.ndjson").exit_code, 0);
-  ASSERT_EQ(follow(commands()[0]).exit_code, 0);
+  ASSERT_EQ(shell(commands()[0]).exit_code, 0);
   ASSERT_EQ(shell("head -c 18000 double.case > short.case").exit_code, 0);
   const auto shown = shell("$BIN/quadrille case show short.case");
   EXPECT_EQ(shown.exit_code, 2);
