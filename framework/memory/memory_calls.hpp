@@ -46,11 +46,9 @@ class MemoryCalls final : public Calls {
       const bool orphaned =
           call.has_answer() && call.is_pending() && !tables_.deadlines->contains(call.job) &&
           std::ranges::none_of(*tables_.waiting, [&](auto& row) { return row.first.second == call.job; });
-      const bool replayed =
-          call.is_pending() && call.status == Status::failed && call.thrown != CallRecord::Thrown::nothing;
       return !call.handed_over &&
              (call.status == Status::unknown || call.is_abandoned() ||
-              ((call.status == Status::started || orphaned || replayed) && call.started_at < overdue));
+              ((call.status == Status::started || orphaned || (call.has_caught_error() && !call.stands())) && call.started_at < overdue));
     });
     found.resize(std::min(found.size(), limit));
     return found;

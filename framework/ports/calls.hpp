@@ -84,6 +84,8 @@ struct CallRecord {
   [[nodiscard]] bool is_pending() const { return stage == Stage::pending; }
   /// The provider has applied it or may have, and no compensation has got it.
   [[nodiscard]] bool stands() const { return !handed_over && (has_answer() || is_unknown()); }
+  /// Its step may get that error again, until an operator allows a resend.
+  [[nodiscard]] bool has_caught_error() const { return is_exact() && is_pending() && thrown != Thrown::nothing; }
   /// Its step waits for another answer, which only Step::outside() allows.
   [[nodiscard]] bool is_poll() const { return status == Status::answered && thrown == Thrown::not_yet; }
   /// It stands, and its step is expected to record that.

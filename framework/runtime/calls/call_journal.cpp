@@ -83,10 +83,14 @@ void CallJournal::check_none_is_left(const Part& part) const {
     if (left.status != Status::confirmed && (left.is_open() || left.is_exact()))
       throw needs_operator(left, "may have been applied, but the step no longer makes it");
     // The answer of a call outlives its reversal, so only an operator's answer can be trusted then.
-    for (const auto index : reached)
-      if (const auto& call = calls.records[index]; call.stands() && call.status != Status::confirmed &&
-                                                   (left.names(call) || left.thrown == CallRecord::Thrown::park))
+    for (const auto index : reached) {
+      const auto& call = calls.records[index];
+      if (!call.stands() || call.status == Status::confirmed) continue;
+      if (left.is_exact() && call.position < left.position)
+        throw needs_operator(call, "may have been reversed by " + left.key() + ", which the step no longer makes");
+      if (!left.is_exact() && (left.names(call) || left.thrown == CallRecord::Thrown::park))
         throw needs_operator(call, "needs the answer of a decline if " + left.key() + " has reversed it");
+    }
   }
 }
 

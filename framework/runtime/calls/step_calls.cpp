@@ -17,7 +17,7 @@ namespace {
     static_cast<Error&>(error) = Error(error.disposition(), call.answer.value_or(""), error.reason_class());
     return error;
   };
-  if (call.thrown == Thrown::unknown) throw with_text(Unknown(""));
+  if (call.thrown == Thrown::unknown || call.thrown == Thrown::other) throw with_text(Unknown(""));
   if (call.thrown == Thrown::not_yet) throw with_text(NotYet(""));
   throw Error(call.thrown == Thrown::retry ? Disposition::retry : Disposition::park, call.answer.value_or(""));
 }
@@ -44,12 +44,14 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   const auto request = stored_request(full_request);
   const auto replays = [&](const CallRecord& call) {
     return call.is_exact() && call.thrown != Thrown::nothing &&
-           find(false, [&](const auto& later) { return later.stands() && later.position > call.position; });
+           successor(call, false);
   };
   const auto is_it = [&](const auto& call) {
     return call.request == request && (call.status != Status::dismissed || replays(call));
   };
-  auto known = find(true, [&](const auto& call) { return is_it(call) && !call.has_answer(); });
+  auto known = find(true, [&](const auto& call) {
+    return is_it(call) && !call.has_answer() && (call.is_unknown() || !successor(call, true));
+  });
   if (!known) known = find(false, is_it);
   const auto is_dismissed = [&](const auto& call) {
     return call.request == request && call.status == Status::dismissed;
@@ -57,9 +59,14 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   const bool is_new = !known || (!records_[*known].stands() && !replays(records_[*known]) &&
                                  records_[*known].first_sent_at != TimePoint{});
   const auto passed = find(false, [](const auto& call) { return call.stands() && call.status != Status::confirmed; });
-  if (is_new && passed && !find(false, is_dismissed))
-    stop(needs_operator(records_[*passed], "may have been applied, but the step now makes another call first"));
-
+  if (is_new && !find(false, is_dismissed)) {
+    if (passed) stop(needs_operator(records_[*passed], "may have been applied, but the step now makes another call first"));
+    // This call takes the place of the dismissed ones, so they cannot be made past it.
+    while (const auto old = find(false, [](const auto& call) { return call.status == Status::dismissed && !call.request.empty(); })) {
+      records_[*old].request.clear();
+      run_.journal.unsaved.insert(*old);
+    }
+  }
   const auto index = known ? *known : begin_call(request);
   if (records_[index].handed_over)
     stop(Error(Disposition::park, "step " + run_.step.name + " repeats its call " + records_[index].key() +
@@ -70,19 +77,21 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
     return records_[index].answer;
   }
   try {
-    if (replays(records_[index])) replay_error(records_[index]);
+    if (replays(records_[index])) replay_error(records_[*replayed_.insert(index).first]);
     records_[index].thrown = Thrown::nothing;
     return send(index, begin_sending(index, may_resend(records_[index])), function);
-  } catch (const Error& error) {
-    const bool can_replay =
-        typeid(error) == typeid(Error) || typeid(error) == typeid(Unknown) || typeid(error) == typeid(NotYet);
-    if (auto& call = records_[index]; can_replay && !stop_ && call.is_exact() && !call.has_answer()) {
+  } catch (const std::exception& error) {
+    if (auto& call = records_[index]; !stop_ && call.is_exact() && !call.has_answer()) {
       call.thrown = classify_thrown();
       call.answer = std::string(error.what()).substr(0, max_answer_bytes);
       errors_[index] = std::current_exception();
     }
     throw;
   }
+}
+
+StepCalls::Index StepCalls::successor(const CallRecord& call, bool reached) const {
+  return find(reached, [&](const CallRecord& later) { return later.stands() && later.position > call.position; });
 }
 
 std::size_t StepCalls::begin_call(const std::string& request) {
@@ -144,7 +153,7 @@ CallRecord StepCalls::commit(const CallRecord& record, bool reopens) {
 StepCalls::Index StepCalls::claim(CallRecord record) {
   auto stored = commit(record, false);
   const bool is_over =
-      stored.status == Status::dismissed ||
+      stored.status == Status::dismissed || (!record.is_exact() && stored.thrown == Thrown::park && stored.command_hash.empty()) ||
       (record.is_exact() && stored.stage == CallRecord::Stage::concluded && run_.cause.command_key.empty());
   if (stored.identity != record.identity || is_over) return std::nullopt;
   if (stored.is_pending()) claimed_ = records_.size();
@@ -217,8 +226,12 @@ void StepCalls::step_returned() {
 
 void StepCalls::step_threw(bool by_effect) {
   if (stop_) std::rethrow_exception(stop_);
-  for (const auto& [index, error] : errors_)
-    if (error == std::current_exception()) records_[index].thrown = Thrown::nothing;  // the step has not caught it
+  for (const auto& [index, error] : errors_) {
+    if (error != std::current_exception()) continue;
+    if (const auto later = successor(records_[index], false); later && replayed_.contains(index))
+      stop(needs_operator(records_[*later], "has followed an error, whose replay as quadrille::Error the step does not catch"));
+    records_[index].thrown = Thrown::nothing;  // the step has not caught it
+  }
   const auto thrown = by_effect ? Thrown::other : classify_thrown();
   if (thrown == Thrown::park && run_.step.start == contract::Start::command)
     for (auto& call : records_)

@@ -44,6 +44,8 @@ class StepCalls {
   [[nodiscard]] bool has_call_to_reverse();
   /// The step's result is rolled back, so its calls are listed for an operator.
   void abandon_run();
+  /// The step's result has this event, which may say that a call was not reversed, or will not be.
+  void step_emits(const contract::EventType& event);
 
  protected:
   using Status = CallRecord::Status;
@@ -80,6 +82,8 @@ class StepCalls {
  private:
   CallRecord commit(const CallRecord& record, bool reopens);
   [[nodiscard]] std::size_t begin_call(const std::string& request);
+  /// A later call that stands.
+  [[nodiscard]] Index successor(const CallRecord& call, bool reached) const;
   void check_saga_of(const contract::Step& step);
   [[nodiscard]] bool compensates(const std::string& step) const;
 
@@ -87,6 +91,7 @@ class StepCalls {
   std::string answer_type_;
   Index claimed_;  ///< its start is committed already
   std::map<std::size_t, std::exception_ptr> errors_;
+  std::set<std::size_t> replayed_;
   std::exception_ptr stop_;
   std::function<bool(const CallRecord&)> is_wanted_;
 };

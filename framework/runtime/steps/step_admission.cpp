@@ -129,6 +129,7 @@ bool StepAdmission::undoes_calls() {
 }
 
 std::string StepAdmission::review(std::span<google::protobuf::Message* const> emitted) {
+  for (const auto* message : emitted) calls_.step_emits(part_.event_type(std::string(message->GetTypeName())));
   if (only_calls_) effects_.discard();
   if (ruling_.forbids == history::Rule::none || cause_.is_scenario) return {};
   for (const auto* message : emitted) {

@@ -266,6 +266,123 @@ TEST_F(CallRules, AnOperatorsAnswerIsCheckedAtOnce) {
   EXPECT_TRUE(has("Charged"));
 }
 
+TEST_F(CallRules, AFallbackIsNotFollowedByTheCallThatItReplaced) {
+  bool catches_all = false;
+  service.on_charge = [&](Step& step) {
+    try {
+      step.call("first", [&](const std::string&) { throw std::range_error(std::to_string(++runs)); });
+    } catch (const std::range_error&) {
+      charge(step, "second");
+      throw NotYet("later");
+    } catch (const Unknown&) {
+      if (!catches_all) throw;
+      charge(step, "second");
+    }
+  };
+  sell();
+  retry();
+  EXPECT_THAT(stuck().at(0).reason, HasSubstr("the step does not catch"));
+  catches_all = true;
+  retry();
+  EXPECT_TRUE(has("Shipped"));
+  EXPECT_EQ(runs, 1);
+}
+
+TEST_F(CallRules, AVoidRequestAfterAnotherCallIsTheNextCall) {
+  refused = {"charge x"};
+  service.on_charge = [&](Step& step) {
+    EXPECT_THROW(charge(step, "x"), Error);
+    step.call("create the customer", [&](const std::string&) { refused.clear(); });
+    charge(step, "x");
+    if (++runs == 1) throw NotYet("later");
+  };
+  sell();
+  EXPECT_TRUE(has("Shipped"));
+  EXPECT_EQ(cards.balance(), kiosk::price);
+}
+
+TEST_F(CallRules, AChargeThatItsOwnStepHasRefundedIsNotBooked) {
+  service.on_charge = [&](Step& step) {
+    const auto id = charge(step, "x");
+    if (++runs > 1) return;
+    service.ask(step, "refund", id);
+    throw NotYet("later");
+  };
+  sell();
+  EXPECT_TRUE(acts().settle_call(stuck().at(0).reason.substr(9, 36), ""));
+  pass(1min);
+  EXPECT_FALSE(has("Charged"));
+  settle("charge x", std::nullopt);
+  EXPECT_TRUE(has("Shipped"));
+  EXPECT_EQ(cards.balance(), kiosk::price);
+}
+
+TEST_F(CallRules, ADismissedCallIsNotMadePastTheOneThatReplacedIt) {
+  std::string card = "old";
+  faults["charge old"] = Fault::lose_request;
+  service.on_charge = [&](Step& step) { throw NotYet(charge(step, card)); };
+  sell();
+  card = "new";
+  settle("charge old", std::nullopt);
+  faults.clear();
+  card = "old";
+  pass(1h);
+  EXPECT_EQ(cards.balance(), kiosk::price);
+}
+
+TEST_F(CallRules, ADismissedCallWhoseErrorIsReplayedCanStillBeResent) {
+  faults["charge x"] = Fault::lose_request;
+  service.on_charge = [&](Step& step) {
+    int failures = 0;
+    for (const auto* card : {"x", "y"}) try {
+        charge(step, card);
+      } catch (const Error&) {
+        ++failures;
+      }
+    if (failures > 0) throw Error(Disposition::park, "some have failed");
+  };
+  sell();
+  faults.clear();
+  settle("charge x", std::nullopt);
+  pass(1h);
+  EXPECT_TRUE(acts().resend_call(listed().at(0).key()));
+  pass(1min);
+  EXPECT_TRUE(has("Shipped"));
+  EXPECT_EQ(cards.balance(), 2 * kiosk::price);
+}
+
+TEST_F(CallRules, AReleasedStepPollsAtAnyAgeAndNamesAnAnswerThatItCannotRenew) {
+  int status = 202;
+  service.on_charge = [&](Step& step) {
+    const int answer = step.outside("paid?", [&](const std::string&) { return status; });
+    if (step.outside("verified?", [](const std::string&) { return true; }) && answer == 202) throw NotYet("pending");
+    throw Error(Disposition::park, std::to_string(answer));
+  };
+  sell();
+  pass(30h);
+  for (const int next : {503, 401}) {
+    status = next;
+    retry();
+    pass(1h);
+    EXPECT_EQ(stuck().at(0).reason, std::to_string(next));
+  }
+  pass(30h);
+  retry();
+  EXPECT_THAT(stuck().at(0).reason, HasSubstr(":Charge:do"));
+}
+
+TEST_F(CallRules, AReleasedCommandThatWasDeclinedStartsOverAndListsItsOtherCalls) {
+  std::set<std::string> holds;
+  service.on_return = [&](Step& step) {
+    EXPECT_TRUE(step.outside("hold", [&](const std::string& key) { return holds.insert(key).second; }));
+    if (step.outside("capture", [&](const std::string&) { return ++runs == 1 ? 402 : 200; }) == 402) throw Error(Disposition::park, "declined");
+  };
+  EXPECT_EQ(take_back(), 422);
+  EXPECT_EQ(take_back(), 201);
+  EXPECT_THAT(holds, SizeIs(2));
+  EXPECT_THAT(listed(), SizeIs(1));
+}
+
 /// Each attempt wants other charges, and fails at random. The oracle is the provider's ledger.
 void charge_at_random(std::uint32_t seed) {
   std::mt19937 random(seed);

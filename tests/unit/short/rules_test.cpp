@@ -204,8 +204,9 @@ TEST(Rules, ADeclinedCallIsNotRefundedByACompensationThatIgnoresCalls) {
 
 TEST(Rules, AnEventCanLeaveItsQuestionOpen) {
   struct Player : rematch::PlayerSteps<>::WithRules {
-    rematch::Entered enter(const rematch::EnterMatch&, Step&) override { return {}; }
+    rematch::Entered enter(const rematch::EnterMatch&, Step& step) override { step.call("fee", [](const std::string&) {}); return {}; }
     RepayResult repay(const rematch::Entered&, Step& step) override {
+      EXPECT_EQ(step.standing_calls("Enter").size(), 1U);
       if (!step.round().last) return rematch::Postponed{};
       step.give("fee", 1);
       return rematch::Repaid{};
