@@ -48,7 +48,8 @@ class MemoryCalls final : public Calls {
           std::ranges::none_of(*tables_.waiting, [&](auto& row) { return row.first.second == call.job; });
       return !call.handed_over &&
              (call.status == Status::unknown || call.is_abandoned() ||
-              ((call.status == Status::started || orphaned || (call.has_caught_error() && !call.stands())) && call.started_at < overdue));
+              ((call.status == Status::started || orphaned || (call.has_caught_error() && !call.stands())) &&
+               call.started_at < overdue));
     });
     found.resize(std::min(found.size(), limit));
     return found;

@@ -72,7 +72,8 @@ constexpr Statement read_unknown_calls{
     "SELECT " CALL_COLUMNS
     " FROM quadrille.calls WHERE (stage = 1 OR ((stage = 2 OR status = 3) AND NOT handed_over)) AND NOT handed_over "
     "AND (stage = 2 OR status = 3 OR "
-    "(started_at < to_timestamp($1::bigint / 1000000.0) AND (status = 1 OR (status IN (4, 5) AND thrown > 0 AND name = identity) OR "
+    "(started_at < to_timestamp($1::bigint / 1000000.0) AND (status = 1 OR (status IN (4, 5) AND thrown > 0 AND name = "
+    "identity) OR "
     "((status IN (2, 6) OR (status = 4 AND rejections > 0)) AND NOT EXISTS (SELECT FROM "
     "quadrille.waiting WHERE consumer = (SELECT participant FROM quadrille.identity) AND message_id = job OFFSET 0) "
     "AND NOT EXISTS (SELECT FROM quadrille.deadlines AS d WHERE d.id = CASE WHEN job ~ "

@@ -59,12 +59,15 @@ void StepCalls::step_emits(const contract::EventType& event) {
   for (auto& call : records_) {
     if (!is_own(call) || !call.stands()) continue;
     made.push_back(&call);
-    if (event.failure && call.is_exact() && call.is_unknown() && run_.step.kind != v1::COMPENSATION) abandon(call, run_.now);
+    if (event.failure && call.is_exact() && call.is_unknown() && run_.step.kind != v1::COMPENSATION)
+      abandon(call, run_.now);
   }
   if (run_.step.leaves_open(event)) {
-    const auto kept = std::erase_if(run_.journal.handed_over, [this](const auto& entry) { return compensates(entry.second.step); });
+    const auto kept =
+        std::erase_if(run_.journal.handed_over, [this](const auto& entry) { return compensates(entry.second.step); });
     if (kept > 1 && made.size() > 1)
-      stop(needs_operator(*made.back(), "has led to " + event.short_name + " after other reversals, which the next round would repeat"));
+      stop(needs_operator(*made.back(), "has led to " + event.short_name +
+                                            " after other reversals, which the next round would repeat"));
   } else if (made.empty() && !errors_.empty()) {  // it has caught the error of each reversal
     for (auto& [name, call] : run_.journal.handed_over) {
       if (!compensates(call.step) || !call.has_answer()) continue;
@@ -82,7 +85,8 @@ std::vector<RecordedCall> StepCalls::calls_of(std::string_view step) {
                 ReasonClass::contract);
   std::vector<RecordedCall> calls;
   auto made = read(step);
-  if (made.empty() && run_.step.kind != v1::COMPENSATION && step != run_.step.name) check_saga_of(*run_.part.declared().find_step(step));
+  if (made.empty() && run_.step.kind != v1::COMPENSATION && step != run_.step.name)
+    check_saga_of(*run_.part.declared().find_step(step));
   for (auto& call : made) {
     if (call.is_open() && call.is_unknown()) stop(AwaitsCall(call, run_.now));
     // Released programs also cancel a call that has failed, and one whose status code their step has rejected.

@@ -243,7 +243,9 @@ void ReleasedCalls::step_threw(bool by_effect) {
   const bool declines = thrown == Thrown::park && run_.step.start == contract::Start::command;
   // Released commands throw when the provider declines, or after they have reversed their call.
   const auto leaves_nothing = [&](const CallRecord& call) {
-    const auto is_paired = [&](const CallRecord& other) { return (other.has_answer() && other.names(call)) || call.names(other); };
+    const auto is_paired = [&](const CallRecord& other) {
+      return (other.has_answer() && other.names(call)) || call.names(other);
+    };
     const auto answer = call.answer.value_or("0");
     const bool is_refusal = answer == "0" || (call.answer_type == "int32" && answer.size() == 3 && answer[0] == '4');
     return call.has_answer() && (is_query || is_refusal || find(true, is_paired));
@@ -254,7 +256,8 @@ void ReleasedCalls::step_threw(bool by_effect) {
     // The next attempt comes after a change or after an operator. An answer, such as a token, may be stale then.
     if (call.status == Status::answered && (thrown == Thrown::park || thrown == Thrown::not_yet))
       call.rejections = CallRecord::max_rejections;
-    if (thrown == Thrown::not_yet && !run_.step.resend_within && (by_effect ? index == made_.back() : call.has_answer()))
+    if (thrown == Thrown::not_yet && !run_.step.resend_within &&
+        (by_effect ? index == made_.back() : call.has_answer()))
       call.first_sent_at = run_.now;  // a poll's window begins again, so that it survives one failed attempt
     if (by_effect || !call.has_answer()) continue;
     if (declines && leaves_nothing(call)) {
@@ -275,11 +278,16 @@ void ReleasedCalls::step_threw(bool by_effect) {
     }
   }
   StepCalls::step_threw(by_effect);
-  if (stale_.empty() || run_.step.start == contract::Start::command || (thrown != Thrown::park && thrown != Thrown::retry)) return;
+  if (stale_.empty() || run_.step.start == contract::Start::command ||
+      (thrown != Thrown::park && thrown != Thrown::retry))
+    return;
   try {
     throw;
   } catch (Error& error) {
-    error = Error(error.disposition(), error.what() + ("; stored answers were used, which `quadrille calls settle --resend` renews:" + stale_), error.reason_class());
+    error =
+        Error(error.disposition(),
+              error.what() + ("; stored answers were used, which `quadrille calls settle --resend` renews:" + stale_),
+              error.reason_class());
   }
 }
 

@@ -41,7 +41,7 @@ class ReleasedCalls final : public StepCalls {
   std::vector<CallRecord> unnamed_;  ///< further calls, whose keys key_of() could not return
   Index first_;
   std::string stale_;  ///< the keys of calls that are not asked again only because their window has ended
-  Index bare_;  ///< begun by key(); the step may make the call itself
+  Index bare_;         ///< begun by key(); the step may make the call itself
   Status before_bare_ = Status::failed;
 };
 

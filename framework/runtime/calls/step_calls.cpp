@@ -43,8 +43,7 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   require_answers(true);
   const auto request = stored_request(full_request);
   const auto replays = [&](const CallRecord& call) {
-    return call.is_exact() && call.thrown != Thrown::nothing &&
-           successor(call, false);
+    return call.is_exact() && call.thrown != Thrown::nothing && successor(call, false);
   };
   const auto is_it = [&](const auto& call) {
     return call.request == request && (call.status != Status::dismissed || replays(call));
@@ -60,9 +59,11 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
                                  records_[*known].first_sent_at != TimePoint{});
   const auto passed = find(false, [](const auto& call) { return call.stands() && call.status != Status::confirmed; });
   if (is_new && !find(false, is_dismissed)) {
-    if (passed) stop(needs_operator(records_[*passed], "may have been applied, but the step now makes another call first"));
+    if (passed)
+      stop(needs_operator(records_[*passed], "may have been applied, but the step now makes another call first"));
     // This call takes the place of the dismissed ones, so they cannot be made past it.
-    while (const auto old = find(false, [](const auto& call) { return call.status == Status::dismissed && !call.request.empty(); })) {
+    while (const auto old = find(
+               false, [](const auto& call) { return call.status == Status::dismissed && !call.request.empty(); })) {
       records_[*old].request.clear();
       run_.journal.unsaved.insert(*old);
     }
@@ -153,7 +154,8 @@ CallRecord StepCalls::commit(const CallRecord& record, bool reopens) {
 StepCalls::Index StepCalls::claim(CallRecord record) {
   auto stored = commit(record, false);
   const bool is_over =
-      stored.status == Status::dismissed || (!record.is_exact() && stored.thrown == Thrown::park && stored.command_hash.empty()) ||
+      stored.status == Status::dismissed ||
+      (!record.is_exact() && stored.thrown == Thrown::park && stored.command_hash.empty()) ||
       (record.is_exact() && stored.stage == CallRecord::Stage::concluded && run_.cause.command_key.empty());
   if (stored.identity != record.identity || is_over) return std::nullopt;
   if (stored.is_pending()) claimed_ = records_.size();
@@ -229,7 +231,8 @@ void StepCalls::step_threw(bool by_effect) {
   for (const auto& [index, error] : errors_) {
     if (error != std::current_exception()) continue;
     if (const auto later = successor(records_[index], false); later && replayed_.contains(index))
-      stop(needs_operator(records_[*later], "has followed an error, whose replay as quadrille::Error the step does not catch"));
+      stop(needs_operator(records_[*later],
+                          "has followed an error, whose replay as quadrille::Error the step does not catch"));
     records_[index].thrown = Thrown::nothing;  // the step has not caught it
   }
   const auto thrown = by_effect ? Thrown::other : classify_thrown();

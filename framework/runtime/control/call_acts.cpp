@@ -21,7 +21,8 @@ std::vector<CallRecord> unsettled_calls(Transaction& transaction, const std::str
   for (auto colon = key.find(':'); colon != std::string::npos && calls.empty(); colon = key.find(':', colon + 1))
     calls = transaction.calls().of_saga(key.substr(0, colon), "", "");
   std::erase_if(calls, [&](const CallRecord& call) {
-    return call.key() != key || call.handed_over || (call.status == CallRecord::Status::dismissed && !call.has_caught_error()) ||
+    return call.key() != key || call.handed_over ||
+           (call.status == CallRecord::Status::dismissed && !call.has_caught_error()) ||
            !(call.is_pending() || call.is_abandoned() || call.is_unknown());
   });
   return calls;

@@ -375,7 +375,8 @@ TEST_F(CallRules, AReleasedCommandThatWasDeclinedStartsOverAndListsItsOtherCalls
   std::set<std::string> holds;
   service.on_return = [&](Step& step) {
     EXPECT_TRUE(step.outside("hold", [&](const std::string& key) { return holds.insert(key).second; }));
-    if (step.outside("capture", [&](const std::string&) { return ++runs == 1 ? 402 : 200; }) == 402) throw Error(Disposition::park, "declined");
+    if (step.outside("capture", [&](const std::string&) { return ++runs == 1 ? 402 : 200; }) == 402)
+      throw Error(Disposition::park, "declined");
   };
   EXPECT_EQ(take_back(), 422);
   EXPECT_EQ(take_back(), 201);
