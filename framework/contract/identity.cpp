@@ -124,6 +124,14 @@ bool have_same_key(const Model& model, const Step& one, const Step& other) {
   return key_fields(model, one) == key_fields(model, other);
 }
 
+bool may_be_summed(const Model& model, const EventType& event, const Field& field) {
+  if (!event.shared || field.name == "reason") return false;
+  for (const auto& participant : model.participants)
+    for (const auto& step : participant.steps)
+      if (step.key == field.name) return false;
+  return std::ranges::none_of(model.events, [&](const auto& other) { return other.second.key_field == field.name; });
+}
+
 std::string loop_name(const Step& step) {
   return step.bound && !step.bound->loop.empty() ? step.bound->loop : step.full_name();
 }

@@ -27,4 +27,7 @@ void resolve_identities(Participant& participant, Reading& reading);
 /// Stored: never change how it is derived.
 [[nodiscard]] std::string saga_id_of_key(const std::string& saga, const std::string& value);
 
+/// The state of a shared aggregate may add this field up: it is neither a reason nor the key of a step or a saga.
+[[nodiscard]] bool may_be_summed(const Model& model, const EventType& event, const Field& field);
+
 }  // namespace quadrille::contract

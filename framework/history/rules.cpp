@@ -227,7 +227,12 @@ Ruling Rules::judge_compensation(const contract::Step& step, const Scope& scope,
   Ruling ruling;
   for (const auto* done : open)
     if (done->scope.is_within(scope)) ruling.to_undo.push_back(done);
-  if (!ruling.to_undo.empty()) return ruling;
+  if (!ruling.to_undo.empty()) {
+    ruling.is_partial = step.null_safe && std::ranges::any_of(undoes, [&](const contract::Step* done) {
+                          return std::ranges::none_of(open, [&](const Fact* fact) { return is_by(*fact, *done); });
+                        });
+    return ruling;
+  }
   if (doubt != nullptr) return {.may_have_postponed = doubt};
   if (earlier != nullptr) {
     // Without null_safe, `check` has shown that no two branches ask for it, so each trigger belongs to another run.
@@ -240,6 +245,7 @@ Ruling Rules::judge_compensation(const contract::Step& step, const Scope& scope,
   if (!open.empty()) {  // the items of a second fan-out take those of the first in turn
     ruling.is_unassigned = open.front()->scope.item_text().empty() ||
                            scope.item().value_or(Scope::Item{}).count + other_items < open.size();
+    ruling.is_partial = !ruling.is_unassigned && scope.item().value_or(Scope::Item{}).count > open.size();
     if (other_items < open.size()) ruling.to_undo.push_back(open[other_items]);
     return ruling;
   }

@@ -36,6 +36,7 @@ struct Ruling {
   bool is_repeated = false;   ///< older code may have meant its compensation for an earlier run alone
   bool nothing_to_undo = false;
   std::vector<const Fact*> to_undo{};
+  bool is_partial = false;     ///< only some of the steps or items that the trigger may stand for were done
   bool is_unassigned = false;  ///< an item of a fan-out undoes something, but no event is known to be this item's
   const Fact* may_have_postponed = nullptr;  ///< the compensation's own second choice has led straight back to it
 

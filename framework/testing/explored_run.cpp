@@ -212,7 +212,8 @@ void ExploredRun::finish() {
   const auto await_ends = [&] {
     faults_end_ = std::max(faults_end_, world().clock().now());
     while (world().clock().now() < faults_end_ + patience)
-      call_faults_.advance(std::chrono::ceil<std::chrono::milliseconds>(faults_end_ + patience - world().clock().now()));
+      call_faults_.advance(
+          std::chrono::ceil<std::chrono::milliseconds>(faults_end_ + patience - world().clock().now()));
   };
   await_ends();
   if (call_faults_.needs_repair()) {

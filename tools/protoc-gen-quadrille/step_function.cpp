@@ -2,6 +2,7 @@
 
 #include "contract/cpp_names.hpp"
 #include "contract/declared.hpp"
+#include "contract/identity.hpp"
 #include "cpp_text.hpp"
 
 #include <algorithm>
@@ -47,6 +48,9 @@ std::string fields_left_empty(const MethodDescriptor& method, const contract::Mo
           type != FieldDescriptor::CPPTYPE_STRING && type != FieldDescriptor::CPPTYPE_ENUM)
         names.insert(contract::cpp_literal(std::string(event.field(i)->name())));
   }
+  for (const auto& name : step.emits())
+    for (const auto& event = model.events.at(name); const auto& field : event.fields)
+      if (contract::may_be_summed(model, event, field)) names.insert(contract::cpp_literal(field.name));
   return join({names.begin(), names.end()}, ", ");
 }
 

@@ -64,6 +64,9 @@ void StepAdmission::add_facts_of_other_aggregates() {
 
 StepAdmission::Verdict StepAdmission::verdict() {
   if (!std::exchange(has_asked_, true)) add_facts_of_other_aggregates();
+  // Released contracts repeat a step without code beside the compensation of its earlier run.
+  if (step_.passes_on && ruling_.is_repeated && ruling_.end == nullptr && !ruling_.because->type->is_end())
+    return Verdict::run;
   if (ruling_.forbids != history::Rule::none) return Verdict::forbidden;
   for (const auto* decision : part_.rules().decisions_of_any_saga(step_))
     if (known_.types(part_, database_, cause_.key).contains(decision)) return Verdict::forbidden;
@@ -76,6 +79,7 @@ StepAdmission::Verdict StepAdmission::verdict() {
 }
 
 bool StepAdmission::is_out_of_turn() {
+  has_only_trigger_ = !step_.passes_on;
   if (step_.wait_is_inferred && !step_.passes_on && !cause_.is_scenario)
     return std::ranges::none_of(
         facts_, [&](const auto& fact) { return std::ranges::count(step_.continues, fact.type->name) > 0; });
@@ -98,6 +102,7 @@ bool StepAdmission::is_out_of_turn() {
 }
 
 std::vector<std::string> StepAdmission::events() {
+  has_only_trigger_ = false;
   std::vector<std::string> payloads;
   if (!step_.copies.empty()) {
     for (const auto& fact : facts_)
@@ -129,6 +134,12 @@ bool StepAdmission::undoes_calls() {
 }
 
 std::string StepAdmission::review(std::span<google::protobuf::Message* const> emitted) {
+  if (ruling_.is_partial && has_only_trigger_)
+    throw Error(Disposition::park,
+                "compensation " + step_.name +
+                    " takes only its trigger, but only some of its steps or items were done; let it take the undone "
+                    "event or the state",
+                ReasonClass::contract);
   for (const auto* message : emitted) calls_.step_emits(part_.event_type(std::string(message->GetTypeName())));
   if (only_calls_) effects_.discard();
   if (ruling_.forbids == history::Rule::none || cause_.is_scenario) return {};

@@ -43,6 +43,7 @@ class StepAdmission final : public detail::Admission {
   history::Ruling ruling_;
   bool has_asked_ = false;
   bool only_calls_ = false;
+  bool has_only_trigger_ = false;  ///< the code takes neither the state nor the undone events
 };
 
 }  // namespace quadrille::runtime

@@ -55,6 +55,21 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
   }
 }
 
+TEST(Hints, NameDesignsThatTheRulesCannotKeep) {
+  for (const auto& [design, hint] :
+       std::map<std::string, std::string>{{"overdue_timer", "leaves_open: \"Overdue\""},
+                                          {"reminder_arms_expiry", "leaves_open: \"Reminded\""},
+                                          {"fallback_pivot", "leaves_open: \"Busy\""},
+                                          {"bounded_pivot", "leaves_open: \"Busy\""},
+                                          {"ledger_of_refunds", "Unbook gets the full amount"},
+                                          {"relayed_amount", "Release gets no n"},
+                                          {"refund_fans_out", "Restock gets no item"},
+                                          {"voucher_first", "make Refunded the first"}})
+    EXPECT_THAT(
+        run({binaries() / "quadrille", "check", root() / "tests/unit/short/unsound" / (design + ".proto")}).output,
+        ::testing::HasSubstr(hint));
+}
+
 /// Each edit follows the hint of the finding before it.
 TEST(Hints, LeadToASoundDesign) {
   struct Edit {

@@ -1,3 +1,5 @@
+#include "decimal.quadrille.hpp"
+#include "deposit.quadrille.hpp"
 #include "lease.quadrille.hpp"
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/explore.hpp"
@@ -202,9 +204,40 @@ TEST(Rules, ADeclinedCallIsNotRefundedByACompensationThatIgnoresCalls) {
   EXPECT_EQ(system.free("payment", "points"), 0);
 }
 
+TEST(Rules, ACompensationThatCannotTellWhichOfItsStepsRanIsParked) {
+  struct Payment : deposit::PaymentSteps<>::WithRules {
+    deposit::Deposited deposit(const deposit::Placed&, Step&) override { return {}; }
+    deposit::Charged charge(const deposit::Checked&, Step&) override { return {}; }
+    deposit::Refunded refund(const deposit::Refused&, Step&) override { return {}; }
+  };
+  struct Shipping : deposit::ShippingSteps<>::WithRules {
+    ShipResult ship(const deposit::Charged&, Step&) override { return deposit::Refused{}; }
+  };
+  for (const bool is_checked : {true, false}) {
+    Choreography system;
+    system.add<deposit::OrderSteps<>>().add<Payment>().add<Shipping>().add<deposit::RiskSteps<>>();
+    if (!is_checked) system.away("risk");
+    const auto saga = system.when(message<deposit::Buy>("id: '1'"));
+    system.advance(1h).expect_state(saga, is_checked ? SagaState::cancelled : SagaState::stuck);
+  }
+}
+
+TEST(Rules, ASharedAggregateGetsNoAmountFromACompensationWithNothingToUndo) {
+  struct Payment : decimal::PaymentSteps<>::WithRules {
+    decimal::Charged charge(const decimal::Checked&, Step&) override { return {}; }
+    decimal::Refunded refund(const decimal::Charged&, Step&) override { return {}; }
+  };
+  quadrille::testing::Scenario<Payment>()
+      .when(message<decimal::Refused>("id: '1' account: 'ada' amount: '3.50'"))
+      .then(message<decimal::Refunded>("id: '1' account: 'ada'"));
+}
+
 TEST(Rules, AnEventCanLeaveItsQuestionOpen) {
   struct Player : rematch::PlayerSteps<>::WithRules {
-    rematch::Entered enter(const rematch::EnterMatch&, Step& step) override { step.call("fee", [](const std::string&) {}); return {}; }
+    rematch::Entered enter(const rematch::EnterMatch&, Step& step) override {
+      step.call("fee", [](const std::string&) {});
+      return {};
+    }
     RepayResult repay(const rematch::Entered&, Step& step) override {
       EXPECT_EQ(step.standing_calls("Enter").size(), 1U);
       if (!step.round().last) return rematch::Postponed{};

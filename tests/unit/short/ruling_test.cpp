@@ -81,6 +81,8 @@ TEST_F(Rulings, ASecondFanOutUndoesEachItemOfTheFirstOnce) {
   record("Do", item("a", 1));
   record("Do", item("a", 2));
   EXPECT_TRUE(judge("Undo", item("b", 1, 1)).is_unassigned);
+  EXPECT_TRUE(judge("Undo", item("b", 1, 3)).is_partial);
+  EXPECT_FALSE(judge("Undo", item("b", 1)).is_partial);
   EXPECT_EQ(judge("Undo", item("b", 1)).to_undo, std::vector<const Fact*>{&facts[0]});
   record("Undo", item("b", 1));
   EXPECT_EQ(judge("Undo", item("b", 1)).forbids, Rule::undoes_once);

@@ -28,6 +28,17 @@ void compensation_of_another_saga(const Context& context) {
     }
 }
 
+/// The steps that get the field from this event, also through steps without code.
+std::vector<Graph::Node> readers_of(const Graph& graph, Graph::Node event, const std::string& field) {
+  std::vector<Graph::Node> readers;
+  const auto loses_it = [&](Graph::Node node) {
+    return graph.is_step(node) ? !graph.step(node).passes_on : graph.event(node).find_field(field) == nullptr;
+  };
+  for (const auto node : graph.reach({event}, loses_it))
+    if (!graph.is_step(node)) readers.insert(readers.end(), graph.next(node).begin(), graph.next(node).end());
+  return readers;
+}
+
 /// QDR126: a compensation with nothing to undo has only its trigger to fill its event from.
 void field_lost_without_the_step(const Context& context, const SagaFlow& saga, Graph::Node done, Graph::Node undo) {
   const auto& graph = context.graph;
@@ -43,11 +54,11 @@ void field_lost_without_the_step(const Context& context, const SagaFlow& saga, G
       const auto has_it = [&](const auto& trigger) {
         return graph.model().events.at(trigger).find_field(field.name) != nullptr;
       };
-      const bool is_amount =
-          !field.text && emits_field(done, field.name) && (!graph.step(undo).passes_on || event.shared);
+      const bool is_amount = contract::may_be_summed(graph.model(), event, field) ||
+                             (!field.text && emits_field(done, field.name) && !graph.step(undo).passes_on);
       if (field.name == event.key_field || (!is_amount && std::ranges::all_of(graph.step(undo).triggers, has_it)))
         continue;
-      for (const auto next : graph.next(graph.event_node(name))) {
+      for (const auto next : readers_of(graph, graph.event_node(name), field.name)) {
         const bool is_key = graph.step(next).key == field.name;
         const auto needs_it = [&](Graph::Node step) {
           return compensation_of(graph, graph.step(step)) == next && emits_field(step, field.name);
@@ -65,6 +76,46 @@ void field_lost_without_the_step(const Context& context, const SagaFlow& saga, G
   }
 }
 
+/// QDR126: a compensation with nothing to undo emits the first of its alternatives, and no items.
+void result_without_the_step(const Context& context, const SagaFlow& saga, Graph::Node done, Graph::Node undo) {
+  const auto& graph = context.graph;
+  const auto& step = graph.step(undo);
+  const auto warn = [&](Graph::Node next, const std::string& what, const std::string& hint) {
+    context.add("QDR126", Severity::warning, {undo, next},
+                graph.label(next) + what + " when " + graph.label(undo) + " has nothing to undo", hint, {},
+                saga.saga().name);
+  };
+  for (const auto& group : step.outcomes) {
+    if (group.events.empty()) continue;
+    const auto first = graph.event_node(group.events.front());
+    for (const auto next : graph.next(first)) {
+      const auto& reader = graph.step(next);
+      if (group.repeated && reader.kind == v1::COMPENSATION)
+        warn(next, " gets no item", "fan out in a step of its own, after " + step.name);
+      if (reader.passes_on || reader.kind == v1::COMPENSATION || step.leaves_open(graph.event(first))) continue;
+      for (const auto& name : group.events) {
+        const auto& others = graph.before(next);
+        const auto other = graph.event_node(name);
+        const auto rejoins = [&](Graph::Node later) { return saga.reaches(next, later) && !saga.reaches(later, next); };
+        if (std::ranges::count(others, other) == 0 && !graph.event(other).failure &&
+            std::ranges::any_of(graph.next(other), rejoins))
+          warn(next, " runs", "make " + graph.label(other) + " the first of the alternatives");
+      }
+      const auto is_amount = [&](const contract::Field& field) {
+        return !field.text && std::ranges::any_of(graph.next(done), [&](Graph::Node event) {
+          return !graph.is_step(event) && graph.event(event).find_field(field.name) != nullptr &&
+                 std::ranges::any_of(graph.next(event), [&](Graph::Node one) {
+                   return graph.step(one).participant == reader.participant;
+                 });
+        });
+      };
+      if (step.passes_on && reader.kind == v1::OBSERVER && std::ranges::any_of(graph.event(first).fields, is_amount))
+        warn(next, " gets the full amount",
+             "remove passes_on, and let " + step.name + " take the event that it undoes");
+    }
+  }
+}
+
 /// QDR126: what null_safe cannot make safe.
 void overtaking_compensation(const Context& context, const SagaFlow& saga, Graph::Node done) {
   const auto& graph = context.graph;
@@ -73,6 +124,7 @@ void overtaking_compensation(const Context& context, const SagaFlow& saga, Graph
     return;
   if (saga.way_without(saga.saga().roots, undo, [&](Graph::Node other) { return other == done; }).empty()) return;
   field_lost_without_the_step(context, saga, done, undo);
+  result_without_the_step(context, saga, done, undo);
   if (!contract::have_same_key(graph.model(), graph.step(done), graph.step(undo)))
     context.add("QDR126", Severity::warning, {undo, done},
                 graph.label(undo) + " may run before " + graph.label(done) +
@@ -80,7 +132,7 @@ void overtaking_compensation(const Context& context, const SagaFlow& saga, Graph
                 "give both steps the same option `key`, and add that field to their triggers", {}, saga.saga().name);
 }
 
-/// QDR110: an event wins against the pivot or its rival, and nothing follows it.
+/// QDR110: an event wins against a step that the saga needs, and nothing follows it.
 void decision_that_leads_nowhere(const Context& context, const SagaFlow& saga, Graph::Node winner, Graph::Node loser) {
   const auto& graph = context.graph;
   const auto& step = graph.step(winner);
@@ -88,7 +140,10 @@ void decision_that_leads_nowhere(const Context& context, const SagaFlow& saga, G
   for (const auto& name : step.emits()) {
     const auto node = graph.event_node(name);
     const auto& event = graph.event(node);
-    const auto goes_on = [&](Graph::Node next) { return graph.is_step(next) && graph.step(next).kind != v1::OBSERVER; };
+    const auto goes_on = [&](Graph::Node next) {
+      return graph.is_step(next) && graph.step(next).kind != v1::OBSERVER &&
+             !(graph.step(next).timeout && saga.settle_each_other(next, loser));
+    };
     if (!event.is_public || !event.roles.empty() || step.leaves_open(event) ||
         std::ranges::any_of(graph.next(node), goes_on) || std::ranges::any_of(graph.next(winner), goes_on))
       continue;
@@ -134,13 +189,16 @@ void compensation_beside_its_loop(const Context& context, const SagaFlow& saga, 
 void rival_of_a_repeated_pivot(const Context& context, const SagaFlow& saga, Graph::Node pivot, Graph::Node rival) {
   const auto& graph = context.graph;
   const auto& step = graph.step(pivot);
-  if (graph.step(rival).kind == v1::OBSERVER || step.bound) return;
+  if (graph.step(rival).kind == v1::OBSERVER || (step.bound && step.emits().size() <= 2)) return;
   const bool is_per_round = std::ranges::any_of(graph.next(rival), [&](Graph::Node event) {
     return !graph.is_step(event) && !graph.step(rival).leaves_open(graph.event(event)) &&
            leads_to(saga, {event}, pivot);
   });
   for (const auto node : graph.next(pivot)) {
-    if (graph.is_step(node) || !leads_to(saga, {node}, pivot)) continue;
+    const auto competes_again = [&](Graph::Node other) {
+      return other != rival && saga.settle_each_other(other, rival) && leads_to(saga, {node}, other);
+    };
+    if (graph.is_step(node) || std::ranges::none_of(saga.steps_of(v1::PIVOT), competes_again)) continue;
     const auto& event = graph.event(node);
     if (step.leaves_open(event) && is_per_round)
       context.add("QDR110", Severity::warning, {pivot, node},
@@ -151,7 +209,7 @@ void rival_of_a_repeated_pivot(const Context& context, const SagaFlow& saga, Gra
         std::ranges::count(step.continues, event.name) == 0)
       context.add("QDR110", Severity::warning, {pivot, node},
                   graph.label(pivot) + " wins against " + graph.label(rival) + " with " + event.short_name +
-                      ", although it runs again",
+                      ", although the two compete again",
                   "if that event decides nothing, add leaves_open: \"" + event.short_name + "\" to " + step.name, {},
                   saga.saga().name);
   }
@@ -180,6 +238,13 @@ void check_enforcement(const Context& context) {
       overtaking_compensation(context, saga, step);
       compensation_beside_its_loop(context, saga, step);
     }
+    for (const auto timer : saga.steps())
+      if (const auto& step = context.graph.step(timer); step.timeout && step.kind != v1::PIVOT)
+        for (const auto rival : saga.steps())
+          if (rival != timer && context.graph.step(rival).kind != v1::PIVOT && saga.settle_each_other(timer, rival) &&
+              std::ranges::any_of(saga.events(),
+                                  [&](Graph::Node end) { return saga.saga().is_end(end) && saga.reaches(rival, end); }))
+            decision_that_leads_nowhere(context, saga, timer, rival);
     for (const auto pivot : saga.steps_of(v1::PIVOT))
       for (const auto rival : saga.steps()) {
         if (rival == pivot || !saga.settle_each_other(pivot, rival)) continue;
