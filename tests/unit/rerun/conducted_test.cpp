@@ -116,7 +116,7 @@ TEST_F(ConductedCase, ThatAPersonHasCancelledSaysTheSameAgain) {
 TEST_F(ConductedCase, BecomesATestOfWhoIsCommandedAndNotOfWhoConducts) {
   const auto one = recorded(begin());
   const auto test_of = [&](Participant& service, const std::string& name) {
-    return cases::test_source(one, rerun::Rerunner(service).run(one), cases::usual_names(one, name));
+    return cases::test_source(one, rerun::Rerunner(service).run(one), cases::usual_names(one, name)).text;
   };
   orchestrated::till::TillService till;
   EXPECT_THAT(test_of(till, "till"), HasSubstr("recorded<orchestrated::checkout::v1::VoidPayment>"));
@@ -135,7 +135,7 @@ TEST_F(ConductedCase, BecomesATestThatDeliversAnEventOnceForAllOfItsSteps) {
   *second.mutable_trigger() = report.run(0).trigger();
   report.clear_declared_step();
   for (const int i : {1, 0}) report.add_declared_step(report.run(i).step());
-  const auto text = cases::test_source(one, report, cases::usual_names(one, "till"));
+  const auto text = cases::test_source(one, report, cases::usual_names(one, "till")).text;
   EXPECT_EQ(text.find("scenario.when("), text.rfind("scenario.when(")) << text;
   EXPECT_THAT(text, ::testing::ContainsRegex("answers.*answers.*when.*then.*PaymentVoided.*PaymentAuthorized"));
 }

@@ -5,6 +5,7 @@
 #include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
 #include "rematch.quadrille.hpp"
+#include "replan.quadrille.hpp"
 #include "runtime/calls/call_journal.hpp"
 #include "runtime/steps/unit_of_work.hpp"
 #include "steps.hpp"
@@ -330,6 +331,25 @@ TEST(Rules, AnOlderStepMayHandleALateArrivalOnPurpose) {
   EXPECT_THAT(run.types(), Contains("purchase.PaymentRefunded").Times(1));
   EXPECT_EQ(run.books(), 7);
   EXPECT_EQ(run.standing(run.world.recorded()).state, quadrille::history::State::cancelled);
+}
+
+TEST(Rules, AnOlderStepWithoutCodeRunsInEachRoundBesideItsCompensation) {
+  struct Order : replan::OrderSteps<> {
+    RetryResult retry(const replan::Refused&, const State&, Step&) override { return replan::Again{}; }
+  };
+  struct Shipping : replan::ShippingSteps<> {
+    ShipResult ship(const replan::Reserved&, const State& state, Step&) override {
+      if (state.empty()) return replan::Refused{};
+      return replan::Shipped{};
+    }
+  };
+  struct Stock : replan::StockSteps<> {
+    ReleaseResult release(const replan::Undo&, const State&, Step&) override { return replan::Released{}; }
+  };
+  Choreography system;
+  system.add<Order>().add<Shipping>().add<Stock>().add<replan::PlannerSteps<>>();
+  const auto saga = system.when(message<replan::Buy>("id: '1'"));
+  EXPECT_EQ(system.advance(1h).state(saga), SagaState::completed);
 }
 
 TEST(Rules, ASagaThatAnEarlierReleaseShippedAndRefundedIsStuck) {
