@@ -83,6 +83,10 @@ constexpr Statement find_saga_of_call{"find the saga of a call",
                                       "SELECT saga_id FROM quadrille.calls WHERE name = $1 AND (stage = 1 OR ((stage = "
                                       "2 OR status = 3) AND NOT handed_over))",
                                       Statement::Effect::reads};
+// No index serves this one, which runs only when an operator corrects an answer.
+constexpr Statement find_saga_of_settled_call{
+    "find the saga of a settled call", "SELECT saga_id FROM quadrille.calls WHERE name = $1 AND status = 6 LIMIT 1",
+    Statement::Effect::reads};
 constexpr Statement shorten_calls{
     "set when calls expire",
     "UPDATE quadrille.calls SET expires_at = to_timestamp($2::bigint / 1000000.0) WHERE ctid = ANY (ARRAY(SELECT "
@@ -203,8 +207,9 @@ std::vector<CallRecord> PostgresCalls::unknown(TimePoint overdue, std::size_t li
 }
 
 std::string PostgresCalls::saga_of(const std::string& key) {
-  const auto rows = session_.run(find_saga_of_call, {key});
-  return rows.size() == 1 ? rows.text(0, 0) : "";
+  for (const auto* statement : {&find_saga_of_call, &find_saga_of_settled_call})
+    if (const auto rows = session_.run(*statement, {key}); rows.size() == 1) return rows.text(0, 0);
+  return {};
 }
 
 void PostgresCalls::shorten(std::span<const std::string> saga_ids, TimePoint expires_at) {

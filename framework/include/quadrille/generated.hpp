@@ -1,6 +1,7 @@
 #pragma once
 
 #include "quadrille/history.hpp"
+#include "quadrille/outside.hpp"
 #include "quadrille/step.hpp"
 
 #include <algorithm>

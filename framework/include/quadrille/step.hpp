@@ -61,8 +61,8 @@ class Step : public detail::StepHooks {
   auto call(std::string_view request, const Function& function) -> decltype(function(std::string())) {
     return described_call(detail::CallKind::call, request, function);
   }
-  /// Asks another system for something that changes nothing there, such as a status or a token. Every attempt of the
-  /// step asks again. A replay gets the recorded answer.
+  /// Asks another system for something that changes nothing there, such as a status. Every attempt of the step asks
+  /// again. The answer is recorded for replay, so fetch a secret inside the function that needs it.
   template <class Function>
   [[nodiscard]] auto read(std::string_view request, const Function& function) -> decltype(function()) {
     return described_call(detail::CallKind::read, request, [&](const std::string&) { return function(); });

@@ -23,7 +23,8 @@ std::vector<CallRecord> unsettled_calls(Transaction& transaction, const std::str
   std::erase_if(calls, [&](const CallRecord& call) {
     return call.key() != key || call.handed_over ||
            (call.status == CallRecord::Status::dismissed && !call.has_caught_error()) ||
-           !(call.is_pending() || call.is_abandoned() || call.is_unknown());
+           !(call.is_pending() || call.is_abandoned() || call.is_unknown() ||
+             call.status == CallRecord::Status::confirmed);
   });
   return calls;
 }

@@ -34,13 +34,15 @@ void check_text(const std::string& text, const char* what) {
   if (!is_text(text)) throw Refusal(Why::REFUSED, std::string(what) + " is not text");
 }
 
-void describe_call(const CallRecord& call, control::v1::UnknownCall& shown) {
+void describe_call(Transaction& transaction, const std::string& participant, const CallRecord& call,
+                   control::v1::UnknownCall& shown) {
   shown.set_key(call.key());
   shown.set_saga_id(call.saga_id);
   shown.set_step(call.step);
   shown.set_aggregate(call.aggregate);
   *shown.mutable_started_at() = to_timestamp(call.started_at);
-  shown.set_pending(call.is_pending());
+  const auto messages = transaction.pending().look(participant, {.message_ids = {call.job}}, 1);
+  shown.set_pending(call.is_pending() && (messages.empty() || messages.front().state != Waiting::parked));
 }
 
 }  // namespace
@@ -57,10 +59,11 @@ std::vector<WaitingMessage> Questions::look(Transaction& transaction, const Pend
 }
 
 control::v1::UnknownCalls Questions::unknown_calls(TimePoint now) const {
-  const auto calls = runtime::unknown_calls(*store_.begin(), now, longest_list + 1);
+  const auto transaction = store_.begin();
+  const auto calls = runtime::unknown_calls(*transaction, now, longest_list + 1);
   control::v1::UnknownCalls listed;
   for (const auto& call : std::span(calls).first(std::min(longest_list, calls.size())))
-    describe_call(call, *listed.add_call());
+    describe_call(*transaction, participant_, call, *listed.add_call());
   listed.set_more(calls.size() > longest_list);
   return listed;
 }
@@ -131,7 +134,7 @@ void Questions::locate_saga(const std::string& saga_id, Transaction& transaction
     *located.add_waiting() = summary_of(message);
   for (const auto& call : transaction.calls().of_saga(saga_id, "", ""))
     if ((call.is_unknown() || call.is_abandoned()) && !call.handed_over && std::cmp_less(located.call_size(), most_of_a_saga))
-      describe_call(call, *located.add_call());
+      describe_call(transaction, participant_, call, *located.add_call());
   for (const auto& deadline : transaction.deadlines().armed(saga_id, most_of_a_saga)) {
     auto& armed = *located.add_deadline();
     armed.set_step(deadline.step);

@@ -18,7 +18,7 @@ inline httplib::Response post(const std::string& url, const std::string& path, c
   if (!response) throw quadrille::Unknown("POST " + path);
   const int status = response->status;
   if (status / 100 == 2 || status == refusal) return *response;
-  if (status >= 500 || status == 409) throw quadrille::Unknown("POST " + path);
+  if (status >= 500 || status == 409) throw quadrille::Unknown("POST " + path + " (" + std::to_string(status) + ")");
   const bool temporary = status == 408 || status == 429;
   throw quadrille::Error(temporary ? quadrille::Disposition::retry : quadrille::Disposition::park,
                          "POST " + path + " returned " + std::to_string(status));

@@ -132,8 +132,8 @@ void add_calls(CLI::App& app, int& exit_code) {
           ->check(CLI::ExistingFile)
           ->excludes(answer);
   const std::string dismiss_help =
-      "Nothing remains of the call at the provider. A step that is still being tried makes it again. With "
-      "step.outside it keeps its key, so if you have reversed such a call, give the answer of a decline instead";
+      "The provider has not applied the call, or you have reversed it. A step that still needs it sends it under a "
+      "new key, which also gets past a stored error. step.outside keeps its key, so answer a reversed one as declined";
   auto* dismiss = settle->add_flag("--dismiss")->description(dismiss_help)->excludes(answer, file);
   auto* resend = settle
                      ->add_flag("--resend", options->resend,
