@@ -189,7 +189,12 @@ WaitingMessage DeliveryJob::as_pending(TimePoint now) {
 }
 
 void DeliveryJob::record(JobRows& rows, bool admitted) {
-  if (replaces_copy_) rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  if (replaces_copy_) {
+    auto& pending = rows.transaction.pending();
+    if (const auto copy = pending.find_waiting(rows.speaker.participant, about.id); copy && copy->stuck)
+      say_resumed(rows.transaction, rows.speaker, *copy, v1::StepResumed::HANDLED, "", rows.now);
+    pending.remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  }
   if (!is_claimed(rows)) {
     ++rows.tally.duplicates;
     return engine_.context().log.debug("duplicate dropped", about.log);

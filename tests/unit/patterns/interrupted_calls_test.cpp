@@ -17,18 +17,19 @@ using namespace std::chrono_literals;
 class InterruptedCalls : public OutsideCalls {
  protected:
   /// What an instance commits when it moves its copy of the saga's first event to the pending messages.
-  void defer_a_copy() {
+  void defer_a_copy(bool is_parked = false) {
     const auto event = world_.recorded().at(0);
     const auto transaction = store().begin();
     const Inbox::Key key{event.id, event.recorded_at};
     ASSERT_TRUE(transaction->inbox().claim("fair", std::span(&key, 1)).front());
-    const WaitingMessage copy{.message_id = event.id,
+    WaitingMessage copy{.message_id = event.id,
                               .stream = event.stream,
                               .version = event.version,
-                              .state = Waiting::behind,
+                              .state = is_parked ? Waiting::parked : Waiting::behind,
                               .due_at = world_.clock().now(),
                               .first_failed_at = world_.clock().now(),
                               .message = to_message(event)};
+    copy.stuck = is_parked;
     transaction->pending().put_waiting("fair", std::span(&copy, 1));
     transaction->commit();
   }
@@ -50,6 +51,16 @@ TEST_F(InterruptedCalls, ADeferredCopyLeavesTheRunningStepItsResult) {
   };
   order();
   expect_one_charge();
+}
+
+TEST_F(InterruptedCalls, AParkedCopyIsNoLongerStuckOnceItsDuplicateIsHandled) {
+  service_.instead_of_pay = [&](Step& step) {
+    service_.ask(step, "charge", "ticket", 1900);
+    if (++runs_ == 1) defer_a_copy(true);
+  };
+  order();
+  expect_one_charge();
+  EXPECT_EQ(std::ranges::count(world_.recorded(), "quadrille.v1.StepResumed", &Event::type), 1);
 }
 
 TEST_F(InterruptedCalls, ADeferredCopyLeavesTheRunningStepItsFailure) {
