@@ -36,6 +36,7 @@ struct CallJournal {
   std::set<std::size_t> reached;  ///< indexes into calls.records
   std::set<std::size_t> unsaved;  ///< whose results commit with the start of the next call
   CallsByName handed_over;
+  std::string reused{};  ///< the keys of stored answers that the steps got, and that no retry asks for again
 
   /// Throws Error(park) if an earlier attempt has made a call that this one has not reached.
   void check_none_is_left(const Part& part) const;

@@ -55,20 +55,23 @@ void StepCalls::abandon_run() {
 }
 
 void StepCalls::step_emits(const contract::EventType& event) {
+  const bool has_caught = std::ranges::any_of(errors_, [this](const auto& error) { return !records_[error.first].has_answer(); });
   std::vector<const CallRecord*> made;
   for (auto& call : records_) {
     if (!is_own(call) || !call.stands()) continue;
     made.push_back(&call);
-    if (event.failure && call.is_exact() && call.is_unknown() && run_.step.kind != v1::COMPENSATION)
-      abandon(call, run_.now);
+    if (event.failure && has_caught && run_.step.kind != v1::COMPENSATION) abandon(call, run_.now);
   }
-  if (run_.step.leaves_open(event)) {
-    const auto kept =
-        std::erase_if(run_.journal.handed_over, [this](const auto& entry) { return compensates(entry.second.step); });
-    if (kept > 1 && made.size() > 1)
-      stop(needs_operator(*made.back(), "has led to " + event.short_name +
-                                            " after other reversals, which the next round would repeat"));
-  } else if (made.empty() && !errors_.empty()) {  // it has caught the error of each reversal
+  const auto is_to_reverse = [this](const auto& entry) { return compensates(entry.second.step); };
+  const auto wanted = std::ranges::count_if(run_.journal.handed_over, is_to_reverse);
+  const bool goes_on = run_.step.leaves_open(event);
+  // Nothing tells which call a reversal was for, so a part of them cannot be committed.
+  const bool is_partial = goes_on ? has_caught || (wanted > 1 && made.size() > 1) : has_caught && std::cmp_less(made.size(), wanted);
+  if (is_partial && wanted > 0 && !made.empty())
+    stop(needs_operator(*made.back(), "may be a reversal, but the step returns " + event.short_name + " without finishing"));
+  if (goes_on) {
+    std::erase_if(run_.journal.handed_over, is_to_reverse);
+  } else if (made.empty() && has_caught) {
     for (auto& [name, call] : run_.journal.handed_over) {
       if (!compensates(call.step) || !call.has_answer()) continue;
       call.handed_over = false;

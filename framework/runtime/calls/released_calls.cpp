@@ -51,7 +51,7 @@ std::optional<std::string> ReleasedCalls::outside(std::string_view full_request,
                           (!request.empty() || call.version == basis_);
   if (replayable && call.has_answer() && call.answer && !call.handed_over &&
       (is_trusted || call.status == Status::confirmed || !may_ask_again(call))) {
-    if (!is_trusted && call.status != Status::confirmed) stale_ += " " + call.key();
+    if (!is_trusted && call.status != Status::confirmed) run_.journal.reused += " " + call.key();
     call.thrown = Thrown::nothing;
     return learn(call.answer);
   }
@@ -69,7 +69,8 @@ std::optional<std::string> ReleasedCalls::outside(std::string_view full_request,
 }
 
 bool ReleasedCalls::may_ask_again(const CallRecord& call) const {
-  const bool polls = run_.step.kind == v1::QUERY || call.thrown == Thrown::not_yet;
+  const bool is_last = !find(false, [&](const auto& later) { return later.thrown == Thrown::not_yet && later.position > call.position; });
+  const bool polls = run_.step.kind == v1::QUERY || (call.thrown == Thrown::not_yet && is_last);
   return may_resend(call) || (polls && !run_.step.resend_within);
 }
 
@@ -234,7 +235,7 @@ void ReleasedCalls::step_returned() {
   if (made_.size() > 1) stop_for(unnamed_, "may not be reversed, because key_of_call() names only a step's first call");
 }
 
-void ReleasedCalls::step_threw(bool by_effect) {
+void ReleasedCalls::step_threw(bool by_effect, bool after_call) {
   const auto thrown = classify_thrown();
   const bool stays_unknown = status_after(before_bare_, CallEvent::not_applied) == Status::unknown;
   end_bare_call(stays_unknown || thrown == Thrown::unknown || thrown == Thrown::other ? CallEvent::not_answered
@@ -246,24 +247,22 @@ void ReleasedCalls::step_threw(bool by_effect) {
     const auto is_paired = [&](const CallRecord& other) {
       return (other.has_answer() && other.names(call)) || call.names(other);
     };
-    const auto answer = call.answer.value_or("0");
-    const bool is_refusal = answer == "0" || (call.answer_type == "int32" && answer.size() == 3 && answer[0] == '4');
-    return call.has_answer() && (is_query || is_refusal || find(true, is_paired));
+    const bool is_refusal = call.answer.value_or("0") == "0" || (call.answer == "" && call.answer_type == "string");
+    return is_query || is_refusal || find(true, is_paired);
   };
-  const bool starts_over = declines && find(true, leaves_nothing);
   for (const auto index : made_) {
     auto& call = records_[index];
     // The next attempt comes after a change or after an operator. An answer, such as a token, may be stale then.
     if (call.status == Status::answered && (thrown == Thrown::park || thrown == Thrown::not_yet))
       call.rejections = CallRecord::max_rejections;
     if (thrown == Thrown::not_yet && !run_.step.resend_within &&
-        (by_effect ? index == made_.back() : call.has_answer()))
+        index == made_.back())
       call.first_sent_at = run_.now;  // a poll's window begins again, so that it survives one failed attempt
     if (by_effect || !call.has_answer()) continue;
     if (declines && leaves_nothing(call)) {
       apply(call, CallEvent::dismissed);
       call.stage = CallRecord::Stage::concluded;
-    } else if (starts_over) {  // it is listed, and a resend makes it under a new key
+    } else if (declines && after_call) {  // it is listed, and a resend gets the new key that format 3 has promised
       call.thrown = thrown;
       call.command_hash.clear();
     } else if (call.status == Status::confirmed) {
@@ -278,17 +277,6 @@ void ReleasedCalls::step_threw(bool by_effect) {
     }
   }
   StepCalls::step_threw(by_effect);
-  if (stale_.empty() || run_.step.start == contract::Start::command ||
-      (thrown != Thrown::park && thrown != Thrown::retry))
-    return;
-  try {
-    throw;
-  } catch (Error& error) {
-    error =
-        Error(error.disposition(),
-              error.what() + ("; stored answers were used, which `quadrille calls settle --resend` renews:" + stale_),
-              error.reason_class());
-  }
 }
 
 }  // namespace quadrille::runtime

@@ -17,7 +17,8 @@ class ReleasedCalls final : public StepCalls {
 
   void begin_part(std::function<bool(const CallRecord&)> wanted) override;
   void step_returned() override;
-  void step_threw(bool by_effect) override;
+  /// `after_call`: the step has used no resource and no SQL since its last call.
+  void step_threw(bool by_effect, bool after_call);
 
  private:
   using Request = std::optional<std::string>;
@@ -40,7 +41,6 @@ class ReleasedCalls final : public StepCalls {
   std::set<std::string> displaced_;  ///< requests whose record another request has taken
   std::vector<CallRecord> unnamed_;  ///< further calls, whose keys key_of() could not return
   Index first_;
-  std::string stale_;  ///< the keys of calls that are not asked again only because their window has ended
   Index bare_;         ///< begun by key(); the step may make the call itself
   Status before_bare_ = Status::failed;
 };

@@ -51,6 +51,8 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   auto known = find(true, [&](const auto& call) {
     return is_it(call) && !call.has_answer() && (call.is_unknown() || !successor(call, true));
   });
+  if (known && successor(records_[*known], true))
+    stop(needs_operator(records_[*known], "has an unknown result, and is repeated after a call that may have reversed it"));
   if (!known) known = find(false, is_it);
   const auto is_dismissed = [&](const auto& call) {
     return call.request == request && call.status == Status::dismissed;
@@ -75,6 +77,7 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   reach(index);
   if (records_[index].has_answer() && records_[index].answer) {
     records_[index].thrown = Thrown::nothing;
+    run_.journal.reused += " " + records_[index].key();
     return records_[index].answer;
   }
   try {

@@ -32,7 +32,7 @@ class StepCalls {
   std::optional<std::string> call(std::string_view request, const Function& function);
   virtual void step_returned();
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.
-  virtual void step_threw(bool by_effect);
+  void step_threw(bool by_effect);
 
   // calls_to_reverse.cpp
   [[nodiscard]] std::vector<RecordedCall> calls_of(std::string_view step);

@@ -75,7 +75,7 @@ void wake_steps(Transaction& transaction, const std::string& participant, const 
   for (const auto& message : transaction.pending().look(
            participant, {.saga_id = call.saga_id, .reason = call.key(), .stuck = true}, max_messages))
     ids.insert(message.message_id);
-  if (call.is_pending()) ids.insert(call.job);
+  if (call.is_pending() || !call.command_hash.empty()) ids.insert(call.job);
   for (const auto& id : ids) {
     if (auto message = transaction.pending().find_waiting(participant, id)) {
       message->state = Waiting::retry;

@@ -74,14 +74,16 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   journal.calls = job->state.calls;
   job->state.calls.records.clear();  // after a timeout, the stored records are the newest
   std::optional<Failure> failure;
+  bool has_decided = false;
   session.enter(job, follows);
   try {
     std::unique_lock<std::recursive_mutex> service;
     if (!job->about.steps.empty()) service = environment.lock_service();
     job->decide(unit);
+    has_decided = true;
     journal.check_none_is_left(environment.part);
   } catch (...) {
-    failure = current_failure(unit.running_step());
+    failure = current_failure(has_decided ? job->step_name() : unit.running_step());
     failure->reason = unit.shown(std::move(failure->reason));
   }
   auto exit = session.leave();
@@ -103,6 +105,8 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   if (failure) {
     if (failure->kind != Failure::Kind::waiting)
       failure->run = failed_run(unit.tally(), failure->step, job->shown(failure->reason));
+    if (!journal.reused.empty() && job->source.traits.durable)
+      failure->reason += "; stored answers were used, which `quadrille calls settle` can replace:" + journal.reused;
     store_failure(state, std::move(*failure), environment.clock.steady());
     return exit;
   }

@@ -81,6 +81,7 @@ void StepRecorder::perform(Effect& effect, const std::function<void()>& execute)
   }
   in_effect_ = false;
   last_error_ = exception;
+  after_call_ = effect.function() == "outside" || effect.function() == "idempotency_key";
   append(effect);
   if (exception) std::rethrow_exception(exception);
 }

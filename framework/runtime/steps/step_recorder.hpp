@@ -48,6 +48,7 @@ class StepRecorder final : public EffectStep {
   }
   /// Whether the exception being handled is the one that the last effect threw.
   [[nodiscard]] bool last_effect_threw() const { return last_error_ == std::current_exception(); }
+  [[nodiscard]] bool last_effect_was_call() const { return after_call_; }
 
  private:
   void perform(Effect& effect, const std::function<void()>& execute) const override;
@@ -57,6 +58,7 @@ class StepRecorder final : public EffectStep {
   const PlannedStep& step_;
   RecordedRun& run_;
   mutable std::size_t bytes_ = 0;
+  mutable bool after_call_ = false;
   mutable bool in_effect_ = false;
   mutable std::exception_ptr last_error_;
 };

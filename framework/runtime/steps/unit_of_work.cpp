@@ -203,7 +203,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
       outcome = part_.participant().handle(step.index, *input, aggregate, recorder);
     } catch (...) {
       failed_join_ = join.take_whole();
-      calls.step_threw(recorder.last_effect_threw());
+      calls.step_threw(recorder.last_effect_threw(), recorder.last_effect_was_call());
       throw;
     }
     calls.step_returned();

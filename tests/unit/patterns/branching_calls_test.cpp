@@ -242,7 +242,6 @@ TEST_F(RepeatedCalls, ADeclineWithACaughtUnknownDoesNotBookItsReversedCharge) {
   unanswered_.clear();
   in_stock = true;
   world_.advance(1min);
-  EXPECT_TRUE(settle(key_of("notice"), "1"));
   EXPECT_EQ(give(), 200);
   EXPECT_EQ(provider_.balance(), 100);
 }

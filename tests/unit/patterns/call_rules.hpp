@@ -16,9 +16,16 @@ class CallRules : public ::testing::Test {
   struct Service : kiosk::Kiosk {
     std::function<void(Step&)> on_charge;
     std::function<void(Step&)> on_return;
+    std::function<void(Step&)> on_refund = [this](Step& step) { refund_all(step); };
+    bool declines = false;
+    kiosk::Refunded refund(const kiosk::Charged&, Step& step) override {
+      on_refund(step);
+      return {};
+    }
     ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
       if (!on_charge) return Kiosk::charge(sale, step);
       on_charge(step);
+      if (declines) return kiosk::Declined{};
       return from<kiosk::Charged>(sale);
     }
     kiosk::Returned take_back(const kiosk::ReturnItem& command, Step& step) override {

@@ -289,7 +289,7 @@ TEST_F(CallRules, AReleasedStepPollsAtAnyAgeAndNamesAnAnswerThatItCannotRenew) {
   int status = 202;
   service.on_charge = [&](Step& step) {
     const int answer = step.outside("paid?", [&](const std::string&) { return status; });
-    if (step.outside("verified?", [](const std::string&) { return true; }) && answer == 202) throw NotYet("pending");
+    if (answer == 202) throw NotYet("pending");
     throw Error(Disposition::park, std::to_string(answer));
   };
   sell();
@@ -305,7 +305,7 @@ TEST_F(CallRules, AReleasedStepPollsAtAnyAgeAndNamesAnAnswerThatItCannotRenew) {
   EXPECT_THAT(stuck().at(0).reason, HasSubstr(":Charge:do"));
 }
 
-TEST_F(CallRules, AReleasedCommandThatWasDeclinedStartsOverAndListsItsOtherCalls) {
+TEST_F(CallRules, AReleasedCommandThatWasDeclinedStartsOverAndListsItsCalls) {
   std::set<std::string> holds;
   service.on_return = [&](Step& step) {
     EXPECT_TRUE(step.outside("hold", [&](const std::string& key) { return holds.insert(key).second; }));
@@ -315,7 +315,7 @@ TEST_F(CallRules, AReleasedCommandThatWasDeclinedStartsOverAndListsItsOtherCalls
   EXPECT_EQ(take_back(), 422);
   EXPECT_EQ(take_back(), 201);
   EXPECT_THAT(holds, SizeIs(2));
-  EXPECT_THAT(listed(), SizeIs(1));
+  EXPECT_THAT(listed(), SizeIs(2));
 }
 
 /// Each attempt wants other charges, and fails at random. The oracle is the provider's ledger.

@@ -1,0 +1,79 @@
+// Steps that catch the error of a call, or judge its answer afterwards.
+#include "call_rules.hpp"
+
+namespace patterns::six_rules {
+namespace {
+
+TEST_F(CallRules, AStepThatFailsOnAStoredAnswerNamesItsKey) {
+  service.on_charge = [&](Step& step) {
+    if (step.call("pay", [&](const std::string&) { return ++runs; }) == 1) throw std::runtime_error("503");
+  };
+  sell();
+  pass(24h);
+  const auto reason = stuck().at(0).reason;
+  EXPECT_TRUE(acts().resend_call(reason.substr(reason.rfind(' ') + 1))) << reason;
+  pass(1min);
+  EXPECT_TRUE(has("Shipped"));
+}
+
+TEST_F(CallRules, ARefusalAfterACaughtErrorListsTheEarlierCharge) {
+  refused.insert("charge y");
+  service.declines = true;
+  service.on_charge = [&](Step& step) {
+    charge(step, "x");
+    EXPECT_THROW(charge(step, "y"), Error);
+  };
+  sell();
+  EXPECT_EQ(listed().at(0).request, "charge x");
+}
+
+TEST_F(CallRules, ACompensationDoesNotCommitAPartOfItsRefunds) {
+  refused.insert("refund ch_2");
+  service.on_charge = [&](Step& step) {
+    for (const auto* card : {"x", "y"}) charge(step, card);
+  };
+  service.on_refund = [&](Step& step) {
+    try {
+      service.refund_all(step);
+    } catch (const Error&) {
+      return;
+    }
+  };
+  sell("lamp");
+  EXPECT_FALSE(has("Refunded"));
+  refused.clear();
+  pass(2h);
+  EXPECT_EQ(cards.balance(), 0);
+}
+
+TEST_F(CallRules, AnUnknownChargeIsNotRepeatedPastItsCancellation) {
+  faults["charge x"] = Fault::lose_answer;
+  service.on_charge = [&](Step& step) {
+    EXPECT_THROW(charge(step, "x"), Unknown);
+    faults.clear();
+    step.call("cancel", [&](const std::string& key) { cards.reverse(key, keys["charge x"].back()); });
+    charge(step, "x");
+  };
+  sell();
+  EXPECT_FALSE(has("Charged"));
+  settle("charge x", std::nullopt);
+  EXPECT_TRUE(has("Shipped"));
+  EXPECT_EQ(cards.balance(), kiosk::price);
+}
+
+TEST_F(CallRules, AReleasedCommandThatRefundsByIdAndRefusesStartsOver) {
+  service.is_released = true;
+  cards.limit({});
+  service.on_return = [&](Step& step) {
+    const auto id = charge(step, "x");
+    if (++runs > 1) return;
+    service.ask(step, "refund", id);
+    throw Error(Disposition::park, "sold out");
+  };
+  EXPECT_EQ(take_back(), 422);
+  EXPECT_EQ(take_back(), 201);
+  EXPECT_EQ(cards.balance(), kiosk::price);
+}
+
+}  // namespace
+}  // namespace patterns::six_rules
