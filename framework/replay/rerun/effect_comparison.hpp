@@ -21,6 +21,9 @@ class EffectComparison {
   /// The step derived an answer from its recorded outcome, so it does not ask for the key as the original run did.
   void note_derived_answer();
 
+  /// The answer to a hold or take that the record lacks: it is refused only if the original step met a refusal.
+  [[nodiscard]] bool assume_refusal(const Effect& call, bool has_failed);
+
   /// `ran_to_end`: replay did not stop the step, so recorded effects that it did not repeat count too.
   [[nodiscard]] std::vector<std::string> differences(bool ran_to_end) const;
   [[nodiscard]] const std::set<std::string>& unchecked() const { return unchecked_; }

@@ -33,6 +33,8 @@ void ReplayedStep::perform(Effect& effect, const std::function<void()>& execute)
   const bool usable = recorded != nullptr && !recorded->redacted_result() &&
                       (recorded->exception() != Effect::OTHER || comparison_.ended_step(*recorded));
   if (!usable) {
+    if (effect.function() == "hold" || (effect.function() == "add" && effect.argument(1).starts_with('-')))
+      watch_.said_no = comparison_.assume_refusal(effect, watch_.said_no);
     execute();
     return;
   }

@@ -9,6 +9,7 @@
 #include "replay/casefile/case_events.hpp"
 #include "replay/cases/course_text.hpp"
 #include "replay/cases/descriptors.hpp"
+#include "replay/rerun/effect_comparison.hpp"
 #include "replay/rerun/rerun.hpp"
 #include "shipping/shipping_service.hpp"
 #include "support/places.hpp"
@@ -103,6 +104,29 @@ TEST_F(CourseOfASaga, OfADelayEndsTheSameAndLater) {
   EXPECT_THAT(told(one, {{Kind::twice, "StockReserved", {}}, {Kind::twice, "OrderPlaced", {}}}),
               Not(HasSubstr("\n    ")))
       << "the inbox takes each once: nothing is otherwise";
+}
+
+TEST_F(CourseOfASaga, NamesABrokenRule) {
+  const auto one = recorded(4).at(3);
+  const auto usual = play(players(), one, {});
+  auto both = play(players(), one, {{Kind::drop, "PaymentAuthorized", {}}});
+  for (auto event : one.event()) {
+    if (std::ranges::count(both.saga.event(), event.id(), &RecordedEvent::id) > 0) continue;
+    event.set_version(event.version() + 10);
+    *both.saga.add_event() = event;
+  }
+  EXPECT_THAT(as_text(one, usual, both), ::testing::AllOf(HasSubstr("broken rule QDR2"), Not(HasSubstr("keeps the rules"))));
+}
+
+TEST(NewTake, IsGrantedUnlessTheRecordedStepMetARefusal) {
+  control::v1::StepRecord record;
+  control::v1::Effect take;
+  take.set_function("add");
+  rerun::EffectComparison comparison(record);
+  EXPECT_FALSE(comparison.assume_refusal(take, true));
+  EXPECT_THAT(comparison.unchecked(), ::testing::ElementsAre(HasSubstr("assumed: yes")));
+  *record.add_effect() = take;
+  EXPECT_TRUE(rerun::EffectComparison(record).assume_refusal(take, true));
 }
 
 TEST_F(CourseOfASaga, CarriesAFieldFromOneToTheNext) {
