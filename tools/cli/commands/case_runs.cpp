@@ -224,7 +224,7 @@ void add_vary(CLI::App& cases, int& exit_code) {
   add_source(*command, options->source);
   options->program.add_to(*command);
   command->add_option("--drop", options->drop, "Do not deliver this event");
-  command->add_option("--twice", options->twice, "Deliver this event twice in a row");
+  command->add_option("--twice", options->twice, "Run the steps of this event twice, as if the inbox had let a duplicate pass");
   command->add_option("--first", options->first, "Deliver this event before all others");
   command->add_option("--delay", options->delay, "Delay this event")->type_name("EVENT=TIME");
   command->add_option("--set", options->set, "Change a field; write the value as JSON, and strings without quotes")
@@ -259,6 +259,7 @@ void add_vary(CLI::App& cases, int& exit_code) {
       program.options.clear();
     }
     if (options->fuzz.tries > 0) return;
+    if (!options->twice.empty()) std::cout << "The runs above bypass the inbox. In the whole saga, it drops the duplicate.\n";
     for (const auto& one : all) std::cout << terminal::printable_lines(course_of(one, programs, changes));
   });
 }

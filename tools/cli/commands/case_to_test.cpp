@@ -29,7 +29,15 @@ struct ToTestOptions {
   }
 };
 
-cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case& one, const cases::Program& program) {
+/// Tests of chosen participants get another name, so that they do not replace the tests of all.
+std::string name_in_project(const ToTestOptions& options) {
+  auto name = names_case_file(options.saga) ? std::filesystem::path(options.saga).stem().string() : options.saga;
+  for (const auto& participant : options.program.participants) name += "_" + participant;
+  std::ranges::replace_if(name, [](unsigned char letter) { return std::isalnum(letter) == 0; }, '_');
+  return name;
+}
+
+cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case& one, const cases::Program& program, int& changes) {
   const auto report = cases::run(program, {one}).front();
   if (options.accepts && report.service_class().empty())
     throw std::runtime_error("--accept needs a program of this release; rebuild " + program.path);
@@ -37,7 +45,11 @@ cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case
   const auto take = [](std::string& name, const std::string& given) {
     if (!given.empty()) name = given;
   };
-  if (options.is_for_project()) take(names.service, report.service_class());
+  changes += static_cast<int>(std::ranges::count(report.run(), casefile::v1::DIFFERENT, &casefile::v1::Run::verdict));
+  if (options.is_for_project()) {
+    take(names.service, report.service_class());
+    names.test = "Saga_" + name_in_project(options);
+  }
   take(names.service, options.names.service);
   take(names.header, options.names.header);
   take(names.suite, options.names.suite);
@@ -51,9 +63,7 @@ cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case
 }
 
 std::filesystem::path file_in_project(const ToTestOptions& options) {
-  auto name = names_case_file(options.saga) ? std::filesystem::path(options.saga).stem().string() : options.saga;
-  std::ranges::replace_if(name, [](unsigned char letter) { return std::isalnum(letter) == 0; }, '_');
-  auto file = project_test_folder() / ("saga_" + name + "_test.cpp");
+  auto file = project_test_folder() / ("saga_" + name_in_project(options) + "_test.cpp");
   if (!options.accepts && std::filesystem::exists(file))
     throw std::runtime_error(file.string() + " exists; to replace it, add --accept or name it with --output");
   return file;
@@ -68,9 +78,10 @@ void write_tests(const ToTestOptions& options) {
   const auto programs = options.program.programs_for(all);
   if (programs.size() > 1 && !(options.names.service + options.names.suite).empty())
     throw CLI::ValidationError("--service and --suite", "are for one participant; name it with --participant");
+  int changes = 0;
   std::vector<cases::TestSource> tests;
   for (const auto& program : programs) try {
-      tests.push_back(test_of(options, all.front(), program));
+      tests.push_back(test_of(options, all.front(), program, changes));
     } catch (const cases::NothingToTest& error) {
       if (!options.program.participants.empty() || (tests.empty() && &program == &programs.back())) throw;
       std::cerr << terminal::printable("note: no test for " + program.participant + ": " + error.what()) << "\n";
@@ -78,6 +89,9 @@ void write_tests(const ToTestOptions& options) {
   const bool chooses_file = options.output.empty() && options.is_for_project();
   const auto file = chooses_file ? file_in_project(options) : options.output;
   write_output(file, cases::test_file(all.front().header().saga_id(), tests), inputs(options.source, {options.saga}));
+  if (options.accepts)
+    std::cerr << (changes == 0 ? "warning: no step differs from the recording; if you have changed one, rebuild first\n"
+                               : "note: steps that differ from the recording: " + std::to_string(changes) + "; `quadrille case run` shows how\n");
   if (chooses_file)
     std::cout << file.string() << " expects " << (options.accepts ? "what the program does now" : "what was recorded")
               << "\n";
