@@ -15,6 +15,8 @@ endfunction()
 weigh(3 200 "Released.*ProgramBuilds" "Installed.(Begins|IsEnough)" "Walkthrough.Finds" ToTest)
 # Clusters and fault campaigns.
 weigh(3 190 Chaos ".*OnACluster" ComposeServers)
+# Three NATS servers hold hundreds of elections here, beside eight services.
+weigh(6 210 ChaosOnACluster)
 # Browsers.
 weigh(3 180 Console SagaDebugger OnCall Report ReverseProxy)
 # Systems under load.

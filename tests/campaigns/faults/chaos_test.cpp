@@ -2,6 +2,7 @@
 // lost, doubled or reordered, money and stock are conserved, every saga ends.
 #include "campaigns/faults/faults.hpp"
 #include "campaigns/faults/watch.hpp"
+#include "jetstream/server_api.hpp"
 #include "load/audit.hpp"
 #include "load/load.hpp"
 #include "local_servers/embedded/probe.hpp"
@@ -185,10 +186,20 @@ class Chaos : public ::testing::Test {
     const bool settled = embedded::await(quiet, extent_.patience);
     EXPECT_TRUE(settled) << "work is still pending after the timeout";
     for (const auto& violation : shop::audit(scene_.system(), opening_, orders)) ADD_FAILURE() << violation;
-    if (!settled) std::cout << shop::unpublished(scene_.system()) << " recorded events are not in the stream\n";
+    if (!settled) describe_stall();
     for (const auto& [name, end] : scene_.system().ended())
       ADD_FAILURE() << name << " stopped with exit code " << end.code << ":\n" << embedded::tail(end.log);
     ++audits_;
+  }
+
+  void describe_stall() {
+    auto& system = scene_.system();
+    for (const auto* participant : participants)
+      for (int instance = 0; instance < instances; ++instance)
+        std::cout << participant << " " << instance << ":\n" << embedded::tail(system.log(participant, instance)) << "\n";
+    const jetstream::ServerApi api({.url = system.nats_url("deployer"), .client_name = "deployer"});
+    std::cout << api.request({"$JS.API.CONSUMER.LIST.EVT", {}, ""}, std::chrono::seconds(30)).value_or("") << "\n"
+              << shop::unpublished(system) << " recorded events are not in the stream\n";
   }
 
   void tell(std::size_t looks) {
