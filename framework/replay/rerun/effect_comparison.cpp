@@ -49,11 +49,13 @@ void EffectComparison::note_derived_answer() {
 }
 
 bool EffectComparison::assume_refusal(const Effect& call, bool has_failed) {
-  const bool is_refused = (record_->truncated() && has_failed) || std::ranges::any_of(record_->effect(), [](const Effect& effect) {
-    return (effect.function() == "hold" || effect.function() == "add") && effect.number() == 0;
-  });
+  const bool is_refused =
+      (record_->truncated() && has_failed) || std::ranges::any_of(record_->effect(), [](const Effect& effect) {
+        return (effect.function() == "hold" || effect.function() == "add") && effect.number() == 0;
+      });
   if (!record_->truncated())
-    unchecked_.insert("whether a new or changed " + call.function() + " finds its amount free; assumed: " + (is_refused ? "no" : "yes"));
+    unchecked_.insert("whether a new or changed " + call.function() +
+                      " finds its amount free; assumed: " + (is_refused ? "no" : "yes"));
   return is_refused;
 }
 

@@ -55,7 +55,8 @@ void StepCalls::abandon_run() {
 }
 
 void StepCalls::step_emits(const contract::EventType& event) {
-  const bool has_caught = std::ranges::any_of(errors_, [this](const auto& error) { return !records_[error.first].has_answer(); });
+  const bool has_caught =
+      std::ranges::any_of(errors_, [this](const auto& error) { return !records_[error.first].has_answer(); });
   std::vector<const CallRecord*> made;
   for (auto& call : records_) {
     if (!is_own(call) || !call.stands()) continue;
@@ -66,9 +67,11 @@ void StepCalls::step_emits(const contract::EventType& event) {
   const auto wanted = std::ranges::count_if(run_.journal.handed_over, is_to_reverse);
   const bool goes_on = run_.step.leaves_open(event);
   // Nothing tells which call a reversal was for, so a part of them cannot be committed.
-  const bool is_partial = goes_on ? has_caught || (wanted > 1 && made.size() > 1) : has_caught && std::cmp_less(made.size(), wanted);
+  const bool is_partial =
+      goes_on ? has_caught || (wanted > 1 && made.size() > 1) : has_caught && std::cmp_less(made.size(), wanted);
   if (is_partial && wanted > 0 && !made.empty())
-    stop(needs_operator(*made.back(), "may be a reversal, but the step returns " + event.short_name + " without finishing"));
+    stop(needs_operator(*made.back(),
+                        "may be a reversal, but the step returns " + event.short_name + " without finishing"));
   if (goes_on) {
     std::erase_if(run_.journal.handed_over, is_to_reverse);
   } else if (made.empty() && has_caught) {

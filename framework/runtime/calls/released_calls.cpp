@@ -61,7 +61,9 @@ std::optional<std::string> ReleasedCalls::outside(std::string_view full_request,
     apply(call, CallEvent::dismissed);  // made again after its compensation, it is open work again
   call.version = basis_;
   try {
-    return learn(send(index, has_begun ? before_bare_ : begin_sending(index, may_ask_again(call)), function));
+    const auto before = has_begun ? before_bare_ : begin_sending(index, may_ask_again(call));
+    if (call.thrown == Thrown::not_yet && !may_resend(call)) call.first_sent_at = run_.now;  // a late poll
+    return learn(send(index, before, function));
   } catch (...) {
     learn("\nthrown " + current_failure("").reason);
     throw;
@@ -69,7 +71,8 @@ std::optional<std::string> ReleasedCalls::outside(std::string_view full_request,
 }
 
 bool ReleasedCalls::may_ask_again(const CallRecord& call) const {
-  const bool is_last = !find(false, [&](const auto& later) { return later.thrown == Thrown::not_yet && later.position > call.position; });
+  const bool is_last = !find(
+      false, [&](const auto& later) { return later.thrown == Thrown::not_yet && later.position > call.position; });
   const bool polls = run_.step.kind == v1::QUERY || (call.thrown == Thrown::not_yet && is_last);
   return may_resend(call) || (polls && !run_.step.resend_within);
 }
@@ -255,8 +258,7 @@ void ReleasedCalls::step_threw(bool by_effect, bool after_call) {
     // The next attempt comes after a change or after an operator. An answer, such as a token, may be stale then.
     if (call.status == Status::answered && (thrown == Thrown::park || thrown == Thrown::not_yet))
       call.rejections = CallRecord::max_rejections;
-    if (thrown == Thrown::not_yet && !run_.step.resend_within &&
-        index == made_.back())
+    if (thrown == Thrown::not_yet && !run_.step.resend_within && index == made_.back())
       call.first_sent_at = run_.now;  // a poll's window begins again, so that it survives one failed attempt
     if (by_effect || !call.has_answer()) continue;
     if (declines && leaves_nothing(call)) {

@@ -41,7 +41,7 @@ class ReleasedCalls final : public StepCalls {
   std::set<std::string> displaced_;  ///< requests whose record another request has taken
   std::vector<CallRecord> unnamed_;  ///< further calls, whose keys key_of() could not return
   Index first_;
-  Index bare_;         ///< begun by key(); the step may make the call itself
+  Index bare_;  ///< begun by key(); the step may make the call itself
   Status before_bare_ = Status::failed;
 };
 

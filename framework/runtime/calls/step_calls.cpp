@@ -52,7 +52,8 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
     return is_it(call) && !call.has_answer() && (call.is_unknown() || !successor(call, true));
   });
   if (known && successor(records_[*known], true))
-    stop(needs_operator(records_[*known], "has an unknown result, and is repeated after a call that may have reversed it"));
+    stop(needs_operator(records_[*known],
+                        "has an unknown result, and is repeated after a call that may have reversed it"));
   if (!known) known = find(false, is_it);
   const auto is_dismissed = [&](const auto& call) {
     return call.request == request && call.status == Status::dismissed;

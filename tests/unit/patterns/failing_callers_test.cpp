@@ -207,7 +207,9 @@ TEST_F(FailingCallers, ACommandThatGaveUpKeepsItsChargeListedAfterAResendThatIsN
 
 TEST_F(FailingCallers, ARefusedCommandListsAChargeButNotADecline) {
   order();
-  service_.after_confirm = [](Step& step) { if (!step.add("lamps", -1)) throw Error(Disposition::park, "refused"); };
+  service_.after_confirm = [](Step& step) {
+    if (!step.add("lamps", -1)) throw Error(Disposition::park, "refused");
+  };
   provider_.inject([](const std::string&, const std::string&) { return FakeProvider::Fault::decline; });
   EXPECT_EQ(confirm(), 422);
   EXPECT_THAT(unknown(), IsEmpty());

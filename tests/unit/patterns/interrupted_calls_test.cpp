@@ -23,12 +23,12 @@ class InterruptedCalls : public OutsideCalls {
     const Inbox::Key key{event.id, event.recorded_at};
     ASSERT_TRUE(transaction->inbox().claim("fair", std::span(&key, 1)).front());
     WaitingMessage copy{.message_id = event.id,
-                              .stream = event.stream,
-                              .version = event.version,
-                              .state = is_parked ? Waiting::parked : Waiting::behind,
-                              .due_at = world_.clock().now(),
-                              .first_failed_at = world_.clock().now(),
-                              .message = to_message(event)};
+                        .stream = event.stream,
+                        .version = event.version,
+                        .state = is_parked ? Waiting::parked : Waiting::behind,
+                        .due_at = world_.clock().now(),
+                        .first_failed_at = world_.clock().now(),
+                        .message = to_message(event)};
     copy.stuck = is_parked;
     transaction->pending().put_waiting("fair", std::span(&copy, 1));
     transaction->commit();

@@ -37,7 +37,8 @@ std::string name_in_project(const ToTestOptions& options) {
   return name;
 }
 
-cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case& one, const cases::Program& program, int& changes) {
+cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case& one, const cases::Program& program,
+                          int& changes) {
   const auto report = cases::run(program, {one}).front();
   if (options.accepts && report.service_class().empty())
     throw std::runtime_error("--accept needs a program of this release; rebuild " + program.path);
@@ -91,7 +92,8 @@ void write_tests(const ToTestOptions& options) {
   write_output(file, cases::test_file(all.front().header().saga_id(), tests), inputs(options.source, {options.saga}));
   if (options.accepts)
     std::cerr << (changes == 0 ? "warning: no step differs from the recording; if you have changed one, rebuild first\n"
-                               : "note: steps that differ from the recording: " + std::to_string(changes) + "; `quadrille case run` shows how\n");
+                               : "note: steps that differ from the recording: " + std::to_string(changes) +
+                                     "; `quadrille case run` shows how\n");
   if (chooses_file)
     std::cout << file.string() << " expects " << (options.accepts ? "what the program does now" : "what was recorded")
               << "\n";

@@ -46,7 +46,8 @@ std::string project_nats_url() {
   const auto project = current_project();
   if (!project || !is_own_file(project->root() / ".dev")) return {};
   auto url = dev::running_nats_url(project->root() / ".dev");
-  note_choice(url.empty() ? "no `quadrille dev`, because it is stopped; start it with `quadrille dev run --project .`" : "the running `quadrille dev` at " + url);
+  note_choice(url.empty() ? "no `quadrille dev`, because it is stopped; start it with `quadrille dev run --project .`"
+                          : "the running `quadrille dev` at " + url);
   return url;
 }
 
