@@ -82,15 +82,27 @@ std::unique_ptr<OutboxSource> outbox_source(const runtime::Settings& settings, S
       store, [&store, report_lost] { return postgres::slot_lag_bytes(store, report_lost); });
 }
 
+/// An instance that has run before outlasts a refused login, also when it starts again.
+std::unique_ptr<Store> connect_store(const postgres::PostgresSettings& database, bool& has_connected) {
+  try {
+    auto store = postgres::connect(database);
+    has_connected = true;
+    return store;
+  } catch (const Error& error) {
+    if (has_connected) throw Error(Disposition::retry, error.what());
+    throw;
+  }
+}
+
 void serve_once(Participant& participant, const Edge& edge, const runtime::Settings& settings,
-                const telemetry::Log& log, app::Host& host, int& failed_starts) {
+                const telemetry::Log& log, app::Host& host, int& failed_starts, bool& has_connected) {
   const runtime::Part part(participant, settings.timeouts);
   log.info("starting with contract " + part.fingerprint().substr(0, 12) + ", " + printable(settings));
   telemetry::Instruments instruments(part.name());
   instruments.spans = runtime::start_tracing(settings, part.name(), log);
   auto connecting = host.connecting();
   const auto database = store_settings(settings, part.name(), log, instruments.metrics);
-  const auto store = postgres::connect(database);
+  const auto store = connect_store(database, has_connected);
   const runtime::StoreClock clock(*store);
   const auto source = outbox_source(settings, *store, database, log, instruments.metrics);
   auto nats = broker_settings(settings, part.name(), log, instruments.metrics);
@@ -129,9 +141,10 @@ void app::serve(Participant& participant, const Edge& edge, const runtime::Setti
                 const telemetry::Log& log, Host& host) {
   constexpr std::chrono::seconds between_starts{1};
   constexpr int most_failed_starts = 30;  // in a row
+  bool has_connected = false;
   for (int failed_starts = 0;; ++failed_starts) {
     try {
-      return serve_once(participant, edge, settings, log, host, failed_starts);
+      return serve_once(participant, edge, settings, log, host, failed_starts, has_connected);
     } catch (const Error& error) {
       // Servers that were there may go away again before all is up, as they may at any time later.
       if (error.disposition() != Disposition::retry || failed_starts == most_failed_starts) throw;

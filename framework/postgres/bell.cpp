@@ -1,6 +1,8 @@
 #include "postgres/bell.hpp"
 
+#include "postgres/answer_deadline.hpp"
 #include "postgres/conninfo.hpp"
+#include "postgres/rows.hpp"
 #include "postgres/session_setup.hpp"
 #include "quadrille/error.hpp"
 
@@ -16,8 +18,11 @@ namespace {
 constexpr std::chrono::milliseconds between_notifications{5};
 
 bool execute(PGconn* connection, const char* statement) {
-  const std::unique_ptr<PGresult, decltype(&PQclear)> result(PQexec(connection, statement), PQclear);
-  return PQresultStatus(result.get()) == PGRES_COMMAND_OK;
+  try {
+    return Rows(AnswerDeadline("", std::chrono::seconds(5)).execute(connection, statement)).succeeded();
+  } catch (const Error&) {
+    return false;
+  }
 }
 
 bool drain_notifications(PGconn* connection) {
@@ -92,8 +97,10 @@ bool Bell::await(std::chrono::milliseconds longest) {
   }
   if (drain_notifications(listening_.get())) return true;
   pollfd ready{PQsocket(listening_.get()), POLLIN, 0};
-  if (poll(&ready, 1, static_cast<int>(longest.count())) <= 0) return false;
-  if (PQconsumeInput(listening_.get()) == 0) {
+  const bool has_input = poll(&ready, 1, static_cast<int>(longest.count())) > 0;
+  if (!has_input && std::chrono::steady_clock::now() < next_poll_) return false;
+  next_poll_ = std::chrono::steady_clock::now() + settings_.silence_timeout;
+  if (has_input ? PQconsumeInput(listening_.get()) == 0 : !execute(listening_.get(), "LISTEN quadrille_outbox")) {
     listening_.reset();
     throw Error(Disposition::retry, "PostgreSQL, listen: connection lost");
   }

@@ -33,7 +33,7 @@ class Bell {
   const PostgresSettings settings_;
   ConnectionHandle listening_;
   bool polls_ = false;
-  std::chrono::steady_clock::time_point next_poll_;
+  std::chrono::steady_clock::time_point next_poll_;  ///< or the next test of a quiet connection
   std::mutex mutex_;
   std::condition_variable_any rung_here_;
   bool rung_ = false;

@@ -30,7 +30,8 @@ void refuse_nul(const Command& command) {
 
 const char* Command::doing() const { return statement == nullptr ? "a statement of the service" : statement->name; }
 
-Connection::Connection(const PostgresSettings& settings) : handle_(open_connection(connection_string(settings))) {
+Connection::Connection(const PostgresSettings& settings)
+    : deadline_(settings), handle_(open_connection(connection_string(settings))) {
   const auto setup = plan_session(handle_.get(), settings);
   shared_session_ = setup.shared;
   if (PQenterPipelineMode(handle_.get()) != 1) throw lost("connect");
@@ -54,7 +55,12 @@ void Connection::send_heartbeats(const std::stop_token& stopping, std::chrono::m
     const auto idle = std::chrono::steady_clock::now() - idle_since_;
     if (idle < interval || idle + server_timeout > max_idle_in_transaction + interval) continue;
     // A bare Sync message has no effect on the transaction, even on a failed one.
-    if (PQpipelineSync(handle_.get()) != 1 || !Rows(PQgetResult(handle_.get())).agreed()) out_of_step_ = true;
+    try {
+      end_of_sending("send a heartbeat");
+      agree("send a heartbeat");
+    } catch (const Error&) {
+      return;  // the next statement finds the connection lost
+    }
   }
 }
 
@@ -133,10 +139,19 @@ void Connection::end_of_sending(const char* doing) {
   if (PQpipelineSync(handle_.get()) != 1) throw lost(doing);
 }
 
+Rows Connection::next_result() {
+  try {
+    return Rows(deadline_.next_result(handle_.get()));
+  } catch (const Error&) {
+    out_of_step_ = true;
+    throw;
+  }
+}
+
 Connection::Answer Connection::receive(const char* doing) {
-  Answer answer{Rows(PQgetResult(handle_.get()))};
+  Answer answer{next_result()};
   if (answer.rows.missing() || PQstatus(handle_.get()) != CONNECTION_OK) throw lost(doing);
-  const Rows end(PQgetResult(handle_.get()));
+  const auto end = next_result();
   if (!end.missing() || PQstatus(handle_.get()) != CONNECTION_OK) throw lost(doing);
   if (answer.rows.sqlstate() == read_only_transaction) read_only_ = true;
   answer.failure = answer.rows.failure(doing);
@@ -145,7 +160,7 @@ Connection::Answer Connection::receive(const char* doing) {
 }
 
 void Connection::agree(const char* doing) {
-  const Rows point(PQgetResult(handle_.get()));
+  const auto point = next_result();
   if (!point.agreed()) throw lost(doing);
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "postgres/answer_deadline.hpp"
 #include "postgres/conninfo.hpp"
 #include "postgres/handshake.hpp"
 #include "postgres/parameter.hpp"
@@ -68,6 +69,7 @@ class Connection {
   /// True when it asks for its preparation, too: two answers.
   bool send(const Command& command);
   void end_of_sending(const char* doing);
+  [[nodiscard]] Rows next_result();
   [[nodiscard]] Answer receive(const char* doing);
   /// The answer to the end of sending.
   void agree(const char* doing);
@@ -76,6 +78,7 @@ class Connection {
   /// Restarts the server's idle timer during a transaction, so that it expires only if this process stops running.
   void send_heartbeats(const std::stop_token& stopping, std::chrono::milliseconds server_timeout);
 
+  AnswerDeadline deadline_;
   ConnectionHandle handle_;
   bool shared_session_ = false;  ///< see SessionSetup
   std::vector<Command> begin_;

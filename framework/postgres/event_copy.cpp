@@ -92,9 +92,10 @@ void copy_events(const PostgresSettings& settings, const std::function<void(cons
   Event event;
   for (;;) {
     char* raw = nullptr;
-    const int size = PQgetCopyData(connection.get(), &raw, 0);
+    const int size = PQgetCopyData(connection.get(), &raw, 1);
     const std::unique_ptr<char, Free> bytes(raw);
-    if (size < 0) break;
+    if (size == 0 && connection.deadline().read(connection.get())) continue;
+    if (size <= 0) break;
     ByteReader row(std::string_view(raw, static_cast<std::size_t>(size)));
     if (first) {
       if (row.bytes(signature.size()) != signature)
@@ -107,7 +108,7 @@ void copy_events(const PostgresSettings& settings, const std::function<void(cons
     read(row, event);
     take(event);
   }
-  connection.check(PQgetResult(connection.get()), doing);
+  connection.check(connection.deadline().last_result(connection.get()), doing);
   connection.run("COMMIT", doing);
 }
 

@@ -22,7 +22,7 @@ Error failure(PGconn* connection, const PGresult* result, const char* doing) {
 
 }  // namespace
 
-PlainConnection::PlainConnection(PostgresSettings settings) {
+PlainConnection::PlainConnection(PostgresSettings settings) : deadline_(settings) {
   settings.statement_timeout = {};
   connection_ = open_connection(connection_string(settings));
   const auto setup = plan_session(get(), settings);
@@ -35,7 +35,7 @@ void PlainConnection::begin() {
 }
 
 PlainConnection::Result PlainConnection::run(const std::string& statement, const char* doing, ExecStatusType wanted) {
-  return check(PQexec(get(), statement.c_str()), doing, wanted);
+  return check(deadline_.execute(get(), statement), doing, wanted);
 }
 
 PlainConnection::Result PlainConnection::check(PGresult* answer, const char* doing, ExecStatusType wanted) {

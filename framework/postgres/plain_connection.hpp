@@ -1,5 +1,6 @@
 #pragma once
 
+#include "postgres/answer_deadline.hpp"
 #include "postgres/handshake.hpp"
 #include "postgres/postgres_store.hpp"
 #include "quadrille/error.hpp"
@@ -29,9 +30,11 @@ class PlainConnection {
   /// Starts a transaction with the framework's settings, which also works through a pooler.
   void begin();
 
+  [[nodiscard]] const AnswerDeadline& deadline() const { return deadline_; }
   [[nodiscard]] PGconn* get() const { return connection_.get(); }
 
  private:
+  AnswerDeadline deadline_;
   ConnectionHandle connection_;
   std::string apply_settings_;
 };

@@ -19,6 +19,7 @@ ConnectionPtr Pool::take() {
         const std::scoped_lock lock(mutex_);
         --opening_;
         ++open_;
+        has_logged_in_ = true;
         refusal_.clear();
       }
       had_again();
@@ -28,7 +29,8 @@ ConnectionPtr Pool::take() {
       --opening_;
       freed_.notify_all();
       lost_one_ |= open_ == 0;
-      if (error.disposition() != Disposition::retry) throw;
+      // After the start, a refused login is usually a rotated password whose file has not arrived yet.
+      if (error.disposition() != Disposition::retry && !has_logged_in_) throw;
       if (open_ == 0) throw Busy(error);
       // The server has no more connections for this role. If it is down instead, the open ones are lost soon.
       refusal_ = error.what();

@@ -36,6 +36,7 @@ class Pool {
   std::list<std::thread::id> waiters_;
   std::string refusal_;  ///< why the last connection could not be opened
   std::chrono::steady_clock::time_point open_again_at_;
+  bool has_logged_in_ = false;
   bool lost_one_ = false;  ///< and has had none since
 };
 

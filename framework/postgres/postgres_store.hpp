@@ -29,6 +29,8 @@ struct PostgresSettings {
   std::function<void(const std::string&)> pooler_detected = [](const std::string&) {};
   /// How long step records are retained. Zero turns recording off.
   std::chrono::milliseconds step_record_retention = std::chrono::days(7);
+  /// A connection is given up when an answer takes this long, unless the server is still working on it.
+  std::chrono::milliseconds silence_timeout{35'000};
 };
 
 /// The Store over one participant's database. Waits for the server up to connect_timeout, then throws Error(stop) that

@@ -1,5 +1,6 @@
 #include "postgres/session_setup.hpp"
 
+#include "postgres/answer_deadline.hpp"
 #include "postgres/array_text.hpp"
 #include "postgres/conninfo.hpp"
 #include "postgres/rows.hpp"
@@ -50,7 +51,8 @@ Rows query_settings(PGconn* connection, const Keywords& wanted) {
   }
   const std::array<std::string, 2> arrays{names.str(), values.str()};
   const std::array parameters{arrays[0].c_str(), arrays[1].c_str()};
-  Rows rows(PQexecParams(connection, plan_settings, 2, nullptr, parameters.data(), nullptr, nullptr, 0));
+  PQsendQueryParams(connection, plan_settings, 2, nullptr, parameters.data(), nullptr, nullptr, 0);
+  Rows rows(AnswerDeadline("").last_result(connection));
   constexpr const char* doing = "read the session's settings";
   if (rows.missing()) throw failure_of(doing, "", PQerrorMessage(connection));
   if (const auto failure = rows.failure(doing)) std::rethrow_exception(failure);

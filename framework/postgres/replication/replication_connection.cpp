@@ -1,5 +1,6 @@
 #include "postgres/replication/replication_connection.hpp"
 
+#include "postgres/answer_deadline.hpp"
 #include "postgres/replication/frame.hpp"
 
 #include <libpq-fe.h>
@@ -60,7 +61,7 @@ ReplicationConnection::ReplicationConnection(const std::string& keywords)
     : connection_(PQconnectdb((keywords + " replication=database").c_str())) {
   if (PQstatus(connection_.get()) != CONNECTION_OK) throw failure("connect for replication");
   PQsetNoticeReceiver(connection_.get(), note_skipped_publication, &skipped_publication_);
-  const Result answer(PQexec(connection_.get(), settings), PQclear);
+  const Result answer(AnswerDeadline("").execute(connection_.get(), settings), PQclear);
   if (PQresultStatus(answer.get()) != PGRES_TUPLES_OK || PQntuples(answer.get()) != 1)
     throw failure("prepare for replication");
   patience_ = std::chrono::milliseconds(std::strtol(PQgetvalue(answer.get(), 0, 0), nullptr, 10));
@@ -69,7 +70,7 @@ ReplicationConnection::ReplicationConnection(const std::string& keywords)
 void ReplicationConnection::start(const std::string& slot, const std::string& publication, Lsn from) {
   const auto command = "START_REPLICATION SLOT \"" + plain(slot) + "\" LOGICAL " + text_of(from) +
                        " (proto_version '1', publication_names '\"" + plain(publication) + "\"')";
-  const Result answer(PQexec(connection_.get(), command.c_str()), PQclear);
+  const Result answer(AnswerDeadline("").execute(connection_.get(), command), PQclear);
   if (PQresultStatus(answer.get()) == PGRES_COPY_BOTH) return;
   const char* sqlstate = PQresultErrorField(answer.get(), PG_DIAG_SQLSTATE);
   const auto error = failure("start replication");
@@ -86,20 +87,26 @@ std::string_view ReplicationConnection::take() {
   if (size > 0) return {bytes, static_cast<std::size_t>(size)};
   if (size == 0) return {};
   // Ended: the reason, if there is one, is in the result that follows.
-  const Result answer(PQgetResult(connection_.get()), PQclear);
+  const Result answer(AnswerDeadline("").next_result(connection_.get()), PQclear);
   throw failure("read the log");
 }
 
 std::string_view ReplicationConnection::receive(std::chrono::milliseconds longest) {
   if (const auto frame = take(); !frame.empty()) return frame;
   pollfd ready{PQsocket(connection_.get()), POLLIN, 0};
-  if (poll(&ready, 1, static_cast<int>(longest.count())) <= 0) return {};
+  if (poll(&ready, 1, static_cast<int>(longest.count())) <= 0) {
+    // A server that skips a large transaction reads our requests only every half of its own timeout.
+    if ((silence_ += longest) < PostgresSettings().silence_timeout + patience_ / 2) return {};
+    throw Error(Disposition::retry, "PostgreSQL, read the log: the server does not answer");
+  }
+  silence_ = {};
   if (PQconsumeInput(connection_.get()) == 0) throw failure("read the log");
   return take();
 }
 
 void ReplicationConnection::report(Lsn confirmed) {
-  const auto update = status_update(confirmed, std::chrono::system_clock::now());
+  auto update = status_update(confirmed, std::chrono::system_clock::now());
+  if (silence_ >= std::chrono::seconds(5)) update.back() = 1;  // asks for a reply
   if (PQputCopyData(connection_.get(), update.data(), static_cast<int>(update.size())) != 1 ||
       PQflush(connection_.get()) != 0)
     throw failure("confirm what was published");

@@ -49,6 +49,7 @@ class ReplicationConnection {
   std::unique_ptr<pg_conn, Finish> connection_;
   std::unique_ptr<char, Free> frame_;
   std::chrono::milliseconds patience_{0};
+  std::chrono::milliseconds silence_{0};
 };
 
 }  // namespace quadrille::postgres

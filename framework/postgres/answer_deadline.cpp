@@ -1,0 +1,76 @@
+#include "postgres/answer_deadline.hpp"
+
+#include "core/time_text.hpp"
+#include "postgres/conninfo.hpp"
+#include "postgres/handshake.hpp"
+#include "postgres/rows.hpp"
+
+#include <libpq-fe.h>
+
+#include <poll.h>
+#include <sys/socket.h>
+
+namespace quadrille::postgres {
+namespace {
+
+bool has_input(PGconn* connection, std::chrono::milliseconds timeout) {
+  using std::chrono::steady_clock;
+  pollfd socket{PQsocket(connection), POLLIN, 0};
+  if (socket.fd < 0) return true;  // libpq reports that
+  for (const auto end = steady_clock::now() + timeout;;) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - steady_clock::now()).count();
+    const int ready = poll(&socket, 1, std::max(0, static_cast<int>(left)));
+    if (ready >= 0 || errno != EINTR) return ready > 0;
+  }
+}
+
+}  // namespace
+
+AnswerDeadline::AnswerDeadline(const PostgresSettings& settings)
+    : AnswerDeadline(connection_string(settings), settings.silence_timeout) {}
+
+bool AnswerDeadline::read(PGconn* connection) const {
+  while (!has_input(connection, silence_)) {
+    // The answer may be on its way by now.
+    if (is_at_work(connection) || has_input(connection, std::chrono::seconds(1))) continue;
+    shutdown(PQsocket(connection), SHUT_RDWR);
+    throw Error(Disposition::retry, "PostgreSQL has not answered for " + duration_text(silence_) + "; closing the connection");
+  }
+  return PQconsumeInput(connection) == 1;
+}
+
+bool AnswerDeadline::is_at_work(PGconn* connection) const try {
+  if (conninfo_.empty()) return false;
+  const auto probe = open_connection(conninfo_);
+  // A pooler invents the process ids, so any transaction of this role that is old enough counts there.
+  const auto question =
+      "SELECT FROM pg_catalog.pg_stat_activity WHERE datname = current_database() AND usename = session_user AND "
+      "state = 'active' AND wait_event_type IS DISTINCT FROM 'Client' AND CASE pg_backend_pid() WHEN " +
+      std::to_string(PQbackendPID(probe.get())) + " THEN pid = " + std::to_string(PQbackendPID(connection)) +
+      " ELSE xact_start < now() - interval '" + std::to_string(silence_.count() / 2) + " ms' END";
+  return !Rows(AnswerDeadline("", std::chrono::seconds(5)).execute(probe.get(), question)).empty();
+} catch (const Error&) {
+  return false;
+}
+
+PGresult* AnswerDeadline::next_result(PGconn* connection) const {
+  while (PQisBusy(connection) == 1)
+    if (!read(connection)) break;
+  return PQgetResult(connection);
+}
+
+PGresult* AnswerDeadline::last_result(PGconn* connection) const {
+  std::unique_ptr<PGresult, decltype(&PQclear)> last(nullptr, PQclear);
+  while (auto* result = next_result(connection)) {
+    last.reset(result);
+    const auto status = PQresultStatus(result);
+    if (status == PGRES_COPY_IN || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH || PQstatus(connection) == CONNECTION_BAD) break;
+  }
+  return last.release();
+}
+
+PGresult* AnswerDeadline::execute(PGconn* connection, const std::string& statements) const {
+  return PQsendQuery(connection, statements.c_str()) == 1 ? last_result(connection) : nullptr;
+}
+
+}  // namespace quadrille::postgres

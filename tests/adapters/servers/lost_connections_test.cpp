@@ -1,0 +1,43 @@
+#include "adapters/servers/helpers.hpp"
+#include "postgres/plain_connection.hpp"
+#include "postgres/postgres_store.hpp"
+#include "support/tcp_link.hpp"
+#include "support/temporary_database.hpp"
+
+namespace quadrille::servers {
+namespace {
+
+TEST(SilentDatabase, IsGivenUpUnlessTheServerIsStillAtWork) {
+  const support::TemporaryDatabase database;
+  support::TcpLink proxy;
+  proxy.lead_to(support::postgres().port());
+  const postgres::PostgresSettings settings{.url = database.service_url() + " host=127.0.0.1 port=" + std::to_string(proxy.port()),
+                                            .silence_timeout = 1s};
+  const auto store = postgres::connect(settings);
+  postgres::PlainConnection plain(settings);
+  auto transaction = store->begin();
+  EXPECT_NO_THROW(transaction->sql("SELECT pg_sleep(2.5)", {}));
+  EXPECT_TRUE(store->await_ring(1ms));
+  proxy.silence_existing();
+  EXPECT_THAT(error_of([&] { return transaction->commit(); }).what(), HasSubstr("has not answered"));
+  EXPECT_THAT(error_of([&] { plain.begin(); }).what(), HasSubstr("has not answered"));
+  EXPECT_THAT(error_of([&] { return store->await_ring(1ms); }).what(), HasSubstr("connection lost"));
+  transaction.reset();
+  EXPECT_NO_THROW(store->begin()->sql("SELECT 1", {}));
+}
+
+TEST(RefusedLogin, IsFatalOnlyAtTheStart) {
+  const support::TemporaryDatabase database;
+  const auto owner = database.owner_url();
+  const auto right = " CONNECT ON DATABASE " + sql(owner, "SELECT quote_ident(current_database())");
+  const auto store = postgres::connect({.url = database.service_url()});
+  sql(owner, "REVOKE" + right + " FROM PUBLIC, tester, quadrille_service");
+  sql(owner, "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = current_database() AND usename = 'tester'");
+  EXPECT_EQ(error_of([&] { return store->now(); }).disposition(), Disposition::retry);
+  EXPECT_EQ(error_of([&] { return postgres::connect({.url = database.service_url()}); }).disposition(), Disposition::stop);
+  sql(owner, "GRANT" + right + " TO tester");
+  EXPECT_NO_THROW(static_cast<void>(store->now()));
+}
+
+}  // namespace
+}  // namespace quadrille::servers
