@@ -182,6 +182,12 @@ class MemoryTransaction final : public Transaction {
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return own_tables().sql(statement, parameters);
   }
+  std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) override {
+    return own_tables().step_sql(statement, parameters);
+  }
+  void end_step_sql() override {
+    if (uses_sql_) own_tables().end_step_sql();
+  }
   void savepoint() override {
     saved_ = tables_;
     if (store_.own_tables_) own_tables().savepoint();

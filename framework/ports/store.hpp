@@ -71,6 +71,12 @@ struct CallStart {
   CallRecord write(Calls& calls, Deadlines& deadlines) const;
 };
 
+/// A step's statement cannot run in the transaction of a batch. The batch rolls back, and the step runs again alone.
+class NeedsOwnTransaction final : public Error {
+ public:
+  NeedsOwnTransaction() : Error(Disposition::retry, "the step's SQL needs a transaction of its own") {}
+};
+
 class HistoryStore;
 
 /// One transaction; rolls back unless committed. Used by one thread.
@@ -98,10 +104,17 @@ class Transaction {
   [[nodiscard]] virtual BatchStart start_batch(const BatchStart::Question& question);
   /// A statement of the service's own, with parameters, never spliced text. Error(stop) where the store has no SQL.
   virtual std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) = 0;
+  /// A statement that a step's author has written. After start_batch(), it throws NeedsOwnTransaction in place of any
+  /// SqlError.
+  virtual std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) {
+    return sql(statement, parameters);
+  }
+  /// The step has returned: checks its deferred constraints, and removes what it has left in the session.
+  virtual void end_step_sql() {}
   /// Marks the state of the counted resources and of the service's own tables, and returns to the newest mark.
   virtual void savepoint() { sql("SAVEPOINT quadrille_step", {}); }
   virtual void roll_back_to_savepoint() { sql("ROLLBACK TO SAVEPOINT quadrille_step", {}); }
-  /// Whether the statements of sql() have written, locked and set nothing, so that a rollback loses nothing of them.
+  /// Whether the statements of step_sql() have written, locked and set nothing, so that a rollback loses nothing of them.
   [[nodiscard]] virtual bool has_only_read() { return false; }
   /// From now on, a statement that waits this long for a lock throws Busy. Zero removes the limit. A limit that the
   /// service has set itself stays.

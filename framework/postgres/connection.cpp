@@ -32,12 +32,11 @@ const char* Command::doing() const { return statement == nullptr ? "a statement 
 
 Connection::Connection(const PostgresSettings& settings)
     : deadline_(settings), handle_(open_connection(connection_string(settings))) {
-  const auto setup = plan_session(handle_.get(), settings);
-  shared_session_ = setup.shared;
+  setup_ = plan_session(handle_.get(), settings);
   if (PQenterPipelineMode(handle_.get()) != 1) throw lost("connect");
   begin_.push_back({.statement = &begin_transaction});
-  const Command apply_settings{.text = setup.query};
-  if (shared_session_)
+  const Command apply_settings{.text = setup_.query};
+  if (setup_.shared)
     begin_.push_back(apply_settings);
   else
     static_cast<void>(exchange(std::span(&apply_settings, 1)));
@@ -79,7 +78,7 @@ std::vector<Rows> Connection::exchange(std::span<const Command> commands) {
   std::vector<Rows> answers;
   std::exception_ptr failure;
   const auto take = [&](const Command& command) {
-    auto answer = receive(command.doing());
+    auto answer = receive(command.doing(), command.of_step);
     const bool carried_out = answer.carried_out;
     if (!failure && answer.failure) failure = answer.failure;
     if (carried_out) answers.push_back(std::move(answer.rows));
@@ -103,7 +102,7 @@ std::vector<Rows> Connection::exchange(std::span<const Command> commands) {
 
 void Connection::send_off(const Command& command) {
   // A pooler releases the server at the end of the transaction, even if further commands are already on their way.
-  if (shared_session_) return static_cast<void>(exchange(std::span(&command, 1)));
+  if (setup_.shared) return static_cast<void>(exchange(std::span(&command, 1)));
   const std::scoped_lock lock(mutex_);
   send(command);
   end_of_sending(command.doing());
@@ -120,7 +119,7 @@ bool Connection::send(const Command& command) {
     formats.push_back(parameter.is_binary() ? 1 : 0);
   }
   const auto count = static_cast<int>(values.size());
-  if (command.statement == nullptr || shared_session_) {
+  if (command.statement == nullptr || setup_.shared) {
     const char* text = command.statement == nullptr ? command.text.c_str() : command.statement->text;
     if (PQsendQueryParams(handle_.get(), text, count, nullptr, values.data(), lengths.data(), formats.data(), 0) != 1)
       throw lost(command.doing());
@@ -148,13 +147,13 @@ Rows Connection::next_result() {
   }
 }
 
-Connection::Answer Connection::receive(const char* doing) {
+Connection::Answer Connection::receive(const char* doing, bool of_step) {
   Answer answer{next_result()};
   if (answer.rows.missing() || PQstatus(handle_.get()) != CONNECTION_OK) throw lost(doing);
   const auto end = next_result();
   if (!end.missing() || PQstatus(handle_.get()) != CONNECTION_OK) throw lost(doing);
   if (answer.rows.sqlstate() == read_only_transaction) read_only_ = true;
-  answer.failure = answer.rows.failure(doing);
+  answer.failure = answer.rows.failure(doing, of_step);
   answer.carried_out = answer.rows.succeeded();
   return answer;
 }

@@ -6,6 +6,7 @@
 #include "postgres/parameter.hpp"
 #include "postgres/postgres_store.hpp"
 #include "postgres/rows.hpp"
+#include "postgres/session_setup.hpp"
 #include "quadrille/error.hpp"
 
 #include <atomic>
@@ -38,6 +39,7 @@ struct Command {
   const Statement* statement = nullptr;
   std::string text{};
   ParameterList parameters{};
+  bool of_step = false;  ///< it runs without our planner settings, and may throw SqlError
 
   /// What it does, for messages.
   [[nodiscard]] const char* doing() const;
@@ -57,6 +59,7 @@ class Connection {
   void send_off(const Command& command);
   /// False once the connection is lost or its server has refused a write as read-only.
   [[nodiscard]] bool usable() const { return !out_of_step_ && !read_only_; }
+  [[nodiscard]] const SessionSetup& setup() const { return setup_; }
   /// The commands that start a transaction.
   [[nodiscard]] const std::vector<Command>& begin_commands() const { return begin_; }
 
@@ -70,7 +73,7 @@ class Connection {
   bool send(const Command& command);
   void end_of_sending(const char* doing);
   [[nodiscard]] Rows next_result();
-  [[nodiscard]] Answer receive(const char* doing);
+  [[nodiscard]] Answer receive(const char* doing, bool of_step = false);
   /// The answer to the end of sending.
   void agree(const char* doing);
   /// Whatever comes from this connection now, nobody knows to what it belongs.
@@ -80,7 +83,7 @@ class Connection {
 
   AnswerDeadline deadline_;
   ConnectionHandle handle_;
-  bool shared_session_ = false;  ///< see SessionSetup
+  SessionSetup setup_;
   std::vector<Command> begin_;
   std::set<const Statement*> prepared_;
   std::size_t sent_off_ = 0;  ///< answers that nobody has read yet

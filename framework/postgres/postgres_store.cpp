@@ -17,6 +17,7 @@
 #include "postgres/pool.hpp"
 #include "postgres/postgres_history.hpp"
 #include "postgres/session.hpp"
+#include "postgres/step_sql.hpp"
 #include "postgres/translate.hpp"
 #include "quadrille/error.hpp"
 
@@ -77,10 +78,17 @@ class PostgresTransaction final : public Transaction {
   Calls& calls() override { return calls_; }
   HistoryStore* history() override { return &history_; }
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
+    only_queries_ = false;
+    return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); }, statement);
+  }
+  std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) override {
     constexpr std::size_t max_checked_bytes = 64U << 10U;
     only_queries_ = only_queries_ && (only_reads(statement) || statement.starts_with("WITH ")) && queries_.size() < max_checked_bytes;
     if (only_queries_) queries_.append(statement) += '\n';
-    return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); }, statement);
+    return as_fault_of_step([&] { return step_sql_.run(statement, parameters); }, statement);
+  }
+  void end_step_sql() override {
+    as_fault_of_step([this] { step_sql_.end(); });
   }
   [[nodiscard]] bool has_only_read() override { return only_queries_ && session_.run(check_only_read, {queries_}).truth(0, 0); }
   void limit_lock_waits(std::chrono::milliseconds longest) override { session_.limit_lock_waits(longest); }
@@ -90,6 +98,7 @@ class PostgresTransaction final : public Transaction {
     });
   }
   [[nodiscard]] BatchStart start_batch(const BatchStart::Question& question) override {
+    step_sql_.share();
     return postgres::start_batch(session_, question);
   }
   std::vector<Outbox::Entry> commit() override {
@@ -101,6 +110,7 @@ class PostgresTransaction final : public Transaction {
   bool only_queries_ = true;
   std::string queries_;
   Session session_;
+  StepSql step_sql_{session_};
   PostgresEventLog events_{session_};
   PostgresOutbox outbox_{session_};
   PostgresInbox inbox_{session_};

@@ -3,6 +3,7 @@
 #include "core/busy.hpp"
 #include "ports/quantities.hpp"
 #include "postgres/translate.hpp"
+#include "quadrille/sql.hpp"
 
 #include <libpq-fe.h>
 
@@ -70,7 +71,7 @@ bool Rows::succeeded() const {
   return status == PGRES_TUPLES_OK || status == PGRES_COMMAND_OK;
 }
 
-std::exception_ptr Rows::failure(const char* doing) const {
+std::exception_ptr Rows::failure(const char* doing, bool of_step) const {
   if (succeeded() || PQresultStatus(result_.get()) == PGRES_PIPELINE_ABORTED) return {};
   const auto state = sqlstate();
   if (state == stream_has_moved)
@@ -82,6 +83,8 @@ std::exception_ptr Rows::failure(const char* doing) const {
   const auto error = failure_of(doing, std::string(state), PQresultErrorMessage(result_.get()));
   if (state == lock_not_available) return std::make_exception_ptr(Busy(error.what()));
   if (state == deadlock || state == not_serializable) return std::make_exception_ptr(Contention(error.what()));
+  if (const char* name = PQresultErrorField(result_.get(), PG_DIAG_CONSTRAINT_NAME); of_step && rejects_data(state))
+    return std::make_exception_ptr(SqlError(error, std::string(state), name == nullptr ? "" : name));
   return std::make_exception_ptr(error);
 }
 

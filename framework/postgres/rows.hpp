@@ -45,7 +45,7 @@ class Rows {
   /// The answer of a command that was carried out.
   [[nodiscard]] bool succeeded() const;
   /// Why it was not; empty also where something before it is the reason. `doing` begins the sentence.
-  [[nodiscard]] std::exception_ptr failure(const char* doing) const;
+  [[nodiscard]] std::exception_ptr failure(const char* doing, bool of_step = false) const;
   /// The end of what was asked together.
   [[nodiscard]] bool agreed() const;
 

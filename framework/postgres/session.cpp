@@ -14,6 +14,11 @@ constexpr Statement limit_locks{"set the lock timeout",
                                 "SELECT set_config('lock_timeout', $1, true) WHERE "
                                 "current_setting('lock_timeout')::interval = $2::interval",
                                 Statement::Effect::reads};
+constexpr Statement check_deferred{"check the step's deferred constraints", "SET CONSTRAINTS ALL IMMEDIATE"};
+constexpr Statement defer_again{"defer constraints", "SET CONSTRAINTS ALL DEFERRED"};
+constexpr Statement close_cursors{"close the step's cursors", "CLOSE ALL"};
+constexpr Statement drop_temporary{"drop the step's temporary tables", "DISCARD TEMP"};
+constexpr Statement reset_settings{"reset the step's settings", "RESET ALL"};
 const Command roll_back_transaction{.text = "ROLLBACK"};
 
 /// Of a statement of the service nobody knows.
@@ -54,6 +59,18 @@ void Session::later(const Statement& statement, ParameterList parameters, Answer
   waiting_.push_back({{.statement = &statement, .parameters = std::move(parameters)}, std::move(answered)});
 }
 
+void Session::end_step() {
+  if (!connection_) return;  // a caller's session is its own
+  exchange({{.statement = &check_deferred, .of_step = true},
+            {.statement = &defer_again},
+            {.statement = &close_cursors},
+            {.statement = &drop_temporary},
+            {.statement = &reset_settings},
+            {.text = connection_->setup().restore}});
+  is_tuned_ = true;
+  server_lock_timeout_ = {};
+}
+
 void Session::commit() {
   if (caller_) {
     exchange({});
@@ -90,11 +107,23 @@ std::vector<Rows> Session::exchange(std::vector<Command> commands) {
     if (const auto before = std::exchange(server_lock_timeout_, timeout); before != timeout)
       all.push_back({.statement = &limit_locks, .parameters = {text(timeout), text(before)}});
   };
-  if (!waiting_.empty()) set_lock_timeout({});
+  const auto tune = [&](bool on) {
+    if (connection_ && std::exchange(is_tuned_, on) != on)
+      all.push_back({.text = on ? connection_->setup().tune : connection_->setup().untune});
+  };
+  if (!waiting_.empty()) {
+    set_lock_timeout({});
+    tune(true);
+  }
   const auto first = all.size();
   auto waiting = std::exchange(waiting_, {});
   for (auto& later : waiting) all.push_back(std::move(later.command));
   set_lock_timeout(lock_timeout_);
+  // Other text, such as a rollback to a savepoint, must also run in a failed transaction.
+  if (std::ranges::any_of(commands, &Command::of_step))
+    tune(false);
+  else if (!commands.empty() && commands.front().statement != nullptr)
+    tune(true);
   std::ranges::move(commands, std::back_inserter(all));
   locked_ = locked_ || std::ranges::any_of(all, locks);
   auto answers = caller_ ? caller_->exchange(all) : send(all);

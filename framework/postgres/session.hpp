@@ -39,6 +39,8 @@ class Session {
   void later(const Statement& statement, ParameterList parameters, Answered answered = {});
   /// For the statements that are run from now on, but not for those of later(). See Transaction::limit_lock_waits().
   void limit_lock_waits(std::chrono::milliseconds longest) { lock_timeout_ = longest; }
+  /// Runs the deferred triggers under the step's settings, and then drops its settings, cursors and temporary tables.
+  void end_step();
   void commit();
   /// A statement and the commit in one way there and back. Nothing may depend on its answer.
   Rows run_and_commit(Command command);
@@ -59,6 +61,7 @@ class Session {
   std::vector<Later> waiting_;
   std::chrono::milliseconds lock_timeout_{0};
   std::chrono::milliseconds server_lock_timeout_{0};
+  bool is_tuned_ = true;
   bool begun_ = false;   ///< the server has answered
   bool locked_ = false;  ///< somebody may have to wait until this is over
 };

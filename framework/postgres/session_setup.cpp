@@ -17,7 +17,10 @@ namespace {
 /// Settings that this server version lacks produce no row.
 constexpr const char* plan_settings =
     "SELECT pg_catalog.pg_backend_pid(), s.name, s.setting, s.source = 'client', "
-    "pg_catalog.format('%L, %L', s.name, w.value) FROM unnest($1::text[], $2::text[]) AS w (name, value) "
+    "pg_catalog.format('%L, %L', s.name, w.value), "
+    "(SELECT string_agg(format('pg_catalog.set_config(%L, %L, false), ', name, current_setting(name)), '') FROM "
+    "(SELECT name FROM pg_catalog.pg_settings WHERE source = 'session' AND context = 'user' AND name !~ '^transaction_' "
+    "UNION ALL SELECT 'role') AS initial) FROM unnest($1::text[], $2::text[]) AS w (name, value) "
     "JOIN pg_catalog.pg_settings s ON s.name = w.name";
 
 /// Data would be misread or misplaced with other values.
@@ -26,6 +29,9 @@ Keywords required_settings(const PostgresSettings& settings) {
   if (!settings.search_path.empty()) required["search_path"] = settings.search_path;
   return required;
 }
+
+/// Planning takes longer than a step, and a plan made for a nearly empty table would keep scanning all of it.
+Keywords planner_settings() { return {{"plan_cache_mode", "force_generic_plan"}, {"enable_seqscan", "off"}, {"jit", "off"}}; }
 
 /// These replace the defaults of server, database and role, but not the client's own `options`.
 Keywords preferred_settings(const PostgresSettings& settings) {
@@ -36,9 +42,7 @@ Keywords preferred_settings(const PostgresSettings& settings) {
                      {"lock_timeout", "0"},
                      {"TimeZone", "UTC"}};
   if (!settings.reads_only) preferred["synchronous_commit"] = settings.durable_commits ? "on" : "off";
-  // Planning takes longer than a step, and a plan made for a nearly empty table would keep scanning all of it.
-  if (settings.looks_up)
-    preferred.insert({{"plan_cache_mode", "force_generic_plan"}, {"enable_seqscan", "off"}, {"jit", "off"}});
+  if (settings.looks_up) preferred.merge(planner_settings());
   return preferred;
 }
 
@@ -85,7 +89,12 @@ SessionSetup plan_session(pg_conn* connection, const PostgresSettings& settings)
     if (name == "synchronous_commit" && settings.durable_commits && rows.view(i, 2) != "off") continue;
     setup.query += setup.query.empty() ? "SELECT " : ", ";
     setup.query += "pg_catalog.set_config(" + rows.text(i, 4) + (setup.shared ? ", true)" : ", false)");
+    if (!planner_settings().contains(name)) continue;
+    setup.tune += ", pg_catalog.set_config(" + rows.text(i, 4) + ", true)";
+    setup.untune += ", pg_catalog.set_config('" + name + "', NULL, true)";
   }
+  setup.restore = setup.query + ", pg_catalog.pg_advisory_unlock_all()";
+  setup.restore.insert(std::string_view("SELECT ").size(), rows.text(0, 5));
   return setup;
 }
 

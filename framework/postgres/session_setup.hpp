@@ -20,6 +20,11 @@ struct SessionSetup {
   /// A query that applies the settings that the framework depends on. Run it in every transaction if the session is
   /// shared, otherwise once. Startup options cannot carry them, because poolers reject those.
   std::string query;
+  /// Queries that set our planner settings, or the server's own, for the rest of the transaction.
+  std::string tune = "SELECT 1";
+  std::string untune = "SELECT 1";
+  /// After RESET ALL, this returns to the state of the new connection, which a pooler may have set up, and runs `query`.
+  std::string restore{};
 };
 
 /// Inspects a new connection that is not in pipeline mode, and changes nothing. Throws Error.

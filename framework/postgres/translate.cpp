@@ -48,6 +48,12 @@ Disposition disposition_of(const std::string& sqlstate) {
   return Disposition::retry;
 }
 
+bool rejects_data(std::string_view sqlstate) {
+  for (const auto* group : {"08", "25", "26", "2D", "3B", "40", "53", "55", "57", "58", "72", "F0", "HV", "XX"})
+    if (sqlstate.starts_with(group)) return false;
+  return !sqlstate.empty() && disposition_of(std::string(sqlstate)) != Disposition::stop;
+}
+
 ReasonClass reason_class_of(const std::string& sqlstate) {
   // Insufficient resources, and what was cancelled because it took too long.
   if (sqlstate.starts_with("53") || sqlstate == "57014") return ReasonClass::overload;

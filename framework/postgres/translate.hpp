@@ -10,6 +10,9 @@ namespace quadrille::postgres {
 /// What the caller does after an SQLSTATE (appendix A of PostgreSQL's manual). Empty state: no answer, connection lost.
 [[nodiscard]] Disposition disposition_of(const std::string& sqlstate);
 
+/// False for the errors of the server, the set-up and the transaction. A function may raise a state of its own.
+[[nodiscard]] bool rejects_data(std::string_view sqlstate);
+
 /// Who has to look at it.
 [[nodiscard]] ReasonClass reason_class_of(const std::string& sqlstate);
 

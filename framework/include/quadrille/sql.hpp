@@ -25,6 +25,23 @@ namespace quadrille {
 /// The parameter of Step::sql() that stands for NULL. PostgreSQL's text cannot contain its NUL bytes.
 inline constexpr std::string_view sql_null{"\0NULL\0", 6};
 
+/// PostgreSQL has rejected the data of a step's statement, as for a constraint or by RAISE. Only that statement is
+/// undone, so the step may catch this and continue. Deadlocks, timeouts and missing privileges are other Errors.
+class SqlError final : public Error {
+ public:
+  SqlError(const Error& error, std::string sqlstate, std::string constraint)
+      : Error(error), sqlstate_(std::move(sqlstate)), constraint_(std::move(constraint)) {}
+
+  /// Such as "23505" for a unique violation.
+  [[nodiscard]] const std::string& sqlstate() const { return sqlstate_; }
+  /// The name of the violated constraint, or an empty text.
+  [[nodiscard]] const std::string& constraint() const { return constraint_; }
+
+ private:
+  std::string sqlstate_;
+  std::string constraint_;
+};
+
 /// Converts a parameter or column of Step::query() to and from PostgreSQL's text format. Specialize it for your own
 /// types. read() returns false for a text that is no such value.
 template <class Value>

@@ -11,8 +11,9 @@ namespace {
   using control::v1::Effect;
   auto text = to_text(effect.error());
   if (effect.exception() == Effect::OTHER) throw std::runtime_error(text);
-  if (effect.exception() != Effect::UNKNOWN_RESULT)
-    throw Error(effect.exception() == Effect::RETRY ? Disposition::retry : Disposition::park, text);
+  const auto disposition = effect.exception() == Effect::RETRY ? Disposition::retry : Disposition::park;
+  if (!effect.sqlstate().empty()) throw SqlError({disposition, text}, effect.sqlstate(), effect.constraint());
+  if (effect.exception() != Effect::UNKNOWN_RESULT) throw Error(disposition, text);
   // Unknown puts fixed words around the name of the call.
   const std::string frame = Unknown("\n").what();
   if (text.size() >= frame.size()) text = text.substr(frame.find('\n'), text.size() - frame.size() + 1);

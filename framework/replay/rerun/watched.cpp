@@ -89,7 +89,7 @@ class WatchedStep final : public Step {
   }
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override {
     if (asks_for_rows(statement)) refuse("the rows of `" + std::string(statement) + "`");
-    if (watch_.tables != nullptr) return watch_.tables->sql(statement, parameters);
+    if (watch_.tables != nullptr) return watch_.tables->step_sql(statement, parameters);
     if (has_tables_) return inner_.sql(statement, parameters);
     return {};  // what a statement that only writes answers with
   }

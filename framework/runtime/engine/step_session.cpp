@@ -82,6 +82,10 @@ void StepSession::use_for_sql(const std::function<void(Transaction&)>& operation
   usage_.sql_time += usage_.database_time - before;
 }
 
+void StepSession::end_sql() {
+  if (usage_.touched_database) StepDatabase::end_sql();
+}
+
 CallRecord StepSession::start_call(const CallStart& start) {
   std::unique_lock lock(mutex_);
   check_not_revoked();
@@ -99,6 +103,9 @@ void StepSession::run_statement(std::unique_lock<std::mutex>& lock, const std::f
     operation();
   } catch (const Busy&) {
     error = busy_ = std::current_exception();
+  } catch (const NeedsOwnTransaction&) {
+    usage_.leaves_batch = true;
+    error = std::make_exception_ptr(Restart());
   } catch (const StaleBalance&) {
     error = ends_transaction_ = std::current_exception();
   } catch (const std::exception&) {

@@ -43,6 +43,7 @@ class StepSession final : public StepDatabase {
   [[nodiscard]] Exit leave();
   void use(const std::function<void(Transaction&)>& operation) override;
   void use_for_sql(const std::function<void(Transaction&)>& operation) override;
+  void end_sql() override;
   [[nodiscard]] Quantities& quantities(Transaction& transaction) override;
   void read(const std::function<void(Transaction&)>& operation) override;
   void before_outside_call() override;

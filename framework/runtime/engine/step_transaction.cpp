@@ -95,8 +95,8 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   exit.usage.failed = failure.has_value();
   environment.observe(*job, exit.usage);
   // It has lost its connection. Its step may be back in batches before its next turn, but this job stays isolated.
-  if (exit.mode == Mode::void_run) ++job->state.busy_runs;
-  if (exit.mode == Mode::abandoned || exit.mode == Mode::void_run ||
+  if (exit.mode == Mode::void_run || exit.usage.leaves_batch) ++job->state.busy_runs;
+  if (exit.mode == Mode::abandoned || exit.mode == Mode::void_run || exit.usage.leaves_batch ||
       (exit.usage.called_outside && exit.mode != Mode::isolated))
     return exit;
   auto& state = job->state;

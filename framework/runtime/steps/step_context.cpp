@@ -1,5 +1,6 @@
 #include "runtime/steps/step_context.hpp"
 
+#include "core/sql_statement.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/steps/rounds.hpp"
@@ -124,6 +125,11 @@ void StepContext::undo_exchanges() {
     if (!change->is_exchange) continue;
     exchanges |= change->delta < 0;
     if (!exchanges || !change->done) continue;
+    if (change->may_be_rolled_back)
+      throw Error(Disposition::park,
+                  "step " + step_.declared->name + " refuses after a ROLLBACK that may have undone its change to " +
+                      change->resource + "; call take() and give() before the first savepoint",
+                  ReasonClass::technical);
     if (!database_.query([&](Transaction& transaction) { return database_.quantities(transaction).add(change->resource, -change->delta); }))
       throw Error(Disposition::park, "step " + step_.declared->name + " refuses, but has used up what it gave to " + change->resource + "; use take() instead of add()", ReasonClass::technical);
     if (change->undone) change->undone();
@@ -183,7 +189,12 @@ void StepContext::change_timer(std::string_view timer_step, std::optional<std::c
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
   std::vector<Row> rows;
-  database_.use_for_sql([&](Transaction& transaction) { rows = transaction.sql(statement, parameters); });
+  uses_sql_ = true;
+  database_.use_for_sql([&](Transaction& transaction) { rows = transaction.step_sql(statement, parameters); });
+  if (const auto control = control_of(statement); control == SqlControl::begin || control == SqlControl::savepoint)
+    first_savepoint_ = std::min(first_savepoint_, changes_.size());
+  else if (control == SqlControl::rollback || control == SqlControl::rollback_to)
+    for (auto i = first_savepoint_; i < changes_.size(); ++i) changes_[i].may_be_rolled_back = true;
   return rows;
 }
 

@@ -49,6 +49,7 @@ class StepContext final : public Step {
   [[nodiscard]] bool undoes_calls() override { return admission_.undoes_calls(); }
   void note_exchange(std::function<void()> undone) override;
 
+  [[nodiscard]] bool uses_sql() const { return uses_sql_; }
   [[nodiscard]] bool nothing_new() const { return nothing_new_; }
   [[nodiscard]] const TimerRequests& timer_requests() const { return timers_; }
   /// No step compensates a refusal, so it ends the holds of this run and returns what take() has taken. Returns true if
@@ -62,6 +63,7 @@ class StepContext final : public Step {
     bool done = false;
     bool is_exchange = false;  ///< by take() or give()
     std::function<void()> undone{};
+    bool may_be_rolled_back = false;
   };
   [[nodiscard]] bool is_refusal(const std::multiset<std::string>& events) const;
   void undo_exchanges();
@@ -78,6 +80,8 @@ class StepContext final : public Step {
   StepAdmission& admission_;
   StepDatabase& database_;
   std::vector<Change> changes_;
+  std::size_t first_savepoint_ = SIZE_MAX;  ///< the size of changes_ when the step set it
+  bool uses_sql_ = false;
   std::string key_;
   std::string saga_id_;
   TimePoint now_;

@@ -13,6 +13,10 @@ class StepDatabase {
   virtual void use(const std::function<void(Transaction&)>& operation) = 0;
   /// For a statement that the step's author has written.
   virtual void use_for_sql(const std::function<void(Transaction&)>& operation) { use(operation); }
+  /// A step that has used SQL has returned.
+  virtual void end_sql() {
+    use_for_sql([](Transaction& transaction) { transaction.end_step_sql(); });
+  }
   /// Within use(): the counted resources, which a batch keeps in memory until its commit.
   [[nodiscard]] virtual Quantities& quantities(Transaction& transaction) { return transaction.quantities(); }
   /// For rows that the key lock protects. Leaves no transaction open that was not open before.

@@ -19,7 +19,12 @@ void note_current_exception(EffectStep::Effect& effect) {
   } catch (const Error& error) {
     effect.set_error(without_password(error.what()));
     if (typeid(error) == typeid(Unknown)) effect.set_exception(Effect::UNKNOWN_RESULT);
-    if (typeid(error) == typeid(Error))
+    const auto* sql = dynamic_cast<const SqlError*>(&error);
+    if (sql != nullptr) {
+      effect.set_sqlstate(sql->sqlstate());
+      effect.set_constraint(sql->constraint());
+    }
+    if (typeid(error) == typeid(Error) || sql != nullptr)
       effect.set_exception(error.disposition() == Disposition::retry ? Effect::RETRY : Effect::PARK);
   } catch (const std::exception& error) {
     effect.set_error(without_password(error.what()));

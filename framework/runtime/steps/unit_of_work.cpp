@@ -207,6 +207,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
       throw;
     }
     calls.step_returned();
+    if (context.uses_sql()) database_.end_sql();
     tally_.step_seconds[running_step_].push_back(watch.seconds());
     if (cause.recorded_at) tally_.triggered[running_step_].push_back(*cause.recorded_at);
     std::vector<google::protobuf::Message*> events;

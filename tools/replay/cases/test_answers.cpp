@@ -38,7 +38,9 @@ std::string exception_source(const Effect& effect) {
   if (effect.exception() == Effect::UNKNOWN_RESULT) return R"(quadrille::Unknown("the recorded call"))";
   if (effect.exception() == Effect::OTHER) return "std::runtime_error(" + bytes_source(effect.error()) + ")";
   const std::string disposition = effect.exception() == Effect::RETRY ? "retry" : "park";
-  return "quadrille::Error(quadrille::Disposition::" + disposition + ", " + bytes_source(effect.error()) + ")";
+  auto error = "quadrille::Error(quadrille::Disposition::" + disposition + ", " + bytes_source(effect.error()) + ")";
+  if (effect.sqlstate().empty()) return error;
+  return "quadrille::SqlError(" + error + ", " + bytes_source(effect.sqlstate()) + ", " + bytes_source(effect.constraint()) + ")";
 }
 
 std::string call_source(const Effect& effect) {

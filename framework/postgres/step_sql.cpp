@@ -1,0 +1,74 @@
+#include "postgres/step_sql.hpp"
+
+#include "quadrille/sql.hpp"
+
+#include <utility>
+
+namespace quadrille::postgres {
+namespace {
+
+constexpr Statement mark_statement{"set a savepoint", "SAVEPOINT quadrille_statement"};
+constexpr Statement keep_statement{"release a savepoint", "RELEASE quadrille_statement"};
+
+}  // namespace
+
+std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std::string> parameters) {
+  try {
+    std::vector<SqlRow> rows;
+    if (const auto kind = control_of(statement); kind != SqlControl::none)
+      control(kind, statement);
+    else
+      rows = run_recoverably({.text = std::string(statement), .parameters = {parameters.begin(), parameters.end()}, .of_step = true}).to_sql_rows();
+    failure_ = nullptr;
+    return rows;
+  } catch (const SqlError&) {
+    throw;
+  } catch (const Error&) {
+    if (!failure_) failure_ = std::current_exception();
+    throw;
+  }
+}
+
+Rows StepSql::run_recoverably(Command command) {
+  try {
+    if (is_shared_) return session_.run(std::move(command));
+    return std::move(session_.run_all({{.statement = &mark_statement}, std::move(command), {.statement = &keep_statement}})[1]);
+  } catch (const SqlError&) {
+    if (is_shared_) throw NeedsOwnTransaction();
+    session_.run_all({{.text = "ROLLBACK TO quadrille_statement"}, {.statement = &keep_statement}});
+    failure_ = nullptr;
+    throw;
+  }
+}
+
+void StepSql::control(SqlControl kind, std::string_view statement) {
+  if (kind == SqlControl::unsupported || (kind == SqlControl::rollback && !has_begun_))
+    throw Error(Disposition::park,
+                "a step cannot run this " + take_sql_word(statement) +
+                    " statement, because Quadrille commits its transaction; throw an exception to undo the step, or use a savepoint",
+                ReasonClass::technical);
+  if (is_shared_) throw NeedsOwnTransaction();
+  const auto send = [this](std::string_view text) { session_.run({.text = std::string(text), .of_step = true}); };
+  if (kind == SqlControl::begin) {
+    if (!std::exchange(has_begun_, true)) send("SAVEPOINT quadrille_block");
+  } else if (kind == SqlControl::commit || kind == SqlControl::rollback) {
+    if (kind == SqlControl::rollback) send("ROLLBACK TO quadrille_block");
+    if (std::exchange(has_begun_, false)) send("RELEASE quadrille_block");
+  } else {
+    send(statement);
+  }
+}
+
+void StepSql::end() {
+  has_begun_ = false;
+  if (failure_) std::rethrow_exception(std::exchange(failure_, nullptr));
+  try {
+    session_.end_step();
+  } catch (const SqlError&) {
+    // Alone, the step gets the error of a DEFERRABLE constraint at its statement, unless that is initially deferred.
+    if (is_shared_) throw NeedsOwnTransaction();
+    throw;
+  }
+}
+
+}  // namespace quadrille::postgres

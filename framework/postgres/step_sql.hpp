@@ -1,0 +1,31 @@
+#pragma once
+
+#include "core/sql_statement.hpp"
+#include "postgres/session.hpp"
+
+namespace quadrille::postgres {
+
+/// Runs the statements of steps as if each step had the transaction to itself.
+class StepSql {
+ public:
+  explicit StepSql(Session& session) : session_(session) {}
+
+  /// From now on the transaction has the work of several steps. It gets no savepoints, because more than 64 of them slow
+  /// down the whole server.
+  void share() { is_shared_ = true; }
+  /// See Transaction::step_sql().
+  std::vector<SqlRow> run(std::string_view statement, std::span<const std::string> parameters);
+  /// See Transaction::end_step_sql().
+  void end();
+
+ private:
+  Rows run_recoverably(Command command);
+  void control(SqlControl kind, std::string_view statement);
+
+  Session& session_;
+  bool is_shared_ = false;
+  bool has_begun_ = false;      ///< the step has sent BEGIN
+  std::exception_ptr failure_;  ///< has aborted the transaction, even if the step has caught it
+};
+
+}  // namespace quadrille::postgres

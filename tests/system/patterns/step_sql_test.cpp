@@ -1,0 +1,139 @@
+// The SQL of steps that share a transaction.
+#include "core/sql_statement.hpp"
+#include "postgres/postgres_store.hpp"
+#include "support/patterns/make.hpp"
+#include "system/patterns/real_calls.hpp"
+
+#include <random>
+
+namespace patterns {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::ThrowsMessage;
+
+struct CouponKiosk : kiosk::Kiosk {
+  ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
+    if (sale.id().ends_with('0')) step.query("SELECT act_as($1)", sale.id());
+    step.query("INSERT INTO changes VALUES ($1)", sale.id());
+    try {
+      step.query("INSERT INTO coupons VALUES ($1)", sale.item());
+    } catch (const quadrille::SqlError& error) {
+      if (error.constraint() == "used_once") return kiosk::Declined{};
+      throw;
+    }
+    return kiosk::Charged{};
+  }
+  ShipResult ship(const kiosk::Charged&, Step&) override { return kiosk::SoldOut{}; }
+};
+
+class SqlOfSteps : public PatternSystem {
+ protected:
+  void SetUp() override {
+    prepare({"kiosk"});
+    sql("kiosk", R"(
+      CREATE TABLE coupons (code text CONSTRAINT used_once UNIQUE DEFERRABLE);
+      CREATE TABLE changes (id text, who text DEFAULT current_setting('app.who', true), checked_by text);
+      CREATE FUNCTION act_as(text) RETURNS text LANGUAGE sql AS $$ SELECT set_config('app.who', $1, true) $$;
+      CREATE FUNCTION sign() RETURNS trigger LANGUAGE plpgsql AS $$
+        BEGIN UPDATE changes SET checked_by = current_setting('app.who', true) WHERE id = NEW.id; RETURN NULL; END $$;
+      CREATE CONSTRAINT TRIGGER sign AFTER INSERT ON changes INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION sign();
+      GRANT ALL ON coupons, changes TO PUBLIC;
+      DO $$ BEGIN EXECUTE format('GRANT TEMP ON DATABASE %I TO PUBLIC', current_database()); END $$)");
+    store_of_kiosk_ = postgres::connect({.url = system_->service_url("kiosk")});
+    transaction_ = store_of_kiosk_->begin();
+  }
+  std::string in_step(const std::string& statement) {
+    const auto rows = transaction_->step_sql(statement, {});
+    return rows.empty() ? "" : rows.front().front().value_or("");
+  }
+  std::string rows_of(const std::string& table) {
+    return store_of_kiosk_->begin()->sql("SELECT count(*) FROM " + table, {}).at(0).at(0).value_or("");
+  }
+
+  std::unique_ptr<Store> store_of_kiosk_;
+  std::unique_ptr<Transaction> transaction_;
+};
+
+TEST_F(SqlOfSteps, EachSagaHasItsOwnSettingsAndErrors) {
+  CouponKiosk service;
+  Runtime runtime(service, {{"nats-url", system_->nats_url("kiosk")}, {"database-url", system_->service_url("kiosk")}});
+  runtime.start();
+  in_step("LOCK changes");  // the sales queue up, and then share transactions
+  for (int i = 0; i < 200; ++i) {
+    const auto id = std::to_string(i);
+    runtime.submit("Open", make<kiosk::OpenSale>("id: '" + id + "' item: '" + (i % 40 == 0 ? "used" : id) + "'"), id);
+    if (i % 25 != 24) continue;
+    transaction_ = store_of_kiosk_->begin();
+    if (i < 175) in_step("LOCK changes");
+  }
+  ASSERT_TRUE(eventually([&] { return rows_of("changes") == "200"; }));
+  EXPECT_EQ(rows_of("quadrille.events WHERE type = 'kiosk.Declined'"), "4");
+  EXPECT_EQ(rows_of("changes WHERE who = id AND checked_by = id"), "20");
+  EXPECT_EQ(rows_of("changes WHERE who <> '' OR checked_by <> ''"), "20");
+}
+
+TEST_F(SqlOfSteps, LeavesNothingForTheNextStep) {
+  const std::string state =
+      "SELECT concat(current_user, current_setting('app.who', true), (SELECT string_agg(setting, '') FROM pg_settings), "
+      "to_regclass('scratch'), (SELECT count(*) FROM pg_cursors WHERE name <> ''), "
+      "(SELECT count(*) FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'advisory'))";
+  static_cast<void>(transaction_->start_batch({.consumer = "kiosk"}));
+  in_step("LOCK changes");
+  const auto before = in_step(state);
+  for (const auto* statement : {"SELECT act_as('ada')", "SET app.who = 'bob'", "SET ROLE quadrille_service", "RESET ALL",
+                                "SET LOCAL search_path = ''", "SET TimeZone = 'CET'", "CREATE TEMP TABLE scratch ()",
+                                "DECLARE c CURSOR WITH HOLD FOR SELECT 1", "SELECT pg_advisory_lock(7)"}) {
+    in_step(statement);
+    EXPECT_NE(in_step(state), before) << statement;
+    transaction_->end_step_sql();
+    EXPECT_EQ(in_step(state), before) << statement;
+  }
+  for (const auto* statement : {"/* a /* b */ */ -- c\n ;commit", "ROLLBACK WORK TO a", "SELECT 1 / 0"})
+    EXPECT_THROW(in_step(statement), NeedsOwnTransaction) << statement;
+}
+
+TEST_F(SqlOfSteps, IsPlannedAsInAnyClient) {
+  const std::string planner = "SELECT current_setting('enable_seqscan') || current_setting('plan_cache_mode')";
+  EXPECT_EQ(in_step(planner), "onauto");
+  EXPECT_TRUE(transaction_->quantities().add("pens", 1));
+  EXPECT_EQ(transaction_->sql(planner, {}).at(0).at(0), "offforce_generic_plan");
+  EXPECT_EQ(in_step(planner), "onauto");
+}
+
+TEST_F(SqlOfSteps, CannotEndItsTransactionOrHideItsFailure) {
+  for (const auto* statement : {"BEGIN", "INSERT INTO coupons VALUES ('a')", "COMMIT", "END", "START TRANSACTION",
+                                "INSERT INTO coupons VALUES ('b')", "ABORT"})
+    in_step(statement);
+  for (const auto* statement : {"ROLLBACK", "PREPARE TRANSACTION 'a'", "DEALLOCATE ALL"})
+    EXPECT_THAT([&] { in_step(statement); }, ThrowsMessage<Error>(HasSubstr("a step cannot run")));
+  EXPECT_THAT([&] { in_step("DO $$ BEGIN RAISE 'no'; END $$"); },
+              ::testing::Throws<SqlError>(::testing::Property(&SqlError::sqlstate, "P0001")));
+  EXPECT_EQ(in_step("SELECT string_agg(code, '') FROM coupons"), "a");
+  EXPECT_EQ(rows_of("coupons"), "0");
+  EXPECT_THROW(in_step("SELECT FROM missing"), Error);
+  EXPECT_THAT([&] { transaction_->end_step_sql(); }, ThrowsMessage<Error>(HasSubstr("missing")));
+}
+
+/// PostgreSQL is the oracle: a text that ends its transaction must be known as such.
+TEST_F(SqlOfSteps, RecognizesACommitBehindAnyComments) {
+  constexpr std::array pieces{"/*", "*/", "/**/", "--", "\n", "\r", " ", ";", "/", "*", "\f", "\xc3\xa9", "commit"};
+  int commits = 0;
+  for (std::uint32_t seed = 1; seed <= 1000; ++seed) {
+    std::mt19937 random(seed);
+    std::string text;
+    for (auto count = random() % 6; count > 0; --count) text += pieces.at(random() % pieces.size());
+    const auto control = control_of(text += "Commit");
+    try {
+      store_of_kiosk_->begin()->sql(text, {});
+    } catch (const Error&) {
+      continue;
+    }
+    ++commits;
+    EXPECT_EQ(control, SqlControl::commit) << text;
+  }
+  EXPECT_GT(commits, 200);
+}
+
+}  // namespace
+}  // namespace patterns
