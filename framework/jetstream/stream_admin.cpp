@@ -137,6 +137,21 @@ std::string StreamAdmin::stream_of(const std::string& filter) const {
   return names.empty() ? "" : names.front().get<std::string>();
 }
 
+std::optional<StreamSubjects> StreamAdmin::subjects(const std::string& stream, const std::string& filter) const {
+  const auto info = api_request(*connection_, "STREAM.INFO." + stream, {{"subjects_filter", filter}});
+  if (!info.contains("state")) return std::nullopt;
+  StreamSubjects found{.last = info.at("state").value("last_seq", 0ULL)};
+  const auto counts = info.at("state").value("subjects", json::object());
+  for (const auto& entry : counts.items()) found.subjects.push_back(entry.key());
+  return found;
+}
+
+bool StreamAdmin::mark(const std::string& subject, std::uint64_t last) const {
+  const auto replies = request_all(*connection_, {{subject, {{"Nats-Expected-Last-Sequence", std::to_string(last)}}, ""}});
+  const auto answer = json::parse(replies.front().payload, nullptr, false);
+  return answer.is_object() && !answer.contains("error");
+}
+
 std::vector<ConsumerState> StreamAdmin::consumers(const Topology& topology, const std::string& stream) const {
   std::vector<ConsumerState> states;
   std::vector<Message> requests;
@@ -155,6 +170,7 @@ std::vector<ConsumerState> StreamAdmin::consumers(const Topology& topology, cons
     auto required = consumer_config(state.spec);
     required.erase("deliver_policy");
     state.exists = true;
+    state.is_read = info.value("num_waiting", 0) > 0;
     state.progress = progress_in(info);
     state.drift = drift_of(required, info.at("config"));
   }

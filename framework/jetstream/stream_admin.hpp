@@ -46,6 +46,12 @@ struct ConsumerState {
   bool exists = false;
   ConsumerProgress progress;
   Drift drift;
+  bool is_read = false;  ///< a client waits for its messages
+};
+
+struct StreamSubjects {
+  std::vector<std::string> subjects;
+  std::uint64_t last = 0;  ///< of the whole stream
 };
 
 /// Inspects and repairs the event streams over a connection of its own. Every call throws Forbidden, or Error(retry)
@@ -70,6 +76,10 @@ class StreamAdmin {
   /// Without its payload. Needs the permission for this subject only.
   [[nodiscard]] std::optional<Delivery> last_message(const std::string& stream, const std::string& subject) const;
 
+  /// The matching subjects that have a message. Empty if the stream does not exist.
+  [[nodiscard]] std::optional<StreamSubjects> subjects(const std::string& stream, const std::string& filter) const;
+  /// Stores an empty message, unless the stream's last sequence is no longer `last`.
+  [[nodiscard]] bool mark(const std::string& subject, std::uint64_t last) const;
   void create_missing(Topology topology) const;
   /// Keeps the stream's retention time and replicas.
   void reconfigure(const Topology& topology, const std::string& stream) const;

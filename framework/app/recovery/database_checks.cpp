@@ -9,7 +9,7 @@ namespace {
 
 std::string restored_because(const std::string& evidence) {
   return "the database seems to be restored from an older backup: " + evidence +
-         ". Continuing would repeat steps and reuse versions. Run `quadrille recover CONTRACTS --database-url URL "
+         ". Continuing would repeat steps and reuse versions. If it is of another environment, correct nats-url. " "Otherwise run `quadrille recover CONTRACTS --database-url URL "
          "--apply --program PARTICIPANT=PATH` first. Omit --program if a step calls another system without its "
          "idempotency key (see recovery.md)";
 }
@@ -34,6 +34,20 @@ void require_recorded(Store& store, const runtime::Part& part, const Message& me
                 restored_because("it lacks event " + event.id + ", which " + part.name() + " has published"));
 }
 
+std::vector<Message> last_published(const runtime::Part& part, const jetstream::StreamAdmin& admin, const Topology& topology) {
+  std::vector<Message> messages;
+  std::set<std::string> subjects{"evt.*.supervision." + part.name() + ".>"};
+  for (const auto& step : part.declared().steps)
+    for (const auto& type : step.emits()) subjects.insert("evt.*." + part.event_type(type).context + ".>");
+  for (std::uint32_t shard = 0; shard < topology.layout.streams; ++shard) {
+    const auto stream = admin.stream(topology, topology.layout.stream_of(shard));
+    if (!stream || stream->messages == 0 || !stream->readable) continue;
+    for (const auto& subject : subjects)
+      if (const auto last = admin.last_message(stream->name, subject)) messages.push_back(last->message);
+  }
+  return messages;
+}
+
 }  // namespace
 
 void claim_database(Store& store, const std::string& participant) {
@@ -55,15 +69,13 @@ void refuse_restored_database(Store& store, const runtime::Part& part, const jet
     throw Error(Disposition::stop, "the recovery of this database has " + std::to_string(open) +
                                        " items to review: list them with `quadrille recover`, then confirm with "
                                        "--apply --accept");
-  std::set<std::string> subjects{"evt.*.supervision." + part.name() + ".>"};
-  for (const auto& step : part.declared().steps)
-    for (const auto& type : step.emits()) subjects.insert("evt.*." + part.event_type(type).context + ".>");
-  for (std::uint32_t shard = 0; shard < topology.layout.streams; ++shard) {
-    const auto stream = admin.stream(topology, topology.layout.stream_of(shard));
-    if (!stream || stream->messages == 0 || !stream->readable) continue;
-    for (const auto& subject : subjects)
-      if (const auto last = admin.last_message(stream->name, subject)) require_recorded(store, part, last->message);
-  }
+  for (const auto& message : last_published(part, admin, topology)) require_recorded(store, part, message);
+}
+
+bool has_published(Store& store, const runtime::Part& part, const jetstream::StreamAdmin& admin, const Topology& topology) {
+  Texts ids;
+  for (auto& message : last_published(part, admin, topology)) ids.push_back(message.headers["Nats-Msg-Id"]);
+  return !store.begin()->events().find(ids).empty();
 }
 
 std::string LostCommitCheck::run(Store& store) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "app/recovery/broker_claim.hpp"
 #include "app/recovery/database_checks.hpp"
 #include "app/recovery/retry_check.hpp"
 #include "app/recovery/stream_repair.hpp"
@@ -23,13 +24,18 @@ class Guard {
   /// Returns the first fault of the topology; empty if it has none.
   [[nodiscard]] std::string observe(std::vector<StreamRepair::Observation>& all) const;
   void doubt_all();
+  /// Returns why the instance must stop, or an empty text.
+  [[nodiscard]] std::string renew_claim(const std::function<void()>& check = [] {});
 
+  const runtime::Part& part_;
   Store& store_;
   const telemetry::Log& log_;
   const bool tails_log_;
   const Topology topology_;
   jetstream::StreamAdmin admin_;
   const StreamRepair::Context context_;
+  const BrokerClaim claim_{part_.name(), store_, admin_, topology_};
+  std::chrono::steady_clock::time_point next_claim_;
   LostCommitCheck commits_;
   SlotCheck slot_;
   SnapshotCheck snapshot_;

@@ -26,6 +26,35 @@ TEST_F(DatabaseOwner, RefusesOtherParticipants) {
   EXPECT_THAT(recover(1), HasSubstr("consumer till-desk-0 is missing"));
 }
 
+TEST_F(DatabaseOwner, IsRecordedAtTheBroker) {
+  prepare();
+  launch();
+  const auto become_another = [this] { sql("UPDATE quadrille.migrations SET applied_at = applied_at - interval '1 day'"); };
+  halt("till");
+  become_another();
+  EXPECT_THAT(refusal(), HasSubstr("participant till belongs to another database"));
+  recover(0, {"--apply"});
+  launch("till");
+  sell(1);
+  expect_each_charged_once();
+  halt("till");
+  become_another();  // as after a move by logical replication, which has copied the events
+  launch("till");
+}
+
+TEST_F(DatabaseOwner, RefusesACopyWhileTheOriginalIsInUse) {
+  prepare();
+  const auto original = sql("SELECT current_database()");
+  servers::sql(system_->owner_url("desk"), "CREATE DATABASE staging TEMPLATE " + original);
+  launch();
+  ASSERT_TRUE(in_time([&] { return nats("CONSUMER.INFO.EVT.till-desk-0").value("num_waiting", 0) > 0; }));
+  const auto answer = run({binaries() / "tickets"}, {{"QUADRILLE_DATABASE_URL", system_->owner_url("till") + " dbname=staging"},
+                                                     {"QUADRILLE_NATS_URL", system_->nats().url()}});
+  EXPECT_THAT(answer.output, HasSubstr("belongs to another database than staging"));
+  sell(1);
+  expect_each_charged_once();
+}
+
 TEST(ByteCollation, MigrationCoversEveryIndexAndDropsDuplicateKeys) {
   const support::TemporaryDatabase database;
   const auto url = database.owner_url();
