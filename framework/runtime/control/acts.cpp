@@ -137,6 +137,17 @@ bool Acts::give_up(const std::string& saga_id, const std::string& step) {
   return true;
 }
 
+void Acts::cancel_timer(const std::string& saga_id, const std::string& step) {
+  check_text("a saga", saga_id);
+  check_text("a timer step", step);
+  const auto transaction = store_.begin();
+  // This returns all of them, and waits for one that is being recorded.
+  for (const auto& timer : transaction->deadlines().hurry(saga_id, step, clock_.now()))
+    transaction->deadlines().remove(timer.id);
+  record(*transaction, "cancel-timer:" + step, saga_id);
+  transaction->commit();
+}
+
 void Acts::finish(Transaction& transaction, const Deadline& timer, const std::string& act) {
   auto about = stuck_step(timer);
   about.message_id.clear();  // the act is about the saga

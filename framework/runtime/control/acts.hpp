@@ -35,6 +35,8 @@ class Acts {
   /// Of a saga that is conducted here: asks it to give up, which it does where its pivot is not commanded yet. `step`
   /// is the timer it was asked by. False when it has none armed.
   [[nodiscard]] bool give_up(const std::string& saga_id, const std::string& step);
+  /// Removes what the saga has armed for this timer step.
+  void cancel_timer(const std::string& saga_id, const std::string& step);
   /// Records only that a person declares something about the saga. Throws Error(park) for what cannot be declared.
   void note(const std::string& saga_id, const std::string& act);
   /// Gives an open or unknown call its answer, or with none declares that nothing remains of it. Its step is retried

@@ -28,6 +28,7 @@ bool is_act(const Ask& ask) {
     case Ask::kRetryAll:
     case Ask::kDiscard:
     case Ask::kFireTimer:
+    case Ask::kCancelTimer:
     case Ask::kNote:
     case Ask::kSettleCall:
     case Ask::kResendCalls:
@@ -60,6 +61,7 @@ void Desk::answer(const Ask& ask, Answer& answer) const {
       case Ask::kRetry:
       case Ask::kDiscard:
       case Ask::kFireTimer:
+      case Ask::kCancelTimer:
       case Ask::kNote:
       case Ask::kSettleCall:
       case Ask::kResendCalls:
@@ -90,6 +92,8 @@ void Desk::act(const Ask& ask, control::v1::ActDone& done) const {
                          : acts.fire_timer(timer.saga_id(), timer.step(), timer.retry() ? "retry" : "cancel",
                                            {timer.leave_loops().begin(), timer.leave_loops().end()}),
                 "saga " + timer.saga_id() + " has no timer step '" + timer.step() + "' armed here");
+  } else if (ask.has_cancel_timer()) {
+    acts.cancel_timer(ask.cancel_timer().saga_id(), ask.cancel_timer().step());
   } else if (ask.has_settle_call()) {
     const auto& call = ask.settle_call();
     check_found(acts.settle_call(call.key(), call.has_answer() ? std::optional(call.answer()) : std::nullopt),

@@ -1,4 +1,5 @@
 // The tracker beside a shop that runs on real servers.
+#include "adapters/servers/helpers.hpp"
 #include "core/envelope.hpp"
 #include "core/subject.hpp"
 #include "core/uuid.hpp"
@@ -188,6 +189,21 @@ TEST_F(TrackerTest, AStepThatThrowsForEverIsStuckWithItsReason) {
   EXPECT_EQ(acts[0]["act"], "retry");
   EXPECT_EQ(acts[0]["who"], "ada");
   EXPECT_EQ(acts[0]["why"], "the card network is back");
+}
+
+TEST_F(TrackerTest, ResolvingASagaCancelsItsTimers) {
+  take_the_card_network_away();
+  shop::Load load(system_, opening_, 3);
+  load.place(1);
+  ASSERT_TRUE(embedded::await([&] { return in_state("STUCK") == 1; }, std::chrono::seconds(60)));
+  const std::string id = tracker().get("/api/sagas")["sagas"][0]["saga_id"];
+  const auto timers = [&] { return servers::sql(system_.owner_url("order"), "SELECT count(*) FROM quadrille.deadlines"); };
+  EXPECT_EQ(saga::act(tracker(), id, {"discard", "ada", "paid in cash", ""}).size(), 1U);
+  ASSERT_TRUE(embedded::await([&] { return tracker().get("/api/sagas/" + id)["parts"][0]["can"].back()["allowed"] == true; },
+                              std::chrono::seconds(60)));
+  EXPECT_NE(timers(), "0");
+  EXPECT_EQ(saga::act(tracker(), id, {"resolve", "ada", "paid in cash", "COMPLETED"}).size(), 1U);
+  EXPECT_EQ(timers(), "0");
 }
 
 TEST_F(TrackerTest, WaitsForABatchThatTakesItsTime) {

@@ -180,8 +180,8 @@ void add_saga(CLI::App& app, int& exit_code) {
           "Request cancellation of a saga. Fires the timer that asks the pivot's owner to cancel. Refused once the "
           "pivot has decided.");
   add_act(*command, options, exit_code, "resolve",
-          "Record that a STUCK saga was finished outside the system. Participants are not notified, and armed timers "
-          "still fire. Refused while the saga has a parked message.");
+          "Record that a STUCK saga was finished outside the system. Its timers are cancelled, and no step "
+          "runs. Refused while the saga has a parked message.");
 }
 
 }  // namespace quadrille::tool

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 namespace quadrille::tracker {
 namespace {
@@ -84,6 +85,19 @@ std::optional<Json> possible(const Json& saga, const std::string& act, const Tar
   return found;
 }
 
+/// The participant and step of each timer that is armed or stuck.
+std::set<std::pair<std::string, std::string>> timers_of(const Json& part) {
+  std::set<std::pair<std::string, std::string>> timers;
+  for (const auto& timer : part.at("timers")) {
+    const std::string name = timer.at("step");
+    timers.emplace(name.substr(0, name.find('.')), name.substr(name.find('.') + 1));
+  }
+  for (const auto& can : part.at("can"))
+    if (can.at("act") == "retry" && can.at("step") != "")
+      timers.emplace(can.at("participant").get<std::string>(), can.at("step").get<std::string>());
+  return timers;
+}
+
 }  // namespace
 
 Response Acts::act(const http::Request& request, const std::string& authenticated_name) {
@@ -153,6 +167,12 @@ Response Acts::about_saga(const std::string& name, const ActBody& body, Ask ask)
       std::ranges::find_if(saga->at("timeline"), [](const Json& event) { return !event["supervision"]; });
   if (begun == saga->at("timeline").end())
     return refuse("the participant that started the saga is unknown, so the action cannot be recorded");
+  for (const auto& [participant, step] : timers_of(saga->at("parts").back())) {
+    ask.mutable_cancel_timer()->set_saga_id(id);
+    ask.mutable_cancel_timer()->set_step(step);
+    if (const auto answer = control_.act(participant, ask); !answer || !answer->has_done())
+      return told(participant, answer, About::saga);
+  }
   ask.mutable_note()->set_saga_id(id);
   ask.mutable_note()->set_act("resolve:" + outcome);
   return told(begun->at("participant"), control_.act(begun->at("participant"), ask), About::saga);

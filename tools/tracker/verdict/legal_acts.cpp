@@ -95,7 +95,7 @@ void add_resolve(const Standing& standing, std::vector<LegalAct>& acts) {
   else if (message != standing.stuck.end())
     act.reason = "a message waits at " + message->participant + ": retry or discard that first";
   else
-    act = {"resolve", "", "", "", true, "records how it ended outside; participants are not notified"};
+    act = {"resolve", "", "", "", true, "records how it ended outside, and cancels its timers; no step runs"};
   acts.push_back(std::move(act));
 }
 
