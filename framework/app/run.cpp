@@ -2,6 +2,7 @@
 
 #include "app/compose.hpp"
 #include "app/recovery/restore_effects.hpp"
+#include "app/supervisor.hpp"
 #include "contract/declared.hpp"
 #include "core/stop_signals.hpp"
 #include "postgres/scratch_copies.hpp"
@@ -46,7 +47,12 @@ class ProcessHost final : public app::Host {
   ProcessHost(const StopSignals& signals, const telemetry::Log& log) : signals_(signals), log_(log) {}
 
   [[nodiscard]] std::shared_ptr<void> connecting() override {
+    supervisor_.report(app::StartStage::configured);
     return std::make_shared<EndsWhileConnecting>(signals_, log_);
+  }
+  [[nodiscard]] std::shared_ptr<void> serving(runtime::Service& /*service*/) override {
+    supervisor_.report(app::StartStage::ready);
+    return nullptr;
   }
   [[nodiscard]] bool await_stop(std::chrono::milliseconds timeout) override { return signals_.came(timeout); }
   void stop_because(const std::string& reason) override {
@@ -64,6 +70,7 @@ class ProcessHost final : public app::Host {
  private:
   const StopSignals& signals_;
   const telemetry::Log& log_;
+  const app::SupervisorLink supervisor_;
   std::atomic<bool> fatal_{false};
 };
 

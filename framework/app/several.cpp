@@ -1,31 +1,20 @@
 // A program with several participants: runs the selected one, or starts itself once for each.
+#include "app/supervisor.hpp"
 #include "contract/declared.hpp"
 #include "quadrille/exit_code.hpp"
 #include "quadrille/run.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <csignal>
 #include <cstdlib>
-#include <cstring>
 #include <iostream>
 #include <map>
 #include <optional>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 namespace quadrille {
 namespace {
 
 using Words = std::vector<std::string>;
-
-std::vector<char*> as_argv(Words& words) {
-  std::vector<char*> pointers;
-  for (auto& word : words) pointers.push_back(word.data());
-  pointers.push_back(nullptr);
-  return pointers;
-}
 
 /// Removes `--participant NAME` from the arguments. Without the flag, the environment selects the participant.
 std::optional<std::string> take_selection(Words& arguments) {
@@ -73,59 +62,6 @@ void fill_environment(const std::string& name) {
   for (const auto& [variable, value] : variables) ::setenv(variable.c_str(), value.c_str(), 1);
 }
 
-pid_t start_process(Words arguments, const std::string& name) {
-  arguments.insert(arguments.end(), {"--participant", name});
-  const auto argv = as_argv(arguments);
-  const auto parent = ::getpid();
-  const auto child = ::fork();
-  if (child != 0) return child;
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, nullptr);
-  ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-  if (::getppid() == parent) ::execv("/proc/self/exe", argv.data());
-  ::_exit(set_up_is_wrong);
-}
-
-/// Runs one process per participant. When one ends, the others are stopped, so that a supervisor restarts them
-/// together.
-int run_all(const Words& arguments, const Words& names) {
-  sigset_t signals;
-  sigemptyset(&signals);
-  for (const int number : {SIGINT, SIGTERM, SIGCHLD}) sigaddset(&signals, number);
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  std::signal(SIGCHLD, SIG_DFL);
-  int exit_code = 0;
-  std::map<pid_t, std::string> running;
-  for (const auto& name : names) {
-    if (const auto child = start_process(arguments, name); child > 0) {
-      running.emplace(child, name);
-    } else {
-      std::cerr << "cannot start participant " << name << ": " << std::strerror(errno) << "\n";
-      exit_code = 1;
-    }
-  }
-  for (bool stop = exit_code != 0, stopping = false; !running.empty();) {
-    if (stop && !std::exchange(stopping, true))
-      for (const auto& [child, name] : running) ::kill(child, SIGTERM);
-    const timespec interval{1, 0};  // another thread of the program may take SIGCHLD
-    const int number = sigtimedwait(&signals, nullptr, &interval);
-    stop = stop || number == SIGINT || number == SIGTERM;
-    const auto ended = std::erase_if(running, [&](const auto& child) {
-      int status = 0;
-      if (::waitpid(child.first, &status, WNOHANG) == 0) return false;
-      const bool was_stopped =
-          stop && WIFSIGNALED(status) && (WTERMSIG(status) == SIGTERM || WTERMSIG(status) == SIGINT);
-      const int code = was_stopped ? 0 : WIFEXITED(status) ? WEXITSTATUS(status) : 1;
-      if (code != 0) std::cerr << "participant " + child.second + " has failed; stopping all participants\n";
-      if (exit_code == 0) exit_code = code;
-      return true;
-    });
-    stop = stop || ended > 0;
-  }
-  return exit_code;
-}
-
 std::string several_usage(const std::string& program, const Words& names) {
   std::string list;
   for (const auto& name : names) list += (list.empty() ? "" : ", ") + name;
@@ -158,7 +94,7 @@ int detail::run_several(int argc, char** argv, const std::vector<Runnable>& part
     }
     if (has("--print-config") || has("--manual") || (argc > 1 && !arguments[1].starts_with('-')))
       return refuse("This command needs --participant NAME.");
-    return run_all(arguments, names);
+    return app::supervise(arguments, names);
   }
   const auto found = std::ranges::find(names, selected.value_or(names.front()));
   if (found == names.end())
@@ -167,7 +103,7 @@ int detail::run_several(int argc, char** argv, const std::vector<Runnable>& part
   ::unsetenv("QUADRILLE_PARTICIPANT");
   auto own = arguments_of(*found, names, arguments);
   const auto participant = participants[found - names.begin()].make();
-  return run(static_cast<int>(own.size()), as_argv(own).data(), *participant);
+  return run(static_cast<int>(own.size()), app::as_argv(own).data(), *participant);
 }
 
 }  // namespace quadrille
