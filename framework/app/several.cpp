@@ -3,6 +3,7 @@
 #include "contract/declared.hpp"
 #include "quadrille/exit_code.hpp"
 #include "quadrille/run.hpp"
+#include "runtime/config/settings_file.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -16,7 +17,17 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-/// Removes `--participant NAME` from the arguments. Without the flag, the environment selects the participant.
+/// The value of --config; empty without that flag.
+std::string settings_file_in(const Words& arguments) {
+  for (std::size_t i = 1; i < arguments.size(); ++i) {
+    if (arguments[i - 1] == "--config") return arguments[i];
+    if (arguments[i].starts_with("--config=")) return arguments[i].substr(arguments[i].find('=') + 1);
+  }
+  return {};
+}
+
+/// Removes `--participant NAME` from the arguments. Without the flag, the environment or else the settings file selects
+/// the participant.
 std::optional<std::string> take_selection(Words& arguments) {
   constexpr std::string_view flag = "--participant";
   for (auto at = arguments.begin() + 1; at != arguments.end(); ++at) {
@@ -28,14 +39,12 @@ std::optional<std::string> take_selection(Words& arguments) {
     return name;
   }
   const char* const variable = std::getenv("QUADRILLE_PARTICIPANT");
-  return variable == nullptr || *variable == '\0' ? std::nullopt : std::optional<std::string>(variable);
+  if (variable != nullptr && *variable != '\0') return variable;
+  return runtime::participant_in_file(settings_file_in(arguments));
 }
 
 std::string with_name(std::string text, const std::string& name) {
-  constexpr std::string_view mark = "{participant}";
-  for (auto at = text.find(mark); at != std::string::npos; at = text.find(mark, at + name.size()))
-    text.replace(at, mark.size(), name);
-  return text;
+  return runtime::fill_placeholder(std::move(text), "{participant}", name);
 }
 
 /// Turns `--NAME.flag` into `--flag`, and drops such flags of the other participants.
@@ -70,7 +79,7 @@ std::string several_usage(const std::string& program, const Words& names) {
          "  --NAME.FLAG VALUE    Pass a setting to one participant only\n\n" +
          "Without --participant, each runs in a process of its own. Each needs its own database, so {participant} "
          "in\n" +
-         "a flag or a QUADRILLE_ variable stands for its name:\n\n  " + program +
+         "a flag, a QUADRILLE_ variable or the --config file stands for its name:\n\n  " + program +
          " --database-url 'dbname={participant}' --" + names.front() + ".http 127.0.0.1:8080\n";
 }
 
@@ -81,7 +90,13 @@ int detail::run_several(int argc, char** argv, const std::vector<Runnable>& part
   Words names;
   for (const auto& participant : participants)
     names.emplace_back(contract::participant_option(*participant.contract).name());
-  const auto selected = take_selection(arguments);
+  std::optional<std::string> selected;
+  try {
+    selected = take_selection(arguments);
+  } catch (const std::runtime_error& error) {
+    std::cerr << "--config " << error.what() << "\n";
+    return set_up_is_wrong;
+  }
   const auto has = [&](const char* flag) { return std::ranges::count(arguments, flag) > 0; };
   const auto refuse = [&](const std::string& cause) {
     std::cerr << cause << "\n\n" << several_usage(arguments.front(), names);
@@ -98,10 +113,13 @@ int detail::run_several(int argc, char** argv, const std::vector<Runnable>& part
   }
   const auto found = std::ranges::find(names, selected.value_or(names.front()));
   if (found == names.end())
-    return refuse("--participant or QUADRILLE_PARTICIPANT: there is no participant '" + selected.value_or("") + "'.");
+    return refuse("--participant, QUADRILLE_PARTICIPANT or the --config file: there is no participant '" +
+                  selected.value_or("") + "'.");
   fill_environment(*found);
   ::unsetenv("QUADRILLE_PARTICIPANT");
   auto own = arguments_of(*found, names, arguments);
+  if (!settings_file_in(own).empty())
+    for (const auto& name : names) own.push_back(std::string(runtime::program_participant_flag) + "=" + name);
   const auto participant = participants[found - names.begin()].make();
   return run(static_cast<int>(own.size()), app::as_argv(own).data(), *participant);
 }

@@ -12,6 +12,7 @@
 #include <cstdlib>
 #include <iomanip>
 #include <iostream>
+#include <set>
 #include <sstream>
 #include <string_view>
 
@@ -66,6 +67,36 @@ std::vector<SettingsEntry> entries_in_file(const std::string& file, const CLI::A
   }
 }
 
+/// The entries that apply to participant `own`. `several` is empty in a program with one participant.
+std::vector<SettingsEntry> entries_for(const std::string& own, const std::vector<std::string>& several,
+                                       const std::string& file, const std::vector<SettingsEntry>& all) {
+  const auto addressed = [&](const SettingsEntry& entry) { return std::ranges::count(several, entry.prefix) > 0; };
+  const bool addresses_participants = std::ranges::any_of(all, addressed);
+  std::set<std::string> overridden;
+  for (const auto& entry : all)
+    if (entry.prefix == own) overridden.insert(entry.name);
+  std::vector<SettingsEntry> entries;
+  for (auto entry : all) {
+    const auto place = file + ":" + std::to_string(entry.line) + ": ";
+    if (entry.name == "participant" && entry.prefix.empty()) {
+      if (!several.empty() || entry.values == std::vector{own}) continue;
+      throw CLI::ConfigError("--config " + place + "the file is for another participant; use that of " + own);
+    }
+    if (!entry.prefix.empty() && entry.prefix != own) {
+      if (addressed(entry)) continue;
+      if (addresses_participants)
+        throw CLI::ConfigError("--config " + place + "this program has no participant '" + entry.prefix +
+                               "'; correct the prefix or remove the line");
+      // Release 0.1.0 accepted any prefix.
+      std::cerr << "warning: " << place << "the name's prefix is ignored; remove it and its dot\n";
+    }
+    if (entry.prefix != own && overridden.contains(entry.name)) continue;
+    for (auto& value : entry.values) value = fill_placeholder(std::move(value), "{participant}", own);
+    entries.push_back(std::move(entry));
+  }
+  return entries;
+}
+
 }  // namespace
 
 Configuration::Configuration(CLI::App& app) : app_(app) {
@@ -74,6 +105,7 @@ Configuration::Configuration(CLI::App& app) : app_(app) {
                  "Settings file (TOML or INI) with one `name = value` per line, such as nats-url = \"nats://...\"")
       ->check(CLI::ExistingFile);
   app.add_option("--manual", manual_)->check(CLI::IsMember({"man", "markdown"}))->group("");
+  app.add_option(program_participant_flag, participants_)->group("");
   app.add_flag("--print-config", print_, "Print and validate all settings with their sources, then exit");
 }
 
@@ -99,7 +131,7 @@ std::optional<int> Configuration::read(int argc, char** argv) {
 }
 
 void Configuration::apply_file() {
-  for (const auto& entry : entries_in_file(file_, app_)) {
+  for (const auto& entry : entries_for(app_.get_name(), participants_, file_, entries_in_file(file_, app_))) {
     const auto place = file_ + ":" + std::to_string(entry.line) + ": ";
     const auto error = [&](const std::string& message) { return CLI::ConfigError("--config " + place + message); };
     auto* option = app_.get_option_no_throw("--" + entry.name);

@@ -47,6 +47,7 @@ class Configuration {
   CLI::App& app_;
   std::string file_;
   std::string manual_;
+  std::vector<std::string> participants_;  ///< of a program that has several
   bool print_ = false;
   std::map<const CLI::Option*, FileEntry> in_file_;
   std::vector<std::pair<std::string, std::string>> together_;

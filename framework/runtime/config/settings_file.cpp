@@ -7,11 +7,14 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <filesystem>
 #include <iostream>
 #include <stdexcept>
 
 namespace quadrille::runtime {
 namespace {
+
+constexpr std::size_t max_settings_mib = 1;
 
 class SettingsParser {
  public:
@@ -31,6 +34,19 @@ class SettingsParser {
       if (!at_line_end()) fail("unexpected text after the value; put the whole value in one pair of quotes");
     }
     return entries;
+  }
+
+  /// Reads one word, and skips the other lines, whose forms need not be known.
+  std::optional<std::string> find_word(std::string_view wanted) {
+    for (skip_empty_lines(); !rest_.empty(); skip_empty_lines()) {
+      if (SettingsParser(*this).name() == wanted) {
+        const auto values = entry([](const auto&) { return SettingForm::word; }).values;
+        if (values.size() != 1) fail(std::string(wanted) + " takes one value");
+        return values.front().empty() ? std::nullopt : std::optional(values.front());
+      }
+      rest_.remove_prefix(rest_of_line().size());
+    }
+    return std::nullopt;
   }
 
  private:
@@ -93,7 +109,7 @@ class SettingsParser {
     skip_spaces();
     if (entry.name.empty() || !take("=")) fail("expected name = value; begin a comment with #");
     if (const auto dot = entry.name.rfind('.'); dot != std::string::npos) {
-      warn("the name's prefix is ignored; remove it and its dot");
+      entry.prefix = entry.name.substr(0, dot);
       entry.name.erase(0, dot + 1);
     }
     const auto form = form_of(entry.name);
@@ -216,9 +232,24 @@ class SettingsParser {
 
 std::vector<SettingsEntry> read_settings_file(const std::string& file,
                                               const std::function<SettingForm(const std::string&)>& form_of) {
-  constexpr std::size_t max_mib = 1;
-  const auto text = read_text_file(file, max_mib);
-  return SettingsParser(file, text).parse(form_of);
+  const auto text = read_text_file(file, max_settings_mib);
+  auto entries = SettingsParser(file, text).parse(form_of);
+  const auto folder = std::filesystem::absolute(file).parent_path().string();
+  for (auto& entry : entries)
+    for (auto& value : entry.values) value = fill_placeholder(std::move(value), "{config-folder}", folder);
+  return entries;
+}
+
+std::optional<std::string> participant_in_file(const std::string& file) {
+  if (!std::filesystem::is_regular_file(file)) return std::nullopt;
+  const auto text = read_text_file(file, max_settings_mib);
+  return SettingsParser(file, text).find_word("participant");
+}
+
+std::string fill_placeholder(std::string text, std::string_view placeholder, const std::string& value) {
+  for (auto at = text.find(placeholder); at != std::string::npos; at = text.find(placeholder, at + value.size()))
+    text.replace(at, placeholder.size(), value);
+  return text;
 }
 
 }  // namespace quadrille::runtime

@@ -30,6 +30,29 @@ TEST_F(SettingsFiles, EditorFormsGiveTheSameSettings) {
     EXPECT_EQ(printed(replaced(sample_, {edit})).output, expected.output) << edit.second;
 }
 
+TEST_F(SettingsFiles, ConfigureEachParticipantOfAProgram) {
+  const auto several = [&](const std::string& text, const std::string& selected = "") {
+    return run({binaries() / "purchase", "--config", write("s.toml", text), "--print-config"},
+               {{"QUADRILLE_PARTICIPANT", selected}});
+  };
+  const std::string text =
+      "database-url = dbname={participant}\nbatch = 2\norder.batch = 3\npayment.batch = 4\n"
+      "order.max-hops = 9\nparticipant = payment\n";
+  expect_answer(several(text), 0, {"\"dbname=payment\"", "batch = \"4\"", "max-hops = \"64\""});
+  expect_answer(several(text, "shipping"), 0, {"\"dbname=shipping\"", "batch = \"2\""});
+  EXPECT_THAT(several(text).output, Not(HasSubstr("warning")));
+  expect_answer(several(text + "ordr.http = :80"), 2, {"s.toml:7: this program has no participant 'ordr'"});
+  expect_answer(several("participant = billing"), 2, {"no participant 'billing'"});
+  expect_answer(several("participant = [order, payment]"), 2, {"s.toml:1: participant takes one value"});
+  expect_answer(printed(sample_ + "participant = payment"), 0, {"batch = \"7\""});
+  expect_answer(printed(sample_ + "participant = order"), 2, {"the file is for another participant"});
+}
+
+TEST_F(SettingsFiles, NameFilesBesideThem) {
+  const std::string file = write("ca.pem", "");
+  expect_answer(printed(sample_ + "tls-ca = {config-folder}/ca.pem"), 0, {file});
+}
+
 TEST_F(SettingsFiles, HashInAUrlIsKeptAndThePasswordHidden) {
   for (const std::string quote : {"", "\"", "'"}) {
     const auto answer =
@@ -68,7 +91,7 @@ TEST_F(SettingsFiles, FormsOfTheFirstReleaseGiveTheSameValues) {
 TEST_F(SettingsFiles, SlipsThatTheFirstReleaseAcceptedGetAWarning) {
   for (const auto& [line, warning, setting] : std::vector<std::array<std::string, 3>>{
            {"batch = 8", "batch is already set in line 3", R"(batch = "7")"},
-           {"payment.max-attempts = 20", "the name's prefix", R"(max-attempts = "20")"},
+           {"shop.max-attempts = 20", "the name's prefix", R"(max-attempts = "20")"},
            {"--", "this line is no setting", R"(batch = "7")"},
            {"instance = \"a b # why", "the closing quote", R"(instance = "a b")"},
            {"instance = a#1", "the # is part of the value", R"(instance = "a#1")"},
