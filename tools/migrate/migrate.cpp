@@ -4,6 +4,7 @@
 #include "core/sha256.hpp"
 #include "migrate/connect.hpp"
 #include "migrate/dependents.hpp"
+#include "migrate/service_group.hpp"
 #include "postgres/conninfo.hpp"
 #include "quadrille/error.hpp"
 #include "support/data/data_folder.hpp"
@@ -82,12 +83,14 @@ std::string oldest_transaction(pqxx::connection& connection) {
 std::optional<std::vector<std::string>> apply_one(pqxx::connection& connection, pqxx::work& work,
                                                   const std::string& name, const std::string& content) {
   std::vector<std::string> recreated;
+  bool has_group = false;
   try {
     work.exec(short_lock_waits);
+    has_group = ensure_service_group(work);
     Dependents dependents(work, name);
     // A participant's own tables are where its owner looks for them.
     if (!name.starts_with("framework/")) work.exec("SET LOCAL search_path TO DEFAULT");
-    work.exec(content);
+    work.exec(for_any_owner(content, has_group));
     recreated = dependents.restore();
     // A plain SET in the file must not outlive it in a pooler's server session.
     work.exec("RESET ALL; SET LOCAL search_path TO pg_catalog");
@@ -98,7 +101,7 @@ std::optional<std::vector<std::string>> apply_one(pqxx::connection& connection, 
   }
   work.exec("INSERT INTO quadrille.migrations (name, sha256) VALUES (" + work.quote(name) + ", " +
             work.quote(sha256(content)) + ")");
-  work.exec("GRANT SELECT ON quadrille.migrations TO quadrille_service");
+  if (has_group) work.exec("GRANT SELECT ON quadrille.migrations TO quadrille_service");
   return recreated;
 }
 
@@ -213,8 +216,12 @@ void make_login_role(const std::string& database_url, const std::string& role, c
   const auto name = work.quote_name(role);
   const bool exists = !work.exec("SELECT FROM pg_roles WHERE rolname = " + work.quote(role)).empty();
   // A role's name and password cannot be parameters of these statements; they are quoted by the library.
-  work.exec((exists ? "ALTER ROLE " : "CREATE ROLE ") + name + " LOGIN PASSWORD " +
-            work.quote(encrypted(database_url, role, password)));
+  const auto statement = (exists ? "ALTER ROLE " : "CREATE ROLE ") + name + " LOGIN PASSWORD ";
+  try {
+    work.exec(statement + work.quote(encrypted(database_url, role, password)));
+  } catch (const pqxx::insufficient_privilege&) {
+    ask_administrator(statement + "...");
+  }
   work.commit();
 }
 
@@ -233,7 +240,12 @@ void admit_service_role(const std::string& database_url, const std::string& role
   if (member.empty())
     throw Error(Disposition::stop, "role " + role + " does not exist: add --service-password-file to create it");
   // From PostgreSQL 16 on, even a redundant grant needs the ADMIN option.
-  if (!member[0][0].as<bool>()) work.exec("GRANT quadrille_service TO " + work.quote_name(role));
+  const auto grant = "GRANT quadrille_service TO " + work.quote_name(role);
+  try {
+    if (!member[0][0].as<bool>()) work.exec(grant);
+  } catch (const pqxx::insufficient_privilege&) {
+    ask_administrator(grant);
+  }
   // The rights of quadrille_service hold in every database of the server: each participant gets into its own only.
   const auto database = work.quote_name(work.exec("SELECT current_database()")[0][0].c_str());
   work.exec("REVOKE CONNECT ON DATABASE " + database + " FROM PUBLIC");

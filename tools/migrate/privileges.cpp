@@ -1,6 +1,7 @@
 #include "migrate/privileges.hpp"
 
 #include "migrate/connect.hpp"
+#include "migrate/service_group.hpp"
 #include "quadrille/error.hpp"
 
 #include <fstream>
@@ -56,8 +57,7 @@ std::vector<std::string> restore_privileges(const std::string& database_url, con
   work.exec(migration_lock);
   // This fails for a role that does not own the objects, whereas GRANT would only warn.
   work.exec("COMMENT ON TABLE quadrille.migrations IS 'Applied migrations'");
-  if (work.exec("SELECT to_regrole('quadrille_service')")[0][0].is_null())
-    work.exec("CREATE ROLE quadrille_service NOLOGIN");
+  if (!ensure_service_group(work)) ask_administrator("CREATE ROLE quadrille_service NOLOGIN");
   const auto before = granted_privileges(work);
   work.exec("GRANT SELECT ON quadrille.migrations TO quadrille_service");
   for (const auto& migration : migrations) {
