@@ -4,6 +4,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/layout_arguments.hpp"
 #include "cli/commands/nats_arguments.hpp"
+#include "cli/commands/production.hpp"
 #include "contract/external.hpp"
 #include "contract/topology.hpp"
 #include "jetstream/jetstream_broker.hpp"
@@ -79,12 +80,13 @@ void add_deploy(CLI::App& app, int& exit_code) {
       "Create the streams and consumers that the contracts need.\n\n"
       "Existing ones are compared with the contracts; differences are reported and not corrected. Run it as\n"
       "a user who may create streams, before starting services that may not.\n\n"
+      "  quadrille deploy --project .\n"
       "  QUADRILLE_NATS_URL=nats://deployer:...@host quadrille deploy contracts/shop\n"
       "  QUADRILLE_NATS_URL=nats://deployer:...@a,nats://deployer:...@b,nats://deployer:...@c \\\n"
       "    quadrille deploy contracts/shop --replicas 3\n"
       "  quadrille deploy contracts/shop --partitions 64 --streams 4    # also while participants run\n"
       "  quadrille deploy contracts/cinema --participant ratings_2 --from-message 1200000");
-  command->add_option("contracts", options->contracts, "Folders or .proto files")->required();
+  command->add_option("contracts", options->contracts, "Folders or .proto files; default: the contracts of --project");
   command
       ->add_option("-I,--import-root", options->import_roots,
                    "Root folder for imports; default: detected from the parent folders")
@@ -105,7 +107,12 @@ void add_deploy(CLI::App& app, int& exit_code) {
       ->check(CLI::PositiveNumber)
       ->needs(participant);
   add_layout_options(*command, options->layout, "as deployed, initially ");
-  command->callback([options, &exit_code] { exit_code = run(*options); });
+  const auto* project = add_project_login(*command, "deployer");
+  command->callback([options, project, &exit_code] {
+    if (options->contracts.empty() && project->empty()) throw CLI::RequiredError("--project or contracts");
+    if (options->contracts.empty()) options->contracts = {Production(project->as<std::string>()).root() / "contracts"};
+    exit_code = run(*options);
+  });
 }
 
 }  // namespace quadrille::tool

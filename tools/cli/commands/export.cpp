@@ -3,6 +3,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/layout_arguments.hpp"
+#include "cli/commands/production.hpp"
 #include "operations/deploy/permissions.hpp"
 
 #include <memory>
@@ -16,6 +17,8 @@ struct ExportOptions {
   std::string of;
   Layout layout;
   std::filesystem::path output;
+  std::filesystem::path project;
+  ProductionServers servers;
 };
 
 /// The one that is named, or the only one there is.
@@ -41,10 +44,19 @@ std::string write(const ExportOptions& options, const checker::Contracts& contra
   return exports::canvas(graph, pick(sagas, options.of, "saga"));
 }
 
-int run(const ExportOptions& options) {
+int run(ExportOptions options) {
+  const bool settings = options.format == "settings";
+  if (settings && (options.project.empty() || !options.output.empty()))
+    throw std::runtime_error("--format settings writes a project's folder production/: give --project and no --output");
+  auto& paths = options.contracts.paths;
+  if (paths.empty() && options.project.empty()) throw CLI::RequiredError("--project or contracts");
+  if (paths.empty()) paths = {Production(options.project).root() / "contracts"};
   const auto contracts = options.contracts.load();
   if (report_faults(contracts)) return 1;
-  write_output(options.output, write(options, contracts), options.contracts.paths);
+  if (settings)
+    Production(options.project).write(contracts.reading().model, options.layout, options.servers);
+  else
+    write_output(options.output, write(options, contracts), paths);
   return 0;
 }
 
@@ -55,7 +67,9 @@ void add_export(CLI::App& app, int& exit_code) {
   auto* command = app.add_subcommand(
       "export",
       "Generate configuration or documentation from the contracts.\n\n"
-      "The output is deterministic. The formats are:\n\n"
+      "The output is deterministic, except for new passwords. The formats are:\n\n"
+      "  settings          the folder production/ of --project: a settings file with passwords for each\n"
+      "                    service, and the NATS accounts. Existing settings files are kept\n"
       "  nats-permissions  nats-server configuration that lets each participant only publish its declared\n"
       "                    events and read its own consumers. Passwords come from the server's environment\n"
       "                    (PAYMENT_PASSWORD ...). Services cannot create streams: run `quadrille deploy` first\n"
@@ -63,14 +77,28 @@ void add_export(CLI::App& app, int& exit_code) {
       "  asyncapi          AsyncAPI 3.0 document of one participant (--of NAME)\n"
       "  canvas            Markdown summary of one saga for review (--of NAME): steps, compensations, outcomes\n"
       "  alert-rules       Prometheus rules for step objectives and saga deadlines\n\n"
+      "  quadrille export --project . --format settings --tls-ca ca.pem \\\n"
+      "    --nats-url tls://nats.example --database-url postgresql://db.example\n"
       "  quadrille export contracts/shop --format nats-permissions > permissions.conf\n"
       "  quadrille export contracts/shop --format asyncapi --of payment -o payment.asyncapi.json");
   options->contracts.add_to(*command);
   command->add_option("--format", options->format, "Output format")
       ->required()
-      ->check(CLI::IsMember({"nats-permissions", "streams", "asyncapi", "canvas", "alert-rules"}));
+      ->check(CLI::IsMember({"settings", "nats-permissions", "streams", "asyncapi", "canvas", "alert-rules"}));
   command->add_option("--of", options->of, "The participant (asyncapi) or the saga (canvas)");
   command->add_option("-o,--output", options->output, "File to write; default: standard output");
+  command->get_option("contracts")->required(false);
+  auto* project = command->add_option("--project", options->project, "Project whose contracts are exported")
+                      ->check(CLI::ExistingDirectory);
+  auto& servers = options->servers;
+  command->add_option("--nats-url", servers.nats_url, "For settings: the NATS servers")->needs(project);
+  command->add_option("--database-url", servers.database_url, "For settings: the PostgreSQL server")->needs(project);
+  command->add_option("--tls-ca", servers.tls_ca, "For settings: the CA certificates that verify both servers")
+      ->check(CLI::ExistingFile)
+      ->needs(project);
+  command->add_option("--replicas", servers.replicas, "For settings: the number of stream replicas; default: 1")
+      ->check(CLI::Range(1, 5))
+      ->needs(project);
   add_layout_options(*command, options->layout, "");
   command->callback([options, &exit_code] { exit_code = run(*options); });
 }

@@ -1,5 +1,6 @@
 #include "cli/commands/nats_arguments.hpp"
 
+#include "cli/commands/production.hpp"
 #include "jetstream/tool_settings.hpp"
 
 namespace quadrille::tool {
@@ -16,6 +17,7 @@ CLI::Option* NatsArguments::add_to(CLI::App& command) {
       .add_option("--as", as,
                   "NATS user whose inbox (_INBOX_<user>) receives replies; default: the user in the URL, or operator")
       ->envname("QUADRILLE_NATS_USER");
+  add_project_login(command, "operator");
   return where;
 }
 

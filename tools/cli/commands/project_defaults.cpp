@@ -13,9 +13,9 @@
 namespace quadrille::tool {
 namespace {
 
-std::optional<scaffold::Project> current_project() {
+std::optional<scaffold::Project> current_project(const std::filesystem::path& folder = ".") {
   try {
-    return scaffold::Project::find(".");
+    return scaffold::Project::find(folder);
   } catch (const std::runtime_error&) {
     return std::nullopt;
   }
@@ -66,6 +66,16 @@ std::vector<cases::Program> project_programs() {
 std::filesystem::path project_test_folder() {
   const auto project = current_project();
   return project ? std::filesystem::proximate(project->root() / "services") : std::filesystem::path();
+}
+
+std::pair<std::filesystem::path, std::string> project_root_and_name(const std::filesystem::path& folder) {
+  const auto root = std::filesystem::canonical(folder);
+  if (is_directory(root / "contracts") || is_directory(root / "production")) {
+    const auto project = current_project(root);
+    return {root, project && project->root() == root ? project->name() : root.filename().string()};
+  }
+  const auto project = scaffold::Project::find(root);
+  return {project.root(), project.name()};
 }
 
 }  // namespace quadrille::tool

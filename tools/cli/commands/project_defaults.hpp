@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <string>
+#include <utility>
 #include <vector>
 
 /// What a command takes from the project around the working folder, if neither a flag nor a variable says it. Each
@@ -17,5 +18,9 @@ namespace quadrille::tool {
 [[nodiscard]] std::vector<cases::Program> project_programs();
 /// Where the project's build finds tests that may use all participants.
 [[nodiscard]] std::filesystem::path project_test_folder();
+
+/// The project that --project names. A folder without sources, as in an image, needs only contracts/ or production/ and
+/// gives the project its name. Throws std::runtime_error for any other folder outside of a project.
+[[nodiscard]] std::pair<std::filesystem::path, std::string> project_root_and_name(const std::filesystem::path& folder);
 
 }  // namespace quadrille::tool
