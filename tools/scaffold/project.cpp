@@ -28,8 +28,16 @@ std::string filled(std::string text, const std::map<std::string, std::string>& w
   return text;
 }
 
-/// A participant and its database, in the project's containers.
-constexpr const char* in_containers = R"(  @participant@-database:
+/// A participant in the project's Compose file.
+constexpr const char* in_containers = R"(  @participant@:
+    <<: *service
+    command: ["@program@", "--config", "production/@participant@.conf"]
+    ports: ["127.0.0.1::8080"]
+
+)";
+
+/// The same for a file from an earlier release, which has a migration container for each database.
+constexpr const char* in_legacy_containers = R"(  @participant@-database:
     <<: *database
     environment: {<<: *environment, QUADRILLE_DATABASE_URL: dbname=@participant@}
     command: ["sh", "-c", "createdb @participant@; exec quadrille migrate --participant @participant@"]
@@ -79,6 +87,7 @@ Project Project::make(const fs::path& folder, const std::string& name, Form form
     throw std::runtime_error(project.root_.string() + " already exists; choose another name");
   Edits edits(project.root_);
   words["project"] = name;
+  words["program"] = form == Form::short_form ? name : "%i";  // in the systemd unit
   project.fill(edits, "project", words);
   project.fill(edits, form == Form::short_form ? "short" : "long", words);
   static_cast<void>(edits.write());
@@ -94,9 +103,10 @@ fs::path Project::program(const std::string& participant) const {
 void Project::add_containers(Edits& edits, const std::string& participant) const {
   const fs::path containers = "compose/compose.yaml";
   const auto program = form_ == Form::short_form ? name_ : participant;
-  if (edits.exists(containers))
-    edits.insert_before(containers, "volumes: {",
-                        filled(in_containers, {{"participant", participant}, {"program", program}}));
+  if (!edits.exists(containers)) return;
+  const bool is_legacy = edits.text(containers).find("&database") != std::string::npos;
+  const auto* service = is_legacy ? in_legacy_containers : in_containers;
+  edits.insert_before(containers, "volumes: {", filled(service, {{"participant", participant}, {"program", program}}));
 }
 
 fs::path Project::steps_file(const std::string& participant) const {

@@ -244,7 +244,7 @@ TEST_F(Installed, BeginsAProjectWhoseTestsPassAndRefusesToGarbleOne) {
   EXPECT_THAT(content(here_ / "compose" / "Dockerfile"), HasSubstr("FROM debian:" + release.substr(0, 2) + "-slim AS"));
   const auto containers = here_ / "compose" / "compose.yaml";
   EXPECT_EQ(complaints("compose", {containers}), "");
-  EXPECT_THAT(yaml_to_json(containers), HasSubstr("dbname=oven"));
+  EXPECT_THAT(yaml_to_json(containers), HasSubstr("production/oven.conf"));
   for (const auto& [command, complaint] : std::map<std::string, std::string>{
            {"step oven.Open --command Again --says OvenOpened", "declares step Open already"},
            {"step stove.Open --command Again --says Opened", "there is no participant 'stove'"},

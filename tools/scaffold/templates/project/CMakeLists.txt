@@ -11,3 +11,11 @@ include(GoogleTest)
 
 add_subdirectory(contracts)
 add_subdirectory(services)
+
+# `cmake --install` deploys to this machine, or to the folder in DESTDIR. `quadrille export --format settings` writes production/.
+install(DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} DESTINATION /opt/@project@ REGEX "(_test|-tests)$" EXCLUDE
+  PATTERN "*" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+install(DIRECTORY systemd/ DESTINATION /etc/systemd/system)
+install(DIRECTORY production/ DESTINATION /etc/@project@
+  DIRECTORY_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE FILE_PERMISSIONS OWNER_READ OWNER_WRITE
+  REGEX "/(deployer|operator|nats-accounts)[.]conf$" EXCLUDE)

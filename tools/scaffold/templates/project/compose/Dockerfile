@@ -13,10 +13,12 @@ FROM debian:@debian@-slim
 COPY compose/packages/ /packages/
 # The CLI package installs the libraries that participants link, except the allocator.
 RUN apt-get update -q \
- && apt-get install -q -y --no-install-recommends /packages/quadrille_*.deb curl libjemalloc2 postgresql-client \
+ && apt-get install -q -y --no-install-recommends /packages/quadrille_*.deb curl libjemalloc2 openssl \
  && rm -rf /var/lib/apt/lists/* /packages \
- && useradd --system --uid 10001 --no-create-home --shell /usr/sbin/nologin service
+ && useradd --system --uid 10001 --no-create-home --shell /usr/sbin/nologin service \
+ && install -d -o 10001 -m 700 /srv/@project@/production
 COPY --from=build /build/bin/ /usr/bin/
-COPY migrations/ /usr/share/@project@/migrations/
-ENV QUADRILLE_MIGRATIONS=/usr/share/@project@/migrations
+WORKDIR /srv/@project@
+COPY contracts/ contracts/
+COPY migrations/ migrations/
 USER 10001
