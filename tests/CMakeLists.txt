@@ -33,7 +33,7 @@ endfunction()
 set(shop shop-order shop-payment shop-inventory shop-shipping)
 quadrille_test_program(unit_test LABEL unit TIMEOUT 300 RUNS protoc-gen-quadrille)
 quadrille_test_program(runtime_test LABEL unit_runtime TIMEOUT 60)
-quadrille_test_program(tools_test LABEL unit TIMEOUT 300 RUNS ${shop} quadrille unit_test)
+quadrille_test_program(tools_test LABEL unit TIMEOUT 300 RUNS ${shop} purchase quadrille unit_test)
 quadrille_test_program(simulation_test LABEL unit TIMEOUT 120)
 quadrille_test_program(ports_test LABEL contract TIMEOUT 180)
 quadrille_test_program(system_test LABEL integration TIMEOUT 400

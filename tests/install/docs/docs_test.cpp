@@ -43,6 +43,7 @@ TEST(Pages, HaveCommandsThatRun) {
   std::size_t count = 0;
   for (const auto& block : blocks()) {
     if (!block.is("sh") || block.is("running") || block.page == source / "README.md") continue;
+    if (block.is("production")) continue;  // deployment_test.cpp runs these
     const auto answer = shell(block.text);
     EXPECT_EQ(answer.exit_code, block.is("fails") ? 1 : 0) << block.page << "\n" << block.text << answer.output;
     ++count;
