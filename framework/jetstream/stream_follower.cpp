@@ -16,12 +16,15 @@ namespace {
 
 constexpr std::chrono::milliseconds info_patience{5'000};
 constexpr std::chrono::milliseconds between_attempts{100};
+constexpr std::chrono::milliseconds read_slice{250};
 constexpr std::chrono::seconds shortest_silence = 4 * PushConsumer::heartbeat;
 constexpr std::chrono::seconds longest_silence{64};
 
 TimePoint time_of(const AckSubject& place) {
   return TimePoint(std::chrono::duration_cast<TimePoint::duration>(std::chrono::nanoseconds(place.published_ns)));
 }
+
+bool is_replicated(const nlohmann::json& info) { return info.value("/config/num_replicas"_json_pointer, 1) > 1; }
 
 }  // namespace
 
@@ -84,7 +87,25 @@ struct StreamFollower::Parts {
     if (answer.contains("error"))
       throw Error(Disposition::stop, "stream " + stream + ": " + answer["error"].value("description", "unknown error"));
     if (!answer.contains("state")) return std::nullopt;
+    // Without a leader, any replica answers with its own state.
+    if (is_replicated(answer) && answer.value("/cluster/leader"_json_pointer, "").empty()) return std::nullopt;
     return answer;
+  }
+
+  /// True if the stream's leader confirms that it has no unread matching message up to `last`.
+  [[nodiscard]] bool leader_has_no_more(std::uint64_t last) const {
+    constexpr int no_message_found = 10037;
+    const auto subject = "$JS.API.STREAM.MSG.GET." + stream;
+    try {
+      const nlohmann::json question{{"seq", next}, {"next_by_subj", filter}};
+      auto answer = nlohmann::json::parse(connection->request(subject, question.dump(), info_patience), nullptr, false);
+      return answer.is_object() && (answer["error"]["err_code"] == no_message_found ||
+                                    answer.value("/message/seq"_json_pointer, std::uint64_t{0}) > last);
+    } catch (const Error&) {
+      if (!connection->is_refused(subject)) return false;
+      throw Error(Disposition::stop, "cannot confirm that stream " + stream +
+                                         " was read completely; allow this NATS user to publish to " + subject);
+    }
   }
 
   const JetStreamSettings settings;
@@ -99,6 +120,7 @@ struct StreamFollower::Parts {
   bool diverged = false;
   bool newer_than_last_read = false;  ///< the stream is another one, unless it still has that message
   bool drained = false;
+  std::uint64_t handed_out = 0;
   std::uint64_t left_out = 0;
 };
 
@@ -111,8 +133,10 @@ std::optional<StreamFollower::State> StreamFollower::look() const {
   const auto info = parts_->stream_info("");
   if (!info) return std::nullopt;
   const auto& state = (*info)["state"];
+  std::uint64_t uncopied = 0;
+  for (const auto& source : info->value("sources", nlohmann::json())) uncopied += source.value("lag", 0ULL);
   return State{info->value("created", ""), state.value("first_seq", std::uint64_t{0}),
-               state.value("last_seq", std::uint64_t{0})};
+               state.value("last_seq", std::uint64_t{0}), uncopied, is_replicated(*info)};
 }
 
 std::optional<std::uint64_t> StreamFollower::count_matching() const {
@@ -170,6 +194,7 @@ void StreamFollower::each(std::size_t most, std::chrono::milliseconds longest, c
     parts.last_time = time_of(place);
     parts.next = place.sequence + 1;
     parts.drained = place.pending == 0;
+    ++parts.handed_out;
     hand(received->message.get(), place);
     if (taken++ == 0) end = Parts::Clock::now();
   }
@@ -203,6 +228,52 @@ std::optional<std::uint64_t> StreamFollower::read(
     take(place.sequence, event);
   });
   return last;
+}
+
+/// The servers place a consumer on any replica, which may lag behind the leader or have lost messages.
+void StreamFollower::complete(const Range& range, const std::function<void(std::size_t most)>& read_some) {
+  auto& parts = *parts_;
+  const auto failure = [&](const std::string& text) {
+    return Error(Disposition::retry,
+                 "stream " + parts.stream + ": " + text + "; check the NATS servers and repeat the command");
+  };
+  const auto before = look();
+  if (!before) throw failure("the server does not respond");
+  if (std::min(range.last, before->last) < std::max(range.first, before->first)) return;
+  start_at(range.first);
+  parts.handed_out = 0;
+  for (auto progressed_at = Parts::Clock::now(); parts.next <= range.last;) {
+    const auto from = parts.next;
+    read_some(std::min<std::uint64_t>(1'000, range.last - from + 1));
+    if (parts.diverged) throw failure("it was replaced or restored during the read");
+    if (parts.next > range.last || (parts.drained && !before->replicated)) break;
+    const bool progressed = parts.next > from;
+    if (progressed) progressed_at = Parts::Clock::now();
+    const bool idle = !progressed && parts.consumer && parts.consumer->has_been_idle();
+    if ((idle || (progressed && parts.drained)) && parts.leader_has_no_more(range.last)) break;
+    if (idle) parts.consumer.reset();  // the next one may be on another replica
+    if (Parts::Clock::now() - progressed_at > range.patience)
+      throw failure("the server stopped sending after message " + std::to_string(from - 1) + " of " +
+                    std::to_string(before->last));
+  }
+  if (!before->replicated) return;
+  const auto matching = count_matching();
+  const auto after = look();
+  if (!matching || !after) throw failure("the server does not respond");
+  const auto outside = std::max(range.first, before->first) - std::max<std::uint64_t>(before->first, 1) +
+                       after->last - std::min(after->last, parts.next - 1);
+  if (parts.handed_out + outside < *matching) throw failure("a replica lacks messages that the leader has");
+}
+
+void StreamFollower::receive_all(const Range& range, const std::function<void(std::span<const Delivery>)>& take) {
+  complete(range, [&](std::size_t most) {
+    if (const auto batch = receive(most, read_slice); !batch.empty()) take(batch);
+  });
+}
+
+void StreamFollower::read_all(const Range& range,
+                              const std::function<void(std::uint64_t sequence, const Event& event)>& take) {
+  complete(range, [&](std::size_t most) { static_cast<void>(read(most, read_slice, take)); });
 }
 
 std::uint64_t StreamFollower::left_out() const { return parts_->left_out; }

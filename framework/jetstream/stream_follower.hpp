@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@ class StreamFollower {
     std::string created;  ///< a stream that was deleted and made anew has another time
     std::uint64_t first = 0;
     std::uint64_t last = 0;  ///< sequence of the newest message, 0 for an empty stream
+    std::uint64_t uncopied = 0;  ///< messages of its source streams that it does not have yet
+    bool replicated = false;
   };
   /// What the server says of the stream; nothing when it does not answer. Throws Error(stop) where there is no such
   /// stream.
@@ -55,12 +58,25 @@ class StreamFollower {
       const std::function<void(std::uint64_t sequence, const Event& event)>& take);
   /// How many messages read() has left out so far.
   [[nodiscard]] std::uint64_t left_out() const;
-  /// Behind the last one handed out the stream held nothing then.
+  /// The replica that serves this follower had nothing more. The stream may have, so only the functions below can tell
+  /// that a read is complete.
   [[nodiscard]] bool drained() const;
+
+  struct Range {
+    std::uint64_t first = 1;
+    std::uint64_t last = UINT64_MAX;  ///< by default, until the stream has nothing more
+    std::chrono::milliseconds patience{15'000};
+  };
+  /// Passes every matching message that the stream's leader has in the range, and possibly some later ones. Throws
+  /// Error(retry) if it cannot, such as when nothing arrives for `patience`.
+  void receive_all(const Range& range, const std::function<void(std::span<const Delivery>)>& take);
+  /// The same as events.
+  void read_all(const Range& range, const std::function<void(std::uint64_t sequence, const Event& event)>& take);
 
  private:
   template <class Hand>
   void each(std::size_t most, std::chrono::milliseconds longest, const Hand& hand);
+  void complete(const Range& range, const std::function<void(std::size_t most)>& read_some);
 
   struct Parts;
   std::unique_ptr<Parts> parts_;

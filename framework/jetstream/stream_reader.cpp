@@ -12,18 +12,11 @@ void read_stream(const JetStreamSettings& settings, const std::string& stream, c
   const auto matching = follower.count_matching();
   if (!state || !matching) throw Error(Disposition::retry, "stream " + stream + ": the server does not respond");
   if (*matching == 0) return;
-  follower.start_at(1);
-  std::uint64_t read = 0;
-  do {
-    const auto received = follower.receive(500, settings.connect_timeout);
-    if (received.empty())  // half of it is not all of it
-      throw Error(Disposition::retry, "stream " + stream + ": the server stopped sending after " +
-                                          std::to_string(read) + " of " + std::to_string(*matching) + " messages of " +
-                                          filter);
-    for (const auto& delivery : received) take(delivery);
-    read += received.size();
-    if (received.back().sequence >= state->last) return;  // what came since is not ours
-  } while (!follower.drained());
+  // An entry of a bucket that is renewed during the read moves to the end.
+  const auto last = stream.starts_with("KV_") ? UINT64_MAX : state->last;
+  follower.receive_all({.last = last, .patience = settings.connect_timeout}, [&](std::span<const Delivery> batch) {
+    for (const auto& delivery : batch) take(delivery);
+  });
 }
 
 }  // namespace quadrille::jetstream

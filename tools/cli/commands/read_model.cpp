@@ -43,14 +43,10 @@ bool has_only_replaced(const NatsArguments& nats, const jetstream::StreamState& 
       stream.max_age.count() > 0 && stream.created + stream.max_age < std::chrono::system_clock::now();
   if (may_have_expired || stream.messages == 0) return false;
   jetstream::StreamFollower follower(nats.settings(), stream.name, ">");
-  follower.start_at(stream.first);
   std::uint64_t replaced = 0;
-  for (std::uint64_t read = 0; read < stream.last;) {
-    const auto batch = follower.receive(1'000, std::chrono::seconds(15));
-    if (batch.empty()) return false;
+  follower.receive_all({stream.first, stream.last}, [&](std::span<const Delivery> batch) {
     for (const auto& delivery : batch) replaced += recovery::replaced_by(delivery.message);
-    read = follower.drained() ? stream.last : batch.back().sequence;
-  }
+  });
   return replaced == stream.last - stream.messages;
 } catch (const Error&) {
   return false;  // this user may not read the stream

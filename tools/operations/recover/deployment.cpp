@@ -77,16 +77,12 @@ void Deployment::read_stream(const std::string& name,
   if (!stream || stream->messages == 0) return;
   terminal::Progress progress("messages of " + name, stream->messages);
   jetstream::StreamFollower follower(options.nats, name, ">");
-  follower.start_at(stream->first);
   std::uint64_t count = 0;
-  do {
-    const auto batch = follower.receive(1'000, std::chrono::seconds(15));
-    if (batch.empty()) throw Error(Disposition::retry, "NATS stopped delivering stream " + name);
+  follower.receive_all({stream->first, stream->last}, [&](std::span<const Delivery> batch) {
     take(batch);
     pace(batch.size());
     progress.at(count += batch.size());
-    if (batch.back().sequence >= stream->last) return;
-  } while (!follower.drained());
+  });
 }
 
 void Deployment::read_events(const std::string& name, const std::function<void(const Delivery&, Event&)>& take) const {

@@ -39,19 +39,15 @@ std::vector<Event> read_stream_windows(const traffic::Source& source, const std:
   std::vector<Event> events;
   auto unread = std::max<std::uint64_t>(state->first, 1);
   TimePoint read_until;
-  const auto take = [&](std::uint64_t, const Event& event) {
+  const auto take = [&](std::uint64_t sequence, const Event& event) {
+    unread = std::max(unread, sequence + 1);
     read_until = event.published_at;
     if (event.saga_id == saga_id) events.push_back(event);
   };
   const auto read_window = [&](std::uint64_t first) {
     if (first < unread || first > state->last) return;
-    follower.start_at(first);
-    const auto end = std::min(first + window_messages, state->last + 1);
-    for (unread = first; unread < end && !follower.drained();) {
-      const auto last = follower.read(end - unread, std::chrono::seconds(15), take);
-      if (!last) throw Error(Disposition::retry, "stream EVT: the server stopped sending messages");
-      unread = *last + 1;
-    }
+    unread = std::min(first + window_messages, state->last + 1);
+    follower.read_all({first, unread - 1}, take);
   };
   for (const auto sequence : sequences) read_window(sequence);
 

@@ -14,6 +14,7 @@
 #include <fstream>
 #include <optional>
 #include <stdexcept>
+#include <thread>
 #include <vector>
 
 namespace quadrille::traffic {
@@ -23,22 +24,24 @@ jetstream::StreamFollower follow(const Source& source) {
   return {jetstream::settings_of_tool(source.nats), "EVT", "evt.>"};
 }
 
+/// The last sequence of `EVT`, once it has copied what the streams of the partitions hold now.
+std::uint64_t last_after_copying(const jetstream::StreamFollower& follower) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(15);
+  for (std::uint64_t wanted = UINT64_MAX;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+    const auto state = follower.look();
+    if (!state) throw Error(Disposition::retry, "stream EVT: the server does not respond");
+    wanted = std::min(wanted, state->last + state->uncopied);
+    if (state->last >= wanted) return state->last;
+    if (std::chrono::steady_clock::now() > deadline)
+      throw Error(Disposition::retry, "stream EVT has yet to copy " + std::to_string(state->uncopied) +
+                                          " events from the other streams; run `quadrille status`, then try again");
+  }
+}
+
 std::uint64_t read_jetstream(const Source& source, const std::function<void(const Event&)>& take) {
   auto follower = follow(source);
-  const auto state = follower.look();
-  if (!state) throw Error(Disposition::retry, "stream EVT: the server does not respond");
-  if (state->last < std::max(source.first_sequence, state->first)) return 0;
-  follower.start_at(source.first_sequence);
-  constexpr std::size_t at_once = 1'000;
-  constexpr std::chrono::seconds patience{15};
-  for (std::uint64_t at = 0; at < state->last;) {
-    const auto last = follower.read(at_once, patience, [&](std::uint64_t, const Event& event) { take(event); });
-    if (!last)  // half of it is not all of it
-      throw Error(Disposition::retry, "stream EVT: the server stopped sending after message " + std::to_string(at) +
-                                          " of " + std::to_string(state->last));
-    at = *last;
-    if (follower.drained()) break;
-  }
+  follower.read_all({std::max<std::uint64_t>(source.first_sequence, 1), last_after_copying(follower)},
+                    [&](std::uint64_t, const Event& event) { take(event); });
   return follower.left_out();
 }
 
