@@ -131,7 +131,7 @@ TEST_F(Erasure, LeavesAPlantedValueNowhereAndKeepsThoseOfOthers) {
                    {},
                    R"({"stream_name": "EVT", "config": {"durable_name": "depot-gone-0", "ack_policy": "explicit"}})"});
   ASSERT_THAT(left_behind, HasSubstr("num_pending"));
-  EXPECT_THAT(output_of(0, on_deployment({"erase"}, {"--reference", "customer_id=c-l", "--apply", "--why", "a typo"})),
+  EXPECT_THAT(output_of(1, on_deployment({"erase"}, {"--reference", "customer_id=c-l", "--apply", "--why", "a typo"})),
               AllOf(HasSubstr("Check its spelling"), Not(HasSubstr("The values are erased"))));
   EXPECT_THAT(output_of(0, erasing()), AllOf(HasSubstr("The values are erased"), Not(HasSubstr(planted))));
   EXPECT_TRUE(in_time([&] { return places_of(planted).empty(); })) << ::testing::PrintToString(places_of(planted));

@@ -155,6 +155,22 @@ TEST_F(ValueOwnership, ACompanionKeepsAnEqualValue) {
   EXPECT_THAT(verdicts_for({"account=9", "id=a"})[later], ElementsAre(Verdict::undecided));
 }
 
+TEST_F(ValueOwnership, AsksAboutACopyOfAValueThatTwoPeopleHave) {
+  const auto booked = record("s", "stay", {"id=a"}, {{"one phone"}, {"one phone", {"id=b"}}});
+  const auto invoiced = record("s", "stay", {}, {{"one phone"}});
+  EXPECT_THAT(verdicts_for({"id=a"})[invoiced], ElementsAre(Verdict::undecided));
+  EXPECT_THAT(verdicts_for({"id=a"}, {"s"})[invoiced], ElementsAre(Verdict::erase));
+  EXPECT_THAT(verdicts_for({"id=a"}, {"s"})[booked], ElementsAre(Verdict::erase, Verdict::keep));
+}
+
+TEST_F(ValueOwnership, AGuestsEqualValueDoesNotKeepAnEarlierOneOrOneThatNamesThePerson) {
+  record("s", "stay", {"id=a"}, {});
+  const auto earlier = record("s", "stay", {}, {{"one phone"}});
+  record("s", "stay", {}, {{"one phone", {"id=b"}}, {"one mail", {"id=b"}}});
+  const auto named = record("s", "stay", {"id=a", "clerk=k"}, {{"one mail"}});
+  for (const auto& id : {earlier, named}) EXPECT_THAT(verdicts_for({"id=a"})[id], ElementsAre(Verdict::undecided));
+}
+
 TEST_F(ValueOwnership, APassengerDoesNotTakeTheReferencesOfAFlight) {
   record("first", "shared flight", {}, {{"Alice A.", {"id=a"}}});
   record("second", "shared flight", {}, {{"Bob B.", {"id=b"}}});
@@ -251,6 +267,23 @@ TEST(ErasedPlaces, AreErasedOnceAndLeaveTheOtherElementsInPlace) {
       bytes_of("numbers: [0, 8] parts { text: 'a' } parts { text: '(erased)' } flags: [true, false] text: 'c'");
   EXPECT_EQ(values.erased("A", whole, places), erased);
   EXPECT_EQ(values.erased("A", erased, places), std::nullopt);
+}
+
+TEST(WrappedReference, IsReadUnderTheNameOfItsField) {
+  namespace pb = google::protobuf;
+  pb::FileDescriptorProto file;
+  ASSERT_TRUE(pb::TextFormat::ParseFromString(R"(name: "a.proto" syntax: "proto3"
+      message_type { name: "Id" field { name: "value" number: 1 type: TYPE_STRING label: LABEL_OPTIONAL } }
+      message_type { name: "A" field { name: "id" number: 1 type_name: "Id" label: LABEL_OPTIONAL
+                                       options { [quadrille.v1.field] { pii: INDIRECT } } } })",
+                                              &file));
+  pb::DescriptorPool pool;
+  ASSERT_NE(pool.BuildFile(file), nullptr);
+  PersonalValues values(pool);
+  const auto message = values.parse("A", "");
+  ASSERT_TRUE(pb::TextFormat::ParseFromString("id { value: 'c-1' }", message.get()));
+  EXPECT_TRUE(values.can_refer("A", "id"));
+  EXPECT_THAT(values.read("A", message->SerializeAsString()).top_level, ElementsAre("id=c-1"));
 }
 
 TEST(ErasureDecision, IsSplitIntoMessagesWithoutLosingAPlace) {

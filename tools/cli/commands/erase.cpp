@@ -24,13 +24,18 @@ void add_erase(CLI::App& app, int& exit_code) {
       "  quadrille erase contracts --reference customer_id=c-17 --database-url dbname=order --database-url "
       "dbname=payment\n"
       "  quadrille erase contracts --reference customer_id=c-17 --database-url ... --apply --why \"request 4711\"\n\n"
-      "Exit code: 0 erased (or nothing prevents it), 1 refused or incomplete, 2 the command failed.");
+      "Exit code: 0 erased (or nothing prevents it), 1 refused, incomplete or nobody found, 2 the command failed.");
   arguments->deployment.add_to(*command, "Erase");
   command
       ->add_option("--reference", arguments->request.references,
                    "FIELD=VALUE that identifies a person; repeat it for others")
       ->allow_extra_args(false)
       ->required();
+  command
+      ->add_option("--archive", arguments->deployment.options.archives,
+                   "Also search and rewrite this archive, or all archives in this folder; repeat it for others")
+      ->allow_extra_args(false)
+      ->check(CLI::ExistingPath);
   auto* sagas = command
                     ->add_option("--saga", arguments->request.sagas,
                                  "Id or key of a listed saga whose values are this person's; repeat it for others")

@@ -74,7 +74,7 @@ const Decisions::Passes& Decisions::of(const std::string& saga_id) const {
   return passes == sagas_.end() ? none : passes->second;
 }
 
-Places Decisions::places_in(const Event& event) const {
+Places Decisions::places_in(const Event& event, bool only_judged) const {
   const auto& passes = of(event.saga_id);
   Places places;
   References judged_for;
@@ -83,7 +83,7 @@ Places Decisions::places_in(const Event& event) const {
     if (const auto listed = decision.events.find(event.id); listed != decision.events.end()) {
       places.insert(listed->second.begin(), listed->second.end());
       judged_for.insert(pass.reference);
-    } else if (event.recorded_at <= pass.until && judged_for.insert(pass.reference).second) {
+    } else if (!only_judged && event.recorded_at <= pass.until && judged_for.insert(pass.reference).second) {
       // The event had left its database by then, and comes from a backup or an archive.
       places.merge(places_in_copy(values_.read(event.type, event.payload), pass.reference, {}));
     }

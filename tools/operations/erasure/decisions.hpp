@@ -46,7 +46,8 @@ class Decisions {
   /// By saga id.
   [[nodiscard]] const std::map<std::string, Passes>& all() const { return sagas_; }
   [[nodiscard]] const Passes& of(const std::string& saga_id) const;
-  [[nodiscard]] Places places_in(const Event& event) const;
+  /// Unless `only_judged`, an event that a pass has not seen loses all values that do not refer to somebody else.
+  [[nodiscard]] Places places_in(const Event& event, bool only_judged = false) const;
   /// The payload without the erased values. Empty if it has none of them.
   [[nodiscard]] std::optional<std::string> erased(const Event& event) const;
 

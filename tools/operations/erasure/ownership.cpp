@@ -69,7 +69,8 @@ class ValueJudge {
   /// The occurrences of one value in one saga. Those without a clear reference get one verdict.
   struct Copies {
     std::string saga_id;
-    std::optional<Finding> referenced;
+    const PersonalEvent* first = nullptr;
+    std::optional<Finding> referenced;  ///< undecided if both the person and somebody else have the value
     std::vector<Occurrence> open;
   };
   struct Source {
@@ -103,6 +104,7 @@ class ValueJudge {
     const auto& references = occurrence.event->contents.values[occurrence.index].references;
     if (finding == Finding::erase && !references.empty() && !name_any(references, people_))
       finding = Finding::undecided;
+    if (finding == Finding::anothers && name_any(references, people_)) finding = Finding::undecided;
     return finding == Finding::undecided && claimed_.contains(occurrence.event->saga_id) ? Finding::erase : finding;
   }
 
@@ -118,8 +120,11 @@ class ValueJudge {
       }
       const auto [entry, is_new] = copies_.try_emplace({event.saga_id, values[index].identity()});
       auto& copies = entry->second;
-      if (is_new) in_order_.push_back(&copies);
-      copies.saga_id = event.saga_id;
+      if (is_new) {
+        copies.saga_id = event.saga_id;
+        copies.first = &event;
+        in_order_.push_back(&copies);
+      }
       const bool is_anothers = person_.excludes(values[index].references);
       if (!is_anothers && !name_only(values[index].references, people_)) {
         copies.open.push_back(occurrence);
@@ -127,7 +132,7 @@ class ValueJudge {
       }
       const auto finding = is_anothers ? Finding::anothers : Finding::erase;
       note(occurrence, finding);
-      copies.referenced = std::min(copies.referenced.value_or(finding), finding);
+      copies.referenced = copies.referenced.value_or(finding) == finding ? finding : Finding::undecided;
     }
   }
 
@@ -172,6 +177,10 @@ class ValueJudge {
              history->first_version.at(static_cast<std::size_t>(Finding::anothers)) < occurrence.event->version;
     };
     const auto finding = copies.referenced.value_or(Finding::unrelated);
+    // A value that the saga had as early as the other person's is no copy of that one.
+    if (finding == Finding::anothers && !copies.open.empty() && copies.open.front().event == copies.first &&
+        !is_also_anothers(copies.open.front()) && by_context(copies) != Finding::unrelated)
+      return Finding::undecided;
     return finding == Finding::erase && std::ranges::any_of(copies.open, is_also_anothers) ? Finding::undecided
                                                                                            : finding;
   }

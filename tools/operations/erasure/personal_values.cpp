@@ -31,6 +31,37 @@ std::vector<std::string> values_in(const pb::Message& message, const pb::FieldDe
   return values;
 }
 
+/// True for a scalar, and for a message that only wraps a scalar `value`, as google.protobuf.StringValue does.
+bool can_be_reference(const pb::FieldDescriptor& field) {
+  const auto* type = field.message_type();
+  return type == nullptr ||
+         (type->field_count() == 1 && type->field(0)->name() == "value" && type->field(0)->message_type() == nullptr);
+}
+
+std::vector<std::string> unwrapped_values_in(const pb::Message& message, const pb::FieldDescriptor& field) {
+  if (field.message_type() == nullptr) return values_in(message, field);
+  const auto& reflection = *message.GetReflection();
+  const auto& inner = *field.message_type()->field(0);
+  if (!field.is_repeated()) return values_in(reflection.GetMessage(message, &field), inner);
+  std::vector<std::string> values;
+  for (int i = 0; i < reflection.FieldSize(message, &field); ++i)
+    std::ranges::move(values_in(reflection.GetRepeatedMessage(message, &field, i), inner), std::back_inserter(values));
+  return values;
+}
+
+/// At any depth. The type may be null.
+std::vector<const pb::FieldDescriptor*> fields_within(const pb::Descriptor* type) {
+  std::vector<const pb::FieldDescriptor*> fields;
+  std::set<const pb::Descriptor*> seen{nullptr};
+  for (std::vector left{type}; !left.empty();) {
+    const auto* next = left.back();
+    left.pop_back();
+    if (!seen.insert(next).second) continue;
+    for (int i = 0; i < next->field_count(); ++i) left.push_back(fields.emplace_back(next->field(i))->message_type());
+  }
+  return fields;
+}
+
 std::string as_storable_text(const std::string& bytes) { return is_text(bytes) ? bytes : postgres::to_bytea(bytes); }
 
 std::string place_of(const std::string& enclosing, int number) {
@@ -160,18 +191,18 @@ bool has_text(const std::string& bytes, const std::set<std::string>& texts) {
 
 std::set<v1::Field::Pii> marks_in(const pb::Descriptor* type) {
   std::set<v1::Field::Pii> marks;
-  std::set<const pb::Descriptor*> seen{nullptr};
-  for (std::vector left{type}; !left.empty();) {
-    const auto* next = left.back();
-    left.pop_back();
-    if (!seen.insert(next).second) continue;
-    for (int i = 0; i < next->field_count(); ++i) {
-      const auto& field = *next->field(i);
-      marks.insert(contract::is_personal(field) ? v1::Field::DIRECT : contract::use_of(field).pii());
-      left.push_back(field.message_type());
-    }
-  }
+  for (const auto* field : fields_within(type))
+    marks.insert(contract::is_personal(*field) ? v1::Field::DIRECT : contract::use_of(*field).pii());
   return marks;
+}
+
+std::set<std::string> unreadable_references(const pb::Descriptor* type) {
+  std::set<std::string> names;
+  for (const auto* field : fields_within(type))
+    if (!can_be_reference(*field) && contract::use_of(*field).pii() == v1::Field::INDIRECT &&
+        !marks_in(field->message_type()).contains(v1::Field::INDIRECT))
+      names.emplace(field->full_name());
+  return names;
 }
 
 const v1::Field& PersonalValues::marks_of(const ProtoField& field) {
@@ -183,22 +214,11 @@ const v1::Field& PersonalValues::marks_of(const ProtoField& field) {
   return entry->second;
 }
 
-bool PersonalValues::has_reference(const pb::Descriptor& type, const std::string& name, bool needs_mark,
-                                   std::set<const pb::Descriptor*>& seen) {
-  if (!seen.insert(&type).second) return false;
-  for (int i = 0; i < type.field_count(); ++i)
-    if (const auto& field = *type.field(i);
-        field.message_type() != nullptr
-            ? has_reference(*field.message_type(), name, needs_mark, seen)
-            : field.name() == name && (!needs_mark || marks_of(field).pii() == v1::Field::INDIRECT))
-      return true;
-  return false;
-}
-
 bool PersonalValues::can_refer(const std::string& type, const std::string& field, bool needs_mark) {
-  std::set<const pb::Descriptor*> seen;
-  const auto* descriptor = pool_.FindMessageTypeByName(type);
-  return descriptor != nullptr && has_reference(*descriptor, field, needs_mark, seen);
+  return std::ranges::any_of(fields_within(pool_.FindMessageTypeByName(type)), [&](const ProtoField* one) {
+    return one->name() == field && can_be_reference(*one) &&
+           (!needs_mark || marks_of(*one).pii() == v1::Field::INDIRECT);
+  });
 }
 
 std::unique_ptr<pb::Message> PersonalValues::parse(const std::string& type, const std::string& payload) {
@@ -215,11 +235,11 @@ References PersonalValues::references_in(const Proto& message, const std::set<st
   for (int i = 0; i < type.field_count(); ++i) {
     const auto& field = *type.field(i);
     const std::string name(field.name());
-    if (field.message_type() != nullptr || (marks_of(field).pii() != v1::Field::INDIRECT && !unmarked.contains(name)))
+    if (!can_be_reference(field) || (marks_of(field).pii() != v1::Field::INDIRECT && !unmarked.contains(name)))
       continue;
     missing.insert(name + "=");
     if (!field.is_repeated() && !message.GetReflection()->HasField(message, &field)) continue;
-    for (const auto& value : values_in(message, field))
+    for (const auto& value : unwrapped_values_in(message, field))
       if (!value.empty()) given.insert(name + "=" + as_storable_text(value));
   }
   // A part whose reference is empty is about somebody too, who need not be the person around it.

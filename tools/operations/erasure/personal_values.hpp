@@ -46,6 +46,9 @@ struct Contents {
 /// The marks of personal data on the type's fields, at any depth. The type may be null.
 [[nodiscard]] std::set<v1::Field::Pii> marks_in(const google::protobuf::Descriptor* type);
 
+/// The full names of the INDIRECT message fields in the type that do not tell which of their parts is the reference.
+[[nodiscard]] std::set<std::string> unreadable_references(const google::protobuf::Descriptor* type);
+
 /// Reads and erases the marked fields of messages. It does not decide whose they are.
 class PersonalValues {
  public:
@@ -76,8 +79,6 @@ class PersonalValues {
   };
 
   const v1::Field& marks_of(const ProtoField& field);
-  bool has_reference(const google::protobuf::Descriptor& type, const std::string& name, bool needs_mark,
-                     std::set<const google::protobuf::Descriptor*>& seen);
   References references_in(const Proto& message, const std::set<std::string>& unmarked, bool is_nested);
   void walk(const Proto& message, Enclosing enclosing, const std::set<std::string>& unmarked, Contents& contents);
 

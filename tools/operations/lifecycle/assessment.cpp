@@ -38,11 +38,11 @@ Assessment::Assessment(Evidence& evidence, std::string person, std::set<std::str
   }
 }
 
-const erasure::Contents& Assessment::contents_of(const Event& event) {
+const erasure::Contents& Assessment::contents_of(const Event& event, bool is_archived) {
   const auto [entry, is_new] = evidence_.contents.try_emplace(event.id);
   if (!is_new) return entry->second;
   entry->second = evidence_.values.read(event.type, event.payload);
-  const auto decided = evidence_.decisions.places_in(event);  // by a command that was interrupted
+  const auto decided = evidence_.decisions.places_in(event, is_archived);  // by a command that was interrupted
   for (auto& value : entry->second.values)
     if (decided.contains(value.place)) value.references = evidence_.people;
   return entry->second;
@@ -67,12 +67,15 @@ bool Assessment::load(std::set<std::string> ids) {
     if (!is_claimed(id) && commands.empty() && evidence_.of_expired_commands.contains(id))
       referents_.add_to_saga(id, {erasure::field_of(person_) + "="});
     auto& indexes = by_saga_[id];
-    for (const auto& stored : loaded_.at(id)) {
-      if (stored.event.stream.category == "supervision") continue;
+    archived_[id] = evidence_.archives.rest_of(id, loaded_.at(id));
+    for (std::size_t number = 0; const auto* stored : all_events_of(id)) {
+      const bool is_archived = number++ >= loaded_.at(id).size();
+      if (stored->event.stream.category == "supervision") continue;
       indexes.push_back(events_.size());
-      stored_.push_back(&stored);
-      referents_.add(events_.emplace_back(personal_event(deployment.model, stored, contents_of(stored.event))));
-      events_.back().in_question = in_question_[stored.event.id];
+      stored_.push_back(stored);
+      referents_.add(
+          events_.emplace_back(personal_event(deployment.model, *stored, contents_of(stored->event, is_archived))));
+      events_.back().in_question = in_question_[stored->event.id];
     }
     // A claim on the values in somebody else's saga does not make that saga the person's.
     if (const auto mark = erasure::owner_mark(erasure::field_of(person_));
@@ -127,7 +130,10 @@ std::set<std::string> Assessment::sources() {
     }
     for (const auto& value : event.contents.values) ids.merge(history.sources_of(value.content));
   }
-  for (const auto& [database, streams] : fresh) ids.merge(sagas_on(*database, streams));
+  for (const auto& [database, streams] : fresh) {
+    ids.merge(sagas_on(*database, streams));
+    ids.merge(evidence_.archives.sagas_on(streams));
+  }
   return ids;
 }
 
@@ -151,6 +157,14 @@ StoredSagas Assessment::sagas() const {
   StoredSagas sagas;
   for (const auto& id : involved_) sagas.emplace(id, loaded_.at(id));
   return sagas;
+}
+
+std::vector<const StoredEvent*> Assessment::all_events_of(const std::string& saga_id) const {
+  std::vector<const StoredEvent*> events;
+  for (const auto* sagas : {&loaded_, &archived_})
+    if (const auto saga = sagas->find(saga_id); saga != sagas->end())
+      for (const auto& stored : saga->second) events.push_back(&stored);
+  return events;
 }
 
 erasure::Decision Assessment::decision(const std::string& saga_id) const {

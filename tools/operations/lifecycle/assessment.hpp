@@ -1,6 +1,7 @@
 #pragma once
 
 #include "operations/erasure/decisions.hpp"
+#include "operations/lifecycle/archive_files.hpp"
 #include "operations/lifecycle/surroundings.hpp"
 #include "operations/lifecycle/unassigned_sagas.hpp"
 
@@ -11,6 +12,7 @@ struct Evidence {
   const Deployment& deployment;
   erasure::PersonalValues& values;
   const erasure::Decisions& decisions;
+  const ArchiveFiles& archives;
   erasure::References people;  ///< everybody who is erased with this command
   /// By event id, as first read. A later pass thus recognizes a new copy of a value that is erased by then.
   std::map<std::string, erasure::Contents> contents{};
@@ -27,6 +29,8 @@ class Assessment {
 
   /// The sagas that refer to the person or have a value to erase.
   [[nodiscard]] StoredSagas sagas() const;
+  /// The events of one of these sagas, followed by those that only the archives have.
+  [[nodiscard]] std::vector<const StoredEvent*> all_events_of(const std::string& saga_id) const;
   [[nodiscard]] const UnassignedSagas& unassigned() const { return unassigned_; }
   [[nodiscard]] erasure::Decision decision(const std::string& saga_id) const;
   /// The distinctive values to erase, except those that stay elsewhere in these sagas.
@@ -43,7 +47,7 @@ class Assessment {
  private:
   /// Returns false if all were loaded before.
   bool load(std::set<std::string> ids);
-  const erasure::Contents& contents_of(const Event& event);
+  const erasure::Contents& contents_of(const Event& event, bool is_archived);
   void evaluate();
   /// The sagas that can tell whose the values of the concerned sagas are.
   std::set<std::string> sources();
@@ -57,6 +61,7 @@ class Assessment {
   const std::set<std::string> known_;
   std::set<std::string> claimed_;
   StoredSagas loaded_;
+  StoredSagas archived_;
   std::vector<erasure::PersonalEvent> events_;
   std::vector<const StoredEvent*> stored_;                   ///< in the order of events_
   std::map<std::string, std::vector<std::size_t>> by_saga_;  ///< indexes into these

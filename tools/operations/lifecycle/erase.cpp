@@ -26,8 +26,8 @@ class EraseCommand {
         hand_(hand),
         values_(*deployment.options.types),
         decisions_(values_),
-        evidence_{deployment, values_, decisions_, {request.references.begin(), request.references.end()}} {
-    require_all_databases(deployment);
+        archives_(deployment),
+        evidence_{deployment, values_, decisions_, archives_, {request.references.begin(), request.references.end()}} {
     if (!request.sagas.empty() && request.references.size() != 1)
       throw Error(Disposition::stop, "--saga needs exactly one --reference, which tells whose saga it is");
     for (const auto& reference : evidence_.people)
@@ -37,8 +37,9 @@ class EraseCommand {
   bool run() {
     constexpr int max_rounds = 5;
     const bool apply = deployment_.options.apply;
-    std::optional<recover::RemovalLock> lock;
-    if (apply) lock.emplace(deployment_);
+    archives_.read([this](const Event& event) {
+      for (auto& person : people_) person.consider(event);
+    });
     for (const auto& [name, database] : deployment_.databases) decisions_.read(*database.store, evidence_.people);
     // A step may record a value once more, so rounds follow until one changes no event. The first round proves
     // nothing, because an interrupted command may have erased the events a moment ago.
@@ -57,6 +58,7 @@ class EraseCommand {
     if (const auto events = recover::erase_in_streams(deployment_, decisions_))
       deployment_.print("stream: events: " + std::to_string(events));
     if (apply) recover::await_delivery(deployment_);  // the tracker erases when it reads the action
+    archives_.erase(decisions_);
     return conclude();
   }
 
@@ -141,7 +143,8 @@ class EraseCommand {
     bool is_own = false;
     for (const auto& [id, events] : person.sagas()) {
       if (!ids.contains(id) &&
-          std::ranges::none_of(events, [&](const StoredEvent& stored) { return stored.event.stream.key == name; }))
+          std::ranges::none_of(person.assessment().all_events_of(id),
+                               [&](const StoredEvent* stored) { return stored->event.stream.key == name; }))
         continue;
       // The command is being repeated, and must not claim the next saga with this key.
       if (person.assessment().is_claimed(id)) return true;
@@ -179,7 +182,8 @@ class EraseCommand {
       throw Error(Disposition::stop, "--who and --why are kept, so they must not contain a value that is to be erased");
     std::set<std::string> remains;
     for (const auto& [id, events] : person.sagas())
-      for (const auto& [database, event] : events) {
+      for (const auto* stored : person.assessment().all_events_of(id)) {
+        const auto& event = stored->event;
         if (event.stream.category == "supervision") continue;
         const auto erased = decisions_.erased(event);
         if (const auto message = values_.parse(event.type, erased.value_or(event.payload)))
@@ -279,11 +283,22 @@ class EraseCommand {
                        std::string(runtime::erase_action) + pass.reference, hand_, now, &part);
   }
 
+  [[nodiscard]] std::ptrdiff_t sagas_in_other_archives() const {
+    std::set<std::string> ids;
+    for (const auto& person : people_)
+      for (const auto& entry : person.sagas()) ids.insert(entry.first);
+    return std::ranges::count_if(archived_references(deployment_, ids, evidence_.people),
+                                 [this](const auto& saga) { return archives_.rest_of(saga.first, {}).empty(); });
+  }
+
   /// Returns false if values may remain.
   [[nodiscard]] bool conclude() const {
     deployment_.print("This command does not reach:");
     deployment_.print("  backups, and old row versions, WAL and NATS files until the servers reuse their space");
-    deployment_.print("  exported files: archives, case files and NDJSON");
+    deployment_.print("  exported files: case files, NDJSON, and archives that are not given with --archive");
+    if (const auto sagas = sagas_in_other_archives(); sagas > 0)
+      deployment_.print("    retention has moved " + std::to_string(sagas) +
+                        " of these sagas to such archives; if you keep them, repeat this with --archive FOLDER");
     deployment_.print("  the services' own tables, the names of their resources, and what they log themselves");
     deployment_.print("  the systems that steps have called");
     for (const auto& subject : outside_subjects_)
@@ -301,9 +316,9 @@ class EraseCommand {
       return false;
     }
     const auto is_unknown = [](const PersonSearch& person) { return person.sagas().contains(PersonSearch::no_saga); };
-    if (const auto unknown = std::ranges::count_if(people_, is_unknown); unknown > 0) {
+    if (std::ranges::any_of(people_, is_unknown)) {
       deployment_.print("No saga has a reference that is listed above with `sagas: 0`. Check its spelling.");
-      if (std::cmp_equal(unknown, people_.size())) return true;
+      return false;
     }
     deployment_.print(deployment_.options.apply ? "The values are erased."
                                                 : "Nothing was changed. Repeat with --apply to erase this.");
@@ -315,6 +330,7 @@ class EraseCommand {
   const runtime::Hand& hand_;
   erasure::PersonalValues values_;
   erasure::Decisions decisions_;
+  const ArchiveFiles archives_;
   Evidence evidence_;
   std::list<PersonSearch> people_;
   TimePoint until_;                                      ///< the start of this round
@@ -324,12 +340,32 @@ class EraseCommand {
   std::set<std::string> outside_subjects_;
 };
 
+/// The search would miss the sagas that refer to a person only in such a field.
+bool can_read_all_references(const Deployment& deployment) {
+  std::set<std::string> fields;
+  const auto check = [&](const std::string& type) {
+    fields.merge(erasure::unreadable_references(deployment.options.types->FindMessageTypeByName(type)));
+  };
+  for (const auto& entry : deployment.model.events) check(entry.first);
+  for (const auto& participant : deployment.model.participants)
+    for (const auto& step : participant.steps) check(step.input);
+  for (const auto& field : fields)
+    deployment.print(field +
+                     " is a message with the mark INDIRECT; move the mark to the field in it that names the person");
+  if (!fields.empty()) deployment.print("Nothing was erased. A corrected copy of the contracts will do.");
+  return fields.empty();
+}
+
 }  // namespace
 
 bool erase(const contract::Model& model, const recover::Options& options, const ErasureRequest& request,
            const runtime::Hand& hand, std::ostream& out) {
   if (options.apply) runtime::check(hand);
   const Deployment deployment(model, options, out);
+  require_all_databases(deployment);
+  if (!can_read_all_references(deployment)) return false;
+  std::optional<recover::RemovalLock> lock;  // before the archives are opened, which another command may be writing
+  if (options.apply) lock.emplace(deployment);
   return EraseCommand(deployment, request, hand).run();
 }
 

@@ -88,6 +88,15 @@ void PersonSearch::update() {
   if (sagas_.empty()) sagas_.try_emplace(no_saga);
 }
 
+void PersonSearch::consider(const Event& event) {
+  if (event.stream.category == "supervision" || event.payload.find(reference_.search_bytes()) == std::string::npos)
+    return;
+  // An event that cannot be read then forbids the erasure.
+  if (values_.read(event.type, event.payload).references.contains(reference_.text()) ||
+      (reference_.occurs_in(event.payload) && !values_.parse(event.type, event.payload)))
+    ids_.insert(event.saga_id);
+}
+
 void PersonSearch::claim(const std::string& saga_id) {
   ids_.insert(saga_id);
   claimed_.insert(saga_id);
@@ -108,12 +117,8 @@ void PersonSearch::search_events(const Database& database) {
                                 "position > $1::bigint AND position <= $2::bigint AND category <> 'supervision' AND "
                                 "type <> ALL ($3::text[]) AND position($4::bytea IN payload) > 0",
                                 {std::to_string(after), std::to_string(after + page), postgres::array_of(other_types_),
-                                 postgres::to_bytea(reference_.search_bytes())})) {
-      // An event that cannot be read then forbids the erasure.
-      if (values_.read(event.type, event.payload).references.contains(reference_.text()) ||
-          (reference_.occurs_in(event.payload) && !values_.parse(event.type, event.payload)))
-        ids_.insert(event.saga_id);
-    }
+                                 postgres::to_bytea(reference_.search_bytes())}))
+      consider(event);
     deployment_.pace(std::min(page, last - after));
     progress.at(std::min(last, after + page));
   }

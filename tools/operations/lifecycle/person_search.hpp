@@ -15,6 +15,8 @@ class PersonSearch {
 
   /// Searches what was recorded since the last call, and reads all sagas again.
   void update();
+  /// Includes the event's saga from the next update on if the event refers to the person.
+  void consider(const Event& event);
   /// Counts the saga's undecided values as the person's from the next update on.
   void claim(const std::string& saga_id);
 
