@@ -24,10 +24,13 @@ class JetStreamBroker final : public Broker {
 
   void ensure(const Topology& topology) override {
     topology_ = topology;
+    replied_to_.emplace();
     ensure_topology(consume_, topology_);
   }
   [[nodiscard]] Layout layout() override { return deployed_layout(consume_, topology_.stream); }
-  [[nodiscard]] bool layout_changed() override { return connected() && layout_differs(consume_, topology_); }
+  [[nodiscard]] bool layout_changed() override {
+    return connected() && layout_differs(consume_, topology_, replied_to_ ? &*replied_to_ : nullptr);
+  }
   [[nodiscard]] std::vector<Published> publish(std::span<const Message> messages) override {
     return messages.size() <= few ? hurried_.publish(messages) : publisher_.publish(messages);
   }
@@ -70,6 +73,7 @@ class JetStreamBroker final : public Broker {
  private:
   const std::function<void(const std::string&)> warn_;
   Topology topology_;
+  std::optional<std::string> replied_to_;  ///< empty in a tool, which does not reply to proposed layouts
   Connection relay_;
   Connection consume_;
   Connection acknowledge_;

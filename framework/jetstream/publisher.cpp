@@ -1,5 +1,6 @@
 #include "jetstream/publisher.hpp"
 
+#include "jetstream/limits.hpp"
 #include "jetstream/translate.hpp"
 #include "jetstream/wire.hpp"
 
@@ -127,7 +128,8 @@ void Publisher::on_answer(jsCtx*, natsMsg* message, jsPubAck* ack, jsPubAckErr* 
     if (const auto found = us.being_written_.find(message); found != us.being_written_.end())
       found->second = std::move(owned);
   }
-  us.answered(id, meaning, error != nullptr ? error->ErrText : nullptr);
+  if (error == nullptr || error->ErrText == nullptr) return us.answered(id, meaning, nullptr);
+  us.answered(id, meaning, (error->ErrText + limit_advice(error->ErrCode)).c_str());
 }
 
 }  // namespace quadrille::jetstream

@@ -183,8 +183,8 @@ void PullReceiver::request(const std::string& consumer, Pull& pull, Time now) {
   consumer_of_request_.erase(std::exchange(pull.previous, pull.request));
   pull.request = ++requests_;
   consumer_of_request_[pull.request] = consumer;
-  const auto messages =
-      std::clamp<std::size_t>(enough_bytes / pulls_.size() / (pull.usual_bytes + 1), 1, messages_per_request);
+  const auto messages = std::clamp<std::size_t>(enough_bytes / pulls_.size() / (pull.usual_bytes + 1), 1,
+                                                std::min(messages_per_request, max_batch_));
   if (pull.outstanding == 0) pull.heard = now;  // otherwise the last request is still unanswered
   pull.outstanding = static_cast<int>(messages);
   pull.expires = now + request_expires;
@@ -245,8 +245,9 @@ void PullReceiver::take_status(const std::string& subject, const std::string& st
   pull.heard = now;
   if (request->first != pull.request) return;  // its successor is still open
   pull.outstanding = 0;                        // 404, 408, 409, 503: this request has ended
-  const bool served = status == "408" || status == "404";
-  if (served) {
+  const bool too_large = description.starts_with("Exceeded MaxRequestBatch of ");
+  if (too_large) max_batch_ = std::max(1UL, std::strtoul(description.c_str() + description.rfind(' '), nullptr, 10));
+  if (status == "408" || status == "404" || too_large) {
     arrived_.notify_one();  // ask again soon
     return;
   }

@@ -77,6 +77,7 @@ class PullReceiver final : public Receiver {
   std::deque<Delivery> queue_;
   std::size_t queued_bytes_ = 0;
   int open_subscriptions_ = 0;  ///< whose callbacks may still come
+  std::size_t max_batch_ = SIZE_MAX;  ///< the limit of the server, once it has named one
   std::uint64_t requests_ = 0;
   std::uint64_t generation_ = 0;
   SafeSubscription subscription_;

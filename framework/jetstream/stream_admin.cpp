@@ -1,15 +1,18 @@
 #include "jetstream/stream_admin.hpp"
 
+#include "core/base64.hpp"
 #include "core/time_text.hpp"
 #include "jetstream/config.hpp"
 #include "jetstream/consumer_begin.hpp"
 #include "jetstream/consumer_progress.hpp"
 #include "jetstream/inquiry.hpp"
+#include "jetstream/limits.hpp"
 #include "jetstream/topology.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <sstream>
 
 namespace quadrille::jetstream {
 namespace {
@@ -34,18 +37,21 @@ std::vector<Message> request_all(const Connection& connection, const std::vector
   return replies;
 }
 
+json body_of(const Message& reply) { return json::parse(reply.payload, nullptr, false); }
+
 /// Null for "not found".
-json api_result(const Message& reply, const std::string& action) {
-  auto result = json::parse(reply.payload, nullptr, false);
+json api_result(json result, const std::string& action) {
   const int code = result.is_object() ? result.value("/error/code"_json_pointer, 200) : 503;
   if (code == 404) return nullptr;
-  if (code != 200) throw Error(Disposition::retry, "$JS.API." + action + " failed: " + reply.payload);
+  if (code != 200) throw Error(Disposition::retry, "$JS.API." + action + " failed: " + result.dump());
   return result;
 }
 
 json api_request(const Connection& connection, const std::string& action, const json& body = nullptr) {
-  return api_result(request_all(connection, {{"$JS.API." + action, {}, body.is_null() ? "" : body.dump()}}).front(),
-                    action);
+  const auto call = [&](const std::string& subject, const json& sent) {
+    return body_of(request_all(connection, {{"$JS.API." + subject, {}, sent.is_null() ? "" : sent.dump()}}).front());
+  };
+  return api_result(call_within_limits(call, action, body), action);
 }
 
 json required_config(const Topology& topology, const std::string& stream) {
@@ -61,7 +67,7 @@ Drift drift_of(const json& required, const json& found) {
   Drift drift;
   for (const auto& [field, value] : required.items()) {
     const auto actual = found.value(field, json());
-    if (actual == value) continue;
+    if (actual == value || is_lowered_to_limit(field, value, actual)) continue;
     drift.text += (drift.text.empty() ? "" : ", ") + field + " " + actual.dump() + " instead of " + value.dump();
     drift.stops_events |= field == "subjects" || field == "filter_subject" || field == "ack_policy";
   }
@@ -81,6 +87,35 @@ std::optional<Delivery> fetched_message(Message reply) {
   return Delivery{.message = {headers["Nats-Subject"], headers, ""},
                   .sequence = std::strtoull(headers["Nats-Sequence"].c_str(), nullptr, 10),
                   .published_at = server_time(headers["Nats-Time-Stamp"])};
+}
+
+/// Asks the leader, whereas any replica may answer a direct request.
+std::vector<Delivery> from_leader(const Connection& connection, const std::string& stream,
+                                  const std::set<std::uint64_t>& sequences) {
+  const auto action = "STREAM.MSG.GET." + stream;
+  std::vector<Message> requests;
+  for (const auto sequence : sequences) requests.push_back({"$JS.API." + action, {}, json{{"seq", sequence}}.dump()});
+  std::vector<Delivery> found;
+  for (const auto& reply : request_all(connection, requests)) {
+    const json stored = api_result(body_of(reply), action)["message"];
+    if (stored.is_null()) continue;
+    found.push_back({.message = {stored.value("subject", ""), {}, ""},
+                     .sequence = stored.value("seq", 0ULL),
+                     .published_at = server_time(stored.value("time", ""))});
+    std::istringstream lines(from_base64(stored.value("hdrs", "")).value_or(""));
+    for (std::string line; std::getline(lines >> std::ws, line, '\r');)
+      if (const auto colon = line.find(':'); colon != std::string::npos)
+        found.back().message.headers[line.substr(0, colon)] =
+            line.substr(std::min(line.size(), line.find_first_not_of(' ', colon + 1)));
+  }
+  return found;
+}
+
+bool has_lagging_replica(const Connection& connection, const std::string& stream) {
+  const json replicas = api_request(connection, "STREAM.INFO." + stream)["cluster"]["replicas"];
+  return std::any_of(replicas.begin(), replicas.end(), [](const json& replica) {
+    return !replica.value("offline", false) && (!replica.value("current", false) || replica.value("lag", 0ULL) > 0);
+  });
 }
 
 void update_stream(const Connection& connection, const std::string& stream, const json& changes) {
@@ -162,7 +197,7 @@ std::vector<ConsumerState> StreamAdmin::consumers(const Topology& topology, cons
   }
   std::map<std::string, json> by_name;
   for (const auto& reply : request_all(*connection_, requests))
-    if (const auto info = api_result(reply, "CONSUMER.INFO." + stream); info.contains("config"))
+    if (const auto info = api_result(body_of(reply), "CONSUMER.INFO." + stream); info.contains("config"))
       by_name[info.value("name", "")] = info;
   for (auto& state : states) {
     const auto& info = by_name[state.spec.name];
@@ -182,16 +217,27 @@ std::vector<Delivery> StreamAdmin::messages(const std::string& stream, std::uint
   // The first request goes alone, in case it is forbidden. 32 large messages fit into the server's write buffer.
   for (std::size_t at_once = 1; first <= last; at_once = 32) {
     std::vector<Message> requests;
-    while (first <= last && requests.size() < at_once)
-      requests.push_back({"$JS.API.DIRECT.GET." + stream, {}, json{{"seq", first++}}.dump()});
+    std::set<std::uint64_t> missing;
+    for (; first <= last && requests.size() < at_once; missing.insert(first++))
+      requests.push_back({"$JS.API.DIRECT.GET." + stream, {}, json{{"seq", first}}.dump()});
     for (auto& reply : request_all(*connection_, requests))
-      if (auto message = fetched_message(std::move(reply))) found.push_back(std::move(*message));
+      if (auto message = fetched_message(std::move(reply)); message && missing.erase(message->sequence) > 0)
+        found.push_back(std::move(*message));
+    if (!missing.empty()) std::ranges::move(from_leader(*connection_, stream, missing), std::back_inserter(found));
   }
+  std::ranges::sort(found, {}, &Delivery::sequence);
   return found;
 }
 
 std::optional<Delivery> StreamAdmin::last_message(const std::string& stream, const std::string& subject) const {
-  return fetched_message(request_all(*connection_, {{"$JS.API.DIRECT.GET." + stream + "." + subject, {}, ""}}).front());
+  // Only direct requests can be permitted per subject. A random replica answers each, and most replicas are current.
+  const std::size_t requests = has_lagging_replica(*connection_, stream) ? 24 : 1;
+  const Message request{"$JS.API.DIRECT.GET." + stream + "." + subject, {}, ""};
+  std::optional<Delivery> newest;
+  for (auto& reply : request_all(*connection_, std::vector(requests, request)))
+    if (auto message = fetched_message(std::move(reply)); message && (!newest || message->sequence > newest->sequence))
+      newest = std::move(message);
+  return newest;
 }
 
 void StreamAdmin::create_missing(Topology topology) const { ensure_topology(*connection_, topology); }

@@ -5,6 +5,9 @@
 #include "jetstream/config.hpp"
 #include "jetstream/consumer_begin.hpp"
 #include "jetstream/domain_check.hpp"
+#include "jetstream/layout_proposal.hpp"
+#include "jetstream/limits.hpp"
+#include "jetstream/mismatch.hpp"
 #include "quadrille/error.hpp"
 
 #include <nlohmann/json.hpp>
@@ -47,6 +50,8 @@ std::uint64_t last_of(const json& stream) { return stream["state"].value("last_s
 /// What a cluster answers while it is being put together, or a server in trouble, and what may be true for good.
 bool may_pass(const json& answer) {
   const auto code = error_code(answer);
+  if (answer.value("/error/description"_json_pointer, "").find("insufficient storage") != std::string::npos)
+    return false;
   return code == temporarily_unavailable || code == no_suitable_peers || code == no_store || code == stream_offline ||
          code == consumer_offline;
 }
@@ -109,32 +114,18 @@ json call(const Connection& connection, const std::string& subject, const json& 
   const bool servers_fault = error.value("code", 0) >= 500;  // as in HTTP: such as a full disk
   throw Error(
       Disposition::stop,
-      what + ": " + error.value("description", "unknown error") + " (" + std::to_string(error_code(answer)) + ")",
+      what + ": " + error.value("description", "unknown error") + " (" + std::to_string(error_code(answer)) + ")" +
+          limit_advice(error_code(answer)),
       servers_fault ? ReasonClass::technical : ReasonClass::configuration);
 }
 
-std::string remedy(const std::string& what) {
-  if (what.starts_with("consumer"))
-    return "Fix it with `nats consumer edit`, or delete it and let it be created again at the next start (a deleted "
-           "consumer loses its position; the inbox drops duplicates).";
-  if (what.starts_with("stream KV_"))
-    return "Fix it with `nats stream edit`, or delete it: the running instances recreate and refill it.";
-  return "Fix the settings (such as replicas), or the stream with `nats stream edit`. Do not delete it: undelivered "
-         "messages would be lost.";
+void refuse_if(const std::optional<Mismatch>& mismatch, Disposition disposition = Disposition::stop,
+               ReasonClass reason = ReasonClass::configuration) {
+  if (mismatch) throw Error(disposition, mismatch->problem + "; " + mismatch->remedy, reason);
 }
 
-/// Every field we ask for has to be echoed: 2.9 drops fields it does not know without a word.
-void compare(const std::string& what, const json& wanted, const json& found) {
-  std::string differences;
-  for (const auto& [field, value] : wanted.items()) {
-    const auto there = found.contains(field) ? found[field] : json();
-    const bool zero_left_out = there.is_null() && (value == json(0) || value == json(false) || value == json(""));
-    if (there != value && !zero_left_out)
-      differences += "\n  " + field + ": wanted " + value.dump() + ", found " + there.dump();
-  }
-  if (!differences.empty())
-    throw Error(Disposition::stop,
-                what + " does not match the contract and the settings:" + differences + "\n" + remedy(what));
+ApiCall calls_on(const Connection& connection, Patience waits = Patience::until_up) {
+  return [&connection, waits](const auto& subject, const json& body) { return call(connection, subject, body, waits); };
 }
 
 struct Stream {
@@ -156,10 +147,12 @@ json await_others(const std::function<json()>& look, json refused) {
 
 /// Another instance may be creating the same stream. Until the servers of a cluster have it, they can even reply to the
 /// second request with "stream not found".
-json create_stream(const Connection& connection, const json& config, const std::function<json()>& look) {
+json create_stream(const Connection& connection, const json& config, std::uint32_t streams,
+                   const std::function<json()>& look) {
   const auto deadline = std::chrono::steady_clock::now() + patience_with_clusters;
   for (;;) {
-    auto answer = call(connection, "STREAM.CREATE." + config["name"].get<std::string>(), config);
+    auto answer =
+        call_within_limits(calls_on(connection), "STREAM.CREATE." + config.value("name", ""), config, streams);
     if (const auto code = error_code(answer);
         code == subjects_overlap || code == name_in_use || code == stream_not_found)
       answer = await_others(look, std::move(answer));
@@ -174,7 +167,7 @@ Stream ensure_stream(const Connection& connection, const Topology& topology, jso
   auto answer = look();
   const bool missing = error_code(answer) == stream_not_found;
   if (missing) check_domain(connection, topology);
-  if (missing) answer = create_stream(connection, wanted, look);
+  if (missing) answer = create_stream(connection, wanted, topology.layout.streams, look);
   if (const auto code = error_code(answer); code == no_suitable_peers || code == not_clustered)
     throw Error(Disposition::stop,
                 what + " cannot have " + wanted["num_replicas"].dump() +
@@ -183,10 +176,7 @@ Stream ensure_stream(const Connection& connection, const Topology& topology, jso
                     answer["error"].value("description", ""),
                 code == no_suitable_peers ? ReasonClass::technical : ReasonClass::configuration);
   if (error_code(answer) != 0) refuse(what, answer);
-  // How long events are kept depends on how long an outage may last: whoever runs the servers may have changed it.
-  wanted.erase("max_age");
-  if (answer["config"]["duplicate_window"] == forgetting_window.count()) wanted.erase("duplicate_window");
-  compare(what, wanted, answer["config"]);
+  refuse_if(stream_mismatch(wanted, answer["config"]));
   return {answer.value("created", ""), missing, last_of(answer)};
 }
 
@@ -219,7 +209,8 @@ json create_consumer(const Connection& connection, const std::string& stream, co
   const auto subject = "CONSUMER.DURABLE.CREATE." + stream + "." + config["durable_name"].get<std::string>();
   const auto deadline = std::chrono::steady_clock::now() + patience_with_clusters;
   for (;;) {
-    auto answer = call(connection, subject, {{"stream_name", stream}, {"config", config}}, waits);
+    auto answer =
+        call_within_limits(calls_on(connection, waits), subject, {{"stream_name", stream}, {"config", config}});
     if (const auto code = error_code(answer); code != 0 && code != stream_not_found)
       answer = await_others(look, std::move(answer));
     if (!is_name_conflict(answer) && error_code(answer) != consumer_not_found) return answer;
@@ -232,13 +223,12 @@ json create_consumer(const Connection& connection, const std::string& stream, co
 
 Consumer ensure_consumer(const Connection& connection, const std::string& stream, const ConsumerSpec& consumer,
                          std::uint64_t from_message, Patience waits = Patience::until_up) {
-  auto wanted = consumer_config(consumer);
   const auto what = "consumer " + consumer.name + " of stream " + stream;
   const auto look = [&] { return call(connection, "CONSUMER.INFO." + stream + "." + consumer.name, json(), waits); };
   auto answer = look();
   const bool missing = error_code(answer) == consumer_not_found;
   if (missing) {
-    auto made = wanted;
+    auto made = consumer_config(consumer);
     if (from_message > 0)
       made.update({{"deliver_policy", "by_start_sequence"}, {"opt_start_seq", from_message}});
     else if (!consumer.from_beginning && !consumer.since.empty())
@@ -247,9 +237,7 @@ Consumer ensure_consumer(const Connection& connection, const std::string& stream
   }
   if (error_code(answer) == stream_not_found) throw StreamGone(what + ": stream " + stream + " is gone");
   if (error_code(answer) != 0) refuse(what, answer);
-  // Where it once began is nothing that could be wrong now.
-  if (answer["config"].value("deliver_policy", "").starts_with("by_start_")) wanted.erase("deliver_policy");
-  compare(what, wanted, answer["config"]);
+  refuse_if(consumer_mismatch(stream, consumer, answer["config"]));
   return {where_it_began(answer), missing};
 }
 
@@ -333,19 +321,13 @@ void ensure_topology(const Connection& connection, Topology& topology) {
 std::string ensure_external_consumer(const Connection& connection, const ConsumerSpec& consumer) {
   const auto names =
       call(connection, "STREAM.NAMES", {{"subject", consumer.filter}}, Patience::none).value("streams", json());
-  if (names.empty())
-    throw Error(Disposition::retry,
-                "no stream stores the external subjects " + consumer.filter +
-                    "; create it, or correct the subject in the contract",
-                ReasonClass::configuration);
-  if (names.size() > 1)
-    throw Error(Disposition::stop, "the external subjects " + consumer.filter + " are spread over the streams " +
-                                       names.dump() + "; give each event its own subject option");
-  auto stream = names[0].get<std::string>();
-  if (call(connection, "STREAM.INFO." + stream, json(), Patience::none).value("/config/retention"_json_pointer, "") ==
-      "workqueue")
-    throw Error(Disposition::stop, "stream " + stream + " is a work queue, so consuming " + consumer.filter +
-                                       " would take messages away from its workers; use limits or interest retention");
+  std::map<std::string, std::string> retentions;
+  for (const auto& name : names) retentions[name.get<std::string>()];
+  const auto stream = retentions.size() == 1 ? retentions.begin()->first : "";
+  if (!stream.empty())
+    retentions[stream] =
+        call(connection, "STREAM.INFO." + stream, json(), Patience::none).value("/config/retention"_json_pointer, "");
+  refuse_if(external_mismatch(consumer.filter, retentions), names.empty() ? Disposition::retry : Disposition::stop);
   ensure_consumer(connection, stream, consumer, 0, Patience::none);
   return stream;
 }
@@ -353,17 +335,18 @@ std::string ensure_external_consumer(const Connection& connection, const Consume
 Layout deployed_layout(const Connection& connection, const std::string& stream) {
   const auto description =
       call(connection, "STREAM.INFO." + stream, json()).value("/config/description"_json_pointer, "");
-  if (description.ends_with(layout_changing))
-    throw Error(Disposition::retry,
-                "stream " + stream + " is being repartitioned to " + Layout::from_text(description).text() +
-                    "; if that was interrupted, repeat `quadrille deploy --partitions N --streams N`");
+  refuse_if(unfinished_repartitioning(description), Disposition::retry, ReasonClass::technical);
   return Layout::from_text(description);
 }
 
-bool layout_differs(const Connection& connection, const Topology& topology) {
+bool layout_differs(const Connection& connection, const Topology& topology, std::string* replied_to) {
   try {
     const auto answer = call(connection, "STREAM.INFO." + topology.stream, json(), Patience::none);
     const auto description = answer.value("/config/description"_json_pointer, "");
+    if (replied_to != nullptr && *replied_to != description) {
+      reply_to_proposal(connection, topology, description);
+      *replied_to = description;
+    }
     return error_code(answer) == 0 && !description.ends_with(layout_changing) &&
            Layout::from_text(description) != topology.layout;
   } catch (const Error&) {

@@ -16,7 +16,8 @@ std::string ensure_external_consumer(const Connection& connection, const Consume
 
 /// Broker::layout and Broker::layout_changed.
 [[nodiscard]] Layout deployed_layout(const Connection& connection, const std::string& stream);
-[[nodiscard]] bool layout_differs(const Connection& connection, const Topology& topology);
+/// With `replied_to`, which it keeps between calls, it also replies once to each proposed layout.
+[[nodiscard]] bool layout_differs(const Connection& connection, const Topology& topology, std::string* replied_to);
 
 /// Makes a consumer again that was deleted, to begin where it did. Whether it was gone. Throws Error where the server
 /// does not answer at once, or refuses it.
