@@ -1,4 +1,5 @@
 // Facts of servers, written by hand: one difference each.
+#include "jetstream/config.hpp"
 #include "operations/inspect/inspect.hpp"
 
 #include "checker/load.hpp"
@@ -23,16 +24,10 @@ class Broker : public ::testing::Test {
       : contracts_({root() / "contracts/shop"}, {}),
         graph_(contracts_.reading().model),
         sagas_(checker::sagas(graph_)) {
-    constexpr std::int64_t second = 1'000'000'000;
-    stream_ = {{"name", "EVT"},    {"subjects", {"evt.>"}},         {"retention", "limits"},
-               {"discard", "new"}, {"max_age", 7 * 86400 * second}, {"duplicate_window", 600 * second}};
+    stream_ = jetstream::stream_config({});
     for (const auto& participant : contracts_.reading().model.participants)
       for (const auto& consumer : contract::topology_of(participant).consumers)
-        consumers_[consumer.name] = {{"durable_name", consumer.name},
-                                     {"filter_subject", consumer.filter},
-                                     {"ack_policy", "explicit"},
-                                     {"ack_wait", consumer.ack_wait.count() * 1'000'000},
-                                     {"max_deliver", -1}};
+        consumers_[consumer.name] = jetstream::consumer_config(consumer);
   }
   std::vector<std::string> codes() const {
     BrokerFacts facts;
@@ -85,6 +80,23 @@ TEST_F(Broker, WhoseConsumerIsGoneOrOtherwiseIsNotHeard) {
   consumer["filter_subject"] = "evt.>";
   EXPECT_THAT(codes(), ElementsAre("QDR193"));
   consumers_.erase(consumers_.begin());
+  EXPECT_THAT(codes(), ElementsAre("QDR193"));
+}
+
+TEST_F(Broker, WithAChangedStartIsRefusedAsByDeploy) {
+  auto& policy = consumers_.begin()->second["deliver_policy"];
+  policy = policy == "new" ? "all" : "new";
+  EXPECT_THAT(codes(), ElementsAre("QDR193"));
+}
+
+TEST_F(Broker, WithOtherStreamSettingsIsRefusedAsByDeploy) {
+  const json changes{{"storage", "memory"}, {"num_replicas", 3}, {"description", "partitions=16 streams=1 changing"}};
+  for (const auto& [field, value] : changes.items()) {
+    stream_[field] = value;
+    EXPECT_THAT(codes(), ElementsAre("QDR193")) << field;
+    stream_ = jetstream::stream_config({});
+  }
+  more_streams_["KV_quadrille_contracts"] = jetstream::bucket_config({.replicas = 3});
   EXPECT_THAT(codes(), ElementsAre("QDR193"));
 }
 

@@ -33,6 +33,7 @@ struct CheckOptions {
   std::string as;
   std::string database_url;
   std::string format = "text";
+  std::uint32_t replicas = 0;
   bool strict = false;
   bool metrics = false;
 };
@@ -60,7 +61,8 @@ void look_at_servers(const CheckOptions& options, const contract::Model& model,
     const jetstream::ServerApi api(settings);
     if (options.as.empty()) {
       const checker::Graph graph(model);
-      append(findings, inspect::judge_broker(inspect::read_broker(api), graph, checker::sagas(graph)));
+      const auto facts = inspect::read_broker(api, model, options.replicas);
+      append(findings, inspect::judge_broker(facts, graph, checker::sagas(graph)));
     } else {
       const auto* participant = model.find_participant(options.as);
       if (participant == nullptr) throw std::runtime_error("--as " + options.as + ": no contract declares it");
@@ -208,6 +210,9 @@ void add_check(CLI::App& app, int& exit_code) {
                    "Also compare this NATS server's streams and consumers with the contracts. Pass passwords by "
                    "environment, because other users can see flags")
       ->envname("QUADRILLE_SERVER");
+  command->add_option("--replicas", options->replicas, "Number of replicas that --server expects; default: as deployed")
+      ->envname("QUADRILLE_REPLICAS")
+      ->check(CLI::Range(1, 5));
   command->add_option("--as", options->as,
                       "Participant whose user --server logs in as; compares its publish permissions with its contract, "
                       "using probe messages that are not stored");

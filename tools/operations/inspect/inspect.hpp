@@ -16,10 +16,13 @@ namespace quadrille::inspect {
 struct BrokerFacts {
   std::map<std::string, std::string> streams;                           ///< name -> configuration
   std::map<std::string, std::map<std::string, std::string>> consumers;  ///< stream -> name -> configuration
+  std::uint32_t replicas = 1;  ///< that the streams should have
+  std::string exceeded_limit;  ///< by deploying the contracts
 };
 
-/// Throws Error when the server does not answer.
-[[nodiscard]] BrokerFacts read_broker(const jetstream::ServerApi& api);
+/// Throws Error when the server does not answer. With 0 `replicas`, those of `EVT` count as wanted.
+[[nodiscard]] BrokerFacts read_broker(const jetstream::ServerApi& api, const contract::Model& model,
+                                      std::uint32_t replicas);
 
 /// QDR106 (subjects nobody or two keep), QDR190 (duplicate window), QDR191 (age against deadlines), QDR192 (consumers
 /// that give up), QDR193 (missing, or not as the contract wants it), QDR194 (consumers nobody asks for).

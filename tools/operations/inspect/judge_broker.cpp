@@ -1,6 +1,9 @@
 #include "checker/subject_pattern.hpp"
+#include "contract/external.hpp"
 #include "contract/topology.hpp"
 #include "core/time_text.hpp"
+#include "jetstream/config.hpp"
+#include "jetstream/mismatch.hpp"
 #include "operations/inspect/inspect.hpp"
 
 #include <nlohmann/json.hpp>
@@ -41,6 +44,8 @@ class Judge {
         asked_for.insert(layout_.stream_of_consumer(consumer.name) + "/" + consumer.name);
         one_consumer(layout_.stream_of_consumer(consumer.name), consumer, participant);
       }
+      for (const auto& consumer : contract::external_consumers(graph_.model(), participant))
+        asked_for.insert(external_consumer(consumer, participant) + "/" + consumer.name);
     }
     for (const auto& [stream, consumers] : facts_.consumers)
       for (const auto& [name, config] : consumers)
@@ -49,6 +54,21 @@ class Judge {
           add("QDR194", Severity::warning, {}, stream + "/" + name,
               "consumer " + name + " of stream " + stream + " exists, but no contract declares it",
               "remove it if its participant is gone, or give its contract to the check");
+  }
+
+  void stream_configurations() {
+    const Topology wanted{.replicas = facts_.replicas, .layout = layout_};
+    if (!facts_.exceeded_limit.empty())
+      report(jetstream::Mismatch{facts_.exceeded_limit, "then run quadrille deploy CONTRACTS"}, {}, "limits");
+    std::vector<json> configs{jetstream::bucket_config(wanted), jetstream::stream_config(wanted)};
+    for (std::uint32_t i = 0; layout_.streams > 1 && i < layout_.streams; ++i)
+      configs.push_back(jetstream::shard_config(wanted, i));
+    for (const auto& config : configs) {
+      const auto found = streams_.find(config.value("name", ""));
+      if (found == streams_.end()) continue;
+      const auto unfinished = jetstream::unfinished_repartitioning(found->second.value("description", ""));
+      report(unfinished ? unfinished : jetstream::stream_mismatch(config, found->second), {}, found->first);
+    }
   }
 
   void framework_stream(const std::vector<checker::SagaView>& sagas) {
@@ -62,25 +82,13 @@ class Judge {
           "create it: quadrille deploy CONTRACTS");
       return;
     }
-    const auto& config = found->second;
-    if (config.value("retention", "") != "limits")
-      add("QDR193", Severity::error, {}, wanted.stream,
-          "stream " + wanted.stream + " has retention " + config.value("retention", "") +
-              ": new consumers and replays find no events",
-          "recreate it with retention limits");
-    if (config.value("discard", "") != "new")
-      add("QDR193", Severity::warning, {}, wanted.stream,
-          "stream " + wanted.stream + " discards old messages when it is full, instead of refusing new ones",
-          "set discard to new: the outbox keeps what is refused");
-    stream_times(wanted.stream, config, sagas);
+    stream_times(wanted.stream, found->second, sagas);
     for (std::uint32_t i = 0; layout_.streams > 1 && i < layout_.streams; ++i) {
       const auto name = layout_.stream_of(i);
-      if (streams_.contains(name) && streams_[name]["subjects"] == layout_.subjects_of(i))
+      if (streams_.contains(name))
         stream_times(name, streams_[name], sagas);
       else
-        add("QDR193", Severity::error, {}, name,
-            "stream " + name + " is missing or has other subjects than its partitions",
-            "run quadrille deploy CONTRACTS");
+        add("QDR193", Severity::error, {}, name, "stream " + name + " is missing", "run quadrille deploy CONTRACTS");
     }
     for (const auto node : graph_.all_events())
       if (layout_.streams == 1 || !graph_.event(node).subject.empty()) kept_once(graph_.event(node));
@@ -99,6 +107,23 @@ class Judge {
                         {},
                         {about},
                         ""});
+  }
+
+  void report(const std::optional<jetstream::Mismatch>& mismatch, const contract::Location& location,
+              const std::string& about) {
+    if (mismatch) add("QDR193", Severity::error, location, about, mismatch->problem, mismatch->remedy);
+  }
+
+  /// Returns the stream that it belongs on.
+  std::string external_consumer(const ConsumerSpec& wanted, const contract::Participant& participant) {
+    std::map<std::string, std::string> retentions;
+    for (const auto& [name, config] : streams_)
+      for (const auto& subject : config.value("subjects", std::vector<std::string>{}))
+        if (checker::overlap(subject, wanted.filter)) retentions[name] = config.value("retention", "");
+    report(jetstream::external_mismatch(wanted.filter, retentions), participant.location, wanted.name);
+    if (retentions.size() != 1) return "";
+    one_consumer(retentions.begin()->first, wanted, participant);
+    return retentions.begin()->first;
   }
 
   [[nodiscard]] bool of_our_streams(const std::string& stream) const {
@@ -150,23 +175,13 @@ class Judge {
       return;
     }
     const auto config = json::parse(found->second);
-    std::string differs;
-    if (config.value("filter_subject", "") != wanted.filter)
-      differs = "filters " + config.value("filter_subject", "") + " instead of " + wanted.filter;
-    else if (config.value("ack_policy", "") != "explicit")
-      differs = "acknowledges " + config.value("ack_policy", "");
-    else if (time_in(config, "ack_wait") != wanted.ack_wait)
-      differs = "redelivers after " + duration_text(time_in(config, "ack_wait")) + " instead of " +
-                duration_text(wanted.ack_wait);
-    if (!differs.empty())
-      add("QDR193", Severity::error, participant.location, stream + "/" + wanted.name,
-          "consumer " + wanted.name + " of stream " + stream + " " + differs,
-          "delete it and create it with quadrille deploy; the inbox drops duplicates");
     if (config.value("max_deliver", std::int64_t{-1}) > 0)
       add("QDR192", Severity::error, participant.location, stream + "/" + wanted.name,
           "consumer " + wanted.name + " gives up after " +
               std::to_string(config.value("max_deliver", std::int64_t{0})) + " deliveries",
           "set max_deliver to -1: the participant parks what cannot be handled");
+    else
+      report(jetstream::consumer_mismatch(stream, wanted, config), participant.location, stream + "/" + wanted.name);
   }
 
   const BrokerFacts& facts_;
@@ -180,6 +195,7 @@ class Judge {
 std::vector<Finding> judge_broker(const BrokerFacts& facts, const checker::Graph& graph,
                                   const std::vector<checker::SagaView>& sagas) {
   Judge judge(facts, graph);
+  judge.stream_configurations();
   judge.framework_stream(sagas);
   judge.participants();
   return std::move(judge.findings);

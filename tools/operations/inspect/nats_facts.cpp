@@ -1,3 +1,5 @@
+#include "contract/topology.hpp"
+#include "jetstream/limits.hpp"
 #include "operations/inspect/inspect.hpp"
 
 #include <nlohmann/json.hpp>
@@ -30,11 +32,19 @@ std::map<std::string, std::string> list(const jetstream::ServerApi& api, const s
 
 }  // namespace
 
-BrokerFacts read_broker(const jetstream::ServerApi& api) {
+BrokerFacts read_broker(const jetstream::ServerApi& api, const contract::Model& model, std::uint32_t replicas) {
   BrokerFacts facts;
   facts.streams = list(api, "$JS.API.STREAM.LIST", "streams");
   for (const auto& [name, config] : facts.streams)
     facts.consumers[name] = list(api, "$JS.API.CONSUMER.LIST." + name, "consumers");
+  Topology all;
+  const auto root = json::parse(facts.streams.contains(all.stream) ? facts.streams.at(all.stream) : "{}");
+  all.replicas = facts.replicas = replicas > 0 ? replicas : root.value("num_replicas", 1U);
+  all.layout = Layout::from_text(root.value("description", ""));
+  for (const auto& participant : model.participants)
+    for (const auto& consumer : contract::topology_of(participant, all.layout).consumers)
+      all.consumers.push_back(consumer);
+  facts.exceeded_limit = jetstream::exceeded_limit(api, all);
   return facts;
 }
 
