@@ -9,6 +9,7 @@
 #include "contract/topology.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "operations/deploy/repartition.hpp"
+#include "operations/deploy/worker_process.hpp"
 #include "support/deployment/durables.hpp"
 
 #include <algorithm>
@@ -38,9 +39,10 @@ int run(const DeployOptions& options) {
     std::cerr << checker::as_text(checker::check(contracts.reading()), false);
     return 1;
   }
+  const bool sets_layout = options.layout != Layout{0, 0};
+  if (sets_layout) deploy::continue_in_worker_process();  // before a connection starts threads
   const auto broker = jetstream::connect(options.nats);
   Topology all{.replicas = options.replicas, .from_message = options.from_message, .begin_with_young_stream = true};
-  const bool sets_layout = options.layout != Layout{0, 0};
   all.layout = sets_layout ? deploy::layout_of(jetstream::ServerApi(options.nats)) : broker->layout();
   if (options.layout.partitions > 0) all.layout.partitions = options.layout.partitions;
   if (options.layout.streams > 0) all.layout.streams = options.layout.streams;
@@ -61,8 +63,9 @@ int run(const DeployOptions& options) {
   }
   if (done.view().empty() && !options.participant.empty())
     throw std::runtime_error("--participant " + options.participant + ": no contract given declares it");
+  deploy::require_room(jetstream::ServerApi(options.nats), all);
   if (sets_layout)
-    deploy::repartition(jetstream::ServerApi(options.nats), all, std::chrono::seconds(20),
+    deploy::repartition(jetstream::ServerApi(options.nats), *broker, all, std::chrono::seconds(20),
                         [](const std::string& text) { std::cerr << text << "\n"; });
   broker->ensure(all);
   for (const auto& consumer : external) static_cast<void>(broker->external_receiver(consumer));

@@ -2,10 +2,14 @@
 
 #include "jetstream/config.hpp"
 #include "jetstream/consumer_begin.hpp"
+#include "jetstream/layout_proposal.hpp"
+#include "jetstream/limits.hpp"
+#include "operations/deploy/worker_process.hpp"
 #include "quadrille/error.hpp"
 
 #include <nlohmann/json.hpp>
 
+#include <mutex>
 #include <set>
 #include <thread>
 
@@ -18,65 +22,184 @@ using nlohmann::json;
 /// each replica would enforce it from a different message on.
 json paused_subjects(const std::string& stream) { return json::array({"quadrille.paused." + stream}); }
 
+void wait_unless_interrupted() {
+  std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  if (command_was_interrupted()) throw Error(Disposition::stop, "interrupted, so nothing was changed");
+}
+
 class Repartition {
  public:
-  Repartition(const jetstream::ServerApi& api, const Topology& wanted)
-      : api_(api), wanted_(wanted), to_(wanted.layout) {}
+  Repartition(const jetstream::ServerApi& api, Broker& broker, const Topology& wanted, std::chrono::seconds patience,
+              const std::function<void(const std::string&)>& progress)
+      : api_(api), broker_(broker), wanted_(wanted), to_(wanted.layout), patience_(patience), progress_(progress) {}
 
-  void run(std::chrono::seconds patience, const std::function<void(const std::string&)>& progress) {
+  void run() {
+    if (config_of(wanted_.stream).is_null()) return;  // a first deployment
+    const auto turn = await_turn();
     const auto root = config_of(wanted_.stream);
-    if (root.is_null()) return;  // a first deployment
-    const auto description = root.value("description", "");
+    auto description = root.value("description", "");
     const auto from = Layout::from_text(description);
     if (to_.partitions < from.partitions || to_.streams < from.streams)
       throw Error(Disposition::stop, "the deployment has " + from.text() + "; these numbers can only be raised");
     // The description records the phase: first the old layout and "changing", then the new one and "drained changing".
     const auto drained = std::string(" drained") + jetstream::layout_changing;
-    if (from == to_ && !description.ends_with(jetstream::layout_changing)) return;
-    if (description.ends_with(drained)) {
-      if (from != to_)
-        throw Error(Disposition::stop,
-                    "the change to " + from.text() + " was interrupted; repeat it with those numbers first");
-    } else {
-      if (from == to_) return resume(from);
-      progress("if NATS uses exported permissions, they must cover " + to_.text() + ", or the participants will exit");
-      progress("pausing publishers until all consumers have caught up");
-      try {
-        check_lanes(from);
-        pause(from);
-        await_consumers(from, patience);
-      } catch (const Error&) {
-        resume(from);
-        throw;
-      }
+    if (!description.ends_with(drained)) {
+      if (description.ends_with(jetstream::layout_changing)) resume(from, description = from.text());
+      if (from == to_) return;
+      prepare(root, from, jetstream::without_proposal(description));
+    } else if (from != to_) {
+      throw Error(Disposition::stop,
+                  "the change to " + from.text() + " was interrupted; repeat it with those numbers first");
     }
-    progress("changing to " + to_.text());
-    update(wanted_.stream, {{"description", to_.text() + drained}});
-    if (to_.streams > 1) add_streams(root);
+    progress_("changing to " + to_.text());
+    if (to_.streams > 1) {
+      update(wanted_.stream, {{"description", to_.text() + drained}});
+      add_streams(root);
+      update(wanted_.stream, {{"subjects", nullptr}, {"sources", jetstream::stream_config(wanted_)["sources"]}});
+    }
     open(to_);  // first, because nats-server 2.9 checks a new consumer's filter against the subjects
-    move_consumers();
+    const auto moves = plan_moves();
+    for (const auto& [name, model] : moves.to_create) create_like(model, name);
+    for (const auto& consumer : moves.to_delete) call("CONSUMER.DELETE." + consumer);
     update(wanted_.stream, {{"description", to_.text()}});
   }
 
  private:
-  /// Null if the stream or consumer does not exist. Waits for a cluster to elect leaders.
-  json call(const std::string& subject, const json& body = nullptr) const {
+  /// The worker of a killed command may still run. It responds on this subject until it ends.
+  [[nodiscard]] std::unique_ptr<Serving> await_turn() const {
+    const std::string subject = "quadrille.repartitioning";
+    for (bool first = true; api_.request({subject, {}, ""}, std::chrono::seconds(5)); wait_unless_interrupted())
+      if (std::exchange(first, false)) progress_("waiting for another change of the layout to end");
+    return broker_.serve(subject, "", [](const std::string&) { return "running"; });
+  }
+
+  /// Does everything that can be undone, and undoes it after a failure.
+  void prepare(const json& root, const Layout& from, const std::string& description) {
+    check_lanes(from);
+    for (std::uint32_t i = 0; i < from.streams; ++i) check_own_permissions(from.stream_of(i));
+    try {
+      progress_("checking limits and permissions for " + to_.text());
+      add_streams(root);
+      try_consumers();
+      check_participants(from, description);
+      // A single stream keeps its subjects and consumers, so no event can stay behind.
+      if (to_.streams == 1) return await_consumers(from, call("STREAM.INFO." + wanted_.stream)["state"]["last_seq"]);
+      progress_("pausing publishers until all consumers have caught up");
+      pause(from);
+      await_consumers(from, UINT64_MAX);
+    } catch (const std::exception&) {
+      resume(from, description);
+      for (const auto& stream : added_streams_) call("STREAM.DELETE." + stream);
+      throw;
+    }
+  }
+
+  void check_own_permissions(const std::string& stream) const {
+    update(stream, json::object());
+    call("CONSUMER.DELETE." + stream + "." + trial_name(0));
+  }
+  static std::string trial_name(std::size_t number) { return "quadrille_trial_" + std::to_string(number); }
+
+  /// A server does not announce its own limit, so this creates and deletes as many consumers as the change adds.
+  void try_consumers() const {
+    constexpr std::size_t for_readers = 4;  // such as the tracker
+    std::set<std::string> names;
+    for (const auto& entry : plan_moves().to_create) names.insert(entry.first);
+    for (const auto& consumer : wanted_.consumers) names.insert(consumer.name);
+    for (std::uint32_t i = 0; i < to_.streams; ++i) {
+      const auto stream = to_.stream_of(i);
+      check_own_permissions(stream);
+      for (const auto& info : consumers_of(stream))
+        if (to_.stream_of_consumer(info["name"]) == stream) names.erase(info.value("name", ""));
+      std::size_t needed = to_.streams == 1 ? for_readers : 0;
+      for (const auto& name : names) needed += to_.stream_of_consumer(name) == stream ? 1 : 0;
+      try_consumers(stream, needed);
+    }
+  }
+  void try_consumers(const std::string& stream, std::size_t needed) const {
+    json config{{"ack_policy", "explicit"},
+                {"deliver_policy", "new"},
+                {"mem_storage", true},
+                {"num_replicas", 1},
+                {"inactive_threshold", std::chrono::nanoseconds(std::chrono::minutes(5)).count()}};
+    std::size_t created = 0;
+    std::string refusal;
+    try {
+      for (; created < needed; ++created) {
+        config["durable_name"] = trial_name(created);
+        call("CONSUMER.DURABLE.CREATE." + stream + "." + trial_name(created),
+             {{"stream_name", stream}, {"config", config}});
+      }
+    } catch (const Error& error) {
+      refusal = error.what();
+    }
+    for (std::size_t i = 0; i < created; ++i) call("CONSUMER.DELETE." + stream + "." + trial_name(i));
+    if (created < needed)
+      throw Error(Disposition::stop, "stream " + stream + " needs " + std::to_string(needed) +
+                                         " more consumers and accepts " + std::to_string(created) +
+                                         ", so nothing was changed: " + refusal);
+  }
+
+  /// Waits until each participant that is pulling messages has tested its permissions for the new layout.
+  void check_participants(const Layout& from, const std::string& description) const {
+    std::mutex mutex;
+    std::set<std::string> replies;
+    const auto listening = broker_.serve(jetstream::proposal_reply_subject("*"), "", [&](const std::string& reply) {
+      const std::scoped_lock lock(mutex);
+      replies.insert(reply);
+      return "received";
+    });
+    update(wanted_.stream, {{"description", jetstream::with_proposal(description, to_)}});
+    const auto deadline = std::chrono::steady_clock::now() + patience_;
+    std::map<std::string, bool> silent;  // true if it is running
+    do {
+      wait_unless_interrupted();
+      silent.clear();
+      for (const auto& info : consumers_of(from.stream_of(0))) {
+        const auto name = info.value("name", "");
+        silent[name.substr(0, name.find('-'))] |= info.value("num_waiting", 0) > 0;
+      }
+      const std::scoped_lock lock(mutex);
+      for (const auto& reply : replies) {
+        if (const auto space = reply.find(' '); space != std::string::npos)
+          throw Error(Disposition::stop,
+                      reply.substr(0, space) + " may not publish to" + reply.substr(space) +
+                          ", so nothing was changed; load the output of `quadrille export --format nats-permissions` "
+                          "with the new --partitions and --streams into the servers first");
+        silent.erase(reply);
+      }
+    } while (std::ranges::any_of(silent, [](const auto& one) { return one.second; }) &&
+             std::chrono::steady_clock::now() < deadline);
+    update(wanted_.stream, {{"description", description}});
+    for (const auto& entry : silent)
+      progress_(entry.first + " is stopped or did not reply; if NATS uses exported permissions, they must cover " +
+                to_.text());
+  }
+
+  /// Waits for a cluster to elect leaders.
+  json request(const std::string& subject, const json& body) const {
     constexpr int max_tries = 20;
-    const Message request{"$JS.API." + subject, {}, body.is_null() ? "" : body.dump()};
+    const Message message{"$JS.API." + subject, {}, body.is_null() ? "" : body.dump()};
     for (int tries = 1;; ++tries) {
-      const bool last = tries == max_tries || api_.refused(request.subject);
+      const bool last = tries == max_tries || api_.refused(message.subject);
       auto answer = json::parse(
-          last ? api_.answer(request) : api_.request(request, std::chrono::seconds(5)).value_or(""), nullptr, false);
-      const int code = answer.is_object() && answer.value("missing", json()).empty()
-                           ? answer.value("/error/code"_json_pointer, 200)
-                           : 503;
-      if (code == 200) return answer;
+          last ? api_.answer(message) : api_.request(message, std::chrono::seconds(5)).value_or(""), nullptr, false);
+      if (!answer.is_object() || !answer.value("missing", json()).empty())
+        answer = {{"error", {{"code", 503}, {"description", "the reply is incomplete"}}}};
+      const int code = answer.value("/error/code"_json_pointer, 200);
       if (code == 404 && subject.find("CREATE") == std::string::npos) return nullptr;
-      if (last || (code != 503 && code != 404))
-        throw Error(Disposition::stop,
-                    request.subject + " failed: " + answer.dump() + "; fix the cause and repeat the command");
+      if (last || (code != 503 && code != 404)) return answer;
       std::this_thread::sleep_for(std::chrono::milliseconds(500));
     }
+  }
+  /// Null if the stream or consumer does not exist.
+  json call(const std::string& subject, const json& body = nullptr) const {
+    auto answer =
+        jetstream::call_within_limits(std::bind_front(&Repartition::request, this), subject, body, to_.streams);
+    if (!answer.contains("error")) return answer;
+    const auto advice = jetstream::limit_advice(answer["error"].value("err_code", 0));
+    throw Error(Disposition::stop, "$JS.API." + subject + " failed: " + answer["error"].value("description", "") +
+                                       (advice.empty() ? "; fix the cause and repeat the command" : advice));
   }
   json config_of(const std::string& stream) const { return call("STREAM.INFO." + stream)["config"]; }
   void update(const std::string& stream, const json& changes) const {
@@ -97,9 +220,9 @@ class Repartition {
     for (std::uint32_t i = 0; i < layout.streams; ++i)
       update(layout.stream_of(i), {{"subjects", layout.subjects_of(i)}});
   }
-  void resume(const Layout& layout) const {
+  void resume(const Layout& layout, const std::string& description) const {
     open(layout);
-    update(wanted_.stream, {{"description", layout.text()}});
+    update(wanted_.stream, {{"description", description}});
   }
 
   /// The consumers that follow the framework's naming.
@@ -138,29 +261,29 @@ class Repartition {
                                            "--partitions and --streams first");
   }
 
-  void await_consumers(const Layout& layout, std::chrono::seconds patience) const {
+  /// Waits until the consumers have handled their messages up to sequence `last`.
+  void await_consumers(const Layout& layout, std::uint64_t last) const {
     auto progressed_at = std::chrono::steady_clock::now();
     // Two clean rounds, because events that were being stored at the pause may be missing from the first.
-    for (std::uint64_t before = 1;; std::this_thread::sleep_for(std::chrono::milliseconds(500))) {
-      std::uint64_t open = 0;
-      std::string behind;
+    for (std::optional<std::map<std::string, std::uint64_t>> before;; wait_unless_interrupted()) {
+      std::map<std::string, std::uint64_t> behind;
       for (std::uint32_t i = 0; i < layout.streams; ++i)
-        for (const auto& info : consumers_of(layout.stream_of(i))) {
-          const auto count = info.value("num_pending", 0ULL) + info.value("num_ack_pending", 0ULL);
-          if (count > 0) behind = info.value("name", "");
-          open += count;
-        }
-      if (open == 0 && before == 0) return;
-      if (open != before) progressed_at = std::chrono::steady_clock::now();
-      before = open;
-      if (std::chrono::steady_clock::now() > progressed_at + patience)
-        throw Error(Disposition::stop, "consumer " + behind +
+        for (const auto& info : consumers_of(layout.stream_of(i)))
+          if (const auto handled = info.value("/ack_floor/stream_seq"_json_pointer, 0ULL);
+              handled < last && info.value("num_pending", 0ULL) + info.value("num_ack_pending", 0ULL) > 0)
+            behind[info.value("name", "")] = handled;
+      if (std::exchange(before, behind) != behind)
+        progressed_at = std::chrono::steady_clock::now();
+      else if (behind.empty())
+        return;
+      else if (std::chrono::steady_clock::now() > progressed_at + patience_)
+        throw Error(Disposition::stop, "consumer " + behind.begin()->first +
                                            " does not catch up, so nothing was changed; run `quadrille status` to find "
                                            "a stopped participant or a hanging step, then repeat the command");
     }
   }
 
-  void add_streams(const json& root) const {
+  void add_streams(const json& root) {
     for (std::uint32_t i = 0; i < to_.streams; ++i) {
       const auto name = to_.stream_of(i);
       if (!config_of(name).is_null()) continue;
@@ -168,11 +291,16 @@ class Repartition {
       config.update(
           {{"subjects", paused_subjects(name)}, {"max_age", root["max_age"]}, {"num_replicas", root["num_replicas"]}});
       call("STREAM.CREATE." + name, config);
+      added_streams_.push_back(name);
     }
-    update(wanted_.stream, {{"subjects", nullptr}, {"sources", jetstream::stream_config(wanted_)["sources"]}});
   }
 
-  void move_consumers() const {
+  struct Moves {
+    std::map<std::string, json> to_create;  ///< by name, the consumer that each is modelled on
+    std::vector<std::string> to_delete;     ///< STREAM.NAME
+  };
+  [[nodiscard]] Moves plan_moves() const {
+    Moves moves;
     auto all = consumers_of(wanted_.stream);
     for (std::uint32_t i = 0; to_.streams > 1 && i < to_.streams; ++i)
       for (auto& info : consumers_of(to_.stream_of(i))) all.push_back(std::move(info));
@@ -187,12 +315,13 @@ class Repartition {
         const auto name = first.substr(0, first.size() - 1) + std::to_string(partition);
         const auto old = by_name.find(name);
         if (old == by_name.end())
-          create_like(first_info, name);
+          moves.to_create[name] = first_info;
         else if (!in_place(old->second))
-          create_like(old->second, name);
+          moves.to_create[name] = old->second;
       }
     for (const auto& info : all)
-      if (!in_place(info)) call("CONSUMER.DELETE." + info.value("stream_name", "") + "." + info.value("name", ""));
+      if (!in_place(info)) moves.to_delete.push_back(info.value("stream_name", "") + "." + info.value("name", ""));
+    return moves;
   }
   /// The new consumer has the model's start time, which its participant has recorded.
   void create_like(const json& model, const std::string& name) const {
@@ -209,15 +338,23 @@ class Repartition {
   }
 
   const jetstream::ServerApi& api_;
+  Broker& broker_;
   const Topology& wanted_;
   const Layout to_;
+  const std::chrono::seconds patience_;
+  const std::function<void(const std::string&)>& progress_;
+  std::vector<std::string> added_streams_;
 };
 
 }  // namespace
 
-void repartition(const jetstream::ServerApi& api, const Topology& wanted, std::chrono::seconds patience,
+void require_room(const jetstream::ServerApi& api, const Topology& wanted) {
+  if (const auto limit = jetstream::exceeded_limit(api, wanted); !limit.empty()) throw Error(Disposition::stop, limit);
+}
+
+void repartition(const jetstream::ServerApi& api, Broker& broker, const Topology& wanted, std::chrono::seconds patience,
                  const std::function<void(const std::string&)>& progress) {
-  Repartition(api, wanted).run(patience, progress);
+  Repartition(api, broker, wanted, patience, progress).run();
 }
 
 }  // namespace quadrille::deploy
