@@ -31,6 +31,15 @@ constexpr std::array<HealthCheck, 14> health_checks{{{"database", true},
                                                      {"snapshot", false},
                                                      {"stream", false}}};
 
+/// Why the broker has rejected the oldest event of the outbox, if it has.
+std::optional<std::string> rejection_of_oldest(Transaction& transaction, const std::string& participant) {
+  for (const auto& entry : transaction.outbox().oldest(1))
+    for (const auto& row :
+         transaction.pending().look(export_queue(participant), {.message_ids = {rejection_id(entry.event)}}, 1))
+      return row.reason;
+  return std::nullopt;
+}
+
 /// True if all that waits in the outbox is behind events that the broker has rejected, and their StepStuck has got
 /// through. A full stream also rejects that.
 bool only_rejected_events_wait(Transaction& transaction, const std::string& participant, TimePoint now) {
@@ -129,12 +138,13 @@ void HealthMonitor::sample() {
   const auto oldest = transaction->outbox().backlog(1).oldest;
   const auto recorded = oldest && broker_.connected() ? to_rfc3339(*oldest) : "";
   const bool stalled = outbox_.stalled(recorded);
-  if (stalled && engine_ != nullptr)
-    others_are_published_ = only_rejected_events_wait(*transaction, engine_->context().part.name(), now);
-  report("outbox", stalled ? "the event recorded at " + recorded +
-                                 " cannot be published; check the relay, the stream's limits and "
-                                 "the disk of NATS"
-                           : "");
+  std::string cause = "check the relay, the stream's limits and the disk of NATS";
+  if (stalled && engine_ != nullptr) {
+    const auto& participant = engine_->context().part.name();
+    others_are_published_ = only_rejected_events_wait(*transaction, participant, now);
+    cause = rejection_of_oldest(*transaction, participant).value_or(cause);
+  }
+  report("outbox", stalled ? "the event recorded at " + recorded + " cannot be published; " + cause : "");
   const auto next = transaction->deadlines().backlog(1).oldest;
   const auto due = next && *next < now ? to_rfc3339(*next) : "";
   report("timers", timers_.stalled(due) ? "a timer is overdue since " + due +

@@ -89,6 +89,7 @@ TEST_F(Health, FullStreamStopsTheOutbox) {
   edit_stream({{"max_msgs", 1}});
   order(1);
   expect_failing("outbox", "cannot be published", 503);
+  EXPECT_TRUE(reports("till", "maximum messages exceeded"));
   edit_stream({{"max_msgs", -1}});
   expect_passing("outbox");
 }

@@ -1,5 +1,6 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/nats_arguments.hpp"
+#include "operations/admin/broker_health.hpp"
 #include "operations/admin/survey.hpp"
 #include "support/terminal/watch.hpp"
 
@@ -20,8 +21,10 @@ int run(const StatusOptions& options) {
   const auto broker = jetstream::connect(options.nats.settings());
   return terminal::show(options.watch, [&]() -> terminal::Look {
     const auto now = SystemClock().now();
-    const auto all = admin::survey(*broker, admin::members(options.nats.settings()));
-    const auto problems = admin::problems(all, options.limits, now);
+    auto [has_jetstream, problems] = admin::broker_health(options.nats.settings());
+    const auto all =
+        admin::survey(*broker, has_jetstream ? admin::members(options.nats.settings()) : std::vector<admin::Member>());
+    for (auto& problem : admin::problems(all, options.limits, now)) problems.push_back(std::move(problem));
     return {terminal::as_table(options.format) ? admin::as_table(all, problems, now)
                                                : admin::as_json(all, problems, now).dump(options.watch ? -1 : 2) + "\n",
             problems.empty() ? 0 : 1};
