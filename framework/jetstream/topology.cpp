@@ -50,7 +50,7 @@ std::uint64_t last_of(const json& stream) { return stream["state"].value("last_s
 /// What a cluster answers while it is being put together, or a server in trouble, and what may be true for good.
 bool may_pass(const json& answer) {
   const auto code = error_code(answer);
-  if (answer.value("/error/description"_json_pointer, "").find("insufficient storage") != std::string::npos)
+  if (code != 0 && answer["error"].value("description", "").find("insufficient storage") != std::string::npos)
     return false;
   return code == temporarily_unavailable || code == no_suitable_peers || code == no_store || code == stream_offline ||
          code == consumer_offline;
