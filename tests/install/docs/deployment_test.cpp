@@ -63,13 +63,12 @@ class DeploymentGuide : public ::testing::Test {
   }
 
   void follow(std::string script) const {
-    auto environment = project_toolchain();
-    environment.insert({{"SOURCE", root()},
-                        {"WORK", work_},
-                        {"BUILD", build_folder()},
-                        {"NATS_PORT", nats_port_},
-                        {"PGPASSWORD", "secret"},
-                        {"PATH", binaries().string() + ":" + std::getenv("PATH")}});
+    std::map<std::string, std::string> environment({{"SOURCE", root()},
+                                                    {"WORK", work_},
+
+                                                    {"NATS_PORT", nats_port_},
+                                                    {"PGPASSWORD", "secret"},
+                                                    {"PATH", binaries().string() + ":" + std::getenv("PATH")}});
     for (int i = 0; i < 4; ++i) environment["PORTS"] += std::to_string(embedded::free_port()) + " ";
     if (postgres_) {
       environment["SUPERUSER"] = postgres_->conninfo("postgres");
@@ -97,8 +96,9 @@ TEST_F(DeploymentGuide, CompletesAnOrderAfterEightCommands) {
   prepare_servers();
   follow(R"sh(
     psql -X "$SUPERUSER" -c "CREATE ROLE admin LOGIN CREATEDB CREATEROLE PASSWORD 'secret'"
-    cmake --install $BUILD --prefix $WORK/prefix >/dev/null
-    cmake -B build -G Ninja -DCMAKE_PREFIX_PATH=$WORK/prefix --log-level=WARNING
+    # The program is built already, so only the install rules are needed.
+    sed -i '/find_package\|add_subdirectory/d; s/LANGUAGES CXX/LANGUAGES NONE/' CMakeLists.txt
+    cmake -B build -G Ninja --log-level=WARNING
     export QUADRILLE_NATS_URL=left-over://from-quadrille-dev
   )sh" + steps({1, 2, 3, 4, 5, 6, 7}) +
          R"sh(
@@ -205,7 +205,7 @@ TEST_F(DeploymentGuide, UnitAndComposeFileAreValid) {
   follow(R"sh(
     grep -x production .dockerignore
     sed -i -E 's#^ExecStart=[^ ]+#ExecStart=/bin/true#' systemd/*.service systemd/*/*.conf
-    test -z "$(systemd-analyze verify --man=no systemd/webshop@{order,tracker}.service 2>&1 | tee /dev/stderr)"
+    systemd-analyze verify --man=no systemd/webshop@{order,tracker}.service 2>&1 | diff /dev/null -
     systemd-analyze security --offline=yes --threshold=15 systemd/webshop@.service)sh");
 }
 

@@ -3,7 +3,7 @@
 # $PORTS has four free ports, which replace the ports 8080 to 8083.
 # shellcheck source=tools/setup/lib/example.sh
 . "$SOURCE/tools/setup/lib/example.sh"
-read -ra ports <<<"$PORTS"
+read -ra ports <<<"${PORTS:?}"
 started=()
 PATH=$PATH:/usr/sbin
 mkdir -p "$WORK/root/etc"
