@@ -44,7 +44,7 @@ int run_several(int argc, char** argv, const std::vector<Runnable>& participants
 }  // namespace detail
 
 /// Runs the participant that `--participant` or QUADRILLE_PARTICIPANT names. Without either, it runs all of them, each
-/// in a process of its own, until a signal arrives or one of them ends. `--help` shows how to give each its database.
+/// in a process of its own, and restarts one that crashes. `--help` shows how to give each its database.
 template <class First, class Second, class... Others>
 int run(int argc, char** argv) {
   return detail::run_several(argc, argv,
