@@ -138,7 +138,9 @@ void HealthMonitor::sample() {
   const auto oldest = transaction->outbox().backlog(1).oldest;
   const auto recorded = oldest && broker_.connected() ? to_rfc3339(*oldest) : "";
   const bool stalled = outbox_.stalled(recorded);
-  std::string cause = "check the relay, the stream's limits and the disk of NATS";
+  // nats-server 2.15 does not reply at all to a message that it cannot write.
+  std::string cause =
+      "NATS has not confirmed it, as happens when its disk is full: check the log of nats-server, and the relay";
   if (stalled && engine_ != nullptr) {
     const auto& participant = engine_->context().part.name();
     others_are_published_ = only_rejected_events_wait(*transaction, participant, now);

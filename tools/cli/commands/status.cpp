@@ -24,7 +24,8 @@ int run(const StatusOptions& options) {
     auto [has_jetstream, problems] = admin::broker_health(options.nats.settings());
     const auto all =
         admin::survey(*broker, has_jetstream ? admin::members(options.nats.settings()) : std::vector<admin::Member>());
-    for (auto& problem : admin::problems(all, options.limits, now)) problems.push_back(std::move(problem));
+    if (has_jetstream || !all.empty())  // otherwise it is unknown who is registered
+      for (auto& problem : admin::problems(all, options.limits, now)) problems.push_back(std::move(problem));
     return {terminal::as_table(options.format) ? admin::as_table(all, problems, now)
                                                : admin::as_json(all, problems, now).dump(options.watch ? -1 : 2) + "\n",
             problems.empty() ? 0 : 1};
