@@ -28,15 +28,21 @@ namespace quadrille {
 [[nodiscard]] inline std::string take_sql_word(std::string_view& text) {
   for (int depth = 0; !text.empty();) {
     std::size_t skipped = 2;
-    if (text.starts_with("/*")) ++depth;
-    else if (depth > 0 && text.starts_with("*/")) --depth;
-    else if (depth > 0 || text.front() == ';' || std::isspace(static_cast<unsigned char>(text.front())) != 0) skipped = 1;
-    else if (text.starts_with("--")) skipped = std::min(text.find_first_of("\r\n"), text.size());
-    else break;
+    if (text.starts_with("/*"))
+      ++depth;
+    else if (depth > 0 && text.starts_with("*/"))
+      --depth;
+    else if (depth > 0 || text.front() == ';' || std::isspace(static_cast<unsigned char>(text.front())) != 0)
+      skipped = 1;
+    else if (text.starts_with("--"))
+      skipped = std::min(text.find_first_of("\r\n"), text.size());
+    else
+      break;
     text.remove_prefix(skipped);
   }
   std::string word;
-  for (; !text.empty() && (std::isalnum(static_cast<unsigned char>(text.front())) != 0 || text.front() == '_'); text.remove_prefix(1))
+  for (; !text.empty() && (std::isalnum(static_cast<unsigned char>(text.front())) != 0 || text.front() == '_');
+       text.remove_prefix(1))
     word += static_cast<char>(std::toupper(static_cast<unsigned char>(text.front())));
   return word;
 }
@@ -50,10 +56,12 @@ enum class SqlControl : std::uint8_t { none, begin, commit, rollback, savepoint,
   const auto third = take_sql_word(statement);
   if (first == "BEGIN" || first == "START") return SqlControl::begin;
   if (first == "COMMIT" || first == "END") return SqlControl::commit;
-  if (first == "ROLLBACK" || first == "ABORT") return second == "TO" || third == "TO" ? SqlControl::rollback_to : SqlControl::rollback;
+  if (first == "ROLLBACK" || first == "ABORT")
+    return second == "TO" || third == "TO" ? SqlControl::rollback_to : SqlControl::rollback;
   if (first == "SAVEPOINT") return SqlControl::savepoint;
   if (first == "RELEASE") return SqlControl::release;
-  const bool ends_ours = (first == "PREPARE" && second == "TRANSACTION") || (first == "DEALLOCATE" && (second == "ALL" || third == "ALL"));
+  const bool ends_ours =
+      (first == "PREPARE" && second == "TRANSACTION") || (first == "DEALLOCATE" && (second == "ALL" || third == "ALL"));
   return ends_ours ? SqlControl::unsupported : SqlControl::none;
 }
 

@@ -182,7 +182,8 @@ std::optional<StreamSubjects> StreamAdmin::subjects(const std::string& stream, c
 }
 
 bool StreamAdmin::mark(const std::string& subject, std::uint64_t last) const {
-  const auto replies = request_all(*connection_, {{subject, {{"Nats-Expected-Last-Sequence", std::to_string(last)}}, ""}});
+  const auto replies =
+      request_all(*connection_, {{subject, {{"Nats-Expected-Last-Sequence", std::to_string(last)}}, ""}});
   const auto answer = json::parse(replies.front().payload, nullptr, false);
   return answer.is_object() && !answer.contains("error");
 }

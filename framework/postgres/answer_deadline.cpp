@@ -34,7 +34,8 @@ bool AnswerDeadline::read(PGconn* connection) const {
     // The answer may be on its way by now.
     if (is_at_work(connection) || has_input(connection, std::chrono::seconds(1))) continue;
     shutdown(PQsocket(connection), SHUT_RDWR);
-    throw Error(Disposition::retry, "PostgreSQL has not answered for " + duration_text(silence_) + "; closing the connection");
+    throw Error(Disposition::retry,
+                "PostgreSQL has not answered for " + duration_text(silence_) + "; closing the connection");
   }
   return PQconsumeInput(connection) == 1;
 }
@@ -64,7 +65,9 @@ PGresult* AnswerDeadline::last_result(PGconn* connection) const {
   while (auto* result = next_result(connection)) {
     last.reset(result);
     const auto status = PQresultStatus(result);
-    if (status == PGRES_COPY_IN || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH || PQstatus(connection) == CONNECTION_BAD) break;
+    if (status == PGRES_COPY_IN || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH ||
+        PQstatus(connection) == CONNECTION_BAD)
+      break;
   }
   return last.release();
 }

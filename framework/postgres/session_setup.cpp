@@ -19,7 +19,8 @@ constexpr const char* plan_settings =
     "SELECT pg_catalog.pg_backend_pid(), s.name, s.setting, s.source = 'client', "
     "pg_catalog.format('%L, %L', s.name, w.value), "
     "(SELECT string_agg(format('pg_catalog.set_config(%L, %L, false), ', name, current_setting(name)), '') FROM "
-    "(SELECT name FROM pg_catalog.pg_settings WHERE source = 'session' AND context = 'user' AND name !~ '^transaction_' "
+    "(SELECT name FROM pg_catalog.pg_settings WHERE source = 'session' AND context = 'user' AND name !~ "
+    "'^transaction_' "
     "UNION ALL SELECT 'role') AS initial) FROM unnest($1::text[], $2::text[]) AS w (name, value) "
     "JOIN pg_catalog.pg_settings s ON s.name = w.name";
 
@@ -31,7 +32,9 @@ Keywords required_settings(const PostgresSettings& settings) {
 }
 
 /// Planning takes longer than a step, and a plan made for a nearly empty table would keep scanning all of it.
-Keywords planner_settings() { return {{"plan_cache_mode", "force_generic_plan"}, {"enable_seqscan", "off"}, {"jit", "off"}}; }
+Keywords planner_settings() {
+  return {{"plan_cache_mode", "force_generic_plan"}, {"enable_seqscan", "off"}, {"jit", "off"}};
+}
 
 /// These replace the defaults of server, database and role, but not the client's own `options`.
 Keywords preferred_settings(const PostgresSettings& settings) {

@@ -23,7 +23,8 @@ struct SessionSetup {
   /// Queries that set our planner settings, or the server's own, for the rest of the transaction.
   std::string tune = "SELECT 1";
   std::string untune = "SELECT 1";
-  /// After RESET ALL, this returns to the state of the new connection, which a pooler may have set up, and runs `query`.
+  /// After RESET ALL, this returns to the state of the new connection, which a pooler may have set up, and runs
+  /// `query`.
   std::string restore{};
 };
 

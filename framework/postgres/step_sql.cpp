@@ -18,7 +18,10 @@ std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std
     if (const auto kind = control_of(statement); kind != SqlControl::none)
       control(kind, statement);
     else
-      rows = run_recoverably({.text = std::string(statement), .parameters = {parameters.begin(), parameters.end()}, .of_step = true}).to_sql_rows();
+      rows =
+          run_recoverably(
+              {.text = std::string(statement), .parameters = {parameters.begin(), parameters.end()}, .of_step = true})
+              .to_sql_rows();
     failure_ = nullptr;
     return rows;
   } catch (const SqlError&) {
@@ -32,7 +35,8 @@ std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std
 Rows StepSql::run_recoverably(Command command) {
   try {
     if (is_shared_) return session_.run(std::move(command));
-    return std::move(session_.run_all({{.statement = &mark_statement}, std::move(command), {.statement = &keep_statement}})[1]);
+    return std::move(
+        session_.run_all({{.statement = &mark_statement}, std::move(command), {.statement = &keep_statement}})[1]);
   } catch (const SqlError&) {
     if (is_shared_) throw NeedsOwnTransaction();
     session_.run_all({{.text = "ROLLBACK TO quadrille_statement"}, {.statement = &keep_statement}});
@@ -45,7 +49,8 @@ void StepSql::control(SqlControl kind, std::string_view statement) {
   if (kind == SqlControl::unsupported || (kind == SqlControl::rollback && !has_begun_))
     throw Error(Disposition::park,
                 "a step cannot run this " + take_sql_word(statement) +
-                    " statement, because Quadrille commits its transaction; throw an exception to undo the step, or use a savepoint",
+                    " statement, because Quadrille commits its transaction; throw an exception to undo the step, or "
+                    "use a savepoint",
                 ReasonClass::technical);
   if (is_shared_) throw NeedsOwnTransaction();
   const auto send = [this](std::string_view text) { session_.run({.text = std::string(text), .of_step = true}); };

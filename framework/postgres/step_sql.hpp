@@ -10,8 +10,8 @@ class StepSql {
  public:
   explicit StepSql(Session& session) : session_(session) {}
 
-  /// From now on the transaction has the work of several steps. It gets no savepoints, because more than 64 of them slow
-  /// down the whole server.
+  /// From now on the transaction has the work of several steps. It gets no savepoints, because more than 64 of them
+  /// slow down the whole server.
   void share() { is_shared_ = true; }
   /// See Transaction::step_sql().
   std::vector<SqlRow> run(std::string_view statement, std::span<const std::string> parameters);

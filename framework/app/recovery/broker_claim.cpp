@@ -10,9 +10,12 @@ namespace quadrille::recovery {
 
 BrokerClaim::Key BrokerClaim::key() const {
   // The time of the first migration identifies the databases of earlier releases too.
-  const auto row = query(store_,
-                         "SELECT (SELECT (extract(epoch FROM min(applied_at)) * 1000000)::bigint FROM quadrille.migrations), "
-                         "concat(oid, extract(epoch FROM pg_postmaster_start_time())) FROM pg_database WHERE datname = current_database()").at(0);
+  const auto row =
+      query(store_,
+            "SELECT (SELECT (extract(epoch FROM min(applied_at)) * 1000000)::bigint FROM quadrille.migrations), "
+            "concat(oid, extract(epoch FROM pg_postmaster_start_time())) FROM pg_database WHERE datname = "
+            "current_database()")
+          .at(0);
   const auto identity = bucket_subject(topology_.registry, participant_ + ".database-" + row[0] + "-");
   return {identity, identity + sha256(row[1]).substr(0, 12)};
 }
@@ -20,13 +23,16 @@ BrokerClaim::Key BrokerClaim::key() const {
 std::optional<jetstream::StreamSubjects> BrokerClaim::recorded() const {
   const auto prefix = bucket_subject(topology_.registry, participant_ + ".");
   auto keys = admin_.subjects("KV_" + topology_.registry, prefix + "*");
-  if (keys) std::erase_if(keys->subjects, [&](const auto& subject) { return !subject.starts_with(prefix + "database-"); });
+  if (keys)
+    std::erase_if(keys->subjects, [&](const auto& subject) { return !subject.starts_with(prefix + "database-"); });
   return keys;
 }
 
 bool BrokerClaim::is_read() const {
   for (std::uint32_t shard = 0; shard < topology_.layout.streams; ++shard)
-    if (std::ranges::any_of(admin_.consumers(topology_, topology_.layout.stream_of(shard)), &jetstream::ConsumerState::is_read)) return true;
+    if (std::ranges::any_of(admin_.consumers(topology_, topology_.layout.stream_of(shard)),
+                            &jetstream::ConsumerState::is_read))
+      return true;
   return false;
 }
 
@@ -35,7 +41,8 @@ Error BrokerClaim::refusal(const std::string& if_intended) const {
           "at this NATS server, participant " + participant_ + " belongs to another database than " +
               query_text(store_, "SELECT current_database()") +
               ". Each environment needs its own NATS account: correct the setting nats-url or database-url. Only if "
-              "this database replaces the other one, " + if_intended};
+              "this database replaces the other one, " +
+              if_intended};
 }
 
 void BrokerClaim::refuse_other_instances() const {
@@ -44,7 +51,9 @@ void BrokerClaim::refuse_other_instances() const {
   constexpr std::chrono::milliseconds pause{250};
   constexpr int max_looks = 160;
   constexpr int max_without_lease = 40;
-  const auto leases = [this] { return query(store_, "SELECT max(expires_at), max(expires_at) > now() FROM quadrille.leases").at(0); };
+  const auto leases = [this] {
+    return query(store_, "SELECT max(expires_at), max(expires_at) > now() FROM quadrille.leases").at(0);
+  };
   const auto first = leases();
   for (int look = 0, without_lease = 0; (look < max_looks || without_lease > 0) && is_read(); ++look) {
     const auto now = leases();

@@ -12,7 +12,8 @@ namespace quadrille::recovery {
 class BrokerClaim {
  public:
   /// The arguments outlive the claim.
-  BrokerClaim(const std::string& participant, Store& store, const jetstream::StreamAdmin& admin, const Topology& topology)
+  BrokerClaim(const std::string& participant, Store& store, const jetstream::StreamAdmin& admin,
+              const Topology& topology)
       : participant_(participant), store_(store), admin_(admin), topology_(topology) {}
 
   /// Throws Error(stop) if the participant's consumers are read by instances that do not use this database. That also

@@ -9,7 +9,8 @@ namespace {
 
 std::string restored_because(const std::string& evidence) {
   return "the database seems to be restored from an older backup: " + evidence +
-         ". Continuing would repeat steps and reuse versions. If it is of another environment, correct nats-url. " "Otherwise run `quadrille recover CONTRACTS --database-url URL "
+         ". Continuing would repeat steps and reuse versions. If it is of another environment, correct nats-url. "
+         "Otherwise run `quadrille recover CONTRACTS --database-url URL "
          "--apply --program PARTICIPANT=PATH` first. Omit --program if a step calls another system without its "
          "idempotency key (see recovery.md)";
 }
@@ -34,7 +35,8 @@ void require_recorded(Store& store, const runtime::Part& part, const Message& me
                 restored_because("it lacks event " + event.id + ", which " + part.name() + " has published"));
 }
 
-std::vector<Message> last_published(const runtime::Part& part, const jetstream::StreamAdmin& admin, const Topology& topology) {
+std::vector<Message> last_published(const runtime::Part& part, const jetstream::StreamAdmin& admin,
+                                    const Topology& topology) {
   std::vector<Message> messages;
   std::set<std::string> subjects{"evt.*.supervision." + part.name() + ".>"};
   for (const auto& step : part.declared().steps)
@@ -72,7 +74,8 @@ void refuse_restored_database(Store& store, const runtime::Part& part, const jet
   for (const auto& message : last_published(part, admin, topology)) require_recorded(store, part, message);
 }
 
-bool has_published(Store& store, const runtime::Part& part, const jetstream::StreamAdmin& admin, const Topology& topology) {
+bool has_published(Store& store, const runtime::Part& part, const jetstream::StreamAdmin& admin,
+                   const Topology& topology) {
   Texts ids;
   for (auto& message : last_published(part, admin, topology)) ids.push_back(message.headers["Nats-Msg-Id"]);
   return !store.begin()->events().find(ids).empty();

@@ -15,7 +15,8 @@ void refuse_restored_database(Store& store, const runtime::Part& part, const jet
                               const Topology& topology);
 
 /// Whether one of the participant's newest events in the stream is in this database.
-[[nodiscard]] bool has_published(Store& store, const runtime::Part& part, const jetstream::StreamAdmin& admin, const Topology& topology);
+[[nodiscard]] bool has_published(Store& store, const runtime::Part& part, const jetstream::StreamAdmin& admin,
+                                 const Topology& topology);
 
 /// Notices when a restore or an asynchronous failover takes commits away from a running instance.
 class LostCommitCheck {

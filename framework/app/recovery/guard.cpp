@@ -19,7 +19,8 @@ Topology guarded_topology(const runtime::Part& part, Broker& broker, const runti
 
 Guard::Guard(const runtime::Part& part, Store& store, Broker& broker, const jetstream::JetStreamSettings& nats,
              const runtime::Settings& settings, const telemetry::Log& log)
-    : part_(part), store_(store),
+    : part_(part),
+      store_(store),
       log_(log),
       tails_log_(settings.relay == runtime::RelayKind::log_tailing),
       topology_(guarded_topology(part, broker, settings)),
@@ -27,13 +28,13 @@ Guard::Guard(const runtime::Part& part, Store& store, Broker& broker, const jets
       context_{part.name(), store, broker, admin_, topology_, log} {
   claim_database(store, part.name());
   const auto check = [&] {
-  try {
-    refuse_restored_database(store, part, admin_, topology_);
- claim_.refuse_other_instances();
-  } catch (const jetstream::Forbidden& error) {
-    log.warn(std::string("cannot check for a restored database, because ") + error.what() +
-             "; update the permissions with `quadrille export --format nats-permissions`");
-  }
+    try {
+      refuse_restored_database(store, part, admin_, topology_);
+      claim_.refuse_other_instances();
+    } catch (const jetstream::Forbidden& error) {
+      log.warn(std::string("cannot check for a restored database, because ") + error.what() +
+               "; update the permissions with `quadrille export --format nats-permissions`");
+    }
   };
   if (const auto reason = renew_claim(check); !reason.empty()) throw Error(Disposition::stop, reason);
 }
@@ -80,7 +81,8 @@ void Guard::run(runtime::Service& service, runtime::Stopper& stopper, const std:
       if (tails_log_) service.health().report("slot", slot_.run(store_));
       if (admin_.connected()) check_streams(service, stopping);
       service.health().report("stream", query_text(store_, "SELECT stream_alarm FROM quadrille.identity"));
-      if (const auto reason = admin_.connected() ? renew_claim() : ""; !reason.empty()) return stopper.stop_because(reason);
+      if (const auto reason = admin_.connected() ? renew_claim() : ""; !reason.empty())
+        return stopper.stop_because(reason);
     } catch (const std::exception& error) {
       failure = std::string("cannot verify the stream: ") + error.what();
       log_.debug(failure);

@@ -11,8 +11,8 @@ TEST(SilentDatabase, IsGivenUpUnlessTheServerIsStillAtWork) {
   const support::TemporaryDatabase database;
   support::TcpLink proxy;
   proxy.lead_to(support::postgres().port());
-  const postgres::PostgresSettings settings{.url = database.service_url() + " host=127.0.0.1 port=" + std::to_string(proxy.port()),
-                                            .silence_timeout = 1s};
+  const postgres::PostgresSettings settings{
+      .url = database.service_url() + " host=127.0.0.1 port=" + std::to_string(proxy.port()), .silence_timeout = 1s};
   const auto store = postgres::connect(settings);
   postgres::PlainConnection plain(settings);
   auto transaction = store->begin();
@@ -32,9 +32,12 @@ TEST(RefusedLogin, IsFatalOnlyAtTheStart) {
   const auto right = " CONNECT ON DATABASE " + sql(owner, "SELECT quote_ident(current_database())");
   const auto store = postgres::connect({.url = database.service_url()});
   sql(owner, "REVOKE" + right + " FROM PUBLIC, tester, quadrille_service");
-  sql(owner, "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = current_database() AND usename = 'tester'");
+  sql(owner,
+      "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = current_database() AND usename = "
+      "'tester'");
   EXPECT_EQ(error_of([&] { return store->now(); }).disposition(), Disposition::retry);
-  EXPECT_EQ(error_of([&] { return postgres::connect({.url = database.service_url()}); }).disposition(), Disposition::stop);
+  EXPECT_EQ(error_of([&] { return postgres::connect({.url = database.service_url()}); }).disposition(),
+            Disposition::stop);
   sql(owner, "GRANT" + right + " TO tester");
   EXPECT_NO_THROW(static_cast<void>(store->now()));
 }

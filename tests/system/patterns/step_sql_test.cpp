@@ -75,15 +75,17 @@ TEST_F(SqlOfSteps, EachSagaHasItsOwnSettingsAndErrors) {
 
 TEST_F(SqlOfSteps, LeavesNothingForTheNextStep) {
   const std::string state =
-      "SELECT concat(current_user, current_setting('app.who', true), (SELECT string_agg(setting, '') FROM pg_settings), "
+      "SELECT concat(current_user, current_setting('app.who', true), (SELECT string_agg(setting, '') FROM "
+      "pg_settings), "
       "to_regclass('scratch'), (SELECT count(*) FROM pg_cursors WHERE name <> ''), "
       "(SELECT count(*) FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'advisory'))";
   static_cast<void>(transaction_->start_batch({.consumer = "kiosk"}));
   in_step("LOCK changes");
   const auto before = in_step(state);
-  for (const auto* statement : {"SELECT act_as('ada')", "SET app.who = 'bob'", "SET ROLE quadrille_service", "RESET ALL",
-                                "SET LOCAL search_path = ''", "SET TimeZone = 'CET'", "CREATE TEMP TABLE scratch ()",
-                                "DECLARE c CURSOR WITH HOLD FOR SELECT 1", "SELECT pg_advisory_lock(7)"}) {
+  for (const auto* statement :
+       {"SELECT act_as('ada')", "SET app.who = 'bob'", "SET ROLE quadrille_service", "RESET ALL",
+        "SET LOCAL search_path = ''", "SET TimeZone = 'CET'", "CREATE TEMP TABLE scratch ()",
+        "DECLARE c CURSOR WITH HOLD FOR SELECT 1", "SELECT pg_advisory_lock(7)"}) {
     in_step(statement);
     EXPECT_NE(in_step(state), before) << statement;
     transaction_->end_step_sql();

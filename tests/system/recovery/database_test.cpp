@@ -29,7 +29,9 @@ TEST_F(DatabaseOwner, RefusesOtherParticipants) {
 TEST_F(DatabaseOwner, IsRecordedAtTheBroker) {
   prepare();
   launch();
-  const auto become_another = [this] { sql("UPDATE quadrille.migrations SET applied_at = applied_at - interval '1 day'"); };
+  const auto become_another = [this] {
+    sql("UPDATE quadrille.migrations SET applied_at = applied_at - interval '1 day'");
+  };
   halt("till");
   become_another();
   EXPECT_THAT(refusal(), HasSubstr("participant till belongs to another database"));
@@ -48,8 +50,9 @@ TEST_F(DatabaseOwner, RefusesACopyWhileTheOriginalIsInUse) {
   servers::sql(system_->owner_url("desk"), "CREATE DATABASE staging TEMPLATE " + original);
   launch();
   ASSERT_TRUE(in_time([&] { return nats("CONSUMER.INFO.EVT.till-desk-0").value("num_waiting", 0) > 0; }));
-  const auto answer = run({binaries() / "tickets"}, {{"QUADRILLE_DATABASE_URL", system_->owner_url("till") + " dbname=staging"},
-                                                     {"QUADRILLE_NATS_URL", system_->nats().url()}});
+  const auto answer =
+      run({binaries() / "tickets"}, {{"QUADRILLE_DATABASE_URL", system_->owner_url("till") + " dbname=staging"},
+                                     {"QUADRILLE_NATS_URL", system_->nats().url()}});
   EXPECT_THAT(answer.output, HasSubstr("belongs to another database than staging"));
   sell(1);
   expect_each_charged_once();

@@ -151,7 +151,8 @@ bool run(const contract::Model& model, const Options& options, std::ostream& out
     bool intact = check_streams(deployment, !lost_commits && !open_review) && !lost_commits && rows_intact;
     intact &= keep_erased_in_streams(deployment, erasures, intact && !open_review);
     for (const auto& [name, database] : deployment.databases)
-      if (options.apply) recovery::BrokerClaim(name, *database.store, deployment.admin, deployment.topology).renew([] { return true; });
+      if (options.apply)
+        recovery::BrokerClaim(name, *database.store, deployment.admin, deployment.topology).renew([] { return true; });
     deployment.print(conclusion(deployment, intact, open_review));
     return intact && !open_review;
   } catch (const jetstream::Forbidden& error) {

@@ -40,7 +40,8 @@ std::string exception_source(const Effect& effect) {
   const std::string disposition = effect.exception() == Effect::RETRY ? "retry" : "park";
   auto error = "quadrille::Error(quadrille::Disposition::" + disposition + ", " + bytes_source(effect.error()) + ")";
   if (effect.sqlstate().empty()) return error;
-  return "quadrille::SqlError(" + error + ", " + bytes_source(effect.sqlstate()) + ", " + bytes_source(effect.constraint()) + ")";
+  return "quadrille::SqlError(" + error + ", " + bytes_source(effect.sqlstate()) + ", " +
+         bytes_source(effect.constraint()) + ")";
 }
 
 std::string call_source(const Effect& effect) {
