@@ -46,8 +46,7 @@ TEST_F(DatabaseOwner, IsRecordedAtTheBroker) {
 
 TEST_F(DatabaseOwner, RefusesACopyWhileTheOriginalIsInUse) {
   prepare();
-  const auto original = sql("SELECT current_database()");
-  servers::sql(system_->owner_url("desk"), "CREATE DATABASE staging TEMPLATE " + original);
+  servers::sql(system_->owner_url("desk"), "CREATE DATABASE staging TEMPLATE till");
   launch();
   ASSERT_TRUE(in_time([&] { return nats("CONSUMER.INFO.EVT.till-desk-0").value("num_waiting", 0) > 0; }));
   const auto answer =

@@ -211,7 +211,6 @@ void add_check(CLI::App& app, int& exit_code) {
                    "environment, because other users can see flags")
       ->envname("QUADRILLE_SERVER");
   command->add_option("--replicas", options->replicas, "Number of replicas that --server expects; default: as deployed")
-      ->envname("QUADRILLE_REPLICAS")
       ->check(CLI::Range(1, 5));
   command->add_option("--as", options->as,
                       "Participant whose user --server logs in as; compares its publish permissions with its contract, "
