@@ -6,4 +6,4 @@ quadrille_library(postgres
           replication/bytes.cpp replication/event_rows.cpp replication/frame.cpp replication/log_queue.cpp replication/pgoutput.cpp
           replication/replication_connection.cpp replication/slot.cpp replication/tail.cpp replication/tailing_source.cpp
   DEPS quadrille::core Threads::Threads
-  PRIVATE QuadrilleDep::pq)
+  PRIVATE QuadrilleDep::pq OpenSSL::SSL)
