@@ -48,7 +48,7 @@ namespace quadrille {
 }
 
 /// What a statement does to its transaction or connection.
-enum class SqlControl : std::uint8_t { none, begin, commit, rollback, savepoint, release, rollback_to, unsupported };
+enum class SqlControl : std::uint8_t { none, begin, commit, rollback, savepoint, release, rollback_to, prepare, unsupported };
 
 [[nodiscard]] inline SqlControl control_of(std::string_view statement) {
   const auto first = take_sql_word(statement);
@@ -62,7 +62,8 @@ enum class SqlControl : std::uint8_t { none, begin, commit, rollback, savepoint,
   if (first == "RELEASE") return SqlControl::release;
   const bool ends_ours =
       (first == "PREPARE" && second == "TRANSACTION") || (first == "DEALLOCATE" && (second == "ALL" || third == "ALL"));
-  return ends_ours ? SqlControl::unsupported : SqlControl::none;
+  if (ends_ours) return SqlControl::unsupported;
+  return first == "PREPARE" ? SqlControl::prepare : SqlControl::none;
 }
 
 }  // namespace quadrille

@@ -74,7 +74,9 @@ struct CallStart {
 /// A step's statement cannot run in the transaction of a batch. The batch rolls back, and the step runs again alone.
 class NeedsOwnTransaction final : public Error {
  public:
-  NeedsOwnTransaction() : Error(Disposition::retry, "the step's SQL needs a transaction of its own") {}
+  explicit NeedsOwnTransaction(bool in_every_run = false)
+      : Error(Disposition::retry, "the step's SQL needs a transaction of its own"), always(in_every_run) {}
+  bool always;
 };
 
 class HistoryStore;

@@ -65,9 +65,10 @@ void Session::end_step() {
             {.statement = &defer_again},
             {.statement = &close_cursors},
             {.statement = &drop_temporary},
-            {.statement = &reset_settings},
+            connection_->setup().has_pooler ? Command{.text = "SELECT"} : Command{.statement = &reset_settings},
             {.text = connection_->setup().restore}});
   is_tuned_ = true;
+  is_in_step_ = false;
   server_lock_timeout_ = {};
 }
 
@@ -119,6 +120,7 @@ std::vector<Rows> Session::exchange(std::vector<Command> commands) {
   auto waiting = std::exchange(waiting_, {});
   for (auto& later : waiting) all.push_back(std::move(later.command));
   set_lock_timeout(lock_timeout_);
+  is_in_step_ |= std::ranges::any_of(commands, &Command::of_step);
   // Other text, such as a rollback to a savepoint, must also run in a failed transaction.
   if (std::ranges::any_of(commands, &Command::of_step))
     tune(false);
@@ -156,6 +158,9 @@ std::vector<Rows> Session::send(std::span<const Command> commands) {
 void Session::roll_back() {
   try {
     if (begun_ && connection_->usable()) {
+      // A step that did not return may hold session locks. The chain keeps a pooler's server for the second statement.
+      if (is_in_step_)
+        static_cast<void>(connection_->exchange(std::vector<Command>{{.text = "ROLLBACK AND CHAIN"}, {.text = "SELECT pg_catalog.pg_advisory_unlock_all()"}}));
       // Where nobody waits for its end, neither does this.
       if (locked_)
         static_cast<void>(connection_->exchange(std::span(&roll_back_transaction, 1)));

@@ -41,6 +41,10 @@ class Session {
   void limit_lock_waits(std::chrono::milliseconds longest) { lock_timeout_ = longest; }
   /// Runs the deferred triggers under the step's settings, and then drops its settings, cursors and temporary tables.
   void end_step();
+  /// Whether end_step() leaves the transaction fit for another step.
+  [[nodiscard]] bool can_separate_steps() const {
+    return !connection_ || !(connection_->setup().has_pooler || connection_->setup().has_deferrable_trigger);
+  }
   void commit();
   /// A statement and the commit in one way there and back. Nothing may depend on its answer.
   Rows run_and_commit(Command command);
@@ -61,6 +65,7 @@ class Session {
   std::vector<Later> waiting_;
   std::chrono::milliseconds lock_timeout_{0};
   std::chrono::milliseconds server_lock_timeout_{0};
+  bool is_in_step_ = false;
   bool is_tuned_ = true;
   bool begun_ = false;   ///< the server has answered
   bool locked_ = false;  ///< somebody may have to wait until this is over

@@ -21,7 +21,9 @@ constexpr const char* plan_settings =
     "(SELECT string_agg(format('pg_catalog.set_config(%L, %L, false), ', name, current_setting(name)), '') FROM "
     "(SELECT name FROM pg_catalog.pg_settings WHERE source = 'session' AND context = 'user' AND name !~ "
     "'^transaction_' "
-    "UNION ALL SELECT 'role') AS initial) FROM unnest($1::text[], $2::text[]) AS w (name, value) "
+    "UNION ALL SELECT 'role') AS initial), "
+    "EXISTS (SELECT FROM pg_catalog.pg_constraint WHERE contype = 't' AND condeferrable AND NOT condeferred) "
+    "FROM unnest($1::text[], $2::text[]) AS w (name, value) "
     "JOIN pg_catalog.pg_settings s ON s.name = w.name";
 
 /// Data would be misread or misplaced with other values.
@@ -96,6 +98,8 @@ SessionSetup plan_session(pg_conn* connection, const PostgresSettings& settings)
     setup.tune += ", pg_catalog.set_config(" + rows.text(i, 4) + ", true)";
     setup.untune += ", pg_catalog.set_config('" + name + "', NULL, true)";
   }
+  setup.has_pooler = setup.shared || rows.number(0, 0) != PQbackendPID(connection);
+  setup.has_deferrable_trigger = rows.truth(0, 6);
   setup.restore = setup.query + ", pg_catalog.pg_advisory_unlock_all()";
   setup.restore.insert(std::string_view("SELECT ").size(), rows.text(0, 5));
   return setup;

@@ -26,6 +26,10 @@ struct SessionSetup {
   /// After RESET ALL, this returns to the state of the new connection, which a pooler may have set up, and runs
   /// `query`.
   std::string restore{};
+  /// RESET ALL would lose the custom settings of a pooler's connect query, which no view lists.
+  bool has_pooler = false;
+  /// Nothing returns such a trigger to its initial mode within a transaction.
+  bool has_deferrable_trigger = false;
 };
 
 /// Inspects a new connection that is not in pipeline mode, and changes nothing. Throws Error.

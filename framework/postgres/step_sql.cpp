@@ -13,6 +13,7 @@ constexpr Statement keep_statement{"release a savepoint", "RELEASE quadrille_sta
 }  // namespace
 
 std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std::string> parameters) {
+  if (is_shared_ && !session_.can_separate_steps()) throw NeedsOwnTransaction(true);
   try {
     std::vector<SqlRow> rows;
     if (const auto kind = control_of(statement); kind != SqlControl::none)
@@ -52,7 +53,7 @@ void StepSql::control(SqlControl kind, std::string_view statement) {
                     " statement, because Quadrille commits its transaction; throw an exception to undo the step, or "
                     "use a savepoint",
                 ReasonClass::technical);
-  if (is_shared_) throw NeedsOwnTransaction();
+  if (is_shared_) throw NeedsOwnTransaction(true);
   const auto send = [this](std::string_view text) { session_.run({.text = std::string(text), .of_step = true}); };
   if (kind == SqlControl::begin) {
     if (!std::exchange(has_begun_, true)) send("SAVEPOINT quadrille_block");

@@ -39,7 +39,7 @@ void StepProfiles::observe(const Job& job, const StepUsage& usage) {
   end_trial(job);
   for (const auto& step : job.about.steps) {
     auto& profile = of(step);
-    profile.always_isolated |= usage.called_outside;
+    profile.always_isolated |= usage.called_outside || usage.never_batch;
     const auto cost = std::min<std::chrono::nanoseconds>(usage.cost(), batch_patience);
     profile.average_cost += (cost - profile.average_cost) / recent_runs;
     const bool is_long = usage.own_time >= batch_patience;

@@ -14,6 +14,7 @@ struct StepUsage {
   std::chrono::nanoseconds sql_time{};  ///< the part of database_time in the step's own statements
   bool called_outside = false;
   bool leaves_batch = false;  ///< see NeedsOwnTransaction
+  bool never_batch = false;
   bool touched_database = false;
   bool database_failed = false;  ///< the step may have caught the error
   bool failed = false;

@@ -103,7 +103,8 @@ void StepSession::run_statement(std::unique_lock<std::mutex>& lock, const std::f
     operation();
   } catch (const Busy&) {
     error = busy_ = std::current_exception();
-  } catch (const NeedsOwnTransaction&) {
+  } catch (const NeedsOwnTransaction& need) {
+    usage_.never_batch = need.always;
     usage_.leaves_batch = true;
     error = std::make_exception_ptr(Restart());
   } catch (const StaleBalance&) {

@@ -95,6 +95,25 @@ TEST_F(SqlOfSteps, LeavesNothingForTheNextStep) {
     EXPECT_THROW(in_step(statement), NeedsOwnTransaction) << statement;
 }
 
+TEST_F(SqlOfSteps, KeepsNoSessionLockAfterAFailure) {
+  in_step("SELECT pg_advisory_lock(7)");
+  EXPECT_THROW(in_step("SELECT FROM missing"), Error);
+  transaction_.reset();
+  EXPECT_EQ(rows_of("pg_locks WHERE locktype = 'advisory' AND objid = 7"), "0");
+}
+
+TEST_F(SqlOfSteps, SharesNoTransactionThatCannotBeReset) {
+  const auto expect_alone = [this](Pooling pooling) {
+    const auto store = postgres::connect({.url = system_->service_url("kiosk"), .pooling = pooling});
+    const auto batch = store->begin();
+    static_cast<void>(batch->start_batch({.consumer = "kiosk"}));
+    EXPECT_THROW(batch->step_sql("SELECT", {}), NeedsOwnTransaction);
+  };
+  expect_alone(Pooling::transaction);
+  sql("kiosk", "CREATE CONSTRAINT TRIGGER early AFTER INSERT ON changes DEFERRABLE FOR EACH ROW EXECUTE FUNCTION sign()");
+  expect_alone(Pooling::detect);
+}
+
 TEST_F(SqlOfSteps, IsPlannedAsInAnyClient) {
   const std::string planner = "SELECT current_setting('enable_seqscan') || current_setting('plan_cache_mode')";
   EXPECT_EQ(in_step(planner), "onauto");
