@@ -168,10 +168,12 @@ Response Acts::about_saga(const std::string& name, const ActBody& body, Ask ask)
   if (begun == saga->at("timeline").end())
     return refuse("the participant that started the saga is unknown, so the action cannot be recorded");
   for (const auto& [participant, step] : timers_of(saga->at("parts").back())) {
+    if (unknown_participant(view_, participant)) continue;  // it is retired
     ask.mutable_cancel_timer()->set_saga_id(id);
     ask.mutable_cancel_timer()->set_step(step);
     if (const auto answer = control_.act(participant, ask); !answer || !answer->has_done())
-      return told(participant, answer, About::saga);
+      return http::problem(503, participant + " has not cancelled its timer " + step,
+                           "the saga is not resolved; start or upgrade that participant, and repeat the action");
   }
   ask.mutable_note()->set_saga_id(id);
   ask.mutable_note()->set_act("resolve:" + outcome);
