@@ -48,7 +48,17 @@ namespace quadrille {
 }
 
 /// What a statement does to its transaction or connection.
-enum class SqlControl : std::uint8_t { none, begin, commit, rollback, savepoint, release, rollback_to, prepare, unsupported };
+enum class SqlControl : std::uint8_t {
+  none,
+  begin,
+  commit,
+  rollback,
+  savepoint,
+  release,
+  rollback_to,
+  prepare,
+  unsupported
+};
 
 [[nodiscard]] inline SqlControl control_of(std::string_view statement) {
   const auto first = take_sql_word(statement);

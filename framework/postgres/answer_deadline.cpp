@@ -19,7 +19,8 @@ bool has_input(PGconn* connection, std::chrono::milliseconds timeout) {
   pollfd socket{PQsocket(connection), POLLIN, 0};
   if (socket.fd < 0) return true;  // libpq reports that
   // The rest of a large TLS record has left the socket already.
-  if (const auto* tls = static_cast<SSL*>(PQsslStruct(connection, "OpenSSL")); tls != nullptr && SSL_pending(tls) > 0) return true;
+  if (const auto* tls = static_cast<SSL*>(PQsslStruct(connection, "OpenSSL")); tls != nullptr && SSL_pending(tls) > 0)
+    return true;
   for (const auto end = steady_clock::now() + timeout;;) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - steady_clock::now()).count();
     const int ready = poll(&socket, 1, std::max(0, static_cast<int>(left)));

@@ -110,7 +110,8 @@ TEST_F(SqlOfSteps, SharesNoTransactionThatCannotBeReset) {
     EXPECT_THROW(batch->step_sql("SELECT", {}), NeedsOwnTransaction);
   };
   expect_alone(Pooling::transaction);
-  sql("kiosk", "CREATE CONSTRAINT TRIGGER early AFTER INSERT ON changes DEFERRABLE FOR EACH ROW EXECUTE FUNCTION sign()");
+  sql("kiosk",
+      "CREATE CONSTRAINT TRIGGER early AFTER INSERT ON changes DEFERRABLE FOR EACH ROW EXECUTE FUNCTION sign()");
   expect_alone(Pooling::detect);
 }
 
