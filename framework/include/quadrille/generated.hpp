@@ -54,6 +54,7 @@ template <class Code>
 void undo_calls(Step& step, const Code& code) {
   if (!step.undoes_calls()) return;
   step.admission().must_ask_for_calls = true;
+  has_read_missing_event = false;
   try {
     code();
   } catch (const Admission::IgnoresCalls&) {
@@ -76,7 +77,10 @@ Event parsed_event(const std::string& bytes) {
 template <class Event, class Code>
 void undo_each(Step& step, bool folds, const Code& code) {
   auto& admission = step.admission();
-  if (admission.verdict() == Admission::Verdict::nothing_to_undo) return code(Event());
+  if (admission.verdict() == Admission::Verdict::nothing_to_undo) {
+    has_read_missing_event = true;
+    return code(Event());
+  }
   const auto events = admission.events();
   if (folds && events.size() > 1)
     throw Error(Disposition::park,

@@ -80,6 +80,9 @@ void StepCalls::step_emits(const contract::EventType& event) {
       call.handed_over = false;
       abandon(call, run_.now);
     }
+  } else if (wanted > 0) {
+    for (const auto& [index, error] : errors_)  // any of them may be a reversal
+      if (!records_[index].has_answer()) abandon(records_[index], run_.now);
   }
 }
 
@@ -116,6 +119,13 @@ void StepCalls::require_answers(bool only_records) {
   const bool is_lost = !missing.empty() && missing.back().identity == derived_identity;
   stop_for(std::move(missing), is_lost ? "stands for calls whose records are lost, and whose keys may differ"
                                        : "has no answer, which step " + run_.step.name + " needs");
+}
+
+void StepCalls::leave_to_operator(const std::string& why) {
+  std::vector<CallRecord> calls;
+  for (const auto& call : listed_)
+    if (call.stands()) abandon(calls.emplace_back(call), run_.now);
+  stop_for(std::move(calls), why);
 }
 
 void StepCalls::check_saga_of(const contract::Step& step) {

@@ -38,6 +38,8 @@ class StepCalls {
   [[nodiscard]] std::vector<RecordedCall> calls_of(std::string_view step);
   /// Stops the step if calls_of() has returned a standing call without its answer, or only if one has no record.
   void require_answers(bool only_records = false);
+  /// Stops the step, and lists the standing calls that calls_of() has returned.
+  void leave_to_operator(const std::string& why);
   /// The compensation goes on to another event, whose calls `wanted` selects.
   virtual void begin_part(std::function<bool(const CallRecord&)> wanted) { is_wanted_ = std::move(wanted); }
   /// Whether a step that this one compensates has a call that stands. Waits while the result of one is unknown.

@@ -1,3 +1,4 @@
+#include "quadrille/history.hpp"
 #include "runtime/steps/step_admission.hpp"
 
 #include <algorithm>
@@ -131,6 +132,12 @@ bool StepAdmission::undoes_calls() {
   only_calls_ = calls_.has_call_to_reverse();
   if (only_calls_) effects_.begin();
   return only_calls_;
+}
+
+void StepAdmission::check_call() {
+  if (!only_calls_ || !detail::has_read_missing_event) return;
+  calls_.leave_to_operator("has no event, which step " + step_.name +
+                           " reads before its own call; let that step take its trigger, and its values from the call");
 }
 
 std::string StepAdmission::review(std::span<google::protobuf::Message* const> emitted) {

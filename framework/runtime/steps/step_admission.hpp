@@ -19,6 +19,8 @@ class StepAdmission final : public detail::Admission {
   [[nodiscard]] std::vector<std::string> events() override;
   void select(std::size_t index) override;
   [[nodiscard]] bool undoes_calls();
+  /// Stops a call that may have taken its values, such as an amount of 0, from an event that does not exist.
+  void check_call();
 
   /// For the step's own effects.
   [[nodiscard]] StepDatabase& database() { return effects_; }

@@ -28,6 +28,7 @@ std::optional<std::string> StepContext::call_outside(std::string_view request, c
   const auto [kind, answer_type] = std::exchange(next_call_, {});
   calls_.prepare(answer_type);
   if (kind == detail::CallKind::read) return call("");
+  admission_.check_call();
   return kind == detail::CallKind::call ? calls_.call(request, call) : calls_.outside(request, call, true);
 }
 
@@ -37,6 +38,7 @@ void StepContext::call_unrecorded(const std::function<void(std::string)>& call) 
     return std::nullopt;
   };
   calls_.prepare();
+  admission_.check_call();
   calls_.outside({}, without_answer, false);
 }
 
@@ -164,13 +166,17 @@ bool StepContext::add(std::string_view resource, std::int64_t delta) {
   return done;
 }
 
+std::chrono::milliseconds StepContext::from_this_attempt(std::chrono::milliseconds delay) const {
+  return detail::bounded_delay(delay) - std::chrono::floor<std::chrono::milliseconds>(now_ - calls_.step_time());
+}
+
 void StepContext::deadline(std::string_view timer_step, std::chrono::milliseconds after) {
   if (std::ranges::find(step_.timers, timer_step, &PlannedTimer::step) == step_.timers.end())
     throw Error(Disposition::park,
                 "step " + step_.declared->name + " sets a deadline for '" + std::string(timer_step) +
                     "', which it does not arm in its contract",
                 ReasonClass::contract);
-  timers_.delays[std::string(timer_step)] = after;
+  timers_.delays[std::string(timer_step)] = from_this_attempt(after);
 }
 
 void StepContext::change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) {
@@ -184,7 +190,7 @@ void StepContext::change_timer(std::string_view timer_step, std::optional<std::c
         Disposition::park,
         "timer step " + step_.declared->name + " cannot move or cancel itself; emit an event whose step arms it again",
         ReasonClass::contract);
-  timers_.changes[std::string(timer_step)] = after;
+  timers_.changes[std::string(timer_step)] = after ? std::optional(from_this_attempt(*after)) : std::nullopt;
 }
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {

@@ -57,6 +57,8 @@ class StepContext final : public Step {
   bool undo_if_refused(const std::multiset<std::string>& events);
 
  private:
+  /// A delay that the step sets counts from now(), which may be the time of an earlier attempt.
+  [[nodiscard]] std::chrono::milliseconds from_this_attempt(std::chrono::milliseconds delay) const;
   struct Change {
     std::string resource;
     std::int64_t delta = 0;

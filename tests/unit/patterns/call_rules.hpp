@@ -18,7 +18,7 @@ class CallRules : public ::testing::Test {
     std::function<void(Step&)> on_return;
     std::function<void(Step&)> on_refund = [this](Step& step) { refund_all(step); };
     bool declines = false;
-    kiosk::Refunded refund(const kiosk::Charged&, Step& step) override {
+    kiosk::Refunded refund(const kiosk::SoldOut&, Step& step) override {
       on_refund(step);
       return {};
     }

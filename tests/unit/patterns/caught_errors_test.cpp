@@ -46,6 +46,34 @@ TEST_F(CallRules, ACompensationDoesNotCommitAPartOfItsRefunds) {
   EXPECT_EQ(cards.balance(), 0);
 }
 
+TEST_F(CallRules, AnotherCallDoesNotHideAFailedRefund) {
+  service.on_refund = [&](Step& step) {
+    service.ask(step, "mail", "sorry");
+    EXPECT_EQ(step.standing_calls("Charge").size(), 1U);
+    EXPECT_THROW(step.call("refund", [](const std::string&) { throw Error(Disposition::retry, "429"); }), Error);
+  };
+  sell("lamp");
+  ASSERT_EQ(listed().size(), 1U);
+  EXPECT_EQ(listed().front().request, "refund");
+  EXPECT_TRUE(acts().settle_call(listed().front().key(), std::nullopt));
+  EXPECT_TRUE(listed().empty());
+}
+
+TEST_F(CallRules, ATimerForAFixedTimeIsNotPutOffByAnOutage) {
+  const auto due = world.clock().now() + 9h;
+  faults["charge x"] = Fault::lose_request;
+  refused = {"parcel a"};
+  service.on_charge = [&](Step& step) {
+    charge(step, "x");
+    step.deadline("Lapse", std::chrono::floor<std::chrono::milliseconds>(due - step.now()));
+  };
+  sell();
+  pass(3h);
+  faults.clear();
+  pass(2h);
+  EXPECT_LT(std::chrono::abs(store().begin()->deadlines().backlog(1).oldest.value_or(TimePoint()) - due), 1s);
+}
+
 TEST_F(CallRules, AnUnknownChargeIsNotRepeatedPastItsCancellation) {
   faults["charge x"] = Fault::lose_answer;
   service.on_charge = [&](Step& step) {

@@ -21,12 +21,12 @@ struct CardPayment : PaymentSteps<>::WithRules {
     return quadrille::from<PaymentCharged>(order);
   }
 
-  PaymentRefunded refund(const PaymentCharged& charged, Step& step, const ShipmentRefused& refused) override {
+  PaymentRefunded refund(const ShipmentRefused& refused, Step& step, const State& state) override {
     for (const auto& charge : step.standing_calls("Charge")) {
       if (charge.answer.empty()) continue;  // declined
       step.call("refund " + charge.answer, [&](const auto& key) { provider.refund(key, charge.answer); });
     }
-    return quadrille::from<PaymentRefunded>(charged, refused);
+    return quadrille::from<PaymentRefunded>(state.last<PaymentCharged>(), refused);
   }
 };
 

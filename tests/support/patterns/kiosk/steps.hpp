@@ -33,7 +33,7 @@ struct Kiosk : KioskSteps<>::WithRules {
     ask(step, "parcel", sale.id());
     return Shipped{};
   }
-  Refunded refund(const Charged&, Step& step) override {
+  Refunded refund(const SoldOut&, Step& step) override {
     refund_all(step);
     return {};
   }
