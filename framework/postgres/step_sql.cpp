@@ -10,6 +10,12 @@ namespace {
 constexpr Statement mark_statement{"set a savepoint", "SAVEPOINT quadrille_statement"};
 constexpr Statement keep_statement{"release a savepoint", "RELEASE quadrille_statement"};
 
+bool has_modes(std::string_view begin) {
+  for (auto word = take_sql_word(begin); !word.empty(); word = take_sql_word(begin))
+    if (word == "ISOLATION" || word == "READ") return true;
+  return false;
+}
+
 }  // namespace
 
 std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std::string> parameters) {
@@ -26,6 +32,7 @@ std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std
     failure_ = nullptr;
     return rows;
   } catch (const SqlError&) {
+    has_failed_block_ |= has_begun_;
     throw;
   } catch (const Error&) {
     if (!failure_) failure_ = std::current_exception();
@@ -55,8 +62,11 @@ void StepSql::control(SqlControl kind, std::string_view statement) {
                 ReasonClass::technical);
   if (is_shared_) throw NeedsOwnTransaction(true);
   const auto send = [this](std::string_view text) { session_.run({.text = std::string(text), .of_step = true}); };
+  if (kind == SqlControl::rollback || kind == SqlControl::rollback_to) has_failed_block_ = false;
+  if (kind == SqlControl::commit) require_intact_block();
   if (kind == SqlControl::begin) {
     if (!std::exchange(has_begun_, true)) send("SAVEPOINT quadrille_block");
+    if (has_modes(statement)) send(statement);  // the server applies or refuses them
   } else if (kind == SqlControl::commit || kind == SqlControl::rollback) {
     if (kind == SqlControl::rollback) send("ROLLBACK TO quadrille_block");
     if (std::exchange(has_begun_, false)) send("RELEASE quadrille_block");
@@ -65,8 +75,14 @@ void StepSql::control(SqlControl kind, std::string_view statement) {
   }
 }
 
+void StepSql::require_intact_block() const {
+  if (has_failed_block_)
+    throw Error(Disposition::park, "a statement after the step's BEGIN has failed; send ROLLBACK when you catch its error", ReasonClass::technical);
+}
+
 void StepSql::end() {
   has_begun_ = false;
+  require_intact_block();
   if (failure_) std::rethrow_exception(std::exchange(failure_, nullptr));
   try {
     session_.end_step();

@@ -20,11 +20,13 @@ class StepSql {
 
  private:
   Rows run_recoverably(Command command);
+  void require_intact_block() const;
   void control(SqlControl kind, std::string_view statement);
 
   Session& session_;
   bool is_shared_ = false;
   bool has_begun_ = false;      ///< the step has sent BEGIN
+  bool has_failed_block_ = false;  ///< a statement has failed since, and no rollback has followed
   std::exception_ptr failure_;  ///< has aborted the transaction, even if the step has caught it
 };
 

@@ -137,6 +137,15 @@ TEST_F(SqlOfSteps, CannotEndItsTransactionOrHideItsFailure) {
   EXPECT_THAT([&] { transaction_->end_step_sql(); }, ThrowsMessage<Error>(HasSubstr("missing")));
 }
 
+TEST_F(SqlOfSteps, CommitsNoHalfOfABlockAndIgnoresNoMode) {
+  in_step("BEGIN");
+  EXPECT_THROW(in_step("SELECT 1 / 0"), SqlError);
+  EXPECT_THAT([&] { in_step("COMMIT"); }, ThrowsMessage<Error>(HasSubstr("send ROLLBACK")));
+  in_step("ROLLBACK");
+  EXPECT_NO_THROW(transaction_->end_step_sql());
+  EXPECT_THAT([&] { in_step("BEGIN ISOLATION LEVEL SERIALIZABLE"); }, ThrowsMessage<Error>(HasSubstr("ISOLATION")));
+}
+
 /// PostgreSQL is the oracle: a text that ends its transaction must be known as such.
 TEST_F(SqlOfSteps, RecognizesACommitBehindAnyComments) {
   constexpr std::array pieces{"/*", "*/", "/**/", "--", "\n", "\r", " ", ";", "/", "*", "\f", "\xc3\xa9", "commit"};
