@@ -34,9 +34,9 @@ AnswerDeadline::AnswerDeadline(const PostgresSettings& settings)
     : AnswerDeadline(connection_string(settings), settings.silence_timeout) {}
 
 bool AnswerDeadline::read(PGconn* connection) const {
-  while (!has_input(connection, silence_)) {
+  for (int round = 0; !has_input(connection, silence_); ++round) {
     // The answer may be on its way by now.
-    if (is_at_work(connection) || has_input(connection, std::chrono::seconds(1))) continue;
+    if (is_at_work(PQbackendPID(connection), round) || has_input(connection, std::chrono::seconds(1))) continue;
     shutdown(PQsocket(connection), SHUT_RDWR);
     throw Error(Disposition::retry,
                 "PostgreSQL has not answered for " + duration_text(silence_) + "; closing the connection");
@@ -44,18 +44,21 @@ bool AnswerDeadline::read(PGconn* connection) const {
   return PQconsumeInput(connection) == 1;
 }
 
-bool AnswerDeadline::is_at_work(PGconn* connection) const try {
+bool AnswerDeadline::is_at_work(int process, int round, std::chrono::milliseconds grace) const try {
   if (conninfo_.empty()) return false;
   const auto probe = open_connection(conninfo_);
   // A pooler invents the process ids, so any transaction of this role that is old enough counts there.
   const auto question =
       "SELECT FROM pg_catalog.pg_stat_activity WHERE datname = current_database() AND usename = session_user AND "
-      "state = 'active' AND wait_event_type IS DISTINCT FROM 'Client' AND CASE pg_backend_pid() WHEN " +
-      std::to_string(PQbackendPID(probe.get())) + " THEN pid = " + std::to_string(PQbackendPID(connection)) +
+      "(state = 'active' AND wait_event_type IS DISTINCT FROM 'Client' OR state_change > now() - interval '" + std::to_string(grace.count()) + " ms') AND CASE pg_backend_pid() WHEN " +
+      std::to_string(PQbackendPID(probe.get())) + " THEN pid = " + std::to_string(process) +
       " ELSE xact_start < now() - interval '" + std::to_string(silence_.count() / 2) + " ms' END";
   return !Rows(AnswerDeadline("", std::chrono::seconds(5)).execute(probe.get(), question)).empty();
-} catch (const Error&) {
-  return false;
+} catch (const Error& error) {
+  constexpr int max_trusted_rounds = 20;
+  const std::string_view text = error.what();
+  const bool is_full = text.find("too many") != std::string_view::npos || text.find("slots") != std::string_view::npos;
+  return round < max_trusted_rounds && (is_full || error.disposition() == Disposition::stop);
 }
 
 PGresult* AnswerDeadline::next_result(PGconn* connection) const {

@@ -27,9 +27,11 @@ class AnswerDeadline {
   /// PQexec() within the deadline.
   [[nodiscard]] pg_result* execute(pg_conn* connection, const std::string& statements) const;
 
- private:
-  [[nodiscard]] bool is_at_work(pg_conn* connection) const;
+  /// Whether a new connection finds this server process at work, or idle for less than `grace`. `round` counts the
+  /// questions of one wait: a server that refuses the new connection is alive, and is trusted for some rounds.
+  [[nodiscard]] bool is_at_work(int process, int round, std::chrono::milliseconds grace = {}) const;
 
+ private:
   std::string conninfo_;  ///< empty: the server is not asked
   std::chrono::milliseconds silence_;
 };

@@ -2,12 +2,24 @@
 
 #include <pqxx/pqxx>
 
+#include <chrono>
 #include <string>
+#include <thread>
 
 namespace quadrille::migrate {
 
+/// libpqxx waits without a deadline, so a thread shuts this connection down once it has been silent for a while and
+/// the server is not working for it. Do not leave it idle for that long.
+class Connection final : public pqxx::connection {
+ public:
+  Connection(const std::string& conninfo, std::chrono::milliseconds silence);
+
+ private:
+  std::jthread watch_;
+};
+
 /// Throws Error(stop) that names the URL without its password.
-[[nodiscard]] pqxx::connection connect(const std::string& database_url);
+[[nodiscard]] Connection connect(const std::string& database_url);
 
 /// A lock timeout or a deadlock.
 [[nodiscard]] inline bool is_lock_conflict(const pqxx::sql_error& error) {

@@ -123,10 +123,10 @@ std::string encrypted(const std::string& database_url, const std::string& role, 
 
 }  // namespace
 
-pqxx::connection connect(const std::string& database_url) {
+Connection connect(const std::string& database_url) {
   const auto text = conninfo_of(database_url);  // libpqxx's complaint of what is no URL would repeat it
   try {
-    return pqxx::connection(text);
+    return {text, postgres::PostgresSettings().silence_timeout};
   } catch (const std::exception& error) {
     throw Error(Disposition::stop,
                 "cannot connect to " + without_password(database_url) + " (setting database-url): " + error.what());

@@ -10,7 +10,7 @@ namespace quadrille::migrate {
 namespace {
 
 /// Connects to the administrator's own database only if needed, because a hosted account may have none.
-pqxx::connection connect_or_create(const std::string& url, const std::string& administrator) {
+Connection connect_or_create(const std::string& url, const std::string& administrator) {
   try {
     return connect(url);
   } catch (const Error&) {

@@ -1,4 +1,5 @@
 #include "adapters/servers/helpers.hpp"
+#include "migrate/connect.hpp"
 #include "postgres/plain_connection.hpp"
 #include "postgres/postgres_store.hpp"
 #include "support/tcp_link.hpp"
@@ -26,12 +27,24 @@ TEST(SilentDatabase, IsGivenUpUnlessTheServerIsStillAtWork) {
   EXPECT_NO_THROW(store->begin()->sql("SELECT 1", {}));
 }
 
+TEST(SilentDatabase, EndsAMigration) {
+  const support::TemporaryDatabase database;
+  support::TcpLink proxy;
+  proxy.lead_to(support::postgres().port());
+  migrate::Connection connection(database.service_url() + " host=127.0.0.1 port=" + std::to_string(proxy.port()), 2s);
+  pqxx::work work(connection);
+  EXPECT_NO_THROW(work.exec("SELECT pg_sleep(4.5)"));
+  proxy.silence_existing();
+  EXPECT_ANY_THROW(work.exec("SELECT 1"));
+}
+
 TEST(RefusedLogin, IsFatalOnlyAtTheStart) {
   const support::TemporaryDatabase database;
   const auto owner = database.owner_url();
   const auto right = " CONNECT ON DATABASE " + sql(owner, "SELECT quote_ident(current_database())");
-  const auto store = postgres::connect({.url = database.service_url()});
+  const auto store = postgres::connect({.url = database.service_url(), .silence_timeout = 1s});
   sql(owner, "REVOKE" + right + " FROM PUBLIC, tester, quadrille_service");
+  EXPECT_NO_THROW(store->begin()->sql("SELECT pg_sleep(3)", {})) << "although no probe can log in";
   sql(owner,
       "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = current_database() AND usename = "
       "'tester'");

@@ -1,0 +1,41 @@
+#include "migrate/connect.hpp"
+
+#include "postgres/answer_deadline.hpp"
+
+#include <condition_variable>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace quadrille::migrate {
+namespace {
+
+/// A Unix socket does not tell, and counts as silent.
+bool has_received_within(int socket, std::chrono::milliseconds time) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  return ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && info.tcpi_last_data_recv < time.count();
+}
+
+}  // namespace
+
+Connection::Connection(const std::string& conninfo, std::chrono::milliseconds silence) : pqxx::connection(conninfo) {
+  // libpq may close its own descriptor at any time.
+  watch_ = std::jthread([conninfo, silence, process = backendpid(), socket = ::fcntl(sock(), F_DUPFD_CLOEXEC, 0)](const std::stop_token& stopping) {
+    const postgres::AnswerDeadline deadline(conninfo, silence);
+    std::mutex mutex;
+    std::condition_variable_any timer;
+    std::unique_lock lock(mutex);
+    for (int round = 0; !timer.wait_for(lock, stopping, silence, [&] { return stopping.stop_requested(); });) {
+      if (has_received_within(socket, silence))
+        round = 0;
+      else if (!deadline.is_at_work(process, round++, silence) && !has_received_within(socket, silence))
+        ::shutdown(socket, SHUT_RDWR);
+    }
+    ::close(socket);
+  });
+}
+
+}  // namespace quadrille::migrate
