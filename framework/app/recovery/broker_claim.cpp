@@ -7,6 +7,19 @@
 #include <thread>
 
 namespace quadrille::recovery {
+namespace {
+
+/// A record ends with a number, which grows whenever the participant changes its database.
+std::map<std::uint64_t, std::string> by_turn(const jetstream::StreamSubjects& keys) {
+  std::map<std::uint64_t, std::string> turns;
+  for (const auto& subject : keys.subjects) {
+    const auto number = subject.rfind('-') + 1;
+    turns[std::strtoull(subject.c_str() + number, nullptr, 10)] = subject.substr(0, number);
+  }
+  return turns;
+}
+
+}  // namespace
 
 BrokerClaim::Key BrokerClaim::key() const {
   // The time of the first migration identifies the databases of earlier releases too.
@@ -17,7 +30,7 @@ BrokerClaim::Key BrokerClaim::key() const {
             "current_database()")
           .at(0);
   const auto identity = bucket_subject(topology_.registry, participant_ + ".database-" + row[0] + "-");
-  return {identity, identity + sha256(row[1]).substr(0, 12)};
+  return {identity, identity + sha256(row[1]).substr(0, 12) + "-"};
 }
 
 std::optional<jetstream::StreamSubjects> BrokerClaim::recorded() const {
@@ -46,7 +59,7 @@ Error BrokerClaim::refusal(const std::string& if_intended) const {
 }
 
 void BrokerClaim::refuse_other_instances() const {
-  if (const auto keys = recorded(); !keys || keys->subjects == Texts{key().subject}) return;
+  if (const auto keys = recorded(); !keys || (keys->subjects.size() == 1 && keys->subjects[0].starts_with(key().subject))) return;
   // An instance reads only while it renews its leases, and its last request to the broker expires within seconds.
   constexpr std::chrono::milliseconds pause{250};
   constexpr int max_looks = 160;
@@ -65,15 +78,30 @@ void BrokerClaim::refuse_other_instances() const {
 
 bool BrokerClaim::renew(const std::function<bool()>& is_successor, const std::function<void()>& check) const {
   constexpr int max_attempts = 20;  // other participants write to the registry too
-  const auto own = key();
-  const auto is_own = [&](const std::string& subject) { return subject.starts_with(own.identity); };
+  std::optional<Texts> checked;
   for (int attempt = 0; attempt < max_attempts; ++attempt) {
     const auto keys = recorded();
+    const auto own = key();  // second, so that a server which has failed over cannot follow its successor
+    const auto is_own = [&](const std::string& subject) { return subject.starts_with(own.identity); };
     if (keys && !keys->subjects.empty() && std::ranges::none_of(keys->subjects, is_own) && !is_successor())
       throw refusal("run `quadrille recover CONTRACTS --database-url URL --apply` (see recovery.md)");
-    if (attempt == 0) check();
+    if (const auto found = keys ? keys->subjects : Texts(); std::exchange(checked, found) != found) check();
     if (!keys) return false;
-    if (admin_.mark(own.subject, keys->last)) return true;
+    auto turns = by_turn(*keys);
+    if (turns.empty()) turns[1] = own.subject;
+    const auto [turn, holder] = *turns.rbegin();
+    const auto first_of = [&](const std::string& subject) {
+      return std::distance(turns.begin(), std::ranges::find_if(turns, [&](const auto& one) { return one.second == subject; }));
+    };
+    if (marked_.starts_with(own.subject) && first_of(holder) < first_of(own.subject) && std::ranges::count(keys->subjects, marked_) > 0)
+      throw refusal("stop the instances that use that one");
+    const auto record = own.subject + std::to_string(holder == own.subject ? turn : turn + 1);
+    const auto now = std::chrono::steady_clock::now();
+    if (record == marked_ && now < refresh_at_ && std::ranges::count(keys->subjects, record) > 0) return turns.size() == 1;
+    if (!admin_.mark(record, keys->last)) continue;
+    marked_ = record;
+    refresh_at_ = now + topology_.registry_age / 6;
+    return false;
   }
   return false;
 }

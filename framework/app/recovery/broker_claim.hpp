@@ -20,7 +20,8 @@ class BrokerClaim {
   /// finds a copy, which has the identity of its original.
   void refuse_other_instances() const;
   /// Throws Error(stop) if only other databases are recorded, and `is_successor` returns false. Otherwise `check` runs,
-  /// and this database is recorded. Returns false if the registry is missing or does not take the record.
+  /// and this database is recorded. Of two databases that are in use at once, the one that was recorded later stops
+  /// at its next renewal. Returns false if that should come soon, because a record is missing or others exist.
   bool renew(const std::function<bool()>& is_successor, const std::function<void()>& check = [] {}) const;
 
  private:
@@ -37,6 +38,8 @@ class BrokerClaim {
   Store& store_;
   const jetstream::StreamAdmin& admin_;
   const Topology& topology_;
+  mutable std::string marked_;  ///< the last record of this process
+  mutable std::chrono::steady_clock::time_point refresh_at_;
 };
 
 }  // namespace quadrille::recovery

@@ -47,11 +47,13 @@ std::string Guard::renew_claim(const std::function<void()>& check) {
   } catch (const jetstream::Forbidden& error) {
     log_.warn(std::string("cannot record this participant's database, because ") + error.what());
     check();
+    next_claim_ = now + topology_.registry_age / 6;
   } catch (const Error& error) {
     if (error.disposition() != Disposition::stop) throw;
     return error.what();
   }
-  next_claim_ = now + topology_.registry_age / 6;
+  // Another database may have started before this instance read from its consumers.
+  if (now >= doubted_at_ + std::chrono::seconds(30)) next_claim_ = now + topology_.registry_age / 6;
   return "";
 }
 
@@ -61,6 +63,7 @@ std::jthread Guard::watch(runtime::Service& service, runtime::Stopper& stopper) 
 
 void Guard::doubt_all() {
   next_claim_ = {};
+  doubted_at_ = std::chrono::steady_clock::now();
   for (auto& [stream, repair] : repairs_) repair.doubt();
 }
 

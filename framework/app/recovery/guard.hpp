@@ -36,6 +36,7 @@ class Guard {
   const StreamRepair::Context context_;
   const BrokerClaim claim_{part_.name(), store_, admin_, topology_};
   std::chrono::steady_clock::time_point next_claim_;
+  std::chrono::steady_clock::time_point doubted_at_ = std::chrono::steady_clock::now();
   LostCommitCheck commits_;
   SlotCheck slot_;
   SnapshotCheck snapshot_;

@@ -1,6 +1,8 @@
 #include "adapters/servers/helpers.hpp"
+#include "app/recovery/broker_claim.hpp"
 #include "migrate/migrate.hpp"
 #include "postgres/event_copy.hpp"
+#include "postgres/postgres_store.hpp"
 #include "support/happened.hpp"
 #include "support/temporary_database.hpp"
 #include "system/recovery/fixture.hpp"
@@ -55,6 +57,23 @@ TEST_F(DatabaseOwner, RefusesACopyWhileTheOriginalIsInUse) {
   EXPECT_THAT(answer.output, HasSubstr("belongs to another database than staging"));
   sell(1);
   expect_each_charged_once();
+}
+
+TEST_F(DatabaseOwner, StopsACopyThatHasStartedTogetherWithTheOriginal) {
+  prepare();
+  servers::sql(system_->owner_url("desk"), "CREATE DATABASE staging TEMPLATE till");
+  const std::string name = "till";
+  const Topology topology;
+  const jetstream::StreamAdmin admin({.url = system_->nats().url()});
+  launch("desk");
+  const auto original = postgres::connect({.url = system_->owner_url(name)});
+  const auto copy = postgres::connect({.url = system_->owner_url(name) + " dbname=staging"});
+  const quadrille::recovery::BrokerClaim first(name, *original, admin, topology);
+  const quadrille::recovery::BrokerClaim second(name, *copy, admin, topology);
+  const auto no = [] { return false; };
+  for (const auto* claim : {&first, &second, &second, &first}) claim->renew(no);
+  EXPECT_THROW(second.renew(no), Error);
+  EXPECT_NO_THROW(first.renew(no));
 }
 
 TEST(ByteCollation, MigrationCoversEveryIndexAndDropsDuplicateKeys) {
