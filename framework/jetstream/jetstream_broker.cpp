@@ -63,6 +63,7 @@ class JetStreamBroker final : public Broker {
     const bool look = topology_.consumers.empty() && !consumers.empty() && layout_changed();
     return consumer_progress(consume_, topology_.stream, look ? layout() : topology_.layout, consumers);
   }
+  [[nodiscard]] std::int64_t ack_window() const override { return topology_.ack_window; }
   [[nodiscard]] std::size_t max_message_bytes() const override {
     return static_cast<std::size_t>(natsConnection_GetMaxPayload(relay_.get()));
   }

@@ -56,6 +56,7 @@ struct Topology {
   std::string registry = "quadrille_contracts";
   std::chrono::seconds registry_age{3600};
   Layout layout;
+  std::int64_t ack_window = INT32_MAX;  ///< the smallest that the broker has granted to the consumers
 };
 
 /// Where a key of a bucket is published.
@@ -142,6 +143,8 @@ class Broker {
                                                      std::size_t enough, std::chrono::milliseconds longest) = 0;
   /// Of those of the durables that are there and may be looked at.
   [[nodiscard]] virtual std::vector<ConsumerProgress> progress(std::span<const std::string> consumers) = 0;
+  /// How many deliveries a consumer of ensure() may have unacknowledged. An account can have a lower limit.
+  [[nodiscard]] virtual std::int64_t ack_window() const { return ConsumerSpec{}.max_ack_pending; }
   /// The largest message the broker takes, headers included, in bytes.
   [[nodiscard]] virtual std::size_t max_message_bytes() const = 0;
   /// False while the connection is down.

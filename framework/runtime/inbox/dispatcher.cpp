@@ -36,6 +36,7 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       retry_(retry),
       poll_(poll),
       layout_(layout),
+      ack_window_(broker.ack_window()),
       beginning_(part_, engine.context().store, broker, log_),
       waiting_room_(engine, beginning_, retry),
       receiver_(broker.receiver()) {
@@ -232,7 +233,7 @@ void Dispatcher::defer_held_up(bool has_room) {
   constexpr std::chrono::milliseconds interval{200};
   if (clock_.steady() < next_deferral_) return;
   next_deferral_ = clock_.steady() + interval;
-  const auto half_window = ConsumerSpec{}.max_ack_pending / 2;
+  const auto half_window = ack_window_ / 2;
   std::map<std::string, std::int64_t> crowded;
   {
     const std::scoped_lock lock(mutex_);

@@ -70,6 +70,7 @@ class Dispatcher final : public JobSource {
   const RetryPolicy& retry_;
   const std::chrono::milliseconds poll_;
   const Layout layout_;
+  const std::int64_t ack_window_;
   Beginning beginning_;
   WaitingRoom waiting_room_;
   std::unique_ptr<Receiver> receiver_;
