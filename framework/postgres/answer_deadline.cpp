@@ -50,7 +50,8 @@ bool AnswerDeadline::is_at_work(int process, int round, std::chrono::millisecond
   // A pooler invents the process ids, so any transaction of this role that is old enough counts there.
   const auto question =
       "SELECT FROM pg_catalog.pg_stat_activity WHERE datname = current_database() AND usename = session_user AND "
-      "(state = 'active' AND wait_event_type IS DISTINCT FROM 'Client' OR state_change > now() - interval '" + std::to_string(grace.count()) + " ms') AND CASE pg_backend_pid() WHEN " +
+      "(state = 'active' AND wait_event_type IS DISTINCT FROM 'Client' OR state_change > now() - interval '" +
+      std::to_string(grace.count()) + " ms') AND CASE pg_backend_pid() WHEN " +
       std::to_string(PQbackendPID(probe.get())) + " THEN pid = " + std::to_string(process) +
       " ELSE xact_start < now() - interval '" + std::to_string(silence_.count() / 2) + " ms' END";
   return !Rows(AnswerDeadline("", std::chrono::seconds(5)).execute(probe.get(), question)).empty();

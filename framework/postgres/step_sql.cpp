@@ -77,7 +77,9 @@ void StepSql::control(SqlControl kind, std::string_view statement) {
 
 void StepSql::require_intact_block() const {
   if (has_failed_block_)
-    throw Error(Disposition::park, "a statement after the step's BEGIN has failed; send ROLLBACK when you catch its error", ReasonClass::technical);
+    throw Error(Disposition::park,
+                "a statement after the step's BEGIN has failed; send ROLLBACK when you catch its error",
+                ReasonClass::technical);
 }
 
 void StepSql::end() {

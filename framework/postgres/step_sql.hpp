@@ -25,9 +25,9 @@ class StepSql {
 
   Session& session_;
   bool is_shared_ = false;
-  bool has_begun_ = false;      ///< the step has sent BEGIN
+  bool has_begun_ = false;         ///< the step has sent BEGIN
   bool has_failed_block_ = false;  ///< a statement has failed since, and no rollback has followed
-  std::exception_ptr failure_;  ///< has aborted the transaction, even if the step has caught it
+  std::exception_ptr failure_;     ///< has aborted the transaction, even if the step has caught it
 };
 
 }  // namespace quadrille::postgres

@@ -59,7 +59,9 @@ Error BrokerClaim::refusal(const std::string& if_intended) const {
 }
 
 void BrokerClaim::refuse_other_instances() const {
-  if (const auto keys = recorded(); !keys || (keys->subjects.size() == 1 && keys->subjects[0].starts_with(key().subject))) return;
+  if (const auto keys = recorded();
+      !keys || (keys->subjects.size() == 1 && keys->subjects[0].starts_with(key().subject)))
+    return;
   // An instance reads only while it renews its leases, and its last request to the broker expires within seconds.
   constexpr std::chrono::milliseconds pause{250};
   constexpr int max_looks = 160;
@@ -91,13 +93,16 @@ bool BrokerClaim::renew(const std::function<bool()>& is_successor, const std::fu
     if (turns.empty()) turns[1] = own.subject;
     const auto [turn, holder] = *turns.rbegin();
     const auto first_of = [&](const std::string& subject) {
-      return std::distance(turns.begin(), std::ranges::find_if(turns, [&](const auto& one) { return one.second == subject; }));
+      return std::distance(turns.begin(),
+                           std::ranges::find_if(turns, [&](const auto& one) { return one.second == subject; }));
     };
-    if (marked_.starts_with(own.subject) && first_of(holder) < first_of(own.subject) && std::ranges::count(keys->subjects, marked_) > 0)
+    if (marked_.starts_with(own.subject) && first_of(holder) < first_of(own.subject) &&
+        std::ranges::count(keys->subjects, marked_) > 0)
       throw refusal("stop the instances that use that one");
     const auto record = own.subject + std::to_string(holder == own.subject ? turn : turn + 1);
     const auto now = std::chrono::steady_clock::now();
-    if (record == marked_ && now < refresh_at_ && std::ranges::count(keys->subjects, record) > 0) return turns.size() == 1;
+    if (record == marked_ && now < refresh_at_ && std::ranges::count(keys->subjects, record) > 0)
+      return turns.size() == 1;
     if (!admin_.mark(record, keys->last)) continue;
     marked_ = record;
     refresh_at_ = now + topology_.registry_age / 6;

@@ -1,5 +1,6 @@
-#include "quadrille/history.hpp"
 #include "runtime/steps/step_admission.hpp"
+
+#include "quadrille/history.hpp"
 
 #include <algorithm>
 

@@ -19,16 +19,16 @@ void continue_in_worker_process() {
   constexpr int max_workers = 3;  // the next one finishes what a killed one has left
   int status = 0;
   for (int workers = 0; workers == 0 || (WIFSIGNALED(status) && workers < max_workers); ++workers) {
-  const pid_t worker = ::fork();
-  if (worker < 0) throw std::system_error(errno, std::generic_category(), "cannot start a process");
-  if (worker == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-    ::setsid();
-    return;
-  }
-  // This process outlasts a signal too, because a container ends with its first process.
-  while (::waitpid(worker, &status, WNOHANG) == 0)
-    if (int number = 0; sigwait(&signals, &number) == 0 && number != SIGCHLD) ::kill(worker, SIGTERM);
+    const pid_t worker = ::fork();
+    if (worker < 0) throw std::system_error(errno, std::generic_category(), "cannot start a process");
+    if (worker == 0) {
+      ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+      ::setsid();
+      return;
+    }
+    // This process outlasts a signal too, because a container ends with its first process.
+    while (::waitpid(worker, &status, WNOHANG) == 0)
+      if (int number = 0; sigwait(&signals, &number) == 0 && number != SIGCHLD) ::kill(worker, SIGTERM);
   }
   ::_exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
 }

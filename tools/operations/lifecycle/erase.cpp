@@ -321,7 +321,9 @@ class EraseCommand {
       return false;
     }
     if (deployment_.options.archives.empty() && sagas_in_other_archives() > 0) {
-      deployment_.print("Archives still have values. Repeat this command with --archive FOLDER, which may be empty if you have deleted them.");
+      deployment_.print(
+          "Archives still have values. Repeat this command with --archive FOLDER, which may be empty if you have "
+          "deleted them.");
       return false;
     }
     deployment_.print(deployment_.options.apply ? "The values are erased."
