@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <regex>
 #include <set>
 #include <sstream>
@@ -30,6 +31,7 @@ TEST(Pages, HaveSnippetsOfFilesThatAreBuiltOrRun) {
   std::size_t count = 0;
   for (const auto& block : blocks()) {
     if (block.is("sh") || block.is("output") || block.is("mermaid")) continue;
+    if (block.is("diff") && (block.is("running") || docs::is_walkthrough(block.page))) continue;
     ASSERT_FALSE(block.file.empty()) << block.page << ": which file has this?\n" << block.text;
     EXPECT_NE(content(source / block.file).find(block.text), std::string::npos)
         << block.page << ": " << block.file << " has no\n"
@@ -44,6 +46,7 @@ TEST(Pages, HaveCommandsThatRun) {
   for (const auto& block : blocks()) {
     if (!block.is("sh") || block.is("running") || block.page == source / "README.md") continue;
     if (block.is("production")) continue;  // deployment_test.cpp runs these
+    if (docs::is_walkthrough(block.page)) continue;
     const auto answer = shell(block.text);
     EXPECT_EQ(answer.exit_code, block.is("fails") ? 1 : 0) << block.page << "\n" << block.text << answer.output;
     ++count;
@@ -51,10 +54,18 @@ TEST(Pages, HaveCommandsThatRun) {
   EXPECT_GT(count, 0U);
 }
 
-TEST(Readme, HasOnlyCommandsFromTheQuickStart) {
-  const auto tested = content(pages() / "quickstart.md");
+TEST(Pages, ThatCreateAProjectAreFollowedByATest) {
+  const auto tests = content(source / "tests/install/packaging/CMakeLists.txt");
+  for (const auto& page : docs::markdown_files())
+    EXPECT_TRUE(!docs::is_walkthrough(page) || tests.find(page.stem().string()) != std::string::npos) << page;
+}
+
+TEST(Readme, HasOnlyCommandsAndOutputsFromWalkthroughs) {
+  std::string tested;
+  for (const auto& page : docs::markdown_files())
+    if (docs::is_walkthrough(page)) tested += content(page);
   for (const auto& block : blocks()) {
-    if (block.page != source / "README.md" || !block.is("sh") || block.text.starts_with("tools/demo")) continue;
+    if (block.page != source / "README.md" || !block.file.empty() || block.text.starts_with("tools/demo")) continue;
     std::istringstream lines(block.text);
     for (std::string line; std::getline(lines, line);) EXPECT_NE(tested.find(line), std::string::npos) << line;
   }
@@ -76,11 +87,7 @@ bool has_anchor(const fs::path& page, const std::string& anchor) {
 
 TEST(Pages, LinkToWhatIsThere) {
   const std::regex link(R"(\]\(([^)#:]*)(?:#([^)]+))?\))");
-  std::vector<fs::path> files{source / "README.md", source / "CHANGELOG.md", source / ".github/CONTRIBUTING.md",
-                              pages() / "reference/api.md", pages() / "reference/formats.md"};
-  for (const auto& entry : fs::directory_iterator(pages()))
-    if (entry.path().extension() == ".md") files.push_back(entry.path());
-  for (const auto& file : files) {
+  for (const auto& file : docs::markdown_files()) {
     const auto text = std::regex_replace(content(file), std::regex(R"(\[[&=]?\]\()"), "");  // C++ lambdas
     for (std::sregex_iterator found(text.begin(), text.end(), link), end; found != end; ++found) {
       const auto target = found->length(1) == 0 ? file : file.parent_path() / found->str(1);
@@ -99,21 +106,20 @@ TEST(Pages, AreAllInTheIndex) {
   }
 }
 
-TEST(Pages, NameTestsThatThereAre) {
+TEST(Pages, HaveATestForEachGuaranteeAndThreat) {
+  const auto evidence = content(source / "tests/install/docs/evidence.md");
   const std::regex named(R"((tests/[a-z_/]+\.cpp): (\w+)\.(\w+))");
+  for (std::sregex_iterator found(evidence.begin(), evidence.end(), named), end; found != end; ++found) {
+    const std::regex definition("TEST(_F|_P)?\\(" + found->str(2) + ", " + found->str(3) + "\\)");
+    EXPECT_TRUE(std::regex_search(content(source / found->str(1)), definition)) << found->str();
+  }
+  const std::regex claim(R"(\n\| [^|]+\|)");
   std::size_t count = 0;
-  for (const auto& [page, heading] : {std::pair{"guarantees.md", "# "}, std::pair{"secure.md", "## Threat model"}}) {
-    const auto whole = content(pages() / page);
-    const auto text = whole.substr(whole.find(heading));
-    for (std::sregex_iterator found(text.begin(), text.end(), named), end; found != end; ++found, ++count) {
-      const std::regex definition("TEST(_F|_P)?\\(" + (*found)[2].str() + ", " + (*found)[3].str() + "\\)");
-      EXPECT_TRUE(std::regex_search(content(source / (*found)[1].str()), definition)) << page << ": " << found->str();
-    }
-    const std::regex row(R"(\n\|[^\n]*\|)");
-    for (std::sregex_iterator line(text.begin(), text.end(), row), end; line != end; ++line)
-      EXPECT_TRUE(line->str().find("| Tests |") != std::string::npos || line->str().find("|---") != std::string::npos ||
-                  std::regex_search(line->str(), named))
-          << page << ": nothing shows" << line->str();
+  for (const auto* page : {"guarantees.md", "threat-model.md"}) {
+    const auto whole = content(pages() / "reference" / page);
+    const auto rows = whole.substr(0, whole.find("\n## ")).substr(whole.find("|---"));
+    for (std::sregex_iterator row(rows.begin(), rows.end(), claim), end; row != end; ++row, ++count)
+      EXPECT_NE(evidence.find(row->str() + " tests/"), std::string::npos) << "add to evidence.md:" << row->str();
   }
   EXPECT_GT(count, 30U);
 }
@@ -137,7 +143,26 @@ TEST(Reference, OfMetricsIsWhatAServiceDescribes) {
   expect_reference("metrics.md", "Metrics of a participant", telemetry::Metrics::reference());
 }
 
-/// A table of what `pattern` finds in a file of the sources: its two groups are the columns.
+std::string meaning_of(const std::string& name) {
+  static const std::map<std::string, std::string> meanings{
+      {"retry", "The failure is temporary, so the step is retried."},
+      {"park", "A retry cannot help, so the message is parked (dead-lettered) with its reason."},
+      {"stop", "The setup is wrong, so the process exits with 2."},
+      {"technical", "The network, the database or the program has failed."},
+      {"business", "A step has rejected the message, or cannot handle it yet."},
+      {"contract", "Bytes, types, outcomes or versions do not match the contracts."},
+      {"configuration", "A permission, a setting or the schema is wrong."},
+      {"overload", "Connections, time or space have run out."},
+      {"REFUSED", "The request is invalid, so repeating it cannot help."},
+      {"NOT_FOUND", "The subject of the request does not exist, or no longer does."},
+      {"BLOCKED", "Other work must finish or be decided first."},
+      {"UNAVAILABLE", "The database is unreachable or busy. Repeat the request."},
+      {"INTERNAL", "The participant's program has failed."}};
+  EXPECT_TRUE(meanings.contains(name)) << "describe " << name << " here";
+  return meanings.contains(name) ? meanings.at(name) : "";
+}
+
+/// A table of the names that the first group of `pattern` finds in a source file, with their meanings.
 std::string table(const fs::path& file, const std::string& begin, const std::string& pattern,
                   const std::string& headings) {
   auto text = content(source / file);
@@ -148,7 +173,7 @@ std::string table(const fs::path& file, const std::string& begin, const std::str
   std::set<std::string> seen;
   const std::regex row(pattern);
   for (std::sregex_iterator found(text.begin(), text.end(), row), end; found != end; ++found) {
-    const auto line = "| `" + (*found)[1].str() + "` | " + (*found)[2].str() + " |\n";
+    const auto line = "| `" + (*found)[1].str() + "` | " + meaning_of(found->str(1)) + " |\n";
     if (seen.insert(line).second) rows += line;
   }
   return rows;
@@ -157,16 +182,16 @@ std::string table(const fs::path& file, const std::string& begin, const std::str
 TEST(Reference, OfErrorsIsWhatTheSourcesSay) {
   const std::string value = R"((\w+)(?: = [1-9])?, +///< ([^\n]+))";
   const std::string field = R"((\w+) = [1-9];\s+// ([^\n]+))";
-  std::string problems = "| status | title |\n|---|---|\n";
+  std::string problems = "| Status | Title |\n|---|---|\n";
   std::string edge;
   for (const auto* file :
        {"runtime/commands/edge_service.cpp", "runtime/commands/command_request.cpp", "runtime/commands/command_job.cpp",
         "runtime/commands/responses.cpp", "http/connection.hpp", "http/routes.cpp"})
     edge += content(source / "framework" / file);
-  const std::regex problem(R"x(problem\(\s*(\d+), "([^"]+?) ?")x");
+  const std::regex problem(R"x(problem\(\s*(\d+), "([^"]+)")x");
   std::set<std::string> rows;
   for (std::sregex_iterator found(edge.begin(), edge.end(), problem), end; found != end; ++found)
-    rows.insert("| " + (*found)[1].str() + " | " + (*found)[2].str() + " |\n");
+    rows.insert("| " + found->str(1) + " | " + found->str(2) + (found->str(2).ends_with(' ') ? "`NAME` |\n" : " |\n"));
   for (const auto& row : rows) problems += row;
   expect_reference(
       "errors.md", "Errors",
@@ -175,15 +200,15 @@ TEST(Reference, OfErrorsIsWhatTheSourcesSay) {
       "value or file. Each command's help defines exit code 1.\n\n"
       "## Dispositions of `quadrille::Error`\n\n" +
           table("framework/include/quadrille/error.hpp", "enum class Disposition", value,
-                "disposition | what happens") +
+                "Disposition | Meaning") +
           "\n## Error classes\n\nThe class appears in lists of stuck messages, in metrics and in `StepStuck`.\n\n" +
-          table("framework/include/quadrille/error.hpp", "enum class ReasonClass", value, "class | cause") +
+          table("framework/include/quadrille/error.hpp", "enum class ReasonClass", value, "Class | Cause") +
           "\n## Control API errors\n\n" +
-          table("contracts/quadrille/control/v1/control.proto", "enum Kind", field, "answer | meaning") +
-          "\n## HTTP API errors\n\nBodies are RFC 9457; the field `detail` says what to do. 409 while the first "
-          "is served and "
-          "503 carry `Retry-After`.\n\n" +
-          problems + "\nChecker findings have their own codes: [RULES.md](../../../tools/checker/RULES.md).\n");
+          table("contracts/quadrille/control/v1/control.proto", "enum Kind", field, "Code | Meaning") +
+          "\n## HTTP API errors\n\nThe body is an RFC 9457 problem document, whose `detail` names the fix. "
+          "`NAME` stands for the command or aggregate.\nA 503, and a 409 for a request that is still running, "
+          "have the header `Retry-After`.\n\n" +
+          problems + "\nChecker findings have [their own codes](checker-rules.md).\n");
 }
 
 }  // namespace

@@ -17,6 +17,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr const char* generated_note = "This page is generated from the programs. Do not edit it.";
+
 /// What differs from run to run, and blanks, made the same.
 std::string usual(std::string line) {
   static const std::vector<std::pair<std::regex, std::string>> varying{
@@ -50,15 +52,27 @@ Answer shell(const std::string& script, const std::map<std::string, std::string>
   return {code, content(output)};
 }
 
+std::set<fs::path> markdown_files() {
+  std::set<fs::path> files;
+  for (const auto* name : {"README.md", "CHANGELOG.md", ".github/CONTRIBUTING.md", "compose/README.md",
+                           "services/README.md", "tests/compatibility/README.md", "tests/install/docs/evidence.md"})
+    files.insert(root() / name);
+  for (const auto& entry : fs::recursive_directory_iterator(pages()))
+    if (entry.path().extension() == ".md") files.insert(entry.path());
+  return files;
+}
+
+bool is_walkthrough(const fs::path& page) {
+  const auto folder = page.parent_path();
+  return (folder == pages() / "start" || folder == pages() / "guides") &&
+         content(page).find("quadrille new project --example") != std::string::npos;
+}
+
 std::vector<Block> blocks() {
   std::vector<Block> all;
-  std::set<fs::path> files;
-  for (const auto& entry : fs::directory_iterator(pages()))
-    if (entry.path().extension() == ".md") files.insert(entry.path());
-  // tests/install/packaging and tests/install/walkthrough run these pages.
-  for (const auto* name : {"quickstart.md", "tutorial.md", "debugging.md"}) files.erase(pages() / name);
-  files.insert({root() / "README.md", pages() / "reference" / "formats.md"});
-  for (const auto& page : files) {
+  for (const auto& page : markdown_files()) {
+    // tutorial_test.cpp follows the tutorial.
+    if (page.filename() == "tutorial.md" || content(page).find(generated_note) != std::string::npos) continue;
     std::ifstream stream(page);
     std::string file;
     bool inside = false;
@@ -91,8 +105,7 @@ std::string missing_line(const std::string& shown, const std::string& said) {
 
 void expect_reference(const std::string& name, const std::string& heading, const std::string& text) {
   const auto file = pages() / "reference" / name;
-  const auto page =
-      "# " + heading + "\n\nGenerated from the programs and checked by `tests/install/docs`. Do not edit.\n\n" + text;
+  const auto page = "# " + heading + "\n\n" + generated_note + "\n\n" + text;
   if (std::getenv("QUADRILLE_WRITE_GOLDEN") != nullptr) std::ofstream(file) << page;
   EXPECT_EQ(content(file), page) << "QUADRILLE_WRITE_GOLDEN=1 accepts what the program says now";
 }

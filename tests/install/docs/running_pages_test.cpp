@@ -1,5 +1,4 @@
-// framework/docs where commands ask a running system: one shop, in which one order asks for a nonsensical amount and is
-// stuck, and a second one after it.
+// Runs the manual's `running` blocks in the example project, in which the orders 2 and 3 are stuck.
 #include "local_servers/embedded/child_process.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "page_blocks.hpp"
@@ -21,43 +20,28 @@ namespace fs = std::filesystem;
 class RunningShop {
  public:
   RunningShop() {
+    // The example's sources are those of the program `purchase`, so it need not be compiled again.
+    shell("quadrille new project --example --folder " + folder_.path().string());
+    fs::create_directories(project_ / "build/bin");
+    fs::copy_file(binaries() / "purchase", project_ / "build/bin/webshop");
     const auto output = folder_.path() / "terminal";
-    terminal_.emplace(embedded::Command{.arguments = {(binaries() / "quadrille").string(), "dev", "--folder",
-                                                      (folder_.path() / "shop").string(), "run"},
-                                        .environment = {},
-                                        .output = output,
-                                        .directory = folder_.path()});
+    terminal_.emplace(
+        embedded::Command{.arguments = {(binaries() / "quadrille").string(), "dev", "run", "--project", "."},
+                          .environment = {},
+                          .output = output,
+                          .directory = project_});
     embedded::await([&] { return content(output).find("Ctrl-C") != std::string::npos; }, std::chrono::seconds(60));
-    const auto said = content(output);
-    const auto find = [&](const char* pattern) {
-      std::smatch match;
-      return std::regex_search(said, match, std::regex(pattern)) ? match[1].str() : "not in: " + said;
-    };
-    environment_ = {{"QUADRILLE_NATS_URL", find("(nats://[0-9.:]+)")},
-                    {"QUADRILLE_TRACKER", find(R"((http://[0-9.:]+)  \(tracker\))")},
-                    {"QUADRILLE_TOKEN_FILE", (folder_.path() / "shop" / "tracker-token").string()},
-                    {"PAYMENT_DATABASE", find("(host=[0-9.]+ port=[0-9]+ dbname=payment .*)")},
-                    {"ORDER", find(R"((http://[0-9.:]+)  \(order\))")},
-                    {"NEW", (folder_.path() / "new").string()}};
-    // Pages change what they work on: copies.
-    const fs::path source(root());
-    for (const auto& copy : {"contracts", "new"})
-      fs::copy(source / "contracts", folder_.path() / copy, fs::copy_options::recursive);
-    fs::copy(source / "services", folder_.path() / "services", fs::copy_options::recursive);
-    fs::create_directories(folder_.path() / "tests/install");
-    fs::copy(source / "tests/install/docs", folder_.path() / "tests/install/docs", fs::copy_options::recursive);
-    const auto stuck = order_nonsense("1");
-    environment_["SAGA"] = stuck.at("saga_id");
-    environment_["KEY"] = stuck.at("key");
+    order_piano("2");
     embedded::await(
         [&] {
-          const auto list = shell("quadrille parked list --participant payment --format json", environment_);
+          const auto list = run("quadrille parked list --participant shipping --format json");
           const auto all = nlohmann::json::parse(list.output, nullptr, false);
           if (!all.is_array() || all.empty()) return false;
           environment_["MESSAGE"] = all.front().at("message_id");
           return true;
         },
         std::chrono::seconds(30));
+    order_piano("3");
   }
   ~RunningShop() {
     terminal_->signal(SIGINT);
@@ -66,29 +50,27 @@ class RunningShop {
   RunningShop(const RunningShop&) = delete;
   RunningShop& operator=(const RunningShop&) = delete;
 
-  /// One more saga that is stuck.
-  void another() { environment_["OTHER_SAGA"] = order_nonsense("2").at("saga_id"); }
   [[nodiscard]] Answer run(const std::string& script) const {
-    return shell("cd " + folder_.path().string() + "\n" + script, environment_);
+    return shell("cd " + project_.string() + "\n. .dev/env\n" + script, environment_);
   }
 
  private:
-  nlohmann::json order_nonsense(const std::string& key) {
-    const auto answer = shell("curl -sf $ORDER/orders -H 'Idempotency-Key: " + key +
-                                  R"(' -d '{"customer_id": "ada", "item": "clock", "quantity": 1,)" +
-                                  R"( "amount_cents": 18446744073709551615}')",
-                              environment_);
-    return nlohmann::json::parse(answer.output);
+  void order_piano(const std::string& id) const {
+    const auto answer = run("curl -sSf $ORDER_URL/orders -H 'Idempotency-Key: " + id + R"(' -d '{"order_id": ")" + id +
+                            R"(", "account": "ada", "item": "piano", "cents": 400000}')");
+    EXPECT_EQ(answer.exit_code, 0) << answer.output << content(folder_.path() / "terminal");
   }
 
   embedded::TemporaryFolder folder_;
+  fs::path project_ = folder_.path() / "webshop";
   std::map<std::string, std::string> environment_;
   std::optional<embedded::ChildProcess> terminal_;
 };
 
 /// Empty where the block does and says what the page tells, else what it does instead.
 std::string complaint(const RunningShop& shop, const Block& block, const std::string& shown) {
-  const auto answer = shop.run(block.text);
+  const auto apply_diff = (root() / "tests/install/docs/apply_diff").string();
+  const auto answer = shop.run(block.is("diff") ? apply_diff + " <<'END'\n" + block.text + "END" : block.text);
   if (answer.exit_code != (block.is("fails") ? 1 : 0))
     return "exit code " + std::to_string(answer.exit_code) + "\n" + answer.output;
   const auto line = missing_line(shown, answer.output);
@@ -121,7 +103,7 @@ TEST(Pages, HaveCommandsThatDoAndSayInARunningShopWhatTheyTell) {
   // While a saga waits and is stuck, so that every series is there. The tracker can hear of either first.
   expect_reference("tracker-metrics.md", "Metrics of the tracker",
                    metrics_table(shop.run("until told=$(curl -sf $QUADRILLE_TRACKER/metrics) &&\n"
-                                          "  grep -q 'saga_stuck.*contract' <<< \"$told\" &&\n"
+                                          "  grep -q 'saga_stuck.*business' <<< \"$told\" &&\n"
                                           "  grep -q '^saga_waiting' <<< \"$told\"; do sleep 0.05; done\n"
                                           "echo \"$told\"")
                                      .output));
@@ -130,14 +112,13 @@ TEST(Pages, HaveCommandsThatDoAndSayInARunningShopWhatTheyTell) {
   for (std::size_t at = 0; at < all.size(); ++at) {
     const auto& block = all[at];
     if (!block.is("running")) continue;
-    if (block.text.find("cancel $OTHER_SAGA") != std::string::npos) shop.another();
     const bool has_output = at + 1 < all.size() && all[at + 1].is("output");
     const auto shown = has_output ? all[at + 1].text : "";
     std::string wrong;
     const auto right = [&] { return (wrong = complaint(shop, block, shown)).empty(); };
     // These only read, and show what is published, acknowledged and answered at that moment.
     const bool glances = block.text.starts_with("quadrille status") || block.text.starts_with("quadrille parked list");
-    const bool patient = glances || block.is("await") || block.text.find("$OTHER_SAGA") != std::string::npos;
+    const bool patient = glances || block.is("await");
     EXPECT_TRUE(patient ? embedded::await(right, std::chrono::seconds(30)) : right()) << block.page << "\n"
                                                                                       << block.text << wrong;
     ++count;
@@ -146,7 +127,7 @@ TEST(Pages, HaveCommandsThatDoAndSayInARunningShopWhatTheyTell) {
 }
 
 TEST(Pages, SayWhereToGoForEveryAlert) {
-  const auto page = content(pages() / "operate.md");
+  const auto page = content(pages() / "operate/monitoring.md");
   const auto rules = content(root() / "compose" / "prometheus" / "alerts.yml");
   const std::regex alert(R"(- alert: (\w+))");
   std::size_t count = 0;

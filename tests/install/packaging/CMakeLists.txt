@@ -4,7 +4,12 @@ quadrille_tests(packaging_tests IN system_test
 target_compile_definitions(packaging_tests PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
 
 add_test(NAME QuickStart.RunsChangesRepairsAndExtendsTheExample COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/quickstart ${PROJECT_BINARY_DIR})
-add_test(NAME DebuggingGuide.FindsPinsAndFixesAPlantedBug COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/quickstart ${PROJECT_BINARY_DIR} debugging.md)
-set_tests_properties(QuickStart.RunsChangesRepairsAndExtendsTheExample DebuggingGuide.FindsPinsAndFixesAPlantedBug
+add_test(NAME DebuggingGuide.FindsPinsAndFixesAPlantedBug COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/quickstart ${PROJECT_BINARY_DIR} guides/debugging.md)
+set(guides)
+foreach(guide check-and-graph contracts embedding orchestration read-models steps testing timeouts)
+  add_test(NAME Guide.${guide} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/quickstart ${PROJECT_BINARY_DIR} guides/${guide}.md)
+  list(APPEND guides Guide.${guide})
+endforeach()
+set_tests_properties(QuickStart.RunsChangesRepairsAndExtendsTheExample DebuggingGuide.FindsPinsAndFixesAPlantedBug ${guides}
   PROPERTIES LABELS integration TIMEOUT 1800 COST 200 PROCESSORS 3
   ENVIRONMENT "${project_toolchain};QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")

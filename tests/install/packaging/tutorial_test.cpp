@@ -1,4 +1,4 @@
-// The framework installed somewhere, and framework/docs/tutorial.md followed there word by word: the project that comes
+// The framework installed somewhere, and framework/docs/start/tutorial.md followed there word by word: the project that comes
 // of it stands on what was installed and on nothing of this tree.
 #include "local_servers/embedded/child_process.hpp"
 #include "local_servers/embedded/probe.hpp"
@@ -116,7 +116,7 @@ class Installed : public ::testing::Test {
 TEST_F(Installed, IsEnoughToFollowTheTutorial) {
   std::string all;
   std::string terminal;
-  for (const auto& [how, script] : blocks_of(root() / "framework" / "docs" / "tutorial.md")) {
+  for (const auto& [how, script] : blocks_of(root() / "framework" / "docs" / "start/tutorial.md")) {
     if (how == "install") continue;  // done, elsewhere
     if (how == "terminal") {
       start(terminal = script);
