@@ -1,4 +1,4 @@
-# The reference shop as it could run: see framework/docs/deploy.md for setup and test coverage.
+# The reference shop as it could run: see compose/README.md for setup and test coverage.
 name: quadrille
 
 x-program: &program

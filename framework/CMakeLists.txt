@@ -1,4 +1,4 @@
-# One folder, one target. Who may link whom is the direction rule of docs/architecture.md: adapters know core, never each other;
+# One folder, one target. Who may link whom is the direction rule of docs/internals/architecture.md: adapters know core, never each other;
 # app joins them.
 
 # The public headers: what a service author and generated code see, without anything behind them.

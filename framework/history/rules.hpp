@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-/// The four rules that keep a contract's promises: framework/docs/steps.md. They are a pure function of one
+/// The four rules that keep a contract's promises: framework/docs/guides/steps.md. They are a pure function of one
 /// participant's contract and of one saga's events on one aggregate.
 namespace quadrille::history {
 

@@ -6,7 +6,7 @@
 
 namespace quadrille::http {
 
-/// What one client may take, and all of them together; framework/docs/http-api.md has the table for people.
+/// What one client may take, and all of them together; framework/docs/reference/http-api.md has the table for people.
 struct Limits {
   std::size_t largest_head = 16U << 10U;  ///< request line and headers
   std::size_t largest_body = 1U << 20U;

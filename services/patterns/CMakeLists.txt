@@ -1,4 +1,4 @@
-# The examples of framework/docs/patterns.md.
+# The examples of framework/docs/guides/patterns.md.
 quadrille_contract(manual_contracts
   PROTOS board.proto booking.proto cart.proto holiday.proto invoice.proto lending.proto
          offer.proto transfer.proto)

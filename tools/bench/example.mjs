@@ -1,5 +1,5 @@
 // The headline benchmark: the example of `quadrille init` under `quadrille dev run`, with the tracker and default settings.
-// usage: [INSTANCES=2] node tools/bench/example.mjs; see framework/docs/benchmarks.md.
+// usage: [INSTANCES=2] node tools/bench/example.mjs; see framework/docs/reference/benchmarks.md.
 import {execFileSync} from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';

@@ -1,5 +1,5 @@
 // Clients start sagas of three empty steps over HTTP and wait for the third event.
-// usage: node tools/bench/http_sagas.mjs [fast] [slow] [hang]; see framework/docs/benchmarks.md.
+// usage: node tools/bench/http_sagas.mjs [fast] [slow] [hang]; see framework/docs/reference/benchmarks.md.
 import fs from 'node:fs';
 import {ask, benchmark, children, databaseOf, host, latency, programs, saga, start, subscribe, throughput} from './saga_client.mjs';
 

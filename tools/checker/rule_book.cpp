@@ -123,7 +123,7 @@ const std::vector<RuleText>& rule_book() {
       {"QDR140", "a cycle without a bound",
        "Messages circulate forever, causing constant load and a saga that never ends.",
        "Declare bound: { loop, max, exit } on a step that every round passes and that nothing in the cycle resets. The "
-       "step counts the rounds in its folded state and leaves by exit."},
+       "framework counts the rounds, and the step takes the exit when step.round().last is true."},
       {"QDR141", "a paced cycle that never ends", "A timer keeps the load low, but the saga never ends.",
        "Bound it; if it is meant to run forever, each round should be a saga of its own."},
       {"QDR142", "a cyclic dependency between participants",

@@ -1,5 +1,5 @@
 # Everything from conda-forge that builds Quadrille and runs its demo, without root.
-# It has neither nats.c nor nats-server. The steps are in framework/docs/installation.md.
+# It has neither nats.c nor nats-server. The steps are in framework/docs/start/installation.md.
 name: quadrille
 channels:
   - conda-forge

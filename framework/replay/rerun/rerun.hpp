@@ -13,7 +13,7 @@
 namespace quadrille::rerun {
 
 /// Hands recorded sagas to the steps of a participant again, in a store of which nothing stays, and compares what they
-/// say with the record. framework/docs/debugging.md says what is compared with what. Used by one thread; the
+/// say with the record. framework/docs/reference/replay.md says what is compared with what. Used by one thread; the
 /// participant outlives it.
 class Rerunner {
  public:

@@ -4,8 +4,8 @@
 
 namespace quadrille::runtime {
 
-/// Adds Step::outside(), idempotency_key() and key_of_call(): framework/docs/reference/calls.md. They keep their key
-/// names, find a changed request by its position, and ask the provider again if the step throws after an answer.
+/// Adds Step::outside(), idempotency_key() and key_of_call(): framework/docs/reference/older-forms.md. They keep their
+/// key names, find a changed request by its position, and ask the provider again if the step throws after an answer.
 class ReleasedCalls final : public StepCalls {
  public:
   using StepCalls::StepCalls;

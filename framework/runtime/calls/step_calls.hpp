@@ -7,7 +7,7 @@
 
 namespace quadrille::runtime {
 
-/// The outside calls of one run of a step, by the six rules of framework/docs/outside-calls.md.
+/// The outside calls of one run of a step, by the six rules of framework/docs/guides/outside-calls.md.
 class StepCalls {
  public:
   /// Everything outlives this object.

@@ -102,7 +102,7 @@ std::vector<SettingsEntry> entries_for(const std::string& own, const std::vector
 Configuration::Configuration(CLI::App& app) : app_(app) {
   app.set_version_flag("--version", version_text(app.get_name()), "Print the version, commit and libraries, then exit");
   app.add_option("--config", file_,
-                 "Settings file (TOML or INI) with one `name = value` per line, such as nats-url = \"nats://...\"")
+                 "Settings file with one `name = value` per line, such as nats-url = \"nats://...\"")
       ->check(CLI::ExistingFile);
   app.add_option("--manual", manual_)->check(CLI::IsMember({"man", "markdown"}))->group("");
   app.add_option(program_participant_flag, participants_)->group("");

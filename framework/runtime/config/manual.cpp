@@ -182,16 +182,27 @@ Type type_of(const CLI::Option& option) {
   return {name.substr(0, colon), check};
 }
 
+/// Turns the name of a CLI11 check, such as "INT in [1 - 5]", into plain words.
+std::string allowed_values(const std::string& check) {
+  if (check == "POSITIVE") return "Must be positive";
+  if (check == "NONNEGATIVE") return "Must not be negative";
+  const auto open = check.find('[');
+  const auto dash = check.find(" - ", open);
+  if (dash == std::string::npos || !check.ends_with(']')) return "Takes: " + check;
+  return "Range: " + check.substr(open + 1, dash - open - 1) + " to " + check.substr(dash + 3, check.size() - dash - 4);
+}
+
 void write_option(Writer& writer, const CLI::Option& option) {
   const auto type = type_of(option);
   auto text = option.get_description();
   std::ranges::replace(text, '\n', ' ');
   if (!text.empty() && !text.ends_with('.')) text += '.';
   const auto add = [&](const std::string& sentence) { text += (text.empty() ? "" : " ") + sentence + "."; };
-  if (!type.check.empty()) add("Takes: " + type.check);
+  if (!type.check.empty()) add(allowed_values(type.check));
   if (option.get_required()) add("Required");
   if (!option.get_default_str().empty()) add("Default: " + option.get_default_str());
-  if (option.get_items_expected_max() > 1) add("May be repeated");
+  if (option.get_items_expected_max() > 1 && text.find("may be repeated") == std::string::npos)
+    add("May be repeated");
   std::set<std::string> relations;  // CLI11 orders them by address
   for (const auto* needed : option.get_needs()) relations.insert("Needs " + needed->get_name());
   for (const auto* excluded : option.get_excludes()) relations.insert("Not together with " + excluded->get_name());

@@ -18,7 +18,7 @@
 
 namespace quadrille::runtime {
 
-/// Answers what people ask an instance over the broker, and acts when they say so: framework/docs/architecture.md.
+/// Answers what people ask an instance over the broker, and acts when they say so: framework/docs/reference/messages.md.
 /// Whatever goes wrong is an answer. Questions are answered on threads of the broker port's, so nothing else waits for
 /// them. From construction to destruction.
 class Control {

@@ -13,7 +13,7 @@
 
 namespace quadrille::runtime {
 
-/// Runs jobs in order within a key and concurrently across keys: framework/docs/architecture.md. Thread-safe.
+/// Runs jobs in order within a key and concurrently across keys: framework/docs/internals/architecture.md. Thread-safe.
 class Engine {
  public:
   struct Settings {

@@ -6,7 +6,7 @@
 
 namespace quadrille::runtime {
 
-/// Where a job is. framework/docs/architecture.md draws the stages and their transitions.
+/// Where a job is. framework/docs/internals/architecture.md draws the stages and their transitions.
 enum class Stage : std::uint8_t {
   queued,      ///< waits for its run
   blocked,     ///< waits for a key that another transaction or instance has

@@ -23,7 +23,7 @@
 namespace quadrille::runtime {
 
 /// One running instance of a participant over its ports: leases, relay, dispatcher, sweeper, edge. Everything works
-/// from construction to destruction. The destructor ends in the order of framework/docs/deploy.md: no more
+/// from construction to destruction. The destructor ends in the order of framework/docs/reference/processes.md: no more
 /// requests, no more deliveries and timers, then the outbox is drained, then the leases are given back.
 class Service {
  public:

@@ -24,7 +24,7 @@ struct Fault {
 Answer run_recover(Scene& scene, std::vector<std::string> arguments = {});
 /// Call it before the services start.
 void back_up_payment(Scene& scene);
-/// Puts that backup in place and follows framework/docs/recovery.md. No other fault may be active.
+/// Puts that backup in place and follows framework/docs/operate/recovery.md. No other fault may be active.
 void restore_payment(Scene& scene);
 
 /// Of the participants.

@@ -1,4 +1,4 @@
-// Causes the rows of the table in framework/docs/monitoring.md.
+// Causes the rows of the table in framework/docs/reference/health.md.
 #include "system/recovery/fixture.hpp"
 
 namespace quadrille {

@@ -351,14 +351,14 @@ TEST(Tool, WarnsWhereContractsThatADrawingNeedsAreNotGiven) {
 
 TEST(Docs, ThePageOfRulesIsWhatTheToolSays) {
   const auto page = tool({"explain", "--page"}).output;
-  EXPECT_EQ(content(root() / "tools" / "checker" / "RULES.md"), page)
-      << "write it anew: quadrille explain --page > tools/checker/RULES.md";
+  EXPECT_EQ(content(root() / "framework/docs/reference/checker-rules.md"), page)
+      << "write it anew: quadrille explain --page > framework/docs/reference/checker-rules.md";
 }
 
 TEST(Docs, TheCommandsOfTheAdoptionPageDoWhatTheyAreShownFor) {
   const embedded::TemporaryFolder folder;
   fs::create_directory_symlink(root() / "contracts", folder.path() / "contracts");
-  std::istringstream page(content(root() / "framework" / "docs" / "checker.md"));
+  std::istringstream page(content(root() / "framework" / "docs" / "guides/external-services.md"));
   int commands = 0;
   for (std::string line; std::getline(page, line);) {
     if (!line.starts_with("$ quadrille ")) continue;
@@ -371,7 +371,7 @@ TEST(Docs, TheCommandsOfTheAdoptionPageDoWhatTheyAreShownFor) {
     embedded::ChildProcess process({.arguments = arguments, .output = output, .directory = folder.path()});
     EXPECT_EQ(process.wait(std::chrono::seconds(60)), 0) << line << "\n" << content(output);
   }
-  EXPECT_EQ(commands, 7);
+  EXPECT_EQ(commands, 3);
 }
 
 }  // namespace

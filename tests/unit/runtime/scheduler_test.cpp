@@ -93,7 +93,7 @@ TEST(Scheduler, EventsWithoutAStepWaitBrieflyForAnotherJobOrAFullBatch) {
 
 TEST(JobStages, AreDrawnInTheManual) {
   std::set<std::string> drawn;
-  std::ifstream page(root() / "framework/docs/architecture.md");
+  std::ifstream page(root() / "framework/docs/internals/architecture.md");
   const std::regex arrow(R"(  ([a-z]+ --> [a-z]+).*)");
   std::smatch found;
   for (std::string line; std::getline(page, line);)

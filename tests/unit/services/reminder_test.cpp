@@ -1,4 +1,4 @@
-// A cycle that is meant to go on for ever, as framework/docs/concepts.md tells how to have one.
+// A cycle that is meant to go on for ever, as framework/docs/reference/timers.md tells how to have one.
 #include "quadrille/testing/choreography.hpp"
 #include "reminder/v1/reminder.quadrille.hpp"
 

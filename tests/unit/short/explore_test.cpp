@@ -100,7 +100,7 @@ Explored explore_card() {
 
 TEST(Explorer, ComparesTheProviderWithTheSagas) {
   struct Till : CardPayment {
-    PaymentRefunded refund(const PaymentCharged&, Step&, const ShipmentRefused&) override { return {}; }
+    PaymentRefunded refund(const ShipmentRefused&, Step&, const State&) override { return {}; }
   };
   EXPECT_TRUE(explore_card<CardPayment>().is_complete);
   EXPECT_THAT(explore_card<Till>, ::testing::ThrowsMessage<std::runtime_error>(HasSubstr("was not reversed")));

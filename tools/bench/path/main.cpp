@@ -52,7 +52,7 @@ int run(int argc, char** argv) {
       "Benchmark the data path.\n\n"
       "Starts its own NATS and PostgreSQL, and measures their raw limits and the framework in the same run.\n"
       "A ratio is a figure divided by its limit; targets apply to the ratio if there is one. Compare\n"
-      "ratios, because absolute figures depend on the machine and its load. framework/docs/benchmarks.md\n"
+      "ratios, because absolute figures depend on the machine and its load. framework/docs/reference/benchmarks.md\n"
       "explains the results.",
       "bench-path");
   Choice choice;

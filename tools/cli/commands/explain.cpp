@@ -25,10 +25,10 @@ void print_difference(const fs::path& file, const char* heading) {
   for (std::string line; std::getline(lines, line);) std::cout << (line == " " ? "" : "    " + line) << "\n";
 }
 
-/// Every rule as a page; tools/checker/RULES.md is this.
+/// Every rule as a page; framework/docs/reference/checker-rules.md is this.
 void print_page() {
   std::cout
-      << "# Rules\n\nWhat `quadrille check`, `diff`, `can-deploy` and `conform` find. `quadrille explain CODE` shows a "
+      << "# Checker rules\n\n`check`, `diff`, `can-deploy` and `conform` apply these rules. `quadrille explain CODE` shows a "
          "faulty contract\nand its repair as a difference. This page is written by `quadrille explain --page`.\n";
   for (const auto& rule : checker::rule_book())
     std::cout << "\n## " << rule.code << ": " << rule.title << "\n\n"

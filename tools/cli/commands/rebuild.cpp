@@ -106,7 +106,7 @@ void add_rebuild(CLI::App& app, int& exit_code) {
       "  quadrille rebuild --tracker http://127.0.0.1:8080 --token-file secrets/tracker.token --why \"restored EVT\"\n"
       "  quadrille rebuild --from 1200000 --why \"the tracker was upgraded\"\n"
       "  quadrille rebuild --watch\n\n"
-      "To rebuild a service's read model, run a second participant alongside the old one (steps.md).\n"
+      "To rebuild a service's read model, run a second participant alongside the old one (change.md).\n"
       "--participant shows its progress.\n\n"
       "  quadrille rebuild --participant ratings_2\n\n"
       "Exit code: 0 rebuilt, 1 --watch found no rebuild or the participant has a stuck message, 2 the\n"

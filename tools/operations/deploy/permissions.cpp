@@ -119,7 +119,7 @@ Lines says(const contract::Model& model, const contract::Participant& participan
 }
 
 /// What reading everything takes. It is meant for consumers without a name, which vanish by themselves; but nats-server
-/// lets whoever may make those change a durable by naming it there (secure.md).
+/// lets whoever may make those change a durable by naming it there (threat-model.md).
 Lines reads(const Layout& layout) {
   const Topology topology;
   Lines subjects{"$JS.FC.>"};  // flow control of a push consumer

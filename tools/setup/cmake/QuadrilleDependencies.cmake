@@ -144,7 +144,7 @@ macro(quadrille_find_dependencies purpose)
       list(JOIN quadrille_missing ", " quadrille_missing)
       message(FATAL_ERROR "These libraries were not found: ${quadrille_missing}.\n"
         "Install their development packages and pkg-config, or add their prefix to CMAKE_PREFIX_PATH. "
-        "See framework/docs/installation.md.")
+        "See framework/docs/start/installation.md.")
     endif()
     # Current releases go on writing a request after the server has reset the connection, which would raise SIGPIPE.
     target_compile_definitions(QuadrilleDep::httplib INTERFACE CPPHTTPLIB_SEND_FLAGS=MSG_NOSIGNAL)

@@ -104,7 +104,7 @@ install_missing() {
   [ -z "$programs" ] || say "Missing programs: ${programs//$'\n'/, }"
   [ -z "$libraries" ] || say "Missing libraries: $libraries"
   [ "${#missing[@]}" -eq 0 ] || say "As root, run: apt-get install ${missing[*]}"
-  say "framework/docs/installation.md explains how to get them from a distribution or, without root, from conda-forge."
+  say "framework/docs/start/installation.md explains how to get them from a distribution or, without root, from conda-forge."
   return 2
 }
 
