@@ -46,7 +46,7 @@ TEST_F(CompleteErasure, RewritesArchivesAndAsksAboutASharedValueInThem) {
     ASSERT_EQ(command("Order", order), 201);
   ASSERT_NO_FATAL_FAILURE(archive_all(3));
   const auto before = std::pair(archived_with(""), archived_with(bystander));
-  EXPECT_THAT(output_of(1, erasing(false)), HasSubstr("retention has moved 2 of these sagas"));
+  EXPECT_THAT(output_of(0, erasing(false)), HasSubstr("retention has moved 2 of these sagas"));
 
   // Archives outlive the index.
   for (const auto* name : {"depot", "front"}) sql("DELETE FROM quadrille.archived_sagas", name);

@@ -247,7 +247,7 @@ TEST_F(EventRetention, ErasureFindsWhatAnArchivedSagaHasLeftInAnotherAggregate) 
   EXPECT_EQ(keys("events", "front"), "with a guest, young");
   EXPECT_EQ(count("archived_sagas WHERE kept_until = 'infinity'", "front"), 1);
 
-  output_of(1, on_deployment({"erase"}, {"--reference", "customer_id=c-1", "--apply", "--why", "request 4711"}));
+  output_of(0, on_deployment({"erase"}, {"--reference", "customer_id=c-1", "--apply", "--why", "request 4711"}));
   EXPECT_EQ(count("events WHERE position('zelda@' IN payload) > 0", "depot"), 0);
   EXPECT_EQ(count("events WHERE position('yuri@' IN payload) > 0", "depot"), 1);
 
@@ -297,7 +297,7 @@ TEST_F(EventRetention, ErasureAsksAboutAnArchivedSagaWithoutAReference) {
   auto erasing = on_deployment({"erase"}, {"--reference", "customer_id=c-1"});
   EXPECT_THAT(output_of(1, erasing), HasSubstr(saga + ", archived"));
   erasing.insert(erasing.end(), {"--saga", "own", "--apply", "--why", "request 4711"});
-  EXPECT_THAT(output_of(1, erasing), HasSubstr("Archives still have values"));
+  output_of(0, erasing);
   ASSERT_EQ(count("audit WHERE why LIKE 'zelda@%'", "depot"), 0);
   EXPECT_TRUE(eventually([&] { return !in_tracker(); }));
 }

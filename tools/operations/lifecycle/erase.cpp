@@ -320,12 +320,6 @@ class EraseCommand {
       deployment_.print("No saga has a reference that is listed above with `sagas: 0`. Check its spelling.");
       return false;
     }
-    if (deployment_.options.archives.empty() && sagas_in_other_archives() > 0) {
-      deployment_.print(
-          "Archives still have values. Repeat this command with --archive FOLDER, which may be empty if you have "
-          "deleted them.");
-      return false;
-    }
     deployment_.print(deployment_.options.apply ? "The values are erased."
                                                 : "Nothing was changed. Repeat with --apply to erase this.");
     return true;
