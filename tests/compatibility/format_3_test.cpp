@@ -46,6 +46,8 @@ class ReleasedRental : public ReleasedSystem {
       restore_participant(name);
       sql(name,
           "UPDATE quadrille.calls SET expires_at = now() + interval '1 day' WHERE expires_at IS NOT NULL;"
+          // An unknown call is resent only within a window, however old the sample is.
+          "UPDATE quadrille.calls SET started_at = now() - interval '1 hour';"
           "UPDATE quadrille.attempts SET expires_at = now()");
     }
   }
