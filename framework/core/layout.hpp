@@ -7,7 +7,7 @@
 
 namespace quadrille {
 
-/// How a deployment spreads events over partitions and JetStream streams: framework/docs/operate/scaling.md.
+/// How a deployment spreads events over partitions and JetStream streams: framework/docs/benchmarks.md.
 struct Layout {
   static constexpr std::uint32_t max_partitions = 256;
   static constexpr std::uint32_t max_streams = 16;

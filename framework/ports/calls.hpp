@@ -11,7 +11,7 @@
 
 namespace quadrille {
 
-/// One call of a step to another system: framework/docs/guides/outside-calls.md.
+/// One call of a step to another system: framework/docs/outside-calls.md.
 struct CallRecord {
   /// Stored: never renumber.
   enum class Status : std::uint8_t {

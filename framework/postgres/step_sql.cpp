@@ -32,7 +32,7 @@ std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std
     failure_ = nullptr;
     return rows;
   } catch (const SqlError&) {
-    has_failed_block_ |= has_begun_;
+    has_failed_block_ = true;
     throw;
   } catch (const Error&) {
     if (!failure_) failure_ = std::current_exception();
@@ -62,8 +62,9 @@ void StepSql::control(SqlControl kind, std::string_view statement) {
                 ReasonClass::technical);
   if (is_shared_) throw NeedsOwnTransaction(true);
   const auto send = [this](std::string_view text) { session_.run({.text = std::string(text), .of_step = true}); };
-  if (kind == SqlControl::rollback || kind == SqlControl::rollback_to) has_failed_block_ = false;
-  if (kind == SqlControl::commit) require_intact_block();
+  const bool undoes = kind == SqlControl::rollback || kind == SqlControl::rollback_to;
+  if (!undoes && (has_begun_ || kind == SqlControl::release)) require_intact_block();
+  if (kind != SqlControl::prepare) has_failed_block_ = false;
   if (kind == SqlControl::begin) {
     if (!std::exchange(has_begun_, true)) send("SAVEPOINT quadrille_block");
     if (has_modes(statement)) send(statement);  // the server applies or refuses them
@@ -78,13 +79,13 @@ void StepSql::control(SqlControl kind, std::string_view statement) {
 void StepSql::require_intact_block() const {
   if (has_failed_block_)
     throw Error(Disposition::park,
-                "a statement after the step's BEGIN has failed; send ROLLBACK when you catch its error",
+                "a statement after BEGIN or SAVEPOINT has failed; send ROLLBACK when you catch its error",
                 ReasonClass::technical);
 }
 
 void StepSql::end() {
-  has_begun_ = false;
-  require_intact_block();
+  if (std::exchange(has_begun_, false)) require_intact_block();
+  has_failed_block_ = false;
   if (failure_) std::rethrow_exception(std::exchange(failure_, nullptr));
   try {
     session_.end_step();

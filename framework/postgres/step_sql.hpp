@@ -26,7 +26,7 @@ class StepSql {
   Session& session_;
   bool is_shared_ = false;
   bool has_begun_ = false;         ///< the step has sent BEGIN
-  bool has_failed_block_ = false;  ///< a statement has failed since, and no rollback has followed
+  bool has_failed_block_ = false;  ///< a statement has failed since the last BEGIN, savepoint or rollback
   std::exception_ptr failure_;     ///< has aborted the transaction, even if the step has caught it
 };
 

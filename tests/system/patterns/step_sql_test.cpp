@@ -141,7 +141,12 @@ TEST_F(SqlOfSteps, CommitsNoHalfOfABlockAndIgnoresNoMode) {
   in_step("BEGIN");
   EXPECT_THROW(in_step("SELECT 1 / 0"), SqlError);
   EXPECT_THAT([&] { in_step("COMMIT"); }, ThrowsMessage<Error>(HasSubstr("send ROLLBACK")));
+  EXPECT_THROW(in_step("SAVEPOINT a"), Error);
   in_step("ROLLBACK");
+  in_step("SAVEPOINT a");
+  EXPECT_THROW(in_step("SELECT 1 / 0"), SqlError);
+  EXPECT_THAT([&] { in_step("RELEASE a"); }, ThrowsMessage<Error>(HasSubstr("send ROLLBACK")));
+  in_step("ROLLBACK TO a");
   EXPECT_NO_THROW(transaction_->end_step_sql());
   EXPECT_THAT([&] { in_step("BEGIN ISOLATION LEVEL SERIALIZABLE"); }, ThrowsMessage<Error>(HasSubstr("ISOLATION")));
 }
