@@ -227,7 +227,8 @@ TEST_F(ControlPlane, MissesWhoIsDownForLongUntilItIsRetired) {
   const auto gone = server.request(
       {"$JS.API.STREAM.PURGE.KV_quadrille_contracts", {}, R"({"filter": "$KV.quadrille_contracts.shipping.>"})"},
       std::chrono::seconds(60));
-  ASSERT_THAT(gone.value_or("nothing"), HasSubstr("\"purged\":1"));
+  ASSERT_THAT(gone.value_or("nothing"), HasSubstr("\"success\":true"));
+  ASSERT_EQ(deploy::read_registry(deployer).size(), 3U);
   EXPECT_THAT(problems(), HasSubstr("shipping is SILENT"));
 
   const auto payment_reads = [&] {
