@@ -23,7 +23,7 @@ std::vector<std::string> Layout::subjects_of(std::uint32_t stream) const {
 
 std::string Layout::route(const std::string& subject, const std::string& key) const {
   const auto rest = subject.find('.', subject.find('.') + 1);
-  if (partitions == lane_count || rest == std::string::npos) return subject;
+  if (partitions <= lane_count || rest == std::string::npos) return subject;
   return "evt." + std::to_string(lane_of(key, partitions)) + subject.substr(rest);
 }
 
@@ -37,7 +37,7 @@ Layout Layout::from_text(const std::string& description) {
       std::sscanf(description.c_str(), "partitions=%4u streams=%4u", &layout.partitions, &layout.streams) == 2 &&
       layout.partitions >= lane_count && layout.partitions <= max_partitions && layout.streams >= 1 &&
       layout.streams <= max_streams;
-  return valid ? layout : Layout{};
+  return valid || layout == initial_layout ? layout : Layout{};
 }
 
 std::uint32_t partition_of_consumer(const std::string& consumer) {

@@ -7,11 +7,12 @@
 
 namespace quadrille {
 
-/// How a deployment spreads events over partitions and JetStream streams: framework/docs/benchmarks.md.
+/// How a deployment spreads events over partitions and JetStream streams: framework/docs/operate/scaling.md.
 struct Layout {
   static constexpr std::uint32_t max_partitions = 256;
   static constexpr std::uint32_t max_streams = 16;
 
+  /// 1, or 16 and more. With 1, subjects still name one of 16 partitions, and one consumer reads all of them.
   std::uint32_t partitions = lane_count;
   std::uint32_t streams = 1;
 
@@ -29,6 +30,9 @@ struct Layout {
   /// The default layout for any other description.
   [[nodiscard]] static Layout from_text(const std::string& description);
 };
+
+/// The layout of a new deployment. A stream without a description has `Layout{}`, as in earlier releases.
+inline constexpr Layout initial_layout{.partitions = 1};
 
 /// The number at the end of a consumer's name; 0 if there is none.
 [[nodiscard]] std::uint32_t partition_of_consumer(const std::string& consumer);

@@ -19,11 +19,15 @@ inline constexpr std::uint32_t lane_count = 16;
 /// `evt.<lane>.<context>.>`: every event of a context in a lane, so that versions of a stream are contiguous.
 [[nodiscard]] std::string lane_filter(std::uint32_t lane, std::string_view context);
 
+/// `evt.*.<context>.>` for a lane_filter() of that context.
+[[nodiscard]] std::string for_all_lanes(std::string_view filter);
+
 /// `<participant>-<context>-<lane>`. Durable: renaming loses the position.
 [[nodiscard]] std::string consumer_name(std::string_view participant, std::string_view context, std::uint32_t lane);
 
 /// The name of that participant's consumer through which a message with this event subject comes.
-[[nodiscard]] std::string consumer_of(std::string_view participant, std::string_view subject);
+[[nodiscard]] std::string consumer_of(std::string_view participant, std::string_view subject,
+                                      std::uint32_t partitions = lane_count);
 
 /// Where a participant is asked, of whose instances one answers: `quadrille.control.<participant>`.
 [[nodiscard]] std::string control_subject(std::string_view participant);

@@ -1,5 +1,7 @@
 #include "jetstream/config.hpp"
 
+#include "jetstream/consumer_begin.hpp"
+
 #include <nlohmann/json.hpp>
 
 #include <chrono>
@@ -66,6 +68,35 @@ nlohmann::json consumer_config(const ConsumerSpec& consumer) {
           {"max_ack_pending", consumer.max_ack_pending},
           {"filter_subject", consumer.filter},
           {"replay_policy", "instant"}};
+}
+
+nlohmann::json accepted_config(const ConsumerSpec& consumer, const nlohmann::json& found) {
+  auto config = consumer_config(consumer);
+  if (consumer.filter.starts_with("evt.0.") && found.value("filter_subject", "") == for_all_lanes(consumer.filter)) {
+    config.erase("filter_subject");
+    config.erase("max_ack_pending");
+  }
+  return config;
+}
+
+nlohmann::json divided_config(const nlohmann::json& info, std::uint32_t lane) {
+  auto config = info.at("config");
+  auto filter = config.value("filter_subject", "");
+  config["filter_subject"] = filter.replace(filter.find('*'), 1, std::to_string(lane));
+  config["max_ack_pending"] = std::min(config.value("max_ack_pending", INT64_MAX), ConsumerSpec{}.max_ack_pending);
+  config["description"] = began_description(where_it_began(info));
+  if (lane == 0) return config;
+  const auto name = info.value("name", "");
+  config.merge_patch({{"durable_name", name.substr(0, name.size() - 1) + std::to_string(lane)},
+                      {"name", nullptr},
+                      {"metadata", nullptr}});
+  if (const auto handled = info.value("/ack_floor/stream_seq"_json_pointer, 0ULL); handled > 0) {
+    config.erase("opt_start_time");
+    config.update(begin_at("message " + std::to_string(handled + 1)));
+  } else if (config["deliver_policy"] == "new") {
+    config.update(begin_at(where_it_began(info)));
+  }
+  return config;
 }
 
 }  // namespace quadrille::jetstream

@@ -18,5 +18,12 @@ inline constexpr std::chrono::nanoseconds forgetting_window = std::chrono::milli
 [[nodiscard]] nlohmann::json shard_config(const Topology& topology, std::uint32_t shard);
 [[nodiscard]] nlohmann::json bucket_config(const Topology& topology);
 [[nodiscard]] nlohmann::json consumer_config(const ConsumerSpec& consumer);
+/// The same, for a comparison with `found`. While a single partition is divided, the consumer of partition 0 still
+/// reads all subjects. That only delivers events twice.
+[[nodiscard]] nlohmann::json accepted_config(const ConsumerSpec& consumer, const nlohmann::json& found);
+
+/// The consumer of one of 16 partitions, which continues where one that reads all of them stands. `info` is the
+/// server's report of that one. For lane 0, the result is an update of it.
+[[nodiscard]] nlohmann::json divided_config(const nlohmann::json& info, std::uint32_t lane);
 
 }  // namespace quadrille::jetstream

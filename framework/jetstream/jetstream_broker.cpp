@@ -2,6 +2,7 @@
 
 #include "jetstream/connection.hpp"
 #include "jetstream/consumer_progress.hpp"
+#include "jetstream/layout_watch.hpp"
 #include "jetstream/publisher.hpp"
 #include "jetstream/receiver.hpp"
 #include "jetstream/request_reply.hpp"
@@ -24,13 +25,17 @@ class JetStreamBroker final : public Broker {
 
   void ensure(const Topology& topology) override {
     topology_ = topology;
-    replied_to_.emplace();
+    layout_watch_ = LayoutWatch(true);
     ensure_topology(consume_, topology_);
   }
-  [[nodiscard]] Layout layout() override { return deployed_layout(consume_, topology_.stream); }
-  [[nodiscard]] bool layout_changed() override {
-    return connected() && layout_differs(consume_, topology_, replied_to_ ? &*replied_to_ : nullptr);
+  [[nodiscard]] Layout layout() override { return layout_or({}); }
+  [[nodiscard]] Layout layout_or(const Layout& otherwise) override {
+    return deployed_layout(consume_, topology_.stream, otherwise);
   }
+  [[nodiscard]] std::string filter_of(const std::string& consumer) override {
+    return deployed_filter(consume_, topology_.stream, consumer);
+  }
+  [[nodiscard]] bool layout_changed() override { return connected() && layout_watch_.differs(consume_, topology_); }
   [[nodiscard]] std::vector<Published> publish(std::span<const Message> messages) override {
     return messages.size() <= few ? hurried_.publish(messages) : publisher_.publish(messages);
   }
@@ -74,7 +79,7 @@ class JetStreamBroker final : public Broker {
  private:
   const std::function<void(const std::string&)> warn_;
   Topology topology_;
-  std::optional<std::string> replied_to_;  ///< empty in a tool, which does not reply to proposed layouts
+  LayoutWatch layout_watch_{false};
   Connection relay_;
   Connection consume_;
   Connection acknowledge_;

@@ -40,7 +40,7 @@ std::optional<Mismatch> stream_mismatch(json wanted, json found) {
 }
 
 std::optional<Mismatch> consumer_mismatch(const std::string& stream, const ConsumerSpec& consumer, const json& found) {
-  auto wanted = consumer_config(consumer);
+  auto wanted = accepted_config(consumer, found);
   // A consumer that was restored or rewound has a start of its own.
   if (found.value("deliver_policy", "").starts_with("by_start_")) wanted.erase("deliver_policy");
   return compare("consumer " + consumer.name + " of stream " + stream, wanted, found,

@@ -13,9 +13,9 @@
 namespace quadrille::jetstream {
 namespace {
 
-constexpr std::size_t messages_per_request = 64;  // small enough that what is buffered is handled within the ack wait
-constexpr std::size_t enough_queued = 2'000;      // no more is asked for while this many are in our hands
-constexpr std::size_t enough_bytes = 64U << 20U;  // nor while they are so large together
+constexpr std::size_t messages_per_request = 128;  // small enough that what is buffered is handled within the ack wait
+constexpr std::size_t enough_queued = 2'000;       // no more is asked for while this many are in our hands
+constexpr std::size_t enough_bytes = 64U << 20U;   // nor while they are so large together
 // The server keeps delivering to the open request of a frozen instance, so it has to expire before the redeliveries.
 constexpr std::chrono::seconds request_expires{4};
 // nats-server before 2.9.16 sometimes drops an expired request without a status message. The next request

@@ -203,7 +203,7 @@ std::vector<ConsumerState> StreamAdmin::consumers(const Topology& topology, cons
   for (auto& state : states) {
     const auto& info = by_name[state.spec.name];
     if (info.is_null()) continue;
-    auto required = consumer_config(state.spec);
+    auto required = accepted_config(state.spec, info.at("config"));
     required.erase("deliver_policy");
     state.exists = true;
     state.is_read = info.value("num_waiting", 0) > 0;

@@ -5,7 +5,6 @@
 #include "jetstream/config.hpp"
 #include "jetstream/consumer_begin.hpp"
 #include "jetstream/domain_check.hpp"
-#include "jetstream/layout_proposal.hpp"
 #include "jetstream/limits.hpp"
 #include "jetstream/mismatch.hpp"
 #include "quadrille/error.hpp"
@@ -112,11 +111,10 @@ json call(const Connection& connection, const std::string& subject, const json& 
 [[noreturn]] void refuse(const std::string& what, const json& answer) {
   const auto& error = answer["error"];
   const bool servers_fault = error.value("code", 0) >= 500;  // as in HTTP: such as a full disk
-  throw Error(
-      Disposition::stop,
-      what + ": " + error.value("description", "unknown error") + " (" + std::to_string(error_code(answer)) + ")" +
-          limit_advice(error_code(answer)),
-      servers_fault ? ReasonClass::technical : ReasonClass::configuration);
+  throw Error(Disposition::stop,
+              what + ": " + error.value("description", "unknown error") + " (" + std::to_string(error_code(answer)) +
+                  ")" + limit_advice(error_code(answer)),
+              servers_fault ? ReasonClass::technical : ReasonClass::configuration);
 }
 
 void refuse_if(const std::optional<Mismatch>& mismatch, Disposition disposition = Disposition::stop,
@@ -176,6 +174,9 @@ Stream ensure_stream(const Connection& connection, const Topology& topology, jso
                     answer["error"].value("description", ""),
                 code == no_suitable_peers ? ReasonClass::technical : ReasonClass::configuration);
   if (error_code(answer) != 0) refuse(what, answer);
+  if (wanted.value("description", "") == initial_layout.text() &&
+      Layout::from_text(answer["config"].value("description", "")) != initial_layout)
+    throw Error(Disposition::retry, what + " has just been created with more partitions");
   refuse_if(stream_mismatch(wanted, answer["config"]));
   return {answer.value("created", ""), missing, last_of(answer)};
 }
@@ -253,10 +254,11 @@ void update_beginnings(Topology& topology,
   for (std::size_t begin = 0; begin < topology.consumers.size(); begin += at_once) {
     std::vector<std::future<std::string>> asked;
     for (std::size_t i = begin; i < std::min(begin + at_once, topology.consumers.size()); ++i)
-      asked.push_back(std::async(std::launch::async, [&ask, &topology, &consumer = topology.consumers[i]] {
-        const ThreadMemory released_at_the_end;
-        return ask(consumer, topology.layout.stream_of_consumer(consumer.name, topology.stream));
-      }));
+      asked.push_back(
+          std::async(std::launch::async | std::launch::deferred, [&ask, &topology, &consumer = topology.consumers[i]] {
+            const ThreadMemory released_at_the_end;
+            return ask(consumer, topology.layout.stream_of_consumer(consumer.name, topology.stream));
+          }));
     for (std::size_t i = 0; i < asked.size(); ++i) topology.consumers[begin + i].since = asked[i].get();
   }
 }
@@ -337,26 +339,16 @@ std::string ensure_external_consumer(const Connection& connection, const Consume
   return stream;
 }
 
-Layout deployed_layout(const Connection& connection, const std::string& stream) {
-  const auto description =
-      call(connection, "STREAM.INFO." + stream, json()).value("/config/description"_json_pointer, "");
+Layout deployed_layout(const Connection& connection, const std::string& stream, const Layout& otherwise) {
+  const auto answer = call(connection, "STREAM.INFO." + stream, json());
+  const auto description = answer.value("/config/description"_json_pointer, "");
   refuse_if(unfinished_repartitioning(description), Disposition::retry, ReasonClass::technical);
-  return Layout::from_text(description);
+  return error_code(answer) == stream_not_found ? otherwise : Layout::from_text(description);
 }
 
-bool layout_differs(const Connection& connection, const Topology& topology, std::string* replied_to) {
-  try {
-    const auto answer = call(connection, "STREAM.INFO." + topology.stream, json(), Patience::none);
-    const auto description = answer.value("/config/description"_json_pointer, "");
-    if (replied_to != nullptr && *replied_to != description) {
-      reply_to_proposal(connection, topology, description);
-      *replied_to = description;
-    }
-    return error_code(answer) == 0 && !description.ends_with(layout_changing) &&
-           Layout::from_text(description) != topology.layout;
-  } catch (const Error&) {
-    return false;  // the caller asks again
-  }
+std::string deployed_filter(const Connection& connection, const std::string& stream, const std::string& consumer) {
+  return call(connection, "CONSUMER.INFO." + stream + "." + consumer, json())
+      .value("/config/filter_subject"_json_pointer, "");
 }
 
 bool restore_consumer(const Connection& connection, const Topology& topology, const std::string& name) {

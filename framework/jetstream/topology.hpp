@@ -14,10 +14,10 @@ void ensure_topology(const Connection& connection, Topology& topology);
 /// Creates the consumer on the stream that stores its filter, unless it exists, and returns the stream's name.
 std::string ensure_external_consumer(const Connection& connection, const ConsumerSpec& consumer);
 
-/// Broker::layout and Broker::layout_changed.
-[[nodiscard]] Layout deployed_layout(const Connection& connection, const std::string& stream);
-/// With `replied_to`, which it keeps between calls, it also replies once to each proposed layout.
-[[nodiscard]] bool layout_differs(const Connection& connection, const Topology& topology, std::string* replied_to);
+/// Broker::layout_or and Broker::filter_of.
+[[nodiscard]] Layout deployed_layout(const Connection& connection, const std::string& stream, const Layout& otherwise);
+[[nodiscard]] std::string deployed_filter(const Connection& connection, const std::string& stream,
+                                          const std::string& consumer);
 
 /// Makes a consumer again that was deleted, to begin where it did. Whether it was gone. Throws Error where the server
 /// does not answer at once, or refuses it.

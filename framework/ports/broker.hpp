@@ -37,6 +37,8 @@ struct ConsumerSpec {
   std::string since;            ///< or, as ConsumerProgress says it, where one of that name that is gone had begun
   std::chrono::milliseconds ack_wait{30'000};
   std::int64_t max_ack_pending = 256;
+
+  [[nodiscard]] bool reads_all_lanes() const { return filter.starts_with("evt.*."); }
 };
 
 /// What the contract asks of the broker.
@@ -57,6 +59,18 @@ struct Topology {
   std::chrono::seconds registry_age{3600};
   Layout layout;
   std::int64_t ack_window = INT32_MAX;  ///< the smallest that the broker has granted to the consumers
+
+  /// The name of the participant's consumer that delivers this subject.
+  [[nodiscard]] std::string consumer_of(const std::string& participant, const std::string& subject) const {
+    if (layout == initial_layout)
+      for (const auto only = quadrille::consumer_of(participant, subject, 1); const auto& consumer : consumers)
+        if (consumer.name == only && consumer.reads_all_lanes()) return consumer.name;
+    return quadrille::consumer_of(participant, subject);
+  }
+  /// The layout of one participant's consumers, which may have 16 partitions in a deployment that has one.
+  [[nodiscard]] Layout own_layout() const {
+    return layout == initial_layout && !consumers.empty() && !consumers.front().reads_all_lanes() ? Layout{} : layout;
+  }
 };
 
 /// Where a key of a bucket is published.
@@ -118,6 +132,9 @@ class Broker {
   virtual void ensure(const Topology& topology) = 0;
   /// The deployed layout; the default if nothing is deployed. Throws Error(retry) while it is being changed.
   [[nodiscard]] virtual Layout layout() { return {}; }
+  [[nodiscard]] virtual Layout layout_or(const Layout& /*if_not_deployed*/) { return layout(); }
+  /// The filter of a consumer of `EVT`; empty if the consumer does not exist.
+  [[nodiscard]] virtual std::string filter_of(const std::string& /*consumer*/) { return {}; }
   /// True if the broker reports another layout than the one given to ensure().
   [[nodiscard]] virtual bool layout_changed() { return false; }
   /// Sends all, waits for the answers (bounded), and tells what became of each, in order. The header `Nats-Msg-Id` of

@@ -28,7 +28,9 @@ void DeliveryAudit::add(std::span<const Delivery> messages) {
   std::vector<std::pair<Skipped*, std::uint64_t>> places;
   for (const auto& delivery : messages) {
     const auto& message = delivery.message;
-    const auto entry = by_consumer_.find(consumer_of(participant_, message.subject));
+    auto entry = by_consumer_.find(consumer_of(participant_, message.subject, 1));
+    if (entry == by_consumer_.end() || !entry->second.consumer.spec.reads_all_lanes())
+      entry = by_consumer_.find(consumer_of(participant_, message.subject));
     if (entry == by_consumer_.end()) continue;
     const auto& progress = entry->second.consumer.progress;
     if (delivery.sequence > progress.delivered) continue;

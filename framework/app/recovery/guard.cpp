@@ -9,8 +9,8 @@
 namespace quadrille::recovery {
 namespace {
 
-Topology guarded_topology(const runtime::Part& part, Broker& broker, const runtime::Settings& settings) {
-  auto topology = contract::topology_of(part.declared(), broker.layout());
+Topology guarded_topology(const runtime::Part& part, Store& store, Broker& broker, const runtime::Settings& settings) {
+  auto topology = runtime::deployed_topology(part, store, broker);
   topology.replicas = settings.replicas;
   return topology;
 }
@@ -23,7 +23,7 @@ Guard::Guard(const runtime::Part& part, Store& store, Broker& broker, const jets
       store_(store),
       log_(log),
       tails_log_(settings.relay == runtime::RelayKind::log_tailing),
-      topology_(guarded_topology(part, broker, settings)),
+      topology_(guarded_topology(part, store, broker, settings)),
       admin_(nats),
       context_{part.name(), store, broker, admin_, topology_, log} {
   claim_database(store, part.name());
@@ -58,6 +58,8 @@ std::string Guard::renew_claim(const std::function<void()>& check) {
 }
 
 std::jthread Guard::watch(runtime::Service& service, runtime::Stopper& stopper) {
+  if (service.topology().layout != topology_.layout || service.topology().own_layout() != topology_.own_layout())
+    throw Error(Disposition::retry, "the number of partitions has changed during the start");
   return std::jthread([this, &service, &stopper](const std::stop_token& stopping) { run(service, stopper, stopping); });
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/inbox/beginning.hpp"
 
+#include "contract/topology.hpp"
 #include "core/republished.hpp"
 #include "core/subject.hpp"
 #include "core/time_text.hpp"
@@ -45,6 +46,17 @@ std::map<std::string, std::string> record_beginnings(Store& store, Broker& broke
 
 }  // namespace
 
+Topology deployed_topology(const Part& part, Store& store, Broker& broker) {
+  // A deployment that has lost its stream is not a new one.
+  std::vector<std::string> second_lanes;
+  for (const auto& context : part.declared().hears) second_lanes.push_back(consumer_name(part.name(), context, 1));
+  auto otherwise = initial_layout;
+  for (const auto& [name, since] : recorded_beginnings(store, second_lanes))
+    if (!since.empty()) otherwise = {};
+  return contract::topology_of(part.declared(), broker.layout_or(otherwise),
+                               std::bind_front(&Broker::filter_of, &broker));
+}
+
 void begin_where_it_did(Store& store, Topology& topology) {
   std::vector<std::string> names;
   names.reserve(topology.consumers.size());
@@ -66,11 +78,11 @@ void subscribe_durably(Store& store, Broker& broker, Topology topology) {
   throw Error(Disposition::retry, "NATS does not report the consumers of stream " + topology.stream);
 }
 
-void Beginning::note(const Layout& layout) {
+void Beginning::note() {
   if (noted_ || part_.declared().from_beginning || !broker_.connected()) return;
   std::vector<std::string> names;
   for (const auto& context : part_.declared().hears)
-    for (std::uint32_t lane = 0; lane < layout.partitions; ++lane)
+    for (std::uint32_t lane = 0; lane < partitions_; ++lane)
       names.push_back(consumer_name(part_.name(), context, lane));
   const auto made = record_beginnings(store_, broker_, names);
   since_ = recorded_beginnings(store_, names);
@@ -88,7 +100,7 @@ bool Beginning::predates(const Delivery& delivery) const {
 
 Beginning::Answer Beginning::ask(const WaitingMessage& message) {
   if (!broker_.connected()) return Answer::not_yet;
-  const auto durable = consumer_of(part_.name(), message.message.subject);
+  const auto durable = consumer_of(message.message);
   const auto found = broker_.progress(std::span(&durable, 1));
   if (found.empty()) return Answer::not_yet;
   const auto& progress = found.front();

@@ -7,6 +7,9 @@
 
 namespace quadrille::runtime {
 
+/// The participant's consumers in the deployed layout, or in that of a new deployment.
+[[nodiscard]] Topology deployed_topology(const Part& part, Store& store, Broker& broker);
+
 /// A consumer that somebody has deleted is made again where the participant began: the inbox drops what comes twice.
 void begin_where_it_did(Store& store, Topology& topology);
 
@@ -20,11 +23,15 @@ void subscribe_durably(Store& store, Broker& broker, Topology topology);
 /// process that is frozen. So it asks the broker. One thread notes; any may ask.
 class Beginning {
  public:
-  Beginning(const Part& part, Store& store, Broker& broker, const telemetry::Log& log)
-      : part_(part), store_(store), broker_(broker), log_(log) {}
+  Beginning(const Part& part, Store& store, Broker& broker, const telemetry::Log& log,
+            std::uint32_t partitions = lane_count)
+      : part_(part), store_(store), broker_(broker), log_(log), partitions_(partitions) {}
 
   /// Notes, once, where the durables began, before anything is received from them. Throws what the store throws.
-  void note(const Layout& layout);
+  void note();
+  [[nodiscard]] std::string consumer_of(const Message& message) const {
+    return quadrille::consumer_of(part_.name(), message.subject, partitions_);
+  }
 
   /// True for a republished event from before the participant subscribed. Call it on the thread that notes.
   [[nodiscard]] bool predates(const Delivery& delivery) const;
@@ -45,6 +52,7 @@ class Beginning {
   Store& store_;
   Broker& broker_;
   const telemetry::Log& log_;
+  const std::uint32_t partitions_;
   std::map<std::string, std::string> since_;  ///< by consumer
   bool noted_ = false;
 };

@@ -37,7 +37,7 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       poll_(poll),
       layout_(layout),
       ack_window_(broker.ack_window()),
-      beginning_(part_, engine.context().store, broker, log_),
+      beginning_(part_, engine.context().store, broker, log_, layout.partitions),
       waiting_room_(engine, beginning_, retry),
       receiver_(broker.receiver()) {
   for (auto& consumer : contract::external_consumers(part_.model(), part_.declared()))
@@ -104,7 +104,7 @@ std::optional<std::chrono::milliseconds> Dispatcher::guarded(std::uint32_t& fail
 void Dispatcher::receive() {
   if (!engine_.health().stalled) instruments_.heartbeats.beat(telemetry::Loop::dispatcher);
   follow_versions();
-  beginning_.note(layout_);
+  beginning_.note();
   follow_leases();
   const bool has_room = engine_.await_room(*this, poll_);
   defer_held_up(has_room);
@@ -161,6 +161,8 @@ void Dispatcher::follow_leases() {
     if (const auto lease = engine_.context().leases.held(lane_lease(lane))) lanes.push_back(*lease);
   const bool same = std::ranges::equal(
       lanes, lanes_, [](const Lease& a, const Lease& b) { return a.name == b.name && a.epoch == b.epoch; });
+  // With a single partition, a newer version has none, and must still get the messages that are kept for it.
+  standby_ = layout_ == initial_layout ? !engine_.context().leases.current() : lanes.empty();
   if (same) return;
   lanes_ = std::move(lanes);
   std::vector<std::string> consumers;
@@ -176,7 +178,6 @@ void Dispatcher::follow_leases() {
   pending_ = std::move(pending);
   show_pending({});
   receiver_->listen(std::move(consumers));
-  standby_ = lanes_.empty();
 }
 
 void Dispatcher::show_pending(const std::vector<Delivery>& deliveries) {
@@ -192,7 +193,9 @@ void Dispatcher::show_pending(const std::vector<Delivery>& deliveries) {
 
 void Dispatcher::pass_over_strays(std::vector<Delivery>& deliveries) {
   const auto strays = std::ranges::stable_partition(deliveries, [this](const Delivery& delivery) {
-    return delivery.consumer == consumer_of(part_.name(), delivery.message.subject);
+    // The consumer of partition 0 reads all subjects until a single partition has been divided.
+    return delivery.consumer == consumer_of(part_.name(), delivery.message.subject, 1) ||
+           delivery.consumer == consumer_of(part_.name(), delivery.message.subject);
   });
   if (strays.empty()) return;
   for (const auto& stray : strays)

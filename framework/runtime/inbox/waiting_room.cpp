@@ -97,7 +97,7 @@ JobPtr WaitingRoom::after_gap(const WaitingMessage& message, bool may_begin) {
       put_off(message, context.clock.now() + gap_wait);
       return nullptr;
     case Beginning::Answer::not_told:
-      reason += "; consumer " + consumer_of(context.part.name(), message.message.subject) +
+      reason += "; consumer " + beginning_.consumer_of(message.message) +
                 " was recreated after this participant first started, so it may have been published in between";
   }
   job->state.failure = Failure{Failure::Kind::permanent, std::move(reason), ReasonClass::contract};

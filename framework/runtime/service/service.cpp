@@ -1,6 +1,5 @@
 #include "runtime/service/service.hpp"
 
-#include "contract/topology.hpp"
 #include "runtime/inbox/beginning.hpp"
 
 #include <algorithm>
@@ -10,10 +9,9 @@ namespace quadrille::runtime {
 Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource& source, Broker& broker,
                  const Clock& clock, const telemetry::Log& log, telemetry::Instruments& instruments, Stopper& stopper,
                  const Settings& settings)
-    : settings_(settings), metered_(broker, instruments.metrics) {
-  auto topology = contract::topology_of(part.declared(), broker.layout());
-  topology.replicas = settings.replicas;
-  subscribe_durably(store, broker, topology);
+    : settings_(settings), topology_(deployed_topology(part, store, broker)), metered_(broker, instruments.metrics) {
+  topology_.replicas = settings.replicas;
+  subscribe_durably(store, broker, topology_);
   loops_.emplace(
       part, Loops::Ports{store, source, broker, metered_, clock}, log, instruments, stopper,
       Loops::Settings{.instance = settings.instance,
@@ -24,7 +22,7 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
                       .max_hops = settings.max_hops,
                       .database_connections = settings.database_connections,
                       .step_limits = settings.step_limits,
-                      .layout = topology.layout});
+                      .layout = topology_.own_layout()});
   registrar_.emplace(part, broker, log, settings.instance);
   edge_.emplace(
       part, edge, store, loops_->commands(), clock, log,
@@ -33,7 +31,7 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
                             .most_at_once = std::max(1, settings.database_connections / 2)});
   vitals_.emplace(store, broker, loops_->leases(), instruments, &loops_->engine());
   control_.emplace(part, store, source, broker, loops_->leases(), *vitals_, clock, log,
-                   Control::Instance{settings.instance, settings.relay, topology.layout});
+                   Control::Instance{settings.instance, settings.relay, topology_.own_layout()});
   open_servers();
 }
 

@@ -32,6 +32,7 @@ class Service {
   ~Service();
 
   [[nodiscard]] Loops& loops() { return *loops_; }
+  [[nodiscard]] const Topology& topology() const { return topology_; }
   /// Where the edge listens; 0 where there is none.
   [[nodiscard]] int http_port() const { return http_port_; }
   /// Where /live, /ready and /metrics are: beside the edge, or on a server of their own.
@@ -45,6 +46,7 @@ class Service {
   void open_servers();
 
   const Settings settings_;
+  Topology topology_;
   MeteredBroker metered_;
   std::optional<Loops> loops_;
   std::optional<Registrar> registrar_;

@@ -31,6 +31,7 @@ struct DeployOptions {
   std::string participant;
   std::uint64_t from_message = 0;
   Layout layout{0, 0};  ///< 0: as deployed
+  bool is_project = false;
 };
 
 int run(const DeployOptions& options) {
@@ -43,9 +44,14 @@ int run(const DeployOptions& options) {
   if (sets_layout) deploy::continue_in_worker_process();  // before a connection starts threads
   const auto broker = jetstream::connect(options.nats);
   Topology all{.replicas = options.replicas, .from_message = options.from_message, .begin_with_young_stream = true};
-  all.layout = sets_layout ? deploy::layout_of(jetstream::ServerApi(options.nats)) : broker->layout();
+  // Contracts do not tell which participants are in other languages. Those may count on 16 consumers.
+  const auto if_new = options.is_project || options.layout.partitions == 1 ? initial_layout : Layout{};
+  all.layout = sets_layout ? deploy::layout_of(jetstream::ServerApi(options.nats)) : broker->layout_or(if_new);
   if (options.layout.partitions > 0) all.layout.partitions = options.layout.partitions;
   if (options.layout.streams > 0) all.layout.streams = options.layout.streams;
+  if (all.layout.streams > 1 && options.layout.partitions == 1)
+    throw std::runtime_error("one partition cannot be spread over several streams; use --partitions 16 or more");
+  if (all.layout.streams > 1) all.layout.partitions = std::max(all.layout.partitions, lane_count);
   if (options.from_message > 0 && all.layout.streams > 1)
     throw std::runtime_error(
         "--from-message needs a single stream, because each stream numbers its own messages; use start_from: "
@@ -54,7 +60,9 @@ int run(const DeployOptions& options) {
   std::vector<ConsumerSpec> external;
   for (const auto& participant : contracts.reading().model.participants) {
     if (!options.participant.empty() && participant.name != options.participant) continue;
-    auto consumers = contract::topology_of(participant, all.layout).consumers;
+    auto consumers =
+        contract::topology_of(participant, all.layout, std::bind_front(&Broker::filter_of, broker.get()), if_new)
+            .consumers;
     done << participant.name << ": stream " << all.stream << ", " << consumers.size()
          << " consumers match its contract\n";
     std::ranges::move(consumers, std::back_inserter(all.consumers));
@@ -110,10 +118,13 @@ void add_deploy(CLI::App& app, int& exit_code) {
       ->check(CLI::PositiveNumber)
       ->needs(participant);
   add_layout_options(*command, options->layout, "as deployed, initially ");
+  command->get_option("--partitions")
+      ->description("Number of partitions; default: as deployed, initially 1 with --project and otherwise 16");
   const auto* project = add_project_login(*command, "deployer");
   command->callback([options, project, &exit_code] {
     if (options->contracts.empty() && project->empty()) throw CLI::RequiredError("--project or contracts");
     if (options->contracts.empty()) options->contracts = {Production(project->as<std::string>()).root() / "contracts"};
+    options->is_project = !project->empty();
     exit_code = run(*options);
   });
 }

@@ -9,7 +9,7 @@ namespace quadrille::tool {
 /// --partitions and --streams. `otherwise` describes the default.
 inline void add_layout_options(CLI::App& command, Layout& layout, const std::string& otherwise) {
   command.add_option("--partitions", layout.partitions, "Number of partitions; default: " + otherwise + "16")
-      ->check(CLI::Range(lane_count, Layout::max_partitions));
+      ->check(CLI::IsMember({1U}) | CLI::Range(lane_count, Layout::max_partitions));
   command
       .add_option("--streams", layout.streams,
                   "Number of JetStream streams that share the partitions; default: " + otherwise + "1")

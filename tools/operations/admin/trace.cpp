@@ -68,7 +68,8 @@ std::optional<Trace::InStream> find_in_stream(const jetstream::JetStreamSettings
 
 /// Filters of durables end in `.>`.
 bool takes(const ConsumerSpec& consumer, const std::string& subject) {
-  return subject.starts_with(consumer.filter.substr(0, consumer.filter.size() - 1));
+  return (consumer.reads_all_lanes() ? for_all_lanes(subject) : subject)
+      .starts_with(consumer.filter.substr(0, consumer.filter.size() - 1));
 }
 
 void add_consumers(Trace& trace, Broker& broker, const std::vector<Member>& members) {

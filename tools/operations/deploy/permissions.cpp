@@ -100,7 +100,8 @@ Lines says(const contract::Model& model, const contract::Participant& participan
   subjects.push_back("evt.*.supervision." + participant.name + ".>");  // that a step of its own is stuck
   // Reading back its own last events lets a participant notice a restored database or a shortened stream.
   for (const auto& own : Lines(subjects)) subjects.push_back("$JS.API.DIRECT.GET.*." + own);
-  const auto topology = contract::topology_of(participant, layout);
+  // A single partition can be divided into 16 without new permissions.
+  const auto topology = contract::topology_of(participant, {std::max(layout.partitions, lane_count), layout.streams});
   subjects.push_back("$JS.API.STREAM.INFO." + topology.stream);
   subjects.push_back("$JS.API.STREAM.INFO.KV_" + topology.registry);
   subjects.push_back(bucket_subject(topology.registry, participant.name + ".*"));

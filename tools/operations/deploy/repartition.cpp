@@ -36,6 +36,7 @@ class Repartition {
   void run() {
     if (config_of(wanted_.stream).is_null()) return;  // a first deployment
     const auto turn = await_turn();
+    if (to_ != initial_layout) divide_single_partition();
     const auto root = config_of(wanted_.stream);
     auto description = root.value("description", "");
     const auto from = Layout::from_text(description);
@@ -71,6 +72,36 @@ class Repartition {
     for (bool first = true; api_.request({subject, {}, ""}, std::chrono::seconds(5)); wait_unless_interrupted())
       if (std::exchange(first, false)) progress_("waiting for another change of the layout to end");
     return broker_.serve(subject, "", [](const std::string&) { return "running"; });
+  }
+
+  /// Raises one partition to 16. Subjects do not change, so publishers go on. Every intermediate state delivers each
+  /// event at least once, and a repeated command continues from it.
+  void divide_single_partition() const {
+    const auto& stream = wanted_.stream;
+    std::vector<json> undivided;
+    std::map<std::string, json> policies;
+    for (const auto& info : consumers_of(stream)) {
+      policies[info["name"]] = info["config"]["deliver_policy"];
+      if (info["config"].value("filter_subject", "").starts_with("evt.*")) undivided.push_back(info);
+    }
+    const bool is_single = Layout::from_text(config_of(stream).value("description", "")) == initial_layout;
+    if (!is_single && undivided.empty()) return;
+    if (to_.streams == 1) try_consumers();
+    progress_("dividing the single partition into 16");
+    const auto put = [&](const json& config) {
+      call("CONSUMER.DURABLE.CREATE." + stream + "." + config.value("durable_name", ""),
+           {{"stream_name", stream}, {"config", config}});
+    };
+    for (const auto& info : undivided)
+      for (std::uint32_t lane = 1; lane < lane_count; ++lane) {
+        const auto config = jetstream::divided_config(info, lane);
+        const auto name = config.value("durable_name", "");
+        // An earlier release creates such a consumer before it refuses to start. It lacks the events before that.
+        if (policies[name] == "new") call("CONSUMER.DELETE." + stream + "." + name);
+        if (policies[name] == "new" || policies[name].is_null()) put(config);
+      }
+    if (is_single) update(stream, {{"description", Layout{}.text()}});
+    for (const auto& info : undivided) put(jetstream::divided_config(info, 0));
   }
 
   /// Does everything that can be undone, and undoes it after a failure.
@@ -233,8 +264,9 @@ class Repartition {
       for (const auto& info : page["consumers"]) {
         if (!info.is_object()) continue;
         const auto name = info.value("name", "");
-        if (info["config"].value("filter_subject", "") == lane_filter(partition_of_consumer(name), context_of(name)))
-          found.push_back(info);
+        const auto filter = info["config"].value("filter_subject", "");
+        const auto of_lane = lane_filter(partition_of_consumer(name), context_of(name));
+        if (filter == of_lane || (name.ends_with("-0") && filter == for_all_lanes(of_lane))) found.push_back(info);
       }
       offset += page["consumers"].size();
       if (page["consumers"].empty() || offset >= page.value("total", std::size_t{0})) return found;

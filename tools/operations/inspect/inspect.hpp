@@ -16,8 +16,8 @@ namespace quadrille::inspect {
 struct BrokerFacts {
   std::map<std::string, std::string> streams;                           ///< name -> configuration
   std::map<std::string, std::map<std::string, std::string>> consumers;  ///< stream -> name -> configuration
-  std::uint32_t replicas = 1;  ///< that the streams should have
-  std::string exceeded_limit;  ///< by deploying the contracts
+  std::uint32_t replicas = 1;                                           ///< that the streams should have
+  std::string exceeded_limit;                                           ///< by deploying the contracts
 };
 
 /// Throws Error when the server does not answer. With 0 `replicas`, those of `EVT` count as wanted.
@@ -40,5 +40,8 @@ extern const char* const database_settings;
 
 /// QDR196: settings that lose data, or let a forgotten slot or session do harm; rights that a service must not have.
 [[nodiscard]] std::vector<checker::Finding> judge_database(const postgres::ServerFacts& facts);
+
+/// The filter of a consumer of `EVT`; empty if the consumer does not exist.
+[[nodiscard]] std::string filter_of(const BrokerFacts& facts, const std::string& consumer);
 
 }  // namespace quadrille::inspect

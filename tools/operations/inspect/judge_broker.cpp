@@ -39,7 +39,7 @@ class Judge {
         for (const auto& consumer : participant.consumers) asked_for.insert(consumer.stream + "/" + consumer.name);
         continue;
       }
-      const auto topology = contract::topology_of(participant, layout_);
+      const auto topology = contract::topology_of(participant, layout_, std::bind_front(filter_of, std::cref(facts_)));
       for (const auto& consumer : topology.consumers) {
         asked_for.insert(layout_.stream_of_consumer(consumer.name) + "/" + consumer.name);
         one_consumer(layout_.stream_of_consumer(consumer.name), consumer, participant);

@@ -32,6 +32,12 @@ std::map<std::string, std::string> list(const jetstream::ServerApi& api, const s
 
 }  // namespace
 
+std::string filter_of(const BrokerFacts& facts, const std::string& consumer) {
+  const auto stream = facts.consumers.find(Topology{}.stream);
+  if (stream == facts.consumers.end() || !stream->second.contains(consumer)) return "";
+  return json::parse(stream->second.at(consumer)).value("filter_subject", "");
+}
+
 BrokerFacts read_broker(const jetstream::ServerApi& api, const contract::Model& model, std::uint32_t replicas) {
   BrokerFacts facts;
   facts.streams = list(api, "$JS.API.STREAM.LIST", "streams");
@@ -42,7 +48,8 @@ BrokerFacts read_broker(const jetstream::ServerApi& api, const contract::Model& 
   all.replicas = facts.replicas = replicas > 0 ? replicas : root.value("num_replicas", 1U);
   all.layout = Layout::from_text(root.value("description", ""));
   for (const auto& participant : model.participants)
-    for (const auto& consumer : contract::topology_of(participant, all.layout).consumers)
+    for (const auto& consumer :
+         contract::topology_of(participant, all.layout, std::bind_front(filter_of, std::cref(facts))).consumers)
       all.consumers.push_back(consumer);
   facts.exceeded_limit = jetstream::exceeded_limit(api, all);
   return facts;

@@ -36,6 +36,7 @@ Database open_database(const contract::Model& model, const std::string& url) {
 Deployment::Deployment(const contract::Model& contracts, const Options& given, std::ostream& output)
     : model(contracts), options(given), out(output), admin(given.nats), broker(jetstream::connect(given.nats)) {
   auto& layout = topology.layout;
+  if (!options.database_urls.empty()) layout = initial_layout;
   for (const auto& url : options.database_urls) {
     auto database = open_database(model, url);
     const auto known = Layout::from_text(
@@ -56,7 +57,9 @@ Deployment::Deployment(const contract::Model& contracts, const Options& given, s
     if (const auto stream = admin.stream(topology, name)) topology.replicas = stream->replicas;
   topology.begin_with_young_stream = true;
   for (const auto& participant : model.participants) {
-    auto own = contract::topology_of(participant, layout);
+    // A participant without a database may be in another language.
+    auto own = contract::topology_of(participant, layout, std::bind_front(&Broker::filter_of, broker.get()),
+                                     databases.contains(participant.name) ? layout : Layout{});
     if (const auto database = databases.find(participant.name); database != databases.end())
       runtime::begin_where_it_did(*database->second.store, own);
     topology.consumers.insert(topology.consumers.end(), own.consumers.begin(), own.consumers.end());

@@ -84,7 +84,7 @@ std::set<std::string> StreamComparison::unhandled(const std::vector<Event>& even
     const auto horizon = recovery::inbox_horizon(*database.store);
     Texts ids;
     for (const auto& event : events)
-      if (const auto start = starts.find(consumer_of(name, event.subject));
+      if (const auto start = starts.find(deployment_.topology.consumer_of(name, event.subject));
           start != starts.end() && event.recorded_at >= std::max(horizon, start->second.value_or(first_run)))
         ids.push_back(event.id);
     const auto claimed = database.store->begin()->inbox().claimed(name, ids);

@@ -75,7 +75,7 @@ class StreamErasure {
       deployment_.read_events(stream, [&](const Delivery& delivery, const Event& event) {
         if (!is_cut(stream, delivery)) return;
         for (const auto& [name, database] : deployment_.databases) {
-          const auto start = starts.find(consumer_of(name, delivery.message.subject));
+          const auto start = starts.find(deployment_.topology.consumer_of(name, delivery.message.subject));
           if (start == starts.end() || !jetstream::precedes(delivery, start->second)) continue;
           skipped[name].push_back(event);
           if (skipped[name].size() == batch_size) mark_handled(database, std::exchange(skipped[name], {}));

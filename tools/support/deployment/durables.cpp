@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <regex>
 
@@ -45,6 +46,10 @@ std::map<std::string, std::vector<ConsumerSpec>> durables(const jetstream::Serve
   const auto layout = layout_of(api);
   std::map<std::string, std::vector<ConsumerSpec>> all;
   for (std::uint32_t i = 0; i < layout.streams; ++i) add_stream(all, api, layout.stream_of(i));
+  for (auto& [participant, consumers] : all)
+    if (layout == initial_layout &&
+        std::ranges::all_of(consumers, [](const auto& one) { return one.name.ends_with("-0"); }))
+      for (auto& consumer : consumers) consumer.filter = for_all_lanes(consumer.filter);
   return all;
 }
 
