@@ -109,7 +109,7 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
   std::atomic<bool> closed = false;
   nats.closed = [&closed] { closed = true; };
   const auto broker = jetstream::connect(nats);
-  recovery::Guard guard(part, *store, *broker, nats, settings, log);
+  recovery::Guard guard(part, *store, *broker, settings, log);
   connecting.reset();
   {
     runtime::Service service(part, edge, *store, *source, *broker, clock, log, instruments, host, settings);

@@ -19,10 +19,16 @@ WorkerPool::~WorkerPool() {
 void WorkerPool::post(std::function<void()> task) {
   {
     const std::scoped_lock lock(mutex_);
-    tasks_.push_back(std::move(task));
     if (idle_ == 0) grow();
+    tasks_.push_back(std::move(task));
   }
   posted_.notify_one();
+}
+
+bool WorkerPool::is_starved() {
+  const std::scoped_lock lock(mutex_);
+  if (idle_ == 0 && !tasks_.empty()) grow();
+  return idle_ == 0 && !tasks_.empty();
 }
 
 void WorkerPool::grow() {
@@ -48,11 +54,13 @@ void WorkerPool::work(Threads::iterator self) {
     tasks_.pop_front();
     // Growing by one at a time lets a few threads finish many short tasks.
     if (--idle_ == 0 && !tasks_.empty()) grow();
+    if (idle_ == 0) all_busy_at_ = std::chrono::steady_clock::now();
     lock.unlock();
     task();
     task = nullptr;
     lock.lock();
-    ++idle_;
+    // A trickle of tasks wakes the threads in turn, so none of them would ever time out.
+    if (++idle_ > 1 && tasks_.empty() && std::chrono::steady_clock::now() > all_busy_at_ + max_idle) break;
   }
   --idle_;
   retired_.clear();

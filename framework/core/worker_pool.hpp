@@ -19,6 +19,8 @@ class WorkerPool {
   ~WorkerPool();
   /// If the system refuses another thread, the task waits for a free one.
   void post(std::function<void()> task);
+  /// True while tasks wait because the system refuses another thread. Tries again to start one.
+  [[nodiscard]] bool is_starved();
 
  private:
   using Threads = std::list<std::jthread>;
@@ -31,6 +33,7 @@ class WorkerPool {
   std::condition_variable ended_;
   std::deque<std::function<void()>> tasks_;
   std::size_t idle_ = 0;
+  std::chrono::steady_clock::time_point all_busy_at_;
   bool closing_ = false;
   Threads threads_;
   Threads retired_;

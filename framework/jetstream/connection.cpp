@@ -63,6 +63,8 @@ void Connection::configure(natsOptions* options, const std::string& role, bool s
   check(natsOptions_SetPingInterval(options, 10'000), "set pings");
   check(natsOptions_SetMaxPingsOut(options, 2), "set pings");
   check(natsOptions_SetSendAsap(options, send_asap), "set sending");
+  // Otherwise each subscription, and so each request, starts a thread.
+  check(natsOptions_UseGlobalMessageDelivery(options, true), "share the delivery thread");
   check(natsOptions_SetErrorHandler(options, on_error, this), "set a handler");
   check(natsOptions_SetReconnectedCB(options, on_reconnected, this), "set a handler");
   check(natsOptions_SetDisconnectedCB(options, on_disconnected, this), "set a handler");
@@ -98,16 +100,12 @@ std::string Connection::in_domain(const std::string& subject) const {
   return subject.starts_with("$KV.") ? api + subject : subject;
 }
 
-SafeSubscription Connection::subscribe(const std::string& subject, natsMsgHandler handler, void* closure) const {
+SafeSubscription Connection::subscribe(const std::string& subject, natsMsgHandler handler, void* closure,
+                                       const std::string& group) const {
   return reaper_->create(get(), [&](natsSubscription** created) {
-    return natsConnection_Subscribe(created, get(), subject.c_str(), handler, closure);
-  });
-}
-
-SafeSubscription Connection::subscribe_sync(const std::string& subject, const std::string& group) const {
-  return reaper_->create(get(), [&](natsSubscription** created) {
-    return group.empty() ? natsConnection_SubscribeSync(created, get(), subject.c_str())
-                         : natsConnection_QueueSubscribeSync(created, get(), subject.c_str(), group.c_str());
+    return group.empty()
+               ? natsConnection_Subscribe(created, get(), subject.c_str(), handler, closure)
+               : natsConnection_QueueSubscribe(created, get(), subject.c_str(), group.c_str(), handler, closure);
   });
 }
 
@@ -132,6 +130,8 @@ void Connection::on_error(natsConnection* connection, natsSubscription*, natsSta
   if (status == NATS_NOT_PERMITTED) {
     const std::scoped_lock lock(us.mutex_);
     us.refused_.insert(refused_subject(text));
+    // Exported permissions forbid these on purpose. The caller does without them, or reports it.
+    if (text.find(".GET.") != std::string::npos) return;
   }
   us.settings_.warn("NATS at " + us.shown_url_ + ": " + text);
 }
@@ -171,25 +171,16 @@ void Connection::on_closed(natsConnection* connection, void* self) {
                       ", waiting until the server accepts a new one");
   }
   const std::scoped_lock lock(us.mutex_);
-  if (!us.closing_) us.knocking_ = std::jthread([&us](const std::stop_token& stopping) { us.knock(stopping); });
+  if (!us.closing_) us.knocking_.start([&us, attempt = 0U]() mutable { return us.knock(++attempt); });
   us.is_closed_ = true;
   us.closed_.notify_all();
 }
 
-void Connection::knock(const std::stop_token& stopping) const {
-  const Backoff backoff{std::chrono::milliseconds(250), std::chrono::seconds(2)};
-  std::mutex mutex;
-  std::condition_variable_any stopped;
-  std::unique_lock lock(mutex);
-  for (std::uint32_t attempt = 1; !stopping.stop_requested(); ++attempt) {
-    if (ConnectionHandle probe; try_to_connect(logins_, probe) == NATS_OK) {
-      probe.reset();
-      settings_.closed();
-      break;
-    }
-    stopped.wait_for(lock, stopping, backoff.delay(attempt), [] { return false; });
-  }
-  nats_ReleaseThreadMemory();
+std::optional<Recurring::Pause> Connection::knock(std::uint32_t attempt) const {
+  if (ConnectionHandle probe; try_to_connect(logins_, probe) != NATS_OK)
+    return Backoff{std::chrono::milliseconds(250), std::chrono::seconds(2)}.delay(attempt);
+  settings_.closed();
+  return std::nullopt;
 }
 
 }  // namespace quadrille::jetstream

@@ -58,10 +58,9 @@ class Connection {
   [[nodiscard]] bool is_inbox(std::string_view subject) const;
   /// Addresses a subject of the JetStream or key-value API to the configured domain. Returns others unchanged.
   [[nodiscard]] std::string in_domain(const std::string& subject) const;
-  /// `handler` runs on a thread of nats.c.
-  [[nodiscard]] SafeSubscription subscribe(const std::string& subject, natsMsgHandler handler, void* closure) const;
-  /// For natsSubscription_NextMsg. The queue group may be empty.
-  [[nodiscard]] SafeSubscription subscribe_sync(const std::string& subject, const std::string& group) const;
+  /// `handler` runs on a thread of nats.c that all subscriptions share, so it must not wait.
+  [[nodiscard]] SafeSubscription subscribe(const std::string& subject, natsMsgHandler handler, void* closure,
+                                           const std::string& group = "") const;
   /// Closes the connection ahead of the destructor. No message arrives afterwards.
   void close();
   /// A request and its answer, over a connection that sends at once; NobodyServes, and check() on other failures.
@@ -70,7 +69,7 @@ class Connection {
 
  private:
   void configure(natsOptions* options, const std::string& role, bool send_asap);
-  void knock(const std::stop_token& stopping) const;
+  [[nodiscard]] std::optional<Recurring::Pause> knock(std::uint32_t attempt) const;
   static void on_error(natsConnection* connection, natsSubscription* subscription, natsStatus status, void* self);
   static std::int64_t wait_to_reconnect(natsConnection* connection, int attempts, void* self);
   static void on_reconnected(natsConnection* connection, void* self);
@@ -90,8 +89,11 @@ class Connection {
   std::vector<Options> logins_;            ///< for connections that say nothing to us
   ConnectionHandle handle_;
   const std::shared_ptr<SubscriptionReaper> reaper_ = std::make_shared<SubscriptionReaper>();
-  std::jthread knocking_;  ///< where the server has closed the connection
+  Recurring knocking_;  ///< where the server has closed the connection
   std::optional<SilenceWatch> silence_watch_;
 };
+
+/// The connection on which a broker from connect() sends its requests.
+[[nodiscard]] Connection& connection_of(Broker& broker);
 
 }  // namespace quadrille::jetstream

@@ -19,7 +19,6 @@ class JetStreamBroker final : public Broker {
       : warn_(settings.warn),
         relay_(settings, "relay", false),
         consume_(settings, "consume", true),
-        acknowledge_(settings, "acknowledge", false),
         publisher_(relay_, settings.publish_timeout, settings.duplicate),
         hurried_(consume_, settings.publish_timeout, settings.duplicate) {}
 
@@ -48,16 +47,16 @@ class JetStreamBroker final : public Broker {
       if (restore_consumer(consume_, topology_, consumer))
         warn_("consumer " + consumer + " was deleted; recreating it at its original start position");
     };
-    return std::make_unique<PullReceiver>(consume_, acknowledge_, topology_.stream, topology_.layout, restore, warn_);
+    return std::make_unique<PullReceiver>(consume_, relay_, topology_.stream, topology_.layout, restore, warn_);
   }
   [[nodiscard]] std::unique_ptr<Receiver> external_receiver(ConsumerSpec consumer) override {
-    return std::make_unique<PullReceiver>(consume_, acknowledge_, ensure_external_consumer(consume_, consumer),
-                                          Layout{}, nullptr, warn_);
+    return std::make_unique<PullReceiver>(consume_, relay_, ensure_external_consumer(consume_, consumer), Layout{},
+                                          nullptr, warn_);
   }
 
   [[nodiscard]] std::unique_ptr<Serving> serve(const std::string& subject, const std::string& group,
                                                Answerer answer) override {
-    return jetstream::serve(consume_, subject, group, std::move(answer), warn_);
+    return jetstream::serve(consume_, subject, group, std::move(answer));
   }
   [[nodiscard]] std::vector<std::string> ask(const std::string& subject, const std::string& question,
                                              std::size_t enough, std::chrono::milliseconds longest) override {
@@ -72,9 +71,8 @@ class JetStreamBroker final : public Broker {
   [[nodiscard]] std::size_t max_message_bytes() const override {
     return static_cast<std::size_t>(natsConnection_GetMaxPayload(relay_.get()));
   }
-  [[nodiscard]] bool connected() const override {
-    return relay_.connected() && consume_.connected() && acknowledge_.connected();
-  }
+  [[nodiscard]] bool connected() const override { return relay_.connected() && consume_.connected(); }
+  [[nodiscard]] Connection& requests() { return consume_; }
 
  private:
   const std::function<void(const std::string&)> warn_;
@@ -82,7 +80,6 @@ class JetStreamBroker final : public Broker {
   LayoutWatch layout_watch_{false};
   Connection relay_;
   Connection consume_;
-  Connection acknowledge_;
   Publisher publisher_;
   Publisher hurried_;
 };
@@ -92,5 +89,7 @@ class JetStreamBroker final : public Broker {
 std::unique_ptr<Broker> connect(const JetStreamSettings& settings) {
   return std::make_unique<JetStreamBroker>(settings);
 }
+
+Connection& connection_of(Broker& broker) { return dynamic_cast<JetStreamBroker&>(broker).requests(); }
 
 }  // namespace quadrille::jetstream

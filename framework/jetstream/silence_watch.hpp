@@ -1,12 +1,12 @@
 #pragma once
 
+#include "core/recurring.hpp"
 #include "jetstream/handles.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <functional>
-#include <future>
 #include <shared_mutex>
-#include <thread>
 
 namespace quadrille::jetstream {
 
@@ -16,7 +16,7 @@ namespace quadrille::jetstream {
 /// set back. Close the connection before destroying the watch, because that ends its wait for an answer.
 class SilenceWatch {
  public:
-  /// `silent` runs at most once, on the watch's thread, and has to close the connection.
+  /// `silent` runs at most once, in the background, and has to close the connection.
   SilenceWatch(natsConnection* connection, std::function<void()> silent,
                std::chrono::milliseconds between_probes = std::chrono::seconds(10));
 
@@ -24,14 +24,14 @@ class SilenceWatch {
   void flush() const;
 
  private:
-  [[nodiscard]] std::future<void> start_probe() const;
-  void probe_until_silent(const std::function<void()>& silent, std::chrono::milliseconds between_probes,
-                          const std::stop_token& stopping) const;
+  void probe();
 
   natsConnection* const connection_;
   /// In nats.c, a flush that times out can take the answer to a concurrent one. A probe therefore runs alone.
   mutable std::shared_mutex flushing_;
-  std::jthread thread_;
+  std::atomic<int> unanswered_seconds_ = -1;  ///< -1 between probes
+  Recurring probes_;
+  Recurring timeout_;  ///< that of nats.c runs by the wall clock too
 };
 
 }  // namespace quadrille::jetstream

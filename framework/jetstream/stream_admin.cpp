@@ -130,8 +130,11 @@ void update_stream(const Connection& connection, const std::string& stream, cons
 StreamAdmin::StreamAdmin(JetStreamSettings settings) {
   settings.warn = [](const std::string&) {};  // the other connections log outages
   settings.reconnected = [] {};
-  connection_ = std::make_unique<Connection>(settings, "recovery", true);
+  own_connection_ = std::make_unique<Connection>(settings, "recovery", true);
+  connection_ = own_connection_.get();
 }
+
+StreamAdmin::StreamAdmin(Broker& broker) : connection_(&connection_of(broker)) {}
 
 StreamAdmin::~StreamAdmin() = default;
 
@@ -164,7 +167,8 @@ std::optional<StreamState> StreamAdmin::stream(const Topology& topology, const s
                      .created = server_time(info.value("created", "")),
                      .keeps_consumed = config.value("retention", "limits") == "limits",
                      // From 2.10, every stream's configuration has this field.
-                     .may_diverge = replicas > 1 && !config.contains("compression")};
+                     .may_diverge = replicas > 1 && !config.contains("compression"),
+                     .consumers = state.value("consumer_count", 0ULL)};
 }
 
 std::string StreamAdmin::stream_of(const std::string& filter) const {

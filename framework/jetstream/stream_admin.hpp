@@ -39,6 +39,7 @@ struct StreamState {
   TimePoint created{};
   bool keeps_consumed = true;  ///< its retention policy is `limits`
   bool may_diverge = false;    ///< it is replicated by nats-server 2.9
+  std::uint64_t consumers = 0;
 };
 
 struct ConsumerState {
@@ -54,11 +55,13 @@ struct StreamSubjects {
   std::uint64_t last = 0;  ///< of the whole stream
 };
 
-/// Inspects and repairs the event streams over a connection of its own. Every call throws Forbidden, or Error(retry)
+/// Inspects and repairs the event streams. Every call throws Forbidden, or Error(retry)
 /// if the server does not respond. Used by one thread at a time.
 class StreamAdmin {
  public:
   explicit StreamAdmin(JetStreamSettings settings);
+  /// Shares the connection of a broker from connect(), which outlives it.
+  explicit StreamAdmin(Broker& broker);
   ~StreamAdmin();
 
   [[nodiscard]] bool connected() const;
@@ -90,7 +93,8 @@ class StreamAdmin {
   void rewind(const StreamState& stream, const ConsumerState& consumer, std::uint64_t sequence) const;
 
  private:
-  std::unique_ptr<Connection> connection_;
+  std::unique_ptr<Connection> own_connection_;
+  const Connection* connection_;
 };
 
 }  // namespace quadrille::jetstream

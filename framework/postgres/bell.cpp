@@ -37,37 +37,22 @@ bool drain_notifications(PGconn* connection) {
 }  // namespace
 
 Bell::Bell(PostgresSettings settings) : settings_(std::move(settings)) {
-  sender_ = std::jthread([this](const std::stop_token& stopping) { send(stopping); });
+  sender_.start(
+      [this] {
+        send();
+        return Recurring::until_woken;
+      },
+      Recurring::until_woken);
 }
 
-Bell::~Bell() {
-  sender_.request_stop();
-  sender_.join();
-}
-
-void Bell::ring() {
-  const std::scoped_lock lock(mutex_);
-  rung_ = true;
-  rung_here_.notify_one();
-}
-
-void Bell::send(const std::stop_token& stopping) {
-  ConnectionHandle connection;
-  while (!stopping.stop_requested()) {
-    {
-      std::unique_lock lock(mutex_);
-      rung_here_.wait(lock, stopping, [this] { return rung_; });
-      rung_ = false;
-    }
-    if (stopping.stop_requested()) return;
-    try {
-      if (!connection) connection = open_connection(connection_string(settings_));
-      if (!execute(connection.get(), "NOTIFY quadrille_outbox")) connection.reset();
-    } catch (const Error&) {
-      // A ring that cannot be sent is not missed for long: the relay's slow poll finds the entries.
-    }
-    std::this_thread::sleep_for(between_notifications);
+void Bell::send() {
+  try {
+    if (!sending_) sending_ = open_connection(connection_string(settings_));
+    if (!execute(sending_.get(), "NOTIFY quadrille_outbox")) sending_.reset();
+  } catch (const Error&) {
+    // A ring that cannot be sent is not missed for long: the relay's slow poll finds the entries.
   }
+  std::this_thread::sleep_for(between_notifications);
 }
 
 void Bell::listen() {

@@ -1,12 +1,11 @@
 #pragma once
 
+#include "core/recurring.hpp"
 #include "postgres/handshake.hpp"
 #include "postgres/postgres_store.hpp"
 
 #include <chrono>
-#include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 
@@ -18,9 +17,8 @@ namespace quadrille::postgres {
 class Bell {
  public:
   explicit Bell(PostgresSettings settings);
-  ~Bell();
 
-  void ring();
+  void ring() { sender_.wake(); }
   /// True when somebody rang. Throws Error(retry) when the server cannot be reached; the next call connects anew.
   /// LISTEN needs a session of its own. Without one this returns true at short intervals, so that the caller polls.
   bool await(std::chrono::milliseconds longest);
@@ -28,16 +26,14 @@ class Bell {
  private:
   void listen();
   [[nodiscard]] bool await_next_poll(std::chrono::milliseconds timeout);
-  void send(const std::stop_token& stopping);
+  void send();
 
   const PostgresSettings settings_;
   ConnectionHandle listening_;
   bool polls_ = false;
   std::chrono::steady_clock::time_point next_poll_;  ///< or the next test of a quiet connection
-  std::mutex mutex_;
-  std::condition_variable_any rung_here_;
-  bool rung_ = false;
-  std::jthread sender_;
+  ConnectionHandle sending_;
+  Recurring sender_;
 };
 
 }  // namespace quadrille::postgres

@@ -6,7 +6,6 @@
 
 #include <libpq-fe.h>
 
-#include <condition_variable>
 #include <utility>
 
 namespace quadrille::postgres {
@@ -41,25 +40,24 @@ Connection::Connection(const PostgresSettings& settings)
   else
     static_cast<void>(exchange(std::span(&apply_settings, 1)));
   if (const auto timeout = server_idle_timeout(settings); timeout < max_idle_in_transaction)
-    heartbeat_ = std::jthread([this, timeout](const std::stop_token& stopping) { send_heartbeats(stopping, timeout); });
+    heartbeat_.start([this, timeout] { return send_heartbeat(timeout); });
 }
 
-void Connection::send_heartbeats(const std::stop_token& stopping, std::chrono::milliseconds server_timeout) {
+std::optional<Recurring::Pause> Connection::send_heartbeat(std::chrono::milliseconds server_timeout) {
   const auto interval = server_timeout / 8;
-  std::condition_variable_any sleep;
-  std::unique_lock lock(mutex_);
-  while (!sleep.wait_for(lock, stopping, interval, [&] { return stopping.stop_requested(); }) && !out_of_step_) {
-    const auto status = PQtransactionStatus(handle_.get());
-    if (sent_off_ > 0 || (status != PQTRANS_INTRANS && status != PQTRANS_INERROR)) continue;
-    const auto idle = std::chrono::steady_clock::now() - idle_since_;
-    if (idle < interval || idle + server_timeout > max_idle_in_transaction + interval) continue;
-    // A bare Sync message has no effect on the transaction, even on a failed one.
-    try {
-      end_of_sending("send a heartbeat");
-      agree("send a heartbeat");
-    } catch (const Error&) {
-      return;  // the next statement finds the connection lost
-    }
+  const std::unique_lock lock(mutex_, std::try_to_lock);
+  if (!lock || out_of_step_) return interval;
+  const auto status = PQtransactionStatus(handle_.get());
+  if (sent_off_ > 0 || (status != PQTRANS_INTRANS && status != PQTRANS_INERROR)) return interval;
+  const auto idle = std::chrono::steady_clock::now() - idle_since_;
+  if (idle < interval || idle + server_timeout > max_idle_in_transaction + interval) return interval;
+  // A bare Sync message has no effect on the transaction, even on a failed one.
+  try {
+    end_of_sending("send a heartbeat");
+    agree("send a heartbeat");
+    return interval;
+  } catch (const Error&) {
+    return std::nullopt;  // the next statement finds the connection lost
   }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/recurring.hpp"
 #include "postgres/answer_deadline.hpp"
 #include "postgres/conninfo.hpp"
 #include "postgres/handshake.hpp"
@@ -79,7 +80,7 @@ class Connection {
   /// Whatever comes from this connection now, nobody knows to what it belongs.
   [[nodiscard]] Error lost(const char* doing);
   /// Restarts the server's idle timer during a transaction, so that it expires only if this process stops running.
-  void send_heartbeats(const std::stop_token& stopping, std::chrono::milliseconds server_timeout);
+  [[nodiscard]] std::optional<Recurring::Pause> send_heartbeat(std::chrono::milliseconds server_timeout);
 
   AnswerDeadline deadline_;
   ConnectionHandle handle_;
@@ -89,9 +90,9 @@ class Connection {
   std::size_t sent_off_ = 0;  ///< answers that nobody has read yet
   std::atomic<bool> out_of_step_ = false;
   bool read_only_ = false;
-  std::mutex mutex_;  ///< guards handle_ and idle_since_ against the heartbeat thread
+  std::mutex mutex_;  ///< guards handle_ and idle_since_ against the heartbeat
   std::chrono::steady_clock::time_point idle_since_;
-  std::jthread heartbeat_;
+  Recurring heartbeat_;
 };
 using ConnectionPtr = std::unique_ptr<Connection>;
 

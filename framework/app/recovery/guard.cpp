@@ -17,14 +17,14 @@ Topology guarded_topology(const runtime::Part& part, Store& store, Broker& broke
 
 }  // namespace
 
-Guard::Guard(const runtime::Part& part, Store& store, Broker& broker, const jetstream::JetStreamSettings& nats,
-             const runtime::Settings& settings, const telemetry::Log& log)
+Guard::Guard(const runtime::Part& part, Store& store, Broker& broker, const runtime::Settings& settings,
+             const telemetry::Log& log)
     : part_(part),
       store_(store),
       log_(log),
       tails_log_(settings.relay == runtime::RelayKind::log_tailing),
       topology_(guarded_topology(part, store, broker, settings)),
-      admin_(nats),
+      admin_(broker),
       context_{part.name(), store, broker, admin_, topology_, log} {
   claim_database(store, part.name());
   const auto check = [&] {
@@ -57,10 +57,17 @@ std::string Guard::renew_claim(const std::function<void()>& check) {
   return "";
 }
 
-std::jthread Guard::watch(runtime::Service& service, runtime::Stopper& stopper) {
+std::unique_ptr<Recurring> Guard::watch(runtime::Service& service, runtime::Stopper& stopper) {
   if (service.topology().layout != topology_.layout || service.topology().own_layout() != topology_.own_layout())
     throw Error(Disposition::retry, "the number of partitions has changed during the start");
-  return std::jthread([this, &service, &stopper](const std::stop_token& stopping) { run(service, stopper, stopping); });
+  auto task = std::make_unique<Recurring>();
+  task->start([this, &service, &stopper, stopping = task->stopping()]() -> std::optional<Recurring::Pause> {
+    const auto reason = run(service, stopping);
+    if (reason.empty()) return Recurring::Pause(100);
+    stopper.stop_because(reason);
+    return std::nullopt;
+  });
+  return task;
 }
 
 void Guard::doubt_all() {
@@ -69,38 +76,34 @@ void Guard::doubt_all() {
   for (auto& [stream, repair] : repairs_) repair.doubt();
 }
 
-void Guard::run(runtime::Service& service, runtime::Stopper& stopper, const std::stop_token& stopping) {
+std::string Guard::run(runtime::Service& service, const std::stop_token& stopping) {
   using std::chrono::steady_clock;
-  runtime::StallDetector failures;
-  while (!stopping.stop_requested()) {
-    const auto reconnects = admin_.reconnects();
-    const bool leads = service.runs_relay();
-    std::string failure;
-    bool database_responds = false;  // otherwise another check reports the cause
-    try {
-      if (const auto reason = commits_.run(store_); !reason.empty()) return stopper.stop_because(reason);
-      database_responds = true;
-      service.health().report("imports", service.import_failure());
-      service.health().report("retries", retries_.run(store_));
-      service.health().report("snapshot", snapshot_.run(store_));
-      if (tails_log_) service.health().report("slot", slot_.run(store_));
-      if (admin_.connected()) check_streams(service, stopping);
-      service.health().report("stream", query_text(store_, "SELECT stream_alarm FROM quadrille.identity"));
-      if (const auto reason = admin_.connected() ? renew_claim() : ""; !reason.empty())
-        return stopper.stop_because(reason);
-    } catch (const std::exception& error) {
-      failure = std::string("cannot verify the stream: ") + error.what();
-      log_.debug(failure);
-      doubt_all();
-    }
-    if (failures.stalled(failure.empty() || !database_responds ? "" : "failing"))
-      service.health().report("stream", failure);
-    const auto next = steady_clock::now() + std::chrono::seconds(failure.empty() && faulty_rounds_ == 0 ? 3 : 1);
-    while (!stopping.stop_requested() && steady_clock::now() < next && admin_.reconnects() == reconnects &&
-           service.runs_relay() == leads)
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    if (admin_.reconnects() != reconnects) doubt_all();
+  const auto reconnects = admin_.reconnects();
+  const bool leads = service.runs_relay();
+  if (steady_clock::now() < next_round_ && reconnects == reconnects_ && leads == leads_) return "";
+  if (std::exchange(reconnects_, reconnects) != reconnects) doubt_all();
+  leads_ = leads;
+  std::string failure;
+  bool database_responds = false;  // otherwise another check reports the cause
+  try {
+    if (auto reason = commits_.run(store_); !reason.empty()) return reason;
+    database_responds = true;
+    service.health().report("imports", service.import_failure());
+    service.health().report("retries", retries_.run(store_));
+    service.health().report("snapshot", snapshot_.run(store_));
+    if (tails_log_) service.health().report("slot", slot_.run(store_));
+    if (admin_.connected()) check_streams(service, stopping);
+    service.health().report("stream", query_text(store_, "SELECT stream_alarm FROM quadrille.identity"));
+    if (auto reason = admin_.connected() ? renew_claim() : ""; !reason.empty()) return reason;
+  } catch (const std::exception& error) {
+    failure = std::string("cannot verify the stream: ") + error.what();
+    log_.debug(failure);
+    doubt_all();
   }
+  if (failures_.stalled(failure.empty() || !database_responds ? "" : "failing"))
+    service.health().report("stream", failure);
+  next_round_ = steady_clock::now() + std::chrono::seconds(failure.empty() && faulty_rounds_ == 0 ? 3 : 1);
+  return "";
 }
 
 std::string Guard::observe(std::vector<StreamRepair::Observation>& all) const {

@@ -12,14 +12,15 @@ namespace quadrille::recovery {
 class Guard {
  public:
   /// Throws Error(stop) if the participant must not start on this database. The arguments outlive the guard.
-  Guard(const runtime::Part& part, Store& store, Broker& broker, const jetstream::JetStreamSettings& nats,
-        const runtime::Settings& settings, const telemetry::Log& log);
+  Guard(const runtime::Part& part, Store& store, Broker& broker, const runtime::Settings& settings,
+        const telemetry::Log& log);
 
-  /// Checks and repairs until the returned thread is destroyed, which must happen before the service is.
-  [[nodiscard]] std::jthread watch(runtime::Service& service, runtime::Stopper& stopper);
+  /// Checks and repairs until the returned task is destroyed, which must happen before the service is.
+  [[nodiscard]] std::unique_ptr<Recurring> watch(runtime::Service& service, runtime::Stopper& stopper);
 
  private:
-  void run(runtime::Service& service, runtime::Stopper& stopper, const std::stop_token& stopping);
+  /// Runs a round of checks if one is due. Returns why the instance must stop, or an empty text.
+  [[nodiscard]] std::string run(runtime::Service& service, const std::stop_token& stopping);
   void check_streams(runtime::Service& service, const std::stop_token& stopping);
   /// Returns the first fault of the topology; empty if it has none.
   [[nodiscard]] std::string observe(std::vector<StreamRepair::Observation>& all) const;
@@ -42,6 +43,10 @@ class Guard {
   SnapshotCheck snapshot_;
   RetryCheck retries_;
   std::map<std::string, StreamRepair> repairs_;  ///< by stream, while this instance runs the relay
+  runtime::StallDetector failures_;
+  std::chrono::steady_clock::time_point next_round_;
+  std::uint64_t reconnects_ = 0;
+  bool leads_ = false;
   int faulty_rounds_ = 0;
   bool warned_of_divergence_ = false;
 };

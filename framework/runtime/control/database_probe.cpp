@@ -19,33 +19,31 @@ constexpr std::uint64_t most_counted = 100'000;
 
 DatabaseProbe::DatabaseProbe(std::string participant, Store& store, OutboxSource& source)
     : participant_(std::move(participant)), store_(store), source_(source) {
-  thread_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
-}
-
-DatabaseProbe::~DatabaseProbe() {
-  thread_.request_stop();
-  thread_.join();
+  task_.start(
+      [this] {
+        run();
+        return Recurring::until_woken;
+      },
+      Recurring::until_woken);
 }
 
 DatabaseProbe::Result DatabaseProbe::look(std::chrono::milliseconds longest) {
   std::unique_lock lock(mutex_);
   const auto ours = begun_ + 1;
-  wanted_ = ours;
-  bell_.notify_all();
+  task_.wake();
   if (bell_.wait_for(lock, longest, [&] { return done_ >= ours; })) return last_;
   return {"the database has not responded within " + duration_text(longest), {}};
 }
 
-void DatabaseProbe::run(const std::stop_token& stopping) {
-  for (std::unique_lock lock(mutex_); bell_.wait(lock, stopping, [this] { return wanted_ > begun_; });) {
-    ++begun_;
-    lock.unlock();
-    auto result = measure();
-    lock.lock();
-    last_ = std::move(result);
-    done_ = begun_;
-    bell_.notify_all();
-  }
+void DatabaseProbe::run() {
+  std::unique_lock lock(mutex_);
+  ++begun_;
+  lock.unlock();
+  auto result = measure();
+  lock.lock();
+  last_ = std::move(result);
+  done_ = begun_;
+  bell_.notify_all();
 }
 
 DatabaseProbe::Result DatabaseProbe::measure() const {

@@ -79,12 +79,15 @@ bool StallDetector::stalled(const std::string& value) {
 
 HealthMonitor::HealthMonitor(Store& store, const Broker& broker, const LeaseKeeper& leases,
                              const telemetry::Heartbeats& heartbeats, const Engine* engine)
-    : store_(store),
-      broker_(broker),
-      leases_(leases),
-      heartbeats_(heartbeats),
-      engine_(engine),
-      thread_([this](const std::stop_token& stopping) { run(stopping); }) {}
+    : store_(store), broker_(broker), leases_(leases), heartbeats_(heartbeats), engine_(engine) {
+  static constexpr std::chrono::seconds interval{1};
+  task_.start(
+      [this] {
+        run();
+        return interval;
+      },
+      interval);
+}
 
 void HealthMonitor::report(const std::string& check, const std::string& cause) {
   const std::scoped_lock lock(mutex_);
@@ -116,18 +119,13 @@ HealthMonitor::Verdict HealthMonitor::readiness(const std::string& database) con
   return verdict;
 }
 
-void HealthMonitor::run(const std::stop_token& stopping) {
-  std::mutex idle;
-  std::condition_variable_any timer;
-  std::unique_lock lock(idle);
-  while (!timer.wait_for(lock, stopping, std::chrono::seconds(1), [&] { return stopping.stop_requested(); })) {
-    try {
-      sample();
-      report("database", "");
-    } catch (const std::exception& error) {
-      report("database", error.what());
-      outbox_ = timers_ = {};
-    }
+void HealthMonitor::run() {
+  try {
+    sample();
+    report("database", "");
+  } catch (const std::exception& error) {
+    report("database", error.what());
+    outbox_ = timers_ = {};
   }
 }
 

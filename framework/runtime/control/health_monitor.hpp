@@ -1,14 +1,13 @@
 #pragma once
 
+#include "core/recurring.hpp"
 #include "ports/broker.hpp"
 #include "ports/store.hpp"
 #include "runtime/fencing/lease_keeper.hpp"
 #include "telemetry/heartbeats.hpp"
 
 #include <atomic>
-#include <condition_variable>
 #include <mutex>
-#include <thread>
 
 namespace quadrille::runtime {
 
@@ -46,7 +45,7 @@ class HealthMonitor {
   void report(const std::string& check, const std::string& cause);
 
  private:
-  void run(const std::stop_token& stopping);
+  void run();
   void sample();
 
   Store& store_;
@@ -59,7 +58,7 @@ class HealthMonitor {
   std::atomic<bool> others_are_published_ = false;  ///< while the head of the outbox is stalled
   mutable std::mutex mutex_;
   std::map<std::string, std::string> causes_;
-  std::jthread thread_;
+  Recurring task_;
 };
 
 }  // namespace quadrille::runtime

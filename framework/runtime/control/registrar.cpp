@@ -28,10 +28,8 @@ void add_file(const google::protobuf::FileDescriptor& file, google::protobuf::Fi
 
 Registrar::Registrar(const Part& part, Broker& broker, const telemetry::Log& log, const std::string& instance)
     : part_(part), broker_(broker), log_(log), instance_(instance) {
-  worker_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
+  task_.start([this] { return renew(); });
 }
-
-Registrar::~Registrar() { worker_.request_stop(); }
 
 Message Registrar::registration() const {
   v1::Registration registration;
@@ -54,24 +52,20 @@ Message Registrar::registration() const {
           registration.SerializeAsString()};
 }
 
-void Registrar::run(const std::stop_token& stopping) {
+Recurring::Pause Registrar::renew() {
   const auto renewal = Topology{}.registry_age / 3;
   // Soon again at first: another participant may make the registry in this moment.
   constexpr Backoff backoff{std::chrono::milliseconds(100), std::chrono::seconds(10)};
-  std::uint32_t refused = 0;
-  while (!stopping.stop_requested()) {
-    bool said = false;
-    try {
-      const std::array<Message, 1> messages{registration()};
-      said = broker_.publish(messages).front() == Published::stored;
-      if (!said) log_.warn("the broker has not confirmed this instance's contract registration; retrying");
-    } catch (const Error& error) {
-      log_.warn(std::string("cannot register this instance's contract with the broker: ") + error.what());
-    }
-    std::unique_lock lock(mutex_);
-    refused = said ? 0 : refused + 1;
-    bell_.wait_for(lock, stopping, said ? renewal : backoff.delay(refused), [] { return false; });
+  bool said = false;
+  try {
+    const std::array<Message, 1> messages{registration()};
+    said = broker_.publish(messages).front() == Published::stored;
+    if (!said) log_.warn("the broker has not confirmed this instance's contract registration; retrying");
+  } catch (const Error& error) {
+    log_.warn(std::string("cannot register this instance's contract with the broker: ") + error.what());
   }
+  refused_ = said ? 0 : refused_ + 1;
+  return said ? renewal : backoff.delay(refused_);
 }
 
 }  // namespace quadrille::runtime

@@ -1,13 +1,11 @@
 #pragma once
 
+#include "core/recurring.hpp"
 #include "ports/broker.hpp"
 #include "runtime/steps/part.hpp"
 #include "telemetry/log.hpp"
 
-#include <condition_variable>
-#include <mutex>
 #include <string>
-#include <thread>
 
 namespace quadrille::runtime {
 
@@ -16,19 +14,17 @@ namespace quadrille::runtime {
 class Registrar {
  public:
   Registrar(const Part& part, Broker& broker, const telemetry::Log& log, const std::string& instance);
-  ~Registrar();
 
  private:
-  void run(const std::stop_token& stopping);
+  [[nodiscard]] Recurring::Pause renew();
   [[nodiscard]] Message registration() const;
 
   const Part& part_;
   Broker& broker_;
   const telemetry::Log& log_;
   const std::string instance_;
-  std::mutex mutex_;
-  std::condition_variable_any bell_;
-  std::jthread worker_;
+  std::uint32_t refused_ = 0;
+  Recurring task_;
 };
 
 }  // namespace quadrille::runtime

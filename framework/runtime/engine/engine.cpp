@@ -1,10 +1,12 @@
 #include "runtime/engine/engine.hpp"
 
 #include "core/backoff.hpp"
+#include "core/recurring.hpp"
 #include "runtime/engine/failed_attempt.hpp"
 #include "runtime/steps/step_spans.hpp"
 
 #include <algorithm>
+#include <system_error>
 
 namespace quadrille::runtime {
 namespace {
@@ -65,8 +67,9 @@ Engine::Engine(Context context, Settings settings)
     throw Error(Disposition::stop,
                 "setting step-limit: " + context_.part.name() + " has no step '" + name + "'; its steps are " + names);
   }
-  if (settings_.drive == Drive::threads)
-    watchdog_ = std::jthread([this](const std::stop_token& stopping) { watch(stopping); });
+  if (settings_.drive == Drive::steps) return;
+  workers_ = std::make_unique<WorkerPool>(SIZE_MAX);
+  watchdog_ = std::jthread([this](const std::stop_token& stopping) { watch(stopping); });
 }
 
 Engine::~Engine() = default;
@@ -121,7 +124,8 @@ Engine::TaskPtr Engine::next_batch(const std::string& only_key) {
   // A step that has timed out still has the service object. Another would wait for it, and time out as well.
   const auto all = settings_.step_limits.find(all_steps);
   const bool is_taken = !abandoned_.empty() && all != settings_.step_limits.end() && all->second.concurrency == 1;
-  const bool may_launch = phase_ == Phase::running && tasks_.size() < max_step_threads && !is_taken;
+  const bool may_launch =
+      phase_ == Phase::running && tasks_.size() < max_step_threads && !is_taken && !step_workers_.is_starved();
   auto jobs = scheduler_.take({settings_.batch, may_launch, only_key}, now);
   saturating_.clear();
   if (jobs.size() == settings_.batch)
@@ -135,7 +139,7 @@ Engine::TaskPtr Engine::next_batch(const std::string& only_key) {
 void Engine::start_batch() {
   if (settings_.drive == Drive::steps) return;
   if (auto task = next_batch())
-    workers_.post([this, task = std::move(task)]() mutable { run_batches(std::move(task)); });
+    workers_->post([this, task = std::move(task)]() mutable { run_batches(std::move(task)); });
 }
 
 void Engine::forget(const TaskPtr& task) {
@@ -152,6 +156,15 @@ void Engine::run_batches(TaskPtr task, const std::string& only_key) {
     const std::scoped_lock lock(mutex_);
     forget(ended);
     task = next_batch(only_key);
+  }
+}
+
+void Engine::launch(const TaskPtr& task) {
+  const auto run = [this, task] { run_isolated(task); };
+  try {
+    step_workers_.post(run);
+  } catch (const std::system_error&) {
+    workers_->post(run);
   }
 }
 
@@ -273,12 +286,13 @@ void Engine::settle(std::span<const JobPtr> jobs, const StepTransaction::Result&
     for (const auto& job : returned) scheduler_.settle(job);
     if (progressed || scheduler_.size() == 0) last_error_.clear();
     tasks_.insert(launched.begin(), launched.end());
+    if (!launched.empty() && tasks_.size() > few_tasks) Recurring::reserve_threads();
   }
   for (const auto& task : launched) {
     if (settings_.drive == Drive::steps)
       run_isolated(task);
     else
-      workers_.post([this, task] { run_isolated(task); });
+      launch(task);
   }
 }
 

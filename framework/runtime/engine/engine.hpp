@@ -77,6 +77,7 @@ class Engine {
     bool reported = false;
   };
   static constexpr std::size_t max_step_threads = 2048;
+  static constexpr std::size_t few_tasks = 8;
   using TaskPtr = std::shared_ptr<Task>;
 
   // engine.cpp. These three are called with the mutex held.
@@ -84,6 +85,7 @@ class Engine {
   void start_batch();
   void forget(const TaskPtr& task);
   void run_batches(TaskPtr task, const std::string& only_key = {});
+  void launch(const TaskPtr& task);
   void run_isolated(const TaskPtr& task);
   void conclude_isolated(StepSession& session, const JobPtr& job);
   void transact(StepSession& session, std::span<const JobPtr> jobs);
@@ -116,7 +118,8 @@ class Engine {
   std::string hanging_;
   std::string last_error_;  ///< empty after a commit
   Instant failing_since_{};
-  WorkerPool workers_;
+  std::unique_ptr<WorkerPool> workers_;  ///< for batches; keeps a thread, so that results commit at the thread limit
+  WorkerPool step_workers_;
   std::jthread watchdog_;
 };
 

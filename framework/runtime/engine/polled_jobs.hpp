@@ -1,13 +1,12 @@
 #pragma once
 
+#include "core/recurring.hpp"
 #include "runtime/engine/job.hpp"
 #include "runtime/steps/retry_policy.hpp"
 
 #include <algorithm>
 #include <atomic>
-#include <condition_variable>
 #include <mutex>
-#include <stop_token>
 
 namespace quadrille::runtime {
 
@@ -32,8 +31,8 @@ class PolledJobs {
       jobs_.erase(job->call_job());
       if (const auto& failure = job->state.failure; failure && failure->kind == Failure::Kind::left) note_left();
     }
-    woken_ = true;
-    wake_.notify_all();
+    // A poll reads the rows of running jobs again, so it is rarer when there are many.
+    task_.wake(Recurring::Pause(jobs_.size() / 5));
   }
   /// A row was left to another version of the participant.
   void note_left() { has_left_ = true; }
@@ -46,21 +45,21 @@ class PolledJobs {
   }
   /// More rows may be due.
   void wake() { remove({}); }
-  /// Waits for the next poll. A poll reads the rows of running jobs again, so it is rarer when there are many.
-  void wait(const std::stop_token& stopping, std::chrono::milliseconds interval) {
-    std::unique_lock lock(mutex_);
-    wake_.wait_for(lock, stopping, interval, [this] { return woken_; });
-    wake_.wait_for(lock, stopping, std::chrono::milliseconds(jobs_.size() / 5), [this] { return jobs_.empty(); });
-    woken_ = false;
+  void start(Recurring::Task poll) {
+    task_.start([this, poll = std::move(poll)] {
+      const auto pause = poll();
+      const std::scoped_lock lock(mutex_);
+      return pause ? std::optional(*pause + Recurring::Pause(jobs_.size() / 5)) : pause;
+    });
   }
+  void stop() { task_.stop(); }
 
  private:
   mutable std::mutex mutex_;
-  std::condition_variable_any wake_;
   std::map<std::string, std::string> jobs_;
-  bool woken_ = false;
   std::atomic<bool> has_left_ = false;
   TimePoint lags_until_{};  ///< belongs to the thread that polls
+  Recurring task_;
 };
 
 }  // namespace quadrille::runtime

@@ -1,4 +1,5 @@
 // The part of Engine that watches running steps and waiting jobs.
+#include "core/recurring.hpp"
 #include "core/time_text.hpp"
 #include "runtime/engine/engine.hpp"
 
@@ -13,6 +14,7 @@ void Engine::watch(const std::stop_token& stopping) {
     if (context_.clock.steady() >= next_round || phase_ != Phase::running) {
       next_round = context_.clock.steady() + round;
       for (const auto& task : tasks_) watch_task(task);
+      if (tasks_.size() > few_tasks) Recurring::reserve_threads();
       sample();
       auto removed = remove_unwanted();
       lock.unlock();
@@ -55,7 +57,7 @@ void Engine::watch_task(const TaskPtr& task) {
     context_.log.warn(reason, seen.job->about.log);
     context_.instruments.metrics.add(telemetry::Counter::step_timeouts, {step});
   }
-  workers_.post([this, revoked = std::move(revoked), jobs = std::move(jobs)]() mutable {
+  workers_->post([this, revoked = std::move(revoked), jobs = std::move(jobs)]() mutable {
     revoked.reset();  // the rollback waits for the server
     settle(jobs);
   });

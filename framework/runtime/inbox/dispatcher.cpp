@@ -44,16 +44,21 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
     importers_.emplace_back(engine, broker, retry, std::move(consumer));
   static_cast<void>(guarded(failures_, [this] { follow_versions(); }));  // before this instance records anything
   if (engine.settings().drive == Drive::steps) return;
-  for (auto& importer : importers_)
-    threads_.emplace_back(
-        [this, &importer](const std::stop_token& stopping) { repeat(stopping, [&] { run_importer(importer); }); });
-  threads_.emplace_back([this](const std::stop_token& stopping) { repeat(stopping, [this] { receive(); }); });
-  threads_.emplace_back([this](const std::stop_token& stopping) {
-    repeat(stopping, [&] {
-      if (!standby_ && waiting_room_.poll()) waiting_room_.polled().wake();
-      waiting_room_.polled().wait(stopping, poll_);
-    });
+  waiting_room_.polled().start([this, failures = 0U]() mutable {
+    bool found = false;
+    const auto pause = guarded(failures, [&] { found = !standby_ && waiting_room_.poll(); });
+    extend_ack_deadlines();  // the other loop may be waiting for the database
+    return pause && !found ? std::max(*pause, poll_) : pause;
   });
+  try {
+    for (auto& importer : importers_)
+      threads_.emplace_back(
+          [this, &importer](const std::stop_token& stopping) { repeat(stopping, [&] { run_importer(importer); }); });
+    threads_.emplace_back([this](const std::stop_token& stopping) { repeat(stopping, [this] { receive(); }); });
+  } catch (...) {
+    waiting_room_.polled().stop();
+    throw;
+  }
 }
 
 std::string Dispatcher::import_failure() const {

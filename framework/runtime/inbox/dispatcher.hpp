@@ -21,12 +21,14 @@ class Dispatcher final : public JobSource {
  public:
   /// `poll`: the longest wait for a delivery, and between checks for pending messages.
   Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry, std::chrono::milliseconds poll, Layout layout);
+  ~Dispatcher() override { waiting_room_.polled().stop(); }
 
   /// Goes round once; how long to wait before the next time. Nothing once it has stopped for good.
   std::optional<std::chrono::milliseconds> step();
   /// Submits nothing more. It also stops listening, or the broker would send it the jobs that the engine cancels.
   void stop() {
     threads_.clear();
+    waiting_room_.polled().stop();
     receiver_->listen({});
   }
   void finished(std::span<const JobPtr> jobs) override;

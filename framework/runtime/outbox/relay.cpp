@@ -37,10 +37,9 @@ Relay::Relay(Store& store, OutboxSource& source, Broker& broker, const LeaseKeep
       newest_(streams_remembered) {
   source_.on_more([this] { ring(); });
   if (settings_.drive == Drive::steps) return;
+  if (settings_.exporter != nullptr) exports_.start([this] { return run_exports(); });
   worker_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
   listener_ = std::jthread([this](const std::stop_token& stopping) { listen(stopping); });
-  if (settings_.exporter != nullptr)
-    export_worker_ = std::jthread([this](const std::stop_token& stopping) { run_exports(stopping); });
 }
 
 Relay::~Relay() {
@@ -50,7 +49,7 @@ Relay::~Relay() {
 
 void Relay::end_work() {
   worker_.request_stop();
-  export_worker_ = std::jthread();
+  exports_.stop();
   if (worker_.joinable()) worker_.join();
   source_.release();
 }
@@ -139,18 +138,17 @@ std::chrono::milliseconds Relay::export_copies() {
                   std::chrono::ceil<std::chrono::milliseconds>(next_export_ - clock_.steady()));
 }
 
-void Relay::run_exports(const std::stop_token& stopping) {
-  while (!stopping.stop_requested()) {
-    try {
-      if (settings_.exporter->publish_due()) continue;
-    } catch (const Error& error) {
-      if (error.disposition() == Disposition::stop) return stopper_.stop_because(error.what());
-      log_.debug(std::string("copies for external services: ") + error.what());  // the relay reports an outage
+std::optional<Recurring::Pause> Relay::run_exports() {
+  try {
+    if (settings_.exporter->publish_due()) return Recurring::Pause(0);
+  } catch (const Error& error) {
+    if (error.disposition() == Disposition::stop) {
+      stopper_.stop_because(error.what());
+      return std::nullopt;
     }
-    std::unique_lock lock(mutex_);
-    export_bell_.wait_for(lock, stopping, settings_.slow_poll, [this] { return copies_are_due_; });
-    copies_are_due_ = false;
+    log_.debug(std::string("copies for external services: ") + error.what());  // the relay reports an outage
   }
+  return settings_.slow_poll;
 }
 
 void Relay::note_rejected(const Event& event) {
@@ -269,11 +267,7 @@ bool Relay::remove(const Lease& lease) {
   for (const auto& [position, key] : published_) positions.push_back(position);
   const auto removed = store_.remove_published(positions, lease, leases_.owner());
   if (!removed) return false;
-  if (settings_.exporter != nullptr && settings_.exporter->expects_work()) {
-    const std::scoped_lock lock(mutex_);
-    copies_are_due_ = true;
-    export_bell_.notify_one();
-  }
+  if (settings_.exporter != nullptr && settings_.exporter->expects_work()) exports_.wake();
   for (const auto position : *removed) {
     const auto entry = published_.extract(position);
     fault_point(FaultPoint::removed, [&](const auto& key) { return entry.mapped() == key; });

@@ -3,6 +3,7 @@
 #include "core/backoff.hpp"
 #include "core/clock.hpp"
 #include "core/recent.hpp"
+#include "core/recurring.hpp"
 #include "ports/broker.hpp"
 #include "ports/outbox_source.hpp"
 #include "ports/store.hpp"
@@ -50,7 +51,7 @@ class Relay {
     std::function<void()> beat = [] {};  ///< called each time round
     Drive drive = Drive::threads;
     Layout layout;
-    Exporter* exporter = nullptr;  ///< outlives the relay, which gives it a thread
+    Exporter* exporter = nullptr;  ///< outlives the relay, which runs it
   };
 
   /// Everything it is given outlives it.
@@ -82,7 +83,7 @@ class Relay {
   std::size_t publish(std::vector<Outbox::Entry> entries, OutboxSource& source);
   /// With Drive::steps. Returns how long to wait for the next copy.
   [[nodiscard]] std::chrono::milliseconds export_copies();
-  void run_exports(const std::stop_token& stopping);
+  [[nodiscard]] std::optional<Recurring::Pause> run_exports();
   void note_rejected(const Event& event);
   void forget();
   void wait(const std::stop_token& stopping, std::chrono::milliseconds longest);
@@ -97,9 +98,7 @@ class Relay {
   const Settings settings_;
   std::mutex mutex_;
   std::condition_variable_any bell_;
-  std::condition_variable_any export_bell_;
-  bool rung_ = false;  ///< the source has something that nobody has offered
-  bool copies_are_due_ = false;
+  bool rung_ = false;                   ///< the source has something that nobody has offered
   std::vector<Outbox::Entry> offered_;  ///< in the order of their commits
   // Of the worker, and of drain() after its end.
   std::uint32_t failures_ = 0;
@@ -114,7 +113,7 @@ class Relay {
   std::size_t behind_rejected_ = 0;  ///< entries of those streams in the last look
   std::jthread listener_;
   std::jthread worker_;
-  std::jthread export_worker_;  ///< an external stream that does not answer must not hold up events
+  Recurring exports_;  ///< an external stream that does not answer must not hold up events
 };
 
 }  // namespace quadrille::runtime

@@ -6,9 +6,7 @@
 #include "runtime/steps/supervision.hpp"
 
 #include <algorithm>
-#include <condition_variable>
 #include <map>
-#include <mutex>
 
 namespace quadrille::runtime {
 
@@ -22,15 +20,7 @@ Housekeeper::Housekeeper(Engine& engine, OutboxSource& source)
       next_report_(next_sample_),
       next_prune_(next_sample_) {
   if (engine.settings().drive == Drive::threads)
-    thread_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
-}
-
-void Housekeeper::run(const std::stop_token& stopping) {
-  constexpr std::chrono::milliseconds pause{200};
-  std::mutex mutex;
-  std::condition_variable_any stopped;
-  std::unique_lock lock(mutex);
-  while (!stopping.stop_requested() && step()) stopped.wait_for(lock, stopping, pause, [] { return false; });
+    task_.start([this] { return step() ? std::optional(Recurring::Pause(200)) : std::nullopt; });
 }
 
 bool Housekeeper::step() {

@@ -1,14 +1,13 @@
 #pragma once
 
+#include "core/recurring.hpp"
 #include "ports/outbox_source.hpp"
 #include "runtime/engine/engine.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
 
-#include <thread>
-
 namespace quadrille::runtime {
 
-/// The work that no saga waits for, on a thread of its own: it prunes the store, reports expired holds and unclaimed
+/// The work that no saga waits for: it prunes the store, reports expired holds and unclaimed
 /// messages, and samples the database for metrics.
 class Housekeeper {
  public:
@@ -20,7 +19,6 @@ class Housekeeper {
  private:
   using SteadyTime = std::chrono::steady_clock::time_point;
 
-  void run(const std::stop_token& stopping);
   /// A chore that fails keeps no other from running.
   bool run_if_due(SteadyTime& next, std::chrono::milliseconds interval, const std::function<void()>& chore);
   void sample();
@@ -33,7 +31,7 @@ class Housekeeper {
   SteadyTime next_sample_;
   SteadyTime next_report_;
   SteadyTime next_prune_;
-  std::jthread thread_;
+  Recurring task_;
 };
 
 }  // namespace quadrille::runtime

@@ -24,21 +24,17 @@ PatientClock first_heard(Store& store) {
 
 }  // namespace
 
-StoreClock::StoreClock(Store& store, std::chrono::milliseconds between)
-    : store_(store),
-      between_(between),
-      heard_(first_heard(store)),
-      thread_([this](const std::stop_token& stopping) { listen(stopping); }) {}
-
-void StoreClock::listen(const std::stop_token& stopping) {
-  for (std::unique_lock lock(mutex_);
-       !wake_.wait_for(lock, stopping, between_, [&] { return stopping.stop_requested(); });) {
-    try {
-      const auto told = ask(store_);
-      heard_.hear(told.time, told.heard_at);
-    } catch (const Error&) {  // whoever needs the store says that it is away; time goes on
-    }
-  }
+StoreClock::StoreClock(Store& store, std::chrono::milliseconds between) : heard_(first_heard(store)) {
+  task_.start(
+      [this, &store, between] {
+        try {
+          const auto told = ask(store);
+          heard_.hear(told.time, told.heard_at);
+        } catch (const Error&) {  // whoever needs the store says that it is away; time goes on
+        }
+        return between;
+      },
+      between);
 }
 
 }  // namespace quadrille::runtime

@@ -39,16 +39,7 @@ Sweeper::Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings)
       retry_(retry),
       settings_(settings),
       started_at_(clock_.now()) {
-  if (engine.settings().drive == Drive::threads)
-    thread_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
-}
-
-void Sweeper::run(const std::stop_token& stopping) {
-  while (!stopping.stop_requested()) {
-    const auto pause = step();
-    if (!pause) return;
-    polled_.wait(stopping, *pause);
-  }
+  if (engine.settings().drive == Drive::threads) polled_.start([this] { return step(); });
 }
 
 std::optional<std::chrono::milliseconds> Sweeper::step() {

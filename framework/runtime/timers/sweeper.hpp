@@ -4,8 +4,6 @@
 #include "runtime/engine/polled_jobs.hpp"
 #include "runtime/steps/retry_policy.hpp"
 
-#include <thread>
-
 namespace quadrille::runtime {
 
 /// Submits the timers that are due to the engine; several instances may do so at once.
@@ -21,11 +19,10 @@ class Sweeper final : public JobSource {
   /// Goes round once; how long to wait before the next time. Nothing once it has stopped for good.
   std::optional<std::chrono::milliseconds> step();
   /// Submits nothing more.
-  void stop() { thread_ = std::jthread(); }
+  void stop() { polled_.stop(); }
   void finished(std::span<const JobPtr> jobs) override;
 
  private:
-  void run(const std::stop_token& stopping);
   /// How many timers were submitted.
   [[nodiscard]] std::size_t sweep();
 
@@ -39,7 +36,6 @@ class Sweeper final : public JobSource {
   const Settings settings_;
   const TimePoint started_at_;
   PolledJobs polled_;
-  std::jthread thread_;
 };
 
 }  // namespace quadrille::runtime

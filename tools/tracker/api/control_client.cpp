@@ -69,7 +69,8 @@ std::map<std::string, Answer> ControlClient::ask_each(const std::vector<std::str
                                                       const Ask& question) {
   std::vector<std::future<std::optional<Answer>>> asked;
   for (const auto& participant : participants)
-    asked.push_back(std::async(std::launch::async, [&, participant] { return ask(participant, question); }));
+    asked.push_back(std::async(std::launch::async | std::launch::deferred,
+                               [&, participant] { return ask(participant, question); }));
   std::map<std::string, Answer> answers;
   for (std::size_t i = 0; i < participants.size(); ++i)
     if (auto answer = asked[i].get()) answers.emplace(participants[i], std::move(*answer));

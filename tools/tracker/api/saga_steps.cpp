@@ -72,7 +72,8 @@ std::optional<View::Json> Inquiries::steps(const std::string& saga_id, bool pers
   };
   std::map<std::string, std::future<HistoryPage>> answers;
   for (const auto& name : involved_participants(recording.events, model))
-    answers[name] = std::async(std::launch::async, [&, name] { return recorded_by(name, saga_id, ask); });
+    answers[name] =
+        std::async(std::launch::async | std::launch::deferred, [&, name] { return recorded_by(name, saga_id, ask); });
 
   replay::DescriptionOptions options{.personal = personal, .trace_url = trace_url_};
   if (recording.newest) options.today = &recording.newest->contracts.pool();
