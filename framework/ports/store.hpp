@@ -13,6 +13,7 @@
 #include "ports/key_locks.hpp"
 #include "ports/leases.hpp"
 #include "ports/outbox.hpp"
+#include "ports/outlook.hpp"
 #include "ports/pending_messages.hpp"
 #include "ports/quantities.hpp"
 #include "ports/saga_records.hpp"
@@ -116,7 +117,8 @@ class Transaction {
   /// Marks the state of the counted resources and of the service's own tables, and returns to the newest mark.
   virtual void savepoint() { sql("SAVEPOINT quadrille_step", {}); }
   virtual void roll_back_to_savepoint() { sql("ROLLBACK TO SAVEPOINT quadrille_step", {}); }
-  /// Whether the statements of step_sql() have written, locked and set nothing, so that a rollback loses nothing of them.
+  /// Whether the statements of step_sql() have written, locked and set nothing, so that a rollback loses nothing of
+  /// them.
   [[nodiscard]] virtual bool has_only_read() { return false; }
   /// From now on, a statement that waits this long for a lock throws Busy. Zero removes the limit. A limit that the
   /// service has set itself stays.
@@ -135,6 +137,10 @@ class Store {
   [[nodiscard]] virtual std::unique_ptr<Transaction> begin() = 0;
   /// By the store's own clock, which all instances of a participant share.
   [[nodiscard]] virtual TimePoint now() = 0;
+  /// Renews the outlook, and returns now(). One thread calls it about once a second.
+  virtual TimePoint survey() { return now(); }
+  /// Does not wait. Without a recent survey, it rules nothing out.
+  [[nodiscard]] virtual Outlook outlook() const { return {}; }
   /// Removes from the outbox what is at the broker, in a transaction of its own, provided that the lease is held;
   /// answers what Outbox::remove would, or nothing where the lease is another's.
   [[nodiscard]] virtual std::optional<std::vector<std::uint64_t>> remove_published(

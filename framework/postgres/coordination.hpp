@@ -10,7 +10,8 @@ namespace quadrille::postgres {
 
 class PostgresDeadlines final : public Deadlines {
  public:
-  explicit PostgresDeadlines(Session& session) : session_(session) {}
+  explicit PostgresDeadlines(Session& session, TimePoint next_due = {}) : session_(session), next_due_(next_due) {}
+  [[nodiscard]] TimePoint earliest_written() const { return earliest_written_; }
   void arm(std::span<const Deadline> deadlines) override;
   bool put_off(const Deadline& deadline) override;
   [[nodiscard]] std::vector<Deadline> take_due(TimePoint now, std::size_t limit,
@@ -25,6 +26,8 @@ class PostgresDeadlines final : public Deadlines {
 
  private:
   Session& session_;
+  const TimePoint next_due_;  ///< Outlook::next_timer
+  TimePoint earliest_written_ = TimePoint::max();
 };
 
 class PostgresQuantities final : public Quantities {

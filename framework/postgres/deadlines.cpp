@@ -2,6 +2,7 @@
 #include "postgres/array_text.hpp"
 #include "postgres/coordination.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 
@@ -34,6 +35,7 @@ constexpr Statement take_deadlines_of{
     "take due deadlines of some steps",
     "SELECT d.* FROM unnest($3::text[]) AS s (name) CROSS JOIN LATERAL (SELECT " DEADLINE_COLUMNS
     "FROM quadrille.deadlines WHERE step = s.name AND due_at <= to_timestamp($1::bigint / 1000000.0) "
+    "AND due_at >= CASE WHEN $4::bigint > 0 THEN to_timestamp($4::bigint / 1000000.0 - 0.001) ELSE '-infinity' END "
     "ORDER BY quadrille.deadlines.due_at LIMIT $2::bigint FOR UPDATE SKIP LOCKED) AS d (id, step, key, saga_id, "
     "causation_id, hops, traceparent, due, attempts) ORDER BY d.due LIMIT $2::bigint"};
 
@@ -88,6 +90,7 @@ std::vector<Deadline> to_deadlines(const Rows& rows) {
 void PostgresDeadlines::arm(std::span<const Deadline> deadlines) {
   std::array<BinaryArray, 8> columns;
   for (const auto& deadline : deadlines) {
+    earliest_written_ = std::min(earliest_written_, deadline.due_at);
     columns[0].add(deadline.id);
     columns[1].add(deadline.step);
     columns[2].add(deadline.key);
@@ -101,6 +104,7 @@ void PostgresDeadlines::arm(std::span<const Deadline> deadlines) {
 }
 
 bool PostgresDeadlines::put_off(const Deadline& deadline) {
+  earliest_written_ = std::min(earliest_written_, deadline.due_at);
   return !session_.run(put_deadline_off, {deadline.id, micros(deadline.due_at), std::to_string(deadline.attempts)})
               .empty();
 }
@@ -108,7 +112,8 @@ bool PostgresDeadlines::put_off(const Deadline& deadline) {
 std::vector<Deadline> PostgresDeadlines::take_due(TimePoint now, std::size_t limit,
                                                   std::span<const std::string> steps) {
   if (steps.empty()) return to_deadlines(session_.run(take_deadlines, {micros(now), std::to_string(limit)}));
-  return to_deadlines(session_.run(take_deadlines_of, {micros(now), std::to_string(limit), array_of(steps)}));
+  return to_deadlines(session_.run(take_deadlines_of, {micros(now), std::to_string(limit), array_of(steps),
+                                                       micros(std::min({now, next_due_, earliest_written_}))}));
 }
 
 std::vector<Deadline> PostgresDeadlines::find(std::span<const std::string> ids) {
@@ -120,6 +125,7 @@ void PostgresDeadlines::remove(std::string_view id) { session_.later(remove_dead
 void PostgresDeadlines::change(std::span<const TimerChange> changes) {
   for (auto next = changes.begin(); next != changes.end();) {
     const auto due_at = next->due_at;
+    if (due_at) earliest_written_ = std::min(earliest_written_, *due_at);
     std::array<BinaryArray, 4> columns;
     for (; next != changes.end() && next->due_at == due_at; ++next) {
       columns[0].add(next->step);
@@ -139,6 +145,7 @@ std::vector<Deadline> PostgresDeadlines::armed(std::string_view saga_id, std::si
 
 std::vector<Deadline> PostgresDeadlines::hurry(std::string_view saga_id, std::string_view step, TimePoint now,
                                                std::uint32_t attempts) {
+  earliest_written_ = std::min(earliest_written_, now);
   return to_deadlines(
       session_.run(hurry_deadlines, {std::string(saga_id), std::string(step), micros(now), std::to_string(attempts)}));
 }

@@ -83,7 +83,8 @@ constexpr Statement find_events{
 constexpr Statement oldest_entries{
     "read the outbox",
     "SELECT " EVENT_COLUMNS
-    ", e.position FROM (SELECT position FROM quadrille.outbox ORDER BY position LIMIT $1::bigint) AS o "
+    ", e.position FROM (SELECT position FROM quadrille.outbox WHERE position >= $2::bigint ORDER BY position LIMIT "
+    "$1::bigint) AS o "
     "CROSS JOIN LATERAL (SELECT * FROM quadrille.events e WHERE e.position = o.position OFFSET 0) AS e "
     "ORDER BY o.position",
     Statement::Effect::reads};
@@ -121,7 +122,7 @@ constexpr Statement measure_outbox{
     "measure the outbox",
     "SELECT count(*), (extract(epoch FROM (SELECT e.recorded_at FROM quadrille.events e WHERE e.position = "
     "min(o.position))) * 1000000)::bigint "
-    "FROM (SELECT position FROM quadrille.outbox ORDER BY position LIMIT $1::bigint) AS o",
+    "FROM (SELECT position FROM quadrille.outbox WHERE position >= $2::bigint ORDER BY position LIMIT $1::bigint) AS o",
     Statement::Effect::reads};
 
 constexpr std::size_t event_column_count = 15;
@@ -244,7 +245,7 @@ std::vector<std::pair<EventLog::Position, Event>> PostgresEventLog::read_all(Pos
 }
 
 std::vector<Outbox::Entry> PostgresOutbox::oldest(std::size_t limit) {
-  const auto rows = session_.run(oldest_entries, {std::to_string(limit)});
+  const auto rows = session_.run(oldest_entries, {std::to_string(limit), std::to_string(first_)});
   std::vector<Entry> entries;
   for (std::size_t i = 0; i < rows.size(); ++i)
     entries.push_back({rows.count(i, event_column_count), to_event(rows, i)});
@@ -280,7 +281,7 @@ std::vector<std::uint64_t> PostgresOutbox::gone(std::span<const std::uint64_t> p
 }
 
 Outbox::Backlog PostgresOutbox::backlog(std::uint64_t most) {
-  const auto rows = session_.run(measure_outbox, {std::to_string(most)});
+  const auto rows = session_.run(measure_outbox, {std::to_string(most), std::to_string(first_)});
   Backlog backlog{rows.count(0, 0), {}};
   if (!rows.is_null(0, 1)) backlog.oldest = rows.time(0, 1);
   return backlog;

@@ -30,7 +30,7 @@ class PostgresEventLog final : public EventLog {
 
 class PostgresOutbox final : public Outbox {
  public:
-  explicit PostgresOutbox(Session& session) : session_(session) {}
+  explicit PostgresOutbox(Session& session, std::uint64_t first = 0) : session_(session), first_(first) {}
   [[nodiscard]] std::vector<Entry> oldest(std::size_t limit) override;
   [[nodiscard]] std::vector<std::uint64_t> remove(std::span<const std::uint64_t> positions) override;
   [[nodiscard]] std::vector<std::uint64_t> gone(std::span<const std::uint64_t> positions) override;
@@ -38,6 +38,7 @@ class PostgresOutbox final : public Outbox {
 
  private:
   Session& session_;
+  const std::uint64_t first_;  ///< Outlook::first_in_outbox
 };
 
 /// Store::remove_published.

@@ -18,6 +18,7 @@
 #include "postgres/postgres_history.hpp"
 #include "postgres/session.hpp"
 #include "postgres/step_sql.hpp"
+#include "postgres/survey.hpp"
 #include "postgres/translate.hpp"
 #include "quadrille/error.hpp"
 
@@ -59,7 +60,8 @@ auto as_fault_of_step(const Work& work, std::string_view statement = {}) {
 
 class PostgresTransaction final : public Transaction {
  public:
-  PostgresTransaction(Pool& pool, bool records_steps) : session_(pool), history_(session_, records_steps) {}
+  PostgresTransaction(Pool& pool, Survey& survey, bool records_steps)
+      : survey_(&survey), outlook_(survey.outlook()), session_(pool), history_(session_, records_steps) {}
   PostgresTransaction(Executor execute, bool records_steps)
       : session_(std::move(execute)), history_(session_, records_steps) {}
   EventLog& events() override { return events_; }
@@ -67,7 +69,10 @@ class PostgresTransaction final : public Transaction {
   Inbox& inbox() override { return inbox_; }
   AppliedVersions& versions() override { return versions_; }
   Deployments& deployments() override { return deployments_; }
-  PendingMessages& pending() override { return pending_; }
+  PendingMessages& pending() override {
+    writes_.has_pending = true;
+    return pending_;
+  }
   Deadlines& deadlines() override { return deadlines_; }
   Quantities& quantities() override { return quantities_; }
   Leases& leases() override { return leases_; }
@@ -83,14 +88,17 @@ class PostgresTransaction final : public Transaction {
   }
   std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) override {
     constexpr std::size_t max_checked_bytes = 64U << 10U;
-    only_queries_ = only_queries_ && (only_reads(statement) || statement.starts_with("WITH ")) && queries_.size() < max_checked_bytes;
+    only_queries_ = only_queries_ && (only_reads(statement) || statement.starts_with("WITH ")) &&
+                    queries_.size() < max_checked_bytes;
     if (only_queries_) queries_.append(statement) += '\n';
     return as_fault_of_step([&] { return step_sql_.run(statement, parameters); }, statement);
   }
   void end_step_sql() override {
     as_fault_of_step([this] { step_sql_.end(); });
   }
-  [[nodiscard]] bool has_only_read() override { return only_queries_ && session_.run(check_only_read, {queries_}).truth(0, 0); }
+  [[nodiscard]] bool has_only_read() override {
+    return only_queries_ && session_.run(check_only_read, {queries_}).truth(0, 0);
+  }
   void limit_lock_waits(std::chrono::milliseconds longest) override { session_.limit_lock_waits(longest); }
   void check() override {
     as_fault_of_step([this] {
@@ -99,25 +107,31 @@ class PostgresTransaction final : public Transaction {
   }
   [[nodiscard]] BatchStart start_batch(const BatchStart::Question& question) override {
     step_sql_.share();
+    writes_.has_steps = true;
     return postgres::start_batch(session_, question);
   }
   std::vector<Outbox::Entry> commit() override {
     session_.commit();
+    writes_.next_timer = deadlines_.earliest_written();
+    if (survey_ != nullptr) survey_->note(writes_);
     return events_.take_recorded();
   }
 
  private:
+  Survey* survey_ = nullptr;
+  const Outlook outlook_{};
+  Survey::Writes writes_;
   bool only_queries_ = true;
   std::string queries_;
   Session session_;
   StepSql step_sql_{session_};
   PostgresEventLog events_{session_};
-  PostgresOutbox outbox_{session_};
+  PostgresOutbox outbox_{session_, outlook_.first_in_outbox};
   PostgresInbox inbox_{session_};
   PostgresAppliedVersions versions_{session_};
   PostgresDeployments deployments_{session_};
   PostgresPendingMessages pending_{session_};
-  PostgresDeadlines deadlines_{session_};
+  PostgresDeadlines deadlines_{session_, outlook_.next_timer};
   PostgresQuantities quantities_{session_};
   PostgresLeases leases_{session_};
   PostgresIdempotencyKeys idempotency_{session_};
@@ -137,9 +151,14 @@ class PostgresStore final : public Store {
         bell_(settings) {}
 
   [[nodiscard]] std::unique_ptr<Transaction> begin() override {
-    return std::make_unique<PostgresTransaction>(pool_, record_retention_.count() > 0);
+    return std::make_unique<PostgresTransaction>(pool_, survey_, record_retention_.count() > 0);
   }
-  [[nodiscard]] TimePoint now() override { return Session(pool_).run(tell_time).time(0, 0); }
+  [[nodiscard]] TimePoint now() override { return Session(pool_).read_alone(tell_time).time(0, 0); }
+  TimePoint survey() override {
+    const auto time = survey_.run(pool_);
+    return time ? *time : now();
+  }
+  [[nodiscard]] Outlook outlook() const override { return survey_.outlook(); }
   [[nodiscard]] std::optional<std::vector<std::uint64_t>> remove_published(std::span<const std::uint64_t> positions,
                                                                            const Lease& lease,
                                                                            std::string_view owner) override {
@@ -162,6 +181,7 @@ class PostgresStore final : public Store {
   const std::chrono::milliseconds record_retention_;
   Pool pool_;
   CallStarter starter_{pool_};
+  Survey survey_;
   Bell bell_;
 };
 

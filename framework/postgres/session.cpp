@@ -44,6 +44,14 @@ Rows Session::run(Command command) {
   return std::move(run_all(std::move(commands)).front());
 }
 
+Rows Session::read_alone(const Statement& statement, ParameterList parameters) {
+  const Command command{.statement = &statement, .parameters = std::move(parameters)};
+  if (connection_->setup().shared) return run(command);
+  auto answers = send(std::span(&command, 1));
+  begun_ = false;
+  return std::move(answers.front());
+}
+
 Rows Session::run_once(std::string_view text, std::span<const std::string> parameters) {
   return run(Command{.text = std::string(text), .parameters = {parameters.begin(), parameters.end()}});
 }
@@ -160,7 +168,8 @@ void Session::roll_back() {
     if (begun_ && connection_->usable()) {
       // A step that did not return may hold session locks. The chain keeps a pooler's server for the second statement.
       if (is_in_step_)
-        static_cast<void>(connection_->exchange(std::vector<Command>{{.text = "ROLLBACK AND CHAIN"}, {.text = "SELECT pg_catalog.pg_advisory_unlock_all()"}}));
+        static_cast<void>(connection_->exchange(std::vector<Command>{
+            {.text = "ROLLBACK AND CHAIN"}, {.text = "SELECT pg_catalog.pg_advisory_unlock_all()"}}));
       // Where nobody waits for its end, neither does this.
       if (locked_)
         static_cast<void>(connection_->exchange(std::span(&roll_back_transaction, 1)));

@@ -29,6 +29,8 @@ class Session {
 
   Rows run(const Statement& statement, ParameterList parameters = {});
   Rows run(Command command);
+  /// The session's only statement, which changes nothing. It needs no BEGIN and ROLLBACK unless a pooler does.
+  Rows read_alone(const Statement& statement, ParameterList parameters = {});
   /// A statement of the service's own; not prepared.
   Rows run_once(std::string_view text, std::span<const std::string> parameters);
   /// All in one way to the server and back; the answers in their order.

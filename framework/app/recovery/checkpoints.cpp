@@ -35,7 +35,9 @@ void save_checkpoint(Store& store, const std::string& stream, const Layout& layo
 
 std::uint64_t published_position(Store& store) {
   const auto settled = query_text(store, "SELECT quadrille.settled_position()");
-  return query_number(store, "SELECT least($1::bigint, min(position) - 1) FROM quadrille.outbox", {settled});
+  return query_number(store,
+                      "SELECT least($1::bigint, min(position) - 1) FROM quadrille.outbox WHERE position >= $2::bigint",
+                      {settled, std::to_string(store.outlook().first_in_outbox)});
 }
 
 std::uint64_t consumed_sequence(const jetstream::StreamState& stream,

@@ -9,6 +9,8 @@
 namespace quadrille::recovery {
 namespace {
 
+constexpr std::chrono::seconds between_rounds{3};
+
 Topology guarded_topology(const runtime::Part& part, Store& store, Broker& broker, const runtime::Settings& settings) {
   auto topology = runtime::deployed_topology(part, store, broker);
   topology.replicas = settings.replicas;
@@ -72,8 +74,27 @@ std::unique_ptr<Recurring> Guard::watch(runtime::Service& service, runtime::Stop
 
 void Guard::doubt_all() {
   next_claim_ = {};
-  doubted_at_ = std::chrono::steady_clock::now();
+  changed_at_ = doubted_at_ = std::chrono::steady_clock::now();
   for (auto& [stream, repair] : repairs_) repair.doubt();
+}
+
+bool Guard::is_unchanged() try {
+  constexpr std::chrono::seconds settling{20};  // a checkpoint and the audit after a rewind take several rounds
+  constexpr std::chrono::minutes longest_pause{1};
+  if (!admin_.connected()) return false;
+  std::string streams;
+  for (std::uint32_t shard = 0; shard < topology_.layout.streams; ++shard) {
+    const auto stream = admin_.stream(topology_, topology_.layout.stream_of(shard));
+    if (!stream) return false;
+    streams += stream->incarnation + stream->drift.text;
+    for (const auto number : {stream->first, stream->last, stream->consumers}) streams += " " + std::to_string(number);
+  }
+  const auto now = std::chrono::steady_clock::now();
+  if (std::exchange(streams_, streams) != streams || faulty_rounds_ > 0) changed_at_ = now;
+  return store_.outlook().is_idle && now > changed_at_ + settling && now < checked_at_ + longest_pause &&
+         (now < next_claim_ || now > doubted_at_ + longest_pause);
+} catch (const std::exception&) {
+  return false;  // the round reports it
 }
 
 std::string Guard::run(runtime::Service& service, const std::stop_token& stopping) {
@@ -82,13 +103,16 @@ std::string Guard::run(runtime::Service& service, const std::stop_token& stoppin
   const bool leads = service.runs_relay();
   if (steady_clock::now() < next_round_ && reconnects == reconnects_ && leads == leads_) return "";
   if (std::exchange(reconnects_, reconnects) != reconnects) doubt_all();
-  leads_ = leads;
+  if (std::exchange(leads_, leads) != leads) changed_at_ = steady_clock::now();
+  service.health().report("imports", service.import_failure());
+  next_round_ = steady_clock::now() + between_rounds;
+  if (is_unchanged()) return "";
+  checked_at_ = steady_clock::now();
   std::string failure;
   bool database_responds = false;  // otherwise another check reports the cause
   try {
     if (auto reason = commits_.run(store_); !reason.empty()) return reason;
     database_responds = true;
-    service.health().report("imports", service.import_failure());
     service.health().report("retries", retries_.run(store_));
     service.health().report("snapshot", snapshot_.run(store_));
     if (tails_log_) service.health().report("slot", slot_.run(store_));
@@ -102,7 +126,8 @@ std::string Guard::run(runtime::Service& service, const std::stop_token& stoppin
   }
   if (failures_.stalled(failure.empty() || !database_responds ? "" : "failing"))
     service.health().report("stream", failure);
-  next_round_ = steady_clock::now() + std::chrono::seconds(failure.empty() && faulty_rounds_ == 0 ? 3 : 1);
+  next_round_ =
+      steady_clock::now() + (failure.empty() && faulty_rounds_ == 0 ? between_rounds : std::chrono::seconds(1));
   return "";
 }
 

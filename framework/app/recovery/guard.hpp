@@ -24,6 +24,8 @@ class Guard {
   void check_streams(runtime::Service& service, const std::stop_token& stopping);
   /// Returns the first fault of the topology; empty if it has none.
   [[nodiscard]] std::string observe(std::vector<StreamRepair::Observation>& all) const;
+  /// True if a round would find what the last one did. It costs one request, and no statement.
+  [[nodiscard]] bool is_unchanged();
   void doubt_all();
   /// Returns why the instance must stop, or an empty text.
   [[nodiscard]] std::string renew_claim(const std::function<void()>& check = [] {});
@@ -45,6 +47,9 @@ class Guard {
   std::map<std::string, StreamRepair> repairs_;  ///< by stream, while this instance runs the relay
   runtime::StallDetector failures_;
   std::chrono::steady_clock::time_point next_round_;
+  std::chrono::steady_clock::time_point checked_at_;
+  std::chrono::steady_clock::time_point changed_at_;
+  std::string streams_;  ///< their state at the last look
   std::uint64_t reconnects_ = 0;
   bool leads_ = false;
   int faulty_rounds_ = 0;

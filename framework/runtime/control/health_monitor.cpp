@@ -130,10 +130,11 @@ void HealthMonitor::run() {
 }
 
 void HealthMonitor::sample() {
-  const auto now = store_.now();
+  const auto now = store_.survey();
+  const auto outlook = store_.outlook();
   const auto transaction = store_.begin();
   // A backlog that drains is healthy, so these checks watch its head and not its age.
-  const auto oldest = transaction->outbox().backlog(1).oldest;
+  const auto oldest = outlook.has_outbox ? transaction->outbox().backlog(1).oldest : std::nullopt;
   const auto recorded = oldest && broker_.connected() ? to_rfc3339(*oldest) : "";
   const bool stalled = outbox_.stalled(recorded);
   // nats-server 2.15 does not reply at all to a message that it cannot write.
@@ -145,7 +146,7 @@ void HealthMonitor::sample() {
     cause = rejection_of_oldest(*transaction, participant).value_or(cause);
   }
   report("outbox", stalled ? "the event recorded at " + recorded + " cannot be published; " + cause : "");
-  const auto next = transaction->deadlines().backlog(1).oldest;
+  const auto next = outlook.next_timer == TimePoint{} ? transaction->deadlines().backlog(1).oldest : outlook.next_timer;
   const auto due = next && *next < now ? to_rfc3339(*next) : "";
   report("timers", timers_.stalled(due) ? "a timer is overdue since " + due +
                                               "; its step or key is blocked, or no running version has the step"

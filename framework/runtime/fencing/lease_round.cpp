@@ -18,10 +18,12 @@ LeaseRound renew_leases(Store& store, const LeaseNames& names, const std::string
   const auto keep = [&](const std::vector<Lease>& taken) {
     for (const auto& lease : taken) round.held[lease.name] = lease.epoch;
   };
-  keep(leases.acquire(names.alone, owner, time_to_live));
+  auto alone = names.alone;
+  const auto sign_of_life = of_instances + owner;
+  if (!names.shared.empty()) alone.push_back(sign_of_life);
+  keep(leases.acquire(alone, owner, time_to_live));
+  round.held.erase(sign_of_life);
   if (!names.shared.empty()) {
-    const auto sign_of_life = of_instances + owner;
-    static_cast<void>(leases.acquire(std::span(&sign_of_life, 1), owner, time_to_live));
     round.instances = std::max<std::size_t>(1, leases.held(of_instances));
     const auto part = (names.shared.size() + round.instances - 1) / round.instances;
     keep(leases.acquire_some(names.shared, owner, time_to_live, part));

@@ -108,7 +108,8 @@ std::optional<std::chrono::milliseconds> Dispatcher::guarded(std::uint32_t& fail
 
 void Dispatcher::receive() {
   if (!engine_.health().stalled) instruments_.heartbeats.beat(telemetry::Loop::dispatcher);
-  follow_versions();
+  constexpr std::chrono::minutes when_idle{1};
+  if (!engine_.context().store.outlook().is_idle || clock_.steady() >= next_versions_ + when_idle) follow_versions();
   beginning_.note();
   follow_leases();
   const bool has_room = engine_.await_room(*this, poll_);
@@ -146,6 +147,7 @@ void Dispatcher::follow_versions() {
 
 void Dispatcher::look_for_newer(const std::vector<Delivery>& deliveries) try {
   constexpr std::size_t max_remembered = 1000;
+  if (engine_.settings().drive == Drive::threads) follow_versions();  // in case the instance was idle
   std::set<std::string> unseen;
   for (const auto& delivery : deliveries)
     if (const auto found = delivery.message.headers.find("ce-contract");

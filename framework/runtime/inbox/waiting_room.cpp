@@ -9,6 +9,7 @@ namespace quadrille::runtime {
 
 bool WaitingRoom::poll() {
   const auto& context = engine_.context();
+  if (context.store.outlook().next_pending > context.clock.now()) return false;
   const auto& name = context.part.name();
   const auto running = polled_.snapshot();
   auto due = take_due(running);

@@ -36,6 +36,7 @@ bool Exporter::publish_due() {
   constexpr std::size_t batch = 500;
   constexpr std::chrono::seconds slow_event{2};
   const auto now = clock_.now();
+  if (store_.outlook().next_pending > now) return false;
   const auto transaction = store_.begin();
   auto due = transaction->pending().take_due(queue_, now, batch);
   if (due.empty()) return false;

@@ -180,7 +180,8 @@ std::chrono::milliseconds Relay::go_round(const Lease& lease) {
     next_removal_ = clock_.steady() + between_tries;
   }
   if (look) {
-    if (pass(source_)) return std::chrono::milliseconds(0);
+    const bool is_wanted = std::exchange(next_look_, {}) == std::chrono::steady_clock::time_point{} || failures_ > 0;
+    if ((is_wanted || !store_.outlook().is_idle) && pass(source_)) return std::chrono::milliseconds(0);
     next_look_ = clock_.steady() + (failures_ > 0 ? settings_.backoff.delay(failures_) : settings_.slow_poll);
   }
   const auto next = published_.empty() ? next_look_ : std::min(next_look_, next_removal_);

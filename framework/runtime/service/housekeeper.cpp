@@ -35,7 +35,8 @@ bool Housekeeper::step() {
 
 bool Housekeeper::run_if_due(SteadyTime& next, std::chrono::milliseconds interval, const std::function<void()>& chore) {
   const auto now = context_.clock.steady();
-  if (now < next) return true;
+  constexpr int rarer_when_idle = 24;
+  if (now < next + (context_.store.outlook().is_idle ? rarer_when_idle - 1 : 0) * interval) return true;
   next = now + interval;
   try {
     chore();

@@ -78,8 +78,8 @@ bool ContractWatch::follow_registry() {
   }
 }
 
-bool ContractWatch::look() {
-  if (!follow_registry()) return false;
+bool ContractWatch::look(bool checks_registry) {
+  if ((checks_registry || created_.empty()) && !follow_registry()) return false;
   bool changed = false;
   for (const auto& delivery : follower_->receive(100, std::chrono::milliseconds(1))) {
     read_up_to_ = delivery.sequence;

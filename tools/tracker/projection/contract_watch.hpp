@@ -23,7 +23,7 @@ class ContractWatch {
 
   /// Whether something has changed since the last call. While the registry is not there yet, nothing has. A contract
   /// that cannot be joined with the others is passed over, which the log tells, and tried again when it is renewed.
-  [[nodiscard]] bool look();
+  [[nodiscard]] bool look(bool checks_registry = true);
 
  private:
   [[nodiscard]] bool follow_registry();

@@ -146,12 +146,14 @@ void Engine::work(const std::stop_token& stopping) {
   if (unfinished) shadow = begin_rebuild(*unfinished, choreographies, *live);
   std::vector<std::shared_ptr<Tables>> retired;  // until their last reader has let go
   auto next_look = std::chrono::steady_clock::now();
+  unsigned quiet_looks = 0;
   bool first_round = true;
   Throttle throttle;
   while (!stopping.stop_requested()) {
     if (const auto rate = rebuild_rate_.load(); rate != throttle.rate()) throttle = Throttle(rate);
     const bool rebuilds = shadow && throttle.is_free();
     const bool moved = live->step(rebuilds ? std::chrono::milliseconds(1) : idle_wait, clock_.now());
+    if (moved) quiet_looks = 0;
     if (live->take_rewound()) log_.warn("the stream was shortened or replaced; reading it again from its start");
     advance([&](Progress& progress) {
       if (std::exchange(first_round, false)) {
@@ -182,14 +184,19 @@ void Engine::work(const std::stop_token& stopping) {
     next_look = std::chrono::steady_clock::now() + look_every;
     // This comes before the look, which then says what the stream still holds.
     const auto wanted = shadow ? 0 : rebuild_from_.exchange(0);
-    const auto last = live->look();
+    // Deliveries need no request. So while none arrives, the streams are asked for their state less often.
+    constexpr unsigned idle_after = 20;
+    constexpr unsigned rarer = 4;
+    if (wanted != 0 || shadow || !progress().broker) quiet_looks = 0;
+    const bool asks = ++quiet_looks < idle_after || quiet_looks % rarer == 0;
+    const auto last = asks ? live->look() : progress().stream_last;
     advance([&](Progress& progress) {
       progress.broker = last.has_value();
       if (last) progress.stream_last = *last;
     });
     if (shadow) static_cast<void>(shadow->look());
     if (wanted != 0) shadow = begin_wanted_rebuild(wanted, choreographies, *live);
-    if (last && contracts.look()) {
+    if (last && contracts.look(asks)) {
       advance([](Progress& progress) { ++progress.contracts; });
       live->contracts_changed();
       if (shadow) shadow->contracts_changed();

@@ -227,7 +227,7 @@ bool Tables::write(const Change& change) {
 
 std::vector<std::string> Tables::overdue(TimePoint now, std::size_t limit) {
   Session session(pool_);
-  return first_column(session.run(find_overdue, {postgres::micros(now), std::to_string(limit)}));
+  return first_column(session.read_alone(find_overdue, {postgres::micros(now), std::to_string(limit)}));
 }
 
 std::vector<std::string> Tables::open_sagas(const std::string& after, std::size_t limit) {
