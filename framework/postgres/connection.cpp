@@ -34,7 +34,7 @@ Connection::Connection(const PostgresSettings& settings)
   setup_ = plan_session(handle_.get(), settings);
   if (PQenterPipelineMode(handle_.get()) != 1) throw lost("connect");
   begin_.push_back({.statement = &begin_transaction});
-  const Command apply_settings{.text = setup_.query};
+  const Command apply_settings{.text = setup_.query, .recurs = setup_.shared};
   if (setup_.shared)
     begin_.push_back(apply_settings);
   else
@@ -88,7 +88,7 @@ std::vector<Rows> Connection::exchange(std::span<const Command> commands) {
       if (take(commands[i]))
         answers.pop_back();
       else
-        prepared_.erase(commands[i].statement);
+        prepared_.erase(statement_of(commands[i]));
     }
     take(commands[i]);
   }
@@ -107,6 +107,14 @@ void Connection::send_off(const Command& command) {
   ++sent_off_;
 }
 
+const Statement* Connection::statement_of(const Command& command) {
+  if (!setup_.prepares) return nullptr;
+  if (!command.recurs) return command.statement;
+  auto& [text, statement] = *recurring_.try_emplace(command.text).first;
+  statement = {"apply settings", text.c_str()};
+  return &statement;
+}
+
 bool Connection::send(const Command& command) {
   std::vector<const char*> values;
   std::vector<int> lengths;
@@ -117,18 +125,20 @@ bool Connection::send(const Command& command) {
     formats.push_back(parameter.is_binary() ? 1 : 0);
   }
   const auto count = static_cast<int>(values.size());
-  if (command.statement == nullptr || setup_.shared) {
+  const auto* statement = statement_of(command);
+  if (statement == nullptr) {
     const char* text = command.statement == nullptr ? command.text.c_str() : command.statement->text;
     if (PQsendQueryParams(handle_.get(), text, count, nullptr, values.data(), lengths.data(), formats.data(), 0) != 1)
       throw lost(command.doing());
     return false;
   }
-  const auto& statement = *command.statement;
-  const bool prepares = prepared_.insert(&statement).second;
-  if (prepares && PQsendPrepare(handle_.get(), statement.name, statement.text, 0, nullptr) != 1)
-    throw lost(statement.name);
-  if (PQsendQueryPrepared(handle_.get(), statement.name, count, values.data(), lengths.data(), formats.data(), 0) != 1)
-    throw lost(statement.name);
+  const auto [entry, prepares] = prepared_.try_emplace(statement);
+  if (prepares)
+    entry->second = (setup_.shared || command.recurs ? std::to_string(++names_) + " " : "") + statement->name;
+  const char* name = entry->second.c_str();
+  if (prepares && PQsendPrepare(handle_.get(), name, statement->text, 0, nullptr) != 1) throw lost(statement->name);
+  if (PQsendQueryPrepared(handle_.get(), name, count, values.data(), lengths.data(), formats.data(), 0) != 1)
+    throw lost(statement->name);
   return prepares;
 }
 

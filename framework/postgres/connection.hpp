@@ -12,9 +12,9 @@
 
 #include <atomic>
 #include <exception>
+#include <map>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <span>
 #include <string>
 #include <thread>
@@ -22,7 +22,7 @@
 
 namespace quadrille::postgres {
 
-/// A statement of ours, of static storage: prepared once a connection under its name.
+/// A statement of ours, of static storage: prepared once a connection.
 struct Statement {
   /// What it does to others.
   enum class Effect {
@@ -41,6 +41,7 @@ struct Command {
   std::string text{};
   ParameterList parameters{};
   bool of_step = false;  ///< it runs without our planner settings, and may throw SqlError
+  bool recurs = false;   ///< its text is prepared too
 
   /// What it does, for messages.
   [[nodiscard]] const char* doing() const;
@@ -70,6 +71,8 @@ class Connection {
     bool carried_out = false;
     std::exception_ptr failure{};  ///< empty also where something before has failed
   };
+  /// Null if the command is not prepared.
+  [[nodiscard]] const Statement* statement_of(const Command& command);
   /// True when it asks for its preparation, too: two answers.
   bool send(const Command& command);
   void end_of_sending(const char* doing);
@@ -86,7 +89,10 @@ class Connection {
   ConnectionHandle handle_;
   SessionSetup setup_;
   std::vector<Command> begin_;
-  std::set<const Statement*> prepared_;
+  /// Their names. Behind PgBouncer none is reused, because it remembers a name whose preparation has failed.
+  std::map<const Statement*, std::string> prepared_;
+  std::map<std::string, Statement> recurring_;
+  std::size_t names_ = 0;
   std::size_t sent_off_ = 0;  ///< answers that nobody has read yet
   std::atomic<bool> out_of_step_ = false;
   bool read_only_ = false;

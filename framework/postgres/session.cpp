@@ -74,7 +74,7 @@ void Session::end_step() {
             {.statement = &close_cursors},
             {.statement = &drop_temporary},
             connection_->setup().has_pooler ? Command{.text = "SELECT"} : Command{.statement = &reset_settings},
-            {.text = connection_->setup().restore}});
+            {.text = connection_->setup().restore, .recurs = true}});
   is_tuned_ = true;
   is_in_step_ = false;
   server_lock_timeout_ = {};
@@ -118,7 +118,7 @@ std::vector<Rows> Session::exchange(std::vector<Command> commands) {
   };
   const auto tune = [&](bool on) {
     if (connection_ && std::exchange(is_tuned_, on) != on)
-      all.push_back({.text = on ? connection_->setup().tune : connection_->setup().untune});
+      all.push_back({.text = on ? connection_->setup().tune : connection_->setup().untune, .recurs = true});
   };
   if (!waiting_.empty()) {
     set_lock_timeout({});

@@ -68,6 +68,26 @@ Rows query_settings(PGconn* connection, const Keywords& wanted) {
   return rows;
 }
 
+/// PgBouncer does from 1.21, with max_prepared_statements. It then gives the server its own name for a statement.
+bool carries_prepared_statements(PGconn* connection) {
+  constexpr const char* name = "quadrille_probe";
+  constexpr const char* probe =
+      "SELECT name FROM pg_catalog.pg_prepared_statements WHERE statement = pg_catalog.current_query()";
+  const auto result = [connection](int /*sent*/) {
+    constexpr const char* doing = "test the pooler";
+    Rows rows(AnswerDeadline("").last_result(connection));
+    if (rows.missing()) throw failure_of(doing, "", PQerrorMessage(connection));
+    return rows;
+  };
+  result(PQsendQuery(connection, "BEGIN"));
+  result(PQsendPrepare(connection, name, probe, 0, nullptr));
+  const auto found = result(PQsendQueryPrepared(connection, name, 0, nullptr, nullptr, nullptr, 0));
+  const bool carries = found.succeeded() && !found.empty() && found.view(0, 0).starts_with("PGBOUNCER_");
+  if (!carries) result(PQsendQuery(connection, "DEALLOCATE quadrille_probe"));
+  result(PQsendQuery(connection, "ROLLBACK"));
+  return carries;
+}
+
 }  // namespace
 
 std::chrono::milliseconds server_idle_timeout(const PostgresSettings& settings) {
@@ -82,11 +102,15 @@ SessionSetup plan_session(pg_conn* connection, const PostgresSettings& settings)
   const auto rows = query_settings(connection, wanted);
   // A pooler invents the process id that it announces at login. It does not reveal its mode.
   const bool detected = settings.pooling == Pooling::detect && rows.number(0, 0) != PQbackendPID(connection);
+  SessionSetup setup{.shared = detected || settings.pooling == Pooling::transaction};
+  setup.prepares = !setup.shared || carries_prepared_statements(connection);
   if (detected)
     settings.pooler_detected(
-        "PostgreSQL is behind a connection pooler: statements are not prepared, and polling replaces LISTEN. If the "
-        "pooler runs in session mode, --database-pooling session is faster");
-  SessionSetup setup{.shared = detected || settings.pooling == Pooling::transaction};
+        std::string("PostgreSQL is behind a connection pooler: polling replaces LISTEN") +
+        (setup.prepares
+             ? ""
+             : ", and statements are not prepared, which needs max_prepared_statements in PgBouncer 1.21 or later") +
+        ". If the pooler runs in session mode, --database-pooling session is faster");
   for (std::size_t i = 0; i < rows.size(); ++i) {
     const auto name = rows.text(i, 1);
     if (rows.truth(i, 3) && !required.contains(name)) continue;

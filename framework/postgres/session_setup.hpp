@@ -16,7 +16,8 @@ inline constexpr std::chrono::milliseconds max_idle_in_transaction{60'000};
 [[nodiscard]] std::chrono::milliseconds server_idle_timeout(const PostgresSettings& settings);
 
 struct SessionSetup {
-  bool shared = false;  ///< a pooler may hand the server session to another client after each transaction
+  bool shared = false;   ///< a pooler may hand the server session to another client after each transaction
+  bool prepares = true;  ///< false behind a pooler that does not carry prepared statements between its sessions
   /// A query that applies the settings that the framework depends on. Run it in every transaction if the session is
   /// shared, otherwise once. Startup options cannot carry them, because poolers reject those.
   std::string query;
