@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <utility>
@@ -11,34 +12,44 @@ namespace quadrille {
 template <class Key, class Value>
 class Recent {
  public:
-  explicit Recent(std::size_t most) : most_(most) {}
+  /// Values that are put with their size are forgotten sooner, so that all take about twice `most_bytes` at most.
+  explicit Recent(std::size_t most, std::size_t most_bytes = SIZE_MAX) : most_(most), most_bytes_(most_bytes) {}
 
   /// nullptr where the key is not remembered; else valid until something is put.
   [[nodiscard]] const Value* find(const Key& key) const {
     for (const auto* each : {&young_, &old_})
-      if (const auto found = each->find(key); found != each->end()) return &found->second;
+      if (const auto found = each->find(key); found != each->end()) return &found->second.first;
     return nullptr;
   }
-  void put(Key key, Value value) {
-    old_.erase(key);
-    young_.insert_or_assign(std::move(key), std::move(value));
-    if (young_.size() >= most_) old_ = std::exchange(young_, {});
+  void put(Key key, Value value, std::size_t bytes = 0) {
+    static_cast<void>(take(key));
+    young_.try_emplace(std::move(key), std::move(value), bytes);
+    young_bytes_ += bytes;
+    if (young_.size() < most_ && young_bytes_ < most_bytes_) return;
+    old_ = std::exchange(young_, {});
+    young_bytes_ = 0;
   }
   /// What is remembered of the key, and forgets it.
   [[nodiscard]] std::optional<Value> take(const Key& key) {
     for (auto* each : {&young_, &old_})
-      if (auto found = each->extract(key)) return std::move(found.mapped());
+      if (auto found = each->extract(key)) {
+        if (each == &young_) young_bytes_ -= found.mapped().second;
+        return std::move(found.mapped().first);
+      }
     return std::nullopt;
   }
   void clear() {
+    young_bytes_ = 0;
     young_.clear();
     old_.clear();
   }
 
  private:
   std::size_t most_;
-  std::map<Key, Value> young_;
-  std::map<Key, Value> old_;
+  std::size_t most_bytes_;
+  std::size_t young_bytes_ = 0;
+  std::map<Key, std::pair<Value, std::size_t>> young_;
+  std::map<Key, std::pair<Value, std::size_t>> old_;
 };
 
 }  // namespace quadrille

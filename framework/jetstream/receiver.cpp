@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t messages_per_request = 128;  // small enough that what is buffered is handled within the ack wait
 constexpr std::size_t enough_queued = 2'000;       // no more is asked for while this many are in our hands
-constexpr std::size_t enough_bytes = 64U << 20U;   // nor while they are so large together
+constexpr std::size_t enough_bytes = 16U << 20U;   // nor while they are so large together
 // The server keeps delivering to the open request of a frozen instance, so it has to expire before the redeliveries.
 constexpr std::chrono::seconds request_expires{4};
 // nats-server before 2.9.16 sometimes drops an expired request without a status message. The next request
@@ -230,7 +230,7 @@ void PullReceiver::take(natsMsg* message) {
   pull->second.outstanding = std::max(0, pull->second.outstanding - 1);
   pull->second.heard = std::chrono::steady_clock::now();
   queued_bytes_ += content.payload.size();
-  pull->second.usual_bytes = (15 * pull->second.usual_bytes + content.payload.size()) / 16;
+  pull->second.usual_bytes = std::max(content.payload.size(), 15 * pull->second.usual_bytes / 16);
   queue_.push_back({std::move(content), parsed->consumer, parsed->sequence, parsed->deliveries, reply, parsed->pending,
                     TimePoint(std::chrono::microseconds(parsed->published_ns / 1000))});
   if (queue_.size() == 1) arrived_.notify_one();

@@ -4,6 +4,7 @@
 #include "core/stream_name.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <span>
 #include <string>
@@ -29,6 +30,12 @@ struct Snapshot {
 struct History {
   Snapshot snapshot;
   std::vector<Event> events;
+  bool has_more = false;  ///< see EventLog::load_page()
+
+  /// The newest version in it; `otherwise` if it is empty.
+  [[nodiscard]] std::uint64_t newest_or(std::uint64_t otherwise) const {
+    return !events.empty() ? events.back().version : snapshot.version > 0 ? snapshot.version : otherwise;
+  }
 };
 
 /// The event store. Events are never changed or removed.
@@ -40,6 +47,14 @@ class EventLog {
   /// The same of what is not known yet, from the newest snapshot of that shape on; an empty shape: from none.
   [[nodiscard]] virtual std::map<StreamName, History> load_rest(std::span<const StreamRest> streams,
                                                                 std::string_view shape) = 0;
+  /// The beginning of load_rest(), bounded in rows and bytes. The page of a single stream is never empty if it has
+  /// more.
+  [[nodiscard]] virtual std::map<StreamName, History> load_page(std::span<const StreamRest> streams,
+                                                                std::string_view shape) {
+    return load_rest(streams, shape);
+  }
+  /// Visits a stream's events after a version in order, with one page in memory.
+  void for_each(const StreamName& stream, const std::function<void(Event&)>& visit, std::uint64_t after = 0);
   /// Keeps a snapshot of the stream instead of an older one, or of one with another shape. Carried out with a later
   /// call, the commit at the latest.
   virtual void keep(const StreamName& stream, const Snapshot& snapshot, std::string_view shape) = 0;

@@ -3,6 +3,7 @@
 #include "core/clock.hpp"
 #include "core/event.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -18,7 +19,20 @@ class Outbox {
     std::uint64_t position = 0;
     Event event;
   };
-  /// The oldest entries by position; within a stream always in version order.
+  static constexpr std::size_t bytes_per_entry = 16U << 10U;
+  [[nodiscard]] static std::size_t max_bytes(std::size_t limit) {
+    return std::clamp<std::size_t>(limit, 500, 1'000'000) * bytes_per_entry;
+  }
+  [[nodiscard]] static std::size_t bytes_of(std::span<const Entry> entries) {
+    std::size_t bytes = 0;
+    for (const auto& entry : entries) bytes += entry.event.payload.size();
+    return bytes;
+  }
+  /// Whether more entries may follow this result of oldest().
+  [[nodiscard]] static bool is_full(std::span<const Entry> entries, std::size_t limit) {
+    return entries.size() == limit || bytes_of(entries) >= max_bytes(limit);
+  }
+  /// The oldest entries by position; within a stream always in version order. They may end once they reach max_bytes().
   [[nodiscard]] virtual std::vector<Entry> oldest(std::size_t limit) = 0;
   /// Removes those whose transaction can be seen; answers which are gone, also those that were. A crash of the database
   /// within the next moments may undo the whole transaction, so nothing belongs into it whose effect has to stay.

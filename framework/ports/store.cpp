@@ -13,6 +13,15 @@ std::map<StreamName, std::vector<Event>> EventLog::load(std::span<const StreamNa
   return events;
 }
 
+void EventLog::for_each(const StreamName& stream, const std::function<void(Event&)>& visit, std::uint64_t after) {
+  for (StreamRest rest{stream, after};;) {
+    auto page = std::move(load_page(std::span(&rest, 1), {})[stream]);
+    rest.after = page.newest_or(rest.after);
+    for (auto& event : page.events) visit(event);
+    if (!page.has_more) return;
+  }
+}
+
 bool Quantities::hold(std::string_view resource, std::string_view holder, std::int64_t amount, TimePoint expires_at) {
   const auto [placed, existing] = place(resource, holder, amount, expires_at);
   return existing == 0 ? placed : repeats(resource, existing, amount);

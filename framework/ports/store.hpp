@@ -102,7 +102,7 @@ class Transaction {
   virtual Calls& calls() = 0;
   /// Null for a store that does not outlive its process.
   virtual HistoryStore* history() { return nullptr; }
-  /// Leases::verify, Inbox::claim, AppliedVersions::applied, PendingMessages::waiting_streams, EventLog::load_rest:
+  /// Leases::verify, Inbox::claim, AppliedVersions::applied, PendingMessages::waiting_streams, EventLog::load_page:
   /// where the store is another process, in one way there and back.
   [[nodiscard]] virtual BatchStart start_batch(const BatchStart::Question& question);
   /// A statement of the service's own, with parameters, never spliced text. Error(stop) where the store has no SQL.

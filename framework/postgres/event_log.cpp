@@ -18,11 +18,17 @@ namespace {
 
 // OFFSET 0, here and elsewhere: one look into the index each. A join is planned once, for a table that may have been
 // small then.
-#define EVENTS_AFTER \
-  "SELECT * FROM quadrille.events e WHERE e.category = s.category AND e.key = s.key AND e.version > s.after OFFSET 0"
+#define EVENTS_AFTER                                                                                                   \
+  "SELECT * FROM quadrille.events e WHERE e.category = s.category AND e.key = s.key AND e.version > s.after ORDER BY " \
+  "e.version LIMIT 500"
+constexpr std::size_t events_per_page = 500;
+// Null beyond 8 MB. The length of a value is known without reading it.
+#define BOUNDED_PAYLOAD                                                                                             \
+  "CASE WHEN sum(octet_length(e.payload)) OVER (ORDER BY e.category, e.key, e.version ROWS UNBOUNDED PRECEDING) - " \
+  "octet_length(e.payload) < 8000000 THEN e.payload END"
 
 constexpr Statement load_streams{"load streams",
-                                 "SELECT " EVENT_COLUMNS
+                                 "SELECT " EVENT_HEAD_COLUMNS BOUNDED_PAYLOAD
                                  " FROM unnest($1::text[], $2::text[], $3::bigint[]) AS s (category, key, after) "
                                  "CROSS JOIN LATERAL (" EVENTS_AFTER ") AS e ORDER BY e.category, e.key, e.version",
                                  Statement::Effect::reads};
@@ -35,7 +41,7 @@ constexpr Statement load_from_snapshots{
     "quadrille.snapshots n WHERE n.category = s.category AND n.key = s.key AND n.shape = $4 AND n.version > s.after "
     "OFFSET 0) AS n ON true) "
     "SELECT '00000000-0000-0000-0000-000000000000'::uuid, '', '', '', s.category, s.key, s.version, '', '', 0, '', '', "
-    "0::bigint, 1, s.state FROM s WHERE s.version IS NOT NULL UNION ALL SELECT " EVENT_COLUMNS
+    "0::bigint, 1, s.state FROM s WHERE s.version IS NOT NULL UNION ALL SELECT " EVENT_HEAD_COLUMNS BOUNDED_PAYLOAD
     " FROM s CROSS JOIN LATERAL (" EVENTS_AFTER ") AS e ORDER BY 5, 6, 7",
     Statement::Effect::reads};
 
@@ -83,10 +89,11 @@ constexpr Statement find_events{
 constexpr Statement oldest_entries{
     "read the outbox",
     "SELECT " EVENT_COLUMNS
-    ", e.position FROM (SELECT position FROM quadrille.outbox WHERE position >= $2::bigint ORDER BY position LIMIT "
-    "$1::bigint) AS o "
-    "CROSS JOIN LATERAL (SELECT * FROM quadrille.events e WHERE e.position = o.position OFFSET 0) AS e "
-    "ORDER BY o.position",
+    ", e.position FROM (SELECT e.*, sum(octet_length(e.payload)) OVER (ORDER BY o.position ROWS UNBOUNDED PRECEDING) "
+    "AS bytes "
+    "FROM (SELECT position FROM quadrille.outbox WHERE position >= $2::bigint ORDER BY position LIMIT $1::bigint) AS o "
+    "CROSS JOIN LATERAL (SELECT * FROM quadrille.events e WHERE e.position = o.position OFFSET 0) AS e) AS e "
+    "WHERE e.bytes - octet_length(e.payload) < $3::bigint ORDER BY e.position",
     Statement::Effect::reads};
 
 // In one statement, so that there is nothing to undo where the lease is gone.
@@ -186,17 +193,31 @@ Command ask_histories(std::span<const StreamRest> streams, std::string_view shap
 std::map<StreamName, History> read_histories(const Rows& rows) {
   std::map<StreamName, History> histories;
   for (std::size_t i = 0; i < rows.size(); ++i) {
+    auto& history = histories[{rows.text(i, 4), rows.text(i, 5)}];
+    history.has_more = rows.is_null(i, event_column_count - 1);
+    if (history.has_more) continue;
     auto event = to_event(rows, i);
-    auto& history = histories[event.stream];
     if (event.type.empty())
       history.snapshot = {event.version, std::move(event.payload)};
     else
       history.events.push_back(std::move(event));
+    history.has_more = history.events.size() == events_per_page;
   }
   return histories;
 }
 
 std::map<StreamName, History> PostgresEventLog::load_rest(std::span<const StreamRest> streams, std::string_view shape) {
+  auto histories = load_page(streams, shape);
+  for (const auto& [stream, after] : streams)
+    if (const auto found = histories.find(stream);
+        found != histories.end() && std::exchange(found->second.has_more, false))
+      for_each(
+          stream, [&](Event& event) { found->second.events.push_back(std::move(event)); },
+          found->second.newest_or(after));
+  return histories;
+}
+
+std::map<StreamName, History> PostgresEventLog::load_page(std::span<const StreamRest> streams, std::string_view shape) {
   if (streams.empty()) return {};
   return read_histories(session_.run(ask_histories(streams, shape)));
 }
@@ -245,7 +266,8 @@ std::vector<std::pair<EventLog::Position, Event>> PostgresEventLog::read_all(Pos
 }
 
 std::vector<Outbox::Entry> PostgresOutbox::oldest(std::size_t limit) {
-  const auto rows = session_.run(oldest_entries, {std::to_string(limit), std::to_string(first_)});
+  const auto rows =
+      session_.run(oldest_entries, {std::to_string(limit), std::to_string(first_), std::to_string(max_bytes(limit))});
   std::vector<Entry> entries;
   for (std::size_t i = 0; i < rows.size(); ++i)
     entries.push_back({rows.count(i, event_column_count), to_event(rows, i)});

@@ -13,6 +13,8 @@ class PostgresEventLog final : public EventLog {
   explicit PostgresEventLog(Session& session) : session_(session) {}
   [[nodiscard]] std::map<StreamName, History> load_rest(std::span<const StreamRest> streams,
                                                         std::string_view shape) override;
+  [[nodiscard]] std::map<StreamName, History> load_page(std::span<const StreamRest> streams,
+                                                        std::string_view shape) override;
   void keep(const StreamName& stream, const Snapshot& snapshot, std::string_view shape) override;
   void append(std::vector<Event> events) override;
   void append_last(std::vector<Event> events) override;

@@ -37,7 +37,7 @@ class TailingSource final : public OutboxSource {
       const auto end_of_log = slot_.end_of_log();
       auto entries = poll(limit, no_session);
       // What an outage has left stands in the log too. Nobody has to read it a second time, nor meanwhile.
-      if (entries.size() == limit) return entries;
+      if (Outbox::is_full(entries, limit)) return entries;
       tail_.emplace(slot_, Tail::Settings{keywords_, end_of_log, {}, settings_.warn, settings_.info}, more_);
     }
     tail_->start();
@@ -79,7 +79,7 @@ class TailingSource final : public OutboxSource {
     outstanding_.clear();
     for (const auto& entry : entries) outstanding_.insert(entry.position);
     // Less than was asked for is everything there is; with these settled, the rest comes from the log.
-    polled_in_ = entries.size() < limit ? session : 0;
+    polled_in_ = Outbox::is_full(entries, limit) ? 0 : session;
     return entries;
   }
 

@@ -133,11 +133,16 @@ void StepCalls::check_saga_of(const contract::Step& step) {
   const auto stream = run_.part.stream_of(run_.cause.key);
   bool is_elsewhere = false;
   run_.database.read([&](Transaction& transaction) {
-    auto events = std::move(transaction.events().load(std::span(&stream, 1))[stream]);
-    std::erase_if(events, [&](const Event& event) { return std::ranges::count(emitted, event.type) == 0; });
-    if (events.empty() || std::ranges::count(events, run_.cause.saga_id, &Event::saga_id) > 0) return;
-    const auto& type = run_.part.event_type(events.back().type);
-    for (const auto& call : transaction.calls().of_saga(events.back().saga_id, step.name, ""))
+    Event last;
+    bool is_own = false;
+    transaction.events().for_each(stream, [&](Event& event) {
+      if (std::ranges::count(emitted, event.type) == 0) return;
+      is_own |= event.saga_id == run_.cause.saga_id;
+      last = std::move(event);
+    });
+    if (last.type.empty() || is_own) return;
+    const auto& type = run_.part.event_type(last.type);
+    for (const auto& call : transaction.calls().of_saga(last.saga_id, step.name, ""))
       is_elsewhere |= call.stands() && (call.is_exact() || (!type.shared && !type.failure));
   });
   if (is_elsewhere)

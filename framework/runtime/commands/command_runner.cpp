@@ -86,7 +86,7 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
     return busy;
   KnownAggregates none(1);
   for (const auto& key : job.about.aggregates) static_cast<void>(unit.state(key));
-  if (!latest->events().load_rest(unit.recall(job.about.aggregates, none), {}).empty())
+  if (!latest->events().load_page(unit.recall(job.about.aggregates, none), {}).empty())
     return unavailable("The aggregate has changed since this transaction began. Submit the command in a new one.");
   latest.reset();
 

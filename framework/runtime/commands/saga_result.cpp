@@ -59,12 +59,14 @@ SagaResult await_result(const Part& part, Store& store, const std::string& key, 
   std::vector<Event> events;
   for (std::chrono::milliseconds pause{4};; pause = std::min(pause * 3 / 2, max_pause)) {
     const auto known = events.size();
-    auto histories = store.begin()->events().load_rest(streams, {});
-    for (auto& rest : streams)
-      for (auto& event : histories[rest.stream].events) {
-        rest.after = event.version;
-        if (event.saga_id == saga_id) events.push_back(std::move(event));
-      }
+    for (const auto transaction = store.begin(); auto& rest : streams)
+      transaction->events().for_each(
+          rest.stream,
+          [&](Event& event) {
+            rest.after = event.version;
+            if (event.saga_id == saga_id) events.push_back(std::move(event));
+          },
+          rest.after);
     if (events.size() > known) result = result_of(part, events);
     if (!result.known || result.end || std::chrono::steady_clock::now() >= deadline || give_up()) return result;
     std::this_thread::sleep_for(pause);

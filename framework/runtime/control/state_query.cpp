@@ -108,7 +108,7 @@ Snapshot snapshot_for(const Part& part, Transaction& transaction, const control:
   if (part.snapshot_shape().empty() || query.span().empty() || query.span().rbegin()->after() <= max_folded_events)
     return {};
   const std::vector<StreamRest> stream{{part.stream_of(query.key()), 0}};
-  auto histories = transaction.events().load_rest(stream, part.snapshot_shape());
+  auto histories = transaction.events().load_page(stream, part.snapshot_shape());
   return histories.empty() ? Snapshot() : std::move(histories.begin()->second.snapshot);
 }
 

@@ -21,14 +21,24 @@ class PolledJobs {
     const std::scoped_lock lock(mutex_);
     return jobs_;
   }
+  /// Whether the step's jobs have used up its share of memory.
+  [[nodiscard]] bool is_large(const std::string& step) const {
+    constexpr std::size_t max_bytes = 16U << 20U;
+    const std::scoped_lock lock(mutex_);
+    return bytes_.contains(step) && bytes_.at(step) >= max_bytes;
+  }
   void add(std::span<const JobPtr> jobs) {
     const std::scoped_lock lock(mutex_);
-    for (const auto& job : jobs) jobs_[job->call_job()] = job->polled_step();
+    for (const auto& job : jobs) {
+      jobs_[job->call_job()] = job->polled_step();
+      bytes_[job->polled_step()] += job->about.bytes;
+    }
   }
   void remove(std::span<const JobPtr> jobs) {
     const std::scoped_lock lock(mutex_);
     for (const auto& job : jobs) {
       jobs_.erase(job->call_job());
+      bytes_[job->polled_step()] -= job->about.bytes;
       if (const auto& failure = job->state.failure; failure && failure->kind == Failure::Kind::left) note_left();
     }
     // A poll reads the rows of running jobs again, so it is rarer when there are many.
@@ -57,6 +67,7 @@ class PolledJobs {
  private:
   mutable std::mutex mutex_;
   std::map<std::string, std::string> jobs_;
+  std::map<std::string, std::size_t> bytes_;  ///< by step
   std::atomic<bool> has_left_ = false;
   TimePoint lags_until_{};  ///< belongs to the thread that polls
   Recurring task_;

@@ -334,7 +334,10 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
   resources_->committed();
   result_.tally = std::move(unit.tally());
   const std::scoped_lock cache(environment_.cache_mutex);
-  for (auto& [key, aggregate] : unit.take_aggregates()) environment_.cache.put(key, std::move(aggregate));
+  for (auto& [key, aggregate] : unit.take_aggregates()) {
+    const auto bytes = aggregate.facts.aggregate_bytes();
+    environment_.cache.put(key, std::move(aggregate), bytes);
+  }
 }
 
 void StepTransaction::reach(FaultPoint JobSource::Traits::* point) const {

@@ -21,7 +21,7 @@ struct StepEnvironment {
   KnownBalances balances;
   std::recursive_mutex service_mutex;
   std::mutex cache_mutex;
-  KnownAggregates cache{2'000};
+  KnownAggregates cache{2'000, 16U << 20U};
 
   /// Held while steps run. Locks nothing unless the settings allow only one step at a time.
   [[nodiscard]] std::unique_lock<std::recursive_mutex> lock_service();

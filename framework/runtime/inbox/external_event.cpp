@@ -79,9 +79,13 @@ bool import_event(const Part& part, Transaction& transaction, const Message& mes
     const auto id = contract::decode_external(type, message, *content);
     if (!id) continue;
     auto event = imported(part, transaction, message, *content, id->empty() ? message.headers.at(import_header) : *id);
-    const auto earlier = std::move(transaction.events().load(std::span(&event.stream, 1))[event.stream]);
-    if (std::ranges::find(earlier, event.id, &Event::id) != earlier.end()) return true;
-    event.version = earlier.size() + 1;
+    bool is_known = false;
+    event.version = 1;
+    transaction.events().for_each(event.stream, [&](const Event& earlier) {
+      is_known |= earlier.id == event.id;
+      ++event.version;
+    });
+    if (is_known) return true;
     event.recorded_at = now;
     if (wire_bytes(to_message(event)) > limits.max_message_bytes)
       throw Error(Disposition::park,

@@ -48,8 +48,10 @@ std::vector<WaitingMessage> WaitingRoom::take_due(const std::map<std::string, st
   std::vector<std::string> ids;
   for (const auto& [id, step] : running) {
     ids.push_back(id);
-    if (++counts[step] == PolledJobs::capacity) full_steps.push_back(step);
+    ++counts[step];
   }
+  for (const auto& [step, count] : counts)
+    if (count >= PolledJobs::capacity || polled_.is_large(step)) full_steps.push_back(step);
   return context.store.begin()->pending().take_due(
       context.part.name(), polled_.due_by(context.clock.now(), engine_.handler().newer() != nullptr),
       engine_.settings().batch, abilities_, {full_steps, ids});

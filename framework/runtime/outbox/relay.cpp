@@ -20,6 +20,7 @@ constexpr std::chrono::milliseconds between_failures{100};
 constexpr std::chrono::milliseconds between_lease_looks{200};
 /// What this process records faster than the broker takes it waits in the outbox, not in memory.
 constexpr std::size_t most_offered = 5'000;
+constexpr std::size_t most_offered_bytes = 16U << 20U;
 constexpr std::size_t streams_remembered = 10'000;
 
 }  // namespace
@@ -61,7 +62,8 @@ void Relay::offer(std::vector<Outbox::Entry> recorded) {
     return;
   }
   const std::scoped_lock lock(mutex_);
-  if (offered_.size() + recorded.size() > most_offered)
+  offered_bytes_ = (offered_.empty() ? 0 : offered_bytes_) + Outbox::bytes_of(recorded);
+  if (offered_.size() + recorded.size() > most_offered || offered_bytes_ > most_offered_bytes)
     rung_ = true;
   else
     std::ranges::move(recorded, std::back_inserter(offered_));
@@ -240,11 +242,12 @@ bool Relay::pass(OutboxSource& source) {
   constexpr std::size_t most_behind_rejected = 100'000;
   const auto limit = settings_.batch + std::min(behind_rejected_, most_behind_rejected);
   auto entries = source.take(limit);
-  const bool there_may_be_more = entries.size() == limit;
+  const bool there_may_be_more = Outbox::is_full(entries, limit);
   const auto now = clock_.steady();
   const auto skipped_before = behind_rejected_;
-  behind_rejected_ =
-      std::ranges::count_if(entries, [this](const auto& entry) { return rejected_.contains(entry.event.stream); });
+  behind_rejected_ = 0;
+  for (const auto& [position, event] : entries)
+    if (rejected_.contains(event.stream)) behind_rejected_ += 1 + event.payload.size() / Outbox::bytes_per_entry;
   std::erase_if(entries, [&](const auto& entry) {
     const auto stream = rejected_.find(entry.event.stream);
     return stream != rejected_.end() && now < stream->second;
@@ -257,9 +260,10 @@ bool Relay::pass(OutboxSource& source) {
   if (settings_.exporter != nullptr) settings_.exporter->adopt(entries);
   const auto asked = entries.size();
   const auto stored = publish(std::move(entries), source);
+  if (there_may_be_more) next_removal_ = {};  // or the next look would find only these
   failures_ = asked == 0 || stored > 0 ? 0 : failures_ + 1;
   return (stored > 0 && (there_may_be_more || stored < asked)) ||
-         (there_may_be_more && behind_rejected_ > skipped_before);
+         (there_may_be_more && (behind_rejected_ > skipped_before || !known.empty()));
 }
 
 bool Relay::remove(const Lease& lease) {

@@ -100,6 +100,7 @@ class Relay {
   std::condition_variable_any bell_;
   bool rung_ = false;                   ///< the source has something that nobody has offered
   std::vector<Outbox::Entry> offered_;  ///< in the order of their commits
+  std::size_t offered_bytes_ = 0;
   // Of the worker, and of drain() after its end.
   std::uint32_t failures_ = 0;
   bool goes_through_ = true;                        ///< the broker has taken something of what it was given last
@@ -110,7 +111,7 @@ class Relay {
   std::chrono::steady_clock::time_point next_export_{};
   /// Streams whose next event the broker has rejected, and when to try it again.
   std::map<StreamName, std::chrono::steady_clock::time_point> rejected_;
-  std::size_t behind_rejected_ = 0;  ///< entries of those streams in the last look
+  std::size_t behind_rejected_ = 0;  ///< entries of those streams in the last look; a large one counts as several
   std::jthread listener_;
   std::jthread worker_;
   Recurring exports_;  ///< an external stream that does not answer must not hold up events

@@ -108,14 +108,14 @@ bool records_personal_data(const Part& part) {
 std::string without_personal(std::string text, const Part& part, Transaction& transaction,
                              const std::set<std::string>& keys) {
   if (keys.empty() || !records_personal_data(part)) return text;
-  std::vector<StreamName> streams;
-  for (const auto& key : keys) streams.push_back(part.stream_of(key));
-  for (const auto& [stream, events] : transaction.events().load(streams))
-    for (const auto& event : events) try {
+  for (const auto& key : keys)
+    transaction.events().for_each(part.stream_of(key), [&](const Event& event) {
+      try {
         for (const auto& message : part.read(event.type, event.payload)) text = without_personal(text, *message);
       } catch (...) {
-        break;  // no step has seen a state with this event
+        return;  // no step has seen a state with this event
       }
+    });
   return text;
 }
 

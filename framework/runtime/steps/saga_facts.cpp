@@ -47,21 +47,26 @@ SagaFacts::Facts stored_facts(const Part& part, StepDatabase& database, const st
 }
 
 void SagaFacts::add(const Part& part, const Event& event, const google::protobuf::Message& message) {
+  largest_event_ = std::max(largest_event_, event.payload.size());
   auto fact = to_fact(part, event, message);
   if (!fact) return;
+  bytes_ += sizeof(history::Fact) + fact->payload.size();
   types_.insert(fact->type);
   sagas_[event.saga_id].facts.push_back(std::move(*fact));
 }
 
 void SagaFacts::skip_to(std::uint64_t version) {
   sagas_.clear();
+  bytes_ = 0;
   missing_until_ = version;
   lacks_types_ = true;
 }
 
 void SagaFacts::trim(std::uint64_t version) {
   constexpr std::size_t max_sagas = 500;
-  if (sagas_.size() <= max_sagas) return;
+  constexpr std::size_t max_bytes = 4U << 20U;
+  if (sagas_.size() <= max_sagas && bytes_ <= max_bytes) return;
+  bytes_ = 0;
   sagas_.clear();
   missing_until_ = version;
 }
@@ -95,13 +100,12 @@ SagaFacts::Facts SagaFacts::of_latest_story() const {
 const std::set<const contract::EventType*>& SagaFacts::types(const Part& part, StepDatabase& database,
                                                              const std::string& key) {
   if (!lacks_types_) return types_;
-  const auto stream = part.stream_of(key);
-  std::vector<Event> events;
-  database.read(
-      [&](Transaction& transaction) { events = std::move(transaction.events().load(std::span(&stream, 1))[stream]); });
-  for (const auto& event : events)
-    for (const auto& message : part.read(event.type, event.payload))
-      if (const auto fact = to_fact(part, event, *message)) types_.insert(fact->type);
+  database.read([&](Transaction& transaction) {
+    transaction.events().for_each(part.stream_of(key), [&](const Event& event) {
+      for (const auto& message : part.read(event.type, event.payload))
+        if (const auto fact = to_fact(part, event, *message)) types_.insert(fact->type);
+    });
+  });
   lacks_types_ = false;
   return types_;
 }

@@ -16,8 +16,10 @@ class SagaFacts {
   void add(const Part& part, const Event& event, const google::protobuf::Message& message);
   /// The aggregate continues from a snapshot of this version.
   void skip_to(std::uint64_t version);
-  /// Drops all sagas if there are many. All events up to `version`, the aggregate's, must be committed.
+  /// Drops all sagas if they are many or large. All events up to `version`, the aggregate's, must be committed.
   void trim(std::uint64_t version);
+  /// An estimate of the aggregate's memory: its facts, and a state that holds two of its largest events.
+  [[nodiscard]] std::size_t aggregate_bytes() const { return bytes_ + 2 * largest_event_; }
 
   [[nodiscard]] const Facts& of_saga(const Part& part, StepDatabase& database, const std::string& key,
                                      const std::string& saga_id);
@@ -35,6 +37,8 @@ class SagaFacts {
   std::map<std::string, Saga> sagas_;
   std::set<const contract::EventType*> types_;
   std::uint64_t missing_until_ = 0;  ///< a version
+  std::size_t bytes_ = 0;
+  std::size_t largest_event_ = 0;
   bool lacks_types_ = false;
 };
 

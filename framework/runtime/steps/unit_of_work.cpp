@@ -131,13 +131,25 @@ void UnitOfWork::fold(std::span<const StreamRest> streams, const std::map<Stream
 }
 
 void UnitOfWork::take_in(const StreamRest& rest, const std::map<StreamName, History>& histories) {
-  const auto& stream = rest.stream;
-  const auto history = histories.find(stream);
-  if (history == histories.end()) return;
+  const auto first = histories.find(rest.stream);
+  if (first == histories.end()) return;
+  auto next = rest;
+  History later;
+  for (const auto* page = &first->second;; page = &later) {
+    take_in(rest.stream, *page);
+    if (!page->has_more) return;
+    next.after = page->newest_or(next.after);
+    database_.read([&](Transaction& transaction) {
+      later = std::move(transaction.events().load_page(std::span(&next, 1), {})[rest.stream]);
+    });
+  }
+}
+
+void UnitOfWork::take_in(const StreamName& stream, const History& page) {
   auto& folded = loaded_.at(stream.key);
-  const auto& [snapshot, events] = history->second;
+  const auto& [snapshot, events, has_more] = page;
   if (stream.category != part_.declared().aggregate) {
-    folded.commanded[stream.category] = events.back().version;
+    if (!events.empty()) folded.commanded[stream.category] = events.back().version;
     return;
   }
   if (snapshot.version > 0) {
@@ -161,7 +173,7 @@ Folded& UnitOfWork::loaded(const std::string& key) {
     const auto streams = rest_of(key);
     std::map<StreamName, History> histories;
     database_.read(
-        [&](Transaction& transaction) { histories = transaction.events().load_rest(streams, part_.snapshot_shape()); });
+        [&](Transaction& transaction) { histories = transaction.events().load_page(streams, part_.snapshot_shape()); });
     for (const auto& stream : streams) take_in(stream, histories);
   }
   return loaded_.at(key);

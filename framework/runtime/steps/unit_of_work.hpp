@@ -98,6 +98,7 @@ class UnitOfWork {
   [[nodiscard]] std::vector<Event> take_events();
   [[nodiscard]] SideRows take_rows();
   [[nodiscard]] std::vector<StreamRest> rest_of(const std::string& key);
+  void take_in(const StreamName& stream, const History& page);
   void take_in(const StreamRest& stream, const std::map<StreamName, History>& histories);
   void keep_snapshots(Transaction& transaction);
   /// Writes everything but the events, and returns them.

@@ -35,7 +35,6 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
   const auto rules = contract::wait_rules(part.model(), part.declared(), declared);
   const auto emitted = declared.emits();
   const auto stream = part.stream_of(key);
-  auto histories = transaction.events().load(std::span(&stream, 1));
   // Without a correlation value, the command is for the newest saga of the aggregate.
   const bool by_key =
       step.correlation.empty() && !declared.wait_is_inferred && declared.start == contract::Start::command;
@@ -43,7 +42,7 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
   std::map<std::string, std::set<std::string>> runs;  // by saga: the causes of the step's events
   std::set<std::string> resumed;                      // the sagas that have recorded an event of `resumed_by`
   bool can_resume = false;
-  for (const auto& event : histories[stream])
+  transaction.events().for_each(stream, [&](const Event& event) {
     for (const auto& message : part.read(event.type, event.payload)) {
       const std::string type(message->GetTypeName());
       if (std::ranges::count(emitted, type) > 0) runs[event.saga_id].insert(event.causation_id);
@@ -72,6 +71,7 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
         wait = {Wait::State::over, cause, std::string(message->GetDescriptor()->name())};
       }
     }
+  });
   // After each repetition of a command, the steps that follow get idempotency keys of their own.
   if (const auto count = runs[wait.cause.saga_id].size(); count > 0 && declared.start == contract::Start::command) {
     wait.cause.hops = 0;
