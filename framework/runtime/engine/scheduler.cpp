@@ -57,6 +57,8 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
     else if (served)
       cursors.splice(cursors.end(), cursors, cursors.begin());
   }
+  // If no other job wants its turn, the next last run need not wait.
+  if (std::exchange(is_turn_of_others_, false) && taken.empty()) return take(demand, now);
   std::vector<JobPtr> all;
   for (auto& [turn, jobs] : taken) std::ranges::move(jobs, std::back_inserter(all));
   return all;
@@ -74,7 +76,11 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
     const bool suspect = launch && job.state.interruptions >= suspect_after_;
     if (!keys_are_free(entry, launch) || (launch && (queue.taken > 0 || !demand.may_launch))) break;
     if (suspect && suspect_ != nullptr && now < suspect_since_ + hanging_after) break;
+    const bool runs = (launch || move == Move::batch) && !job.about.steps.empty();
+    if (runs && !may_run(job, launch && job.state.interruptions >= last_after_)) break;
     if (launch && !profiles_.reserve(job, now)) return false;
+    entry.runs = runs;
+    running_ += runs ? 1 : 0;
     if (suspect) {
       suspect_ = &job;
       suspect_since_ = now;
@@ -92,11 +98,22 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
   return true;
 }
 
+bool Scheduler::may_run(const Job& job, bool is_last) {
+  if (is_last && last_run_ == nullptr && !is_turn_of_others_) last_run_ = &job;
+  return last_run_ == nullptr ? !is_last : last_run_ == &job && running_ == 0;
+}
+
 bool Scheduler::keys_are_free(const Entry& entry, bool alone) const {
   return entry.has_keys || std::ranges::all_of(entry.job->keys(), [&](std::string_view key) {
            const auto use = keys_in_use_.find(key);
            return use == keys_in_use_.end() || (!alone && !use->second);
          });
+}
+
+void Scheduler::end_last_run(const Job& job) {
+  if (last_run_ != &job) return;
+  last_run_ = nullptr;
+  is_turn_of_others_ = true;
 }
 
 void Scheduler::take_keys(Entry& entry, bool alone) {
@@ -115,6 +132,8 @@ void Scheduler::settle(const JobPtr& job) {
   const auto entry = std::ranges::find(entries, job, &Entry::job);
   if (std::exchange(entry->reserved, false)) profiles_.release(*job, job->state.has_attempt);
   entry->taken = false;
+  running_ -= std::exchange(entry->runs, false) ? 1 : 0;
+  if (job->needs_run()) end_last_run(*job);
   if (!job->state.has_attempt) release_keys(*entry);
   const bool done = job->has_left();
   // The next suspect waits for this one's commit, or its crash would be charged to both.
@@ -136,6 +155,7 @@ void Scheduler::settle(const JobPtr& job) {
 
 std::list<Scheduler::Entry>::iterator Scheduler::erase(Queue& queue, std::list<Entry>::iterator entry) {
   release_keys(*entry);
+  end_last_run(*entry->job);
   --size_;
   auto& load = loads_[&entry->job->source];
   --load.jobs;

@@ -17,7 +17,9 @@ inline constexpr std::chrono::seconds hanging_after{10};
 class Scheduler {
  public:
   /// Jobs that were interrupted `suspect_after` times run one at a time, so that a crash is charged to its cause.
-  Scheduler(StepProfiles& profiles, std::uint32_t suspect_after) : profiles_(profiles), suspect_after_(suspect_after) {}
+  /// After `last_after` times, the next crash parks a job, so no other step runs beside it.
+  Scheduler(StepProfiles& profiles, std::uint32_t suspect_after, std::uint32_t last_after = UINT32_MAX)
+      : profiles_(profiles), suspect_after_(suspect_after), last_after_(last_after) {}
 
   void add(JobPtr job, Instant now = {});
   struct Demand {
@@ -55,6 +57,7 @@ class Scheduler {
     bool taken = false;
     bool reserved = false;
     bool has_keys = false;
+    bool runs = false;
   };
   struct Queue {
     std::list<Entry> entries;
@@ -72,6 +75,9 @@ class Scheduler {
   void make_idle(Queue& queue);
   /// False if a limit stops the first job, and with it the rest of its lane.
   bool take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs);
+  /// False if the job has to wait for a last run, or for its own to be alone.
+  [[nodiscard]] bool may_run(const Job& job, bool is_last);
+  void end_last_run(const Job& job);
   void rebuild_lanes();
   /// Jobs of different queues can share an aggregate. One that runs outside a batch has it alone until its commit.
   [[nodiscard]] bool keys_are_free(const Entry& entry, bool alone) const;
@@ -81,12 +87,16 @@ class Scheduler {
 
   StepProfiles& profiles_;
   const std::uint32_t suspect_after_;
+  const std::uint32_t last_after_;
   std::map<std::string, Queue> queues_;
   std::list<Lane> lanes_;  ///< the one that was served last is at the end
   std::uint64_t turns_ = 0;
   std::multimap<std::string, bool, std::less<>> keys_in_use_;  ///< true: by one job alone
   const Job* suspect_ = nullptr;
   Instant suspect_since_{};
+  const Job* last_run_ = nullptr;  ///< it runs, or waits for the running steps to end
+  std::size_t running_ = 0;
+  bool is_turn_of_others_ = false;  ///< between two last runs
   std::size_t size_ = 0;
   std::map<const JobSource*, Load> loads_;
 };
