@@ -128,6 +128,7 @@ void write_step_with_code(google::protobuf::io::Printer& out, const Variables& n
   }
   out.Print(names, "  virtual $own_result$ $name$($trigger$ trigger, $step$ step, const State&) {\n");
   if (!is_silent) out.Print("    if (step.admission().is_out_of_turn()) return step.already_recorded();\n");
+  if (step.kind == v1::COMPENSATION) out.Print("    ::quadrille::detail::has_read_missing_event = false;\n");
   out.Print(names,
             "    return this->$name$(trigger, step);\n"
             "  }\n"
@@ -137,7 +138,8 @@ void write_step_with_code(google::protobuf::io::Printer& out, const Variables& n
   if (step.kind == v1::COMPENSATION)
     out.Print(names,
               "    if (step.admission().verdict() == $verdict$::nothing_to_undo) {\n"
-              "      ::quadrille::detail::undo_calls(step, [&] { this->$name$(trigger, step, state); });\n"
+              "      ::quadrille::detail::undo_calls(step, [&] { this->$name$(trigger, step, state); }, "
+              "::quadrille::detail::is_own_state<State>);\n"
               "      return $first$;\n"
               "    }\n");
   out.Print(names, is_silent ? "    this->$name$(trigger, step, state);\n    return $first$;\n  }\n"

@@ -49,12 +49,13 @@ Outcome first_outcome(const google::protobuf::Message& trigger, std::initializer
   return outcome;
 }
 
-/// Runs a compensation whose step has recorded no success, if one of that step's calls stands.
+/// Runs a compensation whose step has recorded no success, if one of that step's calls stands. Reads of an
+/// own state cannot be observed, so a function that takes one counts as having read the missing event.
 template <class Code>
-void undo_calls(Step& step, const Code& code) {
+void undo_calls(Step& step, const Code& code, bool has_own_state = false) {
   if (!step.undoes_calls()) return;
   step.admission().must_ask_for_calls = true;
-  has_read_missing_event = false;
+  has_read_missing_event = has_own_state;
   try {
     code();
   } catch (const Admission::IgnoresCalls&) {

@@ -137,8 +137,9 @@ bool StepAdmission::undoes_calls() {
 
 void StepAdmission::check_call() {
   if (!only_calls_ || !detail::has_read_missing_event) return;
-  calls_.leave_to_operator("has no event, which step " + step_.name +
-                           " reads before its own call; let that step take its trigger, and its values from the call");
+  calls_.leave_to_operator(
+      "has no event, which step " + step_.name +
+      " reads before its own call; let that step take only its trigger, and its values from the call");
 }
 
 std::string StepAdmission::review(std::span<google::protobuf::Message* const> emitted) {

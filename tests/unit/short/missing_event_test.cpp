@@ -11,8 +11,10 @@ namespace {
 
 using namespace quadrille::testing;
 
-struct UnfinishedCharge : PaymentSteps<>::WithRules {
-  ChargeResult charge(const OrderPlaced&, Step& step) override {
+template <class Steps>
+struct Unfinished : Steps::WithRules {
+  using Step = quadrille::Step;
+  typename Steps::ChargeResult charge(const OrderPlaced&, Step& step) override {
     step.call("charge", [](const std::string&) {});
     throw quadrille::NotYet("the card holder has to confirm");
   }
@@ -22,6 +24,8 @@ struct UnfinishedCharge : PaymentSteps<>::WithRules {
     return {};
   }
 };
+
+using UnfinishedCharge = Unfinished<PaymentSteps<>>;
 
 template <class Service>
 int refunds_of() {
@@ -48,6 +52,25 @@ TEST(MissingEvent, GivesNoValuesToACall) {
   EXPECT_EQ(refunds_of<FromEvent>(), 0);
   EXPECT_EQ(refunds_of<FromState>(), 0);
   EXPECT_EQ(refunds_of<FromNeither>(), 1);
+}
+
+struct Paid {
+  std::uint32_t cents = 0;
+  void apply(const PaymentCharged& charged) { cents = charged.cents(); }
+  void apply(const auto&) {}
+};
+
+TEST(MissingEvent, GivesNoValuesToACallThroughAnOwnState) {
+  struct FromState : Unfinished<PaymentSteps<Paid>> {
+    PaymentRefunded refund(const ShipmentRefused&, Step& step, const Paid& paid) override {
+      return send_back(step, paid.cents);
+    }
+  };
+  struct WithoutState : Unfinished<PaymentSteps<Paid>> {
+    PaymentRefunded refund(const ShipmentRefused&, Step& step) override { return send_back(step, 300); }
+  };
+  EXPECT_EQ(refunds_of<FromState>(), 0);
+  EXPECT_EQ(refunds_of<WithoutState>(), 1);
 }
 
 }  // namespace
