@@ -79,13 +79,17 @@ nlohmann::json accepted_config(const ConsumerSpec& consumer, const nlohmann::jso
   return config;
 }
 
-nlohmann::json divided_config(const nlohmann::json& info, std::uint32_t lane) {
+nlohmann::json narrowed_config(const nlohmann::json& info, std::uint32_t lane) {
   auto config = info.at("config");
   auto filter = config.value("filter_subject", "");
   config["filter_subject"] = filter.replace(filter.find('*'), 1, std::to_string(lane));
   config["max_ack_pending"] = std::min(config.value("max_ack_pending", INT64_MAX), ConsumerSpec{}.max_ack_pending);
   config["description"] = began_description(where_it_began(info));
-  if (lane == 0) return config;
+  return config;
+}
+
+nlohmann::json divided_config(const nlohmann::json& info, std::uint32_t lane) {
+  auto config = narrowed_config(info, lane);
   const auto name = info.value("name", "");
   config.merge_patch({{"durable_name", name.substr(0, name.size() - 1) + std::to_string(lane)},
                       {"name", nullptr},

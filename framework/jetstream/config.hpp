@@ -22,8 +22,9 @@ inline constexpr std::chrono::nanoseconds forgetting_window = std::chrono::milli
 /// reads all subjects. That only delivers events twice.
 [[nodiscard]] nlohmann::json accepted_config(const ConsumerSpec& consumer, const nlohmann::json& found);
 
-/// The consumer of one of 16 partitions, which continues where one that reads all of them stands. `info` is the
-/// server's report of that one. For lane 0, the result is an update of it.
+/// An update that limits a consumer of all 16 partitions to one of them. `info` is the server's report of it.
+[[nodiscard]] nlohmann::json narrowed_config(const nlohmann::json& info, std::uint32_t lane);
+/// A new consumer of that partition, which continues where the other one stands.
 [[nodiscard]] nlohmann::json divided_config(const nlohmann::json& info, std::uint32_t lane);
 
 }  // namespace quadrille::jetstream

@@ -4,6 +4,7 @@
 #include "jetstream/consumer_begin.hpp"
 #include "jetstream/layout_proposal.hpp"
 #include "jetstream/limits.hpp"
+#include "operations/deploy/stream_requests.hpp"
 #include "operations/deploy/worker_process.hpp"
 #include "quadrille/error.hpp"
 
@@ -27,11 +28,16 @@ void wait_unless_interrupted() {
   if (command_was_interrupted()) throw Error(Disposition::stop, "interrupted, so nothing was changed");
 }
 
-class Repartition {
+class Repartition : StreamRequests {
  public:
   Repartition(const jetstream::ServerApi& api, Broker& broker, const Topology& wanted, std::chrono::seconds patience,
               const std::function<void(const std::string&)>& progress)
-      : api_(api), broker_(broker), wanted_(wanted), to_(wanted.layout), patience_(patience), progress_(progress) {}
+      : StreamRequests(api, wanted.layout.streams),
+        broker_(broker),
+        wanted_(wanted),
+        to_(wanted.layout),
+        patience_(patience),
+        progress_(progress) {}
 
   void run() {
     if (config_of(wanted_.stream).is_null()) return;  // a first deployment
@@ -89,8 +95,13 @@ class Repartition {
     if (to_.streams == 1) try_consumers();
     progress_("dividing the single partition into 16");
     const auto put = [&](const json& config) {
-      call("CONSUMER.DURABLE.CREATE." + stream + "." + config.value("durable_name", ""),
-           {{"stream_name", stream}, {"config", config}});
+      const auto name = stream + "." + config.value("durable_name", "");
+      try {
+        call("CONSUMER.DURABLE.CREATE." + name, {{"stream_name", stream}, {"config", config}});
+      } catch (const Error&) {
+        // A starting instance may have created it first, from its original start.
+        if (call("CONSUMER.INFO." + name)["config"]["filter_subject"] != config["filter_subject"]) throw;
+      }
     };
     for (const auto& info : undivided)
       for (std::uint32_t lane = 1; lane < lane_count; ++lane) {
@@ -101,7 +112,14 @@ class Repartition {
         if (policies[name] == "new" || policies[name].is_null()) put(config);
       }
     if (is_single) update(stream, {{"description", Layout{}.text()}});
-    for (const auto& info : undivided) put(jetstream::divided_config(info, 0));
+    for (const auto& info : undivided) try {
+        put(jetstream::narrowed_config(info, 0));
+      } catch (const Error& error) {
+        // Early nats-server 2.9 refuses every update of a consumer that has a start time.
+        if (std::string_view(error.what()).find("can not be updated") == std::string_view::npos) throw;
+        call("CONSUMER.DELETE." + stream + "." + info.value("name", ""));
+        put(jetstream::divided_config(info, 0));
+      }
   }
 
   /// Does everything that can be undone, and undoes it after a failure.
@@ -207,41 +225,6 @@ class Repartition {
                 to_.text());
   }
 
-  /// Waits for a cluster to elect leaders.
-  json request(const std::string& subject, const json& body) const {
-    constexpr int max_tries = 20;
-    const Message message{"$JS.API." + subject, {}, body.is_null() ? "" : body.dump()};
-    for (int tries = 1;; ++tries) {
-      const bool last = tries == max_tries || api_.refused(message.subject);
-      auto answer = json::parse(
-          last ? api_.answer(message) : api_.request(message, std::chrono::seconds(5)).value_or(""), nullptr, false);
-      if (!answer.is_object() || !answer.value("missing", json()).empty())
-        answer = {{"error", {{"code", 503}, {"description", "the reply is incomplete"}}}};
-      const int code = answer.value("/error/code"_json_pointer, 200);
-      if (code == 404 && subject.find("CREATE") == std::string::npos) return nullptr;
-      if (last || (code != 503 && code != 404)) return answer;
-      std::this_thread::sleep_for(std::chrono::milliseconds(500));
-    }
-  }
-  /// Null if the stream or consumer does not exist.
-  json call(const std::string& subject, const json& body = nullptr) const {
-    auto answer =
-        jetstream::call_within_limits(std::bind_front(&Repartition::request, this), subject, body, to_.streams);
-    if (!answer.contains("error")) return answer;
-    const auto advice = jetstream::limit_advice(answer["error"].value("err_code", 0));
-    throw Error(Disposition::stop, "$JS.API." + subject + " failed: " + answer["error"].value("description", "") +
-                                       (advice.empty() ? "; fix the cause and repeat the command" : advice));
-  }
-  json config_of(const std::string& stream) const { return call("STREAM.INFO." + stream)["config"]; }
-  void update(const std::string& stream, const json& changes) const {
-    auto config = config_of(stream);
-    if (config.is_null())
-      throw Error(Disposition::stop,
-                  "stream " + stream + " is missing; run `quadrille deploy` without --partitions and --streams first");
-    config.merge_patch(changes);
-    call("STREAM.UPDATE." + stream, config);
-  }
-
   void pause(const Layout& layout) const {
     update(wanted_.stream, {{"description", layout.text() + jetstream::layout_changing}});
     for (std::uint32_t i = 0; i < layout.streams; ++i)
@@ -254,27 +237,6 @@ class Repartition {
   void resume(const Layout& layout, const std::string& description) const {
     open(layout);
     update(wanted_.stream, {{"description", description}});
-  }
-
-  /// The consumers that follow the framework's naming.
-  std::vector<json> consumers_of(const std::string& stream) const {
-    std::vector<json> found;
-    for (std::size_t offset = 0;;) {
-      auto page = call("CONSUMER.LIST." + stream, {{"offset", offset}});
-      for (const auto& info : page["consumers"]) {
-        if (!info.is_object()) continue;
-        const auto name = info.value("name", "");
-        const auto filter = info["config"].value("filter_subject", "");
-        const auto of_lane = lane_filter(partition_of_consumer(name), context_of(name));
-        if (filter == of_lane || (name.ends_with("-0") && filter == for_all_lanes(of_lane))) found.push_back(info);
-      }
-      offset += page["consumers"].size();
-      if (page["consumers"].empty() || offset >= page.value("total", std::size_t{0})) return found;
-    }
-  }
-  static std::string context_of(const std::string& consumer) {
-    const auto rest = consumer.substr(consumer.find('-') + 1);
-    return rest.substr(0, rest.rfind('-'));
   }
 
   /// The unread events of a lost consumer would stay behind in the old stream.
@@ -369,7 +331,6 @@ class Repartition {
     call("CONSUMER.DURABLE.CREATE." + stream + "." + name, {{"stream_name", stream}, {"config", config}});
   }
 
-  const jetstream::ServerApi& api_;
   Broker& broker_;
   const Topology& wanted_;
   const Layout to_;
