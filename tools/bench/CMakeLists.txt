@@ -46,3 +46,9 @@ add_dependencies(bench-year quadrille shop-order shop-payment shop-inventory sho
 
 add_custom_target(benchmarks)
 add_dependencies(benchmarks bench-checker bench-lookup bench-path bench-replay bench-styles bench-tracker bench-year)
+
+if(PROJECT_IS_TOP_LEVEL)  # a parent project has no purchase_contract
+  quadrille_program(bench-purchase SOURCES purchase/main.cpp DEPS purchase_contract quadrille::framework)
+  target_include_directories(bench-purchase PRIVATE ${PROJECT_SOURCE_DIR}/services/purchase)
+  add_dependencies(benchmarks bench-purchase)
+endif()

@@ -1,12 +1,14 @@
-// The headline benchmark: the example of `quadrille init` under `quadrille dev run`, with the tracker and default settings.
-// usage: [INSTANCES=2] node tools/bench/example.mjs; see framework/docs/reference/benchmarks.md.
+// The headline benchmark: the README's example under `quadrille dev run`, with the tracker and default settings.
+// usage: [INSTANCES=2] node tools/bench/example.mjs [calls] [idle]; see framework/docs/reference/benchmarks.md.
 import {execFileSync} from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import {setTimeout as sleep} from 'node:timers/promises';
+import {idleCosts} from './idle.mjs';
 import {ask, benchmark, databaseOf, host, latency, programs, saga, start, subscribe, throughput} from './saga_client.mjs';
 
 const participants = ['order', 'payment', 'shipping'];
+const program = process.argv.includes('calls') ? 'bench-purchase' : 'purchase';
 const accounts = 1000;
 const inFlight = 256;
 const instances = Number(process.env.INSTANCES ?? 1);
@@ -32,7 +34,7 @@ function sizes(database, folder) {
 /** @param {string} folder */
 async function measure(folder) {
   const output = await start(['quadrille', 'dev', 'run', '--folder', folder, '--migrations', 'tools/scaffold/example/migrations',
-    ...participants.map((name) => `--service=${name}=${programs}/webshop-${name}`)], /Ctrl-C/);
+    ...participants.map((name) => `--service=${name}=${programs}/${program}`)], /Ctrl-C/);
   const natsPort = Number(/nats:\/\/[\d.]+:(\d+)/.exec(output)?.[1]);
   const port = Number(/:(\d+)\s+\(order\)/.exec(output)?.[1]);
   const password = fs.readFileSync(`${folder}/postgres/password`, 'utf8').trim();
@@ -41,9 +43,13 @@ async function measure(folder) {
   const fill = 'INSERT INTO quadrille.quantities (resource, total)';
   ask(asOwner('payment'), `${fill} SELECT 'balance/a' || n, 1e12 FROM generate_series(0, ${accounts}) AS n`);
   ask(asOwner('shipping'), `${fill} VALUES ('stock/book', 1e12) ON CONFLICT (resource) DO UPDATE SET total = 1e12`);
+  for (const name of ['payment', 'shipping'])
+    ask(asOwner(name), 'CREATE TABLE public.records (id text PRIMARY KEY, value text); GRANT INSERT ON public.records TO PUBLIC');
+  if (instances > 1)
+    execFileSync(`${programs}/quadrille`, ['deploy', 'services/purchase', '--partitions=16', `--nats-url=nats://${host}:${natsPort}`]);
   for (let n = 1; n < instances; ++n)
     for (const name of ['payment', 'shipping'])
-      await start([`webshop-${name}`, `--nats-url=nats://${host}:${natsPort}`, `--http=${host}:0`], /ready, /,
+      await start([program, `--participant=${name}`, `--nats-url=nats://${host}:${natsPort}`, `--http=${host}:0`], /ready, /,
           {QUADRILLE_DATABASE_URL: databaseOf(output, name)});
   if (instances > 1) await sleep(12_000);  // the instances share the partitions
   subscribe(natsPort, 'evt.*.order.*.OrderCompleted');
@@ -58,6 +64,7 @@ async function measure(folder) {
   const events = participants.map((name) => ask(asOwner(name), 'SELECT count(*) FROM quadrille.events'));
   if (String(events) !== String([2 * sagas, sagas, sagas])) throw new Error(`${sagas} sagas ran, but the participants stored ${events} events`);
   console.log(`verified: 4 events for each of ${sagas} sagas`);
+  if (process.argv.includes('idle')) console.log(await idleCosts(asOwner('order'), folder, natsPort));
 }
 
 const scratch = fs.mkdtempSync(`${os.tmpdir()}/quadrille-example-`);
