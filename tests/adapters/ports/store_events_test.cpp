@@ -39,7 +39,7 @@ TEST_P(StoreContract, LoadsWhatIsNotKnownOfAStreamYet) {
     return transaction.events().load_rest(streams, "");
   });
   ASSERT_EQ(histories.size(), 1U) << "of the other one everything is";
-  const auto& [snapshot, events] = histories.at(stream_a);
+  const auto& [snapshot, events, has_more] = histories.at(stream_a);
   EXPECT_EQ(snapshot.version, 0U);
   ASSERT_EQ(events.size(), 2U);
   EXPECT_EQ(events[0].version, 2U);

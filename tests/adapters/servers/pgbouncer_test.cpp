@@ -40,7 +40,8 @@ class Pooler : public ::testing::Test {
   /// All clients share one server session, so each sees what the others left in it.
   static constexpr const char* one_session = "pool_mode = transaction\ndefault_pool_size = 1";
   static constexpr const char* leftovers =
-      "SELECT string_agg(name, ' ') FROM (SELECT name FROM pg_prepared_statements UNION SELECT pg_listening_channels() "
+      "SELECT string_agg(name, ' ') FROM (SELECT name FROM pg_prepared_statements WHERE name !~ '^PGBOUNCER_' UNION "
+      "SELECT pg_listening_channels() "
       "UNION SELECT locktype FROM pg_locks WHERE locktype = 'advisory' UNION SELECT name FROM pg_settings WHERE "
       "source = 'session' AND setting <> reset_val AND name <> 'application_name') AS state";
   const int port_ = embedded::free_port();
@@ -62,6 +63,30 @@ TEST_F(Pooler, StoreLeavesNoSessionState) {
     for (int poll = 0; poll < 3; ++poll) EXPECT_TRUE(store->await_ring(60s));
     postgres::copy_events(settings, [](const Event&) {});
     EXPECT_EQ(sql(settings.url, leftovers), "");
+  }
+}
+
+TEST_F(Pooler, StatementsArePreparedIfThePoolerCarriesThem) {
+  const support::TemporaryDatabase database;
+  std::optional<PgBouncer> pooler;
+  bool carries = true;
+  try {
+    pooler.emplace(port_, std::vector{database.service_url()},
+                   std::string(one_session) + "\nmax_prepared_statements = 100");
+  } catch (const std::runtime_error&) {
+    carries = false;  // before 1.21
+    pooler.emplace(port_, std::vector{database.service_url()}, one_session);
+  }
+  for (int client = 0; client < 2; ++client) {
+    const auto store = postgres::connect({.url = pooled(database.service_url())});
+    {
+      const auto failed = store->begin();
+      EXPECT_THROW(failed->sql("SELECT 1 / 0", {}), Error);
+      EXPECT_THROW(static_cast<void>(failed->outbox().oldest(1)), Error);
+    }
+    EXPECT_TRUE(store->begin()->outbox().oldest(1).empty());
+    EXPECT_EQ(store->begin()->sql("SELECT FROM pg_prepared_statements WHERE statement ~ 'outbox'", {}).size(),
+              carries ? 1U : 0U);
   }
 }
 

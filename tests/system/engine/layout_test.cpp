@@ -49,6 +49,60 @@ TEST_F(Scaling, PartitionsAndStreamsGrowUnderLoadOnACluster) {
       << on_nats({"where", last}).output;
 }
 
+TEST_F(Scaling, NewDeploymentHasOnePartitionAndIsRaisedUnderLoad) {
+  start();
+  system_->start("till", 1);
+  system_->await_ready("till", 1);
+  EXPECT_TRUE(eventually([&] {
+    return on_nats({"status", "--format=table"}).output.find("till has more instances than partitions (1)") !=
+           std::string::npos;
+  }));
+  order(8, "Charge:call Charge:wait");  // unacknowledged during the change
+  ASSERT_TRUE(called(8));
+  std::atomic<int> sent = 0;
+  std::jthread client([&](const std::stop_token& stopping) {
+    for (; !stopping.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(20))) {
+      const auto key = new_uuid();
+      ASSERT_TRUE(eventually([&] { return post("Order", std::to_string(sent % 40), key).status == 201; }));
+      ++sent;
+    }
+  });
+  ASSERT_TRUE(eventually([&] { return sent > 40; }));
+  const auto answer = deploy("16", "1");
+  ASSERT_EQ(answer.exit_code, 0) << answer.output;
+  release();
+  ASSERT_TRUE(eventually([&] { return metric("lanes_held") == 8 && metric("lanes_held", "", 1) == 8; }));
+  client = std::jthread();
+  ASSERT_TRUE(charged(sent + 8));
+  EXPECT_EQ(sql("SELECT string_agg(causation_id, ' ' ORDER BY key, version) FROM quadrille.events"),
+            sql("SELECT string_agg(id::text, ' ' ORDER BY key, version) FROM quadrille.events", "desk"));
+  EXPECT_EQ(distinct_calls(), 8U);
+  EXPECT_EQ(on_nats({"status", "--format=table"}).output.find("more instances"), std::string::npos);
+}
+
+TEST_F(Scaling, DivisionKeepsTheBacklogOfAStoppedParticipant) {
+  start();
+  warm_up();
+  system_->process("till").stop();
+  order(40);
+  ASSERT_TRUE(eventually([&] { return count("outbox", "desk") == 0; }));
+  ASSERT_EQ(deploy("16", "1").exit_code, 0);
+  system_->start("till");
+  EXPECT_TRUE(charged(60));
+}
+
+TEST_F(Scaling, ParticipantWithSixteenConsumersKeepsThemBesideOnesWithOne) {
+  prepare();
+  system_->start("desk");
+  system_->await_ready("desk");
+  const auto answer = on_nats({"deploy", "tests/system/engine/tickets"});
+  ASSERT_NE(answer.output.find("partitions=1 "), std::string::npos) << answer.output;
+  order(40);
+  system_->start("till");
+  EXPECT_TRUE(charged(40));
+  EXPECT_TRUE(eventually([&] { return metric("lanes_held") == 16; }));
+}
+
 TEST_F(Scaling, FirstDeploymentSetsTheLayoutAndItCannotShrink) {
   prepare();
   const auto answer = deploy("256", "4");

@@ -35,5 +35,15 @@ TEST(Recent, HoldsWhatCannotBeCopied) {
   EXPECT_EQ(**recent.take(1), 7);
 }
 
+TEST(Recent, ForgetsLargeValuesSooner) {
+  Recent<int, int> recent(1000, 100);
+  recent.put(0, 0, 10);
+  for (int i = 0; i < 50; ++i) recent.put(1, i, 60);
+  EXPECT_NE(recent.find(0), nullptr) << "a value that is replaced counts once";
+  for (int key = 2; key < 6; ++key) recent.put(key, key, 60);
+  EXPECT_EQ(recent.find(0), nullptr);
+  EXPECT_NE(recent.find(5), nullptr);
+}
+
 }  // namespace
 }  // namespace quadrille

@@ -170,6 +170,29 @@ TEST(Scheduler, RunsCrashSuspectsOneAtATime) {
   EXPECT_EQ(scheduler.take({100}, Instant(11s)).size(), 1U) << "a suspect that hangs does not block the others";
 }
 
+TEST(Scheduler, RunsNothingBesideAJobThatTheNextCrashWouldPark) {
+  for (unsigned seed = 0; seed < 100; ++seed) {
+    std::mt19937 random(seed);
+    StepProfiles profiles({{"Slow", {.concurrency = 3}}}, 0);
+    Scheduler scheduler(profiles, 1, 1);
+    std::vector<JobPtr> running;
+    for (int round = 0; round < 600; ++round) {
+      if (round < 40) {
+        const auto job = job_of(round, std::to_string(random() % 15), random() % 2 == 0 ? "Slow" : "Fast");
+        job->state.interruptions = random() % 5 == 0 ? 1 : 0;
+        scheduler.add(job);
+      }
+      std::ranges::copy(scheduler.take({3}, Instant(round * 11s)), std::back_inserter(running));
+      ASSERT_TRUE(running.size() < 2 || std::ranges::none_of(running, &Job::runs_alone)) << seed;
+      if (running.empty() || random() % 3 == 0) continue;
+      running.front()->advance(random() % 4 == 0 ? Move::requeue : Move::finish);
+      scheduler.settle(running.front());
+      running.erase(running.begin());
+    }
+    ASSERT_EQ(scheduler.size(), 0U) << seed;
+  }
+}
+
 TEST(StepProfiles, BatchAStepAfterItsTrialUntilItCallsOutside) {
   StepProfiles profiles({}, 1);
   const auto job = job_of(0, "a", "Charge");

@@ -1,0 +1,135 @@
+// What polls and reads cost: the survey, dead rows, and large events.
+#include "core/uuid.hpp"
+#include "postgres/postgres_store.hpp"
+#include "support/eventually.hpp"
+#include "support/happened.hpp"
+#include "support/temporary_database.hpp"
+
+#include <gtest/gtest.h>
+#include <pqxx/pqxx>
+
+namespace quadrille {
+namespace {
+
+class StoreCost : public ::testing::Test {
+ protected:
+  static void commit(Store& store, const std::function<void(Transaction&)>& work) {
+    const auto transaction = store.begin();
+    work(*transaction);
+    transaction->commit();
+  }
+  static void arm(Store& store, TimePoint due_at) {
+    commit(store, [&](Transaction& transaction) {
+      transaction.deadlines().arm(std::vector<Deadline>{{.id = new_uuid(), .step = "Late", .due_at = due_at}});
+    });
+  }
+  void append(const std::string& key, std::uint64_t count, std::size_t bytes = 1) {
+    std::vector<Event> events;
+    while (events.size() < count)
+      events.emplace_back(support::happened(key, events.size() + 1)).payload.assign(bytes, 'x');
+    commit(*store_, [&](Transaction& transaction) { transaction.events().append(events); });
+  }
+  bool surveys_until(const std::function<bool(const Outlook&)>& holds) {
+    return eventually([&] {
+      store_->survey();
+      return holds(store_->outlook());
+    });
+  }
+
+  support::TemporaryDatabase database_;
+  std::unique_ptr<Store> store_ = postgres::connect({.url = database_.service_url()});
+  std::unique_ptr<Store> other_ = postgres::connect({.url = database_.service_url()});
+  const TimePoint now_ = std::chrono::floor<std::chrono::seconds>(store_->now());
+  const std::vector<std::string> steps_{"Late"};
+};
+
+TEST_F(StoreCost, OutlookShowsOwnCommitsAtOnceAndOthersAfterASurvey) {
+  ASSERT_TRUE(surveys_until([](const Outlook& outlook) {
+    return outlook.next_timer == TimePoint::max() && outlook.next_pending == TimePoint::max() && !outlook.has_outbox;
+  }));
+  arm(*store_, now_);
+  EXPECT_LE(store_->outlook().next_timer, now_);
+  const auto later = now_ + std::chrono::hours(1);
+  commit(*store_, [&](Transaction& transaction) {
+    transaction.pending().put_waiting(
+        "tester",
+        std::vector<WaitingMessage>{{.message_id = "a", .stream = {"thing", "a"}, .version = 1, .due_at = later}});
+  });
+  EXPECT_LE(store_->outlook().next_pending, later);
+  const auto earlier = now_ - std::chrono::hours(1);
+  arm(*other_, earlier);
+  ASSERT_TRUE(surveys_until(
+      [&](const Outlook& outlook) { return outlook.next_timer == earlier && outlook.next_pending == later; }));
+  EXPECT_EQ(store_->begin()->deadlines().take_due(now_, 10, steps_).size(), 2U);
+}
+
+TEST_F(StoreCost, OutboxPollFindsAnEntryThatCommitsLate) {
+  const auto late = other_->begin();
+  late->events().append({support::happened("late", 1)});
+  append("early", 1);
+  for (int i = 0; i < 3; ++i)
+    ASSERT_TRUE(surveys_until([](const Outlook& outlook) { return outlook.first_in_outbox > 0; }));
+  late->commit();
+  EXPECT_EQ(store_->begin()->outbox().oldest(10).size(), 2U);
+}
+
+TEST_F(StoreCost, PollsSkipTheDeadRowsOfAnOldSnapshot) {
+  append("a", 1000);
+  for (int i = 0; i < 100; ++i) arm(*store_, now_ - std::chrono::minutes(1));
+  pqxx::connection backup(database_.owner_url());
+  pqxx::transaction<pqxx::isolation_level::repeatable_read> snapshot(backup);
+  snapshot.exec("SELECT 1");
+  commit(*store_, [](Transaction& transaction) {
+    transaction.sql("DELETE FROM quadrille.outbox", {});
+    transaction.sql("DELETE FROM quadrille.deadlines", {});
+  });
+  const auto entries_read = [&] {
+    const auto transaction = store_->begin();
+    const auto count = [&] {
+      return std::stol(transaction
+                           ->sql("SELECT sum(pg_stat_get_xact_tuples_returned(indexrelid)) FROM pg_index WHERE "
+                                 "indrelid IN ('quadrille.outbox'::regclass, 'quadrille.deadlines'::regclass)",
+                                 {})
+                           .at(0)
+                           .at(0)
+                           .value_or(""));
+    };
+    const auto before = count();
+    EXPECT_TRUE(transaction->outbox().oldest(10).empty());
+    EXPECT_TRUE(transaction->deadlines().take_due(now_, 10, steps_).empty());
+    return count() - before;
+  };
+  EXPECT_GE(entries_read(), 1100);
+  EXPECT_TRUE(surveys_until([&](const Outlook&) { return entries_read() == 0; }));
+}
+
+TEST_F(StoreCost, ReadsAreBoundedAndTheirPagesAreComplete) {
+  const std::map<std::string, std::pair<std::uint64_t, std::size_t>> sizes{
+      {"a", {100, 100'000}}, {"b", {1000, 1}}, {"c", {501, 0}}};
+  std::vector<StreamRest> streams;
+  for (const auto& [key, size] : sizes) {
+    append(key, size.first, size.second);
+    streams.push_back({{"thing", key}});
+  }
+  const auto transaction = store_->begin();
+  for (const auto* shape : {"", "shape"}) {
+    std::size_t events = 0;
+    for (const auto& [stream, page] : transaction->events().load_page(streams, shape)) {
+      events += page.events.size();
+      EXPECT_TRUE(page.has_more);
+    }
+    EXPECT_EQ(events, 80U);
+    auto whole = transaction->events().load_rest(streams, shape);
+    for (const auto& [stream, after] : streams) {
+      std::uint64_t version = 0;
+      for (const auto& event : whole[stream].events) ASSERT_EQ(event.version, ++version);
+      EXPECT_EQ(version, sizes.at(stream.key).first);
+    }
+  }
+  const auto entries = transaction->outbox().oldest(500);
+  EXPECT_LT(entries.size(), 100U);
+  EXPECT_TRUE(Outbox::is_full(entries, 500));
+}
+
+}  // namespace
+}  // namespace quadrille
