@@ -175,7 +175,7 @@ groups:
           summary: "{{ $labels.participant }} has a backlog of {{ $value }} messages from {{ $labels.context }}"
           description: >-
             Messages arrive faster than the participant handles them. transaction_duration_seconds and step_duration_seconds show
-            where the time goes. Start another instance to share the partitions.
+            where the time goes. Start another instance, and add partitions if there is only one.
             `quadrille parked list --participant {{ $labels.participant }}` shows failures.
       - alert: StepHangs
         expr: sum by (participant, step) (steps_hanging) > 0

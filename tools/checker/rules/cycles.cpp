@@ -65,7 +65,7 @@ void unbounded_cycle(const Context& context) {
     context.add(paced ? "QDR141" : "QDR140", paced ? Severity::warning : Severity::error, steps,
                 (paced ? "a cycle that never ends, paced by a timer, of "
                        : "a cycle without a bound, which a saga can repeat forever, of ") +
-                    std::to_string(steps.size()) + " steps",
+                    std::to_string(steps.size()) + (steps.size() == 1 ? " step" : " steps"),
                 paced ? "bound it, or set perpetual: true on its timer step if it is meant to run forever"
                       : "declare bound: { loop, max, exit } on a step of it that every round passes and that nothing "
                         "in it resets; the framework counts the rounds",

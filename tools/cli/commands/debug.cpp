@@ -171,7 +171,8 @@ void add_debug(CLI::App& app, int& exit_code) {
       "  quadrille debug order-42\n"
       "  quadrille debug order-42 --program build/dev/bin/shop-payment\n"
       "  quadrille debug order-42 --program build/dev/bin/shop-payment --gdb\n\n"
-      "Exit code: 1 a step of --program fails or differs, 2 the saga was not found or not run, otherwise 0.");
+      "Exit code: 1 a step of --program fails or differs, 2 the saga was not found or not run, otherwise 0.\n"
+      "Without --program or --gdb, the rerun does not affect it.");
   command->add_option("id", options->id, std::string(saga_reference_help) + ", or a case file")->required();
   command->add_option("--program", options->program, "Program to rerun the saga with; default: the project's")
       ->type_name("PATH");

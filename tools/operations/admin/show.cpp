@@ -50,10 +50,11 @@ std::string as_table(const Messages& messages, TimePoint now) {
   std::vector<std::vector<std::string>> rows{
       {"PARTICIPANT", "MESSAGE", "STATE", "CLASS", "TRIES", "AGE", "STEP", "EVENT", "KEY", "SAGA", "REASON"}};
   for (const auto& [participant, message] : messages)
-    rows.push_back(
-        {participant, message.message_id(), state_of(message), class_of(message), std::to_string(message.attempts()),
-         terminal::age_text(std::chrono::seconds(seconds_since(message.first_failed_at(), now))), message.step(),
-         short_name(message.event_type()), message.key(), message.saga_id(), message.reason()});
+    rows.push_back({participant, message.message_id(), message.state() == control::v1::PARKED ? "parked" : "retrying",
+                    class_of(message), std::to_string(message.attempts()),
+                    terminal::age_text(std::chrono::seconds(seconds_since(message.first_failed_at(), now))),
+                    message.step(), short_name(message.event_type()), message.key(), message.saga_id(),
+                    message.reason()});
   return terminal::table(rows);
 }
 
