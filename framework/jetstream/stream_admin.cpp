@@ -177,7 +177,10 @@ std::string StreamAdmin::stream_of(const std::string& filter) const {
 }
 
 std::optional<StreamSubjects> StreamAdmin::subjects(const std::string& stream, const std::string& filter) const {
-  const auto info = api_request(*connection_, "STREAM.INFO." + stream, {{"subjects_filter", filter}});
+  // nats-server 2.9.10 crashes if it is asked for the subjects of a stream that it is just creating.
+  auto info = api_request(*connection_, "STREAM.INFO." + stream);
+  if (info.contains("state") && info.at("state").value("messages", 0ULL) > 0)
+    info = api_request(*connection_, "STREAM.INFO." + stream, {{"subjects_filter", filter}});
   if (!info.contains("state")) return std::nullopt;
   StreamSubjects found{.last = info.at("state").value("last_seq", 0ULL)};
   const auto counts = info.at("state").value("subjects", json::object());

@@ -140,6 +140,10 @@ std::optional<StreamFollower::State> StreamFollower::look() const {
 }
 
 std::optional<std::uint64_t> StreamFollower::count_matching() const {
+  // nats-server 2.9.10 crashes if it is asked for the subjects of a stream that it is just creating.
+  const auto stream = look();
+  if (!stream) return std::nullopt;
+  if (stream->last == 0) return 0;
   const auto info = parts_->stream_info(nlohmann::json{{"subjects_filter", parts_->filter}}.dump());
   if (!info) return std::nullopt;
   std::uint64_t count = 0;

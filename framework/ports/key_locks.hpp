@@ -33,6 +33,9 @@ class KeyLocks {
   virtual void begin(std::span<const Attempt> attempts) = 0;
   /// Removes the attempts that still have the same key and owner.
   virtual void end(std::span<const Attempt> attempts) = 0;
+  /// Adds one to the starts of the attempts with this job, owner and count. Only a store that outlives a crash needs
+  /// it.
+  virtual void excuse(const Attempt& /*attempt*/) {}
 };
 
 }  // namespace quadrille

@@ -1,5 +1,6 @@
 #include "postgres/connection.hpp"
 
+#include "core/uuid.hpp"
 #include "postgres/session_setup.hpp"
 #include "postgres/translate.hpp"
 #include "quadrille/sql.hpp"
@@ -14,6 +15,7 @@ namespace {
 constexpr Statement begin_transaction{"begin a transaction", "BEGIN ISOLATION LEVEL READ COMMITTED",
                                       Statement::Effect::reads};
 constexpr std::string_view read_only_transaction = "25006";
+constexpr std::string_view unknown_statement = "26000";
 
 }  // namespace
 
@@ -133,8 +135,7 @@ bool Connection::send(const Command& command) {
     return false;
   }
   const auto [entry, prepares] = prepared_.try_emplace(statement);
-  if (prepares)
-    entry->second = (setup_.shared || command.recurs ? std::to_string(++names_) + " " : "") + statement->name;
+  if (prepares) entry->second = (setup_.shared || command.recurs ? new_uuid() : statement->name);
   const char* name = entry->second.c_str();
   if (prepares && PQsendPrepare(handle_.get(), name, statement->text, 0, nullptr) != 1) throw lost(statement->name);
   if (PQsendQueryPrepared(handle_.get(), name, count, values.data(), lengths.data(), formats.data(), 0) != 1)
@@ -160,7 +161,10 @@ Connection::Answer Connection::receive(const char* doing, bool of_step) {
   if (answer.rows.missing() || PQstatus(handle_.get()) != CONNECTION_OK) throw lost(doing);
   const auto end = next_result();
   if (!end.missing() || PQstatus(handle_.get()) != CONNECTION_OK) throw lost(doing);
-  if (answer.rows.sqlstate() == read_only_transaction) read_only_ = true;
+  if (answer.rows.sqlstate() == read_only_transaction) is_spent_ = true;
+  // A pooler has been reconfigured. A new connection finds out what it supports.
+  if (!of_step && answer.rows.sqlstate() == unknown_statement)
+    is_spent_ = true;
   answer.failure = answer.rows.failure(doing, of_step);
   answer.carried_out = answer.rows.succeeded();
   return answer;

@@ -59,8 +59,8 @@ class Connection {
   [[nodiscard]] std::vector<Rows> exchange(std::span<const Command> commands);
   /// Has one carried out after everything before, and leaves its answer, whatever it is, to the next exchange.
   void send_off(const Command& command);
-  /// False once the connection is lost or its server has refused a write as read-only.
-  [[nodiscard]] bool usable() const { return !out_of_step_ && !read_only_; }
+  /// False once the connection is lost, or its server has refused a write as read-only or lost a prepared statement.
+  [[nodiscard]] bool usable() const { return !out_of_step_ && !is_spent_; }
   [[nodiscard]] const SessionSetup& setup() const { return setup_; }
   /// The commands that start a transaction.
   [[nodiscard]] const std::vector<Command>& begin_commands() const { return begin_; }
@@ -92,10 +92,9 @@ class Connection {
   /// Their names. Behind PgBouncer none is reused, because it remembers a name whose preparation has failed.
   std::map<const Statement*, std::string> prepared_;
   std::map<std::string, Statement> recurring_;
-  std::size_t names_ = 0;
   std::size_t sent_off_ = 0;  ///< answers that nobody has read yet
   std::atomic<bool> out_of_step_ = false;
-  bool read_only_ = false;
+  bool is_spent_ = false;
   std::mutex mutex_;  ///< guards handle_ and idle_since_ against the heartbeat
   std::chrono::steady_clock::time_point idle_since_;
   Recurring heartbeat_;

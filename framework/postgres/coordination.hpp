@@ -81,6 +81,7 @@ class PostgresKeyLocks final : public KeyLocks {
   [[nodiscard]] State lock(std::span<const std::string> keys) override;
   void begin(std::span<const Attempt> attempts) override;
   void end(std::span<const Attempt> attempts) override;
+  void excuse(const Attempt& attempt) override;
 
  private:
   Session& session_;

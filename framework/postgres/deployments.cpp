@@ -24,6 +24,10 @@ constexpr Statement find_newer{
     "consumer = $1 AND o.fingerprint = $2 AND n.since > o.since AND n.noted_at > now() - interval '7 days'",
     Statement::Effect::reads};
 
+constexpr Statement find_layout{"find the last layout",
+                                "SELECT layout FROM quadrille.checkpoints ORDER BY taken_at DESC LIMIT 1",
+                                Statement::Effect::reads};
+
 }  // namespace
 
 std::map<std::string, std::string> PostgresDeployments::note_durables(const std::map<std::string, std::string>& made) {
@@ -50,6 +54,11 @@ std::set<std::string> PostgresDeployments::newer_types(std::string_view consumer
   std::set<std::string> found;
   for (std::size_t i = 0; i < rows.size(); ++i) found.insert(rows.text(i, 0));
   return found;
+}
+
+std::string PostgresDeployments::last_layout() {
+  const auto rows = session_.run(find_layout);
+  return rows.empty() ? "" : rows.text(0, 0);
 }
 
 }  // namespace quadrille::postgres

@@ -29,6 +29,10 @@ constexpr Statement write_attempts{
 constexpr Statement delete_attempts{"end attempts",
                                     "DELETE FROM quadrille.attempts WHERE key = ANY ($1::text[]) AND owner = $2"};
 
+constexpr Statement excuse_attempts{
+    "excuse attempts",
+    "UPDATE quadrille.attempts SET starts = starts + 1 WHERE job = $1 AND owner = $2 AND starts = $3::bigint"};
+
 }  // namespace
 
 KeyLocks::State PostgresKeyLocks::lock(std::span<const std::string> keys) {
@@ -64,6 +68,10 @@ void PostgresKeyLocks::end(std::span<const Attempt> attempts) {
   std::map<std::string, BinaryArray> by_owner;
   for (const auto& attempt : attempts) by_owner[attempt.owner].add(attempt.key);
   for (const auto& [owner, keys] : by_owner) session_.later(delete_attempts, {keys, owner});
+}
+
+void PostgresKeyLocks::excuse(const Attempt& attempt) {
+  session_.later(excuse_attempts, {attempt.job, attempt.owner, std::to_string(attempt.starts)});
 }
 
 }  // namespace quadrille::postgres

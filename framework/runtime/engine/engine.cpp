@@ -59,7 +59,7 @@ Engine::Engine(Context context, Settings settings)
       connections_(std::max(1, settings_.database_connections - reserved_connections)),
       profiles_(settings_.step_limits, settings_.trial_runs,
                 std::max(1, (settings_.database_connections - reserved_connections) / 2)),
-      scheduler_(profiles_, std::min(2U, environment_.max_crashes - 1), environment_.max_crashes - 1) {
+      scheduler_(profiles_, std::min(2U, environment_.max_crashes - 1), {environment_.max_crashes}) {
   for (const auto& [name, limit] : settings_.step_limits) {
     if (name == all_steps || context_.part.declared().find_step(name) != nullptr) continue;
     std::string names;

@@ -75,6 +75,7 @@ class Engine {
     const Instant began;
     StepSession session;
     bool reported = false;
+    bool is_excused = false;
   };
   static constexpr std::size_t max_step_threads = 2048;
   static constexpr std::size_t few_tasks = 8;
@@ -98,6 +99,8 @@ class Engine {
   void watch(const std::stop_token& stopping);
   void watch_task(const TaskPtr& task);
   [[nodiscard]] std::vector<JobPtr> remove_unwanted();
+  /// Lets other steps run beside a last run that takes long, once its attempt says so.
+  void excuse(const TaskPtr& task, std::uint32_t starts);
   void sample();
 
   const Context context_;

@@ -1,6 +1,7 @@
 #include "runtime/engine/key_guard.hpp"
 
 #include "core/key.hpp"
+#include "runtime/engine/crash_count.hpp"
 
 #include <algorithm>
 
@@ -70,10 +71,10 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
   state.calls.interrupted_without_journal |= !attempt.owner.ends_with(keeps_call_records);
   if (!job.needs_run() || state.interruptions >= attempt.starts) return true;
   state.interruptions = attempt.starts;
-  if (attempt.starts >= max_crashes_)
+  if (const CrashCount count{max_crashes_}; count.parks(attempt.starts))
     state.failure = Failure{Failure::Kind::crashed,
-                            "the process ended " + std::to_string(attempt.starts) + " times while step " +
-                                job.step_name() + " ran; fix the crash, then retry",
+                            "the process ended " + std::to_string(count.crashes(attempt.starts)) +
+                                " times while step " + job.step_name() + " ran; fix the crash, then retry",
                             ReasonClass::technical, job.step_name()};
   return false;  // the scheduler plans it again
 }
@@ -81,7 +82,8 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
 void KeyGuard::begin_attempt(Job& job, TimePoint expires_at) {
   job.state.has_attempt = true;
   for (auto& name : lock_names(job))
-    begun_.push_back({std::move(name), job.about.id, owner_, job.state.interruptions + 1, expires_at});
+    begun_.push_back(
+        {std::move(name), job.about.id, owner_, job.state.interruptions + (job.state.is_excused ? 2 : 1), expires_at});
 }
 
 void KeyGuard::end_attempt(const Job& job, bool admitted) {

@@ -34,6 +34,10 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
     std::list<Lane>::iterator lane;
     std::list<Queue*>::iterator next;
   };
+  if (last_run_ == nullptr && last_run_since_) {  // the other jobs get as much time as they have waited
+    next_last_run_ = now + std::min<Instant::duration>(now - *last_run_since_, hanging_after);
+    last_run_since_.reset();
+  }
   std::list<Cursor> cursors;
   for (auto lane = lanes_.begin(); lane != lanes_.end(); ++lane)
     if (!lane->queues.empty()) cursors.push_back({lane, lane->queues.begin()});
@@ -57,8 +61,6 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
     else if (served)
       cursors.splice(cursors.end(), cursors, cursors.begin());
   }
-  // If no other job wants its turn, the next last run need not wait.
-  if (std::exchange(is_turn_of_others_, false) && taken.empty()) return take(demand, now);
   std::vector<JobPtr> all;
   for (auto& [turn, jobs] : taken) std::ranges::move(jobs, std::back_inserter(all));
   return all;
@@ -77,10 +79,13 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
     if (!keys_are_free(entry, launch) || (launch && (queue.taken > 0 || !demand.may_launch))) break;
     if (suspect && suspect_ != nullptr && now < suspect_since_ + hanging_after) break;
     const bool runs = (launch || move == Move::batch) && !job.about.steps.empty();
-    if (runs && !may_run(job, launch && job.state.interruptions >= last_after_)) break;
-    if (launch && !profiles_.reserve(job, now)) return false;
+    if (runs && !may_run(job, launch, now)) break;
+    if (launch && !profiles_.reserve(job, now)) {
+      end_last_run(job);
+      return false;
+    }
     entry.runs = runs;
-    running_ += runs ? 1 : 0;
+    if (runs) running_since_.insert(now);
     if (suspect) {
       suspect_ = &job;
       suspect_since_ = now;
@@ -98,9 +103,17 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
   return true;
 }
 
-bool Scheduler::may_run(const Job& job, bool is_last) {
-  if (is_last && last_run_ == nullptr && !is_turn_of_others_) last_run_ = &job;
-  return last_run_ == nullptr ? !is_last : last_run_ == &job && running_ == 0;
+bool Scheduler::may_run(Job& job, bool launch, Instant now) {
+  const auto starts = job.state.interruptions + 1;
+  job.state.is_excused = false;
+  if (last_run_ != nullptr && last_run_ != &job) return false;
+  if (!launch || !crashes_.parks(starts)) return true;
+  if (now < next_last_run_) return false;
+  job.state.is_excused = !running_since_.empty() && now >= *running_since_.begin() + crashes_.time_alone(starts);
+  last_run_ = job.state.is_excused ? nullptr : &job;
+  last_starts_ = starts;
+  last_run_since_ = last_run_since_.value_or(now);
+  return job.state.is_excused || running_since_.empty();
 }
 
 bool Scheduler::keys_are_free(const Entry& entry, bool alone) const {
@@ -111,9 +124,7 @@ bool Scheduler::keys_are_free(const Entry& entry, bool alone) const {
 }
 
 void Scheduler::end_last_run(const Job& job) {
-  if (last_run_ != &job) return;
-  last_run_ = nullptr;
-  is_turn_of_others_ = true;
+  if (last_run_ == &job) last_run_ = nullptr;
 }
 
 void Scheduler::take_keys(Entry& entry, bool alone) {
@@ -132,7 +143,7 @@ void Scheduler::settle(const JobPtr& job) {
   const auto entry = std::ranges::find(entries, job, &Entry::job);
   if (std::exchange(entry->reserved, false)) profiles_.release(*job, job->state.has_attempt);
   entry->taken = false;
-  running_ -= std::exchange(entry->runs, false) ? 1 : 0;
+  if (std::exchange(entry->runs, false)) running_since_.erase(running_since_.find(entry->taken_at));
   if (job->needs_run()) end_last_run(*job);
   if (!job->state.has_attempt) release_keys(*entry);
   const bool done = job->has_left();

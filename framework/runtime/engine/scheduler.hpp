@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/engine/crash_count.hpp"
 #include "runtime/engine/job.hpp"
 #include "runtime/engine/step_profiles.hpp"
 
@@ -17,9 +18,8 @@ inline constexpr std::chrono::seconds hanging_after{10};
 class Scheduler {
  public:
   /// Jobs that were interrupted `suspect_after` times run one at a time, so that a crash is charged to its cause.
-  /// After `last_after` times, the next crash parks a job, so no other step runs beside it.
-  Scheduler(StepProfiles& profiles, std::uint32_t suspect_after, std::uint32_t last_after = UINT32_MAX)
-      : profiles_(profiles), suspect_after_(suspect_after), last_after_(last_after) {}
+  Scheduler(StepProfiles& profiles, std::uint32_t suspect_after, CrashCount crashes = {})
+      : profiles_(profiles), suspect_after_(suspect_after), crashes_(crashes) {}
 
   void add(JobPtr job, Instant now = {});
   struct Demand {
@@ -37,6 +37,10 @@ class Scheduler {
   /// Removes jobs that have not begun and match, from the queues in which one of them has waited since `since` for a
   /// limit or for its key. Each queue's jobs stay in order.
   [[nodiscard]] std::vector<JobPtr> remove_held_up(Instant since, const std::function<bool(const Job&)>& matches);
+
+  /// The count of a running job that keeps other steps waiting; otherwise 0. See CrashCount.
+  [[nodiscard]] std::uint32_t last_run_starts(const Job& job) const { return last_run_ == &job ? last_starts_ : 0; }
+  void end_last_run(const Job& job);
 
   /// False while only a few jobs could start, and all of them may still wait for a batch that is needed anyway.
   [[nodiscard]] bool needs_batch(std::size_t batch_size, Instant now) const;
@@ -76,8 +80,7 @@ class Scheduler {
   /// False if a limit stops the first job, and with it the rest of its lane.
   bool take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs);
   /// False if the job has to wait for a last run, or for its own to be alone.
-  [[nodiscard]] bool may_run(const Job& job, bool is_last);
-  void end_last_run(const Job& job);
+  [[nodiscard]] bool may_run(Job& job, bool launch, Instant now);
   void rebuild_lanes();
   /// Jobs of different queues can share an aggregate. One that runs outside a batch has it alone until its commit.
   [[nodiscard]] bool keys_are_free(const Entry& entry, bool alone) const;
@@ -87,7 +90,7 @@ class Scheduler {
 
   StepProfiles& profiles_;
   const std::uint32_t suspect_after_;
-  const std::uint32_t last_after_;
+  const CrashCount crashes_;
   std::map<std::string, Queue> queues_;
   std::list<Lane> lanes_;  ///< the one that was served last is at the end
   std::uint64_t turns_ = 0;
@@ -95,8 +98,10 @@ class Scheduler {
   const Job* suspect_ = nullptr;
   Instant suspect_since_{};
   const Job* last_run_ = nullptr;  ///< it runs, or waits for the running steps to end
-  std::size_t running_ = 0;
-  bool is_turn_of_others_ = false;  ///< between two last runs
+  std::uint32_t last_starts_ = 0;
+  std::optional<Instant> last_run_since_;
+  Instant next_last_run_{};
+  std::multiset<Instant> running_since_;
   std::size_t size_ = 0;
   std::map<const JobSource*, Load> loads_;
 };

@@ -31,6 +31,10 @@ void Engine::watch_task(const TaskPtr& task) {
   const auto seen = task->session.watch();
   if (!seen.job || seen.mode == StepSession::Mode::abandoned) return;
   const auto timeout = timeout_of(*seen.job, settings_.step_limits);
+  if (const auto starts = scheduler_.last_run_starts(*seen.job);
+      starts > 0 && seen.elapsed >= CrashCount{environment_.max_crashes}.time_alone(starts) &&
+      !std::exchange(task->is_excused, true))
+    workers_->post([this, task, starts] { excuse(task, starts); });
   const bool evict = seen.mode == StepSession::Mode::batch;
   if (seen.own_time >= StepProfiles::batch_patience || seen.elapsed > 2 * longest_lock_timeout)
     profiles_.end_trial(*seen.job);
@@ -61,6 +65,18 @@ void Engine::watch_task(const TaskPtr& task) {
     revoked.reset();  // the rollback waits for the server
     settle(jobs);
   });
+}
+
+void Engine::excuse(const TaskPtr& task, std::uint32_t starts) try {
+  const auto& job = *task->jobs.front();
+  const auto transaction = context_.store.begin();
+  transaction->key_locks().excuse({.job = job.about.id, .owner = context_.leases.owner(), .starts = starts});
+  transaction->commit();
+  const std::scoped_lock lock(mutex_);
+  scheduler_.end_last_run(job);
+} catch (const std::exception&) {
+  const std::scoped_lock lock(mutex_);
+  task->is_excused = false;  // the watchdog tries again
 }
 
 std::vector<JobPtr> Engine::remove_unwanted() {

@@ -48,11 +48,8 @@ std::map<std::string, std::string> record_beginnings(Store& store, Broker& broke
 
 Topology deployed_topology(const Part& part, Store& store, Broker& broker) {
   // A deployment that has lost its stream is not a new one.
-  std::vector<std::string> second_lanes;
-  for (const auto& context : part.declared().hears) second_lanes.push_back(consumer_name(part.name(), context, 1));
-  auto otherwise = initial_layout;
-  for (const auto& [name, since] : recorded_beginnings(store, second_lanes))
-    if (!since.empty()) otherwise = {};
+  const auto last = store.begin()->deployments().last_layout();
+  const auto otherwise = last.empty() || last == initial_layout.text() ? initial_layout : Layout{};
   return contract::topology_of(part.declared(), broker.layout_or(otherwise),
                                std::bind_front(&Broker::filter_of, &broker));
 }

@@ -131,5 +131,10 @@ TEST_F(StoreCost, ReadsAreBoundedAndTheirPagesAreComplete) {
   EXPECT_TRUE(Outbox::is_full(entries, 500));
 }
 
+TEST_F(StoreCost, ConnectionThatLosesItsPreparedStatementsIsReplaced) {
+  store_->begin()->sql("DEALLOCATE ALL", {});
+  EXPECT_TRUE(store_->begin()->outbox().oldest(1).empty());
+}
+
 }  // namespace
 }  // namespace quadrille

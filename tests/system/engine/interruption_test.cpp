@@ -42,6 +42,7 @@ class Interruption : public TicketSystem {
 };
 
 TEST_F(Interruption, NothingOvertakesACallWhenItsPartitionMoves) {
+  partitions_ = 16;
   start();
   begin_charges();
   system_->start("till", 1);
@@ -85,6 +86,21 @@ TEST_F(Interruption, CrashingMessageIsParkedAndItsNeighboursAreNot) {
   EXPECT_EQ(count("waiting"), 1);
 }
 
+TEST_F(Interruption, SlowStepIsNotParkedForTheCrashOfAnotherAndHoldsNothingUp) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"}, {"QUADRILLE_LEASE_TIME", "2s"}});
+  order(1, "Charge:call Charge:wait");
+  ASSERT_TRUE(called(1));
+  system_->process("till").kill();
+  supervise([&] { return calls().size() == 2; });
+  order(5);
+  ASSERT_TRUE(charged(5));
+  order(1, "Charge:crash");
+  ASSERT_TRUE(eventually([&] { return !system_->process("till").running(); }));
+  release();
+  system_->start("till");
+  EXPECT_TRUE(charged(7));
+}
+
 TEST_F(Interruption, CrashesInUpcastersAndInApplyAreCountedToo) {
   start({{"QUADRILLE_MAX_ATTEMPTS", "2"}, {"QUADRILLE_LEASE_TIME", "1s"}, {"TICKETS_UPCAST", "1"}});
   send("Open", "apply:crash");
@@ -123,6 +139,7 @@ TEST_F(Interruption, CrashingTimerWaitsForAnOperator) {
 }
 
 TEST_F(Interruption, KillsAndFreezesDuringCallsLoseAndDoubleNothing) {
+  partitions_ = 16;
   start({{"QUADRILLE_LEASE_TIME", "1s"}});
   system_->start("till", 1);
   std::mt19937 random(28);

@@ -103,6 +103,18 @@ TEST_F(Scaling, ParticipantWithSixteenConsumersKeepsThemBesideOnesWithOne) {
   EXPECT_TRUE(eventually([&] { return metric("lanes_held") == 16; }));
 }
 
+TEST_F(Scaling, DeploymentThatLosesItsStreamKeepsSixteenPartitions) {
+  partitions_ = 16;
+  start();
+  ASSERT_TRUE(eventually([&] { return count("checkpoints", "desk") > 0; }));
+  system_->stop_services();
+  const jetstream::ServerApi api({.url = system_->nats_url(""), .client_name = "tester"});
+  ASSERT_NE(api.answer({"$JS.API.STREAM.DELETE.EVT", {}, ""}).find("success"), std::string::npos);
+  system_->start("desk");
+  system_->await_ready("desk");
+  EXPECT_EQ(api.answer({"$JS.API.STREAM.INFO.EVT", {}, ""}).find("partitions="), std::string::npos);
+}
+
 TEST_F(Scaling, FirstDeploymentSetsTheLayoutAndItCannotShrink) {
   prepare();
   const auto answer = deploy("256", "4");

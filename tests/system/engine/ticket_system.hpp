@@ -32,6 +32,11 @@ class TicketSystem : public ::testing::Test {
         {.folder = folder_.path() / "system",
          .services = {{"desk", binaries() / "tickets", desk}, {"till", binaries() / "tickets", till}},
          .nats_servers = nats_servers}));
+    if (partitions_ == 1) return;
+    ASSERT_EQ(tool({"deploy", "tests/system/engine/tickets", "--partitions", std::to_string(partitions_), "--nats-url",
+                    system_->nats_url("")})
+                  .exit_code,
+              0);
   }
   void start(Environment till = {}) {
     prepare(std::move(till));
@@ -114,6 +119,7 @@ class TicketSystem : public ::testing::Test {
   embedded::TemporaryFolder folder_;
   std::unique_ptr<dev::System> system_;
   std::map<std::string, pqxx::connection> connections_;
+  int partitions_ = 1;
   int ordered_ = 0;
 };
 

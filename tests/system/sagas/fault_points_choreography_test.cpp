@@ -4,6 +4,7 @@
 #include "local_servers/embedded/probe.hpp"
 #include "runtime/common/fault_point.hpp"
 #include "shop_fixture.hpp"
+#include "support/program.hpp"
 
 #include <pqxx/pqxx>
 
@@ -68,6 +69,9 @@ class FaultPoints : public ShopFixture {
 
 TEST_F(FaultPoints, AreEachReachedAndSurvived) {
   shop::Load load(system_, opening_, test_seed(20261205));
+  // Only an instance with several partitions has a surplus.
+  ASSERT_EQ(tool({"deploy", "contracts/shop", "--partitions=16", "--nats-url", system_.nats_url("deployer")}).exit_code,
+            0);
   system_.start_all();
   system_.await_all_ready();
   for (const char* point : runtime::fault_point_names) {

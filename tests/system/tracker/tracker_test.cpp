@@ -197,10 +197,13 @@ TEST_F(TrackerTest, ResolvingASagaCancelsItsTimers) {
   load.place(1);
   ASSERT_TRUE(embedded::await([&] { return in_state("STUCK") == 1; }, std::chrono::seconds(60)));
   const std::string id = tracker().get("/api/sagas")["sagas"][0]["saga_id"];
-  const auto timers = [&] { return servers::sql(system_.owner_url("order"), "SELECT count(*) FROM quadrille.deadlines"); };
+  const auto timers = [&] {
+    return servers::sql(system_.owner_url("order"), "SELECT count(*) FROM quadrille.deadlines");
+  };
   EXPECT_EQ(saga::act(tracker(), id, {"discard", "ada", "paid in cash", ""}).size(), 1U);
-  ASSERT_TRUE(embedded::await([&] { return tracker().get("/api/sagas/" + id)["parts"][0]["can"].back()["allowed"] == true; },
-                              std::chrono::seconds(60)));
+  ASSERT_TRUE(
+      embedded::await([&] { return tracker().get("/api/sagas/" + id)["parts"][0]["can"].back()["allowed"] == true; },
+                      std::chrono::seconds(60)));
   EXPECT_NE(timers(), "0");
   EXPECT_EQ(saga::act(tracker(), id, {"resolve", "ada", "paid in cash", "COMPLETED"}).size(), 1U);
   EXPECT_EQ(timers(), "0");
@@ -298,8 +301,7 @@ TEST_F(TrackerTest, MissesNobodyWhoIsRetired) {
   const std::string silent = R"(participant_silent{participant="shipping"} 1)";
   system_.process("shipping").stop();
   ASSERT_TRUE(embedded::await([&] { return told(silent); }, std::chrono::seconds(30)));
-  EXPECT_EQ(deploy::retire({.url = system_.nats_url("deployer"), .client_name = "deployer"}, "shipping").consumers,
-            16U);
+  EXPECT_EQ(deploy::retire({.url = system_.nats_url("deployer"), .client_name = "deployer"}, "shipping").consumers, 1U);
   const auto is_missed_no_more = [&] { return told("participant_silent") && !told("\"shipping\""); };
   EXPECT_TRUE(embedded::await(is_missed_no_more, std::chrono::seconds(30)));
   system_.process("tracker").kill();

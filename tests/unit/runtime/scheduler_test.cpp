@@ -174,7 +174,7 @@ TEST(Scheduler, RunsNothingBesideAJobThatTheNextCrashWouldPark) {
   for (unsigned seed = 0; seed < 100; ++seed) {
     std::mt19937 random(seed);
     StepProfiles profiles({{"Slow", {.concurrency = 3}}}, 0);
-    Scheduler scheduler(profiles, 1, 1);
+    Scheduler scheduler(profiles, 1, {2});
     std::vector<JobPtr> running;
     for (int round = 0; round < 600; ++round) {
       if (round < 40) {
@@ -182,8 +182,11 @@ TEST(Scheduler, RunsNothingBesideAJobThatTheNextCrashWouldPark) {
         job->state.interruptions = random() % 5 == 0 ? 1 : 0;
         scheduler.add(job);
       }
-      std::ranges::copy(scheduler.take({3}, Instant(round * 11s)), std::back_inserter(running));
-      ASSERT_TRUE(running.size() < 2 || std::ranges::none_of(running, &Job::runs_alone)) << seed;
+      std::ranges::copy(scheduler.take({3}, Instant(round * 1s)), std::back_inserter(running));
+      ASSERT_TRUE(
+          running.size() < 2 ||
+          std::ranges::none_of(running, [](const JobPtr& job) { return job->runs_alone() && !job->state.is_excused; }))
+          << seed;
       if (running.empty() || random() % 3 == 0) continue;
       running.front()->advance(random() % 4 == 0 ? Move::requeue : Move::finish);
       scheduler.settle(running.front());

@@ -12,14 +12,14 @@ struct CardPayment : Payment {
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
       return key;
     });
-    step.sql("INSERT INTO public.records VALUES ($1, $2)", order.order_id(), id);
+    step.sql("INSERT INTO public.records VALUES ($1, $2)", std::vector{order.order_id(), id});
     return quadrille::from<PaymentCharged>(order);
   }
 };
 
 struct RecordedShipping : Shipping {
   ShipResult ship(const PaymentCharged& order, Step& step) override {
-    step.sql("INSERT INTO public.records VALUES ($1, $2)", order.order_id(), order.item());
+    step.sql("INSERT INTO public.records VALUES ($1, $2)", std::vector{order.order_id(), order.item()});
     return Shipping::ship(order, step);
   }
 };

@@ -91,7 +91,7 @@ class Repartition : StreamRequests {
       if (info["config"].value("filter_subject", "").starts_with("evt.*")) undivided.push_back(info);
     }
     const bool is_single = Layout::from_text(config_of(stream).value("description", "")) == initial_layout;
-    if (!is_single && undivided.empty()) return;
+    if ((!is_single && undivided.empty()) || config_of(stream).contains("sources")) return;
     if (to_.streams == 1) try_consumers();
     progress_("dividing the single partition into 16");
     const auto put = [&](const json& config) {
@@ -120,6 +120,17 @@ class Repartition : StreamRequests {
         call("CONSUMER.DELETE." + stream + "." + info.value("name", ""));
         put(jetstream::divided_config(info, 0));
       }
+    if (to_ == Layout{}) return;
+    progress_("the deployment now has 16 partitions; the change to " + to_.text() + " follows, and may be refused");
+    // Instances do not restart once the next change has begun, so they first have to read the new consumers.
+    const auto deadline = std::chrono::steady_clock::now() + patience_;
+    for (const auto& info : undivided) {
+      const auto subject =
+          "CONSUMER.INFO." + stream + "." + jetstream::divided_config(info, 1).value("durable_name", "");
+      const bool was_read = info.value("num_waiting", 0) + info.value("num_ack_pending", 0) > 0;
+      while (was_read && call(subject)["num_waiting"] == 0 && std::chrono::steady_clock::now() < deadline)
+        wait_unless_interrupted();
+    }
   }
 
   /// Does everything that can be undone, and undoes it after a failure.
