@@ -264,8 +264,8 @@ void StreamFollower::complete(const Range& range, const std::function<void(std::
   const auto matching = count_matching();
   const auto after = look();
   if (!matching || !after) throw failure("the server does not respond");
-  const auto outside = std::max(range.first, before->first) - std::max<std::uint64_t>(before->first, 1) +
-                       after->last - std::min(after->last, parts.next - 1);
+  const auto outside = std::max(range.first, before->first) - std::max<std::uint64_t>(before->first, 1) + after->last -
+                       std::min(after->last, parts.next - 1);
   if (parts.handed_out + outside < *matching) throw failure("a replica lacks messages that the leader has");
 }
 

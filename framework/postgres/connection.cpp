@@ -163,8 +163,7 @@ Connection::Answer Connection::receive(const char* doing, bool of_step) {
   if (!end.missing() || PQstatus(handle_.get()) != CONNECTION_OK) throw lost(doing);
   if (answer.rows.sqlstate() == read_only_transaction) is_spent_ = true;
   // A pooler has been reconfigured. A new connection finds out what it supports.
-  if (!of_step && answer.rows.sqlstate() == unknown_statement)
-    is_spent_ = true;
+  if (!of_step && answer.rows.sqlstate() == unknown_statement) is_spent_ = true;
   answer.failure = answer.rows.failure(doing, of_step);
   answer.carried_out = answer.rows.succeeded();
   return answer;

@@ -21,12 +21,13 @@ LeaseRound renew_leases(Store& store, const LeaseNames& names, const std::string
   auto alone = names.alone;
   const auto sign_of_life = of_instances + owner;
   if (!names.shared.empty()) alone.push_back(sign_of_life);
+  if (names.shared.size() == 1) alone.push_back(names.shared.front());  // there is nothing to divide
   keep(leases.acquire(alone, owner, time_to_live));
   round.held.erase(sign_of_life);
   if (!names.shared.empty()) {
     round.instances = std::max<std::size_t>(1, leases.held(of_instances));
     const auto part = (names.shared.size() + round.instances - 1) / round.instances;
-    keep(leases.acquire_some(names.shared, owner, time_to_live, part));
+    if (names.shared.size() > 1) keep(leases.acquire_some(names.shared, owner, time_to_live, part));
   }
   transaction->commit();
   return round;
