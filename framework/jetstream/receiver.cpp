@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t messages_per_request = 128;  // small enough that what is buffered is handled within the ack wait
 constexpr std::size_t enough_queued = 2'000;       // no more is asked for while this many are in our hands
-constexpr std::size_t enough_bytes = 16U << 20U;   // nor while they are so large together
+constexpr std::size_t enough_bytes = 8U << 20U;    // nor while they are so large together
 // The server keeps delivering to the open request of a frozen instance, so it has to expire before the redeliveries.
 constexpr std::chrono::seconds request_expires{4};
 // nats-server before 2.9.16 sometimes drops an expired request without a status message. The next request
@@ -114,7 +114,8 @@ std::vector<Delivery> PullReceiver::receive(std::size_t most, std::chrono::milli
   while (queue_.empty() && arrived_.wait_until(lock, deadline) == std::cv_status::no_timeout)
     if (queue_.empty()) pull_where_needed();  // a request has expired
   std::vector<Delivery> deliveries;
-  while (!queue_.empty() && deliveries.size() < most) {
+  for (const auto before = queued_bytes_;
+       !queue_.empty() && deliveries.size() < most && before - queued_bytes_ < enough_bytes / 4;) {
     queued_bytes_ -= queue_.front().message.payload.size();
     deliveries.push_back(std::move(queue_.front()));
     queue_.pop_front();

@@ -174,7 +174,9 @@ template <class Hand>
 void StreamFollower::each(std::size_t most, std::chrono::milliseconds longest, const Hand& hand) {
   auto& parts = *parts_;
   auto end = Parts::Clock::now() + longest;
-  for (std::size_t taken = 0; taken < most && !parts.diverged && parts.has_consumer(end);) {
+  constexpr std::size_t max_bytes = 8U << 20U;
+  for (std::size_t taken = 0, bytes = 0;
+       taken < most && bytes < max_bytes && !parts.diverged && parts.has_consumer(end);) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - Parts::Clock::now());
     const auto received = parts.consumer->next(std::min<std::chrono::milliseconds>(left, PushConsumer::heartbeat));
     if (!received) {
@@ -199,6 +201,7 @@ void StreamFollower::each(std::size_t most, std::chrono::milliseconds longest, c
     parts.next = place.sequence + 1;
     parts.drained = place.pending == 0;
     ++parts.handed_out;
+    bytes += natsMsg_GetDataLength(received->message.get());
     hand(received->message.get(), place);
     if (taken++ == 0) end = Parts::Clock::now();
   }

@@ -17,12 +17,23 @@ class HistoryStore {
 
   /// Reads return up to this many rows whose position is above `after`, keyed by position.
   static constexpr std::size_t page_rows = 500;
+  static constexpr std::size_t page_bytes = 2'000'000;  ///< a page ends with the row that reaches this
+  [[nodiscard]] static bool is_last(const auto& page) {
+    std::size_t bytes = 0;
+    for (const auto& [position, row] : page)
+      if constexpr (std::is_same_v<std::remove_cvref_t<decltype(row)>, Event>)
+        bytes += row.payload.size();
+      else
+        bytes += row.size();
+    return page.size() < page_rows && bytes < page_bytes;
+  }
   /// Passes each row of each page that `read(after)` returns to `take`.
   static void read_pages(const auto& read, const auto& take) {
     for (std::uint64_t after = 0;;) {
       auto page = read(after);
+      const bool ends = is_last(page);
       for (auto& [position, row] : page) take(row);
-      if (page.size() < page_rows) return;
+      if (ends) return;
       after = page.rbegin()->first;
     }
   }

@@ -22,10 +22,10 @@ namespace {
   "SELECT * FROM quadrille.events e WHERE e.category = s.category AND e.key = s.key AND e.version > s.after ORDER BY " \
   "e.version LIMIT 500"
 constexpr std::size_t events_per_page = 500;
-// Null beyond 8 MB. The length of a value is known without reading it.
+// Null beyond 2 MB. The length of a value is known without reading it.
 #define BOUNDED_PAYLOAD                                                                                             \
   "CASE WHEN sum(octet_length(e.payload)) OVER (ORDER BY e.category, e.key, e.version ROWS UNBOUNDED PRECEDING) - " \
-  "octet_length(e.payload) < 8000000 THEN e.payload END"
+  "octet_length(e.payload) < 2000000 THEN e.payload END"
 
 constexpr Statement load_streams{"load streams",
                                  "SELECT " EVENT_HEAD_COLUMNS BOUNDED_PAYLOAD
@@ -69,12 +69,15 @@ constexpr Statement append_or_fail{"append events at commit",
 constexpr Statement find_settled{"find the settled position", "SELECT quadrille.settled_position()",
                                  Statement::Effect::reads};
 
-constexpr Statement read_events{
-    "read all events",
-    "SELECT " EVENT_COLUMNS
-    ", e.position FROM quadrille.events e WHERE e.position > $1::bigint AND e.position <= $2::bigint "
-    "ORDER BY e.position LIMIT $3::bigint",
-    Statement::Effect::reads};
+// A page of large events is shorter than its limit, so only an empty page is the last.
+constexpr Statement read_events{"read all events",
+                                "SELECT " EVENT_COLUMNS
+                                ", e.position FROM (SELECT *, sum(octet_length(payload)) OVER (ORDER BY position ROWS "
+                                "UNBOUNDED PRECEDING) AS bytes "
+                                "FROM quadrille.events WHERE position > $1::bigint AND position <= $2::bigint ORDER BY "
+                                "position LIMIT $3::bigint) AS e "
+                                "WHERE e.bytes - octet_length(e.payload) < 2000000 ORDER BY e.position",
+                                Statement::Effect::reads};
 
 // Ids that are no UUIDs are nobody's here, and no error.
 constexpr Statement find_events{

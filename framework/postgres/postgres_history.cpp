@@ -11,8 +11,9 @@ constexpr Statement insert_step_records{
     "INSERT INTO quadrille.step_records (saga_id, record) SELECT * FROM unnest($1::text[], $2::bytea[])"};
 constexpr Statement select_step_records{
     "read step records",
-    "SELECT position, record FROM quadrille.step_records WHERE saga_id = ANY ($1::text[]) AND position > $2::bigint "
-    "ORDER BY position LIMIT $3::bigint",
+    "SELECT position, record FROM (SELECT *, sum(octet_length(record)) OVER (ORDER BY position) AS bytes FROM "
+    "quadrille.step_records WHERE saga_id = ANY ($1::text[]) AND position > $2::bigint "
+    "ORDER BY position LIMIT $3::bigint) AS r WHERE bytes - octet_length(record) < $4::bigint",
     Statement::Effect::reads};
 
 // The recursion lists the few categories, so that the index on (category, key, version) can find a key.
@@ -40,8 +41,11 @@ std::map<std::uint64_t, Event> read_event_page(Session& session, const std::stri
   constexpr std::size_t place_column = 15;
   const auto rows = session.run_once(
       "SELECT id, type, source, subject, category, key, version, saga_id, causation_id, hops, contract, traceparent, "
-      "(extract(epoch FROM recorded_at) * 1000000)::bigint, attempt, payload, place FROM (" +
-          selection + ") AS e WHERE place > $1::bigint ORDER BY place LIMIT " + std::to_string(HistoryStore::page_rows),
+      "(extract(epoch FROM recorded_at) * 1000000)::bigint, attempt, payload, place FROM (SELECT *, "
+      "sum(octet_length(payload)) OVER (ORDER BY place) AS bytes FROM (" +
+          selection + ") AS e WHERE place > $1::bigint ORDER BY place LIMIT " +
+          std::to_string(HistoryStore::page_rows) + ") AS e WHERE bytes - octet_length(payload) < " +
+          std::to_string(HistoryStore::page_bytes),
       parameters);
   std::map<std::string, std::uint64_t> places;
   for (std::size_t i = 0; i < rows.size(); ++i) places[rows.text(i, 0)] = rows.count(i, place_column);
@@ -66,8 +70,8 @@ void PostgresHistory::append(std::span<const Record> records) {
 
 std::map<std::uint64_t, std::string> PostgresHistory::records(std::span<const std::string> saga_ids,
                                                               std::uint64_t after) {
-  const auto rows =
-      session_.run(select_step_records, {array_of(saga_ids), std::to_string(after), std::to_string(page_rows)});
+  const auto rows = session_.run(select_step_records, {array_of(saga_ids), std::to_string(after),
+                                                       std::to_string(page_rows), std::to_string(page_bytes)});
   std::map<std::uint64_t, std::string> page;
   for (std::size_t i = 0; i < rows.size(); ++i) page[rows.count(i, 0)] = from_bytea(rows.view(i, 1));
   return page;

@@ -70,7 +70,7 @@ constexpr Statement wake_after_item{"wake the message after an item",
 // These enclose a query, and cut off its rows.
 #define FIRST_OF \
   "SELECT * FROM (SELECT r.*, sum(octet_length(r.payload)) OVER (ROWS UNBOUNDED PRECEDING) AS bytes FROM ("
-#define UP_TO_8_MB ") AS r) AS r WHERE bytes - octet_length(payload) < 8000000"
+#define UP_TO_2_MB ") AS r) AS r WHERE bytes - octet_length(payload) < 2000000"
 
 // The recursion finds the distinct steps in the index, so the backlog of one step is not read to reach another.
 constexpr Statement take{
@@ -89,14 +89,14 @@ constexpr Statement take{
     "ORDER BY row_number() OVER (PARTITION BY w.step ORDER BY w.due_at, w.category, w.key, w.left_version), w.due_at, "
     "w.category, "
     "w.key "
-    "LIMIT $3::bigint" UP_TO_8_MB};
+    "LIMIT $3::bigint" UP_TO_2_MB};
 
 constexpr Statement find_following{
     "find the next pending messages",
     FIRST_OF "SELECT " WAITING_COLUMNS
     "FROM unnest($2::text[], $3::text[], $4::bigint[]) AS s (category, key, version) CROSS JOIN LATERAL "
     "(SELECT * FROM quadrille.waiting w WHERE " MINE("w") "AND w.category = s.category AND w.key = s.key AND "
-    "w.version > s.version ORDER BY w.version LIMIT $5::bigint) AS w ORDER BY w.version" UP_TO_8_MB,
+    "w.version > s.version ORDER BY w.version LIMIT $5::bigint) AS w ORDER BY w.version" UP_TO_2_MB,
     Statement::Effect::reads};
 
 constexpr Statement take_left{
@@ -107,7 +107,7 @@ constexpr Statement take_left{
     "(w.state = 4) IS FALSE AND (w.attempts = 0 OR w.due_at <= to_timestamp($2::bigint / 1000000.0)) AND " IS_WANTED
     "AND NOT EXISTS (SELECT FROM quadrille.waiting l WHERE " LEFT_TO_THIS_VERSION
     "AND l.left_category = w.left_category AND l.left_key = w.left_key AND "
-    "l.left_version < w.left_version OFFSET 0) LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED" UP_TO_8_MB};
+    "l.left_version < w.left_version OFFSET 0) LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED" UP_TO_2_MB};
 
 // A gap is over when the version before it was applied.
 constexpr Statement take_gaps{"take pending messages whose gap has closed",
@@ -116,7 +116,7 @@ constexpr Statement take_gaps{"take pending messages whose gap has closed",
                               "w.due_at > to_timestamp($2::bigint / 1000000.0) AND w.version = "
                               "coalesce((SELECT a.version FROM quadrille.applied a WHERE a.consumer = w.consumer "
                               "AND a.category = w.category AND a.key = w.key), 0) + 1 AND " IS_WANTED "AND " IS_HEAD
-                              "ORDER BY w.category || '', w.key LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED" UP_TO_8_MB};
+                              "ORDER BY w.category || '', w.key LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED" UP_TO_2_MB};
 
 // Whose deletion a trigger follows: what stood behind it is due.
 constexpr Statement remove{"remove from the pending messages",

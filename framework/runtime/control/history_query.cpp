@@ -34,7 +34,7 @@ HistoryPage history_page(const std::map<std::uint64_t, Row>& rows) {
     add_to_page(row, page);
     page.set_next(position);
   }
-  if (rows.size() < HistoryStore::page_rows) page.clear_next();
+  if (HistoryStore::is_last(rows)) page.clear_next();
   return page;
 }
 

@@ -3,6 +3,12 @@
 #include <algorithm>
 
 namespace quadrille::runtime {
+namespace {
+
+/// A batch copies its events several times, and libpq never shrinks the buffers of a connection.
+constexpr std::size_t max_batch_bytes = 4U << 20U;
+
+}  // namespace
 
 void Scheduler::add(JobPtr job, Instant now) {
   auto& queue = queues_[job->about.key];
@@ -43,7 +49,8 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
     if (!lane->queues.empty()) cursors.push_back({lane, lane->queues.begin()});
   std::map<std::uint64_t, std::vector<JobPtr>> taken;
   auto left = demand;
-  while (!cursors.empty() && left.max_jobs > 0 && taken.size() < max_keys) {
+  std::size_t bytes = 0;
+  while (!cursors.empty() && bytes < max_batch_bytes && left.max_jobs > 0 && taken.size() < max_keys) {
     auto& [lane, next] = cursors.front();
     auto& queue = **next;
     std::vector<JobPtr> jobs;
@@ -52,6 +59,7 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
     const bool served = !jobs.empty();
     next = served ? lane->queues.erase(next) : std::next(next);
     if (served) {
+      for (const auto& job : jobs) bytes += job->about.bytes;
       left.max_jobs -= jobs.size();
       taken[queue.turn] = std::move(jobs);
       lanes_.splice(lanes_.end(), lanes_, lane);
@@ -67,8 +75,10 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
 }
 
 bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs) {
+  std::size_t bytes = 0;
   for (auto& entry : queue.entries) {
     auto& job = *entry.job;
+    if (std::exchange(bytes, bytes + job.about.bytes) >= max_batch_bytes) break;
     if (jobs.size() == demand.max_jobs || job.state.not_before > now) break;
     const auto move = !job.needs_run()           ? Move::record
                       : !profiles_.isolates(job) ? Move::batch

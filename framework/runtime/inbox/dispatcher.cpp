@@ -258,7 +258,14 @@ void Dispatcher::defer_held_up(bool has_room) {
   });
   if (jobs.empty()) return;
   try {
-    store_as_pending(jobs);
+    constexpr std::size_t max_bytes = 2U << 20U;
+    std::size_t bytes = 0;
+    for (auto first = jobs.begin(), next = first; next != jobs.end();) {
+      bytes += (*next++)->about.bytes;
+      if (bytes < max_bytes && next != jobs.end()) continue;
+      store_as_pending({std::exchange(first, next), next});
+      bytes = 0;
+    }
   } catch (const std::exception&) {
     for (const auto& job : jobs) {
       job->state.cancelled = true;  // the broker delivers it again

@@ -20,7 +20,7 @@ constexpr std::chrono::milliseconds between_failures{100};
 constexpr std::chrono::milliseconds between_lease_looks{200};
 /// What this process records faster than the broker takes it waits in the outbox, not in memory.
 constexpr std::size_t most_offered = 5'000;
-constexpr std::size_t most_offered_bytes = 16U << 20U;
+constexpr std::size_t most_offered_bytes = 8U << 20U;
 constexpr std::size_t streams_remembered = 10'000;
 
 }  // namespace

@@ -1,5 +1,6 @@
 // What polls and reads cost: the survey, dead rows, and large events.
 #include "core/uuid.hpp"
+#include "ports/history_store.hpp"
 #include "postgres/postgres_store.hpp"
 #include "support/eventually.hpp"
 #include "support/happened.hpp"
@@ -118,7 +119,7 @@ TEST_F(StoreCost, ReadsAreBoundedAndTheirPagesAreComplete) {
       events += page.events.size();
       EXPECT_TRUE(page.has_more);
     }
-    EXPECT_EQ(events, 80U);
+    EXPECT_EQ(events, 20U);
     auto whole = transaction->events().load_rest(streams, shape);
     for (const auto& [stream, after] : streams) {
       std::uint64_t version = 0;
@@ -126,6 +127,17 @@ TEST_F(StoreCost, ReadsAreBoundedAndTheirPagesAreComplete) {
       EXPECT_EQ(version, sizes.at(stream.key).first);
     }
   }
+  EXPECT_EQ(transaction->events().read_all({}, 500).size(), 20U);
+  std::size_t pages = 0;
+  std::size_t rows = 0;
+  HistoryStore::read_pages(
+      [&](std::uint64_t after) {
+        ++pages;
+        return transaction->history()->stream_events(streams[0].stream, after);
+      },
+      [&](Event&) { ++rows; });
+  EXPECT_EQ(rows, 100U);
+  EXPECT_GE(pages, 5U);
   const auto entries = transaction->outbox().oldest(500);
   EXPECT_LT(entries.size(), 100U);
   EXPECT_TRUE(Outbox::is_full(entries, 500));

@@ -84,6 +84,7 @@ void Fold::gather(std::span<const Delivery> deliveries, TimePoint now) {
         latest_wrong_ = std::move(*wrong);
         continue;
       }
+      if (!is_supervision(event)) std::string().swap(event.payload);  // a trail does not keep it
       events.push_back({std::move(event), delivery.sequence});
     } catch (const Error&) {
       continue;  // not one of ours; its consumers have parked it
