@@ -82,8 +82,7 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
 void KeyGuard::begin_attempt(Job& job, TimePoint expires_at) {
   job.state.has_attempt = true;
   for (auto& name : lock_names(job))
-    begun_.push_back(
-        {std::move(name), job.about.id, owner_, job.state.interruptions + (job.state.is_excused ? 2 : 1), expires_at});
+    begun_.push_back({std::move(name), job.about.id, owner_, job.state.interruptions + 1, expires_at});
 }
 
 void KeyGuard::end_attempt(const Job& job, bool admitted) {

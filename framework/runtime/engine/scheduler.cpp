@@ -87,7 +87,7 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
     const bool launch = move == Move::launch;
     const bool suspect = launch && job.state.interruptions >= suspect_after_;
     if (!keys_are_free(entry, launch) || (launch && (queue.taken > 0 || !demand.may_launch))) break;
-    if (suspect && suspect_ != nullptr && now < suspect_since_ + hanging_after) break;
+    if (suspect && suspect_ != nullptr && now < suspect_until_) break;
     const bool runs = (launch || move == Move::batch) && !job.about.steps.empty();
     if (runs && !may_run(job, launch, now)) break;
     if (launch && !profiles_.reserve(job, now)) {
@@ -98,7 +98,7 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
     if (runs) running_since_.insert(now);
     if (suspect) {
       suspect_ = &job;
-      suspect_since_ = now;
+      suspect_until_ = last_run_ == &job ? Instant::max() : now + hanging_after;
     }
     take_keys(entry, launch);
     job.advance(move);
@@ -113,17 +113,15 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
   return true;
 }
 
-bool Scheduler::may_run(Job& job, bool launch, Instant now) {
+bool Scheduler::may_run(const Job& job, bool launch, Instant now) {
   const auto starts = job.state.interruptions + 1;
-  job.state.is_excused = false;
   if (last_run_ != nullptr && last_run_ != &job) return false;
   if (!launch || !crashes_.parks(starts)) return true;
   if (now < next_last_run_) return false;
-  job.state.is_excused = !running_since_.empty() && now >= *running_since_.begin() + crashes_.time_alone(starts);
-  last_run_ = job.state.is_excused ? nullptr : &job;
+  last_run_ = &job;
   last_starts_ = starts;
   last_run_since_ = last_run_since_.value_or(now);
-  return job.state.is_excused || running_since_.empty();
+  return running_since_.empty() || now >= *running_since_.rbegin() + CrashCount::time_alone;
 }
 
 bool Scheduler::keys_are_free(const Entry& entry, bool alone) const {
@@ -177,6 +175,7 @@ void Scheduler::settle(const JobPtr& job) {
 std::list<Scheduler::Entry>::iterator Scheduler::erase(Queue& queue, std::list<Entry>::iterator entry) {
   release_keys(*entry);
   end_last_run(*entry->job);
+  if (suspect_ == entry->job.get()) suspect_ = nullptr;
   --size_;
   auto& load = loads_[&entry->job->source];
   --load.jobs;

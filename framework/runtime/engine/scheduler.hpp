@@ -80,7 +80,7 @@ class Scheduler {
   /// False if a limit stops the first job, and with it the rest of its lane.
   bool take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs);
   /// False if the job has to wait for a last run, or for its own to be alone.
-  [[nodiscard]] bool may_run(Job& job, bool launch, Instant now);
+  [[nodiscard]] bool may_run(const Job& job, bool launch, Instant now);
   void rebuild_lanes();
   /// Jobs of different queues can share an aggregate. One that runs outside a batch has it alone until its commit.
   [[nodiscard]] bool keys_are_free(const Entry& entry, bool alone) const;
@@ -96,8 +96,8 @@ class Scheduler {
   std::uint64_t turns_ = 0;
   std::multimap<std::string, bool, std::less<>> keys_in_use_;  ///< true: by one job alone
   const Job* suspect_ = nullptr;
-  Instant suspect_since_{};
-  const Job* last_run_ = nullptr;  ///< it runs, or waits for the running steps to end
+  Instant suspect_until_{};
+  const Job* last_run_ = nullptr;  ///< it runs, or waits for steps that have just started
   std::uint32_t last_starts_ = 0;
   std::optional<Instant> last_run_since_;
   Instant next_last_run_{};

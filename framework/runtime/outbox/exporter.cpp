@@ -140,9 +140,19 @@ void Exporter::report_rejected(const Event& event) {
   log_.error(row.reason, {.saga = event.saga_id, .event = event.id, .type = event.type});
   const auto transaction = store_.begin();
   if (!stuck_step(row) || transaction->pending().find_waiting(queue_, row.message_id) ||
-      transaction->pending().look(queue_, {.reason = "the stream of evt.", .stuck = true}, max_reports).size() ==
-          max_reports)
+      clock_.steady() < is_full_until_)
     return;
+  // The exact count reads the rejected events, which are usually large.
+  constexpr std::uint64_t most_counted = 100'000;
+  std::uint64_t stuck = 0;
+  for (const auto& count : transaction->pending().count_waiting(queue_, most_counted))
+    stuck += count.stuck ? count.messages : 0;
+  if (stuck >= max_reports &&
+      transaction->pending().look(queue_, {.reason = "the stream of evt.", .stuck = true}, max_reports).size() ==
+          max_reports) {
+    is_full_until_ = clock_.steady() + std::chrono::seconds(10);
+    return;
+  }
   transaction->pending().put_waiting(queue_, std::span(&row, 1));
   say_stuck(*transaction, speaker_, row, clock_.now());
   transaction->commit();

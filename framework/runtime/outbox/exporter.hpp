@@ -36,6 +36,7 @@ class Exporter {
   const std::string queue_;
   const Speaker speaker_;
   const bool expects_work_;
+  std::chrono::steady_clock::time_point is_full_until_;  ///< no more rejections are reported before
 };
 
 }  // namespace quadrille::runtime

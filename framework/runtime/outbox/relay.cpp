@@ -238,10 +238,10 @@ void Relay::wait(const std::stop_token& stopping, std::chrono::milliseconds long
 }
 
 bool Relay::pass(OutboxSource& source) {
-  // Rejected events stay at the head of the outbox, so the look reaches past them.
+  // Rejected events stay at the head of the outbox, so the look reaches past them. They can fill the queue of the log.
   constexpr std::size_t most_behind_rejected = 100'000;
   const auto limit = settings_.batch + std::min(behind_rejected_, most_behind_rejected);
-  auto entries = source.take(limit);
+  auto entries = rejected_.empty() ? source.take(limit) : PollingSource(store_).take(limit);
   const bool there_may_be_more = Outbox::is_full(entries, limit);
   const auto now = clock_.steady();
   const auto skipped_before = behind_rejected_;

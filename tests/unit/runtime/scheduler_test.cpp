@@ -182,11 +182,8 @@ TEST(Scheduler, RunsNothingBesideAJobThatTheNextCrashWouldPark) {
         job->state.interruptions = random() % 5 == 0 ? 1 : 0;
         scheduler.add(job);
       }
-      std::ranges::copy(scheduler.take({3}, Instant(round * 1s)), std::back_inserter(running));
-      ASSERT_TRUE(
-          running.size() < 2 ||
-          std::ranges::none_of(running, [](const JobPtr& job) { return job->runs_alone() && !job->state.is_excused; }))
-          << seed;
+      std::ranges::copy(scheduler.take({3}, Instant(round * 10ms)), std::back_inserter(running));
+      ASSERT_TRUE(running.size() < 2 || std::ranges::none_of(running, &Job::runs_alone)) << seed;
       if (running.empty() || random() % 3 == 0) continue;
       running.front()->advance(random() % 4 == 0 ? Move::requeue : Move::finish);
       scheduler.settle(running.front());

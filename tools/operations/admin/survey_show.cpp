@@ -105,7 +105,7 @@ std::string as_table(const std::vector<Health>& all, const std::vector<std::stri
       partitions = std::max<std::size_t>(partitions, partition_of_consumer(consumer.name) + 1);
     if (partitions > 0 && health.instances.size() > partitions)
       text += terminal::printable(health.participant) + " has more instances than partitions (" +
-              std::to_string(partitions) + "), so some receive no events; `quadrille deploy --partitions " +
+              std::to_string(partitions) + "), so some receive no events; `quadrille deploy CONTRACTS --partitions " +
               std::to_string(std::max<std::size_t>(lane_count, health.instances.size())) + "` shares them\n";
   }
   for (const auto& problem : problems) text += "! " + terminal::printable(problem) + "\n";
