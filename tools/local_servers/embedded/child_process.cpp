@@ -1,5 +1,6 @@
 #include "local_servers/embedded/child_process.hpp"
 
+#include "local_servers/embedded/find_user.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "local_servers/embedded/reserve_port.hpp"
 
@@ -123,7 +124,7 @@ ChildProcess::ChildProcess(const Command& command) {
   arguments[0] = program.string();
   const passwd* user = nullptr;
   if (command.user) {
-    user = getpwnam(command.user->c_str());
+    user = find_user(command.user->c_str());
     if (user == nullptr) throw std::runtime_error("no such user: " + *command.user);
   }
   auto environment = environment_with(command.environment);

@@ -1,6 +1,7 @@
 #include "local_servers/embedded/postgres_server.hpp"
 
 #include "core/uuid.hpp"
+#include "local_servers/embedded/find_user.hpp"
 #include "local_servers/embedded/private_file.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "local_servers/embedded/scram_secret.hpp"
@@ -49,11 +50,11 @@ std::filesystem::path find_binaries() {
 
 std::optional<std::string> server_user() {
   if (geteuid() != 0) return std::nullopt;
-  return getpwnam("postgres") != nullptr ? "postgres" : "nobody";
+  return find_user("postgres") != nullptr ? "postgres" : "nobody";
 }
 
 void give_to(const std::filesystem::path& path, const std::string& user) {
-  const auto* entry = getpwnam(user.c_str());
+  const auto* entry = find_user(user.c_str());
   if (entry == nullptr || chown(path.c_str(), entry->pw_uid, entry->pw_gid) != 0)
     throw std::runtime_error("cannot give " + path.string() + " to user " + user);
 }
@@ -65,7 +66,7 @@ void let_through(const std::filesystem::path& folder, const std::string& user) {
   if (below.empty() || *below.begin() == "..") return;
   for (const auto& part : below) {
     place /= part;
-    if (chown(place.c_str(), static_cast<uid_t>(-1), getpwnam(user.c_str())->pw_gid) != 0)
+    if (chown(place.c_str(), static_cast<uid_t>(-1), find_user(user.c_str())->pw_gid) != 0)
       throw std::runtime_error("cannot let user " + user + " into " + place.string());
     std::filesystem::permissions(place, std::filesystem::perms::group_exec, std::filesystem::perm_options::add);
   }
@@ -73,11 +74,11 @@ void let_through(const std::filesystem::path& folder, const std::string& user) {
 
 /// Whether the mode of the folder or of a parent keeps the user out.
 bool closed_to(const std::string& user, const std::filesystem::path& folder) {
-  const auto* entry = getpwnam(user.c_str());
+  const auto* entry = find_user(user.c_str());
   std::filesystem::path place;
   for (const auto& part : folder) {
     place /= part;
-    struct stat about {};
+    struct stat about{};
     if (entry == nullptr || stat(place.c_str(), &about) != 0) break;
     const auto needed = about.st_uid == entry->pw_uid ? S_IXUSR : about.st_gid == entry->pw_gid ? S_IXGRP : S_IXOTH;
     if ((about.st_mode & needed) == 0) return true;
