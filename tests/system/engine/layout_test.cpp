@@ -14,6 +14,15 @@ class Scaling : public TicketSystem {
     arguments.insert(arguments.end(), {"--nats-url", system_->nats_url("")});
     return tool(std::move(arguments));
   }
+  std::jthread keep_ordering(std::atomic<int>& sent) {
+    return std::jthread([this, &sent](const std::stop_token& stopping) {
+      for (; !stopping.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(20))) {
+        const auto key = new_uuid();
+        ASSERT_TRUE(eventually([&] { return post("Order", std::to_string(sent % 40), key).status == 201; }));
+        ++sent;
+      }
+    });
+  }
   Answer deploy(const std::string& partitions, const std::string& streams, const std::string& replicas = "1") {
     return on_nats({"deploy", "tests/system/engine/tickets", "--partitions", partitions, "--streams", streams,
                     "--replicas", replicas});
@@ -25,13 +34,7 @@ TEST_F(Scaling, PartitionsAndStreamsGrowUnderLoadOnACluster) {
   system_->start_all();
   system_->await_all_ready();
   std::atomic<int> sent = 0;
-  std::jthread client([&](const std::stop_token& stopping) {
-    for (; !stopping.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(20))) {
-      const auto key = new_uuid();
-      ASSERT_TRUE(eventually([&] { return post("Order", std::to_string(sent % 40), key).status == 201; }));
-      ++sent;
-    }
-  });
+  auto client = keep_ordering(sent);
   for (const auto& [partitions, streams] : {std::pair{20, 2}, std::pair{24, 3}}) {
     const auto answer = deploy(std::to_string(partitions), std::to_string(streams), "3");
     ASSERT_EQ(answer.exit_code, 0) << answer.output;
@@ -60,13 +63,7 @@ TEST_F(Scaling, NewDeploymentHasOnePartitionAndIsRaisedUnderLoad) {
   order(8, "Charge:call Charge:wait");  // unacknowledged during the change
   ASSERT_TRUE(called(8));
   std::atomic<int> sent = 0;
-  std::jthread client([&](const std::stop_token& stopping) {
-    for (; !stopping.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(20))) {
-      const auto key = new_uuid();
-      ASSERT_TRUE(eventually([&] { return post("Order", std::to_string(sent % 40), key).status == 201; }));
-      ++sent;
-    }
-  });
+  auto client = keep_ordering(sent);
   ASSERT_TRUE(eventually([&] { return sent > 40; }));
   const auto answer = deploy("16", "1");
   ASSERT_EQ(answer.exit_code, 0) << answer.output;
