@@ -123,13 +123,12 @@ class Repartition : StreamRequests {
     if (to_ == Layout{}) return;
     progress_("the deployment now has 16 partitions; the change to " + to_.text() + " follows, and may be refused");
     // Instances do not restart once the next change has begun, so they first have to read the new consumers.
+    // A participant that is just starting looks like a stopped one, so this waits for both.
     const auto deadline = std::chrono::steady_clock::now() + patience_;
     for (const auto& info : undivided) {
       const auto subject =
           "CONSUMER.INFO." + stream + "." + jetstream::divided_config(info, 1).value("durable_name", "");
-      const bool was_read = info.value("num_waiting", 0) + info.value("num_ack_pending", 0) > 0;
-      while (was_read && call(subject)["num_waiting"] == 0 && std::chrono::steady_clock::now() < deadline)
-        wait_unless_interrupted();
+      while (call(subject)["num_waiting"] < 1 && std::chrono::steady_clock::now() < deadline) wait_unless_interrupted();
     }
   }
 
