@@ -1,22 +1,22 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 
 namespace quadrille::runtime {
 
-/// Interprets KeyLocks::Attempt::starts. No other step starts at the beginning of a *last run*, so a crash in that time
-/// parks its job. A run that outlasts it is *excused*, which adds one to its count.
+/// Interprets KeyLocks::Attempt::starts. From `limit` on, each run is a *last run*, and its job is parked only by a
+/// crash while it runs alone. Before it runs beside other steps it is *excused*, which adds one to its count.
 struct CrashCount {
-  static constexpr std::chrono::seconds time_alone{4};
-  static constexpr std::uint32_t max_excuses = 10;  ///< for a step that takes longer to crash
-
   std::uint32_t limit = UINT32_MAX;
 
-  [[nodiscard]] bool parks(std::uint32_t starts) const {
-    return starts >= limit && ((starts - limit) % 2 == 0 || starts - limit > 2 * max_excuses);
-  }
+  [[nodiscard]] bool parks(std::uint32_t starts) const { return starts >= limit && (starts - limit) % 2 == 0; }
   [[nodiscard]] std::uint32_t crashes(std::uint32_t starts) const { return limit + (starts - limit) / 2; }
+  /// It doubles with each excused crash, so every step ends or crashes alone in the end.
+  [[nodiscard]] std::chrono::seconds time_alone(std::uint32_t starts) const {
+    return std::chrono::seconds(4U << std::min(crashes(starts) - limit, 20U));
+  }
 };
 
 }  // namespace quadrille::runtime

@@ -94,12 +94,16 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
       end_last_run(job);
       return false;
     }
-    entry.runs = runs;
-    if (runs) running_since_.insert(now);
     if (suspect) {
       suspect_ = &job;
       suspect_until_ = last_run_ == &job ? Instant::max() : now + hanging_after;
     }
+    if (runs && last_run_ == &job && !running_since_.empty()) {  // it starts excused
+      ++job.state.interruptions;
+      end_last_run(job);
+    }
+    entry.runs = runs;
+    if (runs) running_since_.insert(now);
     take_keys(entry, launch);
     job.advance(move);
     entry.taken = true;
@@ -121,7 +125,7 @@ bool Scheduler::may_run(const Job& job, bool launch, Instant now) {
   last_run_ = &job;
   last_starts_ = starts;
   last_run_since_ = last_run_since_.value_or(now);
-  return running_since_.empty() || now >= *running_since_.rbegin() + CrashCount::time_alone;
+  return running_since_.empty() || now >= *running_since_.rbegin() + crashes_.time_alone(starts);
 }
 
 bool Scheduler::keys_are_free(const Entry& entry, bool alone) const {

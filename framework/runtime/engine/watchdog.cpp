@@ -32,7 +32,8 @@ void Engine::watch_task(const TaskPtr& task) {
   if (!seen.job || seen.mode == StepSession::Mode::abandoned) return;
   const auto timeout = timeout_of(*seen.job, settings_.step_limits);
   if (const auto starts = scheduler_.last_run_starts(*seen.job);
-      starts > 0 && seen.elapsed >= CrashCount::time_alone && !std::exchange(task->is_excused, true))
+      starts > 0 && seen.elapsed >= CrashCount{environment_.max_crashes}.time_alone(starts) &&
+      !std::exchange(task->is_excused, true))
     workers_->post([this, task, starts] { excuse(task, starts); });
   const bool evict = seen.mode == StepSession::Mode::batch;
   if (seen.own_time >= StepProfiles::batch_patience || seen.elapsed > 2 * longest_lock_timeout)

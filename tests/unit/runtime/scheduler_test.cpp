@@ -193,6 +193,25 @@ TEST(Scheduler, RunsNothingBesideAJobThatTheNextCrashWouldPark) {
   }
 }
 
+TEST(Scheduler, CrashBesideAnotherStepNeverParksAndDoublesTheTimeAlone) {
+  const CrashCount count{2};
+  std::uint32_t starts = 1;
+  for (auto wait = 4s; wait < 24h; wait *= 2) {
+    StepProfiles profiles({{"Slow", {}}}, 0);
+    Scheduler scheduler(profiles, 1, count);
+    scheduler.add(job_of(0, "other", "Slow"));
+    ASSERT_EQ(scheduler.take({9}, Instant(0s)).size(), 1U);
+    const auto job = job_of(1, "own", "Slow");
+    job->state.interruptions = starts;
+    scheduler.add(job);
+    ASSERT_EQ(scheduler.take({9}, Instant(wait - 1s)).size(), 0U);
+    ASSERT_EQ(scheduler.take({9}, Instant(wait)).size(), 1U);
+    starts = job->state.interruptions + 1;
+    ASSERT_FALSE(count.parks(starts));
+    ASSERT_TRUE(count.parks(starts + 1)) << "the next run is a last run again";
+  }
+}
+
 TEST(StepProfiles, BatchAStepAfterItsTrialUntilItCallsOutside) {
   StepProfiles profiles({}, 1);
   const auto job = job_of(0, "a", "Charge");
