@@ -67,7 +67,8 @@ std::optional<Mismatch> external_mismatch(const std::string& filter,
 std::optional<Mismatch> unfinished_repartitioning(const std::string& description) {
   if (!description.ends_with(layout_changing)) return std::nullopt;
   return Mismatch{"stream EVT is being repartitioned and has " + Layout::from_text(description).text(),
-                  "if that was interrupted, repeat `quadrille deploy --partitions N --streams N`"};
+                  "new events may wait in the outboxes; if that was interrupted, repeat `quadrille deploy --partitions "
+                  "N --streams N`"};
 }
 
 }  // namespace quadrille::jetstream

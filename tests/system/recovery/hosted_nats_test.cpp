@@ -1,5 +1,7 @@
 #include "system/recovery/fixture.hpp"
 
+#include <csignal>
+
 namespace quadrille {
 namespace {
 
@@ -15,6 +17,23 @@ class HostedNats : public RecoveryFixture {
     const auto answer = tool(arguments);
     EXPECT_EQ(answer.exit_code, exit_code) << answer.output;
     return answer.output;
+  }
+  /// Returns once the command has printed `phase`.
+  std::unique_ptr<embedded::ChildProcess> raise_streams_until(const std::string& phase) {
+    const auto log = folder_.path() / "deploy.log";
+    auto command = std::make_unique<embedded::ChildProcess>(
+        embedded::Command{.arguments = {binaries() / "quadrille", "deploy", root() / contracts, "--streams=2",
+                                        "--nats-url", system_->nats().url()},
+                          .output = log});
+    EXPECT_TRUE(eventually([&] { return content(log).find(phase) != std::string::npos; }));
+    return command;
+  }
+  /// The command is left stopped, so that it neither reaps nor replaces the worker.
+  static void kill_worker_of(embedded::ChildProcess& command) {
+    ::kill(command.pid(), SIGSTOP);
+    const auto pid = std::to_string(command.pid());
+    if (pid_t worker = 0; std::ifstream("/proc/" + pid + "/task/" + pid + "/children") >> worker)
+      ::kill(worker, SIGKILL);
   }
   void expect_refused(const std::string& option, const std::string& cause) {
     const auto state = [this] {
@@ -85,15 +104,34 @@ TEST_F(HostedNats, RepartitioningChecksThePermissionsOfParticipants) {
 TEST_F(HostedNats, KilledRepartitioningResumesPublishing) {
   prepare_with({});
   run(0, {"deploy", contracts});
+  raise_streams_until("pausing")->kill();
+  launch();
+  sell(2);
+  expect_each_charged_once();
+}
+
+TEST_F(HostedNats, RepartitioningReplacesItsKilledWorker) {
+  prepare_with({});
+  run(0, {"deploy", contracts});
+  const auto command = raise_streams_until("changing to");
+  kill_worker_of(*command);
+  ::kill(command->pid(), SIGCONT);
+  EXPECT_EQ(command->wait(std::chrono::seconds(120)), 0);
+  launch();
+  sell(2);
+  expect_each_charged_once();
+}
+
+TEST_F(HostedNats, RepartitioningDoesNotPauseForABacklog) {
+  prepare_with({});
+  run(0, {"deploy", contracts});
   launch("desk");
-  sell(1);  // till is stopped, so the pause lasts
-  embedded::ChildProcess command({.arguments = {binaries() / "quadrille", "deploy", root() / contracts, "--streams=2",
-                                                "--nats-url", system_->nats().url()},
-                                  .output = folder_.path() / "deploy.log"});
-  ASSERT_TRUE(in_time([&] { return nats("STREAM.INFO.EVT")["config"]["subjects"][0] == "quadrille.paused.EVT"; }));
-  command.kill();
-  ASSERT_TRUE(
-      in_time([&] { return content(folder_.path() / "deploy.log").find("nothing was changed") != std::string::npos; }));
+  sell(1);
+  const auto command = raise_streams_until("catch up");
+  std::this_thread::sleep_for(std::chrono::seconds(2));
+  kill_worker_of(*command);
+  command->kill();
+  ASSERT_EQ(nats("STREAM.INFO.EVT")["config"]["subjects"][0], "evt.>");
   sell(1);
   launch("till");
   expect_each_charged_once();

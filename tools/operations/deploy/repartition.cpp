@@ -141,11 +141,12 @@ class Repartition : StreamRequests {
       add_streams(root);
       try_consumers();
       check_participants(from, description);
-      // A single stream keeps its subjects and consumers, so no event can stay behind.
-      if (to_.streams == 1) return await_consumers(from, call("STREAM.INFO." + wanted_.stream)["state"]["last_seq"]);
-      progress_("pausing publishers until all consumers have caught up");
+      progress_("waiting for the consumers to catch up");
+      await_consumers(from, false);
+      if (to_.streams == 1) return;  // it keeps its subjects and consumers, so no event can stay behind
+      progress_("pausing publishers until the last events are handled");
       pause(from);
-      await_consumers(from, UINT64_MAX);
+      await_consumers(from, true);
     } catch (const std::exception&) {
       resume(from, description);
       for (const auto& stream : added_streams_) call("STREAM.DELETE." + stream);
@@ -265,8 +266,11 @@ class Repartition : StreamRequests {
                                            "--partitions and --streams first");
   }
 
-  /// Waits until the consumers have handled their messages up to sequence `last`.
-  void await_consumers(const Layout& layout, std::uint64_t last) const {
+  /// Waits until the consumers have handled the messages that the streams have now.
+  void await_consumers(const Layout& layout, bool is_paused) const {
+    std::vector<std::uint64_t> last(layout.streams, UINT64_MAX);
+    for (std::uint32_t i = 0; !is_paused && i < layout.streams; ++i)
+      last[i] = call("STREAM.INFO." + layout.stream_of(i))["state"]["last_seq"];
     auto progressed_at = std::chrono::steady_clock::now();
     // Two clean rounds, because events that were being stored at the pause may be missing from the first.
     for (std::optional<std::map<std::string, std::uint64_t>> before;; wait_unless_interrupted()) {
@@ -274,7 +278,7 @@ class Repartition : StreamRequests {
       for (std::uint32_t i = 0; i < layout.streams; ++i)
         for (const auto& info : consumers_of(layout.stream_of(i)))
           if (const auto handled = info.value("/ack_floor/stream_seq"_json_pointer, 0ULL);
-              handled < last && info.value("num_pending", 0ULL) + info.value("num_ack_pending", 0ULL) > 0)
+              handled < last[i] && info.value("num_pending", 0ULL) + info.value("num_ack_pending", 0ULL) > 0)
             behind[info.value("name", "")] = handled;
       if (std::exchange(before, behind) != behind)
         progressed_at = std::chrono::steady_clock::now();

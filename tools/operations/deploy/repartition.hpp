@@ -11,7 +11,7 @@ namespace quadrille::deploy {
 void require_room(const jetstream::ServerApi& api, const Topology& wanted);
 
 /// Raises the number of partitions and streams to that of `wanted.layout` while participants run. With several streams,
-/// publishing pauses until every consumer has caught up, so call continue_in_worker_process() first. Safe to repeat.
+/// publishing pauses while the subjects move, so call continue_in_worker_process() first. Safe to repeat.
 /// Throws Error(stop), with nothing changed, if a limit or permission forbids the change, or if consumers make no
 /// progress for `patience`.
 void repartition(const jetstream::ServerApi& api, Broker& broker, const Topology& wanted, std::chrono::seconds patience,
