@@ -204,6 +204,11 @@ TEST_F(TrackerTest, ResolvingASagaCancelsItsTimers) {
   ASSERT_TRUE(
       embedded::await([&] { return tracker().get("/api/sagas/" + id)["parts"][0]["can"].back()["allowed"] == true; },
                       std::chrono::seconds(60)));
+  system_.process("order").stop();
+  EXPECT_THAT([&] { return saga::act(tracker(), id, {"resolve", "ada", "paid in cash", "COMPLETED"}); },
+              ::testing::ThrowsMessage<std::exception>(::testing::HasSubstr("nothing was changed")));
+  system_.start("order");
+  system_.await_ready("order");
   EXPECT_NE(timers(), "0");
   EXPECT_EQ(saga::act(tracker(), id, {"resolve", "ada", "paid in cash", "COMPLETED"}).size(), 1U);
   EXPECT_EQ(timers(), "0");

@@ -167,8 +167,20 @@ Response Acts::about_saga(const std::string& name, const ActBody& body, Ask ask)
       std::ranges::find_if(saga->at("timeline"), [](const Json& event) { return !event["supervision"]; });
   if (begun == saga->at("timeline").end())
     return refuse("the participant that started the saga is unknown, so the action cannot be recorded");
-  for (const auto& [participant, step] : timers_of(saga->at("parts").back())) {
-    if (unknown_participant(view_, participant)) continue;  // it is retired
+  auto timers = timers_of(saga->at("parts").back());
+  std::erase_if(timers,
+                [&](const auto& timer) { return unknown_participant(view_, timer.first).has_value(); });  // retired
+  // A saga that loses a timer and is then not resolved would never time out.
+  std::set<std::string> needed{begun->at("participant").get<std::string>()};
+  for (const auto& timer : timers) needed.insert(timer.first);
+  Ask probe;
+  probe.mutable_locate()->set_saga_id(id);
+  for (const auto& participant : needed)
+    if (const auto answer = control_.ask(participant, probe); !answer || !answer->has_located())
+      return http::problem(
+          503, participant + " does not respond",
+          "the saga is not resolved, and nothing was changed; start that participant, and repeat the action");
+  for (const auto& [participant, step] : timers) {
     ask.mutable_cancel_timer()->set_saga_id(id);
     ask.mutable_cancel_timer()->set_step(step);
     if (const auto answer = control_.act(participant, ask); !answer || !answer->has_done())
