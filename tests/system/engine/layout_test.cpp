@@ -60,6 +60,9 @@ TEST_F(Scaling, NewDeploymentHasOnePartitionAndIsRaisedUnderLoad) {
     return on_nats({"status", "--format=table"}).output.find("till has more instances than partitions (1)") !=
            std::string::npos;
   }));
+  EXPECT_TRUE(eventually([&] {
+    return on_nats({"status", "--format=json"}).output.find("till has more instances") != std::string::npos;
+  }));
   order(8, "Charge:call Charge:wait");  // unacknowledged during the change
   ASSERT_TRUE(called(8));
   std::atomic<int> sent = 0;

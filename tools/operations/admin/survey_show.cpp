@@ -77,6 +77,20 @@ nlohmann::ordered_json health_json(const Health& health, TimePoint now) {
   return shown;
 }
 
+std::vector<std::string> hints_of(const std::vector<Health>& all) {
+  std::vector<std::string> hints;
+  for (const auto& health : all) {
+    std::size_t partitions = 0;
+    for (const auto& consumer : health.consumers)
+      partitions = std::max<std::size_t>(partitions, partition_of_consumer(consumer.name) + 1);
+    if (partitions > 0 && health.instances.size() > partitions)
+      hints.push_back(health.participant + " has more instances than partitions (" + std::to_string(partitions) +
+                      "), so some receive no events; `quadrille deploy CONTRACTS --partitions " +
+                      std::to_string(std::max<std::size_t>(lane_count, health.instances.size())) + "` shares them");
+  }
+  return hints;
+}
+
 }  // namespace
 
 std::string as_table(const std::vector<Health>& all, const std::vector<std::string>& problems, TimePoint now) {
@@ -99,15 +113,7 @@ std::string as_table(const std::vector<Health>& all, const std::vector<std::stri
     }
   }
   auto text = terminal::table(rows);
-  for (const auto& health : all) {
-    std::size_t partitions = 0;
-    for (const auto& consumer : health.consumers)
-      partitions = std::max<std::size_t>(partitions, partition_of_consumer(consumer.name) + 1);
-    if (partitions > 0 && health.instances.size() > partitions)
-      text += terminal::printable(health.participant) + " has more instances than partitions (" +
-              std::to_string(partitions) + "), so some receive no events; `quadrille deploy CONTRACTS --partitions " +
-              std::to_string(std::max<std::size_t>(lane_count, health.instances.size())) + "` shares them\n";
-  }
+  for (const auto& hint : hints_of(all)) text += terminal::printable(hint) + "\n";
   for (const auto& problem : problems) text += "! " + terminal::printable(problem) + "\n";
   return text;
 }
@@ -115,6 +121,7 @@ std::string as_table(const std::vector<Health>& all, const std::vector<std::stri
 nlohmann::ordered_json as_json(const std::vector<Health>& all, const std::vector<std::string>& problems,
                                TimePoint now) {
   nlohmann::ordered_json shown{{"at", to_rfc3339(now)}, {"good", problems.empty()}, {"problems", problems}};
+  for (const auto& hint : hints_of(all)) shown["hints"].push_back(hint);
   auto& participants = shown["participants"] = nlohmann::ordered_json::array();
   for (const auto& health : all) participants.push_back(health_json(health, now));
   return shown;
