@@ -131,7 +131,7 @@ class PostgresTransaction final : public Transaction {
   PostgresAppliedVersions versions_{session_};
   PostgresDeployments deployments_{session_};
   PostgresPendingMessages pending_{session_};
-  PostgresDeadlines deadlines_{session_, outlook_.next_timer};
+  PostgresDeadlines deadlines_{session_, outlook_.timers_from()};
   PostgresQuantities quantities_{session_};
   PostgresLeases leases_{session_};
   PostgresIdempotencyKeys idempotency_{session_};
@@ -166,7 +166,11 @@ class PostgresStore final : public Store {
   }
   [[nodiscard]] CallRecord start_call(const CallStart& start) override { return starter_.start(start); }
   void ring() override { bell_.ring(); }
-  bool await_ring(std::chrono::milliseconds longest) override { return bell_.await(longest); }
+  bool await_ring(std::chrono::milliseconds longest) override {
+    const bool has_rung = bell_.await(longest);
+    if (has_rung) survey_.note({.is_elsewhere = true});
+    return has_rung;
+  }
   void maintain() override { prune(pool_, inbox_days_, record_retention_); }
   void rest_what_is_behind() override { defer_blocked_messages(pool_); }
   void check_schema() {

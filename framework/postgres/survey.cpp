@@ -43,6 +43,7 @@ std::optional<TimePoint> Survey::run(Pool& pool) {
   };
   const auto now = rows.time(0, 6);
   lock.lock();
+  surveyed_at_ = now;
   settled_ = rows.count(0, 4);
   outlook_ = {due(1), due(2), !rows.is_null(0, 3), std::min(settled, settled_) + 1};
   if (outlook_.has_outbox) outlook_.first_in_outbox = std::min(outlook_.first_in_outbox, rows.count(0, 3));
@@ -69,6 +70,7 @@ void Survey::note(const Writes& writes) {
   const std::scoped_lock lock(mutex_);
   unseen_.next_timer = std::min(unseen_.next_timer, writes.next_timer);
   unseen_.has_pending |= writes.has_pending;
+  unseen_.is_elsewhere |= writes.is_elsewhere;
   if (writes.has_steps || writes.has_pending) active_at_ = Steady::now();
   apply(writes);
 }
@@ -76,6 +78,8 @@ void Survey::note(const Writes& writes) {
 void Survey::apply(const Writes& writes) {
   outlook_.next_timer = std::min(outlook_.next_timer, writes.next_timer);
   if (writes.has_pending) outlook_.next_pending = {};
+  // The next survey finds a timer that was long overdue at its commit. Polls stay clear of older dead rows.
+  if (writes.is_elsewhere) outlook_.unseen_timer = surveyed_at_ - std::chrono::minutes(1);
 }
 
 }  // namespace quadrille::postgres

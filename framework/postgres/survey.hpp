@@ -18,6 +18,7 @@ class Survey {
     TimePoint next_timer = TimePoint::max();
     bool has_pending = false;
     bool has_steps = false;
+    bool is_elsewhere = false;  ///< in another process, so its timers are unknown
   };
   /// Call it after the commit.
   void note(const Writes& writes);
@@ -30,6 +31,7 @@ class Survey {
   Outlook outlook_;
   Writes unseen_;  ///< since the last survey began
   std::string state_;
+  TimePoint surveyed_at_{};
   std::uint64_t settled_ = 0;
   Steady::time_point active_at_;
   Steady::time_point next_run_;

@@ -57,7 +57,7 @@ std::optional<std::chrono::milliseconds> Sweeper::step() {
 }
 
 std::size_t Sweeper::sweep() {
-  if (store_.outlook().next_timer > clock_.now()) return 0;
+  if (store_.outlook().timers_from() > clock_.now()) return 0;
   const auto running = polled_.snapshot();
   // Timers of a newer version of the participant wait for an instance that has their steps.
   std::vector<std::string> steps;
