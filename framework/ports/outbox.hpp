@@ -19,10 +19,7 @@ class Outbox {
     std::uint64_t position = 0;
     Event event;
   };
-  static constexpr std::size_t bytes_per_entry = 16U << 10U;
-  [[nodiscard]] static std::size_t max_bytes(std::size_t limit) {
-    return std::clamp<std::size_t>(limit, 500, 1'000'000) * bytes_per_entry;
-  }
+  static constexpr std::size_t max_bytes = 8U << 20U;
   [[nodiscard]] static std::size_t bytes_of(std::span<const Entry> entries) {
     std::size_t bytes = 0;
     for (const auto& entry : entries) bytes += entry.event.payload.size();
@@ -30,10 +27,17 @@ class Outbox {
   }
   /// Whether more entries may follow this result of oldest().
   [[nodiscard]] static bool is_full(std::span<const Entry> entries, std::size_t limit) {
-    return entries.size() == limit || bytes_of(entries) >= max_bytes(limit);
+    return entries.size() == limit || bytes_of(entries) >= max_bytes;
   }
-  /// The oldest entries by position; within a stream always in version order. They may end once they reach max_bytes().
+  /// The oldest entries by position; within a stream always in version order. They may end once they reach max_bytes.
   [[nodiscard]] virtual std::vector<Entry> oldest(std::size_t limit) = 0;
+  /// The same without the entries of these streams.
+  [[nodiscard]] virtual std::vector<Entry> oldest_except(std::span<const StreamName> streams, std::size_t limit) {
+    auto entries = oldest(SIZE_MAX);
+    std::erase_if(entries, [&](const Entry& entry) { return std::ranges::count(streams, entry.event.stream) > 0; });
+    entries.resize(std::min(entries.size(), limit));
+    return entries;
+  }
   /// Removes those whose transaction can be seen; answers which are gone, also those that were. A crash of the database
   /// within the next moments may undo the whole transaction, so nothing belongs into it whose effect has to stay.
   [[nodiscard]] virtual std::vector<std::uint64_t> remove(std::span<const std::uint64_t> positions) = 0;

@@ -94,7 +94,10 @@ constexpr Statement oldest_entries{
     "SELECT " EVENT_COLUMNS
     ", e.position FROM (SELECT e.*, sum(octet_length(e.payload)) OVER (ORDER BY o.position ROWS UNBOUNDED PRECEDING) "
     "AS bytes "
-    "FROM (SELECT position FROM quadrille.outbox WHERE position >= $2::bigint ORDER BY position LIMIT $1::bigint) AS o "
+    "FROM (SELECT position FROM quadrille.outbox o WHERE position >= $2::bigint AND (cardinality($4::text[]) = 0 OR "
+    "(SELECT category || ' ' || key FROM quadrille.events WHERE position = o.position) NOT IN (SELECT "
+    "unnest($4::text[]))) "
+    "ORDER BY position LIMIT $1::bigint) AS o "
     "CROSS JOIN LATERAL (SELECT * FROM quadrille.events e WHERE e.position = o.position OFFSET 0) AS e) AS e "
     "WHERE e.bytes - octet_length(e.payload) < $3::bigint ORDER BY e.position",
     Statement::Effect::reads};
@@ -268,9 +271,11 @@ std::vector<std::pair<EventLog::Position, Event>> PostgresEventLog::read_all(Pos
   return events;
 }
 
-std::vector<Outbox::Entry> PostgresOutbox::oldest(std::size_t limit) {
+std::vector<Outbox::Entry> PostgresOutbox::oldest_except(std::span<const StreamName> streams, std::size_t limit) {
+  BinaryArray skipped;
+  for (const auto& stream : streams) skipped.add(stream.category + " " + stream.key);
   const auto rows =
-      session_.run(oldest_entries, {std::to_string(limit), std::to_string(first_), std::to_string(max_bytes(limit))});
+      session_.run(oldest_entries, {std::to_string(limit), std::to_string(first_), std::to_string(max_bytes), skipped});
   std::vector<Entry> entries;
   for (std::size_t i = 0; i < rows.size(); ++i)
     entries.push_back({rows.count(i, event_column_count), to_event(rows, i)});

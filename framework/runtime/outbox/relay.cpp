@@ -156,6 +156,7 @@ std::optional<Recurring::Pause> Relay::run_exports() {
 void Relay::note_rejected(const Event& event) {
   constexpr std::chrono::seconds until_next_try{10};
   if (!rejected_.contains(event.stream) && settings_.exporter != nullptr) settings_.exporter->report_rejected(event);
+  ++rejections_;
   rejected_[event.stream] = clock_.steady() + until_next_try;
 }
 
@@ -238,20 +239,17 @@ void Relay::wait(const std::stop_token& stopping, std::chrono::milliseconds long
 }
 
 bool Relay::pass(OutboxSource& source) {
-  // Rejected events stay at the head of the outbox, so the look reaches past them. They can fill the queue of the log.
-  constexpr std::size_t most_behind_rejected = 100'000;
-  const auto limit = settings_.batch + std::min(behind_rejected_, most_behind_rejected);
-  auto entries = rejected_.empty() ? source.take(limit) : PollingSource(store_).take(limit);
-  const bool there_may_be_more = Outbox::is_full(entries, limit);
-  const auto now = clock_.steady();
-  const auto skipped_before = behind_rejected_;
-  behind_rejected_ = 0;
-  for (const auto& [position, event] : entries)
-    if (rejected_.contains(event.stream)) behind_rejected_ += 1 + event.payload.size() / Outbox::bytes_per_entry;
-  std::erase_if(entries, [&](const auto& entry) {
-    const auto stream = rejected_.find(entry.event.stream);
-    return stream != rejected_.end() && now < stream->second;
-  });
+  // Rejected events stay at the head of the outbox, and can fill the queue of the log. While passes find nothing but
+  // further rejections, none is tried again, so that they reach the events behind.
+  constexpr std::size_t most_skipped = 100'000;
+  if (!std::exchange(seeks_, false)) retries_until_ = clock_.steady();
+  std::vector<StreamName> skipped;
+  for (const auto& [stream, next_try] : rejected_)
+    if (next_try > retries_until_) skipped.push_back(stream);
+  auto entries = rejected_.empty() ? source.take(settings_.batch)
+                                   : store_.begin()->outbox().oldest_except(skipped, settings_.batch);
+  const bool there_may_be_more = Outbox::is_full(entries, settings_.batch);
+  const auto rejections_before = rejections_;
   std::vector<std::uint64_t> known;
   for (const auto& entry : entries)
     if (published_.contains(entry.position)) known.push_back(entry.position);
@@ -262,8 +260,8 @@ bool Relay::pass(OutboxSource& source) {
   const auto stored = publish(std::move(entries), source);
   if (there_may_be_more) next_removal_ = {};  // or the next look would find only these
   failures_ = asked == 0 || stored > 0 ? 0 : failures_ + 1;
-  return (stored > 0 && (there_may_be_more || stored < asked)) ||
-         (there_may_be_more && (behind_rejected_ > skipped_before || !known.empty()));
+  seeks_ = there_may_be_more && stored == 0 && rejections_ > rejections_before && skipped.size() < most_skipped;
+  return seeks_ || (stored > 0 && stored < asked) || (there_may_be_more && (stored > 0 || !known.empty()));
 }
 
 bool Relay::remove(const Lease& lease) {

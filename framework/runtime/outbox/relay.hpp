@@ -111,7 +111,9 @@ class Relay {
   std::chrono::steady_clock::time_point next_export_{};
   /// Streams whose next event the broker has rejected, and when to try it again.
   std::map<StreamName, std::chrono::steady_clock::time_point> rejected_;
-  std::size_t behind_rejected_ = 0;  ///< entries of those streams in the last look; a large one counts as several
+  std::uint64_t rejections_ = 0;
+  bool seeks_ = false;  ///< the last pass was full of rejected events
+  std::chrono::steady_clock::time_point retries_until_{};
   std::jthread listener_;
   std::jthread worker_;
   Recurring exports_;  ///< an external stream that does not answer must not hold up events

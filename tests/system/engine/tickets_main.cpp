@@ -7,6 +7,8 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <optional>
+#include <pthread.h>
 #include <sstream>
 #include <thread>
 
@@ -30,6 +32,22 @@ struct NoState {
 };
 struct LibraryError {};
 
+/// No thread can start while this exists, because its stack would not fit.
+class NoThreads {
+ public:
+  NoThreads() { set_stack_size(std::size_t{1} << 60U); }
+  ~NoThreads() { set_stack_size(8U << 20U); }
+
+ private:
+  static void set_stack_size(std::size_t bytes) {
+    pthread_attr_t attributes;
+    pthread_attr_init(&attributes);
+    pthread_attr_setstacksize(&attributes, bytes);
+    pthread_setattr_default_np(&attributes);
+    pthread_attr_destroy(&attributes);
+  }
+};
+
 template <class Event>
 Event perform(const std::string& name, Step& step) {
   const std::filesystem::path folder = std::getenv("TICKETS_FOLDER");
@@ -38,7 +56,9 @@ Event perform(const std::string& name, Step& step) {
   };
   const auto released = [&] { return std::filesystem::exists(folder / "released"); };
   std::istringstream words(step.key());
+  std::optional<NoThreads> no_threads;
   for (std::string word; words >> word;) {
+    if (word == name + ":starve") no_threads.emplace();
     if (word == name + ":note") note("calls", step.key());  // a call that the framework cannot see
     if (word == name + ":call") note("calls", step.idempotency_key());
     if (word == name + ":write") static_cast<void>(step.add(step.key(), 1));
