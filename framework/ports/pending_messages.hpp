@@ -82,10 +82,16 @@ class PendingMessages {
     std::optional<ReasonClass> reason_class{};
     bool stuck = false;
     std::pair<TimePoint, std::string> after{};  ///< first_failed_at and id of the last message of the previous page
+    bool needs_payloads = true;
   };
-  /// The oldest failure first. Waits for nobody and locks nothing.
+  /// The oldest failure first. Waits for nobody and locks nothing. Large payloads can end a page early.
   [[nodiscard]] virtual std::vector<WaitingMessage> look(std::string_view consumer, const Filter& filter,
                                                          std::size_t limit) = 0;
+  /// Like look(), but the payloads may be left out, and a short page is the last.
+  [[nodiscard]] std::vector<WaitingMessage> list(std::string_view consumer, Filter filter, std::size_t limit) {
+    filter.needs_payloads = false;
+    return look(consumer, filter, limit);
+  }
   /// One message of the waiting room, locked until the transaction ends.
   [[nodiscard]] virtual std::optional<WaitingMessage> find_waiting(std::string_view consumer,
                                                                    std::string_view message_id) = 0;

@@ -50,11 +50,13 @@ constexpr Statement wake_after_item{"wake the message after an item",
                                         "w") "AND category = $2 AND key = $3 AND version = $4::bigint + 1 AND "
                                              "(state = 3) IS TRUE"};
 
-#define WAITING_COLUMNS                                                                                               \
+#define COLUMNS_WITH(payload)                                                                                         \
   "w.message_id, w.category, w.key, w.version, w.state, w.reason, w.attempts, (extract(epoch FROM w.due_at) * "       \
-  "1000000)::bigint, w.subject, w.headers, w.payload, w.reason_class, w.step, w.stuck, "                              \
+  "1000000)::bigint, w.subject, w.headers, " payload                                                                  \
+  ", w.reason_class, w.step, w.stuck, "                                                                               \
   "(extract(epoch FROM w.first_failed_at) * 1000000)::bigint, w.sequence, w.left_type, w.left_category, w.left_key, " \
   "w.left_version, w.item "
+#define WAITING_COLUMNS COLUMNS_WITH("w.payload")
 
 // Nothing before it waits: neither in its stream, nor of what was left to versions like this one, which reacts to $4.
 // Pending items count only for a message in the state `behind`, because any other may be able to join them.
@@ -125,7 +127,7 @@ constexpr Statement remove{"remove from the pending messages",
 // The header of the saga stands in the bytes as name, NUL, value, NUL, like every header.
 constexpr Statement look_around{
     "check for pending messages",
-    "SELECT " WAITING_COLUMNS
+    FIRST_OF "SELECT " COLUMNS_WITH("CASE WHEN $10::boolean THEN w.payload ELSE '' END AS payload")
     "FROM quadrille.waiting w WHERE w.consumer = $1 "
     "AND ($2::text[] = '{}' OR w.message_id = ANY ($2::text[])) "
     "AND ($3::text = '' OR position('ce-sagaid'::bytea || '\\x00'::bytea || convert_to($3::text, 'UTF8') || "
@@ -133,7 +135,7 @@ constexpr Statement look_around{
     "AND strpos(w.reason, $4::text) > 0 AND ($5::smallint = 0 OR w.reason_class = $5::smallint) "
     "AND (w.stuck OR NOT $6::boolean) "
     "AND ($9::text = '' OR (w.first_failed_at, w.message_id) > (to_timestamp($8::bigint / 1000000.0), $9::text)) "
-    "ORDER BY w.first_failed_at, w.message_id LIMIT $7::bigint"};
+    "ORDER BY w.first_failed_at, w.message_id LIMIT $7::bigint" UP_TO_2_MB};
 
 constexpr Statement find_one{"find in the pending messages",
                              "SELECT " WAITING_COLUMNS
@@ -301,9 +303,9 @@ std::vector<WaitingMessage> PostgresPendingMessages::look(std::string_view consu
                                                           std::size_t limit) {
   const auto reason_class = filter.reason_class ? static_cast<int>(*filter.reason_class) : 0;
   return to_waiting(session_.run(
-      look_around,
-      {std::string(consumer), array_of(filter.message_ids), filter.saga_id, filter.reason, std::to_string(reason_class),
-       filter.stuck ? "true" : "false", std::to_string(limit), micros(filter.after.first), filter.after.second}));
+      look_around, {std::string(consumer), array_of(filter.message_ids), filter.saga_id, filter.reason,
+                    std::to_string(reason_class), filter.stuck ? "true" : "false", std::to_string(limit),
+                    micros(filter.after.first), filter.after.second, filter.needs_payloads ? "true" : "false"}));
 }
 
 std::optional<WaitingMessage> PostgresPendingMessages::find_waiting(std::string_view consumer,

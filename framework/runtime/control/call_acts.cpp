@@ -72,7 +72,7 @@ std::string checked_answer(const CallRecord& call, const std::string& answer) {
 void wake_steps(Transaction& transaction, const std::string& participant, const CallRecord& call, TimePoint now) {
   constexpr std::size_t max_messages = 100;
   std::set<std::string> ids;
-  for (const auto& message : transaction.pending().look(
+  for (const auto& message : transaction.pending().list(
            participant, {.saga_id = call.saga_id, .reason = call.key(), .stuck = true}, max_messages))
     ids.insert(message.message_id);
   if (call.is_pending() || !call.command_hash.empty()) ids.insert(call.job);

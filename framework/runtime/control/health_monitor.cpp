@@ -35,7 +35,7 @@ constexpr std::array<HealthCheck, 14> health_checks{{{"database", true},
 std::optional<std::string> rejection_of_oldest(Transaction& transaction, const std::string& participant) {
   for (const auto& entry : transaction.outbox().oldest(1))
     for (const auto& row :
-         transaction.pending().look(export_queue(participant), {.message_ids = {rejection_id(entry.event)}}, 1))
+         transaction.pending().list(export_queue(participant), {.message_ids = {rejection_id(entry.event)}}, 1))
       return row.reason;
   return std::nullopt;
 }
@@ -50,7 +50,7 @@ bool only_rejected_events_wait(Transaction& transaction, const std::string& part
   for (const auto& entry : entries) filter.message_ids.push_back(rejection_id(entry.event));
   if (entries.empty()) return true;
   std::set<std::string> reported;
-  for (const auto& row : transaction.pending().look(export_queue(participant), filter, most))
+  for (const auto& row : transaction.pending().list(export_queue(participant), filter, most))
     reported.insert(row.message_id);
   std::set<StreamName> rejected;
   for (const auto& [position, event] : entries) {

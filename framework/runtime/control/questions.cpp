@@ -40,8 +40,8 @@ void describe_call(Transaction& transaction, const std::string& participant, con
   shown.set_saga_id(call.saga_id);
   shown.set_step(call.step);
   shown.set_aggregate(call.aggregate);
-  *shown.mutable_started_at() = to_timestamp(call.started_at);
-  const auto messages = transaction.pending().look(participant, {.message_ids = {call.job}}, 1);
+  *shown.mutable_started_at() = to_timestamp(call.first_sent_at == TimePoint{} ? call.started_at : call.first_sent_at);
+  const auto messages = transaction.pending().list(participant, {.message_ids = {call.job}}, 1);
   shown.set_pending(call.is_pending() && (messages.empty() || messages.front().state != Waiting::parked));
 }
 
@@ -71,7 +71,8 @@ control::v1::UnknownCalls Questions::unknown_calls(TimePoint now) const {
 control::v1::StuckMessages Questions::list(const control::v1::ListStuck& asked) const {
   check_text(asked.reason(), "reason");
   check_text(asked.saga_id(), "saga_id");
-  PendingMessages::Filter filter{.saga_id = asked.saga_id(), .reason = asked.reason(), .stuck = true};
+  PendingMessages::Filter filter{
+      .saga_id = asked.saga_id(), .reason = asked.reason(), .stuck = true, .needs_payloads = false};
   if (asked.reason_class() != v1::REASON_CLASS_UNSPECIFIED)
     filter.reason_class = static_cast<ReasonClass>(asked.reason_class());
   check_text(asked.after().message_id(), "after");
@@ -124,17 +125,22 @@ void Questions::locate_events(const control::v1::Locate& asked, Transaction& tra
     recorded.set_published(place.published);
   }
   for (const auto& id : transaction.inbox().claimed(participant_, ids)) places[id].set_claimed(true);
-  for (const auto& message : transaction.pending().look(participant_, {.message_ids = ids}, ids.size()))
+  for (const auto& message : transaction.pending().list(participant_, {.message_ids = ids}, ids.size()))
     *places[message.message_id].mutable_waiting() = summary_of(message);
   for (auto& [id, place] : places) *located.add_event() = std::move(place);
 }
 
 void Questions::locate_saga(const std::string& saga_id, Transaction& transaction, control::v1::Located& located) const {
-  for (const auto& message : look(transaction, {.saga_id = saga_id}, most_of_a_saga))
+  for (const auto& message : look(transaction, {.saga_id = saga_id, .needs_payloads = false}, most_of_a_saga))
     *located.add_waiting() = summary_of(message);
-  for (const auto& call : transaction.calls().of_saga(saga_id, "", ""))
-    if ((call.is_unknown() || call.is_abandoned()) && !call.handed_over && std::cmp_less(located.call_size(), most_of_a_saga))
+  for (const auto& call : transaction.calls().of_saga(saga_id, "", "")) {
+    if (call.handed_over || std::cmp_greater_equal(located.call_size() + located.answered_call_size(), most_of_a_saga))
+      continue;
+    if (call.is_unknown() || call.is_abandoned())
       describe_call(transaction, participant_, call, *located.add_call());
+    else if (call.is_open())
+      describe_call(transaction, participant_, call, *located.add_answered_call());
+  }
   for (const auto& deadline : transaction.deadlines().armed(saga_id, most_of_a_saga)) {
     auto& armed = *located.add_deadline();
     armed.set_step(deadline.step);

@@ -36,7 +36,7 @@ bool has_lost_its_job(const Part& part, Transaction& transaction, const CallReco
   if (step->start == contract::Start::timer)
     return std::ranges::count(transaction.deadlines().armed(call.saga_id, max_timers), call.job, &Deadline::id) == 0;
   return !transaction.inbox().claimed(part.name(), std::span(&call.job, 1)).empty() &&
-         transaction.pending().look(part.name(), {.message_ids = {call.job}}, 1).empty();
+         transaction.pending().list(part.name(), {.message_ids = {call.job}}, 1).empty();
 }
 
 /// Ends such calls on the job's aggregates. They stay listed as unknown, and hold nothing up.

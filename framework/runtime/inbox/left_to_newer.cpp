@@ -82,7 +82,7 @@ std::vector<std::string> kept_imports(Engine& engine) {
   const auto abilities = abilities_of(context.part);
   std::multimap<std::uint64_t, std::string> by_sequence;
   for (PendingMessages::Filter filter{.reason = left_reason + std::string(import_ability)};;) {
-    const auto page = context.store.begin()->pending().look(context.part.name(), filter, page_size);
+    const auto page = context.store.begin()->pending().list(context.part.name(), filter, page_size);
     for (const auto& row : page)
       if (std::ranges::count(abilities, row.left_type) > 0) by_sequence.emplace(row.sequence, row.message_id);
     if (page.size() < page_size) break;
@@ -125,7 +125,7 @@ bool UnclaimedWork::is_needed(const WaitingMessage& message, Transaction& transa
 bool UnclaimedWork::report_messages(TimePoint now) {
   const auto& name = speaker_.participant;
   const auto limit = engine_.settings().batch;
-  auto left = context_.store.begin()->pending().look(name, {.reason = left_reason, .after = seen_until_}, limit);
+  auto left = context_.store.begin()->pending().list(name, {.reason = left_reason, .after = seen_until_}, limit);
   std::erase_if(left, [&](const auto& row) { return now < row.first_failed_at + RetryPolicy::version_patience; });
   for (const auto& seen : left) {
     const auto transaction = context_.store.begin();

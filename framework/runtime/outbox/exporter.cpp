@@ -110,7 +110,7 @@ void Exporter::adopt(std::span<const Outbox::Entry> entries) {
       events[filter.message_ids.emplace_back(export_id(event))] = &event;
   if (events.empty()) return;
   const auto transaction = store_.begin();
-  for (const auto& row : transaction->pending().look(queue_, filter, events.size())) events.erase(row.message_id);
+  for (const auto& row : transaction->pending().list(queue_, filter, events.size())) events.erase(row.message_id);
   if (events.empty()) return;
   std::vector<std::string> event_ids;
   for (const auto& [id, event] : events) event_ids.push_back(event->id);
@@ -142,14 +142,8 @@ void Exporter::report_rejected(const Event& event) {
   if (!stuck_step(row) || transaction->pending().find_waiting(queue_, row.message_id) ||
       clock_.steady() < is_full_until_)
     return;
-  // The exact count reads the rejected events, which are usually large.
-  constexpr std::uint64_t most_counted = 100'000;
-  std::uint64_t stuck = 0;
-  for (const auto& count : transaction->pending().count_waiting(queue_, most_counted))
-    stuck += count.stuck ? count.messages : 0;
-  if (stuck >= max_reports &&
-      transaction->pending().look(queue_, {.reason = "the stream of evt.", .stuck = true}, max_reports).size() ==
-          max_reports) {
+  if (transaction->pending().list(queue_, {.reason = "the stream of evt.", .stuck = true}, max_reports).size() ==
+      max_reports) {
     is_full_until_ = clock_.steady() + std::chrono::seconds(10);
     return;
   }

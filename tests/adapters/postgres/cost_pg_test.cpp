@@ -64,6 +64,32 @@ TEST_F(StoreCost, OutlookShowsOwnCommitsAtOnceAndOthersAfterASurvey) {
   EXPECT_EQ(store_->begin()->deadlines().take_due(now_, 10, steps_).size(), 2U);
 }
 
+TEST_F(StoreCost, TimerOfAnotherProcessIsFoundWithoutASurvey) {
+  store_->await_ring({});  // begins to listen
+  ASSERT_TRUE(surveys_until([](const Outlook& outlook) { return outlook.timers_from() == TimePoint::max(); }));
+  const auto due_at = store_->now();
+  arm(*other_, due_at);
+  other_->ring();
+  ASSERT_TRUE(eventually([&] { return store_->await_ring(std::chrono::milliseconds(10)); }));
+  EXPECT_LE(store_->outlook().timers_from(), due_at);
+  EXPECT_EQ(store_->begin()->deadlines().take_due(due_at + std::chrono::seconds(1), 10, steps_).size(), 1U);
+}
+
+TEST_F(StoreCost, ListsAndSkippedStreamsReadNoPayloads) {
+  append("rejected", 600, 20'000);
+  append("behind", 2);
+  const auto transaction = store_->begin();
+  const auto entries = transaction->outbox().oldest_except(std::vector<StreamName>{{"thing", "rejected"}}, 500);
+  ASSERT_EQ(entries.size(), 2U);
+  EXPECT_EQ(entries[0].event.version, 1U);
+  auto& pending = transaction->pending();
+  for (const auto* id : {"a", "b", "c"})
+    pending.put_waiting("tester", std::vector<WaitingMessage>{
+                                      {.message_id = id, .message = {"subject", {}, std::string(1'000'000, 'x')}}});
+  EXPECT_EQ(pending.list("tester", {}, 9).at(2).message.payload.size(), 0U);
+  EXPECT_EQ(pending.look("tester", {}, 9).size(), 2U);
+}
+
 TEST_F(StoreCost, OutboxPollFindsAnEntryThatCommitsLate) {
   const auto late = other_->begin();
   late->events().append({support::happened("late", 1)});

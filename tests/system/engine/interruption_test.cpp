@@ -162,5 +162,16 @@ TEST_F(Interruption, KillsAndFreezesDuringCallsLoseAndDoubleNothing) {
   EXPECT_EQ(distinct_calls(), 400U);
 }
 
+TEST_F(Interruption, WhereShowsTheAnsweredCallOfAParkedStep) {
+  start();
+  order(1, "Charge:call Charge:park");
+  ASSERT_TRUE(eventually([&] { return count("waiting WHERE state = 4") == 1; }));
+  const auto saga = sql("SELECT saga_id FROM quadrille.calls");
+  EXPECT_TRUE(eventually([&] {
+    return tool({"where", saga, "--nats-url", system_->nats_url("")}).output.find(":Charge:do is answered") !=
+           std::string::npos;
+  }));
+}
+
 }  // namespace
 }  // namespace quadrille

@@ -93,6 +93,8 @@ nlohmann::ordered_json participant_json(const Answer& answer) {
                      {"key", call.key()},
                      {"started_at", to_rfc3339(to_time(call.started_at()))},
                      {"retried", call.pending()}});
+  for (const auto& call : answer.located().answered_call())
+    shown["answered_calls"].push_back({{"step", call.step()}, {"key", call.key()}});
   return shown;
 }
 
@@ -159,6 +161,9 @@ std::string as_text(const Trace& trace, TimePoint now) {
                       "call " + call.key() + " has had no answer for " +
                           terminal::age_text(std::chrono::seconds(seconds_since(call.started_at(), now))) +
                           (call.pending() ? "; its step is repeated" : "; nothing repeats it, see `quadrille calls`")});
+    for (const auto& call : answer.located().answered_call())
+      rows.push_back({"", answer.participant(),
+                      "call " + call.key() + " is answered, but step " + call.step() + " has not committed"});
     for (const auto& deadline : answer.located().deadline())
       rows.push_back(
           {"", answer.participant(),

@@ -45,7 +45,7 @@ void for_each_pending(Transaction& transaction, const std::string& participant,
     for (PendingMessages::Filter filter;;) {
       const auto page = transaction.pending().look(queue, filter, page_size);
       for (const auto& pending : page) take(queue, pending);
-      if (page.size() < page_size) break;
+      if (page.empty()) break;
       filter.after = {page.back().first_failed_at, page.back().message_id};
     }
 }
