@@ -85,7 +85,8 @@ bool Engine::await_room(const JobSource& source, std::chrono::milliseconds timeo
   std::unique_lock lock(mutex_);
   const auto has_room = [&] {
     const auto [jobs, bytes] = scheduler_.load_of(source);
-    return jobs < max_queued_jobs && bytes < max_queued_bytes &&
+    // Reading a message runs its upcasters, whose crash would be charged to a last run.
+    return !scheduler_.has_last_run() && jobs < max_queued_jobs && bytes < max_queued_bytes &&
            (!saturating_.contains(&source) || jobs < tasks_.size() + 2 * settings_.batch);
   };
   return settings_.drive == Drive::steps || changed_.wait_for(lock, timeout, has_room);

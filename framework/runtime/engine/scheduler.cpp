@@ -98,12 +98,13 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
       suspect_ = &job;
       suspect_until_ = last_run_ == &job ? Instant::max() : now + hanging_after;
     }
-    if (runs && last_run_ == &job && !running_since_.empty()) {  // it starts excused
+    if (runs && last_run_ == &job && !running_since_.empty() && crashes_.is_excused_by_older_steps(last_starts_)) {
       ++job.state.interruptions;
       end_last_run(job);
     }
     entry.runs = runs;
     if (runs) running_since_.insert(now);
+    if (runs && job.state.interruptions > 0) running_again_.insert(&job);
     take_keys(entry, launch);
     job.advance(move);
     entry.taken = true;
@@ -121,7 +122,7 @@ bool Scheduler::may_run(const Job& job, bool launch, Instant now) {
   const auto starts = job.state.interruptions + 1;
   if (last_run_ != nullptr && last_run_ != &job) return false;
   if (!launch || !crashes_.parks(starts)) return true;
-  if (now < next_last_run_) return false;
+  if (now < next_last_run_ || !running_again_.empty()) return false;
   last_run_ = &job;
   last_starts_ = starts;
   last_run_since_ = last_run_since_.value_or(now);
@@ -155,6 +156,7 @@ void Scheduler::settle(const JobPtr& job) {
   const auto entry = std::ranges::find(entries, job, &Entry::job);
   if (std::exchange(entry->reserved, false)) profiles_.release(*job, job->state.has_attempt);
   entry->taken = false;
+  running_again_.erase(job.get());
   if (std::exchange(entry->runs, false)) running_since_.erase(running_since_.find(entry->taken_at));
   if (job->needs_run()) end_last_run(*job);
   if (!job->state.has_attempt) release_keys(*entry);

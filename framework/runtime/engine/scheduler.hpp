@@ -41,6 +41,7 @@ class Scheduler {
   /// The count of a running job that keeps other steps waiting; otherwise 0. See CrashCount.
   [[nodiscard]] std::uint32_t last_run_starts(const Job& job) const { return last_run_ == &job ? last_starts_ : 0; }
   void end_last_run(const Job& job);
+  [[nodiscard]] bool has_last_run() const { return last_run_ != nullptr; }
 
   /// False while only a few jobs could start, and all of them may still wait for a batch that is needed anyway.
   [[nodiscard]] bool needs_batch(std::size_t batch_size, Instant now) const;
@@ -102,6 +103,7 @@ class Scheduler {
   std::optional<Instant> last_run_since_;
   Instant next_last_run_{};
   std::multiset<Instant> running_since_;
+  std::set<const Job*> running_again_;  ///< after an interruption
   std::size_t size_ = 0;
   std::map<const JobSource*, Load> loads_;
 };

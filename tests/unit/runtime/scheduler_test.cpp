@@ -193,10 +193,10 @@ TEST(Scheduler, RunsNothingBesideAJobThatTheNextCrashWouldPark) {
   }
 }
 
-TEST(Scheduler, CrashBesideAnotherStepNeverParksAndDoublesTheTimeAlone) {
+TEST(Scheduler, AnOlderStepExcusesTwoLastRuns) {
   const CrashCount count{2};
   std::uint32_t starts = 1;
-  for (auto wait = 4s; wait < 24h; wait *= 2) {
+  for (const auto wait : {4s, 8s, 16s}) {
     StepProfiles profiles({{"Slow", {}}}, 0);
     Scheduler scheduler(profiles, 1, count);
     scheduler.add(job_of(0, "other", "Slow"));
@@ -207,9 +207,24 @@ TEST(Scheduler, CrashBesideAnotherStepNeverParksAndDoublesTheTimeAlone) {
     ASSERT_EQ(scheduler.take({9}, Instant(wait - 1s)).size(), 0U);
     ASSERT_EQ(scheduler.take({9}, Instant(wait)).size(), 1U);
     starts = job->state.interruptions + 1;
-    ASSERT_FALSE(count.parks(starts));
-    ASSERT_TRUE(count.parks(starts + 1)) << "the next run is a last run again";
+    ASSERT_EQ(count.parks(starts), wait == 16s);
   }
+  for (std::uint32_t excused = 3; excused < 100; excused += 2) EXPECT_FALSE(count.parks(excused));
+  EXPECT_GT(count.time_alone(22), 24h);
+}
+
+TEST(Scheduler, LastRunWaitsForOtherInterruptedStepsAndHoldsNothingUpMeanwhile) {
+  StepProfiles profiles({}, 0);
+  Scheduler scheduler(profiles, 2, {5});
+  const auto starts = [&](int interruptions, Instant now) {
+    const auto job = job_of(interruptions, std::to_string(interruptions), "Charge");
+    job->state.interruptions = interruptions;
+    scheduler.add(job);
+    return scheduler.take({9}, now) == std::vector<JobPtr>{job};
+  };
+  EXPECT_TRUE(starts(1, Instant(0s)));
+  EXPECT_FALSE(starts(4, Instant(60s)));
+  EXPECT_TRUE(starts(0, Instant(61s)));
 }
 
 TEST(StepProfiles, BatchAStepAfterItsTrialUntilItCallsOutside) {
