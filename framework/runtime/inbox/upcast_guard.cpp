@@ -1,20 +1,27 @@
 #include "runtime/inbox/upcast_guard.hpp"
 
 namespace quadrille::runtime {
+namespace {
+
+std::string upcast_key(const Event& event) { return "upcast\x1f" + event.id; }
+
+}  // namespace
 
 std::optional<Failure> try_upcasters(Engine& engine, const Event& event) {
   const auto& context = engine.context();
   if (!context.part.upcasts(event.type)) return std::nullopt;
-  KeyLocks::Attempt attempt{.key = "upcast\x1f" + event.id,
+  KeyLocks::Attempt attempt{.key = upcast_key(event),
                             .job = event.id,
                             .owner = context.leases.owner(),
                             .expires_at = context.clock.now() + Orphans::grace};
   auto transaction = context.store.begin();
+  // A crash may have lost the acknowledgement of a message that is parked already.
+  if (const auto row = transaction->pending().find_waiting(context.part.name(), event.id);
+      row && row->state == Waiting::parked)
+    return Failure{Failure::Kind::crashed, row->reason};
   const auto earlier = transaction->key_locks().lock(std::span(&attempt.key, 1)).attempts[attempt.key];
   const auto crashes = earlier.running || earlier.owner == attempt.owner ? earlier.starts - 1 : earlier.starts;
   if (crashes >= engine.environment().max_crashes) {
-    transaction->key_locks().end(std::span(&earlier, 1));
-    transaction->commit();
     return Failure{Failure::Kind::crashed, "the process ended " + std::to_string(crashes) +
                                                " times while an upcaster of " + event.type +
                                                " ran; fix the crash, then retry"};
@@ -27,6 +34,11 @@ std::optional<Failure> try_upcasters(Engine& engine, const Event& event) {
   transaction->key_locks().end(std::span(&attempt, 1));
   transaction->commit();
   return std::nullopt;
+}
+
+void forget_upcast_crashes(Transaction& transaction, const Event& event) {
+  const auto found = transaction.key_locks().lock(std::vector{upcast_key(event)});
+  for (const auto& [key, attempt] : found.attempts) transaction.key_locks().end(std::span(&attempt, 1));
 }
 
 }  // namespace quadrille::runtime

@@ -9,4 +9,7 @@ namespace quadrille::runtime {
 /// ended the process too often. Throws what the store throws.
 [[nodiscard]] std::optional<Failure> try_upcasters(Engine& engine, const Event& event);
 
+/// Belongs into the transaction that parks the event, because another event's upcaster may crash before that commits.
+void forget_upcast_crashes(Transaction& transaction, const Event& event);
+
 }  // namespace quadrille::runtime

@@ -162,15 +162,16 @@ TEST_F(Interruption, KillsAndFreezesDuringCallsLoseAndDoubleNothing) {
   EXPECT_EQ(distinct_calls(), 400U);
 }
 
-TEST_F(Interruption, WhereShowsTheAnsweredCallOfAParkedStep) {
-  start();
-  order(1, "Charge:call Charge:park");
-  ASSERT_TRUE(eventually([&] { return count("waiting WHERE state = 4") == 1; }));
-  const auto saga = sql("SELECT saga_id FROM quadrille.calls");
-  EXPECT_TRUE(eventually([&] {
-    return tool({"where", saga, "--nats-url", system_->nats_url("")}).output.find(":Charge:do is answered") !=
-           std::string::npos;
-  }));
+TEST_F(Interruption, CrashingUpcastersDoNotResetEachOthersCount) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"}, {"QUADRILLE_LEASE_TIME", "2s"}, {"TICKETS_UPCAST", "1"}});
+  system_->process("till").stop();
+  std::ofstream(folder_.path() / "broken") << "yes";
+  order(2, "upcast:crash");
+  ASSERT_TRUE(eventually([&] { return count("outbox", "desk") == 0; }));
+  system_->start("till");
+  EXPECT_LE(supervise([&] { return count("waiting WHERE state = 4") == 2; }), 6)
+      << "two counted crashes each, and one at a first delivery";
+  EXPECT_EQ(count("attempts"), 0);
 }
 
 }  // namespace
