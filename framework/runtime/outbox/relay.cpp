@@ -156,6 +156,8 @@ std::optional<Recurring::Pause> Relay::run_exports() {
 void Relay::note_rejected(const Event& event) {
   constexpr std::chrono::seconds until_next_try{10};
   if (!rejected_.contains(event.stream) && settings_.exporter != nullptr) settings_.exporter->report_rejected(event);
+  if (rejected_.contains(event.stream) && clock_.steady() >= rejected_[event.stream])
+    next_retries_ = clock_.steady() + std::chrono::seconds(2);
   ++rejections_;
   rejected_[event.stream] = clock_.steady() + until_next_try;
 }
@@ -238,16 +240,25 @@ void Relay::wait(const std::stop_token& stopping, std::chrono::milliseconds long
   bell_.wait_for(lock, stopping, longest - least, [this] { return rung_ || !offered_.empty(); });
 }
 
-bool Relay::pass(OutboxSource& source) {
-  // Rejected events stay at the head of the outbox, and can fill the queue of the log. While passes find nothing but
-  // further rejections, none is tried again, so that they reach the events behind.
-  constexpr std::size_t most_skipped = 100'000;
-  if (!std::exchange(seeks_, false)) retries_until_ = clock_.steady();
+std::vector<Outbox::Entry> Relay::take_beside_rejected() {
+  const auto now = clock_.steady();
+  std::multimap<std::chrono::steady_clock::time_point, StreamName> by_next_try;
+  for (const auto& [stream, next_try] : rejected_) by_next_try.emplace(next_try, stream);
+  std::vector<StreamName> retried;
   std::vector<StreamName> skipped;
-  for (const auto& [stream, next_try] : rejected_)
-    if (next_try > retries_until_) skipped.push_back(stream);
-  auto entries = rejected_.empty() ? source.take(settings_.batch)
-                                   : store_.begin()->outbox().oldest_except(skipped, settings_.batch);
+  for (auto& [next_try, stream] : by_next_try)
+    (now >= std::max(next_try, next_retries_) && retried.size() < settings_.batch ? retried : skipped)
+        .push_back(std::move(stream));
+  auto entries = store_.begin()->outbox().oldest_except(skipped, settings_.batch);
+  if (!Outbox::is_full(entries, settings_.batch))  // one that has left the outbox must not stay first in turn
+    for (const auto& stream : retried) rejected_[stream] = now;
+  return entries;
+}
+
+bool Relay::pass(OutboxSource& source) {
+  constexpr std::size_t most_in_a_hurry = 100'000;  // a full stream rejects every event
+  // Rejected events stay at the head of the outbox, and can fill the queue of the log.
+  auto entries = rejected_.empty() ? source.take(settings_.batch) : take_beside_rejected();
   const bool there_may_be_more = Outbox::is_full(entries, settings_.batch);
   const auto rejections_before = rejections_;
   std::vector<std::uint64_t> known;
@@ -260,8 +271,8 @@ bool Relay::pass(OutboxSource& source) {
   const auto stored = publish(std::move(entries), source);
   if (there_may_be_more) next_removal_ = {};  // or the next look would find only these
   failures_ = asked == 0 || stored > 0 ? 0 : failures_ + 1;
-  seeks_ = there_may_be_more && stored == 0 && rejections_ > rejections_before && skipped.size() < most_skipped;
-  return seeks_ || (stored > 0 && stored < asked) || (there_may_be_more && (stored > 0 || !known.empty()));
+  const bool has_skipped = rejections_ > rejections_before && rejected_.size() < most_in_a_hurry;
+  return (stored > 0 && stored < asked) || (there_may_be_more && (stored > 0 || has_skipped || !known.empty()));
 }
 
 bool Relay::remove(const Lease& lease) {

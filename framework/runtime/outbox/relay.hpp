@@ -85,6 +85,8 @@ class Relay {
   [[nodiscard]] std::chrono::milliseconds export_copies();
   [[nodiscard]] std::optional<Recurring::Pause> run_exports();
   void note_rejected(const Event& event);
+  /// Leaves out the rejected streams, except for one batch of those whose next try is due.
+  [[nodiscard]] std::vector<Outbox::Entry> take_beside_rejected();
   void forget();
   void wait(const std::stop_token& stopping, std::chrono::milliseconds longest);
 
@@ -112,8 +114,7 @@ class Relay {
   /// Streams whose next event the broker has rejected, and when to try it again.
   std::map<StreamName, std::chrono::steady_clock::time_point> rejected_;
   std::uint64_t rejections_ = 0;
-  bool seeks_ = false;  ///< the last pass was full of rejected events
-  std::chrono::steady_clock::time_point retries_until_{};
+  std::chrono::steady_clock::time_point next_retries_{};  ///< after one has failed, the other streams have their turn
   std::jthread listener_;
   std::jthread worker_;
   Recurring exports_;  ///< an external stream that does not answer must not hold up events
