@@ -51,13 +51,27 @@ int list(const SagaOptions& options) {
   });
 }
 
+/// An operator has to know of a charge before discarding its message.
+void add_calls_if_stuck(const saga::TrackerClient& client, const std::string& id, nlohmann::ordered_json& told) try {
+  for (const auto& part : told.at("parts")) {
+    if (part.at("state") != "STUCK") continue;
+    const auto found = client.get("/api/calls", {{"saga", id}});
+    if (!found.at("calls").empty()) told["unknown_calls"] = found.at("calls");
+    if (found.contains("answered")) told["answered_calls"] = found.at("answered");
+    return;
+  }
+} catch (const saga::NotThere&) {
+  return;  // a tracker of release 0.1.0
+}
+
 int show_one(const SagaOptions& options) {
   const auto client = client_of(options);
   const auto id = newest_saga(options.id, matching_sagas(client, options.id));
   const saga::TrackerClient::Query query =
       options.personal ? saga::TrackerClient::Query{{"personal", "1"}} : saga::TrackerClient::Query{};
   return terminal::show(options.watch, [&]() -> terminal::Look {
-    const auto told = client.get("/api/sagas/" + saga::TrackerClient::segment(id), query);
+    auto told = client.get("/api/sagas/" + saga::TrackerClient::segment(id), query);
+    add_calls_if_stuck(client, id, told);
     return {terminal::as_table(options.format) ? saga::saga_text(told, SystemClock().now())
                                                : terminal::printable_json(told.dump(2)) + "\n"};
   });

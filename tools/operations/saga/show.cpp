@@ -111,6 +111,12 @@ std::string list_text(const Json& page, TimePoint now) {
 std::string saga_text(const Json& saga, TimePoint now) {
   std::string text;
   for (const auto& part : saga["parts"]) add_part(text, part, now);
+  for (const auto& [list, state] : {std::pair{"unknown_calls", "may have been applied"},
+                                    std::pair{"answered_calls", "is answered, but its step has not committed"}})
+    for (const auto& call : saga.value(list, Json::array()))
+      text += terminal::printable("  call " + text_of(call, "key") + " of " + text_of(call, "participant") + "." +
+                                  text_of(call, "step") + " " + state) +
+              "\n";
   if (const auto trace = text_of(saga, "trace_id"); !trace.empty()) text += "  trace " + trace + "\n";
   std::map<std::string, std::string> names;
   for (const auto& event : saga["timeline"]) {

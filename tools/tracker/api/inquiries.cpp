@@ -178,6 +178,8 @@ Json Inquiries::unknown_calls(const std::string& saga_id) {
                                {"aggregate", call.aggregate()},
                                {"started_at", time_or_null(true, call.started_at())},
                                {"retried", call.pending()}});
+    for (const auto& call : answer->second.located().answered_call())
+      json["answered"].push_back({{"participant", participant}, {"key", call.key()}, {"step", call.step()}});
   }
   return json;
 }
