@@ -242,15 +242,16 @@ void Relay::wait(const std::stop_token& stopping, std::chrono::milliseconds long
 
 std::vector<Outbox::Entry> Relay::take_beside_rejected() {
   const auto now = clock_.steady();
-  std::multimap<std::chrono::steady_clock::time_point, StreamName> by_next_try;
-  for (const auto& [stream, next_try] : rejected_) by_next_try.emplace(next_try, stream);
+  // A page may end before some of the retried streams, so none is tried twice until all of them have had their turn.
+  if (std::ranges::all_of(rejected_, [this](const auto& entry) { return entry.second >= round_began_; }))
+    round_began_ = now;
   std::vector<StreamName> retried;
   std::vector<StreamName> skipped;
-  for (auto& [next_try, stream] : by_next_try)
-    (now >= std::max(next_try, next_retries_) && retried.size() < settings_.batch ? retried : skipped)
-        .push_back(std::move(stream));
+  for (const auto& [stream, next_try] : rejected_)
+    (next_try < round_began_ && now >= next_retries_ && retried.size() < settings_.batch ? retried : skipped)
+        .push_back(stream);
   auto entries = store_.begin()->outbox().oldest_except(skipped, settings_.batch);
-  if (!Outbox::is_full(entries, settings_.batch))  // one that has left the outbox must not stay first in turn
+  if (!Outbox::is_full(entries, settings_.batch))  // one that has left the outbox has had its turn too
     for (const auto& stream : retried) rejected_[stream] = now;
   return entries;
 }

@@ -114,6 +114,7 @@ class Relay {
   /// Streams whose next event the broker has rejected, and when to try it again.
   std::map<StreamName, std::chrono::steady_clock::time_point> rejected_;
   std::uint64_t rejections_ = 0;
+  std::chrono::steady_clock::time_point round_began_{};   ///< of the retries
   std::chrono::steady_clock::time_point next_retries_{};  ///< after one has failed, the other streams have their turn
   std::jthread listener_;
   std::jthread worker_;

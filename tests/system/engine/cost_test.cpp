@@ -65,13 +65,12 @@ TEST_F(Cost, RelayReachesPastSeveralPagesOfRejectedEvents) {
   sql("WITH added AS (INSERT INTO quadrille.events (id, type, source, subject, category, key, version, saga_id, "
       "causation_id, hops, contract, traceparent, payload) SELECT gen_random_uuid(), type, source, "
       "'evt.0.unread.a.Large', "
-      "category, 'large' || n, 1, n, '', hops, contract, traceparent, repeat('x', 200000)::bytea FROM (SELECT * FROM "
-      "quadrille.events LIMIT 1) AS e, generate_series(1, 130) AS n RETURNING position) "
+      "category, 'large' || n, 1, n, '', hops, contract, traceparent, repeat('x', CASE n WHEN 131 THEN 1 ELSE 200000 "
+      "END)::bytea FROM (SELECT * FROM "
+      "quadrille.events LIMIT 1) AS e, generate_series(1, 131) AS n RETURNING position) "
       "INSERT INTO quadrille.outbox SELECT position FROM added",
       "desk");
-  order(5);
-  EXPECT_TRUE(charged(25));
-  EXPECT_GE(count("outbox", "desk"), 130);
+  EXPECT_TRUE(eventually([&] { return count("outbox", "desk") == 130; })) << "the last one is small";
   limit_to(-1);
   EXPECT_TRUE(eventually([&] { return count("outbox", "desk") == 0; }));
 }
