@@ -85,11 +85,16 @@ bool Engine::await_room(const JobSource& source, std::chrono::milliseconds timeo
   std::unique_lock lock(mutex_);
   const auto has_room = [&] {
     const auto [jobs, bytes] = scheduler_.load_of(source);
-    // Reading a message runs its upcasters, whose crash would be charged to a last run.
     return !scheduler_.has_last_run() && jobs < max_queued_jobs && bytes < max_queued_bytes &&
            (!saturating_.contains(&source) || jobs < tasks_.size() + 2 * settings_.batch);
   };
   return settings_.drive == Drive::steps || changed_.wait_for(lock, timeout, has_room);
+}
+
+std::shared_ptr<void> Engine::begin_reading() {
+  if (settings_.drive == Drive::steps) return std::make_shared<bool>();
+  const std::scoped_lock lock(mutex_);
+  return scheduler_.begin_reading();
 }
 
 std::vector<JobPtr> Engine::withdraw_held_up(const std::function<bool(const Job&)>& matches) {

@@ -45,6 +45,8 @@ class Engine {
   void submit(std::vector<JobPtr> jobs);
   /// Waits until the queues have room for another batch of the source's jobs. False after the timeout.
   [[nodiscard]] bool await_room(const JobSource& source, std::chrono::milliseconds timeout);
+  /// A source keeps the result while it reads messages, which runs their upcasters. Null if it must not read now.
+  [[nodiscard]] std::shared_ptr<void> begin_reading();
   /// Hands back matching jobs that have waited a second for a limit or for their key, and have not begun.
   [[nodiscard]] std::vector<JobPtr> withdraw_held_up(const std::function<bool(const Job&)>& matches);
   /// With Drive::steps: runs everything that can run now, or only that of one key. Otherwise does nothing.

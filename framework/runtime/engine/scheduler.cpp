@@ -126,6 +126,7 @@ bool Scheduler::may_run(const Job& job, bool launch, Instant now) {
   last_run_ = &job;
   last_starts_ = starts;
   last_run_since_ = last_run_since_.value_or(now);
+  if (readers_.use_count() > 1) return false;
   return running_since_.empty() || now >= *running_since_.rbegin() + crashes_.time_alone(starts);
 }
 

@@ -42,6 +42,9 @@ class Scheduler {
   [[nodiscard]] std::uint32_t last_run_starts(const Job& job) const { return last_run_ == &job ? last_starts_ : 0; }
   void end_last_run(const Job& job);
   [[nodiscard]] bool has_last_run() const { return last_run_ != nullptr; }
+  /// No last run starts while the result is kept, because a reader's crash would park it. Null during a last run.
+  [[nodiscard]] std::shared_ptr<void> begin_reading() { return has_last_run() ? nullptr : readers_; }
+  [[nodiscard]] bool is_held_since(Instant since) const { return has_last_run() && last_run_since_ <= since; }
 
   /// False while only a few jobs could start, and all of them may still wait for a batch that is needed anyway.
   [[nodiscard]] bool needs_batch(std::size_t batch_size, Instant now) const;
@@ -104,6 +107,7 @@ class Scheduler {
   Instant next_last_run_{};
   std::multiset<Instant> running_since_;
   std::set<const Job*> running_again_;  ///< after an interruption
+  const std::shared_ptr<void> readers_ = std::make_shared<bool>();
   std::size_t size_ = 0;
   std::map<const JobSource*, Load> loads_;
 };

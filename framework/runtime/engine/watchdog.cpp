@@ -133,8 +133,11 @@ Engine::Health Engine::health() const {
   constexpr std::chrono::minutes stalled_after{1};
   const auto now = context_.clock.steady();
   const std::scoped_lock lock(mutex_);
+  auto failing = scheduler_.size() > 0 && now >= failing_since_ + failing_after ? last_error_ : "";
+  if (scheduler_.is_held_since(now - 4 * hanging_after))
+    failing = "one step runs alone, to find the cause of repeated crashes";
   return {.hanging = hanging_,
-          .failing = scheduler_.size() > 0 && now >= failing_since_ + failing_after ? last_error_ : "",
+          .failing = std::move(failing),
           .stalled = abandoned_.size() >= max_step_threads ||
                      (!batches_.empty() && now >= batches_.front()->began + stalled_after),
           .abandoned = abandoned_.size()};

@@ -114,7 +114,8 @@ void Dispatcher::receive() {
   follow_leases();
   const bool has_room = engine_.await_room(*this, poll_);
   defer_held_up(has_room);
-  if (!has_room) return;
+  const auto reading = engine_.begin_reading();
+  if (!has_room || !reading) return;
   auto deliveries = receiver_->receive(engine_.settings().batch, poll_);
   pass_over_strays(deliveries);
   std::erase_if(deliveries, [this](const Delivery& delivery) {

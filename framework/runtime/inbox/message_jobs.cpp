@@ -75,7 +75,7 @@ std::string MessageJob::shown(std::string error) const {
 
 void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure failure) const {
   failure.reason = shown(std::move(failure.reason));
-  if (content_.crash) forget_upcast_crashes(rows.transaction, event());
+  if (content_.crash && failure.kind == Failure::Kind::crashed) forget_upcast_crashes(rows.transaction, event());
   const bool compensates = content_.event && !content_.crash && engine_.handler().compensates(event());
   const bool calls_again = !failure.hopeless() && std::ranges::any_of(state.calls.records, &CallRecord::is_unknown);
   const bool left = failure.kind == Failure::Kind::left;

@@ -20,7 +20,12 @@ std::optional<Failure> try_upcasters(Engine& engine, const Event& event) {
       row && row->state == Waiting::parked)
     return Failure{Failure::Kind::crashed, row->reason};
   const auto earlier = transaction->key_locks().lock(std::span(&attempt.key, 1)).attempts[attempt.key];
-  const auto crashes = earlier.running || earlier.owner == attempt.owner ? earlier.starts - 1 : earlier.starts;
+  // Until that instance's lease ends, nothing tells whether it has crashed.
+  if (earlier.running && earlier.owner != attempt.owner)
+    return Failure{.kind = Failure::Kind::waiting,
+                   .reason = "another instance runs its upcasters",
+                   .delay = std::chrono::seconds(1)};
+  const auto crashes = earlier.owner == attempt.owner ? earlier.starts - 1 : earlier.starts;
   if (crashes >= engine.environment().max_crashes) {
     return Failure{Failure::Kind::crashed, "the process ended " + std::to_string(crashes) +
                                                " times while an upcaster of " + event.type +

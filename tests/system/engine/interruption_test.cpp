@@ -171,6 +171,9 @@ TEST_F(Interruption, CrashingUpcastersDoNotResetEachOthersCount) {
   system_->start("till");
   EXPECT_LE(supervise([&] { return count("waiting WHERE state = 4") == 2; }), 6)
       << "two counted crashes each, and one at a first delivery";
+  sql("UPDATE quadrille.waiting SET state = 1, attempts = 0, due_at = now() WHERE key LIKE '1 %'");
+  EXPECT_EQ(supervise([&] { return count("waiting WHERE state = 4") == 2; }), 2)
+      << "also if the process restarts within its lease";
   EXPECT_EQ(count("attempts"), 0);
 }
 

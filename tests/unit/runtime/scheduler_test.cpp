@@ -227,6 +227,22 @@ TEST(Scheduler, LastRunWaitsForOtherInterruptedStepsAndHoldsNothingUpMeanwhile) 
   EXPECT_TRUE(starts(0, Instant(61s)));
 }
 
+TEST(Scheduler, LastRunAndReadersExcludeEachOther) {
+  StepProfiles profiles({}, 0);
+  Scheduler scheduler(profiles, 1, {2});
+  const auto job = job_of(0, "a", "Charge");
+  job->state.interruptions = 1;
+  auto reading = scheduler.begin_reading();
+  scheduler.add(job);
+  EXPECT_EQ(scheduler.take({9}, Instant(1s)).size(), 0U);
+  EXPECT_EQ(scheduler.begin_reading(), nullptr);
+  reading.reset();
+  EXPECT_EQ(scheduler.take({9}, Instant(2s)).size(), 1U);
+  EXPECT_TRUE(scheduler.is_held_since(Instant(1s)));
+  scheduler.end_last_run(*job);
+  EXPECT_NE(scheduler.begin_reading(), nullptr);
+}
+
 TEST(StepProfiles, BatchAStepAfterItsTrialUntilItCallsOutside) {
   StepProfiles profiles({}, 1);
   const auto job = job_of(0, "a", "Charge");
