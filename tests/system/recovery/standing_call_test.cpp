@@ -17,6 +17,10 @@ TEST_F(StandingCall, OfAParkedStepIsShownToTheOperator) {
   };
   EXPECT_TRUE(shows({"where", saga, "--nats-url", system_->nats_url("")}));
   EXPECT_TRUE(shows({"saga", "show", saga, "--format=table", "--tracker", "http://" + system_->http("tracker")}));
+  halt("till");
+  const auto shown = tool({"saga", "show", saga, "--format=table", "--tracker", "http://" + system_->http("tracker")});
+  EXPECT_EQ(shown.exit_code, 0);
+  EXPECT_THAT(shown.output, HasSubstr("calls may be missing"));
 }
 
 }  // namespace

@@ -58,10 +58,13 @@ void add_calls_if_stuck(const saga::TrackerClient& client, const std::string& id
     const auto found = client.get("/api/calls", {{"saga", id}});
     if (!found.at("calls").empty()) told["unknown_calls"] = found.at("calls");
     if (found.contains("answered")) told["answered_calls"] = found.at("answered");
+    if (!found.at("silent").empty()) told["calls_incomplete"] = true;
     return;
   }
 } catch (const saga::NotThere&) {
   return;  // a tracker of release 0.1.0
+} catch (const std::exception&) {
+  told["calls_incomplete"] = true;  // the saga is still worth showing
 }
 
 int show_one(const SagaOptions& options) {

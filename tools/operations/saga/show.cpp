@@ -117,6 +117,8 @@ std::string saga_text(const Json& saga, TimePoint now) {
       text += terminal::printable("  call " + text_of(call, "key") + " of " + text_of(call, "participant") + "." +
                                   text_of(call, "step") + " " + state) +
               "\n";
+  if (saga.contains("calls_incomplete"))
+    text += "  outside calls may be missing here, because a participant has not responded\n";
   if (const auto trace = text_of(saga, "trace_id"); !trace.empty()) text += "  trace " + trace + "\n";
   std::map<std::string, std::string> names;
   for (const auto& event : saga["timeline"]) {
