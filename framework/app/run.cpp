@@ -9,6 +9,7 @@
 #include "quadrille/exit_code.hpp"
 #include "replay/rerun/case_command.hpp"
 #include "runtime/commands/openapi.hpp"
+#include "runtime/engine/crash_witness.hpp"
 
 #include <atomic>
 #include <csignal>
@@ -107,6 +108,7 @@ int run(int argc, char** argv, Participant& participant, const Edge& edge) {
   const auto [settings, exit_code] = runtime::parse_settings(argc, argv, name);
   if (exit_code) return *exit_code;
   prefer_batch_scheduling();
+  runtime::CrashWitness::install_handlers();
   const telemetry::Log log(name, settings.log_level, settings.log_format);
   ProcessHost host(signals, log);
   try {

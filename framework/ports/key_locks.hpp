@@ -15,6 +15,8 @@ namespace quadrille {
 class KeyLocks {
  public:
   virtual ~KeyLocks() = default;
+  /// Which job is at fault if the process of an attempt has ended.
+  enum class Blame { unknown, own, other };
   struct Attempt {
     std::string key;
     std::string job;    ///< the message, timer or command
@@ -22,6 +24,7 @@ class KeyLocks {
     std::uint32_t starts = 0;
     TimePoint expires_at{};  ///< written only
     bool running = false;    ///< read only: the attempt has not expired, and its owner is alive
+    Blame blame = Blame::unknown;
   };
   struct State {
     std::set<std::string> busy;  ///< locked by another transaction
@@ -33,9 +36,12 @@ class KeyLocks {
   virtual void begin(std::span<const Attempt> attempts) = 0;
   /// Removes the attempts that still have the same key and owner.
   virtual void end(std::span<const Attempt> attempts) = 0;
-  /// Adds one to the starts of the attempts with this job, owner and count. Only a store that outlives a crash needs
-  /// it.
-  virtual void excuse(const Attempt& /*attempt*/) {}
+
+  // Only a store that outlives a crash needs these.
+  /// Records in all attempts of the owner that this job has crashed its process. Skips those that are being changed.
+  virtual void blame(const std::string& /*owner*/, const std::string& /*job*/) {}
+  /// Sets the blame of the job's attempts from `own` to `unknown`.
+  virtual void excuse(const std::string& /*owner*/, const std::string& /*job*/) {}
 };
 
 }  // namespace quadrille

@@ -81,7 +81,8 @@ class PostgresKeyLocks final : public KeyLocks {
   [[nodiscard]] State lock(std::span<const std::string> keys) override;
   void begin(std::span<const Attempt> attempts) override;
   void end(std::span<const Attempt> attempts) override;
-  void excuse(const Attempt& attempt) override;
+  void blame(const std::string& owner, const std::string& job) override;
+  void excuse(const std::string& owner, const std::string& job) override;
 
  private:
   Session& session_;

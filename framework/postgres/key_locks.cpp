@@ -14,24 +14,28 @@ constexpr Statement read_attempts{"read attempts",
                                   "SELECT a.key, a.job, a.owner, a.starts, a.expires_at > clock_timestamp() AND EXISTS "
                                   "(SELECT FROM quadrille.leases l "
                                   "WHERE l.name = 'instance/' || a.owner AND l.expires_at > clock_timestamp()), "
-                                  "(extract(epoch FROM a.expires_at) * 1000000)::bigint "
+                                  "(extract(epoch FROM a.expires_at) * 1000000)::bigint, a.blame "
                                   "FROM quadrille.attempts a WHERE a.key = ANY ($1::text[])"};
 
 constexpr Statement write_attempts{
     "begin attempts",
-    "INSERT INTO quadrille.attempts (key, job, owner, starts, expires_at) "
-    "SELECT g.key, g.job, g.owner, g.starts, to_timestamp(g.expires / 1000000.0) "
-    "FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::bigint[]) AS g (key, job, owner, starts, "
-    "expires) "
+    "INSERT INTO quadrille.attempts (key, job, owner, starts, expires_at, blame) "
+    "SELECT g.key, g.job, g.owner, g.starts, to_timestamp(g.expires / 1000000.0), g.blame "
+    "FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::bigint[], $6::bigint[]) "
+    "AS g (key, job, owner, starts, expires, blame) "
     "ON CONFLICT (key) DO UPDATE SET job = excluded.job, owner = excluded.owner, starts = excluded.starts, "
-    "expires_at = excluded.expires_at"};
+    "expires_at = excluded.expires_at, blame = excluded.blame"};
 
 constexpr Statement delete_attempts{"end attempts",
                                     "DELETE FROM quadrille.attempts WHERE key = ANY ($1::text[]) AND owner = $2"};
 
 constexpr Statement excuse_attempts{
-    "excuse attempts",
-    "UPDATE quadrille.attempts SET starts = starts + 1 WHERE job = $1 AND owner = $2 AND starts = $3::bigint"};
+    "excuse attempts", "UPDATE quadrille.attempts SET blame = 0 WHERE owner = $1 AND job = $2 AND blame = 1"};
+
+constexpr Statement blame_attempts{
+    "blame attempts",
+    "UPDATE quadrille.attempts SET blame = CASE WHEN job = $2 THEN 1 ELSE 2 END "
+    "WHERE key = ANY (ARRAY(SELECT key FROM quadrille.attempts WHERE owner = $1 FOR UPDATE SKIP LOCKED))"};
 
 }  // namespace
 
@@ -48,18 +52,20 @@ KeyLocks::State PostgresKeyLocks::lock(std::span<const std::string> keys) {
                                        .owner = rows.text(i, 2),
                                        .starts = static_cast<std::uint32_t>(rows.count(i, 3)),
                                        .expires_at = rows.time(i, 5),
-                                       .running = rows.truth(i, 4)};
+                                       .running = rows.truth(i, 4),
+                                       .blame = static_cast<Blame>(rows.count(i, 6))};
   return state;
 }
 
 void PostgresKeyLocks::begin(std::span<const Attempt> attempts) {
-  std::array<BinaryArray, 5> columns;
+  std::array<BinaryArray, 6> columns;
   for (const auto& attempt : attempts) {
     columns[0].add(attempt.key);
     columns[1].add(attempt.job);
     columns[2].add(attempt.owner);
     columns[3].add(attempt.starts);
     columns[4].add(attempt.expires_at.time_since_epoch().count());
+    columns[5].add(static_cast<std::uint32_t>(attempt.blame));
   }
   session_.later(write_attempts, {columns.begin(), columns.end()});
 }
@@ -70,8 +76,12 @@ void PostgresKeyLocks::end(std::span<const Attempt> attempts) {
   for (const auto& [owner, keys] : by_owner) session_.later(delete_attempts, {keys, owner});
 }
 
-void PostgresKeyLocks::excuse(const Attempt& attempt) {
-  session_.later(excuse_attempts, {attempt.job, attempt.owner, std::to_string(attempt.starts)});
+void PostgresKeyLocks::blame(const std::string& owner, const std::string& job) {
+  session_.later(blame_attempts, {owner, job});
+}
+
+void PostgresKeyLocks::excuse(const std::string& owner, const std::string& job) {
+  session_.later(excuse_attempts, {owner, job});
 }
 
 }  // namespace quadrille::postgres

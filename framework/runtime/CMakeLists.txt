@@ -43,6 +43,8 @@ quadrille_library(runtime
     inbox/upcast_guard.cpp
     inbox/waiting_room.cpp
     engine/batch_resources.cpp
+    engine/crash_search.cpp
+    engine/crash_witness.cpp
     engine/engine.cpp
     engine/failed_attempt.cpp
     fencing/gate.cpp

@@ -59,7 +59,7 @@ Engine::Engine(Context context, Settings settings)
       connections_(std::max(1, settings_.database_connections - reserved_connections)),
       profiles_(settings_.step_limits, settings_.trial_runs,
                 std::max(1, (settings_.database_connections - reserved_connections) / 2)),
-      scheduler_(profiles_, std::min(2U, environment_.max_crashes - 1), {environment_.max_crashes}) {
+      scheduler_(profiles_, environment_.max_crashes) {
   for (const auto& [name, limit] : settings_.step_limits) {
     if (name == all_steps || context_.part.declared().find_step(name) != nullptr) continue;
     std::string names;
@@ -85,7 +85,7 @@ bool Engine::await_room(const JobSource& source, std::chrono::milliseconds timeo
   std::unique_lock lock(mutex_);
   const auto has_room = [&] {
     const auto [jobs, bytes] = scheduler_.load_of(source);
-    return !scheduler_.has_last_run() && jobs < max_queued_jobs && bytes < max_queued_bytes &&
+    return !scheduler_.crashes().has_solo() && jobs < max_queued_jobs && bytes < max_queued_bytes &&
            (!saturating_.contains(&source) || jobs < tasks_.size() + 2 * settings_.batch);
   };
   return settings_.drive == Drive::steps || changed_.wait_for(lock, timeout, has_room);
@@ -94,7 +94,7 @@ bool Engine::await_room(const JobSource& source, std::chrono::milliseconds timeo
 std::shared_ptr<void> Engine::begin_reading() {
   if (settings_.drive == Drive::steps) return std::make_shared<bool>();
   const std::scoped_lock lock(mutex_);
-  return scheduler_.begin_reading();
+  return scheduler_.crashes().begin_reading();
 }
 
 std::vector<JobPtr> Engine::withdraw_held_up(const std::function<bool(const Job&)>& matches) {
@@ -120,7 +120,7 @@ Engine::TaskPtr Engine::next_batch(const std::string& only_key) {
   // concurrent batches would wait for each other's resources.
   constexpr std::chrono::milliseconds held_up{500};
   const auto now = context_.clock.steady();
-  if (phase_ == Phase::aborting || batches_.size() > 1 ||
+  if (phase_ == Phase::aborting || CrashWitness::crash() != nullptr || batches_.size() > 1 ||
       (!batches_.empty() && now < batches_.front()->began + held_up))
     return nullptr;
   if (settings_.drive == Drive::threads && !scheduler_.needs_batch(settings_.batch, now)) {

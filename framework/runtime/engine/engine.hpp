@@ -2,6 +2,7 @@
 
 #include "core/worker_pool.hpp"
 #include "runtime/common/drive.hpp"
+#include "runtime/engine/crash_witness.hpp"
 #include "runtime/engine/scheduler.hpp"
 #include "runtime/engine/step_transaction.hpp"
 #include "runtime/outbox/relay.hpp"
@@ -101,8 +102,9 @@ class Engine {
   void watch(const std::stop_token& stopping);
   void watch_task(const TaskPtr& task);
   [[nodiscard]] std::vector<JobPtr> remove_unwanted();
-  /// Lets other steps run beside a last run that takes long, once its attempt says so.
-  void excuse(const TaskPtr& task, std::uint32_t starts);
+  /// Ends a solo that takes long, once its attempt says so.
+  void excuse(const TaskPtr& task);
+  void record_crash(const CrashSite& site) const;
   void sample();
 
   const Context context_;

@@ -1,7 +1,6 @@
 #include "runtime/engine/key_guard.hpp"
 
 #include "core/key.hpp"
-#include "runtime/engine/crash_count.hpp"
 
 #include <algorithm>
 
@@ -71,18 +70,26 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
   state.calls.interrupted_without_journal |= !attempt.owner.ends_with(keeps_call_records);
   if (!job.needs_run() || state.interruptions >= attempt.starts) return true;
   state.interruptions = attempt.starts;
-  if (const CrashCount count{max_crashes_}; count.parks(attempt.starts))
+  state.blame = attempt.blame;
+  if (attempt.starts >= max_crashes_ && attempt.blame == KeyLocks::Blame::own)
     state.failure = Failure{Failure::Kind::crashed,
-                            "the process ended " + std::to_string(count.crashes(attempt.starts)) +
-                                " times while step " + job.step_name() + " ran; fix the crash, then retry",
+                            "the process ended " + std::to_string(attempt.starts) + " times while step " +
+                                job.step_name() + " ran; fix the crash, then retry",
                             ReasonClass::technical, job.step_name()};
   return false;  // the scheduler plans it again
 }
 
 void KeyGuard::begin_attempt(Job& job, TimePoint expires_at) {
-  job.state.has_attempt = true;
+  using Blame = KeyLocks::Blame;
+  auto& state = job.state;
+  state.has_attempt = true;
   for (auto& name : lock_names(job))
-    begun_.push_back({std::move(name), job.about.id, owner_, job.state.interruptions + 1, expires_at});
+    begun_.push_back({.key = std::move(name),
+                      .job = job.about.id,
+                      .owner = owner_,
+                      .starts = state.interruptions + (state.blame == Blame::other ? 0 : 1),
+                      .expires_at = expires_at,
+                      .blame = state.is_solo ? Blame::own : Blame::unknown});
 }
 
 void KeyGuard::end_attempt(const Job& job, bool admitted) {

@@ -25,7 +25,8 @@ inline constexpr const char* keeps_call_records = "+c";
 /// Decides within one transaction which jobs may work on their keys, and maintains their attempts.
 class KeyGuard {
  public:
-  /// Locks the keys of the jobs. A job fails as crashed once it has been interrupted `max_crashes` times.
+  /// Locks the keys of the jobs. A job fails as crashed once it has been interrupted `max_crashes` times, and is
+  /// to blame for the last time.
   KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
            std::uint32_t max_crashes);
 

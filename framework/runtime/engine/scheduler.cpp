@@ -40,10 +40,6 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
     std::list<Lane>::iterator lane;
     std::list<Queue*>::iterator next;
   };
-  if (last_run_ == nullptr && last_run_since_) {  // the other jobs get as much time as they have waited
-    next_last_run_ = now + std::min<Instant::duration>(now - *last_run_since_, hanging_after);
-    last_run_since_.reset();
-  }
   std::list<Cursor> cursors;
   for (auto lane = lanes_.begin(); lane != lanes_.end(); ++lane)
     if (!lane->queues.empty()) cursors.push_back({lane, lane->queues.begin()});
@@ -85,26 +81,14 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
                       : job.may_be_set_aside()   ? Move::defer
                                                  : Move::launch;
     const bool launch = move == Move::launch;
-    const bool suspect = launch && job.state.interruptions >= suspect_after_;
     if (!keys_are_free(entry, launch) || (launch && (queue.taken > 0 || !demand.may_launch))) break;
-    if (suspect && suspect_ != nullptr && now < suspect_until_) break;
     const bool runs = (launch || move == Move::batch) && !job.about.steps.empty();
-    if (runs && !may_run(job, launch, now)) break;
+    if (runs && !crashes_.may_start(job, now)) break;
     if (launch && !profiles_.reserve(job, now)) {
-      end_last_run(job);
+      crashes_.returned(job, false);
       return false;
     }
-    if (suspect) {
-      suspect_ = &job;
-      suspect_until_ = last_run_ == &job ? Instant::max() : now + hanging_after;
-    }
-    if (runs && last_run_ == &job && !running_since_.empty() && crashes_.is_excused_by_older_steps(last_starts_)) {
-      ++job.state.interruptions;
-      end_last_run(job);
-    }
-    entry.runs = runs;
-    if (runs) running_since_.insert(now);
-    if (runs && job.state.interruptions > 0) running_again_.insert(&job);
+    if (runs) crashes_.started(job, now);
     take_keys(entry, launch);
     job.advance(move);
     entry.taken = true;
@@ -118,27 +102,11 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
   return true;
 }
 
-bool Scheduler::may_run(const Job& job, bool launch, Instant now) {
-  const auto starts = job.state.interruptions + 1;
-  if (last_run_ != nullptr && last_run_ != &job) return false;
-  if (!launch || !crashes_.parks(starts)) return true;
-  if (now < next_last_run_ || !running_again_.empty()) return false;
-  last_run_ = &job;
-  last_starts_ = starts;
-  last_run_since_ = last_run_since_.value_or(now);
-  if (readers_.use_count() > 1) return false;
-  return running_since_.empty() || now >= *running_since_.rbegin() + crashes_.time_alone(starts);
-}
-
 bool Scheduler::keys_are_free(const Entry& entry, bool alone) const {
   return entry.has_keys || std::ranges::all_of(entry.job->keys(), [&](std::string_view key) {
            const auto use = keys_in_use_.find(key);
            return use == keys_in_use_.end() || (!alone && !use->second);
          });
-}
-
-void Scheduler::end_last_run(const Job& job) {
-  if (last_run_ == &job) last_run_ = nullptr;
 }
 
 void Scheduler::take_keys(Entry& entry, bool alone) {
@@ -157,14 +125,9 @@ void Scheduler::settle(const JobPtr& job) {
   const auto entry = std::ranges::find(entries, job, &Entry::job);
   if (std::exchange(entry->reserved, false)) profiles_.release(*job, job->state.has_attempt);
   entry->taken = false;
-  running_again_.erase(job.get());
-  if (std::exchange(entry->runs, false)) running_since_.erase(running_since_.find(entry->taken_at));
-  if (job->needs_run()) end_last_run(*job);
+  crashes_.returned(*job, false);
   if (!job->state.has_attempt) release_keys(*entry);
-  const bool done = job->has_left();
-  // The next suspect waits for this one's commit, or its crash would be charged to both.
-  if (suspect_ == job.get() && (done || job->needs_run())) suspect_ = nullptr;
-  if (done) erase(queue, entry);
+  if (job->has_left()) erase(queue, entry);
   if (--queue.taken > 0) return;
   if (entries.empty()) {
     queues_.erase(job->about.key);
@@ -181,8 +144,7 @@ void Scheduler::settle(const JobPtr& job) {
 
 std::list<Scheduler::Entry>::iterator Scheduler::erase(Queue& queue, std::list<Entry>::iterator entry) {
   release_keys(*entry);
-  end_last_run(*entry->job);
-  if (suspect_ == entry->job.get()) suspect_ = nullptr;
+  crashes_.returned(*entry->job, true);
   --size_;
   auto& load = loads_[&entry->job->source];
   --load.jobs;

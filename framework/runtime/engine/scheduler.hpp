@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/crash_count.hpp"
+#include "runtime/engine/crash_search.hpp"
 #include "runtime/engine/job.hpp"
 #include "runtime/engine/step_profiles.hpp"
 
@@ -10,16 +10,11 @@
 
 namespace quadrille::runtime {
 
-/// A step that runs longer than this is reported as hanging.
-inline constexpr std::chrono::seconds hanging_after{10};
-
 /// One queue of jobs per key. Hands out each key's jobs in order, and to one thread at a time. The kinds of work take
 /// turns, so that a flood of one delays no other. Not thread-safe.
 class Scheduler {
  public:
-  /// Jobs that were interrupted `suspect_after` times run one at a time, so that a crash is charged to its cause.
-  Scheduler(StepProfiles& profiles, std::uint32_t suspect_after, CrashCount crashes = {})
-      : profiles_(profiles), suspect_after_(suspect_after), crashes_(crashes) {}
+  Scheduler(StepProfiles& profiles, std::uint32_t max_crashes) : profiles_(profiles), crashes_(max_crashes) {}
 
   void add(JobPtr job, Instant now = {});
   struct Demand {
@@ -38,13 +33,8 @@ class Scheduler {
   /// limit or for its key. Each queue's jobs stay in order.
   [[nodiscard]] std::vector<JobPtr> remove_held_up(Instant since, const std::function<bool(const Job&)>& matches);
 
-  /// The count of a running job that keeps other steps waiting; otherwise 0. See CrashCount.
-  [[nodiscard]] std::uint32_t last_run_starts(const Job& job) const { return last_run_ == &job ? last_starts_ : 0; }
-  void end_last_run(const Job& job);
-  [[nodiscard]] bool has_last_run() const { return last_run_ != nullptr; }
-  /// No last run starts while the result is kept, because a reader's crash would park it. Null during a last run.
-  [[nodiscard]] std::shared_ptr<void> begin_reading() { return has_last_run() ? nullptr : readers_; }
-  [[nodiscard]] bool is_held_since(Instant since) const { return has_last_run() && last_run_since_ <= since; }
+  [[nodiscard]] CrashSearch& crashes() { return crashes_; }
+  [[nodiscard]] const CrashSearch& crashes() const { return crashes_; }
 
   /// False while only a few jobs could start, and all of them may still wait for a batch that is needed anyway.
   [[nodiscard]] bool needs_batch(std::size_t batch_size, Instant now) const;
@@ -65,7 +55,6 @@ class Scheduler {
     bool taken = false;
     bool reserved = false;
     bool has_keys = false;
-    bool runs = false;
   };
   struct Queue {
     std::list<Entry> entries;
@@ -83,8 +72,6 @@ class Scheduler {
   void make_idle(Queue& queue);
   /// False if a limit stops the first job, and with it the rest of its lane.
   bool take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs);
-  /// False if the job has to wait for a last run, or for its own to be alone.
-  [[nodiscard]] bool may_run(const Job& job, bool launch, Instant now);
   void rebuild_lanes();
   /// Jobs of different queues can share an aggregate. One that runs outside a batch has it alone until its commit.
   [[nodiscard]] bool keys_are_free(const Entry& entry, bool alone) const;
@@ -93,21 +80,11 @@ class Scheduler {
   std::list<Entry>::iterator erase(Queue& queue, std::list<Entry>::iterator entry);
 
   StepProfiles& profiles_;
-  const std::uint32_t suspect_after_;
-  const CrashCount crashes_;
+  CrashSearch crashes_;
   std::map<std::string, Queue> queues_;
   std::list<Lane> lanes_;  ///< the one that was served last is at the end
   std::uint64_t turns_ = 0;
   std::multimap<std::string, bool, std::less<>> keys_in_use_;  ///< true: by one job alone
-  const Job* suspect_ = nullptr;
-  Instant suspect_until_{};
-  const Job* last_run_ = nullptr;  ///< it runs, or waits for steps that have just started
-  std::uint32_t last_starts_ = 0;
-  std::optional<Instant> last_run_since_;
-  Instant next_last_run_{};
-  std::multiset<Instant> running_since_;
-  std::set<const Job*> running_again_;  ///< after an interruption
-  const std::shared_ptr<void> readers_ = std::make_shared<bool>();
   std::size_t size_ = 0;
   std::map<const JobSource*, Load> loads_;
 };

@@ -2,6 +2,7 @@
 
 #include "core/busy.hpp"
 #include "core/key.hpp"
+#include "runtime/engine/crash_witness.hpp"
 #include "runtime/engine/failed_attempt.hpp"
 #include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/step_recorder.hpp"
@@ -79,6 +80,7 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   try {
     std::unique_lock<std::recursive_mutex> service;
     if (!job->about.steps.empty()) service = environment.lock_service();
+    const CrashSite site(environment.part, job->about);
     job->decide(unit);
     has_decided = true;
     journal.check_none_is_left(environment.part);
@@ -101,6 +103,7 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
     return exit;
   auto& state = job->state;
   state.interruptions = 0;
+  state.blame = {};
   state.calls.records = journal.calls.records;
   if (failure) {
     if (failure->kind != Failure::Kind::waiting)

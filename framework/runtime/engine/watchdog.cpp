@@ -9,8 +9,13 @@ void Engine::watch(const std::stop_token& stopping) {
   constexpr std::chrono::milliseconds tick{10};
   constexpr std::chrono::milliseconds round{50};
   Instant next_round{};
+  const CrashWitness witness;
   std::unique_lock lock(mutex_);
   while (!stopping.stop_requested()) {
+    if (const auto* site = CrashWitness::crash()) {
+      lock.unlock();
+      return record_crash(*site);
+    }
     if (context_.clock.steady() >= next_round || phase_ != Phase::running) {
       next_round = context_.clock.steady() + round;
       for (const auto& task : tasks_) watch_task(task);
@@ -31,10 +36,8 @@ void Engine::watch_task(const TaskPtr& task) {
   const auto seen = task->session.watch();
   if (!seen.job || seen.mode == StepSession::Mode::abandoned) return;
   const auto timeout = timeout_of(*seen.job, settings_.step_limits);
-  if (const auto starts = scheduler_.last_run_starts(*seen.job);
-      starts > 0 && seen.elapsed >= CrashCount{environment_.max_crashes}.time_alone(starts) &&
-      !std::exchange(task->is_excused, true))
-    workers_->post([this, task, starts] { excuse(task, starts); });
+  if (scheduler_.crashes().is_overdue(*seen.job, context_.clock.steady()) && !std::exchange(task->is_excused, true))
+    workers_->post([this, task] { excuse(task); });
   const bool evict = seen.mode == StepSession::Mode::batch;
   if (seen.own_time >= StepProfiles::batch_patience || seen.elapsed > 2 * longest_lock_timeout)
     profiles_.end_trial(*seen.job);
@@ -67,13 +70,26 @@ void Engine::watch_task(const TaskPtr& task) {
   });
 }
 
-void Engine::excuse(const TaskPtr& task, std::uint32_t starts) try {
+void Engine::record_crash(const CrashSite& site) const try {
+  const bool is_ours = &site.part == &context_.part;
+  if (is_ours)
+    context_.log.error(
+        (site.job.steps.empty() ? "an upcaster" : "step " + *site.job.steps.begin()) + " has crashed the process",
+        site.job.log);
+  const auto transaction = context_.store.begin();
+  transaction->key_locks().blame(context_.leases.owner(), is_ours ? site.job.id : "");
+  transaction->commit();
+} catch (const std::exception& error) {
+  context_.log.warn(std::string("the cause of the crash was not stored: ") + error.what());
+}
+
+void Engine::excuse(const TaskPtr& task) try {
   const auto& job = *task->jobs.front();
   const auto transaction = context_.store.begin();
-  transaction->key_locks().excuse({.job = job.about.id, .owner = context_.leases.owner(), .starts = starts});
+  transaction->key_locks().excuse(context_.leases.owner(), job.about.id);
   transaction->commit();
   const std::scoped_lock lock(mutex_);
-  scheduler_.end_last_run(job);
+  scheduler_.crashes().end_solo(job);
 } catch (const std::exception&) {
   const std::scoped_lock lock(mutex_);
   task->is_excused = false;  // the watchdog tries again
@@ -134,7 +150,7 @@ Engine::Health Engine::health() const {
   const auto now = context_.clock.steady();
   const std::scoped_lock lock(mutex_);
   auto failing = scheduler_.size() > 0 && now >= failing_since_ + failing_after ? last_error_ : "";
-  if (scheduler_.is_held_since(now - 4 * hanging_after))
+  if (scheduler_.crashes().has_solo_since(now - hanging_after))
     failing = "one step runs alone, to find the cause of repeated crashes";
   return {.hanging = hanging_,
           .failing = std::move(failing),

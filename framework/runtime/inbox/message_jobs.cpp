@@ -23,11 +23,12 @@ std::string inbox_id(const Delivery& delivery) {
   return "sequence-" + std::to_string(delivery.sequence);
 }
 
-Job::Description with_event(Job::Description about, const EventHandler& handler, const MessageJob::Content& content) {
+Job::Description with_event(Job::Description about, Engine& engine, const MessageJob::Content& content) {
   const auto& event = content.event;
   about.key = about.log.event = about.id;
   if (!event) return about;
-  auto targets = content.crash ? EventHandler::Targets{} : handler.targets(*event);
+  const CrashSite site(engine.context().part, about);
+  auto targets = content.crash ? EventHandler::Targets{} : engine.handler().targets(*event);
   // All instances lock the stored key of an item, even if their versions of the step name different aggregates.
   about.key = about.item.empty() ? event->stream.key : ItemName::of(about.item).key;
   about.item = std::move(targets.item);
@@ -56,7 +57,7 @@ MessageJob::Content MessageJob::read(Engine& engine, const Message& message, boo
 
 MessageJob::MessageJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Description description,
                        Content content)
-    : Job(its_source, with_event(std::move(description), engine.handler(), content)),
+    : Job(its_source, with_event(std::move(description), engine, content)),
       engine_(engine),
       retry_(retry),
       content_(std::move(content)) {

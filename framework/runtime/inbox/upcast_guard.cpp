@@ -25,7 +25,8 @@ std::optional<Failure> try_upcasters(Engine& engine, const Event& event) {
     return Failure{.kind = Failure::Kind::waiting,
                    .reason = "another instance runs its upcasters",
                    .delay = std::chrono::seconds(1)};
-  const auto crashes = earlier.owner == attempt.owner ? earlier.starts - 1 : earlier.starts;
+  const auto crashes =
+      earlier.owner == attempt.owner || earlier.blame == KeyLocks::Blame::other ? earlier.starts - 1 : earlier.starts;
   if (crashes >= engine.environment().max_crashes) {
     return Failure{Failure::Kind::crashed, "the process ended " + std::to_string(crashes) +
                                                " times while an upcaster of " + event.type +
@@ -34,7 +35,11 @@ std::optional<Failure> try_upcasters(Engine& engine, const Event& event) {
   attempt.starts = crashes + 1;
   transaction->key_locks().begin(std::span(&attempt, 1));
   transaction->commit();
-  static_cast<void>(engine.handler().targets(event));
+  {
+    const Job::Description job{.id = event.id, .log = {.saga = event.saga_id, .event = event.id, .type = event.type}};
+    const CrashSite site(context.part, job);
+    static_cast<void>(engine.handler().targets(event));
+  }
   transaction = context.store.begin();
   transaction->key_locks().end(std::span(&attempt, 1));
   transaction->commit();

@@ -101,6 +101,39 @@ TEST_F(Interruption, SlowStepIsNotParkedForTheCrashOfAnotherAndHoldsNothingUp) {
   EXPECT_TRUE(charged(7));
 }
 
+TEST_F(Interruption, FatalSignalIsChargedToItsStepWhileSlowStepsRunBesideIt) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"}, {"QUADRILLE_LEASE_TIME", "2s"}});
+  order(3, "Charge:call Charge:wait");
+  int parked = 0;
+  for (const std::string crash : {"Charge:fault", "Charge:abort"}) {
+    ASSERT_TRUE(eventually([&] { return metric("steps_running", "Charge") == 3; }));
+    order(1, crash);
+    ASSERT_TRUE(eventually([&] { return !system_->process("till").running(); }));
+    ASSERT_EQ(count("attempts WHERE key LIKE '%wait' AND blame = 2"), 3);
+    ++parked;
+    EXPECT_EQ(supervise([&] { return count("waiting WHERE state = 4") == parked; }), 2);
+  }
+  release();
+  EXPECT_TRUE(charged(3));
+  EXPECT_EQ(distinct_calls(), 3U);
+}
+
+TEST_F(Interruption, SignalFromOutsideBlamesNobodyAndALongSoloIsReported) {
+  start({{"QUADRILLE_LEASE_TIME", "2s"}});
+  order(1, "Charge:call Charge:wait");
+  ASSERT_TRUE(called(1));
+  system_->process("till").signal(SIGABRT);
+  ASSERT_TRUE(eventually([&] { return !system_->process("till").running(); }));
+  ASSERT_EQ(sql("UPDATE quadrille.attempts SET starts = 9 RETURNING blame"), "0");
+  system_->start("till");
+  EXPECT_TRUE(eventually([&] {
+    const auto ready = httplib::Client("http://" + system_->http("till")).Get("/ready");
+    return ready && ready->status == 503 && ready->body.find("runs alone") != std::string::npos;
+  }));
+  release();
+  EXPECT_TRUE(charged(1));
+}
+
 TEST_F(Interruption, CrashesInUpcastersAndInApplyAreCountedToo) {
   start({{"QUADRILLE_MAX_ATTEMPTS", "2"}, {"QUADRILLE_LEASE_TIME", "1s"}, {"TICKETS_UPCAST", "1"}});
   send("Open", "apply:crash");

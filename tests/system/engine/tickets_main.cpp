@@ -10,6 +10,8 @@
 #include <optional>
 #include <pthread.h>
 #include <sstream>
+#include <sys/mman.h>
+#include <sys/resource.h>
 #include <thread>
 
 namespace tickets {
@@ -70,6 +72,9 @@ Event perform(const std::string& name, Step& step) {
     if (word == name + ":pause") std::this_thread::sleep_for(std::chrono::milliseconds(50));
     if (word == name + ":throw") throw LibraryError();
     if (word == name + ":crash" && !released()) std::_Exit(139);
+    if (word == name + ":abort") std::abort();
+    if (word == name + ":fault")
+      *static_cast<volatile char*>(::mmap(nullptr, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)) = 1;
     while (word == name + ":wait" && !released()) std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
   return {};
@@ -119,6 +124,8 @@ quadrille::Edge routes(std::initializer_list<std::string> steps) {
 }  // namespace tickets
 
 int main(int argc, char** argv) {
+  const rlimit no_core_files{};
+  ::setrlimit(RLIMIT_CORE, &no_core_files);
   using namespace tickets;
   if (std::getenv("TICKETS_DESK") != nullptr) {
     auto edge = routes<DeskRequest>({"Order", "Withdraw"});

@@ -159,7 +159,7 @@ TEST(Scheduler, KeepsABacklogForBatchesWhileItsStepIsOnTrial) {
 
 TEST(Scheduler, RunsCrashSuspectsOneAtATime) {
   StepProfiles profiles({}, 0);
-  Scheduler scheduler(profiles, 2);
+  Scheduler scheduler(profiles, 5);
   for (int i = 0; i < 3; ++i) {
     const auto job = job_of(i, std::to_string(i), "Charge");
     job->state.interruptions = 2;
@@ -174,7 +174,7 @@ TEST(Scheduler, RunsNothingBesideAJobThatTheNextCrashWouldPark) {
   for (unsigned seed = 0; seed < 100; ++seed) {
     std::mt19937 random(seed);
     StepProfiles profiles({{"Slow", {.concurrency = 3}}}, 0);
-    Scheduler scheduler(profiles, 1, {2});
+    Scheduler scheduler(profiles, 2);
     std::vector<JobPtr> running;
     for (int round = 0; round < 600; ++round) {
       if (round < 40) {
@@ -193,54 +193,82 @@ TEST(Scheduler, RunsNothingBesideAJobThatTheNextCrashWouldPark) {
   }
 }
 
-TEST(Scheduler, AnOlderStepExcusesTwoLastRuns) {
-  const CrashCount count{2};
-  std::uint32_t starts = 1;
-  for (const auto wait : {4s, 8s, 16s}) {
-    StepProfiles profiles({{"Slow", {}}}, 0);
-    Scheduler scheduler(profiles, 1, count);
-    scheduler.add(job_of(0, "other", "Slow"));
-    ASSERT_EQ(scheduler.take({9}, Instant(0s)).size(), 1U);
-    const auto job = job_of(1, "own", "Slow");
-    job->state.interruptions = starts;
-    scheduler.add(job);
-    ASSERT_EQ(scheduler.take({9}, Instant(wait - 1s)).size(), 0U);
-    ASSERT_EQ(scheduler.take({9}, Instant(wait)).size(), 1U);
-    starts = job->state.interruptions + 1;
-    ASSERT_EQ(count.parks(starts), wait == 16s);
-  }
-  for (std::uint32_t excused = 3; excused < 100; excused += 2) EXPECT_FALSE(count.parks(excused));
-  EXPECT_GT(count.time_alone(22), 24h);
-}
-
-TEST(Scheduler, LastRunWaitsForOtherInterruptedStepsAndHoldsNothingUpMeanwhile) {
-  StepProfiles profiles({}, 0);
-  Scheduler scheduler(profiles, 2, {5});
-  const auto starts = [&](int interruptions, Instant now) {
-    const auto job = job_of(interruptions, std::to_string(interruptions), "Charge");
-    job->state.interruptions = interruptions;
-    scheduler.add(job);
-    return scheduler.take({9}, now) == std::vector<JobPtr>{job};
+/// Runs steps of random lengths, some of which end the process without a trace, and restarts it.
+TEST(Scheduler, BlamesEveryJobThatEndsTheProcessAndNoOther) {
+  struct Work {
+    Instant arrival;
+    std::chrono::seconds length;
+    bool kills = false;
+    std::uint32_t starts = 0;
   };
-  EXPECT_TRUE(starts(1, Instant(0s)));
-  EXPECT_FALSE(starts(4, Instant(60s)));
-  EXPECT_TRUE(starts(0, Instant(61s)));
+  for (unsigned seed = 0; seed < 60; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    const std::uint32_t limit = 2 + seed % 4;
+    std::map<int, Work> left;
+    for (int i = 0; i < 12; ++i)
+      left[i] = {Instant(random() % 200 * 1s), std::array{1s, 2s, 7s, 40s}[random() % 4], random() % 4 == 0};
+    for (Instant now; !left.empty();) {
+      StepProfiles profiles({{"Slow", {}}}, 0);
+      Scheduler scheduler(profiles, limit);
+      std::set<int> added;
+      std::multimap<Instant, JobPtr> running;
+      for (bool alive = true; alive && !left.empty(); now += 1s) {
+        ASSERT_LT(now, Instant(1h));
+        for (const auto& [id, work] : left) {
+          if (work.arrival > now || !added.insert(id).second) continue;
+          const auto job = job_of(id, std::to_string(id), "Slow");
+          job->state.interruptions = work.starts;
+          scheduler.add(job);
+        }
+        for (const auto& job : scheduler.take({100}, now)) {
+          auto& work = left.at(std::stoi(job->about.id));
+          ASSERT_LE(++work.starts, limit + 5);
+          running.emplace(now + work.length, job);
+        }
+        for (const auto& [end, job] : running) {
+          if (!scheduler.crashes().is_overdue(*job, now)) continue;
+          job->state.is_solo = false;
+          scheduler.crashes().end_solo(*job);
+        }
+        if (running.empty() || running.begin()->first > now) continue;
+        const auto job = running.extract(running.begin()).mapped();
+        alive = !left.at(std::stoi(job->about.id)).kills;
+        for (const auto& [end, other] : running) ASSERT_FALSE(other->state.is_solo);
+        if (alive || job->state.is_solo) left.erase(std::stoi(job->about.id));
+        job->advance(Move::finish);
+        scheduler.settle(job);
+      }
+    }
+  }
 }
 
-TEST(Scheduler, LastRunAndReadersExcludeEachOther) {
+TEST(Scheduler, HoldsNothingUpAfterACrashWithAKnownCause) {
   StepProfiles profiles({}, 0);
-  Scheduler scheduler(profiles, 1, {2});
+  Scheduler scheduler(profiles, 2);
+  for (int i = 0; i < 6; ++i) {
+    const auto job = job_of(i, std::to_string(i), "Charge");
+    job->state.interruptions = 1;
+    job->state.blame = i == 0 ? KeyLocks::Blame::own : KeyLocks::Blame::other;
+    scheduler.add(job);
+  }
+  EXPECT_EQ(scheduler.take({9}, {}).size(), 6U);
+}
+
+TEST(Scheduler, SoloAndReadersExcludeEachOther) {
+  StepProfiles profiles({}, 0);
+  Scheduler scheduler(profiles, 2);
   const auto job = job_of(0, "a", "Charge");
   job->state.interruptions = 1;
-  auto reading = scheduler.begin_reading();
+  auto reading = scheduler.crashes().begin_reading();
   scheduler.add(job);
   EXPECT_EQ(scheduler.take({9}, Instant(1s)).size(), 0U);
-  EXPECT_EQ(scheduler.begin_reading(), nullptr);
+  EXPECT_EQ(scheduler.crashes().begin_reading(), nullptr);
   reading.reset();
   EXPECT_EQ(scheduler.take({9}, Instant(2s)).size(), 1U);
-  EXPECT_TRUE(scheduler.is_held_since(Instant(1s)));
-  scheduler.end_last_run(*job);
-  EXPECT_NE(scheduler.begin_reading(), nullptr);
+  EXPECT_TRUE(scheduler.crashes().has_solo_since(Instant(1s)));
+  scheduler.crashes().end_solo(*job);
+  EXPECT_NE(scheduler.crashes().begin_reading(), nullptr);
 }
 
 TEST(StepProfiles, BatchAStepAfterItsTrialUntilItCallsOutside) {
