@@ -57,7 +57,7 @@ bool only_rejected_events_wait(Transaction& transaction, const std::string& part
     if (reported.contains(rejection_id(event))) rejected.insert(event.stream);
     if (!rejected.contains(event.stream)) return now - event.recorded_at < usual_wait;
   }
-  return entries.size() < most;
+  return transaction.outbox().backlog(most).entries < most;  // a page of large events ends early
 }
 
 }  // namespace

@@ -220,6 +220,26 @@ TEST_F(RealCalls, ARejectedCopyBlocksNothingElseAndALostOneIsRecovered) {
   EXPECT_THAT(tool(recover).output, ::testing::Not(HasSubstr("copies for external")));
 }
 
+TEST_F(RealCalls, PageOfLargeRejectedEventsHidesNoLaterOne) {
+  start({"baskets"});
+  store_ = std::make_unique<jetstream::ServerApi>(store_login());
+  auto config = json::parse(store_->answer({"$JS.API.STREAM.INFO.EVT", {}, ""})).at("config");
+  config["max_msg_size"] = 4000;
+  store_api("UPDATE.EVT", config);
+  for (int i = 0; i < 500; ++i) {
+    const std::string sku(i < 45 ? 200'000 : 5000, 'x');
+    ASSERT_EQ(post("baskets", "/Place", {{"id", std::to_string(i)}, {"skus", {sku}}}).status, 201);
+  }
+  ASSERT_TRUE(records("baskets", "StepStuck", 100)) << "the limit of such reports";
+  EXPECT_TRUE(eventually([&] {
+    const auto ready = httplib::Client("http://" + system_->http("baskets")).Get("/ready");
+    return ready && ready->status == 503 && ready->body.find("cannot be published") != std::string::npos;
+  }));
+  config["max_msg_size"] = 50'000;
+  store_api("UPDATE.EVT", config);
+  EXPECT_TRUE(records("baskets", "StepResumed", 55));
+}
+
 TEST_F(RealCalls, OneRejectedEventLeavesAnInstanceReady) {
   start({"baskets"});
   store_ = std::make_unique<jetstream::ServerApi>(store_login());
