@@ -118,6 +118,28 @@ TEST_F(Interruption, FatalSignalIsChargedToItsStepWhileSlowStepsRunBesideIt) {
   EXPECT_EQ(distinct_calls(), 3U);
 }
 
+TEST_F(Interruption, CrashesThatMoveBetweenInstancesParkOnlyTheirCauses) {
+  partitions_ = 16;
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"}, {"QUADRILLE_LEASE_TIME", "2s"}});
+  system_->start("till", 1);
+  ASSERT_TRUE(eventually([&] { return metric("lanes_held", "", 1) == 8; }));
+  order(4, "Charge:call Charge:wait");
+  ASSERT_TRUE(called(4));
+  order(2, "Charge:fault");
+  order(20, "Charge:call");
+  const auto supervise_both = [&](const std::string& rows, int number) {
+    return eventually([&] {
+      for (const int instance : {0, 1})
+        if (!system_->process("till", instance).running()) system_->start("till", instance);
+      return count(rows) == number;
+    });
+  };
+  ASSERT_TRUE(supervise_both("waiting WHERE state = 4 AND key LIKE '%fault'", 2));
+  release();
+  EXPECT_TRUE(supervise_both("events WHERE type = 'tickets.Charged'", 24));
+  EXPECT_EQ(distinct_calls(), 24U);
+}
+
 TEST_F(Interruption, SignalFromOutsideBlamesNobodyAndALongSoloIsReported) {
   start({{"QUADRILLE_LEASE_TIME", "2s"}});
   order(1, "Charge:call Charge:wait");
