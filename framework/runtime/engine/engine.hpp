@@ -105,6 +105,8 @@ class Engine {
   /// Ends a solo that takes long, once its attempt says so.
   void excuse(const TaskPtr& task);
   void record_crash(const CrashSite& site) const;
+  /// Records that this job ends the process, and that no other does. Empty: none of this engine does.
+  void blame(const std::string& job) const;
   void sample();
 
   const Context context_;

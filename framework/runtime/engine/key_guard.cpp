@@ -76,7 +76,9 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
                             "the process ended " + std::to_string(attempt.starts) + " times while step " +
                                 job.step_name() + " ran; fix the crash, then retry",
                             ReasonClass::technical, job.step_name()};
-  return false;  // the scheduler plans it again
+  else if (attempt.blame == KeyLocks::Blame::own)
+    state.not_before = now + std::chrono::seconds(3);  // the jobs that it has interrupted go first
+  return false;                                        // the scheduler plans it again
 }
 
 void KeyGuard::begin_attempt(Job& job, TimePoint expires_at) {

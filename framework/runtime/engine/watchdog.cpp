@@ -70,17 +70,21 @@ void Engine::watch_task(const TaskPtr& task) {
   });
 }
 
-void Engine::record_crash(const CrashSite& site) const try {
+void Engine::record_crash(const CrashSite& site) const {
   const bool is_ours = &site.part == &context_.part;
   if (is_ours)
     context_.log.error(
         (site.job.steps.empty() ? "an upcaster" : "step " + *site.job.steps.begin()) + " has crashed the process",
         site.job.log);
+  blame(is_ours ? site.job.id : "");
+}
+
+void Engine::blame(const std::string& job) const try {
   const auto transaction = context_.store.begin();
-  transaction->key_locks().blame(context_.leases.owner(), is_ours ? site.job.id : "");
+  transaction->key_locks().blame(context_.leases.owner(), job);
   transaction->commit();
 } catch (const std::exception& error) {
-  context_.log.warn(std::string("the cause of the crash was not stored: ") + error.what());
+  context_.log.warn(std::string("cannot store why the running steps were interrupted: ") + error.what());
 }
 
 void Engine::excuse(const TaskPtr& task) try {
@@ -167,8 +171,10 @@ void Engine::stop(std::chrono::milliseconds timeout) {
   changed_.wait_for(lock, timeout, idle);
   phase_ = Phase::aborting;
   changed_.wait(lock, idle);
+  const bool interrupts = !abandoned_.empty();
   lock.unlock();
   watchdog_ = std::jthread();
+  if (interrupts) blame("");
 }
 
 }  // namespace quadrille::runtime

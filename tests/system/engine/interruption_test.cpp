@@ -68,6 +68,7 @@ TEST_F(Interruption, StopDoesNotWaitForEverAndLosesNothing) {
   start();
   begin_charges();
   EXPECT_EQ(system_->process("till").stop(std::chrono::seconds(60)), 0);
+  EXPECT_EQ(count("attempts WHERE starts > 0 AND blame <> 2"), 0) << "a stop is no crash";
   race_with_timers_and_compensations();
   release();
   system_->start("till");
