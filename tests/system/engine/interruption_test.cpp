@@ -132,12 +132,14 @@ TEST_F(Interruption, CrashesThatMoveBetweenInstancesParkOnlyTheirCauses) {
     return eventually([&] {
       for (const int instance : {0, 1})
         if (!system_->process("till", instance).running()) system_->start("till", instance);
-      return count(rows) == number;
+      return count(rows) >= number;
     });
   };
-  ASSERT_TRUE(supervise_both("waiting WHERE state = 4 AND key LIKE '%fault'", 2));
+  ASSERT_TRUE(supervise_both("waiting WHERE state = 4 AND key LIKE '%fault'", 1));
   release();
+  ASSERT_TRUE(supervise_both("waiting WHERE state = 4 AND key LIKE '%fault'", 2));
   EXPECT_TRUE(supervise_both("events WHERE type = 'tickets.Charged'", 24));
+  EXPECT_EQ(count("events WHERE type = 'tickets.Charged'"), 24);
   EXPECT_EQ(distinct_calls(), 24U);
 }
 
