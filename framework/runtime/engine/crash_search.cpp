@@ -1,54 +1,62 @@
 #include "runtime/engine/crash_search.hpp"
 
+#include "core/sha256.hpp"
+
 namespace quadrille::runtime {
 
-bool CrashSearch::is_suspect(const Job& job) const {
-  return job.state.blame == KeyLocks::Blame::unknown && job.state.interruptions >= std::min(2U, max_crashes_ - 1);
+using namespace std::chrono_literals;
+
+std::chrono::milliseconds longest_restart_delay(const KeyLocks::Attempt& interrupted) {
+  if (interrupted.blame != KeyLocks::Blame::unknown || interrupted.starts < 2) return 0s;
+  return 1s * (1U << (2 * std::min(interrupted.starts - 1, 5U)));
 }
 
-std::chrono::seconds CrashSearch::patience(const Job& job) const {
-  // Only a whole run alone tells a slow step from one that ends the process late, but it holds up the instance.
-  constexpr std::uint32_t short_solos = 5;
-  return job.state.interruptions + 1 < max_crashes_ + short_solos ? std::chrono::seconds(4) : std::chrono::years(1);
+std::chrono::milliseconds restart_delay(const KeyLocks::Attempt& interrupted) {
+  if (interrupted.blame == KeyLocks::Blame::own) return 3s;  // the jobs that it has interrupted go first
+  const auto draw = std::stol(sha256(interrupted.owner + "\n" + interrupted.job).substr(0, 4), nullptr, 16);
+  return longest_restart_delay(interrupted) * draw / 0x10000;
+}
+
+std::chrono::seconds CrashSearch::pause_for(const Job& job) const {
+  const auto next = job.state.interruptions + 1;
+  if (job.state.blame != KeyLocks::Blame::unknown || next < max_crashes_) return 0s;
+  return 4s * (1U << std::min(next - max_crashes_, 16U));
 }
 
 bool CrashSearch::may_start(const Job& job, Instant now) {
-  if (solo_ == nullptr) {
-    if (const auto since = std::exchange(solo_since_, std::nullopt))  // other jobs get as much time as they have waited
-      next_solo_ = now + std::min<Instant::duration>(now - *since, hanging_after);
-    if (!is_suspect(job)) return true;
-    if (suspect_ != nullptr && now < suspect_until_) return false;
-    if (job.state.interruptions + 1 < max_crashes_) return true;
-    if (now < next_solo_) return false;
-    solo_ = &job;
-    solo_since_ = now;
-    solo_until_ = Instant::max();
+  if (!exclusive_has_started_ && (now >= pause_end_ || has_timed_out_threads_)) exclusive_ = nullptr;
+  if (exclusive_ == nullptr) {
+    if (std::exchange(was_paused_, false)) next_pause_ = pause_start_ + 2 * (std::min(now, pause_end_) - pause_start_);
+    const auto pause = pause_for(job);
+    // A step that has already run for that long is unlikely to end within the pause.
+    const auto is_long = [&](const auto& other) { return now >= other.second + pause; };
+    if (pause == 0s || has_timed_out_threads_ || std::ranges::any_of(running_, is_long)) return true;
+    if (now > next_pause_) {
+      pause_start_ = now;
+      pause_end_ = now + pause;
+    }
+    if (now >= pause_end_) return true;
+    exclusive_ = &job;
+    was_paused_ = true;
   }
-  return solo_ == &job && readers_.use_count() == 1 &&
-         std::ranges::all_of(running_, [&](const auto& other) { return now >= other.second + patience(job); });
+  return exclusive_ == &job && readers_.use_count() == 1 && running_.empty();
 }
 
 void CrashSearch::started(Job& job, Instant now) {
-  if (is_suspect(job)) {
-    suspect_ = &job;
-    // One that hangs lets the next one start, until that has cost it a solo.
-    suspect_until_ = job.state.interruptions < max_crashes_ ? now + hanging_after : Instant::max();
-  }
-  if (!running_.empty()) end_solo(job);
-  job.state.is_solo = solo_ == &job;
-  if (job.state.is_solo) solo_until_ = std::min(solo_until_, now + patience(job));
+  job.state.is_exclusive = exclusive_has_started_ = exclusive_ == &job;
   running_[&job] = now;
 }
 
 void CrashSearch::returned(const Job& job, bool has_left) {
   running_.erase(&job);
   // Until its attempt has ended, another job's crash would be charged to it.
-  if (suspect_ == &job && (has_left || job.needs_run())) suspect_ = nullptr;
-  if (has_left || !job.state.has_attempt) end_solo(job);
+  if (has_left || !job.state.has_attempt) release(job);
 }
 
-void CrashSearch::end_solo(const Job& job) {
-  if (solo_ == &job) solo_ = nullptr;
+void CrashSearch::release(const Job& job) {
+  if (exclusive_ != &job) return;
+  exclusive_ = nullptr;
+  exclusive_has_started_ = false;
 }
 
 }  // namespace quadrille::runtime

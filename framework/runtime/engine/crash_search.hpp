@@ -7,42 +7,50 @@ namespace quadrille::runtime {
 /// A step that runs longer than this is reported as hanging.
 inline constexpr std::chrono::seconds hanging_after{10};
 
+/// The longest delay of the job whose attempt this was. It grows with each end of a process that has named no job.
+[[nodiscard]] std::chrono::milliseconds longest_restart_delay(const KeyLocks::Attempt& interrupted);
+/// A random part of that time, so that jobs that were interrupted together stop overlapping. The same in all instances.
+[[nodiscard]] std::chrono::milliseconds restart_delay(const KeyLocks::Attempt& interrupted);
+
 /// Finds the job that ends the process without a trace, as by exhausting its memory. Such an end parks a job only if
-/// no other was running. Suspects therefore run one at a time, and one that is due to be parked gets a *solo*, during
-/// which no other step starts. Not thread-safe.
+/// no other was running, so the instance pauses all other steps for a job that the next end would park. A pause is
+/// bounded, however many jobs ask for one, and is followed by as much time without one. Not thread-safe.
 class CrashSearch {
  public:
   explicit CrashSearch(std::uint32_t max_crashes) : max_crashes_(max_crashes) {}
 
-  /// Whether the job's steps may start. A solo begins here, and first waits for the steps that are running.
+  /// Whether the job's steps may start. An exclusive run begins here, and first waits for the steps that are running.
   [[nodiscard]] bool may_start(const Job& job, Instant now);
-  /// Sets the job's `is_solo`.
+  /// Sets the job's `is_exclusive`.
   void started(Job& job, Instant now);
   /// The job is back in its queue, or has left it.
   void returned(const Job& job, bool has_left);
+  /// The thread of a step that has timed out can still end the process, so no run is exclusive beside one.
+  void note_timed_out_threads(bool exist) { has_timed_out_threads_ = exist; }
 
-  /// True if the job's solo has used up its time. It goes on until the attempt is excused and end_solo() is called.
-  [[nodiscard]] bool is_overdue(const Job& job, Instant now) const { return solo_ == &job && now >= solo_until_; }
-  void end_solo(const Job& job);
-  [[nodiscard]] bool has_solo() const { return solo_ != nullptr; }
-  [[nodiscard]] bool has_solo_since(Instant since) const { return has_solo() && solo_since_ <= since; }
-  /// Reading runs upcasters, so a solo waits while the result is kept. Null during a solo.
-  [[nodiscard]] std::shared_ptr<void> begin_reading() { return has_solo() ? nullptr : readers_; }
+  /// True if the job's exclusive run has outlasted the pause. It stays exclusive until its attempt says otherwise and
+  /// release() is called.
+  [[nodiscard]] bool is_overdue(const Job& job, Instant now) const { return exclusive_ == &job && now >= pause_end_; }
+  void release(const Job& job);
+  [[nodiscard]] bool is_paused() const { return exclusive_ != nullptr; }
+  [[nodiscard]] bool is_paused_since(Instant since) const { return is_paused() && pause_start_ <= since; }
+  /// Reading runs upcasters, so an exclusive run waits while the result is kept. Null during a pause.
+  [[nodiscard]] std::shared_ptr<void> begin_reading() { return is_paused() ? nullptr : readers_; }
 
  private:
-  [[nodiscard]] bool is_suspect(const Job& job) const;
-  /// How long a solo waits for a running step, and how long it then keeps other steps waiting.
-  [[nodiscard]] std::chrono::seconds patience(const Job& job) const;
+  /// Zero if the job needs no pause. It doubles with each interruption, until it covers a whole run of the step.
+  [[nodiscard]] std::chrono::seconds pause_for(const Job& job) const;
 
   const std::uint32_t max_crashes_;
   std::map<const Job*, Instant> running_;  ///< with their starts
   const std::shared_ptr<void> readers_ = std::make_shared<bool>();
-  const Job* suspect_ = nullptr;
-  Instant suspect_until_{};
-  const Job* solo_ = nullptr;
-  std::optional<Instant> solo_since_;
-  Instant solo_until_{};
-  Instant next_solo_{};
+  bool has_timed_out_threads_ = false;
+  const Job* exclusive_ = nullptr;
+  bool exclusive_has_started_ = false;
+  bool was_paused_ = false;  ///< since next_pause_ was set
+  Instant pause_start_{};
+  Instant pause_end_{};  ///< until then, one exclusive run can follow another
+  Instant next_pause_ = Instant::min();
 };
 
 }  // namespace quadrille::runtime

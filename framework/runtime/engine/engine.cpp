@@ -85,7 +85,7 @@ bool Engine::await_room(const JobSource& source, std::chrono::milliseconds timeo
   std::unique_lock lock(mutex_);
   const auto has_room = [&] {
     const auto [jobs, bytes] = scheduler_.load_of(source);
-    return !scheduler_.crashes().has_solo() && jobs < max_queued_jobs && bytes < max_queued_bytes &&
+    return !scheduler_.crashes().is_paused() && jobs < max_queued_jobs && bytes < max_queued_bytes &&
            (!saturating_.contains(&source) || jobs < tasks_.size() + 2 * settings_.batch);
   };
   return settings_.drive == Drive::steps || changed_.wait_for(lock, timeout, has_room);
@@ -132,6 +132,7 @@ Engine::TaskPtr Engine::next_batch(const std::string& only_key) {
   const bool is_taken = !abandoned_.empty() && all != settings_.step_limits.end() && all->second.concurrency == 1;
   const bool may_launch =
       phase_ == Phase::running && tasks_.size() < max_step_threads && !is_taken && !step_workers_.is_starved();
+  scheduler_.crashes().note_timed_out_threads(!abandoned_.empty());
   auto jobs = scheduler_.take({settings_.batch, may_launch, only_key}, now);
   saturating_.clear();
   if (jobs.size() == settings_.batch)
@@ -289,7 +290,10 @@ void Engine::settle(std::span<const JobPtr> jobs, const StepTransaction::Result&
   notify_sources(std::move(finished));
   {
     const std::scoped_lock lock(mutex_);
-    for (const auto& job : returned) scheduler_.settle(job);
+    for (const auto& job : returned) {
+      report_restart_delay(*job);
+      scheduler_.settle(job);
+    }
     if (progressed || scheduler_.size() == 0) last_error_.clear();
     tasks_.insert(launched.begin(), launched.end());
     if (!launched.empty() && tasks_.size() > few_tasks) Recurring::reserve_threads();

@@ -59,7 +59,7 @@ class Engine {
   void stop(std::chrono::milliseconds timeout);
 
   struct Health {
-    std::string hanging;        ///< the step that has run longest, if it hangs
+    std::string hanging;        ///< the step that has run longest, if it hangs, or one that waits after crashes
     std::string failing;        ///< the error, if all transactions have failed for some seconds
     bool stalled = false;       ///< only a restart helps: a transaction does not end, or no thread is left
     std::size_t abandoned = 0;  ///< threads in steps that have timed out
@@ -102,11 +102,14 @@ class Engine {
   void watch(const std::stop_token& stopping);
   void watch_task(const TaskPtr& task);
   [[nodiscard]] std::vector<JobPtr> remove_unwanted();
-  /// Ends a solo that takes long, once its attempt says so.
+  /// Ends an exclusive run that takes long, once its attempt says so.
   void excuse(const TaskPtr& task);
-  void record_crash(const CrashSite& site) const;
+  void record_crash(const CrashSite& site, const JobPtr& timed_out);
   /// Records that this job ends the process, and that no other does. Empty: none of this engine does.
-  void blame(const std::string& job) const;
+  /// `timed_out` is that job if its thread has outlasted its attempt.
+  void blame(const std::string& job, const JobPtr& timed_out = nullptr);
+  /// These two are called with the mutex held.
+  void report_restart_delay(const Job& job);
   void sample();
 
   const Context context_;
@@ -125,7 +128,8 @@ class Engine {
   std::set<const JobSource*> saturating_;  ///< had jobs in the last batch, which was full
   enum class Phase { running, stopping, aborting } phase_ = Phase::running;
   std::string hanging_;
-  std::string last_error_;  ///< empty after a commit
+  std::pair<Instant, std::string> longest_restart_delay_;  ///< its end and its report
+  std::string last_error_;                                 ///< empty after a commit
   Instant failing_since_{};
   std::unique_ptr<WorkerPool> workers_;  ///< for batches; keeps a thread, so that results commit at the thread limit
   WorkerPool step_workers_;

@@ -104,7 +104,7 @@ class Job {
     bool has_attempt = false;         ///< possibly committed, so a transaction has to end it
     std::uint32_t interruptions = 0;  ///< earlier starts that never ended
     KeyLocks::Blame blame{};          ///< for the last of them
-    bool is_solo = false;             ///< no other step runs beside it; see CrashSearch
+    bool is_exclusive = false;        ///< no other step runs beside it; see CrashSearch
     std::uint32_t contentions = 0;
     std::uint32_t busy_runs = 0;  ///< that ended for lack of a lock or a connection
     std::uint32_t failed_commits = 0;

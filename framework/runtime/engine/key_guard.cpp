@@ -1,6 +1,7 @@
 #include "runtime/engine/key_guard.hpp"
 
 #include "core/key.hpp"
+#include "runtime/engine/crash_search.hpp"
 
 #include <algorithm>
 
@@ -16,12 +17,12 @@ std::vector<std::string> lock_names(const Job& job) {
 
 }  // namespace
 
-bool Orphans::grace_is_over(const KeyLocks::Attempt& attempt, Instant now) {
+Instant Orphans::first_seen(const KeyLocks::Attempt& attempt, Instant now) {
   const auto name = attempt.owner + "\n" + attempt.job;
   const std::scoped_lock lock(mutex_);
-  if (const auto* since = seen_.find(name)) return now >= *since + grace;
+  if (const auto* since = seen_.find(name)) return *since;
   seen_.put(name, now);
-  return false;
+  return now;
 }
 
 KeyGuard::KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
@@ -66,7 +67,9 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
     state.cancelled = key == job.about.request_key && !job.source.traits.durable;
     return block(attempt.job);
   }
-  if (attempt.job != job.about.id) return orphans_.grace_is_over(attempt, now) || block(attempt.job);
+  const auto seen = orphans_.first_seen(attempt, now);
+  if (attempt.job != job.about.id)
+    return now >= seen + longest_restart_delay(attempt) + Orphans::grace || block(attempt.job);
   state.calls.interrupted_without_journal |= !attempt.owner.ends_with(keeps_call_records);
   if (!job.needs_run() || state.interruptions >= attempt.starts) return true;
   state.interruptions = attempt.starts;
@@ -76,9 +79,9 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
                             "the process ended " + std::to_string(attempt.starts) + " times while step " +
                                 job.step_name() + " ran; fix the crash, then retry",
                             ReasonClass::technical, job.step_name()};
-  else if (attempt.blame == KeyLocks::Blame::own)
-    state.not_before = now + std::chrono::seconds(3);  // the jobs that it has interrupted go first
-  return false;                                        // the scheduler plans it again
+  else
+    state.not_before = seen + restart_delay(attempt);
+  return false;  // the scheduler plans it again
 }
 
 void KeyGuard::begin_attempt(Job& job, TimePoint expires_at) {
@@ -91,7 +94,15 @@ void KeyGuard::begin_attempt(Job& job, TimePoint expires_at) {
                       .owner = owner_,
                       .starts = state.interruptions + (state.blame == Blame::other ? 0 : 1),
                       .expires_at = expires_at,
-                      .blame = state.is_solo ? Blame::own : Blame::unknown});
+                      .blame = state.is_exclusive ? Blame::own : Blame::unknown});
+}
+
+void KeyGuard::restore_attempt(const Job& job, TimePoint expires_at) {
+  for (auto& name : lock_names(job)) {
+    const auto other = found_.attempts.find(name);
+    if (found_.busy.contains(name) || (other != found_.attempts.end() && other->second.job != job.about.id)) continue;
+    begun_.push_back({std::move(name), job.about.id, owner_, job.state.interruptions + 1, expires_at});
+  }
 }
 
 void KeyGuard::end_attempt(const Job& job, bool admitted) {

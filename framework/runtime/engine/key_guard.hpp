@@ -6,13 +6,13 @@
 
 namespace quadrille::runtime {
 
-/// Remembers since when attempts of dead instances block other jobs. The wait counts from first sight, because all
+/// Remembers since when the attempts of dead instances are known. Waits count from first sight, because all
 /// instances may have been down for longer than any fixed time. Thread-safe.
 class Orphans {
  public:
-  /// Longer than the broker takes to redeliver the interrupted message.
+  /// Longer than the broker takes to redeliver the interrupted message. The job's restart delay is added.
   static constexpr std::chrono::seconds grace{30};
-  [[nodiscard]] bool grace_is_over(const KeyLocks::Attempt& attempt, Instant now);
+  [[nodiscard]] Instant first_seen(const KeyLocks::Attempt& attempt, Instant now);
 
  private:
   std::mutex mutex_;
@@ -33,6 +33,8 @@ class KeyGuard {
   /// Called in order. If false, the job's state tells the scheduler what happens next.
   [[nodiscard]] bool admit(Job& job, Instant now);
   void begin_attempt(Job& job, TimePoint expires_at);
+  /// A timeout has ended the job's attempt, and its thread has crashed since. Keys that others use are left alone.
+  void restore_attempt(const Job& job, TimePoint expires_at);
   void end_attempt(const Job& job, bool admitted);
   /// Ends the attempt of a job that has an open call. Its rows stay with no starts, as a reservation that keeps
   /// instances without call records away from its keys. Other instances go by the call records.

@@ -4,6 +4,14 @@
 #include "runtime/engine/engine.hpp"
 
 namespace quadrille::runtime {
+namespace {
+
+std::string step_text(const Job& job) {
+  const auto& saga = job.about.log.saga;
+  return "step " + job.step_name() + (saga.empty() ? "" : " of saga " + saga);
+}
+
+}  // namespace
 
 void Engine::watch(const std::stop_token& stopping) {
   constexpr std::chrono::milliseconds tick{10};
@@ -13,8 +21,11 @@ void Engine::watch(const std::stop_token& stopping) {
   std::unique_lock lock(mutex_);
   while (!stopping.stop_requested()) {
     if (const auto* site = CrashWitness::crash()) {
+      JobPtr timed_out;
+      for (const auto& task : abandoned_)
+        if (auto job = task->session.watch().job; job && &job->about == &site->job) timed_out = std::move(job);
       lock.unlock();
-      return record_crash(*site);
+      return record_crash(*site, timed_out);
     }
     if (context_.clock.steady() >= next_round || phase_ != Phase::running) {
       next_round = context_.clock.steady() + round;
@@ -70,17 +81,23 @@ void Engine::watch_task(const TaskPtr& task) {
   });
 }
 
-void Engine::record_crash(const CrashSite& site) const {
+void Engine::record_crash(const CrashSite& site, const JobPtr& timed_out) {
   const bool is_ours = &site.part == &context_.part;
   if (is_ours)
     context_.log.error(
         (site.job.steps.empty() ? "an upcaster" : "step " + *site.job.steps.begin()) + " has crashed the process",
         site.job.log);
-  blame(is_ours ? site.job.id : "");
+  blame(is_ours ? site.job.id : "", timed_out);
 }
 
-void Engine::blame(const std::string& job) const try {
+void Engine::blame(const std::string& job, const JobPtr& timed_out) try {
   const auto transaction = context_.store.begin();
+  if (timed_out) {
+    KeyGuard guard(transaction->key_locks(), environment_.orphans, std::span(&timed_out, 1), context_.leases.owner(),
+                   environment_.max_crashes);
+    guard.restore_attempt(*timed_out, context_.clock.now() + Orphans::grace);
+    guard.write();
+  }
   transaction->key_locks().blame(context_.leases.owner(), job);
   transaction->commit();
 } catch (const std::exception& error) {
@@ -93,7 +110,7 @@ void Engine::excuse(const TaskPtr& task) try {
   transaction->key_locks().excuse(context_.leases.owner(), job.about.id);
   transaction->commit();
   const std::scoped_lock lock(mutex_);
-  scheduler_.crashes().end_solo(job);
+  scheduler_.crashes().release(job);
 } catch (const std::exception&) {
   const std::scoped_lock lock(mutex_);
   task->is_excused = false;  // the watchdog tries again
@@ -113,6 +130,18 @@ std::vector<JobPtr> Engine::remove_unwanted() {
   });
 }
 
+void Engine::report_restart_delay(const Job& job) {
+  const auto& state = job.state;
+  const auto delay = std::chrono::floor<std::chrono::seconds>(state.not_before - context_.clock.steady());
+  if (state.interruptions < 2 || state.blame != KeyLocks::Blame::unknown || delay.count() <= 0 ||
+      job.stage() != Stage::queued)
+    return;
+  const auto text = "the process ended " + std::to_string(state.interruptions) + " times while " + step_text(job) +
+                    " ran; it is delayed by " + duration_text(delay) + " to tell whether it is the cause";
+  context_.log.warn(text, job.about.log);
+  longest_restart_delay_ = std::max(longest_restart_delay_, std::pair(state.not_before, text));
+}
+
 void Engine::sample() {
   struct Count {
     double running = 0;
@@ -120,7 +149,7 @@ void Engine::sample() {
   };
   std::map<std::string, Count> counts;
   std::chrono::nanoseconds longest{};
-  hanging_.clear();
+  hanging_ = context_.clock.steady() < longest_restart_delay_.first ? longest_restart_delay_.second : "";
   for (const auto& task : tasks_) {
     const auto seen = task->session.watch();
     if (!seen.job) continue;
@@ -133,9 +162,8 @@ void Engine::sample() {
     if (seen.elapsed < (has_own_timeout ? timeout : hanging_after)) continue;
     ++counts[step].hanging;
     if (task->reported && seen.elapsed <= longest) continue;
-    const auto& saga = seen.job->about.log.saga;
-    const auto text = "step " + step + (saga.empty() ? "" : " of saga " + saga) + " has not returned for " +
-                      std::to_string(seen.elapsed / std::chrono::seconds(1)) + " s";
+    const auto text =
+        step_text(*seen.job) + " has not returned for " + std::to_string(seen.elapsed / std::chrono::seconds(1)) + " s";
     if (!std::exchange(task->reported, true)) context_.log.warn(text, seen.job->about.log);
     if (seen.elapsed > longest) hanging_ = text;
     longest = std::max(longest, seen.elapsed);
@@ -154,7 +182,7 @@ Engine::Health Engine::health() const {
   const auto now = context_.clock.steady();
   const std::scoped_lock lock(mutex_);
   auto failing = scheduler_.size() > 0 && now >= failing_since_ + failing_after ? last_error_ : "";
-  if (scheduler_.crashes().has_solo_since(now - hanging_after))
+  if (scheduler_.crashes().is_paused_since(now - hanging_after))
     failing = "one step runs alone, to find the cause of repeated crashes";
   return {.hanging = hanging_,
           .failing = std::move(failing),

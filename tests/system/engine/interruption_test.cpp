@@ -1,3 +1,5 @@
+#include "runtime/engine/crash_search.hpp"
+#include "runtime/engine/key_guard.hpp"
 #include "system/engine/ticket_system.hpp"
 
 #include <csignal>
@@ -18,6 +20,16 @@ class Interruption : public TicketSystem {
       return false;
     }));
     return restarts;
+  }
+  /// Restarts till as if its one running step had been interrupted so often, with a restart delay in that range.
+  void interrupt_with_delay(std::uint32_t starts, std::chrono::seconds shortest, std::chrono::seconds longest) {
+    system_->process("till").kill();
+    KeyLocks::Attempt attempt{.job = sql("SELECT job FROM quadrille.attempts"), .starts = starts};
+    do attempt.owner = new_uuid() + runtime::keeps_call_records;
+    while (runtime::restart_delay(attempt) < shortest || runtime::restart_delay(attempt) > longest);
+    sql("UPDATE quadrille.attempts SET blame = 0, starts = " + std::to_string(starts) + ", owner = '" + attempt.owner +
+        "'");
+    system_->start("till");
   }
   /// Tickets with a timer, whose charges are in flight.
   void begin_charges() {
@@ -81,8 +93,9 @@ TEST_F(Interruption, CrashingMessageIsParkedAndItsNeighboursAreNot) {
   order(10, "Charge:pause");
   order(1, "Charge:crash");
   order(10);
-  EXPECT_EQ(supervise([&] { return count("waiting WHERE state = 4 AND key LIKE '%crash'") == 1; }) / 2, 1)
-      << "two counted crashes, after one in a batch at most";
+  const int restarts = supervise([&] { return count("waiting WHERE state = 4 AND key LIKE '%crash'") == 1; });
+  EXPECT_GE(restarts, 2);
+  EXPECT_LE(restarts, 4) << "one crash in a batch, and one after its neighbours have used up the pause";
   EXPECT_TRUE(charged(40));
   EXPECT_EQ(count("waiting"), 1);
 }
@@ -143,20 +156,67 @@ TEST_F(Interruption, CrashesThatMoveBetweenInstancesParkOnlyTheirCauses) {
   EXPECT_EQ(distinct_calls(), 24U);
 }
 
-TEST_F(Interruption, SignalFromOutsideBlamesNobodyAndALongSoloIsReported) {
+TEST_F(Interruption, SignalFromOutsideBlamesNobodyAndLongWaitsAreReported) {
   start({{"QUADRILLE_LEASE_TIME", "2s"}});
   order(1, "Charge:call Charge:wait");
   ASSERT_TRUE(called(1));
   system_->process("till").signal(SIGABRT);
   ASSERT_TRUE(eventually([&] { return !system_->process("till").running(); }));
-  ASSERT_EQ(sql("UPDATE quadrille.attempts SET starts = 9 RETURNING blame"), "0");
-  system_->start("till");
-  EXPECT_TRUE(eventually([&] {
-    const auto ready = httplib::Client("http://" + system_->http("till")).Get("/ready");
-    return ready && ready->status == 503 && ready->body.find("runs alone") != std::string::npos;
-  }));
+  ASSERT_EQ(sql("SELECT blame FROM quadrille.attempts"), "0");
+  const auto is_reported = [&](int status, const std::string& text) {
+    return eventually([&] {
+      const auto ready = httplib::Client("http://" + system_->http("till")).Get("/ready");
+      return ready && ready->status == status && ready->body.find(text) != std::string::npos;
+    });
+  };
+  interrupt_with_delay(9, std::chrono::seconds(600), std::chrono::seconds(1024));
+  EXPECT_TRUE(is_reported(200, "the process ended 9 times while step Charge"));
+  interrupt_with_delay(9, std::chrono::seconds(0), std::chrono::seconds(1));
+  EXPECT_TRUE(is_reported(503, "runs alone"));
   release();
   EXPECT_TRUE(charged(1));
+}
+
+TEST_F(Interruption, SlowStepsThatWereKilledTwiceDoNotWaitForEachOther) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "3"}, {"QUADRILLE_LEASE_TIME", "2s"}});
+  order(8, "Charge:note Charge:wait");
+  for (const std::size_t runs : {8U, 16U}) {
+    ASSERT_TRUE(called(runs));
+    system_->process("till").kill();
+    system_->start("till");
+  }
+  ASSERT_TRUE(eventually([&] { return count("attempts WHERE starts = 3") == 8; }));
+  release();
+  EXPECT_TRUE(charged(8));
+}
+
+TEST_F(Interruption, StepIsNotBlamedBesideAThreadThatHasTimedOut) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"},
+         {"QUADRILLE_LEASE_TIME", "2s"},
+         {"QUADRILLE_STEP_LIMIT", "Refund.timeout=200ms"}});
+  order(1, "Charge:call Charge:wait");
+  ASSERT_TRUE(called(1));
+  system_->process("till").kill();
+  // Keeps the charge from starting until the other thread has timed out.
+  sql("UPDATE quadrille.attempts SET owner = 'held+c'");
+  sql("INSERT INTO quadrille.leases VALUES ('instance/held+c', 'held+c', 1, now() + interval '1 hour')");
+  system_->start("till");
+  send("Withdraw", "Refund:wait");
+  ASSERT_TRUE(eventually([&] { return count("waiting WHERE attempts > 0") == 1; }));
+  sql("DELETE FROM quadrille.leases WHERE owner = 'held+c'");
+  std::string blame;
+  ASSERT_TRUE(
+      eventually([&] { return !(blame = sql("SELECT blame FROM quadrille.attempts WHERE starts = 2")).empty(); }));
+  EXPECT_EQ(blame, "0");
+}
+
+TEST_F(Interruption, CrashAfterTheTimeoutIsCounted) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"},
+         {"QUADRILLE_LEASE_TIME", "2s"},
+         {"QUADRILLE_STEP_LIMIT", "Expire.timeout=200ms"}});
+  send("Open", "Expire:linger Expire:abort");
+  fire_timers();
+  EXPECT_GE(supervise([&] { return count("deadlines WHERE due_at > now() + interval '1 year'") == 1; }), 2);
 }
 
 TEST_F(Interruption, CrashesInUpcastersAndInApplyAreCountedToo) {

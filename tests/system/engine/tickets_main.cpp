@@ -70,6 +70,7 @@ Event perform(const std::string& name, Step& step) {
     if (word == name + ":park" && !released()) throw quadrille::Error(quadrille::Disposition::park, "rejected");
     if (word == name + ":nothing") return step.already_recorded();
     if (word == name + ":pause") std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    if (word == name + ":linger") std::this_thread::sleep_for(std::chrono::milliseconds(1500));
     if (word == name + ":throw") throw LibraryError();
     if (word == name + ":crash" && !released()) std::_Exit(139);
     if (word == name + ":abort") std::abort();

@@ -2,6 +2,7 @@
 
 #include "runtime/common/item_name.hpp"
 #include "runtime/config/step_limit_text.hpp"
+#include "runtime/engine/key_guard.hpp"
 #include "support/places.hpp"
 
 #include <gtest/gtest.h>
@@ -157,17 +158,33 @@ TEST(Scheduler, KeepsABacklogForBatchesWhileItsStepIsOnTrial) {
   EXPECT_EQ(std::ranges::count(scheduler.take({100}, {}), Stage::batched, &Job::stage), 100);
 }
 
-TEST(Scheduler, RunsCrashSuspectsOneAtATime) {
+JobPtr interrupted_job(int id, std::uint32_t interruptions) {
+  auto job = job_of(id, std::to_string(id), "Charge");
+  job->state.interruptions = interruptions;
+  return job;
+}
+
+TEST(Scheduler, InterruptedJobsDoNotWaitForEachOther) {
   StepProfiles profiles({}, 0);
   Scheduler scheduler(profiles, 5);
-  for (int i = 0; i < 3; ++i) {
-    const auto job = job_of(i, std::to_string(i), "Charge");
-    job->state.interruptions = 2;
-    scheduler.add(job);
+  for (int i = 0; i < 30; ++i) scheduler.add(interrupted_job(i, 3));
+  EXPECT_EQ(scheduler.take({100}, Instant(0s)).size(), 30U);
+}
+
+TEST(Scheduler, OnePauseServesAllJobsThatAskForIt) {
+  StepProfiles profiles({}, 0);
+  Scheduler scheduler(profiles, 2);
+  for (int i = 0; i < 30; ++i) scheduler.add(interrupted_job(i, 1));
+  for (const auto now : {0s, 1s, 2s, 3s}) {
+    const auto jobs = scheduler.take({100}, Instant(now));
+    ASSERT_EQ(jobs.size(), 1U);
+    EXPECT_TRUE(jobs.front()->state.is_exclusive);
+    jobs.front()->advance(Move::finish);
+    scheduler.settle(jobs.front());
   }
-  EXPECT_EQ(scheduler.take({100}, Instant(0s)).size(), 1U);
-  EXPECT_EQ(scheduler.take({100}, Instant(9s)).size(), 0U);
-  EXPECT_EQ(scheduler.take({100}, Instant(11s)).size(), 1U) << "a suspect that hangs does not block the others";
+  const auto rest = scheduler.take({100}, Instant(4s));
+  EXPECT_EQ(rest.size(), 26U);
+  EXPECT_TRUE(std::ranges::none_of(rest, [](const JobPtr& job) { return job->state.is_exclusive; }));
 }
 
 TEST(Scheduler, RunsNothingBesideAJobThatTheNextCrashWouldPark) {
@@ -182,7 +199,7 @@ TEST(Scheduler, RunsNothingBesideAJobThatTheNextCrashWouldPark) {
         job->state.interruptions = random() % 5 == 0 ? 1 : 0;
         scheduler.add(job);
       }
-      std::ranges::copy(scheduler.take({3}, Instant(round * 10ms)), std::back_inserter(running));
+      std::ranges::copy(scheduler.take({3}, Instant(round * 1ms)), std::back_inserter(running));
       ASSERT_TRUE(running.size() < 2 || std::ranges::none_of(running, &Job::runs_alone)) << seed;
       if (running.empty() || random() % 3 == 0) continue;
       running.front()->advance(random() % 4 == 0 ? Move::requeue : Move::finish);
@@ -199,48 +216,73 @@ TEST(Scheduler, BlamesEveryJobThatEndsTheProcessAndNoOther) {
     Instant arrival;
     std::chrono::seconds length;
     bool kills = false;
-    std::uint32_t starts = 0;
+    KeyLocks::Attempt attempt{};
   };
-  for (unsigned seed = 0; seed < 60; ++seed) {
+  for (unsigned seed = 0; seed < 40; ++seed) {
     SCOPED_TRACE(seed);
     std::mt19937 random(seed);
     const std::uint32_t limit = 2 + seed % 4;
     std::map<int, Work> left;
-    for (int i = 0; i < 12; ++i)
-      left[i] = {Instant(random() % 200 * 1s), std::array{1s, 2s, 7s, 40s}[random() % 4], random() % 4 == 0};
-    for (Instant now; !left.empty();) {
-      StepProfiles profiles({{"Slow", {}}}, 0);
+    constexpr int killers = 3;
+    for (int i = 0; i < 40; ++i)
+      left[i] = {Instant(random() % 50 * 1s), std::array{1s, 2s, 7s, 40s}[random() % 4], i < killers};
+    int crashes = 0;
+    for (Instant now; !left.empty(); ++crashes) {
+      ASSERT_LE(crashes, 12 * killers);
+      StepProfiles profiles({{"Charge", {}}}, 0);
       Scheduler scheduler(profiles, limit);
       std::set<int> added;
       std::multimap<Instant, JobPtr> running;
       for (bool alive = true; alive && !left.empty(); now += 1s) {
-        ASSERT_LT(now, Instant(1h));
         for (const auto& [id, work] : left) {
           if (work.arrival > now || !added.insert(id).second) continue;
-          const auto job = job_of(id, std::to_string(id), "Slow");
-          job->state.interruptions = work.starts;
+          const auto job = interrupted_job(id, work.attempt.starts);
+          job->state.not_before = now + restart_delay(work.attempt);
           scheduler.add(job);
         }
         for (const auto& job : scheduler.take({100}, now)) {
           auto& work = left.at(std::stoi(job->about.id));
-          ASSERT_LE(++work.starts, limit + 5);
+          work.attempt = {.job = job->about.id, .owner = std::to_string(random()), .starts = work.attempt.starts + 1};
           running.emplace(now + work.length, job);
         }
         for (const auto& [end, job] : running) {
           if (!scheduler.crashes().is_overdue(*job, now)) continue;
-          job->state.is_solo = false;
-          scheduler.crashes().end_solo(*job);
+          job->state.is_exclusive = false;
+          scheduler.crashes().release(*job);
         }
-        if (running.empty() || running.begin()->first > now) continue;
-        const auto job = running.extract(running.begin()).mapped();
-        alive = !left.at(std::stoi(job->about.id)).kills;
-        for (const auto& [end, other] : running) ASSERT_FALSE(other->state.is_solo);
-        if (alive || job->state.is_solo) left.erase(std::stoi(job->about.id));
-        job->advance(Move::finish);
-        scheduler.settle(job);
+        while (alive && !running.empty() && running.begin()->first <= now) {
+          const auto job = running.extract(running.begin()).mapped();
+          alive = !left.at(std::stoi(job->about.id)).kills;
+          for (const auto& [end, other] : running) ASSERT_FALSE(other->state.is_exclusive);
+          if (alive || job->state.is_exclusive) left.erase(std::stoi(job->about.id));
+          job->advance(Move::finish);
+          scheduler.settle(job);
+        }
       }
     }
   }
+}
+
+TEST(KeyGuard, RestartDelayCountsFromFirstSightAndNothingOvertakesIt) {
+  struct Locks final : KeyLocks {
+    Attempt attempt{.key = "a", .job = "0", .owner = "dead", .starts = 6};
+    State lock(std::span<const std::string>) override { return {.attempts = {{"a", attempt}}}; }
+    void begin(std::span<const Attempt>) override {}
+    void end(std::span<const Attempt>) override {}
+  } locks;
+  Orphans orphans;
+  const auto admit = [&](int id, Instant now) {
+    const auto job = job_of(id, "a", "Charge");
+    job->advance(Move::launch);
+    const bool admitted = KeyGuard(locks, orphans, std::span(&job, 1), "alive", 5).admit(*job, now);
+    return std::pair(admitted, job->state.not_before);
+  };
+  const Instant start(restart_delay(locks.attempt));
+  ASSERT_GT(start, Instant(Orphans::grace));
+  EXPECT_EQ(admit(0, Instant(0s)).second, start);
+  EXPECT_EQ(admit(0, Instant(20s)).second, start) << "a command that is sent again";
+  EXPECT_FALSE(admit(1, start + Orphans::grace - 1s).first);
+  EXPECT_TRUE(admit(1, Instant(1h)).first);
 }
 
 TEST(Scheduler, HoldsNothingUpAfterACrashWithAKnownCause) {
@@ -255,7 +297,7 @@ TEST(Scheduler, HoldsNothingUpAfterACrashWithAKnownCause) {
   EXPECT_EQ(scheduler.take({9}, {}).size(), 6U);
 }
 
-TEST(Scheduler, SoloAndReadersExcludeEachOther) {
+TEST(Scheduler, ExclusiveRunAndReadersExcludeEachOther) {
   StepProfiles profiles({}, 0);
   Scheduler scheduler(profiles, 2);
   const auto job = job_of(0, "a", "Charge");
@@ -266,8 +308,8 @@ TEST(Scheduler, SoloAndReadersExcludeEachOther) {
   EXPECT_EQ(scheduler.crashes().begin_reading(), nullptr);
   reading.reset();
   EXPECT_EQ(scheduler.take({9}, Instant(2s)).size(), 1U);
-  EXPECT_TRUE(scheduler.crashes().has_solo_since(Instant(1s)));
-  scheduler.crashes().end_solo(*job);
+  EXPECT_TRUE(scheduler.crashes().is_paused_since(Instant(1s)));
+  scheduler.crashes().release(*job);
   EXPECT_NE(scheduler.crashes().begin_reading(), nullptr);
 }
 
