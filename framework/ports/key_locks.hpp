@@ -25,6 +25,7 @@ class KeyLocks {
     TimePoint expires_at{};  ///< written only
     bool running = false;    ///< read only: the attempt has not expired, and its owner is alive
     Blame blame = Blame::unknown;
+    TimePoint restart_at{};  ///< the job's earliest next start, if its process ends and the blame is unknown
   };
   struct State {
     std::set<std::string> busy;  ///< locked by another transaction

@@ -14,17 +14,19 @@ constexpr Statement read_attempts{"read attempts",
                                   "SELECT a.key, a.job, a.owner, a.starts, a.expires_at > clock_timestamp() AND EXISTS "
                                   "(SELECT FROM quadrille.leases l "
                                   "WHERE l.name = 'instance/' || a.owner AND l.expires_at > clock_timestamp()), "
-                                  "(extract(epoch FROM a.expires_at) * 1000000)::bigint, a.blame "
+                                  "(extract(epoch FROM a.expires_at) * 1000000)::bigint, a.blame, "
+                                  "(extract(epoch FROM a.restart_at) * 1000000)::bigint "
                                   "FROM quadrille.attempts a WHERE a.key = ANY ($1::text[])"};
 
 constexpr Statement write_attempts{
     "begin attempts",
-    "INSERT INTO quadrille.attempts (key, job, owner, starts, expires_at, blame) "
-    "SELECT g.key, g.job, g.owner, g.starts, to_timestamp(g.expires / 1000000.0), g.blame "
-    "FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::bigint[], $6::bigint[]) "
-    "AS g (key, job, owner, starts, expires, blame) "
+    "INSERT INTO quadrille.attempts (key, job, owner, starts, expires_at, blame, restart_at) "
+    "SELECT g.key, g.job, g.owner, g.starts, to_timestamp(g.expires / 1000000.0), g.blame, "
+    "to_timestamp(g.restart / 1000000.0) "
+    "FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::bigint[], $6::bigint[], $7::bigint[]) "
+    "AS g (key, job, owner, starts, expires, blame, restart) "
     "ON CONFLICT (key) DO UPDATE SET job = excluded.job, owner = excluded.owner, starts = excluded.starts, "
-    "expires_at = excluded.expires_at, blame = excluded.blame"};
+    "expires_at = excluded.expires_at, blame = excluded.blame, restart_at = excluded.restart_at"};
 
 constexpr Statement delete_attempts{"end attempts",
                                     "DELETE FROM quadrille.attempts WHERE key = ANY ($1::text[]) AND owner = $2"};
@@ -53,12 +55,13 @@ KeyLocks::State PostgresKeyLocks::lock(std::span<const std::string> keys) {
                                        .starts = static_cast<std::uint32_t>(rows.count(i, 3)),
                                        .expires_at = rows.time(i, 5),
                                        .running = rows.truth(i, 4),
-                                       .blame = static_cast<Blame>(rows.count(i, 6))};
+                                       .blame = static_cast<Blame>(rows.count(i, 6)),
+                                       .restart_at = rows.time(i, 7)};
   return state;
 }
 
 void PostgresKeyLocks::begin(std::span<const Attempt> attempts) {
-  std::array<BinaryArray, 6> columns;
+  std::array<BinaryArray, 7> columns;
   for (const auto& attempt : attempts) {
     columns[0].add(attempt.key);
     columns[1].add(attempt.job);
@@ -66,6 +69,7 @@ void PostgresKeyLocks::begin(std::span<const Attempt> attempts) {
     columns[3].add(attempt.starts);
     columns[4].add(attempt.expires_at.time_since_epoch().count());
     columns[5].add(static_cast<std::uint32_t>(attempt.blame));
+    columns[6].add(attempt.restart_at.time_since_epoch().count());
   }
   session_.later(write_attempts, {columns.begin(), columns.end()});
 }

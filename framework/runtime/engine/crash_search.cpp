@@ -1,20 +1,15 @@
 #include "runtime/engine/crash_search.hpp"
 
-#include "core/sha256.hpp"
+#include "core/random.hpp"
 
 namespace quadrille::runtime {
 
 using namespace std::chrono_literals;
 
-std::chrono::milliseconds longest_restart_delay(const KeyLocks::Attempt& interrupted) {
-  if (interrupted.blame != KeyLocks::Blame::unknown || interrupted.starts < 2) return 0s;
-  return 1s * (1U << (2 * std::min(interrupted.starts - 1, 5U)));
-}
-
-std::chrono::milliseconds restart_delay(const KeyLocks::Attempt& interrupted) {
-  if (interrupted.blame == KeyLocks::Blame::own) return 3s;  // the jobs that it has interrupted go first
-  const auto draw = std::stol(sha256(interrupted.owner + "\n" + interrupted.job).substr(0, 4), nullptr, 16);
-  return longest_restart_delay(interrupted) * draw / 0x10000;
+std::chrono::milliseconds restart_delay(std::uint32_t starts) {
+  if (starts < 2) return 0s;
+  const auto range = 1s * (1U << (2 * std::min(starts - 1, 5U)));
+  return std::chrono::floor<std::chrono::milliseconds>(range * random_fraction());
 }
 
 std::chrono::seconds CrashSearch::pause_for(const Job& job) const {

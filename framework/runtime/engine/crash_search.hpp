@@ -7,10 +7,9 @@ namespace quadrille::runtime {
 /// A step that runs longer than this is reported as hanging.
 inline constexpr std::chrono::seconds hanging_after{10};
 
-/// The longest delay of the job whose attempt this was. It grows with each end of a process that has named no job.
-[[nodiscard]] std::chrono::milliseconds longest_restart_delay(const KeyLocks::Attempt& interrupted);
-/// A random part of that time, so that jobs that were interrupted together stop overlapping. The same in all instances.
-[[nodiscard]] std::chrono::milliseconds restart_delay(const KeyLocks::Attempt& interrupted);
+/// A random time from a job's start until it may start again, should the process end meanwhile without naming a job.
+/// Its range grows with the starts, so that jobs that were interrupted together stop overlapping.
+[[nodiscard]] std::chrono::milliseconds restart_delay(std::uint32_t starts);
 
 /// Finds the job that ends the process without a trace, as by exhausting its memory. Such an end parks a job only if
 /// no other was running, so the instance pauses all other steps for a job that the next end would park. A pause is

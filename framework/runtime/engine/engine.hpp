@@ -104,10 +104,10 @@ class Engine {
   [[nodiscard]] std::vector<JobPtr> remove_unwanted();
   /// Ends an exclusive run that takes long, once its attempt says so.
   void excuse(const TaskPtr& task);
-  void record_crash(const CrashSite& site, const JobPtr& timed_out);
+  /// `job` is null unless the site is in one of this engine's steps.
+  void record_crash(const CrashSite& site, const JobPtr& job);
   /// Records that this job ends the process, and that no other does. Empty: none of this engine does.
-  /// `timed_out` is that job if its thread has outlasted its attempt.
-  void blame(const std::string& job, const JobPtr& timed_out = nullptr);
+  void blame(const std::string& job) const;
   /// These two are called with the mutex held.
   void report_restart_delay(const Job& job);
   void sample();

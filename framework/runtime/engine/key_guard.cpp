@@ -15,14 +15,24 @@ std::vector<std::string> lock_names(const Job& job) {
   return names;
 }
 
+/// With its current run. A run that another job's crash has ended does not count.
+std::uint32_t starts_of(const Job& job) {
+  return job.state.interruptions + (job.state.blame == KeyLocks::Blame::other ? 0 : 1);
+}
+
 }  // namespace
 
-Instant Orphans::first_seen(const KeyLocks::Attempt& attempt, Instant now) {
+bool Orphans::grace_is_over(const KeyLocks::Attempt& attempt, Instant now) {
   const auto name = attempt.owner + "\n" + attempt.job;
   const std::scoped_lock lock(mutex_);
-  if (const auto* since = seen_.find(name)) return *since;
+  if (const auto* since = seen_.find(name)) return now >= *since + grace;
   seen_.put(name, now);
-  return now;
+  return false;
+}
+
+void Orphans::restart_grace() {
+  const std::scoped_lock lock(mutex_);
+  seen_.clear();
 }
 
 KeyGuard::KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
@@ -34,7 +44,7 @@ KeyGuard::KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jo
   found_ = locks.lock(keys);
 }
 
-bool KeyGuard::admit(Job& job, Instant now) {
+bool KeyGuard::admit(Job& job, const Clock& clock) {
   if (refused_.contains(job.about.key)) return false;
   if (job.state.cancelled) return true;
   const auto names = lock_names(job);
@@ -45,13 +55,13 @@ bool KeyGuard::admit(Job& job, Instant now) {
       });
   // The owner of an attempt needs no lock: a transaction that holds it sees the attempt and leaves the key alone.
   if (job.state.has_attempt ||
-      std::ranges::all_of(names, [&](const std::string& name) { return admit_to(name, job, now); }))
+      std::ranges::all_of(names, [&](const std::string& name) { return admit_to(name, job, clock); }))
     return true;
   refused_.insert(job.about.key);
   return false;
 }
 
-bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
+bool KeyGuard::admit_to(const std::string& key, Job& job, const Clock& clock) {
   auto& state = job.state;
   const auto block = [&](const std::string& by) {
     job.advance(Move::block);
@@ -67,9 +77,11 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
     state.cancelled = key == job.about.request_key && !job.source.traits.durable;
     return block(attempt.job);
   }
-  const auto seen = orphans_.first_seen(attempt, now);
+  const auto now = clock.steady();
+  const auto delay =
+      attempt.blame == KeyLocks::Blame::unknown ? attempt.restart_at - clock.now() : TimePoint::duration{};
   if (attempt.job != job.about.id)
-    return now >= seen + longest_restart_delay(attempt) + Orphans::grace || block(attempt.job);
+    return (delay.count() <= 0 && orphans_.grace_is_over(attempt, now)) || block(attempt.job);
   state.calls.interrupted_without_journal |= !attempt.owner.ends_with(keeps_call_records);
   if (!job.needs_run() || state.interruptions >= attempt.starts) return true;
   state.interruptions = attempt.starts;
@@ -79,29 +91,41 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, Instant now) {
                             "the process ended " + std::to_string(attempt.starts) + " times while step " +
                                 job.step_name() + " ran; fix the crash, then retry",
                             ReasonClass::technical, job.step_name()};
-  else
-    state.not_before = seen + restart_delay(attempt);
+  else if (attempt.blame == KeyLocks::Blame::own)
+    state.not_before = now + std::chrono::seconds(3);  // the jobs that it has interrupted go first
+  else if (delay.count() > 0)
+    state.not_before = now + delay;
   return false;  // the scheduler plans it again
 }
 
-void KeyGuard::begin_attempt(Job& job, TimePoint expires_at) {
+void KeyGuard::begin_attempt(Job& job, TimePoint now, std::chrono::milliseconds timeout) {
   using Blame = KeyLocks::Blame;
-  auto& state = job.state;
-  state.has_attempt = true;
+  job.state.has_attempt = true;
+  const auto restart_at = now + restart_delay(starts_of(job));
   for (auto& name : lock_names(job))
     begun_.push_back({.key = std::move(name),
                       .job = job.about.id,
                       .owner = owner_,
-                      .starts = state.interruptions + (state.blame == Blame::other ? 0 : 1),
-                      .expires_at = expires_at,
-                      .blame = state.is_exclusive ? Blame::own : Blame::unknown});
+                      .starts = starts_of(job),
+                      .expires_at = now + timeout + Orphans::grace,
+                      .blame = job.state.is_exclusive ? Blame::own : Blame::unknown,
+                      .restart_at = restart_at});
 }
 
-void KeyGuard::restore_attempt(const Job& job, TimePoint expires_at) {
+void KeyGuard::count_crash(const Job& job, TimePoint now) {
   for (auto& name : lock_names(job)) {
-    const auto other = found_.attempts.find(name);
-    if (found_.busy.contains(name) || (other != found_.attempts.end() && other->second.job != job.about.id)) continue;
-    begun_.push_back({std::move(name), job.about.id, owner_, job.state.interruptions + 1, expires_at});
+    if (const auto place = found_.attempts.find(name); place != found_.attempts.end()) {
+      const auto& attempt = place->second;
+      if (attempt.job != job.about.id || attempt.starts >= starts_of(job) ||
+          (attempt.starts > 0 && attempt.owner != owner_))
+        continue;
+    }
+    begun_.push_back({.key = std::move(name),
+                      .job = job.about.id,
+                      .owner = owner_,
+                      .starts = starts_of(job),
+                      .expires_at = now + Orphans::grace,
+                      .blame = KeyLocks::Blame::own});
   }
 }
 

@@ -6,13 +6,15 @@
 
 namespace quadrille::runtime {
 
-/// Remembers since when the attempts of dead instances are known. Waits count from first sight, because all
+/// Remembers since when attempts of dead instances block other jobs. The wait counts from first sight, because all
 /// instances may have been down for longer than any fixed time. Thread-safe.
 class Orphans {
  public:
-  /// Longer than the broker takes to redeliver the interrupted message. The job's restart delay is added.
+  /// Longer than the broker takes to redeliver the interrupted message. It follows the job's restart delay.
   static constexpr std::chrono::seconds grace{30};
-  [[nodiscard]] Instant first_seen(const KeyLocks::Attempt& attempt, Instant now);
+  [[nodiscard]] bool grace_is_over(const KeyLocks::Attempt& attempt, Instant now);
+  /// Called while the interrupted jobs cannot start.
+  void restart_grace();
 
  private:
   std::mutex mutex_;
@@ -31,10 +33,11 @@ class KeyGuard {
            std::uint32_t max_crashes);
 
   /// Called in order. If false, the job's state tells the scheduler what happens next.
-  [[nodiscard]] bool admit(Job& job, Instant now);
-  void begin_attempt(Job& job, TimePoint expires_at);
-  /// A timeout has ended the job's attempt, and its thread has crashed since. Keys that others use are left alone.
-  void restore_attempt(const Job& job, TimePoint expires_at);
+  [[nodiscard]] bool admit(Job& job, const Clock& clock);
+  void begin_attempt(Job& job, TimePoint now, std::chrono::milliseconds timeout);
+  /// Gives a job that has crashed the process an attempt, if it ran without one: in a batch, or after its timeout.
+  /// Attempts of other jobs and instances stay.
+  void count_crash(const Job& job, TimePoint now);
   void end_attempt(const Job& job, bool admitted);
   /// Ends the attempt of a job that has an open call. Its rows stay with no starts, as a reservation that keeps
   /// instances without call records away from its keys. Other instances go by the call records.
@@ -42,7 +45,7 @@ class KeyGuard {
   void write();
 
  private:
-  [[nodiscard]] bool admit_to(const std::string& key, Job& job, Instant now);
+  [[nodiscard]] bool admit_to(const std::string& key, Job& job, const Clock& clock);
 
   KeyLocks& locks_;
   Orphans& orphans_;

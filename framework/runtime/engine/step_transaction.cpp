@@ -128,7 +128,7 @@ StepTransaction::Result StepTransaction::run() {
   std::vector<std::string> sagas;
   bool blames = false;
   for (const auto& job : jobs_) {
-    if (!guard.admit(*job, environment_.clock.steady())) continue;
+    if (!guard.admit(*job, environment_.clock)) continue;
     admitted.push_back(job);
     if (job->stage() == Stage::batched) sagas.push_back(job->saga_id());
     blames |= job->state.failed_commits >= commits_before_blame;
@@ -241,7 +241,7 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
     if (!job->needs_run()) return true;  // the next transaction claims and records it
     job->prepare_calls(rows.now);
     state.aggregates = unit.lend(job->about.aggregates);
-    guard.begin_attempt(*job, rows.now + timeout_of(*job, environment_.step_limits) + Orphans::grace);
+    guard.begin_attempt(*job, rows.now, timeout_of(*job, environment_.step_limits));
     result_.moves[job.get()] = Move::call;
     return true;
   }

@@ -21,16 +21,17 @@ void Engine::watch(const std::stop_token& stopping) {
   std::unique_lock lock(mutex_);
   while (!stopping.stop_requested()) {
     if (const auto* site = CrashWitness::crash()) {
-      JobPtr timed_out;
-      for (const auto& task : abandoned_)
-        if (auto job = task->session.watch().job; job && &job->about == &site->job) timed_out = std::move(job);
+      JobPtr crashed;
+      for (const auto& task : tasks_)
+        if (auto job = task->session.watch().job; job && &job->about == &site->job) crashed = std::move(job);
       lock.unlock();
-      return record_crash(*site, timed_out);
+      return record_crash(*site, crashed);
     }
     if (context_.clock.steady() >= next_round || phase_ != Phase::running) {
       next_round = context_.clock.steady() + round;
       for (const auto& task : tasks_) watch_task(task);
       if (tasks_.size() > few_tasks) Recurring::reserve_threads();
+      if (scheduler_.crashes().is_paused()) environment_.orphans.restart_grace();
       sample();
       auto removed = remove_unwanted();
       lock.unlock();
@@ -81,23 +82,26 @@ void Engine::watch_task(const TaskPtr& task) {
   });
 }
 
-void Engine::record_crash(const CrashSite& site, const JobPtr& timed_out) {
+void Engine::record_crash(const CrashSite& site, const JobPtr& job) try {
   const bool is_ours = &site.part == &context_.part;
   if (is_ours)
     context_.log.error(
         (site.job.steps.empty() ? "an upcaster" : "step " + *site.job.steps.begin()) + " has crashed the process",
         site.job.log);
-  blame(is_ours ? site.job.id : "", timed_out);
+  blame(is_ours ? site.job.id : "");
+  if (!job) return;
+  const auto transaction = context_.store.begin();
+  KeyGuard guard(transaction->key_locks(), environment_.orphans, std::span(&job, 1), context_.leases.owner(),
+                 environment_.max_crashes);
+  guard.count_crash(*job, context_.clock.now());
+  guard.write();
+  transaction->commit();
+} catch (const std::exception& error) {
+  context_.log.warn(std::string("cannot count the crash: ") + error.what());
 }
 
-void Engine::blame(const std::string& job, const JobPtr& timed_out) try {
+void Engine::blame(const std::string& job) const try {
   const auto transaction = context_.store.begin();
-  if (timed_out) {
-    KeyGuard guard(transaction->key_locks(), environment_.orphans, std::span(&timed_out, 1), context_.leases.owner(),
-                   environment_.max_crashes);
-    guard.restore_attempt(*timed_out, context_.clock.now() + Orphans::grace);
-    guard.write();
-  }
   transaction->key_locks().blame(context_.leases.owner(), job);
   transaction->commit();
 } catch (const std::exception& error) {

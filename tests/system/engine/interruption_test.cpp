@@ -1,5 +1,3 @@
-#include "runtime/engine/crash_search.hpp"
-#include "runtime/engine/key_guard.hpp"
 #include "system/engine/ticket_system.hpp"
 
 #include <csignal>
@@ -21,14 +19,10 @@ class Interruption : public TicketSystem {
     }));
     return restarts;
   }
-  /// Restarts till as if its one running step had been interrupted so often, with a restart delay in that range.
-  void interrupt_with_delay(std::uint32_t starts, std::chrono::seconds shortest, std::chrono::seconds longest) {
+  /// Restarts till as if its running step had been interrupted nine times.
+  void restart_with_delay(const std::string& delay) {
     system_->process("till").kill();
-    KeyLocks::Attempt attempt{.job = sql("SELECT job FROM quadrille.attempts"), .starts = starts};
-    do attempt.owner = new_uuid() + runtime::keeps_call_records;
-    while (runtime::restart_delay(attempt) < shortest || runtime::restart_delay(attempt) > longest);
-    sql("UPDATE quadrille.attempts SET blame = 0, starts = " + std::to_string(starts) + ", owner = '" + attempt.owner +
-        "'");
+    sql("UPDATE quadrille.attempts SET starts = 9, restart_at = now() + interval '" + delay + "'");
     system_->start("till");
   }
   /// Tickets with a timer, whose charges are in flight.
@@ -169,9 +163,9 @@ TEST_F(Interruption, SignalFromOutsideBlamesNobodyAndLongWaitsAreReported) {
       return ready && ready->status == status && ready->body.find(text) != std::string::npos;
     });
   };
-  interrupt_with_delay(9, std::chrono::seconds(600), std::chrono::seconds(1024));
+  restart_with_delay("10 min");
   EXPECT_TRUE(is_reported(200, "the process ended 9 times while step Charge"));
-  interrupt_with_delay(9, std::chrono::seconds(0), std::chrono::seconds(1));
+  restart_with_delay("0 s");
   EXPECT_TRUE(is_reported(503, "runs alone"));
   release();
   EXPECT_TRUE(charged(1));
@@ -186,6 +180,7 @@ TEST_F(Interruption, SlowStepsThatWereKilledTwiceDoNotWaitForEachOther) {
     system_->start("till");
   }
   ASSERT_TRUE(eventually([&] { return count("attempts WHERE starts = 3") == 8; }));
+  EXPECT_GT(count("attempts WHERE restart_at > expires_at - interval '329 s'"), 0) << "a further end spreads them";
   release();
   EXPECT_TRUE(charged(8));
 }
@@ -208,6 +203,14 @@ TEST_F(Interruption, StepIsNotBlamedBesideAThreadThatHasTimedOut) {
   ASSERT_TRUE(
       eventually([&] { return !(blame = sql("SELECT blame FROM quadrille.attempts WHERE starts = 2")).empty(); }));
   EXPECT_EQ(blame, "0");
+}
+
+TEST_F(Interruption, CrashInABatchIsCounted) {
+  start();
+  warm_up();
+  order(1, "Charge:abort");
+  ASSERT_TRUE(eventually([&] { return !system_->process("till").running(); }));
+  EXPECT_EQ(count("attempts WHERE key LIKE '%abort' AND starts = 1 AND blame = 1"), 1);
 }
 
 TEST_F(Interruption, CrashAfterTheTimeoutIsCounted) {

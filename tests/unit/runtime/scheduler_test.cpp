@@ -1,9 +1,11 @@
 #include "runtime/engine/scheduler.hpp"
 
+#include "core/random.hpp"
 #include "runtime/common/item_name.hpp"
 #include "runtime/config/step_limit_text.hpp"
 #include "runtime/engine/key_guard.hpp"
 #include "support/places.hpp"
+#include "testing/virtual_clock.hpp"
 
 #include <gtest/gtest.h>
 
@@ -216,11 +218,12 @@ TEST(Scheduler, BlamesEveryJobThatEndsTheProcessAndNoOther) {
     Instant arrival;
     std::chrono::seconds length;
     bool kills = false;
-    KeyLocks::Attempt attempt{};
+    std::uint32_t starts = 0;
   };
   for (unsigned seed = 0; seed < 40; ++seed) {
     SCOPED_TRACE(seed);
     std::mt19937 random(seed);
+    const SeededRandom delays(seed);
     const std::uint32_t limit = 2 + seed % 4;
     std::map<int, Work> left;
     constexpr int killers = 3;
@@ -236,13 +239,11 @@ TEST(Scheduler, BlamesEveryJobThatEndsTheProcessAndNoOther) {
       for (bool alive = true; alive && !left.empty(); now += 1s) {
         for (const auto& [id, work] : left) {
           if (work.arrival > now || !added.insert(id).second) continue;
-          const auto job = interrupted_job(id, work.attempt.starts);
-          job->state.not_before = now + restart_delay(work.attempt);
-          scheduler.add(job);
+          scheduler.add(interrupted_job(id, work.starts));
         }
         for (const auto& job : scheduler.take({100}, now)) {
           auto& work = left.at(std::stoi(job->about.id));
-          work.attempt = {.job = job->about.id, .owner = std::to_string(random()), .starts = work.attempt.starts + 1};
+          work.arrival = now + restart_delay(++work.starts);
           running.emplace(now + work.length, job);
         }
         for (const auto& [end, job] : running) {
@@ -263,26 +264,31 @@ TEST(Scheduler, BlamesEveryJobThatEndsTheProcessAndNoOther) {
   }
 }
 
-TEST(KeyGuard, RestartDelayCountsFromFirstSightAndNothingOvertakesIt) {
+TEST(KeyGuard, RestartDelayOutlastsProcessesAndNothingOvertakesIt) {
   struct Locks final : KeyLocks {
-    Attempt attempt{.key = "a", .job = "0", .owner = "dead", .starts = 6};
+    Attempt attempt{.key = "a", .job = "0", .owner = "dead", .starts = 4};
     State lock(std::span<const std::string>) override { return {.attempts = {{"a", attempt}}}; }
     void begin(std::span<const Attempt>) override {}
     void end(std::span<const Attempt>) override {}
   } locks;
-  Orphans orphans;
-  const auto admit = [&](int id, Instant now) {
+  testing::VirtualClock clock;
+  locks.attempt.restart_at = clock.now() + 60s;
+  const auto restart = clock.steady() + 60s;
+  auto orphans = std::make_unique<Orphans>();
+  const auto admit = [&](int id, std::chrono::seconds after) {
+    clock.set(clock.now() + after);
     const auto job = job_of(id, "a", "Charge");
     job->advance(Move::launch);
-    const bool admitted = KeyGuard(locks, orphans, std::span(&job, 1), "alive", 5).admit(*job, now);
+    const bool admitted = KeyGuard(locks, *orphans, std::span(&job, 1), "alive", 5).admit(*job, clock);
     return std::pair(admitted, job->state.not_before);
   };
-  const Instant start(restart_delay(locks.attempt));
-  ASSERT_GT(start, Instant(Orphans::grace));
-  EXPECT_EQ(admit(0, Instant(0s)).second, start);
-  EXPECT_EQ(admit(0, Instant(20s)).second, start) << "a command that is sent again";
-  EXPECT_FALSE(admit(1, start + Orphans::grace - 1s).first);
-  EXPECT_TRUE(admit(1, Instant(1h)).first);
+  EXPECT_EQ(admit(0, 0s).second, restart);
+  orphans = std::make_unique<Orphans>();
+  EXPECT_EQ(admit(0, 20s).second, restart) << "in the next process";
+  for (const auto step : {0s, 39s, 1s, 29s}) EXPECT_FALSE(admit(1, step).first);
+  orphans->restart_grace();
+  EXPECT_FALSE(admit(1, 1s).first) << "after a pause";
+  EXPECT_TRUE(admit(1, 30s).first);
 }
 
 TEST(Scheduler, HoldsNothingUpAfterACrashWithAKnownCause) {
