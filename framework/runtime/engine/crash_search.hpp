@@ -32,7 +32,8 @@ class CrashSearch {
   [[nodiscard]] bool is_overdue(const Job& job, Instant now) const { return exclusive_ == &job && now >= pause_end_; }
   void release(const Job& job);
   [[nodiscard]] bool is_paused() const { return exclusive_ != nullptr; }
-  [[nodiscard]] bool is_paused_since(Instant since) const { return is_paused() && pause_start_ <= since; }
+  /// The job that runs exclusively or waits to, if the pause began no later than `since`.
+  [[nodiscard]] const Job* paused_for(Instant since) const { return pause_start_ <= since ? exclusive_ : nullptr; }
   /// Reading runs upcasters, so an exclusive run waits while the result is kept. Null during a pause.
   [[nodiscard]] std::shared_ptr<void> begin_reading() { return is_paused() ? nullptr : readers_; }
 

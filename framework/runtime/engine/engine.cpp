@@ -290,8 +290,9 @@ void Engine::settle(std::span<const JobPtr> jobs, const StepTransaction::Result&
   notify_sources(std::move(finished));
   {
     const std::scoped_lock lock(mutex_);
+    for (const auto& task : launched) report_search(*task->jobs.front());
     for (const auto& job : returned) {
-      report_restart_delay(*job);
+      report_search(*job);
       scheduler_.settle(job);
     }
     if (progressed || scheduler_.size() == 0) last_error_.clear();

@@ -109,7 +109,7 @@ class Engine {
   /// Records that this job ends the process, and that no other does. Empty: none of this engine does.
   void blame(const std::string& job) const;
   /// These two are called with the mutex held.
-  void report_restart_delay(const Job& job);
+  void report_search(const Job& job);
   void sample();
 
   const Context context_;

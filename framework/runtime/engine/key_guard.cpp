@@ -8,6 +8,11 @@
 namespace quadrille::runtime {
 namespace {
 
+/// It was written after the crash, and had no duration. It protects no run, so other jobs need not wait for it.
+bool only_counts(const KeyLocks::Attempt& attempt) {
+  return attempt.blame == KeyLocks::Blame::own && attempt.expires_at == attempt.restart_at;
+}
+
 std::vector<std::string> lock_names(const Job& job) {
   std::vector<std::string> names;
   if (!job.about.request_key.empty()) names.push_back(job.about.request_key);
@@ -81,7 +86,7 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, const Clock& clock) {
   const auto delay =
       attempt.blame == KeyLocks::Blame::unknown ? attempt.restart_at - clock.now() : TimePoint::duration{};
   if (attempt.job != job.about.id)
-    return (delay.count() <= 0 && orphans_.grace_is_over(attempt, now)) || block(attempt.job);
+    return only_counts(attempt) || (delay.count() <= 0 && orphans_.grace_is_over(attempt, now)) || block(attempt.job);
   state.calls.interrupted_without_journal |= !attempt.owner.ends_with(keeps_call_records);
   if (!job.needs_run() || state.interruptions >= attempt.starts) return true;
   state.interruptions = attempt.starts;
@@ -101,7 +106,8 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, const Clock& clock) {
 void KeyGuard::begin_attempt(Job& job, TimePoint now, std::chrono::milliseconds timeout) {
   using Blame = KeyLocks::Blame;
   job.state.has_attempt = true;
-  const auto restart_at = now + restart_delay(starts_of(job));
+  // A command may never come again, and its key would wait for nothing.
+  const auto restart_at = job.source.traits.durable ? now + restart_delay(starts_of(job)) : now;
   for (auto& name : lock_names(job))
     begun_.push_back({.key = std::move(name),
                       .job = job.about.id,
@@ -114,18 +120,21 @@ void KeyGuard::begin_attempt(Job& job, TimePoint now, std::chrono::milliseconds 
 
 void KeyGuard::count_crash(const Job& job, TimePoint now) {
   for (auto& name : lock_names(job)) {
+    auto expires_at = now;
     if (const auto place = found_.attempts.find(name); place != found_.attempts.end()) {
       const auto& attempt = place->second;
       if (attempt.job != job.about.id || attempt.starts >= starts_of(job) ||
           (attempt.starts > 0 && attempt.owner != owner_))
         continue;
+      expires_at = attempt.expires_at;
     }
     begun_.push_back({.key = std::move(name),
                       .job = job.about.id,
                       .owner = owner_,
                       .starts = starts_of(job),
-                      .expires_at = now + Orphans::grace,
-                      .blame = KeyLocks::Blame::own});
+                      .expires_at = expires_at,
+                      .blame = KeyLocks::Blame::own,
+                      .restart_at = now});
   }
 }
 

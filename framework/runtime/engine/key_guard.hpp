@@ -36,7 +36,7 @@ class KeyGuard {
   [[nodiscard]] bool admit(Job& job, const Clock& clock);
   void begin_attempt(Job& job, TimePoint now, std::chrono::milliseconds timeout);
   /// Gives a job that has crashed the process an attempt, if it ran without one: in a batch, or after its timeout.
-  /// Attempts of other jobs and instances stay.
+  /// It holds up no other job. Attempts of other jobs and instances stay.
   void count_crash(const Job& job, TimePoint now);
   void end_attempt(const Job& job, bool admitted);
   /// Ends the attempt of a job that has an open call. Its rows stay with no starts, as a reservation that keeps

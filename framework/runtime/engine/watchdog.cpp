@@ -11,6 +11,10 @@ std::string step_text(const Job& job) {
   return "step " + job.step_name() + (saga.empty() ? "" : " of saga " + saga);
 }
 
+std::string exclusive_text(const Job& job) {
+  return step_text(job) + " runs alone, to tell whether it has ended the process";
+}
+
 }  // namespace
 
 void Engine::watch(const std::stop_token& stopping) {
@@ -91,6 +95,10 @@ void Engine::record_crash(const CrashSite& site, const JobPtr& job) try {
   blame(is_ours ? site.job.id : "");
   if (!job) return;
   const auto transaction = context_.store.begin();
+  // Its timeouts have parked it, and an operator's retry starts with no count.
+  if (const auto row = transaction->pending().find_waiting(context_.part.name(), job->about.id);
+      row && row->state == Waiting::parked)
+    return;
   KeyGuard guard(transaction->key_locks(), environment_.orphans, std::span(&job, 1), context_.leases.owner(),
                  environment_.max_crashes);
   guard.count_crash(*job, context_.clock.now());
@@ -134,12 +142,12 @@ std::vector<JobPtr> Engine::remove_unwanted() {
   });
 }
 
-void Engine::report_restart_delay(const Job& job) {
+void Engine::report_search(const Job& job) {
   const auto& state = job.state;
+  if (state.interruptions == 0 || state.blame != KeyLocks::Blame::unknown) return;
+  if (job.stage() == Stage::calling && state.is_exclusive) return context_.log.warn(exclusive_text(job), job.about.log);
   const auto delay = std::chrono::floor<std::chrono::seconds>(state.not_before - context_.clock.steady());
-  if (state.interruptions < 2 || state.blame != KeyLocks::Blame::unknown || delay.count() <= 0 ||
-      job.stage() != Stage::queued)
-    return;
+  if (state.interruptions < 2 || delay.count() <= 0 || job.stage() != Stage::queued) return;
   const auto text = "the process ended " + std::to_string(state.interruptions) + " times while " + step_text(job) +
                     " ran; it is delayed by " + duration_text(delay) + " to tell whether it is the cause";
   context_.log.warn(text, job.about.log);
@@ -186,8 +194,7 @@ Engine::Health Engine::health() const {
   const auto now = context_.clock.steady();
   const std::scoped_lock lock(mutex_);
   auto failing = scheduler_.size() > 0 && now >= failing_since_ + failing_after ? last_error_ : "";
-  if (scheduler_.crashes().is_paused_since(now - hanging_after))
-    failing = "one step runs alone, to find the cause of repeated crashes";
+  if (const auto* job = scheduler_.crashes().paused_for(now - hanging_after)) failing = exclusive_text(*job);
   return {.hanging = hanging_,
           .failing = std::move(failing),
           .stalled = abandoned_.size() >= max_step_threads ||

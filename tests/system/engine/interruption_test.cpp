@@ -213,6 +213,15 @@ TEST_F(Interruption, CrashInABatchIsCounted) {
   EXPECT_EQ(count("attempts WHERE key LIKE '%abort' AND starts = 1 AND blame = 1"), 1);
 }
 
+TEST_F(Interruption, CrashOfAParkedMessageLeavesNoCountForItsRetry) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "1"}, {"QUADRILLE_STEP_LIMIT", "Charge.timeout=200ms"}});
+  order(1, "Charge:wait Charge:abort");
+  ASSERT_TRUE(eventually([&] { return count("waiting WHERE state = 4") == 1; }));
+  release();
+  ASSERT_TRUE(eventually([&] { return !system_->process("till").running(); }));
+  EXPECT_EQ(count("attempts"), 0);
+}
+
 TEST_F(Interruption, CrashAfterTheTimeoutIsCounted) {
   start({{"QUADRILLE_MAX_ATTEMPTS", "2"},
          {"QUADRILLE_LEASE_TIME", "2s"},

@@ -272,7 +272,7 @@ TEST(KeyGuard, RestartDelayOutlastsProcessesAndNothingOvertakesIt) {
     void end(std::span<const Attempt>) override {}
   } locks;
   testing::VirtualClock clock;
-  locks.attempt.restart_at = clock.now() + 60s;
+  locks.attempt.expires_at = locks.attempt.restart_at = clock.now() + 60s;
   const auto restart = clock.steady() + 60s;
   auto orphans = std::make_unique<Orphans>();
   const auto admit = [&](int id, std::chrono::seconds after) {
@@ -289,6 +289,9 @@ TEST(KeyGuard, RestartDelayOutlastsProcessesAndNothingOvertakesIt) {
   orphans->restart_grace();
   EXPECT_FALSE(admit(1, 1s).first) << "after a pause";
   EXPECT_TRUE(admit(1, 30s).first);
+  orphans->restart_grace();
+  locks.attempt.blame = KeyLocks::Blame::own;
+  EXPECT_TRUE(admit(1, 0s).first) << "an attempt that only counts a crash";
 }
 
 TEST(Scheduler, HoldsNothingUpAfterACrashWithAKnownCause) {
@@ -314,7 +317,7 @@ TEST(Scheduler, ExclusiveRunAndReadersExcludeEachOther) {
   EXPECT_EQ(scheduler.crashes().begin_reading(), nullptr);
   reading.reset();
   EXPECT_EQ(scheduler.take({9}, Instant(2s)).size(), 1U);
-  EXPECT_TRUE(scheduler.crashes().is_paused_since(Instant(1s)));
+  EXPECT_EQ(scheduler.crashes().paused_for(Instant(1s)), job.get());
   scheduler.crashes().release(*job);
   EXPECT_NE(scheduler.crashes().begin_reading(), nullptr);
 }
