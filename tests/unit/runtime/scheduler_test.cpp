@@ -220,6 +220,7 @@ TEST(Scheduler, BlamesEveryJobThatEndsTheProcessAndNoOther) {
     bool kills = false;
     std::uint32_t starts = 0;
   };
+  std::chrono::seconds paused{};
   for (unsigned seed = 0; seed < 40; ++seed) {
     SCOPED_TRACE(seed);
     std::mt19937 random(seed);
@@ -227,8 +228,8 @@ TEST(Scheduler, BlamesEveryJobThatEndsTheProcessAndNoOther) {
     const std::uint32_t limit = 2 + seed % 4;
     std::map<int, Work> left;
     constexpr int killers = 3;
-    for (int i = 0; i < 40; ++i)
-      left[i] = {Instant(random() % 50 * 1s), std::array{1s, 2s, 7s, 40s}[random() % 4], i < killers};
+    for (int i = 0; i < 14 * killers; ++i)
+      left[i] = {Instant(random() % 50 * 1s), std::array{1s, 2s, 7s, 40s}[random() % 4], i % 14 == 10};
     int crashes = 0;
     for (Instant now; !left.empty(); ++crashes) {
       ASSERT_LE(crashes, 12 * killers);
@@ -246,6 +247,7 @@ TEST(Scheduler, BlamesEveryJobThatEndsTheProcessAndNoOther) {
           work.arrival = now + restart_delay(++work.starts);
           running.emplace(now + work.length, job);
         }
+        if (scheduler.crashes().is_paused()) ++paused;
         for (const auto& [end, job] : running) {
           if (!scheduler.crashes().is_overdue(*job, now)) continue;
           job->state.is_exclusive = false;
@@ -262,6 +264,7 @@ TEST(Scheduler, BlamesEveryJobThatEndsTheProcessAndNoOther) {
       }
     }
   }
+  EXPECT_LT(paused.count() / 40, 400) << "without restart delays, the slow steps take turns during pauses";
 }
 
 TEST(KeyGuard, RestartDelayOutlastsProcessesAndNothingOvertakesIt) {
