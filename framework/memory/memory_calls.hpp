@@ -42,14 +42,12 @@ class MemoryCalls final : public Calls {
   }
   [[nodiscard]] std::vector<CallRecord> unknown(TimePoint overdue, std::size_t limit) override {
     auto found = select([&](const CallRecord& call) {
-      using Status = CallRecord::Status;
       const bool orphaned =
           call.has_answer() && call.is_pending() && !tables_.deadlines->contains(call.job) &&
           std::ranges::none_of(*tables_.waiting, [&](auto& row) { return row.first.second == call.job; });
-      return !call.handed_over &&
-             (call.status == Status::unknown || call.is_abandoned() ||
-              ((call.status == Status::started || orphaned || (call.has_caught_error() && !call.stands())) &&
-               call.started_at < overdue));
+      return !call.handed_over && ((call.is_unknown() && !call.is_in_flight()) || call.is_abandoned() ||
+                                   ((call.is_in_flight() || orphaned || (call.has_caught_error() && !call.stands())) &&
+                                    call.started_at < overdue));
     });
     found.resize(std::min(found.size(), limit));
     return found;

@@ -11,17 +11,23 @@
 
 namespace quadrille {
 
-/// One call of a step to another system: framework/docs/outside-calls.md.
-struct CallRecord {
-  /// Stored: never renumber.
-  enum class Status : std::uint8_t {
-    started = 1,
-    answered = 2,
-    unknown = 3,    ///< it may have been applied
-    failed = 4,     ///< its function has reported that it was not applied
-    dismissed = 5,  ///< an operator has found that nothing remains of it at the provider
-    confirmed = 6,  ///< an operator has supplied its answer
+/// What is known about the effect of a call at its provider.
+struct CallStatus {
+  enum class State : std::uint8_t {
+    unknown,   ///< it may have been applied
+    answered,  ///< it has been applied
+    voided,    ///< it has not been applied, or nothing remains of it
   };
+  /// Who has reported the state.
+  enum class Source : std::uint8_t { no_one, function, operator_ };
+
+  State state = State::unknown;
+  Source source = Source::no_one;
+  bool operator==(const CallStatus&) const = default;
+};
+
+/// One call of a step to another system: framework/docs/guides/outside-calls.md.
+struct CallRecord {
   /// What has become of its step. Stored: never renumber.
   enum class Stage : std::uint8_t {
     pending = 1,    ///< the step is still being tried
@@ -32,6 +38,8 @@ struct CallRecord {
   enum class Thrown : std::uint8_t { nothing = 0, unknown = 1, retry = 2, not_yet = 3, park = 4, other = 5 };
   /// From this many rejections on, Step::outside() asks the provider again.
   static constexpr std::uint32_t max_rejections = 3;
+  /// The identity of a call that is only inferred from an event.
+  static constexpr const char* derived_identity = "derived";
   /// Separates a step's first key from the identity of a further call.
   static constexpr const char* further = ":k";
 
@@ -49,7 +57,7 @@ struct CallRecord {
   std::uint32_t shared = 0;
   std::string request{};
   std::optional<std::string> answer{};
-  Status status = Status::started;
+  CallStatus status{};
   std::uint32_t rejections = 0;  ///< how often the step threw after this answer
   Stage stage = Stage::pending;
   bool handed_over = false;    ///< to a compensation that has committed
@@ -79,15 +87,23 @@ struct CallRecord {
       if (!request.substr(at + wanted.size()).starts_with(further)) return true;
     return false;
   }
-  [[nodiscard]] bool is_unknown() const { return status == Status::started || status == Status::unknown; }
-  [[nodiscard]] bool has_answer() const { return status == Status::answered || status == Status::confirmed; }
+  [[nodiscard]] bool is_unknown() const { return status.state == CallStatus::State::unknown; }
+  [[nodiscard]] bool has_answer() const { return status.state == CallStatus::State::answered; }
+  [[nodiscard]] bool is_void() const { return status.state == CallStatus::State::voided; }
+  /// It has been sent, and that attempt has not ended.
+  [[nodiscard]] bool is_in_flight() const { return status.source == CallStatus::Source::no_one; }
+  /// An operator has supplied its answer.
+  [[nodiscard]] bool is_confirmed() const { return has_answer() && status.source == CallStatus::Source::operator_; }
+  /// An operator has found that nothing remains of it.
+  [[nodiscard]] bool is_dismissed() const { return is_void() && status.source == CallStatus::Source::operator_; }
+  [[nodiscard]] bool has_provider_answer() const { return has_answer() && !is_confirmed(); }
   [[nodiscard]] bool is_pending() const { return stage == Stage::pending; }
   /// The provider has applied it or may have, and no compensation has got it.
   [[nodiscard]] bool stands() const { return !handed_over && (has_answer() || is_unknown()); }
   /// Its step may get that error again, until an operator allows a resend.
   [[nodiscard]] bool has_caught_error() const { return is_exact() && is_pending() && thrown != Thrown::nothing; }
   /// Its step waits for another answer, which only Step::outside() allows.
-  [[nodiscard]] bool is_poll() const { return status == Status::answered && thrown == Thrown::not_yet; }
+  [[nodiscard]] bool is_poll() const { return has_provider_answer() && thrown == Thrown::not_yet; }
   /// It stands, and its step is expected to record that.
   [[nodiscard]] bool is_open() const { return is_pending() && stands() && !is_poll(); }
   /// It stays listed until a resend takes it up, a compensation gets it, or an operator dismisses it.

@@ -3,6 +3,7 @@
 #include "postgres/batch_start.hpp"
 #include "postgres/coordination.hpp"
 
+#include <algorithm>
 #include <array>
 #include <set>
 
@@ -94,6 +95,14 @@ constexpr Statement shorten_calls{
     "FROM unnest($1::text[]) AS g (id) CROSS JOIN LATERAL (SELECT ctid FROM quadrille.calls WHERE saga_id = g.id AND "
     "stage <> 1 AND (expires_at > to_timestamp($2::bigint / 1000000.0)) IS TRUE FOR UPDATE SKIP LOCKED) AS c))"};
 
+/// The values 1 to 6 of the column `status`.
+constexpr std::array<CallStatus, 6> stored_statuses{{{CallStatus::State::unknown, CallStatus::Source::no_one},
+                                                     {CallStatus::State::answered, CallStatus::Source::function},
+                                                     {CallStatus::State::unknown, CallStatus::Source::function},
+                                                     {CallStatus::State::voided, CallStatus::Source::function},
+                                                     {CallStatus::State::voided, CallStatus::Source::operator_},
+                                                     {CallStatus::State::answered, CallStatus::Source::operator_}}};
+
 ParameterList columns_of_calls(std::span<const CallRecord> records) {
   std::array<BinaryArray, 25> columns;
   for (const auto& call : records) {
@@ -106,7 +115,8 @@ ParameterList columns_of_calls(std::span<const CallRecord> records) {
     column++->add(call.shared);
     column++->add_bytes(call.request);
     call.answer ? column++->add_bytes(*call.answer) : column++->add_null_bytes();
-    column++->add(static_cast<std::int64_t>(call.status));
+    column++->add(
+        static_cast<std::int64_t>(std::ranges::find(stored_statuses, call.status) - stored_statuses.begin() + 1));
     column++->add(call.rejections);
     column++->add(static_cast<std::int64_t>(call.stage));
     column++->add(call.handed_over ? "true" : "false");
@@ -122,8 +132,8 @@ ParameterList columns_of_calls(std::span<const CallRecord> records) {
 
 /// Format 3 stored a call as failed if its step threw afterwards. It stands all the same.
 void upgrade(CallRecord& call) {
-  if (call.status != CallRecord::Status::failed || call.rejections == 0) return;
-  call.status = call.answer ? CallRecord::Status::answered : CallRecord::Status::unknown;
+  if (!call.is_void() || call.is_dismissed() || call.rejections == 0) return;
+  call.status.state = call.answer ? CallStatus::State::answered : CallStatus::State::unknown;
   call.rejections = CallRecord::max_rejections;
 }
 
@@ -168,7 +178,7 @@ std::vector<CallRecord> read_calls(const Rows& rows) {
                      .shared = static_cast<std::uint32_t>(rows.count(i, 10)),
                      .request = from_bytea(rows.view(i, 11)),
                      .answer = rows.is_null(i, 12) ? std::nullopt : std::optional(from_bytea(rows.view(i, 12))),
-                     .status = static_cast<CallRecord::Status>(rows.number(i, 13)),
+                     .status = stored_statuses.at(rows.count(i, 13) - 1),
                      .rejections = static_cast<std::uint32_t>(rows.count(i, 14)),
                      .stage = static_cast<CallRecord::Stage>(rows.number(i, 15)),
                      .handed_over = rows.truth(i, 16),

@@ -67,9 +67,7 @@ quadrille_library(runtime
     service/service.cpp
     service/store_clock.cpp
     calls/call_journal.cpp
-    calls/calls_to_reverse.cpp
-    calls/past_calls.cpp
-    calls/released_calls.cpp
+    calls/call_decision.cpp
     calls/step_calls.cpp
     steps/edited_retry.cpp
     steps/effect_step.cpp
@@ -87,6 +85,7 @@ quadrille_library(runtime
     steps/side_rows.cpp
     steps/step_context.cpp
     steps/step_recorder.cpp
+    steps/step_runner.cpp
     steps/step_spans.cpp
     steps/saga_facts.cpp
     steps/step_admission.cpp

@@ -1,6 +1,6 @@
 #include "testing/call_faults.hpp"
 
-#include "quadrille/outside.hpp"
+#include "quadrille/error.hpp"
 #include "runtime/control/acts.hpp"
 #include "testing/choreography_impl.hpp"
 

@@ -4,6 +4,7 @@
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
 #include "runtime/steps/effect_step.hpp"
+#include "runtime/steps/step_runner.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -139,7 +140,8 @@ Witness::Outcome ExploredRun::run_step(const Role& role, int index, const google
   auto failures = declared.emits();
   const auto successes =
       std::erase_if(failures, [&](const std::string& event) { return !part.event_type(event).failure; });
-  if (failures.empty() || successes == 0 || step.admission().verdict() != detail::Admission::Verdict::run)
+  if (failures.empty() || successes == 0 ||
+      runtime::admission_of(step).verdict() != runtime::StepAdmission::Verdict::run)
     return code(step);
   const auto round = step.round().number;
   const auto name =

@@ -1,6 +1,6 @@
 #include "quadrille/testing/provider.hpp"
 
-#include "quadrille/outside.hpp"
+#include "quadrille/error.hpp"
 
 #include <algorithm>
 #include <sstream>

@@ -8,12 +8,6 @@
 
 namespace quadrille::testing {
 
-namespace {
-
-std::string calls_statement(std::string_view step) { return "calls of " + std::string(step); }
-
-}  // namespace
-
 class StepAnswers::AnsweredStep final : public runtime::EffectStep {
  public:
   AnsweredStep(Step& inner, StepAnswers& answers) : EffectStep(inner), answers_(answers) {}
@@ -26,34 +20,21 @@ class StepAnswers::AnsweredStep final : public runtime::EffectStep {
   }
   [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override { return answers_.outcome_.get(); }
 
-  [[nodiscard]] std::string idempotency_key() const override {
-    throw std::runtime_error(
-        "the step asked for idempotency_key() to call another system; use step.outside(request, call), which a test "
-        "can answer");
-  }
-
-  std::optional<std::string> call_outside(std::string_view request,
-                                          const std::function<std::string(std::string)>& /*call*/,
-                                          bool can_derive) override {
-    if (const auto call = take(std::nullopt)) return call->answer;
-    if (can_derive && answers_.outcome_) return std::nullopt;
-    throw std::runtime_error("the test has no answer for the outside call '" + std::string(request) +
-                             "'; add .outside(ANSWER) to the step's answers");
-  }
-
   [[nodiscard]] bool undoes_calls() override { return !answers_.calls_.empty() || EffectStep::undoes_calls(); }
 
-  void call_unrecorded(const std::function<void(std::string)>& call) override { call(idempotency_key()); }
-
-  [[nodiscard]] std::vector<RecordedCall> find_calls(std::string_view step) const override {
-    const auto call = take(calls_statement(step));
-    return call ? runtime::to_recorded_calls(call->rows) : EffectStep::find_calls(step);
-  }
-
-  [[nodiscard]] std::string find_call_key(std::string_view step) const override {
-    auto key = EffectStep::find_call_key(step);
-    const auto& own = EffectStep::saga_id();
-    return key.starts_with(own) ? key.replace(0, own.size(), saga_id()) : key;
+  void run_call(detail::OutsideCall& call) const override {
+    const std::string request(call.request.value_or(""));
+    if (call.effect == "idempotency_key")
+      throw std::runtime_error(
+          "the step asked for idempotency_key() to call another system; use step.call(request, function), which a "
+          "test can answer");
+    if (const auto given = take(call.effect == "calls" ? std::optional("calls of " + request) : std::nullopt))
+      std::tie(call.answer, call.rows) = std::tie(given->answer, given->rows);
+    else if (call.effect == "calls")
+      EffectStep::run_call(call);
+    else if (!call.is_optional())
+      throw std::runtime_error("the test has no answer for the outside call '" + request +
+                               "'; add .outside(ANSWER) to the step's answers");
   }
 
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> /*parameters*/) override {
@@ -158,16 +139,6 @@ StepAnswers& StepAnswers::outside(std::string answer) {
 
 StepAnswers& StepAnswers::outside_throws(const std::exception_ptr& error) {
   calls_.push_back({std::nullopt, {}, {}, error});
-  return *this;
-}
-
-StepAnswers& StepAnswers::calls(const std::string& step, std::vector<Step::Row> rows) {
-  return sql(calls_statement(step), std::move(rows));
-}
-
-StepAnswers& StepAnswers::outcome(const google::protobuf::Message& recorded) {
-  outcome_.reset(recorded.New());
-  outcome_->CopyFrom(recorded);
   return *this;
 }
 

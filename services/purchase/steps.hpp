@@ -1,10 +1,10 @@
 #pragma once
 
-#include "purchase.quadrille.hpp"
+#include "purchase.steps.hpp"
 
 namespace purchase {
 
-struct Order : OrderSteps<>::WithRules {
+struct Order : steps::Order {
   void routes(quadrille::Edge& edge) const override {
     edge.command<PlaceOrder>("/orders", "Place", [](const PlaceOrder& order) -> std::optional<std::string> {
       if (order.account().empty() || order.item().empty() || order.cents() == 0) return "set account, item and cents";
@@ -19,7 +19,7 @@ struct Order : OrderSteps<>::WithRules {
   }
 };
 
-struct Payment : PaymentSteps<>::WithRules {
+struct Payment : steps::Payment {
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     if (step.take("balance/" + order.account(), order.cents())) return quadrille::from<PaymentCharged>(order);
     return step.refuse<PaymentDeclined>("payment declined");
@@ -31,7 +31,7 @@ struct Payment : PaymentSteps<>::WithRules {
   }
 };
 
-struct Shipping : ShippingSteps<>::WithRules {
+struct Shipping : steps::Shipping {
   ShipResult ship(const PaymentCharged& order, Step& step) override {
     if (order.item() == "piano") throw quadrille::Error(quadrille::Disposition::park, "no carrier for piano");
     if (step.take("stock/" + order.item(), 1)) return ParcelShipped{};

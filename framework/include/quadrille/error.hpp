@@ -68,4 +68,12 @@ class NotYet final : public Error {
   explicit NotYet(const std::string& what) : Error(Disposition::retry, "not yet: " + what, ReasonClass::business) {}
 };
 
+/// Thrown by the function of Step::call() if the provider may have applied the call, as after a timeout. The step runs
+/// again and repeats the call with the same idempotency key.
+class Unknown final : public Error {
+ public:
+  explicit Unknown(const std::string& call)
+      : Error(Disposition::retry, "unknown: " + call + " was not answered, and may have happened") {}
+};
+
 }  // namespace quadrille

@@ -76,4 +76,13 @@ class EventHistory {
   std::tuple<Entry<Events>...> entries_;
 };
 
+/// @cond
+namespace detail {
+template <class State>
+inline constexpr bool is_own_state = true;
+template <class... Events>
+inline constexpr bool is_own_state<EventHistory<Events...>> = false;
+}  // namespace detail
+/// @endcond
+
 }  // namespace quadrille

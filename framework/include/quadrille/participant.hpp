@@ -133,6 +133,23 @@ template <class Service>
 constexpr void require_steps() {
   if constexpr (requires { Service::template RequireStepsOf<Service>(); }) Service::template RequireStepsOf<Service>();
 }
+
+class StepsBase;
+/// A program's own class that derives from a class in a generated `*.steps.hpp`.
+template <class Service>
+concept ImplementsSteps = std::is_base_of_v<StepsBase, Service> && !std::same_as<Service, typename Service::Generated>;
+
+/// Calls a step's function, and returns its outcome message. Null if the function returns void.
+template <class Function>
+Outcome boxed_result(const Function& function) {
+  if constexpr (std::is_void_v<decltype(function())>) {
+    return function(), nullptr;
+  } else if constexpr (std::derived_from<decltype(function()), google::protobuf::Message>) {
+    return std::make_unique<decltype(function())>(function());
+  } else {
+    return boxed_result([&] { return function().outcome(); });
+  }
+}
 }  // namespace detail
 
 /// Moves an outcome to where the runtime can hold it.

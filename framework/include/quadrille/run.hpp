@@ -15,11 +15,17 @@ namespace quadrille {
 /// Exit code 0 after a graceful stop, 1 when something it needs cannot be reached at start, 2 when the set-up is wrong.
 int run(int argc, char** argv, Participant& participant, const Edge& edge = {});
 
+template <detail::ImplementsSteps Service>
+int run(int argc, char** argv, Service& participant, const Edge& edge = {}) {
+  detail::require_steps<Service>();
+  return run(argc, argv, static_cast<Participant&>(participant), edge);
+}
+
 template <class Service>
 int run(int argc, char** argv, const Edge& edge = {}) {
   detail::require_steps<Service>();
   Service service;
-  return run(argc, argv, service, edge);
+  return run(argc, argv, static_cast<Participant&>(service), edge);
 }
 
 namespace detail {

@@ -36,6 +36,11 @@ class Runtime {
   /// the others. Throws Error(stop) for an invalid one. The participant outlives this object.
   explicit Runtime(Participant& participant, const std::multimap<std::string, std::string>& settings = {},
                    Edge edge = {});
+  template <detail::ImplementsSteps Service>
+  explicit Runtime(Service& participant, const std::multimap<std::string, std::string>& settings = {}, Edge edge = {})
+      : Runtime(static_cast<Participant&>(participant), settings, std::move(edge)) {
+    detail::require_steps<Service>();
+  }
   ~Runtime();
   Runtime(const Runtime&) = delete;
   Runtime& operator=(const Runtime&) = delete;

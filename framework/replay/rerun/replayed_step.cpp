@@ -2,7 +2,7 @@
 
 #include "core/sql_statement.hpp"
 #include "core/utf8.hpp"
-#include "quadrille/outside.hpp"
+#include "quadrille/error.hpp"
 
 namespace quadrille::rerun {
 namespace {

@@ -22,16 +22,14 @@ class WatchedStep final : public Step {
   [[nodiscard]] const std::string& key() const override { return inner_.key(); }
   [[nodiscard]] std::chrono::system_clock::time_point now() const override { return inner_.now(); }
   [[nodiscard]] AlreadyRecorded already_recorded() override { return inner_.already_recorded(); }
-  [[nodiscard]] detail::Admission& admission() const override { return inner_.admission(); }
+  [[nodiscard]] detail::Runner* step_runner() const override { return runtime_of(inner_).step_runner(); }
   [[nodiscard]] bool undoes_calls() override { return watch_.effects && watch_.effects->has_effects(); }
-  void note_exchange(std::function<void()> /*undone*/) override { inner_.note_exchange(std::exchange(undo_, {})); }
+  void note_exchange(std::function<void()> /*undone*/) override { runtime_of(inner_).note_exchange(std::exchange(undo_, {})); }
 
-  [[nodiscard]] std::string idempotency_key() const override {
-    // Whoever asks for the key is about to call the outside; a rerun must not charge a card again.
-    refuse("the answer to an outside call with the key " + inner_.idempotency_key());
-  }
-  [[nodiscard]] std::vector<RecordedCall> find_calls(std::string_view step) const override {
-    refuse("the outside calls of step " + std::string(step));
+  /// A rerun must not charge a card again.
+  void run_call(detail::OutsideCall& call) const override {
+    if (call.effect == "calls") refuse("the outside calls of step " + std::string(call.request.value_or("")));
+    if (!call.is_optional()) refuse("the answer to an outside call");
   }
 
   [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override {
@@ -84,8 +82,8 @@ class WatchedStep final : public Step {
   }
 
   [[nodiscard]] Round round() const override { return inner_.round(); }
-  void change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override {
-    inner_.change_timer(timer_step, after);
+  void set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override {
+    runtime_of(inner_).set_timer(timer_step, after);
   }
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override {
     if (asks_for_rows(statement)) refuse("the rows of `" + std::string(statement) + "`");

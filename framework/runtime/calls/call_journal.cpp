@@ -50,19 +50,20 @@ bool must_await(const Part& part, const CallRecord& call, const std::set<std::st
 
 }  // namespace
 
-CallRecord::Status status_after(CallRecord::Status status, CallEvent event) {
-  using Status = CallRecord::Status;
-  if (event == CallEvent::dismissed) return Status::dismissed;
-  if (event == CallEvent::confirmed) return Status::confirmed;
-  if (event == CallEvent::answered) return Status::answered;
-  if (event == CallEvent::only_read) return Status::failed;
-  if (event == CallEvent::sent) return Status::started;
-  return event == CallEvent::not_answered || status == Status::started ? Status::unknown : status;
+CallStatus status_after(CallStatus status, CallEvent event) {
+  using enum CallStatus::State;
+  using enum CallStatus::Source;
+  if (event == CallEvent::dismissed) return {voided, operator_};
+  if (event == CallEvent::confirmed) return {answered, operator_};
+  if (event == CallEvent::answered) return {answered, function};
+  if (event == CallEvent::only_read) return {voided, function};
+  if (event == CallEvent::sent) return {unknown, no_one};
+  return event == CallEvent::not_answered || status.state == unknown ? CallStatus{unknown, function} : status;
 }
 
 void apply(CallRecord& call, CallEvent event, std::optional<std::string> answer) {
   call.status = status_after(call.status, event);
-  if (call.status == CallRecord::Status::failed || event == CallEvent::confirmed) call.rejections = 0;
+  if ((call.is_void() && !call.is_dismissed()) || event == CallEvent::confirmed) call.rejections = 0;
   if (event != CallEvent::answered && event != CallEvent::confirmed) return;
   call.answer = std::move(answer);
   call.thrown = CallRecord::Thrown::nothing;
@@ -75,17 +76,16 @@ Error needs_operator(const CallRecord& call, const std::string& why) {
 }
 
 void CallJournal::check_none_is_left(const Part& part) const {
-  using Status = CallRecord::Status;
   for (std::size_t i = 0; i < calls.records.size(); ++i) {
     const auto& left = calls.records[i];
     if (reached.contains(i) || !left.stands() || (!left.is_exact() && kind_of_caller(part, left) == v1::QUERY))
       continue;
-    if (left.status != Status::confirmed && (left.is_open() || left.is_exact()))
+    if (!left.is_confirmed() && (left.is_open() || left.is_exact()))
       throw needs_operator(left, "may have been applied, but the step no longer makes it");
     // The answer of a call outlives its reversal, so only an operator's answer can be trusted then.
     for (const auto index : reached) {
       const auto& call = calls.records[index];
-      if (!call.stands() || call.status == Status::confirmed) continue;
+      if (!call.stands() || call.is_confirmed()) continue;
       if (left.is_exact() && call.position < left.position)
         throw needs_operator(call, "may have been reversed by " + left.key() + ", which the step no longer makes");
       if (!left.is_exact() && (left.names(call) || left.thrown == CallRecord::Thrown::park))
@@ -110,8 +110,7 @@ CallsByName CallJournal::conclude(TimePoint now) {
   auto all = std::exchange(handed_over, {});
   for (auto& [name, call] : all) call.expires_at = now + call_retention;
   for (std::size_t i = 0; i < calls.records.size(); ++i)
-    if (auto& call = calls.records[i];
-        call.is_open() && call.status == CallRecord::Status::confirmed && !reached.contains(i))
+    if (auto& call = calls.records[i]; call.is_open() && call.is_confirmed() && !reached.contains(i))
       abandon(call, now);
   close_attempt(calls.records, true, now);
   for (auto& call : std::exchange(calls.records, {})) all[{call.saga_id, call.name}] = call;

@@ -11,7 +11,7 @@ namespace quadrille::runtime {
 /// What a call's own function, or an operator, says about it.
 enum class CallEvent : std::uint8_t { sent, answered, not_answered, not_applied, only_read, confirmed, dismissed };
 /// For the result of a sending, `status` is the one before it: an error says nothing about an earlier sending.
-[[nodiscard]] CallRecord::Status status_after(CallRecord::Status status, CallEvent event);
+[[nodiscard]] CallStatus status_after(CallStatus status, CallEvent event);
 void apply(CallRecord& call, CallEvent event, std::optional<std::string> answer = {});
 
 /// What a job knows about its outside calls from one attempt to the next.

@@ -3,8 +3,6 @@
 #include "core/key.hpp"
 #include "core/sha256.hpp"
 #include "core/uuid.hpp"
-#include "quadrille/outside.hpp"
-#include "runtime/calls/past_calls.hpp"
 
 #include <algorithm>
 
@@ -24,6 +22,16 @@ namespace {
 
 }  // namespace
 
+std::string first_call_name(const contract::Step& step, const Scope& scope) {
+  return step.name + (step.kind == v1::COMPENSATION ? ":undo" : ":do") + scope.key_suffix();
+}
+
+std::string command_suffix(const std::string& idempotency_key) { return ":c" + sha256(idempotency_key).substr(0, 12); }
+
+bool is_of_other_item(const CallRecord& call, const std::string& item) {
+  return !item.empty() && call.item.starts_with(item.substr(0, item.find('.'))) && call.item != item;
+}
+
 StepCalls::StepCalls(const Run& run) : run_(run) {
   for (const auto& call : records_)
     if (call.is_exact() && call.stands() && call.job == job()) step_time_ = call.step_time;
@@ -40,51 +48,21 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
     stop(Error(Disposition::park,
                "step " + run_.step.name + " makes a call within a call; make them one after the other",
                ReasonClass::technical));
-  require_answers(true);
-  const auto request = stored_request(full_request);
-  const auto replays = [&](const CallRecord& call) {
-    return call.is_exact() && call.thrown != Thrown::nothing && successor(call, false);
-  };
-  const auto is_it = [&](const auto& call) {
-    return call.request == request && (call.status != Status::dismissed || replays(call));
-  };
-  auto known = find(true, [&](const auto& call) {
-    return is_it(call) && !call.has_answer() && (call.is_unknown() || !successor(call, true));
-  });
-  if (known && successor(records_[*known], true))
-    stop(needs_operator(records_[*known],
-                        "has an unknown result, and is repeated after a call that may have reversed it"));
-  if (!known) known = find(false, is_it);
-  const auto is_dismissed = [&](const auto& call) {
-    return call.request == request && call.status == Status::dismissed;
-  };
-  const bool is_new = !known || (!records_[*known].stands() && !replays(records_[*known]) &&
-                                 records_[*known].first_sent_at != TimePoint{});
-  const auto passed = find(false, [](const auto& call) { return call.stands() && call.status != Status::confirmed; });
-  if (is_new && !find(false, is_dismissed)) {
-    if (passed)
-      stop(needs_operator(records_[*passed], "may have been applied, but the step now makes another call first"));
-    // This call takes the place of the dismissed ones, so they cannot be made past it.
-    while (const auto old = find(
-               false, [](const auto& call) { return call.status == Status::dismissed && !call.request.empty(); })) {
-      records_[*old].request.clear();
-      run_.journal.unsaved.insert(*old);
-    }
+  using Action = CallDecision::Action;
+  const auto decision = decide(stored_request(full_request));
+  const auto index = decision.call;
+  if (decision.action != Action::park || decision.reason == CallDecision::Reason::window_ended) {
+    reach(index);
+    if (decision.action != Action::replay_error) records_[index].thrown = Thrown::nothing;
   }
-  const auto index = known ? *known : begin_call(request);
-  if (records_[index].handed_over)
-    stop(Error(Disposition::park, "step " + run_.step.name + " repeats its call " + records_[index].key() +
-                                      ", which was compensated; discard its message"));
-  reach(index);
-  if (records_[index].has_answer() && records_[index].answer) {
-    records_[index].thrown = Thrown::nothing;
+  if (decision.action == Action::park) park(index, decision.reason);
+  if (decision.action == Action::replay_answer) {
     run_.journal.reused += " " + records_[index].key();
     return records_[index].answer;
   }
   try {
-    if (replays(records_[index])) replay_error(records_[*replayed_.insert(index).first]);
-    records_[index].thrown = Thrown::nothing;
-    return send(index, begin_sending(index, may_resend(records_[index])), function);
+    if (decision.action == Action::replay_error) replay_error(records_[*replayed_.insert(index).first]);
+    return send(index, begin_sending(index), function);
   } catch (const std::exception& error) {
     if (auto& call = records_[index]; !stop_ && call.is_exact() && !call.has_answer()) {
       call.thrown = classify_thrown();
@@ -95,8 +73,54 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   }
 }
 
-StepCalls::Index StepCalls::successor(const CallRecord& call, bool reached) const {
-  return find(reached, [&](const CallRecord& later) { return later.stands() && later.position > call.position; });
+CallDecision StepCalls::decide(const std::string& request) {
+  auto journal = own_calls();
+  CallRequest asked{.request = request, .now = run_.now, .resend_within = run_.step.resend_within};
+  auto decision = decide_call(journal, asked);
+  for (std::size_t i = 0; decision.replaces_dismissed && i < records_.size(); ++i)
+    if (auto& call = records_[i]; is_own(call) && call.is_dismissed() && !run_.journal.reached.contains(i) &&
+                                  !std::exchange(call.request, {}).empty())
+      run_.journal.unsaved.insert(i);
+  if (decision.action == CallDecision::Action::begin) {
+    const auto index = begin_call(request);
+    journal = own_calls();
+    asked.begun = journal.size() - 1;
+    asked.is_claimed = claimed_ == index;
+    decision = decide_call(journal, asked);
+  }
+  decision.call = static_cast<std::size_t>(journal.at(decision.call).record - records_.data());
+  return decision;
+}
+
+void StepCalls::park(std::size_t index, CallDecision::Reason reason) {
+  using enum CallDecision::Reason;
+  auto& call = records_[index];
+  if (reason == compensated)
+    stop(Error(Disposition::park, "step " + run_.step.name + " repeats its call " + call.key() +
+                                      ", which was compensated; discard its message"));
+  if (reason == window_ended) apply(call, CallEvent::not_answered);
+  stop(needs_operator(call, reason == window_ended ? "has an unknown result, and its resend window has ended"
+                            : reason == passed_over
+                                ? "may have been applied, but the step now makes another call first"
+                                : "has an unknown result, and is repeated after a call that may have reversed it"));
+}
+
+void StepCalls::await_steps_to_undo() const {
+  const auto& distant = run_.part.rules().distant_steps(run_.step);
+  const auto item = Scope::of(run_.cause.traceparent).item_text();
+  for (const auto& step : run_.part.declared().steps) {
+    if (step.compensated_by != run_.step.name) continue;
+    const auto aggregate = std::ranges::count(distant, &step) > 0 ? "" : index_key(run_.cause.key);
+    std::vector<CallRecord> calls;
+    run_.database.read([&](Transaction& transaction) {
+      calls = transaction.calls().of_saga(run_.cause.saga_id, step.name, aggregate);
+    });
+    for (const auto& call : calls) {
+      if (!call.is_open() || call.job == job() || is_of_other_item(call, item)) continue;
+      run_.database.before_outside_call();  // a batch would not see the results of its own steps
+      throw AwaitsCall(call, run_.now);
+    }
+  }
 }
 
 std::size_t StepCalls::begin_call(const std::string& request) {
@@ -158,8 +182,7 @@ CallRecord StepCalls::commit(const CallRecord& record, bool reopens) {
 StepCalls::Index StepCalls::claim(CallRecord record) {
   auto stored = commit(record, false);
   const bool is_over =
-      stored.status == Status::dismissed ||
-      (!record.is_exact() && stored.thrown == Thrown::park && stored.command_hash.empty()) ||
+      stored.is_dismissed() || (!record.is_exact() && stored.thrown == Thrown::park && stored.command_hash.empty()) ||
       (record.is_exact() && stored.stage == CallRecord::Stage::concluded && run_.cause.command_key.empty());
   if (stored.identity != record.identity || is_over) return std::nullopt;
   if (stored.is_pending()) claimed_ = records_.size();
@@ -178,34 +201,26 @@ void StepCalls::reach(std::size_t index) {
   commit(call, true);
 }
 
-bool StepCalls::may_resend(const CallRecord& call) const {
-  const auto window = run_.step.resend_within.value_or(std::chrono::hours(call.is_exact() ? 5 : 23));
-  return !call.stands() || call.first_sent_at == TimePoint{} || window.count() < 0 ||
-         std::max(run_.now, call.first_sent_at) < call.first_sent_at + window;
-}
-
-StepCalls::Status StepCalls::begin_sending(std::size_t index, bool is_allowed) {
+CallStatus StepCalls::begin_sending(std::size_t index) {
   auto call = records_[index];
   if (std::exchange(claimed_, std::nullopt) == index)
-    return call.position <= call.shared ? Status::unknown : Status::failed;
-  if (!is_allowed) {
-    apply(records_[index], CallEvent::not_answered);
-    stop(needs_operator(call, "has an unknown result, and its resend window has ended"));
-  }
+    return {call.position <= call.shared ? CallStatus::State::unknown : CallStatus::State::voided,
+            CallStatus::Source::function};
   const bool opens_window = !call.stands() || call.first_sent_at == TimePoint{};
   if (opens_window) std::tie(call.first_sent_at, call.step_time) = std::tie(run_.now, step_time_);
   if (!call.is_open()) call.started_at = run_.now;
   if (!answer_type_.empty()) call.answer_type = answer_type_;
   const auto before = call.status;
-  apply(call, CallEvent::sent);
   // The stored record of an unknown call says all that a crash would need.
-  if ((opens_window || before != Status::unknown) && !commit(call, false).is_pending())
+  const bool is_stored = !opens_window && call.is_unknown() && !call.is_in_flight();
+  apply(call, CallEvent::sent);
+  if (!is_stored && !commit(call, false).is_pending())
     stop(Error(Disposition::retry, "another run of step " + call.step + " has ended its call " + call.key()));
   records_[index] = std::move(call);
   return before;
 }
 
-std::optional<std::string> StepCalls::send(std::size_t index, Status before, const Function& function) {
+std::optional<std::string> StepCalls::send(std::size_t index, CallStatus before, const Function& function) {
   const auto outer = std::exchange(current_, index);
   const auto end_with = [&](CallEvent event, std::optional<std::string> answer) {
     current_ = outer;
@@ -226,7 +241,7 @@ std::optional<std::string> StepCalls::send(std::size_t index, Status before, con
   }
 }
 
-void StepCalls::step_returned() {
+void StepCalls::step_returned() const {
   if (stop_) std::rethrow_exception(stop_);
 }
 
@@ -234,9 +249,11 @@ void StepCalls::step_threw(bool by_effect) {
   if (stop_) std::rethrow_exception(stop_);
   for (const auto& [index, error] : errors_) {
     if (error != std::current_exception()) continue;
-    if (const auto later = successor(records_[index], false); later && replayed_.contains(index))
-      stop(needs_operator(records_[*later],
-                          "has followed an error, whose replay as quadrille::Error the step does not catch"));
+    const auto journal = own_calls();
+    if (const auto later = later_call(journal, records_[index], false); later && replayed_.contains(index))
+      stop(needs_operator(*journal[*later].record,
+                          "was made after an earlier call failed, and the retry does not catch that failure, which is "
+                          "replayed as quadrille::Error"));
     records_[index].thrown = Thrown::nothing;  // the step has not caught it
   }
   const auto thrown = by_effect ? Thrown::other : classify_thrown();
@@ -246,13 +263,14 @@ void StepCalls::step_threw(bool by_effect) {
   if (thrown == Thrown::park || thrown == Thrown::not_yet) run_.journal.let_others_pass(run_.now);
 }
 
-void StepCalls::stop_for(std::vector<CallRecord> calls, const std::string& why) {
-  for (auto& call : calls) {
-    call.expires_at = run_.now + call_retention_without_end;
-    stop_ = std::make_exception_ptr(needs_operator(call, why));
-    static_cast<void>(run_.database.start_call({.record = call, .reopens = true}));
-  }
-  if (stop_) std::rethrow_exception(stop_);
+bool StepCalls::has_caught_error() const {
+  return std::ranges::any_of(errors_, [this](const auto& error) { return !records_[error.first].has_answer(); });
+}
+
+void StepCalls::step_emits(const contract::EventType& event) {
+  if (!event.failure || !has_caught_error() || run_.step.kind == v1::COMPENSATION) return;
+  for (auto& call : records_)
+    if (is_own(call) && call.stands()) abandon(call, run_.now);
 }
 
 StepCalls::Thrown StepCalls::classify_thrown() try { throw; } catch (const Unknown&) {
@@ -286,10 +304,11 @@ bool StepCalls::is_own(const CallRecord& call) const {
   return call.step == run_.step.name && call.saga_id == run_.cause.saga_id && call.job == job();
 }
 
-StepCalls::Index StepCalls::find(bool reached, const std::function<bool(const CallRecord&)>& matches) const {
+std::vector<KnownCall> StepCalls::own_calls() const {
+  std::vector<KnownCall> calls;
   for (std::size_t i = 0; i < records_.size(); ++i)
-    if (is_own(records_[i]) && run_.journal.reached.contains(i) == reached && matches(records_[i])) return i;
-  return std::nullopt;
+    if (is_own(records_[i])) calls.push_back({&records_[i], run_.journal.reached.contains(i)});
+  return calls;
 }
 
 }  // namespace quadrille::runtime

@@ -1,13 +1,21 @@
 #pragma once
 
-#include "quadrille/step.hpp"
+#include "core/scope.hpp"
+#include "runtime/calls/call_decision.hpp"
 #include "runtime/calls/call_journal.hpp"
 #include "runtime/steps/cause.hpp"
 #include "runtime/steps/step_database.hpp"
 
 namespace quadrille::runtime {
 
-/// The outside calls of one run of a step, by the six rules of framework/docs/guides/outside-calls.md.
+/// CallRecord::name of the first call that a step makes in this scope.
+[[nodiscard]] std::string first_call_name(const contract::Step& step, const Scope& scope);
+/// What a command that continues a saga adds to that name.
+[[nodiscard]] std::string command_suffix(const std::string& idempotency_key);
+/// Whether the call belongs to another item of the fan-out that `item`, a Scope::item_text(), is in.
+[[nodiscard]] bool is_of_other_item(const CallRecord& call, const std::string& item);
+
+/// The outside calls of one run of a step. It carries out what decide_call() decides, and stores the results.
 class StepCalls {
  public:
   /// Everything outlives this object.
@@ -24,33 +32,21 @@ class StepCalls {
   using Function = std::function<std::optional<std::string>(std::string key)>;
 
   explicit StepCalls(const Run& run);
-  virtual ~StepCalls() = default;
 
   [[nodiscard]] TimePoint step_time() const { return step_time_; }
   /// Precedes every outside call, also one that only reads.
   void prepare(std::string answer_type = {});
   std::optional<std::string> call(std::string_view request, const Function& function);
-  virtual void step_returned();
+  /// Throws AwaitsCall while a step that this one compensates has a standing call and no outcome.
+  void await_steps_to_undo() const;
+  void step_returned() const;
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.
   void step_threw(bool by_effect);
-
-  // calls_to_reverse.cpp
-  [[nodiscard]] std::vector<RecordedCall> calls_of(std::string_view step);
-  /// Stops the step if calls_of() has returned a standing call without its answer, or only if one has no record.
-  void require_answers(bool only_records = false);
-  /// Stops the step, and lists the standing calls that calls_of() has returned.
-  void leave_to_operator(const std::string& why);
-  /// The compensation goes on to another event, whose calls `wanted` selects.
-  virtual void begin_part(std::function<bool(const CallRecord&)> wanted) { is_wanted_ = std::move(wanted); }
-  /// Whether a step that this one compensates has a call that stands. Waits while the result of one is unknown.
-  [[nodiscard]] bool has_call_to_reverse();
-  /// The step's result is rolled back, so its calls are listed for an operator.
-  void abandon_run();
-  /// The step's result has this event, which may say that a call was not reversed, or will not be.
+  /// A refusal after a caught error may leave calls that nothing reverses, so they are listed.
   void step_emits(const contract::EventType& event);
 
- protected:
-  using Status = CallRecord::Status;
+ private:
+  friend class CallsAdapter;
   using Thrown = CallRecord::Thrown;
   using Index = std::optional<std::size_t>;  ///< into records_
 
@@ -60,42 +56,32 @@ class StepCalls {
   /// What makes this run's calls differ from those of the step's other runs in the saga.
   [[nodiscard]] std::string trigger() const;
   [[nodiscard]] bool is_own(const CallRecord& call) const;
-  /// The step's first record that matches, among those that this run has or has not reached.
-  [[nodiscard]] Index find(bool reached, const std::function<bool(const CallRecord&)>& matches) const;
+  [[nodiscard]] std::vector<KnownCall> own_calls() const;
+  [[nodiscard]] bool has_caught_error() const;
   [[nodiscard]] CallRecord new_record(const std::string& request) const;
+  /// Begins the call if it is new. CallDecision::call is an index into records_.
+  [[nodiscard]] CallDecision decide(const std::string& request);
+  [[nodiscard]] std::size_t begin_call(const std::string& request);
   /// Commits the start of a new call, or takes up the one that an ended job has left. Nothing if its name is used up.
   [[nodiscard]] Index claim(CallRecord record);
+  CallRecord commit(const CallRecord& record, bool reopens);
   void reach(std::size_t index);
-  [[nodiscard]] bool may_resend(const CallRecord& call) const;
   /// Commits that the call is sent. Returns its status before.
-  Status begin_sending(std::size_t index, bool is_allowed);
-  std::optional<std::string> send(std::size_t index, Status before, const Function& function);
+  CallStatus begin_sending(std::size_t index);
+  std::optional<std::string> send(std::size_t index, CallStatus before, const Function& function);
+  [[noreturn]] void park(std::size_t index, CallDecision::Reason reason);
   /// Ends the step with this error, even if it catches it.
   [[noreturn]] void stop(const auto& error) { std::rethrow_exception(stop_ = std::make_exception_ptr(error)); }
-  /// Stops the step for calls that are not its own, and lists them.
-  void stop_for(std::vector<CallRecord> calls, const std::string& why);
-  [[nodiscard]] std::vector<CallRecord> read(std::string_view step);
 
   const Run run_;
   std::vector<CallRecord>& records_ = run_.journal.calls.records;
-  std::vector<CallRecord> listed_;  ///< by calls_of()
-  Index current_;                   ///< whose function runs
-
- private:
-  CallRecord commit(const CallRecord& record, bool reopens);
-  [[nodiscard]] std::size_t begin_call(const std::string& request);
-  /// A later call that stands.
-  [[nodiscard]] Index successor(const CallRecord& call, bool reached) const;
-  void check_saga_of(const contract::Step& step);
-  [[nodiscard]] bool compensates(const std::string& step) const;
-
   TimePoint step_time_ = run_.now;
   std::string answer_type_;
+  Index current_;  ///< whose function runs
   Index claimed_;  ///< its start is committed already
   std::map<std::size_t, std::exception_ptr> errors_;
   std::set<std::size_t> replayed_;
   std::exception_ptr stop_;
-  std::function<bool(const CallRecord&)> is_wanted_;
 };
 
 }  // namespace quadrille::runtime

@@ -7,7 +7,7 @@
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 #include "http/body.hpp"
-#include "runtime/calls/past_calls.hpp"
+#include "runtime/calls/step_calls.hpp"
 #include "runtime/commands/responses.hpp"
 #include "runtime/commands/submitted_calls.hpp"
 #include "runtime/engine/timer_retry.hpp"
@@ -135,7 +135,7 @@ bool CommandJob::join_earlier_attempt(const JobRows& rows) {
       refusal_ = key_in_use(false, context_.instruments.metrics);
       return false;
     }
-    if (same && (call.is_pending() || call.status != CallRecord::Status::dismissed)) earlier = &call;
+    if (same && (call.is_pending() || !call.is_dismissed())) earlier = &call;
     open |= call.is_open();
   }
   if (timer_) {

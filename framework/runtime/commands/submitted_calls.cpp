@@ -33,7 +33,7 @@ void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, Tim
         }))
       calls.push_back(std::move(older));
   std::erase_if(calls, [&](const CallRecord& call) {
-    if (call.is_open() && call.status == CallRecord::Status::answered) return false;  // its step has failed
+    if (call.is_open() && call.has_provider_answer()) return false;  // its step has failed
     return !needs_proof(call) || !transaction.idempotency().find(std::vector{proof_of_commit(call)}).empty();
   });
   for (auto& call : calls) abandon(call, now);

@@ -1,7 +1,6 @@
 // The part of Acts that settles outside calls.
 #include "core/key.hpp"
 #include "core/utf8.hpp"
-#include "runtime/calls/past_calls.hpp"
 #include "runtime/calls/step_calls.hpp"
 #include "runtime/control/acts.hpp"
 #include "runtime/control/control_messages.hpp"
@@ -21,10 +20,8 @@ std::vector<CallRecord> unsettled_calls(Transaction& transaction, const std::str
   for (auto colon = key.find(':'); colon != std::string::npos && calls.empty(); colon = key.find(':', colon + 1))
     calls = transaction.calls().of_saga(key.substr(0, colon), "", "");
   std::erase_if(calls, [&](const CallRecord& call) {
-    return call.key() != key || call.handed_over ||
-           (call.status == CallRecord::Status::dismissed && !call.has_caught_error()) ||
-           !(call.is_pending() || call.is_abandoned() || call.is_unknown() ||
-             call.status == CallRecord::Status::confirmed);
+    return call.key() != key || call.handed_over || (call.is_dismissed() && !call.has_caught_error()) ||
+           !(call.is_pending() || call.is_abandoned() || call.is_unknown() || call.is_confirmed());
   });
   return calls;
 }
@@ -42,7 +39,7 @@ std::string checked_answer(const CallRecord& call, const std::string& answer) {
     if (!holds) throw Error(Disposition::park, text);
   };
   const auto& type = call.answer_type;
-  require(call.identity != derived_identity,
+  require(call.identity != CallRecord::derived_identity,
           "the records of these calls are lost; reverse the calls at the provider, and dismiss this one");
   require(answer.size() <= StepCalls::max_answer_bytes,
           "an answer has at most " + std::to_string(StepCalls::max_answer_bytes) + " bytes");

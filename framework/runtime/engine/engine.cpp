@@ -22,9 +22,7 @@ const Backoff while_caller_waits{std::chrono::milliseconds(2), std::chrono::mill
 /// A job that runs again without a failed attempt records nothing in between, and the process may end meanwhile.
 void store_answers(const Engine::Context& context, const Job& job) try {
   auto answered = job.state.calls.records;
-  std::erase_if(answered, [](const CallRecord& call) {
-    return !call.is_pending() || call.status != CallRecord::Status::answered;
-  });
+  std::erase_if(answered, [](const CallRecord& call) { return !call.is_pending() || !call.has_provider_answer(); });
   if (answered.empty()) return;
   for (auto& call : answered) call.expires_at = context.clock.now() + call_retention_without_end;
   const auto transaction = context.store.begin();

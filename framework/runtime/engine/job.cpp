@@ -21,8 +21,8 @@ void Job::load_calls(std::span<const CallRecord> stored, TimePoint now) {
     const auto result = std::ranges::find_if(
         results, [&](const CallRecord& own) { return own.saga_id == call.saga_id && own.name == call.name; });
     // Before another run, others may have changed the record. Only an answer is news then.
-    const bool newer = result != results.end() &&
-                       (!needs_run() || (result->status == CallRecord::Status::answered && call.is_unknown()));
+    const bool newer =
+        result != results.end() && (!needs_run() || (result->has_provider_answer() && call.is_unknown()));
     auto& record = records.emplace_back(newer ? *result : call);
     // The command runs again, so it has not committed after all: the caller of `submit` may have rolled back.
     if (!newer && !call.is_pending() && call.stands()) abandon(record, now);

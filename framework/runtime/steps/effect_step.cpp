@@ -37,41 +37,19 @@ std::int64_t EffectStep::perform_numeric(Effect effect, const std::function<std:
   return effect.number();
 }
 
-std::string EffectStep::idempotency_key() const {
-  if (admission().must_ask_for_calls) throw detail::Admission::IgnoresCalls();
-  auto effect = make_effect("idempotency_key", {});
-  std::string result;
-  perform(effect, [&] { result = inner_.idempotency_key(); });
-  return result;
-}
-
-std::optional<std::string> EffectStep::call_outside(std::string_view request,
-                                                    const std::function<std::string(std::string)>& call,
-                                                    bool can_derive) {
-  auto effect = make_effect("outside", {request});
+void EffectStep::run_call(detail::OutsideCall& call) const {
+  Effect effect;
+  effect.set_function(std::string(call.effect));
+  if (call.request) effect.add_argument(std::string(*call.request));
   bool answered = true;
   perform(effect, [&] {
-    auto answer = inner_.call_outside(request, call, can_derive);
-    answered = answer.has_value();
-    if (answer) effect.set_answer(std::move(*answer));
+    runtime_of(inner_).run_call(call);
+    answered = call.answer.has_value();
+    if (answered) effect.set_answer(std::move(*call.answer));
+    store_rows(std::move(call.rows), effect);
   });
-  return answered ? std::optional(std::move(*effect.mutable_answer())) : std::nullopt;
-}
-
-void EffectStep::call_unrecorded(const std::function<void(std::string)>& call) {
-  auto effect = make_effect("idempotency_key", {});
-  perform(effect, [&] { inner_.call_unrecorded(call); });
-}
-
-std::vector<RecordedCall> EffectStep::find_calls(std::string_view step) const {
-  auto effect = make_effect("calls", {step});
-  perform(effect, [&] {
-    std::vector<Row> rows;
-    for (auto& call : inner_.find_calls(step))
-      rows.push_back({std::move(call.key), std::move(call.request), std::move(call.answer)});
-    store_rows(std::move(rows), effect);
-  });
-  return to_recorded_calls(take_rows(effect));
+  if (answered) call.answer = std::move(*effect.mutable_answer());
+  call.rows = take_rows(effect);
 }
 
 bool EffectStep::hold(std::string_view resource, std::int64_t amount) {
@@ -97,10 +75,10 @@ void EffectStep::deadline(std::string_view timer_step, std::chrono::milliseconds
   perform(effect, [&] { inner_.deadline(timer_step, after); });
 }
 
-void EffectStep::change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) {
+void EffectStep::set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) {
   auto effect = after ? make_effect("move_timer", {timer_step, std::to_string(after->count()) + " ms"})
                       : make_effect("cancel_timer", {timer_step});
-  perform(effect, [&] { inner_.change_timer(timer_step, after); });
+  perform(effect, [&] { runtime_of(inner_).set_timer(timer_step, after); });
 }
 
 std::vector<Step::Row> EffectStep::sql(std::string_view statement, std::span<const std::string> parameters) {
@@ -108,13 +86,6 @@ std::vector<Step::Row> EffectStep::sql(std::string_view statement, std::span<con
   for (const auto& parameter : parameters) effect.add_argument(parameter);
   perform(effect, [&] { store_rows(inner_.sql(statement, parameters), effect); });
   return take_rows(effect);
-}
-
-std::vector<RecordedCall> to_recorded_calls(const std::vector<Step::Row>& rows) {
-  std::vector<RecordedCall> calls;
-  calls.reserve(rows.size());
-  for (const auto& row : rows) calls.push_back({row.at(0).value_or(""), row.at(1).value_or(""), row.at(2)});
-  return calls;
 }
 
 std::vector<control::v1::Effect> timer_effects(const Part& part, const PlannedStep& step) {

@@ -20,26 +20,17 @@ class EffectStep : public Step {
   [[nodiscard]] Round round() const override { return inner_.round(); }
   [[nodiscard]] AlreadyRecorded already_recorded() override { return inner_.already_recorded(); }
   [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override { return inner_.recorded_outcome(); }
-  [[nodiscard]] detail::Admission& admission() const override { return inner_.admission(); }
   [[nodiscard]] bool undoes_calls() override { return inner_.undoes_calls(); }
-  void note_exchange(std::function<void()> undone) override { inner_.note_exchange(std::move(undone)); }
-  void prepare_call(detail::CallKind kind, const std::string& answer_type) override {
-    inner_.prepare_call(kind, answer_type);
-  }
-  void require_answers() const override { inner_.require_answers(); }
+  [[nodiscard]] detail::Runner* step_runner() const override { return runtime_of(inner_).step_runner(); }
+  void note_exchange(std::function<void()> undone) override { runtime_of(inner_).note_exchange(std::move(undone)); }
 
-  [[nodiscard]] std::string idempotency_key() const override;
-  std::optional<std::string> call_outside(std::string_view request, const std::function<std::string(std::string)>& call,
-                                          bool can_derive) override;
-  void call_unrecorded(const std::function<void(std::string)>& call) override;
-  [[nodiscard]] std::vector<RecordedCall> find_calls(std::string_view step) const override;
-  [[nodiscard]] std::string find_call_key(std::string_view step) const override { return inner_.find_call_key(step); }
+  void run_call(detail::OutsideCall& call) const override;
   [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override;
   std::int64_t release(std::string_view resource) override;
   std::int64_t settle(std::string_view resource) override;
   [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override;
   void deadline(std::string_view timer_step, std::chrono::milliseconds after) override;
-  void change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override;
+  void set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override;
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override;
 
  protected:
@@ -51,9 +42,6 @@ class EffectStep : public Step {
 
   Step& inner_;
 };
-
-/// The calls in the rows of the effect `calls`.
-[[nodiscard]] std::vector<RecordedCall> to_recorded_calls(const std::vector<Step::Row>& rows);
 
 /// The timers that the contract arms when `step` records an event. Uses the contract's delays, because an override by
 /// --timeout belongs to the deployment and not to the program.

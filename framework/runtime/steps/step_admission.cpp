@@ -1,34 +1,29 @@
 #include "runtime/steps/step_admission.hpp"
 
-#include "quadrille/history.hpp"
-
 #include <algorithm>
 
 namespace quadrille::runtime {
 
-StepAdmission::StepAdmission(const Part& part, const contract::Step& step, const Cause& cause, SagaFacts& known,
-                             StepDatabase& database, StepCalls& calls)
-    : part_(part),
-      step_(step),
-      cause_(cause),
+StepAdmission::StepAdmission(const StepCalls::Run& run, SagaFacts& known)
+    : part_(run.part),
+      step_(run.step),
+      cause_(run.cause),
       known_(known),
-      database_(database),
-      calls_(calls),
-      scope_(Scope::of(cause.traceparent)) {
-  if (!part.rules().need_facts(step) && step.copies.empty() && !step.wait_is_inferred) return;
-  if (cause.is_scenario)
+      database_(run.database),
+      scope_(Scope::of(run.cause.traceparent)) {
+  if (!part_.rules().need_facts(step_) && step_.copies.empty() && !step_.wait_is_inferred) return;
+  if (cause_.is_scenario)
     facts_ = gathered_ = known.of_latest_story();
   else
-    facts_ = known.of_saga(part, database, cause.key, cause.saga_id);
+    facts_ = known.of_saga(part_, database_, cause_.key, cause_.saga_id);
   // In a scenario, a command begins another story, and the events of a shared aggregate may be of any saga.
   const bool begins_story =
-      step.start == contract::Start::command && step.continues.empty() && step.kind != v1::COMPENSATION;
-  if (cause.is_scenario && (begins_story || (step.passes_on && part.event_type(step.output).shared))) {
+      step_.start == contract::Start::command && step_.continues.empty() && step_.kind != v1::COMPENSATION;
+  if (cause_.is_scenario && (begins_story || (step_.passes_on && part_.event_type(step_.output).shared))) {
     has_asked_ = true;
     return;
   }
-  ruling_ = part.rules().judge(step, scope_, facts_);
-  if (ruling_.forbids != history::Rule::none && !cause.is_scenario) effects_.begin();
+  ruling_ = part_.rules().judge(step_, scope_, facts_);
 }
 
 /// One compensation may undo what its step has done on several aggregates, such as those of a fan-out's items.
@@ -64,12 +59,16 @@ void StepAdmission::add_facts_of_other_aggregates() {
   ruling_ = part_.rules().judge(step_, scope_, facts_);
 }
 
+bool StepAdmission::is_ruled_out() const {
+  // Released contracts repeat a step without code beside the compensation of its earlier run.
+  const bool repeats =
+      step_.passes_on && ruling_.is_repeated && ruling_.end == nullptr && !ruling_.because->type->is_end();
+  return ruling_.forbids != history::Rule::none && !repeats;
+}
+
 StepAdmission::Verdict StepAdmission::verdict() {
   if (!std::exchange(has_asked_, true)) add_facts_of_other_aggregates();
-  // Released contracts repeat a step without code beside the compensation of its earlier run.
-  if (step_.passes_on && ruling_.is_repeated && ruling_.end == nullptr && !ruling_.because->type->is_end())
-    return Verdict::run;
-  if (ruling_.forbids != history::Rule::none) return Verdict::forbidden;
+  if (ruling_.forbids != history::Rule::none) return is_ruled_out() ? Verdict::forbidden : Verdict::run;
   for (const auto* decision : part_.rules().decisions_of_any_saga(step_))
     if (known_.types(part_, database_, cause_.key).contains(decision)) return Verdict::forbidden;
   if (const auto* earlier = ruling_.may_have_postponed)
@@ -121,46 +120,13 @@ std::vector<std::string> StepAdmission::events() {
   return payloads;
 }
 
-void StepAdmission::select(std::size_t index) {
-  calls_.begin_part([this, index](const CallRecord& call) {
-    const auto& facts = ruling_.to_undo;
-    const auto own = std::ranges::find_if(facts, [&](const auto* fact) { return fact->cause_id == call.cause_id; });
-    return own == facts.end() ? index == 0 : *own == facts[index];
-  });
-}
-
-bool StepAdmission::undoes_calls() {
-  only_calls_ = calls_.has_call_to_reverse();
-  if (only_calls_) effects_.begin();
-  return only_calls_;
-}
-
-void StepAdmission::check_call() {
-  if (!only_calls_ || !detail::has_read_missing_event) return;
-  calls_.leave_to_operator(
-      "has no event, which step " + step_.name +
-      " reads before its own call; let that step take only its trigger, and its values from the call");
-}
-
-std::string StepAdmission::review(std::span<google::protobuf::Message* const> emitted) {
+void StepAdmission::check_partial_undo() const {
   if (ruling_.is_partial && has_only_trigger_)
     throw Error(Disposition::park,
                 "compensation " + step_.name +
                     " takes only its trigger, but only some of its steps or items were done; let it take the undone "
                     "event or the state",
                 ReasonClass::contract);
-  for (const auto* message : emitted) calls_.step_emits(part_.event_type(std::string(message->GetTypeName())));
-  if (only_calls_) effects_.discard();
-  if (ruling_.forbids == history::Rule::none || cause_.is_scenario) return {};
-  for (const auto* message : emitted) {
-    const auto& event = part_.event_type(std::string(message->GetTypeName()));
-    if (!part_.rules().contradicts(step_, ruling_, event)) continue;
-    effects_.discard();
-    calls_.abandon_run();
-    return "step " + step_.name + " returned " + event.short_name + " although " + ruling_.reason() +
-           ", so it was rolled back; with the signature (trigger, step) it would not have run";
-  }
-  return {};
 }
 
 Scope StepAdmission::marked(Scope scope) const {

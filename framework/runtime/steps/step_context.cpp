@@ -11,36 +11,15 @@
 
 namespace quadrille::runtime {
 
-StepContext::StepContext(const Part& part, const PlannedStep& step, StepAdmission& admission, const Cause& cause,
-                         TimePoint now, ReleasedCalls& calls)
-    : part_(part),
+StepContext::StepContext(const PlannedStep& step, StepRunner& runner)
+    : part_(runner.context().part),
       step_(step),
-      admission_(admission),
-      database_(admission.database()),
-      key_(cause.key),
-      saga_id_(cause.saga_id),
-      now_(now),
-      scope_(Scope::of(cause.traceparent)),
-      round_(round_of(step, scope_)),
-      calls_(calls) {}
-
-std::optional<std::string> StepContext::call_outside(std::string_view request, const std::function<std::string(std::string)>& call, bool /*can_derive*/) {
-  const auto [kind, answer_type] = std::exchange(next_call_, {});
-  calls_.prepare(answer_type);
-  if (kind == detail::CallKind::read) return call("");
-  admission_.check_call();
-  return kind == detail::CallKind::call ? calls_.call(request, call) : calls_.outside(request, call, true);
-}
-
-void StepContext::call_unrecorded(const std::function<void(std::string)>& call) {
-  const auto without_answer = [&](std::string key) {
-    call(std::move(key));
-    return std::nullopt;
-  };
-  calls_.prepare();
-  admission_.check_call();
-  calls_.outside({}, without_answer, false);
-}
+      runner_(runner),
+      key_(runner.context().cause.key),
+      saga_id_(runner.context().cause.saga_id),
+      now_(runner.context().now),
+      scope_(Scope::of(runner.context().cause.traceparent)),
+      round_(round_of(step, scope_)) {}
 
 AlreadyRecorded StepContext::already_recorded() {
   nothing_new_ = true;
@@ -68,8 +47,8 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
                     " twice; a saga has one hold on a resource: hold the sum at once",
                 ReasonClass::technical);
   std::int64_t before = 0;
-  const bool holds = database_.query([&](Transaction& transaction) {
-    auto& quantities = database_.quantities(transaction);
+  const bool holds = database().query([&](Transaction& transaction) {
+    auto& quantities = database().quantities(transaction);
     const auto [placed, existing] = quantities.place(resource, saga_id_, amount, hold_expiry());
     before = existing;
     if (existing == 0) return placed;
@@ -110,8 +89,8 @@ bool StepContext::is_refusal(const std::multiset<std::string>& events) const {
 bool StepContext::undo_if_refused(const std::multiset<std::string>& events) {
   if ((held_.empty() && changes_.empty()) || !is_refusal(events)) return false;
   if (!held_.empty())
-    database_.use([this](Transaction& transaction) {
-      for (const auto& [resource, before] : held_) resize_hold(database_.quantities(transaction), resource, before);
+    database().use([this](Transaction& transaction) {
+      for (const auto& [resource, before] : held_) resize_hold(database().quantities(transaction), resource, before);
     });
   undo_exchanges();
   std::map<std::string, long double> added;
@@ -132,7 +111,7 @@ void StepContext::undo_exchanges() {
                   "step " + step_.declared->name + " refuses after a ROLLBACK that may have undone its change to " +
                       change->resource + "; call take() and give() before the first savepoint",
                   ReasonClass::technical);
-    if (!database_.query([&](Transaction& transaction) { return database_.quantities(transaction).add(change->resource, -change->delta); }))
+    if (!database().query([&](Transaction& transaction) { return database().quantities(transaction).add(change->resource, -change->delta); }))
       throw Error(Disposition::park, "step " + step_.declared->name + " refuses, but has used up what it gave to " + change->resource + "; use take() instead of add()", ReasonClass::technical);
     if (change->undone) change->undone();
   }
@@ -149,25 +128,25 @@ void StepContext::forget(std::string_view resource) {
 
 std::int64_t StepContext::release(std::string_view resource) {
   forget(resource);
-  return database_.query(
-      [&](Transaction& transaction) { return database_.quantities(transaction).release(resource, saga_id_); });
+  return database().query(
+      [&](Transaction& transaction) { return database().quantities(transaction).release(resource, saga_id_); });
 }
 
 std::int64_t StepContext::settle(std::string_view resource) {
   forget(resource);
-  return database_.query(
-      [&](Transaction& transaction) { return database_.quantities(transaction).settle(resource, saga_id_); });
+  return database().query(
+      [&](Transaction& transaction) { return database().quantities(transaction).settle(resource, saga_id_); });
 }
 
 bool StepContext::add(std::string_view resource, std::int64_t delta) {
-  const bool done = database_.query(
-      [&](Transaction& transaction) { return database_.quantities(transaction).add(resource, delta); });
+  const bool done = database().query(
+      [&](Transaction& transaction) { return database().quantities(transaction).add(resource, delta); });
   changes_.push_back({std::string(resource), delta, done});
   return done;
 }
 
 std::chrono::milliseconds StepContext::from_this_attempt(std::chrono::milliseconds delay) const {
-  return detail::bounded_delay(delay) - std::chrono::floor<std::chrono::milliseconds>(now_ - calls_.step_time());
+  return detail::bounded_delay(delay) - std::chrono::floor<std::chrono::milliseconds>(now_ - now());
 }
 
 void StepContext::deadline(std::string_view timer_step, std::chrono::milliseconds after) {
@@ -179,7 +158,7 @@ void StepContext::deadline(std::string_view timer_step, std::chrono::millisecond
   timers_.delays[std::string(timer_step)] = from_this_attempt(after);
 }
 
-void StepContext::change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) {
+void StepContext::set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) {
   if (const auto* timer = part_.declared().find_step(timer_step); timer == nullptr || !timer->timeout)
     throw Error(Disposition::park,
                 "step " + step_.declared->name + " moves or cancels '" + to_text(timer_step) +
@@ -196,7 +175,7 @@ void StepContext::change_timer(std::string_view timer_step, std::optional<std::c
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
   std::vector<Row> rows;
   uses_sql_ = true;
-  database_.use_for_sql([&](Transaction& transaction) { rows = transaction.step_sql(statement, parameters); });
+  database().use_for_sql([&](Transaction& transaction) { rows = transaction.step_sql(statement, parameters); });
   if (const auto control = control_of(statement); control == SqlControl::begin || control == SqlControl::savepoint)
     first_savepoint_ = std::min(first_savepoint_, changes_.size());
   else if (control == SqlControl::rollback || control == SqlControl::rollback_to)

@@ -3,10 +3,8 @@
 #include "core/scope.hpp"
 #include "ports/store.hpp"
 #include "quadrille/step.hpp"
-#include "runtime/calls/released_calls.hpp"
 #include "runtime/steps/part.hpp"
-#include "runtime/steps/step_admission.hpp"
-#include "runtime/steps/step_database.hpp"
+#include "runtime/steps/step_runner.hpp"
 #include "runtime/steps/timer_plan.hpp"
 
 #include <cstdint>
@@ -20,22 +18,11 @@ namespace quadrille::runtime {
 /// The Step that a service author sees, over the open transaction.
 class StepContext final : public Step {
  public:
-  StepContext(const Part& part, const PlannedStep& step, StepAdmission& admission, const Cause& cause, TimePoint now,
-              ReleasedCalls& calls);
+  StepContext(const PlannedStep& step, StepRunner& runner);
 
   [[nodiscard]] const std::string& saga_id() const override { return saga_id_; }
   [[nodiscard]] const std::string& key() const override { return key_; }
-  [[nodiscard]] std::chrono::system_clock::time_point now() const override { return calls_.step_time(); }
-  [[nodiscard]] std::string idempotency_key() const override { return calls_.key(); }
-  std::optional<std::string> call_outside(std::string_view request, const std::function<std::string(std::string)>& call,
-                                          bool can_derive) override;
-  void prepare_call(detail::CallKind kind, const std::string& answer_type) override { next_call_ = {kind, answer_type}; }
-  void require_answers() const override { calls_.require_answers(); }
-  void call_unrecorded(const std::function<void(std::string)>& call) override;
-  [[nodiscard]] std::vector<RecordedCall> find_calls(std::string_view step) const override {
-    return calls_.calls_of(step);
-  }
-  [[nodiscard]] std::string find_call_key(std::string_view step) const override { return calls_.key_of(step); }
+  [[nodiscard]] std::chrono::system_clock::time_point now() const override { return runner_.calls().step_time(); }
   [[nodiscard]] AlreadyRecorded already_recorded() override;
   [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override;
   std::int64_t release(std::string_view resource) override;
@@ -43,10 +30,10 @@ class StepContext final : public Step {
   [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override;
   void deadline(std::string_view timer_step, std::chrono::milliseconds after) override;
   [[nodiscard]] Round round() const override { return round_; }
-  void change_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override;
+  void set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override;
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override;
-  [[nodiscard]] StepAdmission& admission() const override { return admission_; }
-  [[nodiscard]] bool undoes_calls() override { return admission_.undoes_calls(); }
+  [[nodiscard]] StepRunner* step_runner() const override { return &runner_; }
+  void run_call(detail::OutsideCall& call) const override { runner_.send(call); }
   void note_exchange(std::function<void()> undone) override;
 
   [[nodiscard]] bool uses_sql() const { return uses_sql_; }
@@ -70,6 +57,8 @@ class StepContext final : public Step {
   [[nodiscard]] bool is_refusal(const std::multiset<std::string>& events) const;
   void undo_exchanges();
 
+  [[nodiscard]] StepDatabase& database() const { return runner_.database(); }
+
   /// It may be held anew.
   void forget(std::string_view resource);
 
@@ -79,8 +68,7 @@ class StepContext final : public Step {
 
   const Part& part_;
   const PlannedStep& step_;
-  StepAdmission& admission_;
-  StepDatabase& database_;
+  StepRunner& runner_;
   std::vector<Change> changes_;
   std::size_t first_savepoint_ = SIZE_MAX;  ///< the size of changes_ when the step set it
   bool uses_sql_ = false;
@@ -90,8 +78,6 @@ class StepContext final : public Step {
   bool nothing_new_ = false;
   Scope scope_;
   Round round_;
-  ReleasedCalls& calls_;
-  std::pair<detail::CallKind, std::string> next_call_{};
   TimerRequests timers_;
   std::map<std::string, std::int64_t, std::less<>> held_;  ///< the resources of this run, with the amount held before
 };

@@ -47,7 +47,7 @@ std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step,
     tally_.warnings.push_back(
         {"step " + running_step_ + " refused, but keeps what it took with add(); use take() unless that is intended",
          {.saga = cause.saga_id, .step = running_step_}});
-  const auto scope = context.admission().marked(scope_after(step, Scope::of(cause.traceparent), types));
+  const auto scope = context.step_runner()->admission().marked(scope_after(step, Scope::of(cause.traceparent), types));
   const auto trace = scope.into(cause.traceparent);
   const auto version = loaded(cause.key).version;
   std::vector<std::string> ids;

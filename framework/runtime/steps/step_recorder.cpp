@@ -2,7 +2,7 @@
 
 #include "core/redact.hpp"
 #include "ports/history_store.hpp"
-#include "quadrille/outside.hpp"
+#include "quadrille/error.hpp"
 #include "runtime/steps/supervision.hpp"
 
 #include <algorithm>

@@ -42,9 +42,9 @@ class StepRecorder final : public EffectStep {
     run_.already_recorded = true;
     return EffectStep::already_recorded();
   }
-  void prepare_call(detail::CallKind kind, const std::string& answer_type) override {
-    if (kind == detail::CallKind::read) run_.record.set_has_call_records(true);  // so that none is taken for lost
-    EffectStep::prepare_call(kind, answer_type);
+  void run_call(detail::OutsideCall& call) const override {
+    if (call.is_read) run_.record.set_has_call_records(true);  // so that none is taken for lost
+    EffectStep::run_call(call);
   }
   /// Whether the exception being handled is the one that the last effect threw.
   [[nodiscard]] bool last_effect_threw() const { return last_error_ == std::current_exception(); }

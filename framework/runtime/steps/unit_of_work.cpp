@@ -204,9 +204,9 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   StepResult result{cause.saga_id, {}};
   Join join(step, database_);
   const auto* input = join.arrive(trigger, cause);
-  ReleasedCalls calls({part_, *step.declared, cause, database_, journal_, event_count(loaded(cause.key)), now_});
-  StepAdmission admission(part_, *step.declared, cause, loaded(cause.key).facts, database_, calls);
-  StepContext context(part_, step, admission, cause, now_, calls);
+  StepRunner runner({part_, *step.declared, cause, database_, journal_, event_count(loaded(cause.key)), now_},
+                    loaded(cause.key).facts);
+  StepContext context(step, runner);
   StepRecorder recorder(context, part_, step, trigger, cause, event_count(loaded(cause.key)), tally_);
   if (input != nullptr) {
     const telemetry::Stopwatch watch;
@@ -215,16 +215,16 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
       outcome = part_.participant().handle(step.index, *input, aggregate, recorder);
     } catch (...) {
       failed_join_ = join.take_whole();
-      calls.step_threw(recorder.last_effect_threw(), recorder.last_effect_was_call());
+      runner.step_threw(recorder.last_effect_threw(), recorder.last_effect_was_call());
       throw;
     }
-    calls.step_returned();
+    runner.step_returned();
     if (context.uses_sql()) database_.end_sql();
     tally_.step_seconds[running_step_].push_back(watch.seconds());
     if (cause.recorded_at) tally_.triggered[running_step_].push_back(*cause.recorded_at);
     std::vector<google::protobuf::Message*> events;
     if (!context.nothing_new()) events = part_.events_of(step, *outcome);
-    const auto objection = admission.review(events);
+    const auto objection = runner.review(events);
     if (objection.empty()) {
       result.recorded = conclude(step, events, cause, context);
     } else {

@@ -42,7 +42,7 @@ TEST_P(StoreContract, GivesACallsNameToOneIdentityAndKeepsItsStartThroughARollba
 
   auto done = call;
   done.stage = CallRecord::Stage::concluded;
-  done.status = CallRecord::Status::answered;
+  done.status = {CallStatus::State::answered, CallStatus::Source::function};
   done.answer = "";
   done.expires_at = now - hours(1);
   commit([&](Transaction& transaction) { transaction.calls().put(std::span(&done, 1)); });
@@ -58,7 +58,7 @@ TEST_P(StoreContract, KeepsAllCallsOfACommandWhileOneIsAbandoned) {
                          .name = "Pay:do",
                          .job = "job",
                          .answer = "1",
-                         .status = CallRecord::Status::confirmed,
+                         .status = {CallStatus::State::answered, CallStatus::Source::operator_},
                          .stage = CallRecord::Stage::abandoned,
                          .command_hash = "hash",
                          .started_at = now - hours(100),

@@ -3,6 +3,7 @@
 #include "contract/fingerprint.hpp"
 #include "quadrille/orchestrator.hpp"
 #include "runtime/steps/part.hpp"
+#include "runtime/steps/step_runner.hpp"
 
 namespace patterns {
 namespace {
@@ -66,8 +67,9 @@ class RandomParticipant final : public OfContract<Participant> {
     const auto& trigger = first_event(input);
     const bool is_timer = rpc.start == contract::Start::timer;
     const auto id = is_timer ? step.key() : runtime::string_field(trigger, "id");
-    // Generated code asks the same before it calls a step.
-    if (step.admission().verdict() == detail::Admission::Verdict::forbidden || step.admission().is_out_of_turn()) {
+    // StepRunner::run() asks the same before it calls a step.
+    if (auto& admission = runtime::admission_of(step);
+        admission.verdict() == runtime::StepAdmission::Verdict::forbidden || admission.is_out_of_turn()) {
       static_cast<void>(step.already_recorded());
       return outcome;
     }

@@ -13,12 +13,12 @@ quadrille_messages(split_views PROTOS ${views} IMPORT_DIR ${expanded} DEPS quadr
 quadrille_contract(split_contract PROTOS ${pieces} IMPORT_DIR ${expanded} DEPS split_views)
 quadrille_program(purchase-split SOURCES ${short}/main.cpp DEPS split_contract quadrille::framework)
 # This header lets the short example's steps compile against its expanded contract.
-file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/split/purchase.quadrille.hpp CONTENT [[
+file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/split/purchase.steps.hpp CONTENT [[
 #pragma once
-#include "purchase/order.quadrille.hpp"
+#include "purchase/order.steps.hpp"
 #include "purchase/other_types.pb.h"
-#include "purchase/payment.quadrille.hpp"
-#include "purchase/shipping.quadrille.hpp"
+#include "purchase/payment.steps.hpp"
+#include "purchase/shipping.steps.hpp"
 ]])
 target_include_directories(purchase-split PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/split)
 

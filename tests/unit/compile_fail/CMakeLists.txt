@@ -17,8 +17,35 @@ must_not_compile(missing_apply "the state needs `void apply.const Event&.` for e
 must_not_compile(short_steps "declare its kind in purchase.proto:[1-9].*does not emit that event.*only the events that this participant emits.*step Ship is declared in purchase.proto:[1-9]")
 must_not_compile(publish "no member named .*publish")
 
+# compile_with(TEST FILE WORDS FLAGS...): the file gives exactly one error, which has these words, or none without words.
+function(compile_with test file words)
+  set(includes $<TARGET_PROPERTY:compile_fail_short_steps,INCLUDE_DIRECTORIES>)
+  add_test(NAME CompileFail.${test}
+           COMMAND ${CMAKE_CXX_COMPILER} ${flags} -fsyntax-only ${ARGN} "-I$<JOIN:${includes},;-I>" ${CMAKE_CURRENT_SOURCE_DIR}/${file}.cpp
+           COMMAND_EXPAND_LISTS)
+  set_tests_properties(CompileFail.${test} PROPERTIES LABELS unit FAIL_REGULAR_EXPRESSION " error: .* error: ")
+  if(words)
+    set_tests_properties(CompileFail.${test} PROPERTIES PASS_REGULAR_EXPRESSION "${words}")
+  endif()
+endfunction()
+function(step_mistake name words)
+  compile_with(${name} step_mistakes "${words}" -D${name})
+endfunction()
+
+set(add_ship "Ship in purchase.proto:[0-9]+: add ShipResult ship.const PaymentCharged&, Step&. override")
+foreach(mistake no_step_in_run no_step_in_object no_step_in_runtime no_step_in_test wrong_parameters)
+  step_mistake(${mistake} "${add_ship}")
+endforeach()
+step_mistake(wrong_order Put_the_Step_before_the_State)
+step_mistake(code_without_kind Declare_the_kind_of_this_step_in_the_contract)
+step_mistake(other_code_without_kind "Complete in purchase.proto:[0-9]+: declare its kind")
+step_mistake(no_mistake "")
+compile_with(older_forms_warn_on_request older_forms
+  "replaced by steps::Shipping in purchase.steps.hpp.*replaced by step.call" -DQUADRILLE_WARN_DEPRECATED)
+compile_with(older_forms_are_silent older_forms "" -Werror=deprecated-declarations)
+
 # Each public header compiles alone, with nothing but what services may see.
-foreach(header edge error from history orchestrator participant quadrille rerun result routes run step testing)
+foreach(header edge error from generated history orchestrator outside participant quadrille rerun result routes run step step_hooks testing)
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/alone_${header}.cpp CONTENT "#include \"quadrille/${header}.hpp\"\n")
   list(APPEND alone ${CMAKE_CURRENT_BINARY_DIR}/alone_${header}.cpp)
 endforeach()

@@ -53,7 +53,7 @@ service TestSteps {
 TEST(Plugin, WritesAClassWithAPureFunctionForEachStepUnderANameCppAllows) {
   const auto answer = generate("kind: QUERY");
   EXPECT_EQ(answer.exit_code, 0) << answer.said;
-  for (const auto* part : {"class TestSteps : public ::quadrille::Participant",
+  for (const auto* part : {" TestSteps : public ::quadrille::Participant",
                            "::test::v1::Done delete_the_httpthing(const ::test::v1::Cause& trigger",
                            "::test::v1::Done delete_(const ::test::v1::Done& trigger",
                            "using Folded = ::quadrille::AggregateOf<State, ::test::v1::Done, ::test::v1::Gone>"})

@@ -18,10 +18,14 @@ using ::testing::SizeIs;
 using ::testing::ThrowsMessage;
 
 TEST(CallStatus, ChangesByThisTable) {
-  using enum CallRecord::Status;
+  using State = CallStatus::State;
+  using enum CallStatus::Source;
+  constexpr CallStatus started{State::unknown, no_one}, unknown{State::unknown, function};
+  constexpr CallStatus answered{State::answered, function}, confirmed{State::answered, operator_};
+  constexpr CallStatus failed{State::voided, function}, dismissed{State::voided, operator_};
   using runtime::CallEvent;
   constexpr std::array before{started, answered, unknown, failed, dismissed, confirmed};
-  const std::map<CallEvent, std::array<CallRecord::Status, 6>> table{
+  const std::map<CallEvent, std::array<CallStatus, 6>> table{
       {CallEvent::sent, {started, started, started, started, started, started}},
       {CallEvent::answered, {answered, answered, answered, answered, answered, answered}},
       {CallEvent::not_answered, {unknown, unknown, unknown, unknown, unknown, unknown}},
@@ -215,7 +219,7 @@ TEST_F(CallRules, AFallbackIsNotFollowedByTheCallThatItReplaced) {
   };
   sell();
   retry();
-  EXPECT_THAT(stuck().at(0).reason, HasSubstr("the step does not catch"));
+  EXPECT_THAT(stuck().at(0).reason, HasSubstr("the retry does not catch that failure"));
   catches_all = true;
   retry();
   EXPECT_TRUE(has("Shipped"));

@@ -116,7 +116,7 @@ TEST_F(OutsideCalls, ARetryAfterARefusalAsksForEarlierAnswersAgain) {
 TEST_F(OutsideCalls, ACallWhoseStepAnEarlierReleaseHasCommittedHoldsNothingUp) {
   order();
   auto call = store().begin()->calls().of_saga(saga_, "Pay", "").at(0);
-  call.status = CallRecord::Status::started;
+  call.status = {};
   call.stage = CallRecord::Stage::pending;
   static_cast<void>(store().start_call({call, true}));
   world_.advance(1h);

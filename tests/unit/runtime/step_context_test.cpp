@@ -13,16 +13,14 @@ class Holding : public PaymentBench {
   std::optional<runtime::OpenTransaction> database_;
   const runtime::Cause cause_{"order-1", "saga-1"};
   runtime::CallJournal journal_;
-  std::optional<runtime::ReleasedCalls> calls_;
   runtime::SagaFacts facts_;
-  std::optional<runtime::StepAdmission> admission_;
+  std::optional<runtime::StepRunner> runner_;
   /// What step the event starts, in a transaction of its own with 100 cents of ada's.
   runtime::StepContext started_by(const std::string& event) {
     const auto& step = *part().started_by(event).front();
     auto& database = database_.emplace(*transaction_);
-    calls_.emplace(runtime::StepCalls::Run{part(), *step.declared, cause_, database, journal_});
-    admission_.emplace(part(), *step.declared, cause_, facts_, database, *calls_);
-    return {part(), step, *admission_, cause_, clock_.now(), *calls_};
+    return {step, runner_.emplace(runtime::StepCalls::Run{part(), *step.declared, cause_, database, journal_, 0, clock_.now()},
+                                  facts_)};
   }
   static std::string refusal(runtime::StepContext& step, std::int64_t amount) {
     try {

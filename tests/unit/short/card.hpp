@@ -1,8 +1,11 @@
 #pragma once
 
-#include "steps.hpp"
+#include "card.steps.hpp"
 
-namespace purchase {
+#include <functional>
+
+/// The example's saga with the field `charge_id` in PaymentCharged.
+namespace card {
 
 /// The provider's API. Both functions send the key as Idempotency-Key.
 struct Provider {
@@ -11,23 +14,31 @@ struct Provider {
   std::function<void(const std::string& key, const std::string& charge_id)> refund;
 };
 
-struct CardPayment : PaymentSteps<>::WithRules {
+struct CardPayment : steps::Payment {
   Provider provider;
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto request = "charge " + std::to_string(order.cents()) + " for order " + order.order_id();
     const auto id = step.call(request, [&](const auto& key) { return provider.charge(key, request, order.cents()); });
     if (id.empty()) return step.refuse<PaymentDeclined>("card declined");
-    return quadrille::from<PaymentCharged>(order);
+    auto charged = quadrille::from<PaymentCharged>(order);
+    charged.set_charge_id(id);
+    return charged;
   }
 
-  PaymentRefunded refund(const ShipmentRefused& refused, Step& step, const State& state) override {
-    for (const auto& charge : step.standing_calls("Charge")) {
-      if (charge.answer.empty()) continue;  // declined
-      step.call("refund " + charge.answer, [&](const auto& key) { provider.refund(key, charge.answer); });
-    }
-    return quadrille::from<PaymentRefunded>(state.last<PaymentCharged>(), refused);
+  PaymentRefunded refund(const PaymentCharged& charged, Step& step, const ShipmentRefused& refused) override {
+    step.call("refund " + charged.charge_id(), [&](const auto& key) { provider.refund(key, charged.charge_id()); });
+    return quadrille::from<PaymentRefunded>(charged, refused);
   }
 };
 
-}  // namespace purchase
+struct Order : steps::Order {};
+
+struct Shipping : steps::Shipping {
+  ShipResult ship(const PaymentCharged& order, Step& step) override {
+    if (step.take("stock/" + order.item(), 1)) return ParcelShipped{};
+    return step.refuse<ShipmentRefused>("out of stock");
+  }
+};
+
+}  // namespace card

@@ -1,6 +1,6 @@
 #include "quadrille/testing/explore.hpp"
 
-#include "card.hpp"
+#include "older_card.hpp"
 #include "quadrille/testing/message.hpp"
 
 #include <gmock/gmock.h>
@@ -75,8 +75,10 @@ TEST(Explorer, FindsAnExceptionInPlaceOfARefusal) {
 }
 
 TEST(Explorer, FindsAnOlderRefundWithoutItsGuard) {
-  struct Till : Payment {
-    using Payment::refund;
+  struct Till : PaymentSteps<> {
+    ChargeResult charge(const OrderPlaced& order, const State&, Step& step) override {
+      return Payment().charge(order, step);
+    }
     PaymentRefunded refund(const ShipmentRefused&, const State&, Step& step) override {
       step.give("balance/ada", 349);
       return {};

@@ -1,4 +1,5 @@
 // A compensation whose step has made a call, but has recorded no event.
+#include "purchase.quadrille.hpp"
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"

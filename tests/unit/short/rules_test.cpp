@@ -1,6 +1,7 @@
 #include "decimal.quadrille.hpp"
 #include "deposit.quadrille.hpp"
 #include "lease.quadrille.hpp"
+#include "purchase.quadrille.hpp"
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"

@@ -1,6 +1,6 @@
 #include "history/rules.hpp"
-#include "quadrille/generated.hpp"
 #include "rematch.quadrille.hpp"
+#include "runtime/steps/step_runner.hpp"
 
 #include <gtest/gtest.h>
 
@@ -109,15 +109,10 @@ TEST_F(Rulings, OlderCodeMayRunAgainBesideTheCompensationOfAnEarlierRun) {
 }
 
 TEST(CompensationResult, WithNothingToUndoIsNoEventThatLeavesItOpen) {
-  EXPECT_TRUE((detail::first_outcome<rematch::RepayOutcome, false>(rematch::Lost(), {}, {"Repaid"}).has_postponed()));
-}
-
-TEST(CompensationResult, IsTheSameChoiceForAllUndoneEvents) {
-  using Choice = Result<rematch::RepayOutcome, rematch::Repaid, rematch::Postponed>;
-  detail::UndoResults results;
-  results.add(Choice(rematch::Repaid()));
-  results.add(Choice(rematch::Repaid()));
-  EXPECT_THROW(results.add(Choice(rematch::Postponed())), Error);
+  contract::Step step;
+  step.open_events = {"Repaid"};
+  const auto outcome = runtime::nothing_undone(step, {&rematch::RepayOutcome::default_instance()}, rematch::Lost());
+  EXPECT_TRUE(dynamic_cast<rematch::RepayOutcome&>(*outcome).has_postponed());
 }
 
 TEST_F(Rulings, ACallerCannotSetMarks) {

@@ -1,7 +1,7 @@
 #include "steps.hpp"
 
-#include "card.hpp"
 #include "errand.quadrille.hpp"
+#include "older_card.hpp"
 #include "quadrille/from.hpp"
 #include "quadrille/history.hpp"
 #include "quadrille/result.hpp"
@@ -49,7 +49,7 @@ TEST(ShortSteps, OnlyCommandsWithoutARouteGetTheDefaultOne) {
   EXPECT_EQ(edge.commands()[1].path, "/start");
 }
 
-TEST(ShortSteps, CardIsChargedOnceAndRefundedUnderEveryFault) {
+TEST(ShortSteps, OlderCardIsChargedOnceAndRefundedUnderEveryFault) {
   using quadrille::testing::FakeProvider;
   const auto story = [](Choreography& system, FakeProvider& fake) {
     fake.limit(FakeProvider::strict());

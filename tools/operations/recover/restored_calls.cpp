@@ -3,7 +3,7 @@
 #include "core/key.hpp"
 #include "http/body.hpp"
 #include "quadrille/control/v1/history.pb.h"
-#include "runtime/calls/past_calls.hpp"
+#include "runtime/calls/step_calls.hpp"
 #include "runtime/engine/job.hpp"
 
 namespace quadrille::recover {
@@ -40,7 +40,7 @@ void reserve_first_key(const contract::Step& step, const Event& trigger, Transac
                                                .step = step.name,
                                                .job = trigger.id,
                                                .cause_id = trigger.id,
-                                               .status = CallRecord::Status::dismissed,
+                                               .status = {CallStatus::State::voided, CallStatus::Source::operator_},
                                                .stage = CallRecord::Stage::concluded,
                                                .started_at = trigger.recorded_at,
                                                .expires_at = trigger.recorded_at},

@@ -1,5 +1,5 @@
 # quadrille_contract(TARGET PROTOS a.proto ... [IMPORT_DIR dir] [DEPS targets...]): a library of the messages and, for
-# each file that declares a participant, the header `a.quadrille.hpp` with the base class of its steps. Files import each
+# each file that declares a participant, the header `a.steps.hpp` with the base class of its steps. Files import each
 # other, and C++ includes what is made of them, by their names below IMPORT_DIR, by default the current source folder.
 include_guard(GLOBAL)
 include(${CMAKE_CURRENT_LIST_DIR}/QuadrilleDependencies.cmake)
@@ -138,7 +138,7 @@ function(quadrille_contract target)
     if(proto MATCHES "_events\\.proto$")
       continue()
     endif()
-    quadrille_protoc(header ${proto} IMPORT_DIR ${arg_IMPORT_DIR} ENDINGS .quadrille.hpp
+    quadrille_protoc(header ${proto} IMPORT_DIR ${arg_IMPORT_DIR} ENDINGS .steps.hpp .quadrille.hpp
       OPTIONS --plugin=protoc-gen-quadrille=$<TARGET_FILE:quadrille::protoc-gen-quadrille>
               --quadrille_out=${CMAKE_CURRENT_BINARY_DIR}/generated
       DEPENDS quadrille::protoc-gen-quadrille)
@@ -148,6 +148,5 @@ endfunction()
 
 # quadrille_precompile_headers(TARGET [<header>...]): precompiles what every file with steps includes, and these headers.
 function(quadrille_precompile_headers target)
-  target_precompile_headers(${target} PRIVATE <quadrille/v1/options.pb.h> <quadrille/generated.hpp> <quadrille/result.hpp>
-    <quadrille/routes.hpp> <quadrille/run.hpp> ${ARGN})
+  target_precompile_headers(${target} PRIVATE <quadrille/v1/options.pb.h> <quadrille/detail/step_table.hpp> ${ARGN})
 endfunction()

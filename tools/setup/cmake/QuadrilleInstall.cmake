@@ -26,7 +26,10 @@ install(EXPORT quadrille NAMESPACE quadrille:: DESTINATION ${quadrille_cmake} FI
 
 add_dependencies(installable ${quadrille_linked} protoc-gen-quadrille)
 
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/framework/include/quadrille TYPE INCLUDE COMPONENT dev)
+# The source tree forwards to the headers of the older forms. An installation has them in one folder with the others.
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/framework/include/quadrille TYPE INCLUDE COMPONENT dev
+  REGEX "/(generated|older_step|outside|step_hooks)\\.hpp$" EXCLUDE)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/framework/compat/include/quadrille TYPE INCLUDE COMPONENT dev)
 # Generated code includes that of the vocabulary.
 get_target_property(quadrille_options_folder quadrille_options BINARY_DIR)
 install(DIRECTORY ${quadrille_options_folder}/generated/quadrille TYPE INCLUDE COMPONENT dev FILES_MATCHING PATTERN "*.h")

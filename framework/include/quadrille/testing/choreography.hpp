@@ -60,6 +60,11 @@ class Choreography {
     return add(std::make_unique<Service>());
   }
   Choreography& add(std::unique_ptr<Participant> participant);
+  template <detail::ImplementsSteps Service>
+  Choreography& add(std::unique_ptr<Service> participant) {
+    detail::require_steps<Service>();
+    return add(std::unique_ptr<Participant>(std::move(participant)));
+  }
   /// Adds to what there is of a counted resource at a participant.
   Choreography& resource(const std::string& participant, std::string_view name, std::int64_t amount);
   /// Runs a participant's SQL on Database::store(), which outlives this object. All changes roll back when it ends.

@@ -26,8 +26,10 @@ class StepAnswers {
   /// The next outside call throws instead.
   StepAnswers& outside_throws(const std::exception_ptr& error);
   /// The result of Step::calls() for this step. Each row has a key, a request and an answer.
+  QUADRILLE_REPLACED_BY("the provider's id in the event that the compensation undoes")
   StepAnswers& calls(const std::string& step, std::vector<Step::Row> rows = {});
   /// The outcome from which `Step::outside<Outcome>` derives an answer that was not given.
+  QUADRILLE_REPLACED_BY("outside(answer)")
   StepAnswers& outcome(const google::protobuf::Message& recorded);
   /// The step's next effect, as `quadrille case run` shows it: `.expects("add", {"balance/ada", "1200"})`. std::nullopt
   /// stands for any argument. A Scenario throws if the step does something else.

@@ -1,7 +1,7 @@
-#include "runtime/calls/released_calls.hpp"
+#include "compat/released_calls.hpp"
 
+#include "compat/past_calls.hpp"
 #include "core/sha256.hpp"
-#include "runtime/calls/past_calls.hpp"
 #include "runtime/steps/failure.hpp"
 
 #include <algorithm>
@@ -16,7 +16,7 @@ bool describes_another(const CallRecord& call, const std::optional<std::string>&
 /// A dismissed call may have been reversed, and the provider would repeat its old answer. Only a step that is still
 /// being tried makes the same request under its key.
 bool is_spent(const CallRecord& call, const std::optional<std::string>& request) {
-  return call.status == CallRecord::Status::dismissed && (!call.is_pending() || describes_another(call, request));
+  return call.is_dismissed() && (!call.is_pending() || describes_another(call, request));
 }
 
 /// The first idempotency key of the saga that a request names. Empty if there is none.
@@ -28,14 +28,13 @@ std::string_view key_in(std::string_view request, const std::string& saga_id) {
 }  // namespace
 
 std::string ReleasedCalls::key() {
-  prepare();
+  calls_.prepare();
   if (const auto known = current_ ? current_ : first_) return records_[*known].key();
   const auto index = next_call(std::nullopt);
   const auto& call = records_[index];
   // With a stored answer, the step only wants the key of the outside() that follows.
   const bool has_answer = call.has_answer() && call.answer;
-  before_bare_ =
-      has_answer || call.status == Status::confirmed ? call.status : begin_sending(index, may_ask_again(call));
+  before_bare_ = has_answer || call.is_confirmed() ? call.status : begin_sending(index, may_ask_again(call));
   bare_ = index;
   return call.key();
 }
@@ -50,13 +49,13 @@ std::optional<std::string> ReleasedCalls::outside(std::string_view full_request,
   const bool is_trusted = call.rejections < CallRecord::max_rejections && call.request == request &&
                           (!request.empty() || call.version == basis_);
   if (replayable && call.has_answer() && call.answer && !call.handed_over &&
-      (is_trusted || call.status == Status::confirmed || !may_ask_again(call))) {
-    if (!is_trusted && call.status != Status::confirmed) run_.journal.reused += " " + call.key();
+      (is_trusted || call.is_confirmed() || !may_ask_again(call))) {
+    if (!is_trusted && !call.is_confirmed()) run_.journal.reused += " " + call.key();
     call.thrown = Thrown::nothing;
     return learn(call.answer);
   }
-  const bool has_begun = bare && call.status == Status::started;
-  if (call.request.empty() || (has_begun ? before_bare_ : call.status) == Status::failed) call.request = request;
+  const bool has_begun = bare && call.is_in_flight();
+  if (call.request.empty() || (has_begun ? before_bare_ : call.status) == not_applied) call.request = request;
   if (!request.empty() && std::exchange(call.handed_over, false))
     apply(call, CallEvent::dismissed);  // made again after its compensation, it is open work again
   call.version = basis_;
@@ -92,7 +91,7 @@ std::size_t ReleasedCalls::next_call(const Request& request) {
   }
   const auto earlier = match(request);
   const auto index = earlier ? *earlier : begin_new(request.value_or(""));
-  if (auto& call = records_[index]; !call.is_pending() && call.status == Status::answered)
+  if (auto& call = records_[index]; !call.is_pending() && call.has_provider_answer())
     call.rejections = CallRecord::max_rejections;
   reach(index);
   if (!made_.empty() && records_[made_.back()].has_answer())
@@ -101,7 +100,7 @@ std::size_t ReleasedCalls::next_call(const Request& request) {
   return made_.emplace_back(index);
 }
 
-StepCalls::Index ReleasedCalls::closest_record(const Request& request) const {
+ReleasedCalls::Index ReleasedCalls::closest_record(const Request& request) const {
   const auto fits = [&](const CallRecord& call) {
     if (call.is_exact() || replaced_.contains(call.name)) return call.request == request && !is_spent(call, request);
     // The list of calls to reverse changes when an operator settles one, so a reversal has no fixed position.
@@ -114,7 +113,7 @@ StepCalls::Index ReleasedCalls::closest_record(const Request& request) const {
   return found ? found : find(false, fits);
 }
 
-StepCalls::Index ReleasedCalls::match(const Request& request) {
+ReleasedCalls::Index ReleasedCalls::match(const Request& request) {
   if (const auto own = find(true, [&](const auto& call) { return call.request == request; });
       own && displaced_.contains(records_[*own].request))
     stop(needs_operator(records_[*own], "has lost its key, because the step makes its calls in another order"));
@@ -133,7 +132,7 @@ StepCalls::Index ReleasedCalls::match(const Request& request) {
   // An answer can differ in every attempt, so each attempt would add a call. A first call follows only the state.
   const auto passed = find(false, [&](const CallRecord& call) {
     return !is_query && call.stands() && !replaced_.contains(call.name) &&
-           (edited || (call.status != Status::confirmed && (call.is_open() || !made_.empty())));
+           (edited || (!call.is_confirmed() && (call.is_open() || !made_.empty())));
   });
   if (passed && (edited || !is_spent(record, request)))
     stop(needs_operator(records_[*passed],
@@ -209,13 +208,12 @@ std::string ReleasedCalls::key_of(std::string_view step) {
   }
   // The compensation does not learn the keys of the step's further calls. People are shown them instead.
   for (auto& [name, call] : run_.journal.handed_over) {
-    if (call.step != step || call.position <= std::max(call.shared, 1U) || call.status == Status::dismissed ||
-        call.key() == key)
+    if (call.step != step || call.position <= std::max(call.shared, 1U) || call.is_dismissed() || call.key() == key)
       continue;
     call.handed_over = false;
     call.command_hash.clear();
     abandon(call, run_.now);
-    if (call.stands() && call.status != Status::confirmed) unnamed_.push_back(call);
+    if (call.stands() && !call.is_confirmed()) unnamed_.push_back(call);
   }
   return key;
 }
@@ -228,19 +226,19 @@ void ReleasedCalls::end_bare_call(CallEvent event) {
 void ReleasedCalls::begin_part(std::function<bool(const CallRecord&)> wanted) {
   end_bare_call(CallEvent::answered);
   first_.reset();
-  StepCalls::begin_part(std::move(wanted));
+  is_wanted_ = std::move(wanted);
 }
 
 void ReleasedCalls::step_returned() {
   end_bare_call(CallEvent::answered);
-  StepCalls::step_returned();
+  calls_.step_returned();
   // Format 2 gave all calls of a step one key, from which such a compensation may have derived several.
   if (made_.size() > 1) stop_for(unnamed_, "may not be reversed, because key_of_call() names only a step's first call");
 }
 
 void ReleasedCalls::step_threw(bool by_effect, bool after_call) {
   const auto thrown = classify_thrown();
-  const bool stays_unknown = status_after(before_bare_, CallEvent::not_applied) == Status::unknown;
+  const bool stays_unknown = before_bare_.state == CallStatus::State::unknown;
   end_bare_call(stays_unknown || thrown == Thrown::unknown || thrown == Thrown::other ? CallEvent::not_answered
                                                                                       : CallEvent::answered);
   const bool is_query = run_.step.kind == v1::QUERY;
@@ -256,7 +254,7 @@ void ReleasedCalls::step_threw(bool by_effect, bool after_call) {
   for (const auto index : made_) {
     auto& call = records_[index];
     // The next attempt comes after a change or after an operator. An answer, such as a token, may be stale then.
-    if (call.status == Status::answered && (thrown == Thrown::park || thrown == Thrown::not_yet))
+    if (call.has_provider_answer() && (thrown == Thrown::park || thrown == Thrown::not_yet))
       call.rejections = CallRecord::max_rejections;
     if (thrown == Thrown::not_yet && !run_.step.resend_within && index == made_.back())
       call.first_sent_at = run_.now;  // a poll's window begins again, so that it survives one failed attempt
@@ -267,7 +265,7 @@ void ReleasedCalls::step_threw(bool by_effect, bool after_call) {
     } else if (declines && after_call) {  // it is listed, and a resend gets the new key that format 3 has promised
       call.thrown = thrown;
       call.command_hash.clear();
-    } else if (call.status == Status::confirmed) {
+    } else if (call.is_confirmed()) {
       continue;
     } else if (is_query && thrown == Thrown::not_yet) {
       apply(call, CallEvent::only_read);
@@ -278,7 +276,6 @@ void ReleasedCalls::step_threw(bool by_effect, bool after_call) {
       if (thrown == Thrown::unknown) apply(call, CallEvent::not_answered);
     }
   }
-  StepCalls::step_threw(by_effect);
 }
 
 }  // namespace quadrille::runtime

@@ -1,22 +1,23 @@
 #pragma once
 
-#include "runtime/calls/step_calls.hpp"
+#include "compat/calls_to_reverse.hpp"
 
 namespace quadrille::runtime {
 
 /// Adds Step::outside(), idempotency_key() and key_of_call(): framework/docs/reference/older-forms.md. They keep their
 /// key names, find a changed request by its position, and ask the provider again if the step throws after an answer.
-class ReleasedCalls final : public StepCalls {
+class ReleasedCalls final : public CallsToReverse {
  public:
-  using StepCalls::StepCalls;
+  using CallsToReverse::CallsToReverse;
 
   /// The key of the call in progress, or else of the step's first call, which begins now if it has not yet.
   [[nodiscard]] std::string key();
   std::optional<std::string> outside(std::string_view request, const Function& function, bool replayable);
   [[nodiscard]] std::string key_of(std::string_view step);
 
-  void begin_part(std::function<bool(const CallRecord&)> wanted) override;
-  void step_returned() override;
+  /// The compensation goes on to another event, whose calls `wanted` selects.
+  void begin_part(std::function<bool(const CallRecord&)> wanted);
+  void step_returned();
   /// `after_call`: the step has used no resource and no SQL since its last call.
   void step_threw(bool by_effect, bool after_call);
 
@@ -42,7 +43,7 @@ class ReleasedCalls final : public StepCalls {
   std::vector<CallRecord> unnamed_;  ///< further calls, whose keys key_of() could not return
   Index first_;
   Index bare_;  ///< begun by key(); the step may make the call itself
-  Status before_bare_ = Status::failed;
+  CallStatus before_bare_ = not_applied;
 };
 
 }  // namespace quadrille::runtime

@@ -1,9 +1,9 @@
-#include "runtime/calls/past_calls.hpp"
+#include "compat/past_calls.hpp"
 
 #include "core/key.hpp"
-#include "core/sha256.hpp"
 #include "ports/history_store.hpp"
 #include "quadrille/control/v1/history.pb.h"
+#include "runtime/calls/step_calls.hpp"
 #include "runtime/steps/rounds.hpp"
 #include "runtime/steps/saga_facts.hpp"
 
@@ -59,14 +59,14 @@ void add_unrecorded(const Part& part, Transaction& transaction, const contract::
       continue;
     derived.push_back({.saga_id = cause.saga_id,
                        .name = std::move(name),
-                       .identity = derived_identity,
+                       .identity = CallRecord::derived_identity,
                        .step = step.name,
                        .aggregate = index_key(cause.key),
                        .job = event.id,
                        .cause_id = event.causation_id,
                        .item = scope.item_text(),
                        .position = 1,
-                       .status = CallRecord::Status::answered,
+                       .status = {CallStatus::State::answered, CallStatus::Source::function},
                        .stage = CallRecord::Stage::concluded,
                        .started_at = event.recorded_at});
   }
@@ -74,12 +74,6 @@ void add_unrecorded(const Part& part, Transaction& transaction, const contract::
 }
 
 }  // namespace
-
-std::string first_call_name(const contract::Step& step, const Scope& scope) {
-  return step.name + (step.kind == v1::COMPENSATION ? ":undo" : ":do") + scope.key_suffix();
-}
-
-std::string command_suffix(const std::string& idempotency_key) { return ":c" + sha256(idempotency_key).substr(0, 12); }
 
 std::vector<CallRecord> past_calls(const Part& part, Transaction& transaction, const contract::Step& step,
                                    const Cause& cause) {
@@ -90,10 +84,7 @@ std::vector<CallRecord> past_calls(const Part& part, Transaction& transaction, c
   const auto* compensation = part.declared().find_step(step.compensated_by);
   if (calls.empty() && item.empty() && (compensation == nullptr || compensation->key != step.key))
     return transaction.calls().of_saga(cause.saga_id, step.name, "");
-  const auto fan_out = item.substr(0, item.find('.'));
-  std::erase_if(calls, [&](const CallRecord& call) {
-    return !item.empty() && call.item.starts_with(fan_out) && call.item != item;
-  });
+  std::erase_if(calls, [&](const CallRecord& call) { return is_of_other_item(call, item); });
   return calls;
 }
 

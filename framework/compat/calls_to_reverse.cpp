@@ -1,17 +1,17 @@
-// The part of StepCalls that gives a step the calls of another one.
+#include "compat/calls_to_reverse.hpp"
+
+#include "compat/past_calls.hpp"
 #include "core/utf8.hpp"
-#include "runtime/calls/past_calls.hpp"
-#include "runtime/calls/step_calls.hpp"
 
 #include <algorithm>
 
 namespace quadrille::runtime {
 
-bool StepCalls::compensates(const std::string& step) const {
+bool CallsToReverse::compensates(const std::string& step) const {
   return run_.part.declared().find_step(step)->compensated_by == run_.step.name;
 }
 
-std::vector<CallRecord> StepCalls::read(std::string_view step) {
+std::vector<CallRecord> CallsToReverse::read(std::string_view step) {
   run_.database.before_outside_call();  // a batch would not see the results of its own steps
   std::vector<CallRecord> calls;
   run_.database.read([&](Transaction& transaction) {
@@ -29,7 +29,7 @@ std::vector<CallRecord> StepCalls::read(std::string_view step) {
   return calls;
 }
 
-bool StepCalls::has_call_to_reverse() {
+bool CallsToReverse::has_call_to_reverse() {
   bool found = false;
   for (const auto& step : run_.part.declared().steps) {
     if (step.compensated_by != run_.step.name) continue;
@@ -48,21 +48,17 @@ bool StepCalls::has_call_to_reverse() {
   return found;
 }
 
-void StepCalls::abandon_run() {
+void CallsToReverse::abandon_run() {
   for (auto& call : records_)
     if (is_own(call) && call.stands()) abandon(call, run_.now);
   std::erase_if(run_.journal.handed_over, [this](const auto& entry) { return compensates(entry.second.step); });
 }
 
-void StepCalls::step_emits(const contract::EventType& event) {
-  const bool has_caught =
-      std::ranges::any_of(errors_, [this](const auto& error) { return !records_[error.first].has_answer(); });
+void CallsToReverse::step_emits(const contract::EventType& event) {
+  const bool has_caught = has_caught_error();
   std::vector<const CallRecord*> made;
-  for (auto& call : records_) {
-    if (!is_own(call) || !call.stands()) continue;
-    made.push_back(&call);
-    if (event.failure && has_caught && run_.step.kind != v1::COMPENSATION) abandon(call, run_.now);
-  }
+  for (const auto& call : records_)
+    if (is_own(call) && call.stands()) made.push_back(&call);
   const auto is_to_reverse = [this](const auto& entry) { return compensates(entry.second.step); };
   const auto wanted = std::ranges::count_if(run_.journal.handed_over, is_to_reverse);
   const bool goes_on = run_.step.leaves_open(event);
@@ -86,7 +82,7 @@ void StepCalls::step_emits(const contract::EventType& event) {
   }
 }
 
-std::vector<RecordedCall> StepCalls::calls_of(std::string_view step) {
+std::vector<RecordedCall> CallsToReverse::calls_of(std::string_view step) {
   if (run_.part.declared().find_step(step) == nullptr)
     throw Error(Disposition::park,
                 "step " + run_.step.name + " asks for the calls of '" + to_text(step) + "', which is not a step of " +
@@ -99,7 +95,7 @@ std::vector<RecordedCall> StepCalls::calls_of(std::string_view step) {
   for (auto& call : made) {
     if (call.is_open() && call.is_unknown()) stop(AwaitsCall(call, run_.now));
     // Released programs also cancel a call that has failed, and one whose status code their step has rejected.
-    const bool is_void = call.status == Status::dismissed || (call.status == Status::failed && call.is_exact());
+    const bool is_void = call.is_dismissed() || (call.is_void() && call.is_exact());
     const bool is_code = call.answer == "0" || call.answer_type == "int32";
     if (!call.has_answer() || (is_code && call.rejections >= CallRecord::max_rejections)) call.answer.reset();
     if (is_void || (call.handed_over && compensates(call.step)) ||
@@ -111,24 +107,24 @@ std::vector<RecordedCall> StepCalls::calls_of(std::string_view step) {
   return calls;
 }
 
-void StepCalls::require_answers(bool only_records) {
+void CallsToReverse::require_answers(bool only_records) {
   std::vector<CallRecord> missing;
   for (const auto& call : listed_)
-    if (call.stands() && !call.answer && (!only_records || call.identity == derived_identity))
+    if (call.stands() && !call.answer && (!only_records || call.identity == CallRecord::derived_identity))
       apply(missing.emplace_back(call), CallEvent::not_answered);
-  const bool is_lost = !missing.empty() && missing.back().identity == derived_identity;
+  const bool is_lost = !missing.empty() && missing.back().identity == CallRecord::derived_identity;
   stop_for(std::move(missing), is_lost ? "stands for calls whose records are lost, and whose keys may differ"
                                        : "has no answer, which step " + run_.step.name + " needs");
 }
 
-void StepCalls::leave_to_operator(const std::string& why) {
+void CallsToReverse::leave_to_operator(const std::string& why) {
   std::vector<CallRecord> calls;
   for (const auto& call : listed_)
     if (call.stands()) abandon(calls.emplace_back(call), run_.now);
   stop_for(std::move(calls), why);
 }
 
-void StepCalls::check_saga_of(const contract::Step& step) {
+void CallsToReverse::check_saga_of(const contract::Step& step) {
   const auto emitted = step.emits();
   const auto stream = run_.part.stream_of(run_.cause.key);
   bool is_elsewhere = false;

@@ -1,0 +1,121 @@
+#pragma once
+
+#include "quadrille/recordable.hpp"
+
+#include <google/protobuf/message.h>
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// @cond
+/// The interface between the public headers and the runtime. Programs do not use it.
+namespace quadrille {
+class Step;
+namespace detail::compat {
+class OlderFunctions;
+}  // namespace detail::compat
+
+namespace detail {
+
+using Outcome = std::unique_ptr<google::protobuf::Message>;
+
+/// One row of a participant's table of steps.
+struct StepEntry {
+  const google::protobuf::Message* outcome = nullptr;  ///< a prototype of the rpc's output
+  const google::protobuf::Message* undone = nullptr;   ///< a prototype of the event that a compensation can take
+  bool has_own_state = false;
+  /// The fields that a compensation with nothing to undo does not copy from its trigger.
+  std::vector<std::string_view> left_empty{};
+  std::string_view reason{};  ///< the contract's option, for a step without code
+};
+
+/// The parameters that a step's function has besides the Step.
+enum class Signature : std::uint8_t { trigger_and_state, trigger, undone_and_trigger, undone };
+
+struct StepCode {
+  /// Calls the step's function with that signature. The outcome of a function that returns void is null.
+  std::function<Outcome(Signature, const google::protobuf::Message* undone)> call{};
+  /// Set by the older base classes, whose compensations do not wait for an outcome. Runs if there is nothing to undo.
+  std::function<void()> early_run{};
+};
+
+/// One run of a step.
+class Runner {
+ public:
+  virtual ~Runner() = default;
+  /// Applies the contract's rules, and calls the step's code if they allow it.
+  virtual Outcome run(const StepEntry& entry, const google::protobuf::Message& trigger, Step& step,
+                      const StepCode& code) = 0;
+  /// The participant's class does not override the function that was just called.
+  virtual void note_no_code() = 0;
+  /// Precedes Step::call(), also in a replay.
+  virtual void before_call() = 0;
+  [[nodiscard]] virtual compat::OlderFunctions& older() = 0;
+};
+
+/// A request to another system, on its way through recording, replay and the test kit.
+struct OutsideCall {
+  using Function = std::function<std::string(std::string key)>;
+  std::string_view effect = "outside";  ///< its name in a step record
+  std::optional<std::string_view> request{};
+  bool is_read = false;
+  std::string answer_type{};
+  Function function{};  ///< returns the encoded answer
+  /// Set by an older function of Step, and runs instead of `function`. Gets null if a program implements the Step.
+  std::function<void(compat::OlderFunctions*)> older{};
+  /// Whether a replay can go on without an answer.
+  std::function<bool()> is_optional = [] { return false; };
+
+  std::optional<std::string> answer{};
+  std::vector<std::vector<std::optional<std::string>>> rows{};  ///< the result of the effect `calls`
+};
+
+/// What the runtime, replay and the test kit implement behind the templates of Step.
+class StepRuntime {
+ public:
+  virtual ~StepRuntime() = default;
+  /// Null if a program implements the Step.
+  [[nodiscard]] virtual Runner* step_runner() const = 0;
+  virtual void run_call(OutsideCall& call) const = 0;
+  /// The last add() belongs to take() or give(). `undone` runs if a refusal undoes it, and may be empty.
+  virtual void note_exchange(std::function<void()> undone) = 0;
+  /// Moves the saga's timers of that step, or cancels them if there is no delay.
+  virtual void set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) = 0;
+};
+
+/// Runs a call whose function returns a typed answer. `send` gets the answer's type and the encoding function, and
+/// returns the encoded answer. The result is empty if there is none.
+template <class Function, class Send>
+auto typed_call(const Function& function, const Send& send) {
+  using Answer = decltype(function(std::string()));
+  static_assert(std::is_void_v<Answer> || Recordable<Answer>,
+                "an outside call returns nothing, a std::string, a number, a bool or a Protobuf message");
+  if constexpr (std::is_void_v<Answer>) {
+    return typed_call([&](std::string key) { return function(std::move(key)), std::string(); }, send);
+  } else if constexpr (Recordable<Answer>) {
+    std::optional<Answer> answer;
+    const std::optional<std::string> bytes = send(answer_type<Answer>(), [&](std::string key) {
+      return encode_answer(answer.emplace(function(std::move(key))));
+    });
+    if (!answer && bytes) answer = decode_answer<Answer>(*bytes);
+    return answer;
+  }
+}
+
+template <class Rep, class Period>
+constexpr std::chrono::milliseconds bounded_delay(std::chrono::duration<Rep, Period> delay) {
+  constexpr std::chrono::milliseconds longest = std::chrono::days(36'500);
+  const std::chrono::duration<double, std::milli> exact = delay;
+  if (exact > longest || exact < -longest) return exact > longest ? longest : -longest;
+  return std::chrono::duration_cast<std::chrono::milliseconds>(delay);
+}
+
+}  // namespace detail
+}  // namespace quadrille
+/// @endcond

@@ -1,0 +1,153 @@
+#pragma once
+
+#include "quadrille/from.hpp"
+#include "quadrille/history.hpp"
+#include "quadrille/participant.hpp"
+#include "quadrille/result.hpp"
+#include "quadrille/routes.hpp"
+#include "quadrille/run.hpp"
+
+#include <type_traits>
+#include <vector>
+
+/// @cond
+/// What the classes in a generated `*.steps.hpp` are made of.
+namespace quadrille::detail {
+
+struct StepInput {
+  const google::protobuf::Message& trigger;
+  const google::protobuf::Message* undone;
+  const Aggregate& aggregate;
+  Step& step;
+};
+
+struct TableRow {
+  StepEntry entry;
+  Outcome (*call)(Participant&, Signature, const StepInput&) = nullptr;  ///< null for a step without code
+};
+using StepTable = std::vector<TableRow>;
+
+/// Passes each step to the runtime, which applies the rules and calls the step's function.
+class StepsBase : public Participant, public Routes {
+ public:
+  using Step = quadrille::Step;
+
+  Outcome handle(int step_index, const google::protobuf::Message& trigger, const Aggregate& aggregate,
+                 Step& step) final {
+    const auto& row = step_table().at(static_cast<std::size_t>(step_index));
+    const auto call = [&](Signature signature, const google::protobuf::Message* undone) {
+      return row.call(*this, signature, {trigger, undone, aggregate, step});
+    };
+    return runner_of(step).run(row.entry, trigger, step, {.call = std::cref(call)});
+  }
+
+ protected:
+  /// In the order of the contract's rpcs.
+  [[nodiscard]] virtual const StepTable& step_table() const = 0;
+  void default_routes(Edge&) const override {}
+
+  /// The body of a function that the participant's class does not override.
+  static AlreadyRecorded NoCode(Step& step) {
+    runner_of(step).note_no_code();
+    return {};
+  }
+
+  /// Refers to a message of the service's file, or the linker would drop the file.
+  template <class Message>
+  static const google::protobuf::ServiceDescriptor& ServiceOf(const char* name) {
+    return *Message::descriptor()->file()->FindServiceByName(name);
+  }
+
+ private:
+  static Runner& runner_of(Step& step) {
+    if (auto* runner = runtime_of(step).step_runner()) return *runner;
+    throw Error(Disposition::stop, "the rules need the runtime's Step; test with quadrille::testing::Scenario");
+  }
+};
+
+/// Makes the rows of a table for the generated class `Self`.
+template <class Self>
+struct Rows {
+  template <class Output>
+  static TableRow without_code(std::vector<std::string_view> left_empty = {}, std::string_view reason = {}) {
+    return {{&Output::default_instance(), nullptr, is_own_state<typename Self::State>, std::move(left_empty), reason}};
+  }
+
+  /// `Function` is a lambda that passes its arguments to the step's overloads.
+  template <class Output, class Trigger, class Undone = void, class Function>
+  static TableRow with_code(Function, std::vector<std::string_view> left_empty = {}) {
+    auto row = without_code<Output>(std::move(left_empty));
+    if constexpr (!std::is_void_v<Undone>) row.entry.undone = &Undone::default_instance();
+    row.call = [](Participant& self, Signature signature, const StepInput& in) {
+      const auto call = [&](auto&... arguments) {
+        return boxed_result([&] { return Function()(static_cast<Self&>(self), arguments...); });
+      };
+      const auto& trigger = static_cast<const Trigger&>(in.trigger);
+      if constexpr (!std::is_void_v<Undone>) {
+        const auto* undone = static_cast<const Undone*>(in.undone);
+        if (signature == Signature::undone) return call(*undone, in.step);
+        if (signature == Signature::undone_and_trigger) return call(*undone, in.step, trigger);
+      }
+      if (signature == Signature::trigger) return call(trigger, in.step);
+      return call(trigger, in.step, static_cast<const typename Self::Folded&>(in.aggregate).state());
+    };
+    return row;
+  }
+};
+
+/// Callable with an overload set that has a member function with these parameters. Returns that function's class.
+template <class... Parameters>
+struct Takes {
+  template <class Return, class Class>
+  Class* operator()(Return (Class::*)(Parameters...)) const;
+};
+
+/// Inspects the functions of one name in a participant's class. `Overloads` passes them to a Takes.
+template <class Base, class Overloads, bool is_one_public_function, class Trigger, class Undone = Trigger>
+struct StepCheck {
+  template <class... Parameters>
+  static constexpr bool inherits = std::is_invocable_r_v<Base**, Overloads, Takes<Parameters...>>;
+  template <class... Parameters>
+  static constexpr bool overrides = std::is_invocable_v<Overloads, Takes<Parameters...>> && !inherits<Parameters...>;
+
+  using State = typename Base::State;
+  /// The compiler reports an override with the older order of parameters by itself.
+  static constexpr bool has_override =
+      overrides<const Trigger&, Step&> || overrides<const Trigger&, Step&, const State&> ||
+      overrides<const Trigger&, const State&, Step&> || overrides<const Undone&, Step&> ||
+      overrides<const Undone&, Step&, const Trigger&>;
+  /// A private function cannot be inspected.
+  static constexpr bool has_code = has_override || (!is_one_public_function && !inherits<const Trigger&, Step&>);
+  static constexpr bool has_no_other_code = has_override || !is_one_public_function;
+};
+
+}  // namespace quadrille::detail
+
+/// The return types of functions that must not be overridden. The compiler's error about an override shows their name.
+namespace quadrille::repair {
+struct Put_the_Step_before_the_State {};
+struct Declare_the_kind_of_this_step_in_the_contract {};
+struct Replace_the_saga_timeout_by_what_quadrille_expand_prints {};
+struct Remove_passes_on_from_this_step_in_the_contract {};
+}  // namespace quadrille::repair
+
+#define QUADRILLE_STEP_CHECK(function, ...)                                                                            \
+  ::quadrille::detail::StepCheck<Generated,                                                                            \
+                                 decltype([]<class Takes, class Class = Service>(                                      \
+                                              Takes takes) -> decltype(takes(&Class::function))* { return nullptr; }), \
+                                 requires { &Service::function; }, __VA_ARGS__>
+/// Whether the class `Service` overrides a function of this step, and whether it leaves a step without code alone.
+#define QUADRILLE_HAS_CODE(function, ...) QUADRILLE_STEP_CHECK(function, __VA_ARGS__)::has_code
+#define QUADRILLE_HAS_NO_CODE(function, ...) QUADRILLE_STEP_CHECK(function, __VA_ARGS__)::has_no_other_code
+
+/// Declares the one order of parameters that would look right, so that the compiler rejects it.
+#define QUADRILLE_WRONG_ORDER(function, Trigger)                                                             \
+  virtual ::quadrille::repair::Put_the_Step_before_the_State function(const Trigger&, const State&, Step&) { \
+    return {};                                                                                               \
+  }
+/// Declares the functions of a step without code, so that the compiler rejects an override.
+#define QUADRILLE_WITHOUT_CODE(function, Event, Repair)                                          \
+  virtual ::quadrille::repair::Repair function(const Event&, Step&) { return {}; }               \
+  virtual ::quadrille::repair::Repair function(const Event&, Step&, const State&) { return {}; } \
+  virtual ::quadrille::repair::Repair function(const Event&, const State&, Step&) { return {}; }
+/// @endcond

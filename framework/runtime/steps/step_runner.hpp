@@ -1,0 +1,83 @@
+#pragma once
+
+#include "quadrille/step.hpp"
+#include "runtime/calls/step_calls.hpp"
+#include "runtime/steps/step_admission.hpp"
+
+namespace quadrille::runtime {
+
+class StepRunner;
+
+/// What a run needs besides if its program uses an older form. framework/compat defines it, and make_older_run().
+class OlderRun {
+ public:
+  virtual ~OlderRun() = default;
+  [[nodiscard]] virtual detail::compat::OlderFunctions& functions() = 0;
+  [[nodiscard]] virtual StepDatabase& database() = 0;
+  virtual void before_call() = 0;
+  virtual void before_sending() = 0;
+  virtual void begin_undoing(std::size_t index) = 0;
+  virtual void step_returned() = 0;
+  virtual void step_threw(bool by_effect, bool after_call) = 0;
+  /// Returns why these events must not be recorded, if so.
+  [[nodiscard]] virtual std::string review(std::span<google::protobuf::Message* const> events) = 0;
+};
+[[nodiscard]] std::unique_ptr<OlderRun> make_older_run(StepRunner& runner);
+
+/// One run of a step: applies the contract's rules, and calls the step's code.
+class StepRunner final : public detail::Runner {
+ public:
+  using Message = google::protobuf::Message;
+
+  /// `known` outlives this object, and does not change before the step's events are recorded.
+  StepRunner(const StepCalls::Run& run, SagaFacts& known) : run_(run), admission_(run, known) {}
+
+  MessagePtr run(const detail::StepEntry& entry, const Message& trigger, Step& step,
+                 const detail::StepCode& code) override;
+  /// Calls `code` for each event that the compensation undoes, newest first. Returns the last outcome.
+  MessagePtr undo_each(const detail::StepEntry& entry, const Message& trigger,
+                       const std::function<MessagePtr(const Message&)>& code);
+  void note_no_code() override { has_code_ = false; }
+
+  void before_call() override;
+  void send(detail::OutsideCall& call);
+  /// For the step's own effects.
+  [[nodiscard]] StepDatabase& database();
+
+  void step_returned();
+  /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it. `after_call`: the
+  /// step has used no resource and no SQL since its last call.
+  void step_threw(bool by_effect, bool after_call);
+  /// Returns why the step's events must not be recorded, if so.
+  [[nodiscard]] std::string review(std::span<Message* const> events);
+
+  [[nodiscard]] const StepCalls::Run& context() const { return run_; }
+  [[nodiscard]] StepCalls& calls() { return calls_; }
+  [[nodiscard]] StepAdmission& admission() { return admission_; }
+  /// Among StepAdmission::events(), while undo_each() runs.
+  [[nodiscard]] std::optional<std::size_t> undone_index() const { return undone_index_; }
+  [[nodiscard]] detail::compat::OlderFunctions& older() override { return older_run().functions(); }
+
+ private:
+  OlderRun& older_run();
+  [[nodiscard]] MessagePtr pass_on(const detail::StepEntry& entry, const Message& trigger);
+
+  const StepCalls::Run run_;
+  StepCalls calls_{run_};
+  StepAdmission admission_;
+  std::unique_ptr<OlderRun> older_;
+  std::optional<std::size_t> undone_index_;
+  bool has_code_ = true;
+};
+
+/// Of a Step that the runtime has made.
+[[nodiscard]] inline StepAdmission& admission_of(Step& step) {
+  return static_cast<StepRunner*>(runtime_of(step).step_runner())->admission();
+}
+
+/// The outcome of a compensation with nothing to undo: the first event of each group that does not leave the
+/// compensation open, with the trigger's fields of the same name and type.
+[[nodiscard]] MessagePtr nothing_undone(const contract::Step& step, const detail::StepEntry& entry,
+                                        const google::protobuf::Message& trigger);
+
+}  // namespace quadrille::runtime

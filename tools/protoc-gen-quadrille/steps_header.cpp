@@ -1,0 +1,241 @@
+#include "steps_header.hpp"
+
+#include "contract/cpp_names.hpp"
+#include "contract/declared.hpp"
+#include "contract/fingerprint.hpp"
+#include "contract/short_form.hpp"
+#include "cpp_text.hpp"
+#include "orchestrator_class.hpp"
+#include "step_types.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <set>
+
+namespace quadrille {
+namespace {
+
+class ClassWriter {
+ public:
+  ClassWriter(google::protobuf::io::Printer& out, const google::protobuf::ServiceDescriptor& service,
+              const google::protobuf::FileDescriptor& source, const contract::Model& model,
+              const contract::Participant& participant)
+      : out_(out), service_(service), source_(source), participant_(participant) {
+    for (const auto& step : participant.steps) {
+      steps_.push_back({step, {service, model, participant, step}});
+      if (!has_short_code()) steps_.back().types.result.clear();
+      hidden_.insert(step.rpc + "Result");
+    }
+    for (int i = 0; i < service.file()->service_count(); ++i)
+      for (const auto* ending : {"", "With"}) hidden_.insert(plain_class_name(*service.file()->service(i)) + ending);
+  }
+
+  void write() {
+    const auto name = plain_class_name(service_);
+    const auto events = type_list(recorded_events(participant_, *service_.file()));
+    line("template <class OwnState>");
+    line("struct " + name + "With : ::quadrille::detail::StepsBase {");
+    line("  using Generated = " + name + "With;");
+    line("  using State = OwnState;");
+    line("  using Folded = ::quadrille::AggregateOf<State" + (events.empty() ? "" : ", " + events) + ">;");
+    for (const auto& step : steps_)
+      if (!step.declared.passes_on) declare(step);
+    if (std::ranges::any_of(steps_, [](const auto& step) { return step.declared.passes_on; })) line("");
+    for (const auto& step : steps_)
+      if (step.declared.passes_on) declare_without_code(step);
+    line("");
+    write_checks();
+    write_table();
+    write_contract();
+    line("};");
+    line("using " + name + " = " + name + "With<::quadrille::EventHistory<" + events + ">>;");
+    line("");
+  }
+
+ private:
+  struct Step {
+    const contract::Step& declared;
+    StepTypes types;
+  };
+
+  /// Otherwise a step returns its outcome message, and a command has no default route.
+  [[nodiscard]] bool has_short_code() const { return contract::participant_option(service_).short_code(); }
+
+  /// A long line is broken at the last place that fits. A tab marks a preferred place, and stands for a space.
+  void line(std::string text) {
+    constexpr std::size_t columns = 120;
+    const auto indent = text.substr(0, text.find_first_not_of(' ')) + "    ";
+    while (text.size() > columns) {
+      auto end = text.rfind('\t', columns);
+      if (end == std::string::npos && text.find('"') > columns && (end = text.rfind(", ", columns - 1)) != text.npos)
+        ++end;
+      if (end == std::string::npos || end <= indent.size()) break;
+      line(text.substr(0, end));
+      text.replace(0, end + 1, indent);
+    }
+    std::ranges::replace(text, '\t', ' ');
+    out_.PrintRaw(text + "\n");
+  }
+
+  /// Without its namespace, where the class does not hide the name.
+  [[nodiscard]] std::string type(const google::protobuf::Descriptor& message) const {
+    const auto qualified = cpp_type(message);
+    const auto name = qualified.substr(qualified.rfind(':') + 1);
+    const bool is_visible = message.file()->package() == service_.file()->package() && !hidden_.contains(name) &&
+                            std::isupper(static_cast<unsigned char>(name.front())) != 0;
+    return is_visible ? name : qualified;
+  }
+
+  [[nodiscard]] std::string type_list(const MessageTypes& types) const {
+    std::vector<std::string> names;
+    for (const auto* message : types) names.push_back(type(*message));
+    return join(names, ", ");
+  }
+
+  [[nodiscard]] std::string trigger(const Step& step) const { return type(*step.types.method.input_type()); }
+  [[nodiscard]] std::string output(const Step& step) const { return type(*step.types.method.output_type()); }
+  /// The trigger, and the undone event if the step can take one.
+  [[nodiscard]] std::string inputs(const Step& step) const {
+    return trigger(step) + (step.types.undone == nullptr ? "" : ", " + type(*step.types.undone));
+  }
+  [[nodiscard]] std::string result(const Step& step) const {
+    if (step.declared.emits().empty()) return "void";
+    return step.types.result.empty() ? output(step) : step.declared.rpc + "Result";
+  }
+
+  void declare(const Step& step) {
+    line("");
+    const auto returned =
+        step.types.result.empty() ? output(step) : "::quadrille::Result<" + type_list(step.types.result) + ">";
+    line("  using " + step.declared.rpc + "Result = " + returned + ";");
+    const auto function = [&](const std::string& first, const std::string& last) {
+      line("  virtual " + result(step) + " " + step.types.function + "(const " + first + "&, Step& s" +
+           (last.empty() ? "" : ", const " + last + "&") + ")\t{ " + (result(step) == "void" ? "" : "return ") +
+           "NoCode(s); }");
+    };
+    if (step.types.undone != nullptr) {
+      function(type(*step.types.undone), "");
+      function(type(*step.types.undone), trigger(step));
+    }
+    function(trigger(step), "");
+    function(trigger(step), "State");
+    line("  QUADRILLE_WRONG_ORDER(" + step.types.function + ", " + trigger(step) + ")");
+  }
+
+  /// How a step without code gets some: the type in quadrille::repair, and the same in words.
+  [[nodiscard]] std::pair<std::string, std::string> repair(const Step& step) const {
+    const auto* written = source_.FindServiceByName(service_.name());
+    if (written == nullptr || written->FindMethodByName(step.declared.rpc) == nullptr)
+      return {"Replace_the_saga_timeout_by_what_quadrille_expand_prints",
+              "replace the saga's timeout by what `quadrille expand` prints"};
+    if (step.types.method.options().GetExtension(v1::step).passes_on())
+      return {"Remove_passes_on_from_this_step_in_the_contract", "remove passes_on"};
+    return {"Declare_the_kind_of_this_step_in_the_contract", "declare its kind"};
+  }
+
+  void declare_without_code(const Step& step) {
+    for (const auto* event : {step.types.method.input_type(), step.types.undone})
+      if (event != nullptr)
+        line("  QUADRILLE_WITHOUT_CODE(" + step.types.function + ", " + type(*event) + ",\t" + repair(step).first +
+             ")");
+  }
+
+  void write_checks() {
+    line("  template <class Service>");
+    line("  static constexpr void RequireStepsOf() {");
+    for (const auto& step : steps_) {
+      const auto& [declared, types] = step;
+      const auto first = types.undone == nullptr ? trigger(step) : type(*types.undone);
+      const auto hint = declared.passes_on
+                            ? repair(step).second
+                            : "add " + result(step) + " " + types.function + "(const " + first + "&, Step&) override";
+      line(std::string("    static_assert(QUADRILLE_HAS_") + (declared.passes_on ? "NO_CODE(" : "CODE(") +
+           types.function + ", " + inputs(step) + "),\t" +
+           contract::cpp_literal(declared.rpc + " in " + types.place + ": " + hint) + ");");
+    }
+    line("  }");
+  }
+
+  void write_table() {
+    line("  const ::quadrille::detail::StepTable& step_table() const final {");
+    line("    using Rows = ::quadrille::detail::Rows<Generated>;");
+    line("    static const ::quadrille::detail::StepTable table{");
+    for (const auto& step : steps_) {
+      std::vector<std::string> arguments;
+      if (!step.declared.passes_on)
+        arguments.push_back("[](auto& self, auto&... in) { return self." + step.types.function + "(in...); }");
+      if (step.types.left_empty != "{}" || !step.types.reason.empty()) arguments.push_back(step.types.left_empty);
+      if (!step.types.reason.empty()) arguments.push_back(step.types.reason);
+      const auto row =
+          step.declared.passes_on ? "without_code<" + output(step) : "with_code<" + output(step) + ", " + inputs(step);
+      const auto start = "        Rows::template " + row + ">(";
+      const auto rest = join(arguments, ", ") + "),";
+      line(start + (start.size() + rest.size() > 120 ? "\t" : "") + rest);
+    }
+    line("    };");
+    line("    return table;");
+    line("  }");
+  }
+
+  void write_contract() {
+    const auto& file = *service_.file();
+    const auto lookup = file.message_type_count() == 0 ? service_lookup(service_)
+                                                       : "return ServiceOf<" + type(*file.message_type(0)) + ">(\"" +
+                                                             std::string(service_.name()) + "\");";
+    line("  static const auto& service_descriptor()\t{ " + lookup + " }");
+    line("  const ::google::protobuf::ServiceDescriptor& contract() const final { return service_descriptor(); }");
+    line("  std::string_view fingerprint() const final\t{ return \"" + contract::fingerprint(service_) + "\"; }");
+    line(
+        "  std::unique_ptr<::quadrille::Aggregate> new_aggregate() const final { return std::make_unique<Folded>(); }");
+    std::string routes;
+    for (const auto& step : steps_)
+      if (step.declared.start == contract::Start::command && has_short_code())
+        routes += "\tdefault_route<" + trigger(step) + ">(edge, \"/" + contract::snake_case(step.declared.rpc) +
+                  "\", \"" + step.declared.rpc + "\");";
+    if (!routes.empty()) line("  void default_routes(::quadrille::Edge& edge) const final {" + routes + " }");
+  }
+
+  google::protobuf::io::Printer& out_;
+  const google::protobuf::ServiceDescriptor& service_;
+  const google::protobuf::FileDescriptor& source_;
+  const contract::Participant& participant_;
+  std::vector<Step> steps_;
+  /// Names that mean something else inside the class.
+  std::set<std::string> hidden_{"Folded",         "Generated", "NoCode",    "OwnState", "Participant",
+                                "RequireStepsOf", "Routes",    "Rows",      "Service",  "ServiceOf",
+                                "State",          "Step",      "StepsBase", "Takes",    "Class"};
+};
+
+}  // namespace
+
+std::string plain_class_name(const google::protobuf::ServiceDescriptor& service) {
+  const auto name = contract::long_name(service);
+  const auto plain = name.ends_with("Steps") ? name.substr(0, name.size() - 5) : name;
+  return plain.empty() || contract::is_keyword(plain) || plain == "Context" || plain == "Folded" ? name : plain;
+}
+
+void write_steps_header(google::protobuf::io::Printer& out, const google::protobuf::FileDescriptor& file,
+                        const google::protobuf::FileDescriptor& source, const contract::Model& model) {
+  out.Print("#include \"quadrille/detail/step_table.hpp\"\n");
+  if (std::ranges::any_of(model.participants, [](const auto& one) { return one.orchestration.has_value(); }))
+    out.Print("#include \"quadrille/orchestrator.hpp\"\n");
+  const auto scope = file.package().empty() ? "steps" : contract::cpp_scope(std::string(file.package())) + "::steps";
+  out.Print(
+      "\n// Derive from steps::Name, or from steps::NameWith<YourState>, and override one function of each step with "
+      "code.\n"
+      "#pragma GCC diagnostic push\n#pragma GCC diagnostic ignored \"-Woverloaded-virtual\"\n"
+      "namespace $scope$ {\n\n",
+      "scope", scope);
+  for (int i = 0; i < file.service_count(); ++i)
+    for (const auto& participant : model.participants) {
+      const auto& service = *file.service(i);
+      if (participant.service != service.full_name()) continue;
+      if (participant.orchestration)
+        write_orchestrator(out, service, participant, plain_class_name(service));
+      else
+        ClassWriter(out, service, source, model, participant).write();
+    }
+  out.Print("}  // namespace $scope$\n#pragma GCC diagnostic pop\n", "scope", scope);
+}
+
+}  // namespace quadrille
