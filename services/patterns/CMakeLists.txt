@@ -4,7 +4,7 @@ quadrille_contract(manual_contracts
          offer.proto transfer.proto)
 target_include_directories(manual_contracts INTERFACE ${PROJECT_SOURCE_DIR}/services)
 
-# A card payment and a back office that extend the long form of the three-step example.
+# A back office that extends the long form of the three-step example.
 string(APPEND QUADRILLE_CONTRACTS_DIR ":${PROJECT_SOURCE_DIR}/tools/scaffold/example/contracts")  # protoc's import path, in this folder only
 quadrille_contract(office_contracts IMPORT_DIR webshop
   PROTOS webshop/office/v1/office.proto webshop/office/v1/office_events.proto DEPS webshop_contracts)

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "board.quadrille.hpp"
+#include "board.steps.hpp"
 
 namespace board {
 
-struct Board : BoardSteps<>::WithRules {
+struct Board : steps::Board {
   void note_placed(const Placed& order, Step& step) override {
     step.query("INSERT INTO orders (id, item) VALUES ($1, $2) ON CONFLICT (id) DO UPDATE SET item = $2",
                order.order_id(), order.item());

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "booking.quadrille.hpp"
+#include "booking.steps.hpp"
 
 #include <openssl/crypto.h>
 
@@ -9,7 +9,7 @@
 
 namespace booking {
 
-struct Hall : HallSteps<>::WithRules {
+struct Hall : steps::Hall {
   HoldResult hold(const BookingRequested& booking, Step& step) override {
     if (booking.seats() > 0 && step.hold("seats", booking.seats())) return SeatsHeld{};
     return SoldOut{};
@@ -34,7 +34,7 @@ inline bool has_token(const quadrille::Webhook::Request& request) {
   return token.size() == std::strlen(secret) && CRYPTO_memcmp(token.data(), secret, token.size()) == 0;
 }
 
-struct Checkout : CheckoutSteps<>::WithRules {
+struct Checkout : steps::Checkout {
   void routes(quadrille::Edge& edge) const override {
     edge.webhook<ConfirmPayment>("/paid", "Confirm", {.id = "id", .data = "data", .verify = has_token});
   }

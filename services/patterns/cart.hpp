@@ -1,12 +1,12 @@
 #pragma once
 
-#include "cart.quadrille.hpp"
+#include "cart.steps.hpp"
 
 namespace cart {
 
 using quadrille::from;
 
-struct Carts : CartsSteps<>::WithRules {
+struct Carts : steps::Carts {
   PlaceResult place(const PlaceCart& cart, Step&) override {
     std::vector<Requested> items;
     for (const auto& sku : cart.skus()) items.emplace_back().set_sku(sku);
@@ -18,7 +18,7 @@ struct Carts : CartsSteps<>::WithRules {
   }
 };
 
-struct Stock : StockSteps<>::WithRules {
+struct Stock : steps::Stock {
   TakeResult take(const Requested& item, Step& step) override {
     if (step.take(item.sku(), 1)) return from<Taken>(item);
     return from<Lacking>(item);

@@ -1,12 +1,12 @@
 #pragma once
 
-#include "holiday.quadrille.hpp"
+#include "holiday.steps.hpp"
 
 namespace holiday {
 
-struct Agency : AgencySteps {};
+struct Agency : steps::Agency {};
 
-struct Hotel : HotelSteps<>::WithRules {
+struct Hotel : steps::Hotel {
   BookResult book(const BookRoom& command, Step& step) override {
     if (step.take(command.city(), 1)) return RoomBooked{};
     return RoomRefused{};
@@ -17,7 +17,7 @@ struct Hotel : HotelSteps<>::WithRules {
   }
 };
 
-struct Airline : AirlineSteps<>::WithRules {
+struct Airline : steps::Airline {
   BookResult book(const BookFlight& command, Step& step) override {
     if (!step.take(command.city(), 1)) return FlightRefused{};
     FlightBooked booked;

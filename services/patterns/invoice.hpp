@@ -1,10 +1,10 @@
 #pragma once
 
-#include "invoice.quadrille.hpp"
+#include "invoice.steps.hpp"
 
 namespace invoice {
 
-struct Invoices : InvoicesSteps<>::WithRules {
+struct Invoices : steps::Invoices {
   ChargeResult charge(const Due&, Step& step, const State& state) override {
     const auto& issued = state.last<Issued>();
     if (step.take("balance/" + issued.account(), issued.cents())) return Paid{};

@@ -1,10 +1,10 @@
 #pragma once
 
-#include "lending.quadrille.hpp"
+#include "lending.steps.hpp"
 
 namespace lending {
 
-struct Loans : LoansSteps<>::WithRules {
+struct Loans : steps::Loans {
   Renewed renew(const RenewLoan&, Step& step) override {
     step.move_timer("WriteOff", std::chrono::hours(2));
     step.cancel_timer("Remind");

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "offer.quadrille.hpp"
+#include "offer.steps.hpp"
 
 namespace offer {
 
@@ -11,7 +11,7 @@ Event costing(std::uint64_t cents) {
   return event;
 }
 
-struct Quotes : QuotesSteps<>::WithRules {
+struct Quotes : steps::Quotes {
   FlightFound find_flight(const Asked&, Step&) override { return costing<FlightFound>(30000); }
   HotelFound find_hotel(const Asked& trip, Step&) override {
     return costing<HotelFound>(std::uint64_t{8000} * trip.nights());

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "transfer.quadrille.hpp"
+#include "transfer.steps.hpp"
 
 namespace transfer {
 
@@ -11,7 +11,7 @@ inline bool is_account(const std::string& name) {
   return !name.empty() && name.size() <= 64 && name.find_first_not_of(allowed) == std::string::npos;
 }
 
-struct Transfers : TransfersSteps<>::WithRules {
+struct Transfers : steps::Transfers {
   void routes(quadrille::Edge& edge) const override {
     edge.command<RequestTransfer>("/request", "Request", [](const auto& transfer) -> std::optional<std::string> {
       if (is_account(transfer.source()) && is_account(transfer.target())) return std::nullopt;
@@ -35,7 +35,7 @@ struct Account {
   void apply(const CreditRefused&) {}
 };
 
-struct Accounts : AccountsSteps<Account>::WithRules {
+struct Accounts : steps::AccountsWith<Account> {
   AccountOpened open(const OpenAccount& command, Step& step, const Account& account) override {
     if (account.is_open) return step.already_recorded();
     return from<AccountOpened>(command);

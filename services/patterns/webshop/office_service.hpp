@@ -1,13 +1,11 @@
 #pragma once
 
-#include "office/v1/office.quadrille.hpp"
+#include "office/v1/office.steps.hpp"
 #include "patterns/webshop/provider.hpp"
 
 namespace recipes {
 
 using office::v1::MailSent;
-using office::v1::RecordSaleOutcome;
-using quadrille::Step;
 using webshop::order::v1::OrderPlaced;
 using webshop::payment::v1::PaymentCharged;
 
@@ -16,10 +14,10 @@ struct Office {
   void apply(const MailSent&) { mail_sent = true; }
 };
 
-struct OfficeService final : office::v1::OfficeSteps<Office> {
+struct OfficeService final : office::v1::steps::OfficeWith<Office> {
   std::string url;  ///< of the mail provider
 
-  MailSent send_mail(const OrderPlaced& order, const Office& office, Step& step) override {
+  MailSent send_mail(const OrderPlaced& order, Step& step, const Office& office) override {
     if (office.mail_sent) return step.already_recorded();
     const httplib::Params mail{{"to", order.account()}, {"subject", "We received order " + order.order_id()}};
     const auto send = [&](const std::string& key) { return post(url, "/mails", key, mail).body; };
@@ -28,12 +26,9 @@ struct OfficeService final : office::v1::OfficeSteps<Office> {
     return sent;
   }
 
-  RecordSaleOutcome record_sale(const PaymentCharged& charged, const Office&, Step& step) override {
-    const std::vector<std::string> values{charged.order_id(), std::to_string(charged.cents())};
-    step.sql("INSERT INTO sales (order_id, cents) VALUES ($1, $2) ON CONFLICT DO NOTHING", values);
-    RecordSaleOutcome outcome;
-    outcome.mutable_nothing();
-    return outcome;
+  void record_sale(const PaymentCharged& charged, Step& step) override {
+    step.query("INSERT INTO sales (order_id, cents) VALUES ($1, $2) ON CONFLICT DO NOTHING", charged.order_id(),
+               charged.cents());
   }
 };
 

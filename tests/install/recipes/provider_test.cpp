@@ -1,6 +1,6 @@
 // The mail and payment recipes, as whole sagas against a local HTTP server.
+#include "card_service.hpp"
 #include "order/order_service.hpp"
-#include "patterns/webshop/card_service.hpp"
 #include "patterns/webshop/office_service.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "quadrille/testing/message.hpp"

@@ -2,13 +2,13 @@
 
 #include "order/order.hpp"
 #include "quadrille/quadrille.hpp"
-#include "webshop/order/v1/order.quadrille.hpp"
+#include "webshop/order/v1/order.steps.hpp"
 
 namespace webshop::order {
 
 using quadrille::Step;
 
-class OrderService final : public v1::OrderSteps<Order>::WithRules {
+class OrderService final : public v1::steps::OrderWith<Order> {
  public:
   v1::OrderPlaced place(const v1::PlaceOrder& command, Step& step) override;
   v1::OrderCancelled cancel(const v1::CancelCause& cause, Step& step) override;

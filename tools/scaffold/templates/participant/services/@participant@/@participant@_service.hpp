@@ -1,12 +1,12 @@
 #pragma once
 
 #include "@participant@/@participant@.hpp"
-#include "@project@/@participant@/v1/@participant@.quadrille.hpp"
+#include "@project@/@participant@/v1/@participant@.steps.hpp"
 #include "quadrille/quadrille.hpp"
 
 namespace @project@::@participant@ {
 
-class @Participant@Service final : public v1::@Participant@Steps<@Participant@>::WithRules {
+class @Participant@Service final : public v1::steps::@Participant@With<@Participant@> {
  public:
 };
 

@@ -2,13 +2,13 @@
 
 #include "patterns/webshop/provider.hpp"
 #include "payment/payment_service.hpp"
-#include "quadrille/from.hpp"
+#include "webshop/payment/v1/payment.quadrille.hpp"
 
 namespace webshop::payment {
 
 using recipes::post;
 
-/// The example's payment participant with a card provider in place of prepaid accounts.
+/// The example's payment participant with a card provider, in the older form that refunds the standing calls.
 struct CardService final : v1::PaymentSteps<Payment>::WithRules {
   std::string url;  ///< of the provider
 
