@@ -25,10 +25,12 @@ void exec_gdb(const Program& program, const casefile::v1::Case& one, const casef
   if (step != nullptr) std::cerr << terminal::printable("trigger: " + step->trigger().json()) << "\n";
   std::vector<std::string> arguments{"gdb", "-q", "-ex", "python exec(" + contract::cpp_literal(gdb_printers) + ")",
                                      "-ex", "run"};
-  // The program traps just before the step, so the next function of that name is the right one.
+  // The program traps just before the step, so the next function of that name in the user's code is the right one.
+  const std::string in_user_code =
+      R"gdb(!$_caller_matches("([^ <(]+ )?(std|google|quadrille)::|.*(::WithRules|steps::[^:<]+With<.*>)::[a-z0-9_]+([(]|$)", 0))gdb";
   if (step != nullptr)
-    arguments.insert(arguments.end(), {"-ex", "tbreak " + contract::step_function(step->step()), "-ex", "catch throw",
-                                       "-ex", "continue"});
+    arguments.insert(arguments.end(), {"-ex", "tbreak " + contract::step_function(step->step()), "-ex",
+                                       "condition $bpnum " + in_user_code, "-ex", "catch throw", "-ex", "continue"});
   arguments.insert(arguments.end(), {"--args", program.path, "case", "run", file});
   if (step != nullptr) arguments.insert(arguments.end(), {"--break-at", step->step() + ":" + step->cause_id()});
   std::vector<char*> pointers(arguments.size() + 1);
