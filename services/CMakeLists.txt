@@ -1,7 +1,3 @@
-if(QUADRILLE_SHOP)
-  add_subdirectory(shop)
-endif()
-
 set(QUADRILLE_PROFILE unoptimised)
 if(PROJECT_IS_TOP_LEVEL AND QUADRILLE_TOOLS)  # a parent project may be a copy of the example, with the same target names
   add_subdirectory(purchase EXCLUDE_FROM_ALL)

@@ -56,8 +56,8 @@ function(quadrille_checkout_variant target)
   file(CONFIGURE OUTPUT ${folder}/CMakeLists.txt
     CONTENT "quadrille_contract(${target}_contract PROTOS ${proto} DEPS orchestrated_contracts)\n" @ONLY)
   add_subdirectory(${folder} ${folder}/build)
-  quadrille_library(${target} SOURCES ${PROJECT_SOURCE_DIR}/services/shop/orchestrated/checkout.cpp
-    INCLUDE ${PROJECT_SOURCE_DIR}/services/shop DEPS ${target}_contract quadrille::api quadrille::orchestrator)
+  quadrille_library(${target} SOURCES ${PROJECT_SOURCE_DIR}/framework/compat/shop/orchestrated/checkout.cpp
+    INCLUDE ${PROJECT_SOURCE_DIR}/framework/compat/shop DEPS ${target}_contract quadrille::api quadrille::orchestrator)
 endfunction()
 
 add_library(precompiled_instances OBJECT EXCLUDE_FROM_ALL precompiled.cpp)

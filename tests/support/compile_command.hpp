@@ -10,7 +10,7 @@ namespace quadrille {
 /// The shell command that builds a GoogleTest against the libraries of this build.
 inline std::string compile_command(const std::string& inputs, const std::string& program) {
   std::string flags;
-  for (const auto* include : {"framework/include", "services/shop", "tests"})
+  for (const auto* include : {"framework/include", "framework/compat/shop", "tests"})
     flags += " -I" + (root() / include).string();
   const auto build = build_folder();
   flags += " -I" + (build / "contracts/generated").string();

@@ -4,7 +4,7 @@
 
 namespace shop::payment {
 
-/// The payment of services/shop/payment with a planted bug: a refusal that comes after the capture is voided too, so
+/// The payment of framework/compat/shop/payment with a planted bug: a refusal that comes after the capture is voided too, so
 /// the order counts as paid and as given back. For the walk-through and its tests only.
 class DoubleVoidService final : public v1::PaymentSteps<Payment> {
  public:

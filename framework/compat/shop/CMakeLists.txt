@@ -13,7 +13,7 @@ quadrille_service(payment SOURCES payment/payment_service.cpp)
 quadrille_service(inventory SOURCES inventory/inventory_service.cpp)
 quadrille_service(shipping SOURCES shipping/shipping_service.cpp)
 
-# The same flow, conducted: services/shop/orchestrated.
+# The same flow, conducted: framework/compat/shop/orchestrated.
 quadrille_library(orchestrated_shop
   SOURCES orchestrated/checkout.cpp orchestrated/till.cpp orchestrated/shelf.cpp orchestrated/parcels.cpp
   INCLUDE ${CMAKE_CURRENT_SOURCE_DIR} DEPS quadrille::api quadrille::orchestrator orchestrated_contracts)
