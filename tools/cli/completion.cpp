@@ -10,8 +10,10 @@ void add(const CLI::App& app, const std::string& path, std::ostream& enter, std:
   words << "    '" << path << "') words='";
   for (const auto* command : app.get_subcommands([](const CLI::App*) { return true; }))
     words << command->get_name() << " ";
-  for (const auto* option : app.get_options())
+  for (const auto* option : app.get_options()) {
+    if (option->get_group().empty()) continue;  // hidden from --help too
     for (const auto& name : option->get_lnames()) words << "--" << name << " ";
+  }
   words << "' ;;\n";
   for (const auto* command : app.get_subcommands([](const CLI::App*) { return true; })) {
     const auto below = path + " " + command->get_name();

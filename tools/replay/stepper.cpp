@@ -17,7 +17,7 @@ constexpr const char* help =
     "next, n          go to the next step (also an empty line)\n"
     "back, b          go to the previous step\n"
     "continue, c      run to the next breakpoint, stuck step or difference in the rerun, or the last step\n"
-    "break X          stop at an event type (PaymentVoided), a step (Void) or an event's field\n"
+    "break X          stop at an event type (PaymentRefunded), a step (Refund) or an event's field\n"
     "                 (reason=too late, contact.town=Ulm)\n"
     "clear            remove all breakpoints\n"
     "state, s         show all fields of the aggregate's state, and its merged payloads, before and after\n"

@@ -63,7 +63,7 @@ std::map<std::string, std::chrono::milliseconds> timeouts_of(const Options& opti
   for (const auto& entry : options.timeouts) {
     const auto equals = entry.find('=');
     const auto after = equals == std::string::npos ? std::nullopt : duration_from(entry.substr(equals + 1));
-    if (!after) throw CLI::ValidationError("--timeout", "'" + entry + "' is not STEP=TIME, such as GiveUp=3s");
+    if (!after) throw CLI::ValidationError("--timeout", "'" + entry + "' is not STEP=TIME, such as Expire=3s");
     timeouts[entry.substr(0, equals)] = *after;
   }
   return timeouts;
@@ -77,7 +77,7 @@ void add_fuzz(CLI::App& run, Options& options) {
   run.add_option("--seed", options.fuzz.seed, "Random seed for --fuzz; the same seed gives the same faults")
       ->capture_default_str();
   run.add_option("--tolerate", options.fuzz.tolerated,
-                 "Event types, without package, that are optional in a fuzzed run, such as PaymentVoided")
+                 "Event types, without package, that are optional in a fuzzed run, such as PaymentRefunded")
       ->delimiter(',')
       ->type_name("EVENT");
   run.add_option("--latest", options.latest, "Maximum delay that --fuzz adds to a delivery")
@@ -108,7 +108,7 @@ int case_command(int argc, char** argv, Participant& participant, const std::str
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   run->add_option("--timeout", options.timeouts,
-                  "Delay of a timer step in the recorded system, if it differed from the contract, such as GiveUp=3s")
+                  "Delay of a timer step in the recorded system, if it differed from the contract, such as Expire=3s")
       ->delimiter(',')
       ->type_name("STEP=TIME");
   auto* database =

@@ -101,7 +101,7 @@ void add_create(CLI::App& archives, int& exit_code) {
       "The archive holds the unchanged events as protobuf records in checksummed Zstandard frames, indexed\n"
       "by saga, stream and time. `zstd -d` unpacks it and `zstd -t` tests it.\n\n"
       "  quadrille archive create november.qarc --nats-url nats://127.0.0.1:4222 --to 2026-12-01T00:00:00Z\n"
-      "  quadrille archive create payment.qarc --database-url postgresql://... --contracts contracts/shop\n\n"
+      "  quadrille archive create payment.qarc --database-url postgresql://... --contracts contracts\n\n"
       "Nothing is redacted, so protect the file like the system that it came from.");
   command->add_option("output", options->file, "File to write")->required();
   add_source(*command, options->source);

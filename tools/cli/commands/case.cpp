@@ -101,8 +101,8 @@ void add_export_case(CLI::App& cases, int& exit_code) {
       "The file holds the events, envelopes, contracts and checksums needed to inspect and rerun the saga.\n"
       "Fields that the contracts mark as direct personal data are pseudonymized.\n\n"
       "  quadrille case export --saga 7f3c... --nats-url nats://127.0.0.1:4222\n"
-      "  quadrille case export --saga 7f3c... --file traffic.ndjson --contracts contracts/shop --output double.case\n"
-      "  quadrille case export --saga 7f3c... --archive november.qarc --contracts contracts/shop\n\n"
+      "  quadrille case export --saga 7f3c... --file traffic.ndjson --contracts contracts --output double.case\n"
+      "  quadrille case export --saga 7f3c... --archive november.qarc --contracts contracts\n\n"
       "A participant's database holds the events that it recorded, but not those that it consumed. To rerun\n"
       "a saga, export it from NATS or NDJSON.");
   add_source(*command, options->source);

@@ -14,13 +14,13 @@ void ProgramOptions::add_to(CLI::App& command) {
   command
       .add_option(
           "--participant", participants,
-          "Participant and program to run, such as payment=build/dev/bin/shop-payment; repeat for each participant. "
+          "Participant and program to run, such as payment=build/bin/webshop; repeat for each participant. "
           "In a project, the name is enough, and the default is all participants")
       ->type_name("NAME=PROGRAM");
   command
       .add_option("--timeout", timeouts,
-                  "Delay of a timer step in the recorded system, if it differed from the contract, such as GiveUp=3s. "
-                  "With several programs, add the participant: order.GiveUp=3s")
+                  "Delay of a timer step in the recorded system, if it differed from the contract, such as Expire=3s. "
+                  "With several programs, add the participant: order.Expire=3s")
       ->delimiter(',')
       ->type_name("STEP=TIME");
 }
@@ -85,7 +85,7 @@ void FuzzArguments::add_to(CLI::App& command) {
       ->needs(fuzz);
   command
       .add_option("--tolerate", tolerate,
-                  "Event types, without package, that are optional in a fuzzed run, such as PaymentVoided")
+                  "Event types, without package, that are optional in a fuzzed run, such as PaymentRefunded")
       ->type_name("EVENT,...")
       ->needs(fuzz);
   command.add_option("--latest", latest, "Maximum delay that --fuzz adds to a delivery; default: 1m")

@@ -136,8 +136,8 @@ void add_run(CLI::App& cases, int& exit_code) {
       "data. Holds, timers, SQL and outside calls are compared with the recording and answered from it. --store\n"
       "postgres starts a server and also executes writes to the steps' own tables.\n\n"
       "  quadrille case run order-42\n"
-      "  quadrille case run double.case --participant payment=build/dev/bin/shop-payment\n"
-      "  quadrille case run double.case --participant payment=bin/shop-payment --fuzz 1000\n\n"
+      "  quadrille case run double.case --participant payment=build/bin/webshop\n"
+      "  quadrille case run double.case --participant payment=build/bin/webshop --fuzz 1000\n\n"
       "Exit code: 0 identical, 1 different, 2 the case could not be run.");
   command->add_option("sagas", options->files, case_reference_help)->required();
   add_source(*command, options->source);
@@ -214,11 +214,10 @@ void add_vary(CLI::App& cases, int& exit_code) {
       "Rerun a recorded saga with changed deliveries.\n\n"
       "Reports the outcome for each participant alone, then for the whole saga, in which the participants\n"
       "consume each other's new events. Name events by id, or by type without the package.\n\n"
-      "  quadrille case vary double.case --participant payment=bin/shop-payment --drop StockReserved\n"
-      "  quadrille case vary double.case --participant payment=bin/shop-payment --delay StockReserved=2h\n"
-      "  quadrille case vary double.case --participant payment=bin/shop-payment --set StockReserved.quantity=2\n"
-      "  quadrille case vary double.case --participant payment=bin/shop-payment --participant order=bin/shop-order "
-      "--drop StockReserved\n\n"
+      "  quadrille case vary double.case --participant payment=build/bin/webshop --drop ShipmentRefused\n"
+      "  quadrille case vary double.case --participant payment=build/bin/webshop --delay ShipmentRefused=2h\n"
+      "  quadrille case vary double.case --participant payment=build/bin/webshop --set OrderPlaced.cents=500\n"
+      "  quadrille case vary double.case --participant payment --participant order --drop ShipmentRefused\n\n"
       "Exit code: 0 outcome reported, 1 --fuzz found a divergence, 2 the case could not be run.");
   command->add_option("saga", options->file, case_reference_help)->required();
   add_source(*command, options->source);
@@ -239,7 +238,7 @@ void add_vary(CLI::App& cases, int& exit_code) {
     for (const auto& delay : options->delay) {
       const auto equals = delay.find('=');
       const auto later = equals == std::string::npos ? std::nullopt : duration_from(delay.substr(equals + 1));
-      if (!later) throw CLI::ValidationError("--delay", "'" + delay + "' is not EVENT=TIME, such as StockReserved=3s");
+      if (!later) throw CLI::ValidationError("--delay", "'" + delay + "' is not EVENT=TIME, such as ShipmentRefused=3s");
       changes.push_back({Kind::delay, delay.substr(0, equals), *later});
     }
     for (const auto& set : options->set) changes.push_back(cases::Change::parse_set(set));
@@ -278,11 +277,11 @@ void add_what_if(CLI::App& cases, int& exit_code) {
   auto* command = cases.add_subcommand(
       "what-if",
       "Rerun many recorded sagas through a program, and count and list the changed outcomes.\n\n"
-      "  quadrille case what-if cases/ --participant payment=build/dev/bin/shop-payment\n"
-      "  quadrille case what-if --nats-url nats://127.0.0.1:4222 --participant payment=build/dev/bin/shop-payment\n"
+      "  quadrille case what-if cases/ --participant payment=build/bin/webshop\n"
+      "  quadrille case what-if --nats-url nats://127.0.0.1:4222 --participant payment=build/bin/webshop\n"
       "  quadrille case what-if --archive november.qarc --from 2026-11-27T00:00:00Z --to 2026-11-28T00:00:00Z "
       "--participant\n"
-      "    payment=build/dev/bin/shop-payment\n\n"
+      "    payment=build/bin/webshop\n\n"
       "Exit code: 0 no changes, 1 changes found, 2 a saga could not be run or checked.");
   command->add_option("files", options->files, "Case files, folders of *.case, business keys or saga ids");
   add_source(*command, options->source);

@@ -111,7 +111,7 @@ void add_case_to_test(CLI::App& cases, int& exit_code) {
       "--accept. A step that failed in the recording also fails in the test.\n\n"
       "  quadrille case to-test order-42\n"
       "  quadrille case to-test order-42 --accept\n"
-      "  quadrille case to-test double.case --participant payment=build/dev/bin/shop-payment -o double_test.cpp");
+      "  quadrille case to-test double.case --participant payment=build/bin/webshop -o double_test.cpp");
   command->add_option("saga", options->saga, case_reference_help)->required();
   options->program.add_to(*command);
   command->add_flag("--accept", options->accepts, "Expect what the program does now, and replace the test's file");

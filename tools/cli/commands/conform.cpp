@@ -100,9 +100,9 @@ void add_conform(CLI::App& app, int& exit_code) {
       "Finds undeclared events and reactions, unused edges, sagas that missed their deadline or ended\n"
       "twice, compensations that are missing or follow the pivot, and events handled out of order. Also\n"
       "reports reaction times and the paths that sagas took.\n\n"
-      "  quadrille conform contracts/shop --nats-url nats://127.0.0.1:4222\n"
-      "  quadrille conform contracts/shop --nats-url ... --save traffic.ndjson --graph checkout.svg\n"
-      "  quadrille conform contracts/shop --file traffic.ndjson --format json\n\n"
+      "  quadrille conform contracts --nats-url nats://127.0.0.1:4222\n"
+      "  quadrille conform contracts --nats-url ... --save traffic.ndjson --graph purchase.svg\n"
+      "  quadrille conform contracts --file traffic.ndjson --format json\n\n"
       "Exit code: 0 conforms, 1 does not conform, 2 the check could not run.");
   options->contracts.add_to(*command);
   add_source(*command, options->traffic);

@@ -169,15 +169,15 @@ void add_debug(CLI::App& app, int& exit_code) {
       "Find a saga, show its timeline and errors, and rerun it.\n\n"
       "The rerun answers holds, SQL and outside calls from the recording, and changes nothing.\n\n"
       "  quadrille debug order-42\n"
-      "  quadrille debug order-42 --program build/dev/bin/shop-payment\n"
-      "  quadrille debug order-42 --program build/dev/bin/shop-payment --gdb\n\n"
+      "  quadrille debug order-42 --program build/bin/webshop\n"
+      "  quadrille debug order-42 --program build/bin/webshop --gdb\n\n"
       "Exit code: 1 a step of --program fails or differs, 2 the saga was not found or not run, otherwise 0.\n"
       "Without --program or --gdb, the rerun does not affect it.");
   command->add_option("id", options->id, std::string(saga_reference_help) + ", or a case file")->required();
   command->add_option("--program", options->program, "Program to rerun the saga with; default: the project's")
       ->type_name("PATH");
   auto* gdb = command->add_flag("--gdb", options->gdb, "Stop in gdb at the first step that fails or differs");
-  command->add_option("--step", options->step, "Stop at this step instead, such as Authorize")->needs(gdb);
+  command->add_option("--step", options->step, "Stop at this step instead, such as Charge")->needs(gdb);
   command->add_option("--case", options->case_file, "Read the saga from this case file")->check(CLI::ExistingFile);
   add_source(*command, options->source);
   command->callback([options, &exit_code] {

@@ -92,10 +92,10 @@ void add_deploy(CLI::App& app, int& exit_code) {
       "Existing ones are compared with the contracts; differences are reported and not corrected. Run it as\n"
       "a user who may create streams, before starting services that may not.\n\n"
       "  quadrille deploy --project .\n"
-      "  QUADRILLE_NATS_URL=nats://deployer:...@host quadrille deploy contracts/shop\n"
+      "  QUADRILLE_NATS_URL=nats://deployer:...@host quadrille deploy contracts\n"
       "  QUADRILLE_NATS_URL=nats://deployer:...@a,nats://deployer:...@b,nats://deployer:...@c \\\n"
-      "    quadrille deploy contracts/shop --replicas 3\n"
-      "  quadrille deploy contracts/shop --partitions 64 --streams 4    # also while participants run\n"
+      "    quadrille deploy contracts --replicas 3\n"
+      "  quadrille deploy contracts --partitions 64 --streams 4    # also while participants run\n"
       "  quadrille deploy contracts/cinema --participant ratings_2 --from-message 1200000");
   command->add_option("contracts", options->contracts, "Folders or .proto files; default: the contracts of --project");
   command

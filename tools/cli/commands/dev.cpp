@@ -8,6 +8,7 @@
 #include "local_servers/embedded/probe.hpp"
 #include "scaffold/project.hpp"
 
+#include <algorithm>
 #include <csignal>
 #include <fstream>
 #include <iostream>
@@ -54,6 +55,15 @@ DevOptions with_project(DevOptions options) {
   if (options.folder.empty()) options.folder = project.root() / ".dev";
   if (options.migrations.empty()) options.migrations = project.root() / "migrations";
   return options;
+}
+
+/// Without a project, the shop is the default. An installation does not have it.
+void require_shop(const std::vector<dev::ServiceSpec>& shop) {
+  const auto is_built = [](const dev::ServiceSpec& service) { return !embedded::find_program(service.program).empty(); };
+  if (std::ranges::none_of(shop, is_built))
+    throw std::runtime_error(
+        "no project to run; pass --project FOLDER, such as `quadrille dev run --project .`, or create a project with "
+        "`quadrille new project --example`");
 }
 
 void require_programs(const std::vector<dev::ServiceSpec>& services) {
@@ -122,6 +132,7 @@ void run(const DevOptions& options, bool start_services) {
   const bool shop = services.empty();
   const auto binaries = std::filesystem::canonical("/proc/self/exe").parent_path();
   if (shop) services = options.orchestrated ? dev::orchestrated_services(binaries) : dev::shop_services(binaries);
+  if (shop && start_services && !options.orchestrated) require_shop(services);
   const bool tracker = start_services && !options.no_tracker;
   if (tracker) services.push_back(dev::tracker_service(binaries, folder));
   if (tracker) services.back().environment["QUADRILLE_DEV_SERVICES"] = folder / "services.json";
@@ -177,19 +188,24 @@ void add_options(CLI::App& command, DevOptions& options) {
       ->check(CLI::ExistingDirectory);
   auto* service =
       command.add_option("--service", options.services,
-                         "PARTICIPANT=PROGRAM, may be repeated; default: the example shop in this tool's folder");
-  auto* project =
-      command
-          .add_option("--project", options.project,
-                      "Use this project's participants, build/bin and migrations, and keep data in its .dev")
-          ->check(CLI::ExistingDirectory)
-          ->excludes(service);
-  command.add_flag("--orchestrated", options.orchestrated, "Use the orchestrated example shop, contracts/orchestrated")
-      ->excludes(service)
-      ->excludes(project);
+                         "PARTICIPANT=PROGRAM, may be repeated; for programs that are not in a project");
+  command
+      .add_option("--project", options.project,
+                  "Use this project's participants, build/bin and migrations, and keep data in its .dev")
+      ->check(CLI::ExistingDirectory)
+      ->excludes(service);
   command.add_flag("--no-tracker", options.no_tracker, "Do not start the tracker and its console");
   command.add_flag("--cluster", options.cluster, "Start a three-node NATS cluster with three replicas per stream");
-  command.add_flag("--no-stock", options.no_stock, "Leave the shop's accounts and inventory empty");
+  // Only the shop needs these flags, so they are hidden. framework/docs/reference/older-forms.md lists them.
+  command.add_flag("--orchestrated", options.orchestrated)->group("");
+  command.add_flag("--no-stock", options.no_stock)->group("");
+}
+
+/// CLI11's `excludes` would name the hidden flag in the help of the other two.
+void check_orchestrated(const CLI::App& command) {
+  for (const auto* other : {"--service", "--project"})
+    if (command.count("--orchestrated") > 0 && command.count(other) > 0)
+      throw CLI::ExcludesError(other, "--orchestrated");
 }
 
 }  // namespace
@@ -201,16 +217,18 @@ void add_dev(CLI::App& app, int&) {
                          "Start NATS and PostgreSQL for local development.\n\n"
                          "Runs the installed binaries on free ports, creates a migrated database and a role for each\n"
                          "participant, and prints `export` lines. It also works as root. Ctrl-C stops everything.\n\n"
-                         "  quadrille dev                     servers only\n"
-                         "  quadrille dev run                 the shop's services and the tracker\n"
-                         "  quadrille dev run --project .     your own project and the tracker\n"
-                         "  quadrille dev run --orchestrated  the same flow, orchestrated\n"
-                         "  quadrille dev --folder .dev run   keep data, logs and ports between runs\n"
-                         "  quadrille dev --cluster run       on a NATS cluster of three");
+                         "  quadrille dev run --project .                the project's services and the tracker\n"
+                         "  quadrille dev --project .                    servers only\n"
+                         "  quadrille dev run --project . --folder data  keep data, logs and ports in another folder\n"
+                         "  quadrille dev run --project . --cluster      on a NATS cluster of three");
   add_options(*command, *options);
   auto* run_command = command->add_subcommand("run", "Also start the services");
   add_options(*run_command, *options);
-  command->callback([options, run_command] { run(with_project(*options), run_command->parsed()); });
+  command->callback([options, command, run_command] {
+    check_orchestrated(*command);
+    check_orchestrated(*run_command);
+    run(with_project(*options), run_command->parsed());
+  });
 }
 
 }  // namespace quadrille::tool

@@ -255,7 +255,7 @@ void add_diff(CLI::App& app, int& exit_code) {
                          "Find breaking changes between two versions of the contracts.\n\n"
                          "Covers stored events, messages and HTTP commands (QDR173), sagas in flight (QDR174) and the\n"
                          "deployment order (QDR175).\n\n"
-                         "  quadrille diff contracts/published/1.4.binpb contracts/shop\n\n"
+                         "  quadrille diff published/1.4.binpb contracts\n\n"
                          "Exit code: 0 compatible, 1 breaking changes, 2 contracts not found.");
   command->add_option("old", options->before, "Folder or descriptor set of the old version")->required();
   command->add_option("new", options->after, "Folder or descriptor set of the new version")->required();
@@ -270,7 +270,7 @@ void add_can_deploy(CLI::App& app, int& exit_code) {
       "Check whether a new version is compatible with the deployed system.\n\n"
       "Reports its changes, the new findings of `check` for both versions together, and the deployment\n"
       "order. Given recorded events, it also counts the sagas in flight that would be stranded.\n\n"
-      "  quadrille can-deploy contracts/shop/payment --deployed contracts/published/1.4.binpb\n"
+      "  quadrille can-deploy contracts --deployed published/1.4.binpb\n"
       "  quadrille can-deploy new.binpb --deployed nats://127.0.0.1:4222 --nats-url nats://127.0.0.1:4222\n\n"
       "Exit code: 0 yes, 1 no, 2 the check could not run.");
   command->add_option("candidate", options->after, "Folder or descriptor set to deploy")->required();

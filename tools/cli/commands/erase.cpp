@@ -21,9 +21,9 @@ void add_erase(CLI::App& app, int& exit_code) {
       "Finds the person's sagas by a field that is marked INDIRECT, and removes their DIRECT values from the\n"
       "databases, the stream and the tracker. It refuses while one of these sagas is in flight, and is safe to\n"
       "interrupt and repeat. Run it as the owner of the streams and of all databases, while the participants run.\n\n"
-      "  quadrille erase contracts --reference customer_id=c-17 --database-url dbname=order --database-url "
+      "  quadrille erase contracts --reference account=ada --database-url dbname=order --database-url "
       "dbname=payment\n"
-      "  quadrille erase contracts --reference customer_id=c-17 --database-url ... --apply --why \"request 4711\"\n\n"
+      "  quadrille erase contracts --reference account=ada --database-url ... --apply --why \"request 4711\"\n\n"
       "Exit code: 0 erased (or nothing prevents it), 1 refused, incomplete or nobody found, 2 the command failed.");
   arguments->deployment.add_to(*command, "Erase");
   command

@@ -79,8 +79,8 @@ void add_export(CLI::App& app, int& exit_code) {
       "  alert-rules       Prometheus rules for step objectives and saga deadlines\n\n"
       "  quadrille export --project . --format settings --tls-ca ca.pem \\\n"
       "    --nats-url tls://nats.example --database-url postgresql://db.example\n"
-      "  quadrille export contracts/shop --format nats-permissions > permissions.conf\n"
-      "  quadrille export contracts/shop --format asyncapi --of payment -o payment.asyncapi.json");
+      "  quadrille export contracts --format nats-permissions > permissions.conf\n"
+      "  quadrille export contracts --format asyncapi --of payment -o payment.asyncapi.json");
   options->contracts.add_to(*command);
   command->add_option("--format", options->format, "Output format")
       ->required()

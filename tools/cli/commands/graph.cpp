@@ -186,14 +186,14 @@ void add_graph(CLI::App& app, int& exit_code) {
       "  quadrille graph asyncapi/ --group-by owner -o overview.png       a large system, in groups\n"
       "  quadrille graph asyncapi/ --view service:billing:2 -o billing.pdf\n"
       "  quadrille graph asyncapi/ --view downstream:OrderPlaced          everything that an event can cause\n"
-      "  quadrille graph contracts/shop                                   a saga for the terminal\n"
-      "  quadrille graph contracts/shop --format svg -o checkout.svg\n"
-      "  quadrille graph contracts/shop --format html -o report.html      an interactive report\n"
-      "  quadrille graph contracts/shop --view services --format mermaid\n"
-      "  quadrille graph contracts/shop --view event:StockReserved:1 --format dot\n"
-      "  quadrille graph contracts/shop --format sequence                 a page of diagrams, one per scenario:\n"
+      "  quadrille graph contracts                                        a saga for the terminal\n"
+      "  quadrille graph contracts --format svg -o purchase.svg\n"
+      "  quadrille graph contracts --format html -o report.html           an interactive report\n"
+      "  quadrille graph contracts --view services --format mermaid\n"
+      "  quadrille graph contracts --view event:PaymentCharged:1 --format dot\n"
+      "  quadrille graph contracts --format sequence                      a page of diagrams, one per scenario:\n"
       "                                                                   happy path, each failure, each timeout\n"
-      "  quadrille graph contracts/shop --format plantuml --scenario 'happy path'");
+      "  quadrille graph contracts --format plantuml --scenario 'happy path'");
   options->contracts.add_with_asyncapi_to(*command);
   command->add_option(
       "--view", options->request.view,

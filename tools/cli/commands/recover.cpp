@@ -38,8 +38,8 @@ void add_recover(CLI::App& app, int& exit_code) {
       "--apply it restores a database's lost events, recreates the topology, republishes events under their\n"
       "ids, retries messages parked for a missing version, and verifies the result. It is safe to interrupt\n"
       "and repeat. Run it as the owner of the streams and databases.\n\n"
-      "  quadrille recover contracts/shop --database-url dbname=order --database-url dbname=payment\n"
-      "  quadrille recover contracts/shop --database-url dbname=payment --apply --program payment=shop-payment\n\n"
+      "  quadrille recover contracts --database-url dbname=order --database-url dbname=payment\n"
+      "  quadrille recover contracts --database-url dbname=payment --apply --program payment=build/bin/webshop\n\n"
       "Exit code: 0 nothing is missing, 1 something is missing or needs review, 2 the command failed.");
   auto* apply = options->deployment.add_to(*command, "Repair");
   command

@@ -122,14 +122,14 @@ void add_list(CLI::App& saga, const std::shared_ptr<SagaOptions>& options, int& 
       "list",
       "List sagas, oldest first.\n\n"
       "  quadrille saga list --state STUCK\n"
-      "  quadrille saga list --step shipping.Book       sagas waiting for that step, longest wait first\n"
+      "  quadrille saga list --step shipping.Ship       sagas waiting for that step, longest wait first\n"
       "  quadrille saga list --state RUNNING --older-than 15m --watch\n\n"
       "Exit code: 0 sagas found, 1 none found, 2 the request to the tracker failed.");
   add_common(*command, *options);
   add_filter(*command, *options, "--state", "state",
              "RUNNING, COMPENSATING, COMPLETED, CANCELLED or STUCK; may be repeated");
   add_filter(*command, *options, "--saga", "saga", "Saga type");
-  add_filter(*command, *options, "--step", "step", "Only sagas waiting for this step, such as payment.Capture");
+  add_filter(*command, *options, "--step", "step", "Only sagas waiting for this step, such as payment.Charge");
   add_filter(*command, *options, "--key", "key", "Business key or its prefix");
   add_filter(*command, *options, "--id", "id", "Saga id or its prefix");
   add_filter(*command, *options, "--class", "class",

@@ -10,7 +10,7 @@ namespace quadrille::erasure {
 Reference Reference::parse(const std::string& text) {
   const auto separator = text.find('=');
   if (separator == std::string::npos || separator == 0 || separator + 1 == text.size())
-    throw Error(Disposition::stop, "a reference is FIELD=VALUE, such as customer_id=c-17, not '" + text + "'");
+    throw Error(Disposition::stop, "a reference is FIELD=VALUE, such as account=ada, not '" + text + "'");
   return {text.substr(0, separator), text.substr(separator + 1)};
 }
 

@@ -32,7 +32,7 @@ bool is_report_line(const std::string& line) {
 Program Program::parse(const std::string& text) {
   const auto equals = text.find('=');
   if (equals == std::string::npos || equals == 0 || equals + 1 == text.size())
-    throw std::runtime_error("--participant '" + text + "' is not NAME=PROGRAM, such as payment=bin/shop-payment, or a built participant of this project");
+    throw std::runtime_error("--participant '" + text + "' is not NAME=PROGRAM, such as payment=build/bin/webshop, or a built participant of this project");
   return {text.substr(0, equals), text.substr(equals + 1), {}, {}};
 }
 

@@ -64,7 +64,7 @@ Change Change::parse_set(const std::string& text) {
   const auto equals = text.find('=');
   const auto dot = text.find('.');
   if (equals == std::string::npos || dot == 0 || dot == std::string::npos || dot + 1 >= equals)
-    throw std::runtime_error("--set '" + text + "' is not EVENT.FIELD=VALUE, such as StockReserved.quantity=2");
+    throw std::runtime_error("--set '" + text + "' is not EVENT.FIELD=VALUE, such as OrderPlaced.cents=500");
   return {Kind::set, text.substr(0, dot), {}, text.substr(dot + 1, equals - dot - 1), text.substr(equals + 1)};
 }
 
