@@ -4,5 +4,5 @@ quadrille_tests(docs_tests IN system_test
   DEPS quadrille::certificates quadrille::validators quadrille::embedded quadrille::telemetry nlohmann_json::nlohmann_json)
 
 quadrille_tests(example_tests IN system_test
-  SOURCES examples_test.cpp
+  SOURCES examples_test.cpp overrides_test.cpp
   DEPS manual_contracts quadrille::orchestrator quadrille::testing OpenSSL::Crypto)
