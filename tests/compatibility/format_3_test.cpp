@@ -1,36 +1,15 @@
 // The data and the program of format 3: outside calls in flight, an erased person and an archived saga.
 #include "compatibility/released_system.hpp"
-#include "jetstream/jetstream_broker.hpp"
 
 #include <algorithm>
-#include <array>
 #include <set>
-#include <sstream>
 
 namespace quadrille {
 namespace {
 
 using ::testing::HasSubstr;
 
-const std::array<std::string, 3> rental_services{"desk", "till", "depot"};
-
-struct CardRequest {
-  std::string key;
-  std::string action;
-  std::string subject;  ///< The hire, or the key that is reversed.
-  auto operator<=>(const CardRequest&) const = default;
-};
-
-std::set<CardRequest> card_requests(const std::filesystem::path& file) {
-  std::set<CardRequest> requests;
-  std::ifstream lines(file);
-  for (std::string line; std::getline(lines, line);) {
-    CardRequest request;
-    std::istringstream(line) >> request.key >> request.action >> request.subject;
-    requests.insert(request);
-  }
-  return requests;
-}
+const std::vector<std::string> rental_services{"desk", "till", "depot"};
 
 TEST(ReleasedRentalFiles, RetentionArchiveOpens) {
   const auto archive = released(3, "archives/2026-11-19_2026-11-19_5c8c08af.qarc");
@@ -50,37 +29,6 @@ class ReleasedRental : public ReleasedSystem {
           "UPDATE quadrille.calls SET started_at = now() - interval '1 hour';"
           "UPDATE quadrille.attempts SET expires_at = now()");
     }
-  }
-
-  void start_rental(const std::filesystem::path& program) {
-    std::vector<std::string> arguments{program, "--stop-timeout", "2s"};
-    for (const auto& name : rental_services) {
-      addresses_[name] = "127.0.0.1:" + std::to_string(embedded::free_port());
-      arguments.push_back("--" + name + ".http=" + addresses_[name]);
-    }
-    auto settings = settings_of("{participant}");
-    settings["RENTAL_PROVIDER"] = folder() / "provider";
-    launch(arguments, settings);
-    for (const auto& name : rental_services) ASSERT_TRUE(becomes_ready("http://" + addresses_[name])) << name;
-  }
-
-  [[nodiscard]] httplib::Client client(const std::string& name) const {
-    httplib::Client made("http://" + addresses_.at(name));
-    made.set_read_timeout(60);
-    return made;
-  }
-
-  [[nodiscard]] int send(const std::string& name, const std::string& path, const std::string& key,
-                         const nlohmann::json& body) const {
-    const auto response = client(name).Post(path, {{"Idempotency-Key", key}}, body.dump(), "application/json");
-    return response ? response->status : 0;
-  }
-
-  [[nodiscard]] std::vector<std::string> payloads(const std::string& stream, const std::string& filter) const {
-    std::vector<std::string> found;
-    jetstream::read_stream({.url = nats_url(), .client_name = "tester"}, stream, filter,
-                           [&](const auto& stored) { found.push_back(stored.message.payload); });
-    return found;
   }
 
   void end_the_hires() {
@@ -128,9 +76,6 @@ class ReleasedRental : public ReleasedSystem {
     EXPECT_THAT(output_of(tool({"calls", "list", "--nats-url", nats_url(), "--format", "json"})),
                 ::testing::Not(HasSubstr(":do")));
   }
-
- private:
-  std::map<std::string, std::string> addresses_;
 };
 
 TEST_F(ReleasedRental, MigratesWithoutChangingRows) {
@@ -170,7 +115,7 @@ TEST_F(ReleasedRental, ProgramBuildsRerunsItsCaseAndEndsTheFiveSagasInFlight) {
   restore_jetstream();
   EXPECT_EQ(payloads("EVT", "evt.>").size(), 27U);
   const auto tracker = restore_and_start_tracker();
-  ASSERT_NO_FATAL_FAILURE(start_rental(programs / "rental")) << log();
+  ASSERT_NO_FATAL_FAILURE(start_participants(programs / "rental", rental_services, "RENTAL_PROVIDER")) << log();
   ASSERT_NO_FATAL_FAILURE(end_the_hires()) << log();
   EXPECT_EQ(send("till", "/tip", "tip", {{"hire_id", "tip"}, {"cents", 200}}), 201);
   expect_removed_data_to_stay_removed();

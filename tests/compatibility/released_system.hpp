@@ -1,5 +1,6 @@
 #pragma once
 
+#include "jetstream/jetstream_broker.hpp"
 #include "local_servers/embedded/nats_server.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/eventually.hpp"
@@ -12,6 +13,8 @@
 
 #include <fstream>
 #include <memory>
+#include <set>
+#include <sstream>
 #include <stdexcept>
 
 namespace quadrille {
@@ -24,6 +27,25 @@ inline std::string output_of(const Answer& answer) {
   if (answer.exit_code != 0)
     throw std::runtime_error("exit code " + std::to_string(answer.exit_code) + ":\n" + answer.output);
   return answer.output;
+}
+
+/// A line in the file of a released program's card provider.
+struct CardRequest {
+  std::string key;
+  std::string action;
+  std::string subject;  ///< The key of the saga, or the charge that is reversed.
+  auto operator<=>(const CardRequest&) const = default;
+};
+
+inline std::set<CardRequest> card_requests(const std::filesystem::path& file) {
+  std::set<CardRequest> requests;
+  std::ifstream lines(file);
+  for (std::string line; std::getline(lines, line);) {
+    CardRequest request;
+    std::istringstream(line) >> request.key >> request.action >> request.subject;
+    requests.insert(request);
+  }
+  return requests;
 }
 
 /// Servers with the data of one released format, and programs that run on them.
@@ -100,6 +122,39 @@ class ReleasedSystem : public ::testing::Test {
     return "http://" + address;
   }
 
+  /// Starts one program that holds all the participants. It writes its card requests to `folder() / "provider"`.
+  void start_participants(const std::filesystem::path& program, const std::vector<std::string>& names,
+                          const std::string& provider_variable) {
+    std::vector<std::string> arguments{program, "--stop-timeout", "2s"};
+    for (const auto& name : names) {
+      addresses_[name] = "127.0.0.1:" + std::to_string(embedded::free_port());
+      arguments.push_back("--" + name + ".http=" + addresses_[name]);
+    }
+    auto settings = settings_of("{participant}");
+    settings[provider_variable] = folder() / "provider";
+    launch(arguments, settings);
+    for (const auto& name : names) ASSERT_TRUE(becomes_ready("http://" + addresses_[name])) << name;
+  }
+
+  [[nodiscard]] httplib::Client client(const std::string& name) const {
+    httplib::Client made("http://" + addresses_.at(name));
+    made.set_read_timeout(60);
+    return made;
+  }
+
+  [[nodiscard]] int send(const std::string& name, const std::string& path, const std::string& key,
+                         const nlohmann::json& body) const {
+    const auto response = client(name).Post(path, {{"Idempotency-Key", key}}, body.dump(), "application/json");
+    return response ? response->status : 0;
+  }
+
+  [[nodiscard]] std::vector<std::string> payloads(const std::string& stream, const std::string& filter) const {
+    std::vector<std::string> found;
+    jetstream::read_stream({.url = nats_url(), .client_name = "tester"}, stream, filter,
+                           [&](const auto& stored) { found.push_back(stored.message.payload); });
+    return found;
+  }
+
   std::string restore_and_start_tracker() {
     sql("postgres", "CREATE DATABASE tracker OWNER tracker");
     sql("postgres", std::string("ALTER ROLE tracker PASSWORD '") + password + "'");
@@ -170,6 +225,7 @@ class ReleasedSystem : public ::testing::Test {
   const std::shared_ptr<embedded::PostgresServer> postgres_ = support::lease_postgres();
   std::unique_ptr<embedded::NatsServer> nats_;
   std::vector<embedded::ChildProcess> programs_;
+  std::map<std::string, std::string> addresses_;
 };
 
 }  // namespace quadrille
