@@ -64,6 +64,9 @@ class RollingUpgrade {
     observe("old instances on the new schema");
     replace(0, binaries());
     observe("old and new instances");
+    // From 0.3.0 on, a deployment starts with one partition. A new instance gets it only when the old one stops.
+    replace(1, old_programs_);
+    observe("new instances beside restarted old ones");
     replace(0, old_programs_);
     observe("rolled back");
     replace(1, binaries());
