@@ -3,6 +3,11 @@ quadrille_tests(compatibility_tests IN system_test
   SOURCES format_2_test.cpp format_3_test.cpp format_4_test.cpp own_objects_test.cpp released_data_test.cpp
   DEPS quadrille::embedded quadrille::jetstream nlohmann_json::nlohmann_json QuadrilleDep::httplib)
 
+# Source code that released programs may contain. These tests need no servers.
+quadrille_tests(source_compatibility_tests IN unit_test
+  SOURCES sql_type_test.cpp
+  DEPS quadrille::testing)
+
 # tests/campaigns/rolling-upgrade runs it, after it has built the old programs.
 quadrille_program(rolling-upgrade SOURCES rolling_upgrade_main.cpp DEPS quadrille::places quadrille::shop_load quadrille::test_support)
 add_dependencies(rolling-upgrade quadrille ${shop})

@@ -42,10 +42,59 @@ class SqlError final : public Error {
   std::string constraint_;
 };
 
-/// Converts a parameter or column of Step::query() to and from PostgreSQL's text format. Specialize it for your own
-/// types. read() returns false for a text that is no such value.
+namespace sql_detail {
+
+/// The conversion of a type for which no specialization of SqlType matches. Add further built-in types here, because a
+/// new specialization of SqlType would conflict with those that programs already have.
 template <class Value>
-struct SqlType;
+struct DefaultSqlType {};
+
+/// timestamptz. It is a template, so that this header needs only the declaration of Timestamp.
+template <class Time>
+  requires std::same_as<Time, google::protobuf::Timestamp>
+struct DefaultSqlType<Time> {
+  static std::string write(const Time& value) {
+    using namespace std::chrono;
+    const sys_seconds time{seconds(value.seconds())};
+    const year_month_day date(floor<days>(time));
+    const auto second = static_cast<int>((time - floor<days>(time)).count());
+    std::array<char, 96> text{};
+    std::snprintf(text.data(), text.size(), "%04d-%02u-%02u %02d:%02d:%02d.%06d+00", static_cast<int>(date.year()),
+                  static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), second / 3600,
+                  second / 60 % 60, second % 60, value.nanos() / 1000);
+    return text.data();
+  }
+  /// Reads PostgreSQL's ISO style. A time without a zone is UTC.
+  static bool read(const std::string& text, Time& value) {
+    using namespace std::chrono;
+    std::array<int, 6> part{};
+    int used = 0;
+    if (std::sscanf(text.c_str(), "%4d-%2d-%2d %2d:%2d:%2d%n", &part[0], &part[1], &part[2], &part[3], &part[4],
+                    &part[5], &used) != 6 ||
+        text.ends_with("BC"))
+      return false;
+    const char* rest = text.c_str() + used;
+    int nanos = 0;
+    if (*rest == '.')
+      for (int unit = 100'000'000; *++rest >= '0' && *rest <= '9'; unit /= 10) nanos += (*rest - '0') * unit;
+    std::array<int, 3> zone{};
+    if (*rest != '\0' && std::sscanf(rest, "%*1[+-]%2d:%2d:%2d", &zone[0], &zone[1], &zone[2]) < 1) return false;
+    const auto date = year(part[0]) / part[1] / part[2];
+    const auto offset = (hours(zone[0]) + minutes(zone[1]) + seconds(zone[2])) * (*rest == '-' ? -1 : 1);
+    value.set_seconds(
+        (sys_days(date) + hours(part[3]) + minutes(part[4]) + seconds(part[5]) - offset).time_since_epoch().count());
+    value.set_nanos(nanos);
+    return date.ok();
+  }
+};
+
+}  // namespace sql_detail
+
+/// Converts a parameter or column of Step::query() to and from PostgreSQL's text format. Specialize it for your own
+/// types. read() returns false for a text that is no such value. google.protobuf.Timestamp is a timestamptz, unless one
+/// of your specializations matches it.
+template <class Value>
+struct SqlType : sql_detail::DefaultSqlType<Value> {};
 
 template <>
 struct SqlType<std::string> {
@@ -96,45 +145,6 @@ struct SqlType<std::vector<std::byte>> {
       value.push_back(std::byte{byte});
     }
     return true;
-  }
-};
-
-/// timestamptz, from google.protobuf.Timestamp. It is a partial specialization, so that a program's own one wins.
-template <class Time>
-  requires std::same_as<Time, google::protobuf::Timestamp>
-struct SqlType<Time> {
-  static std::string write(const Time& value) {
-    using namespace std::chrono;
-    const sys_seconds time{seconds(value.seconds())};
-    const year_month_day date(floor<days>(time));
-    const auto second = static_cast<int>((time - floor<days>(time)).count());
-    std::array<char, 96> text{};
-    std::snprintf(text.data(), text.size(), "%04d-%02u-%02u %02d:%02d:%02d.%06d+00", static_cast<int>(date.year()),
-                  static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), second / 3600,
-                  second / 60 % 60, second % 60, value.nanos() / 1000);
-    return text.data();
-  }
-  /// Reads PostgreSQL's ISO style. A time without a zone is UTC.
-  static bool read(const std::string& text, Time& value) {
-    using namespace std::chrono;
-    std::array<int, 6> part{};
-    int used = 0;
-    if (std::sscanf(text.c_str(), "%4d-%2d-%2d %2d:%2d:%2d%n", &part[0], &part[1], &part[2], &part[3], &part[4],
-                    &part[5], &used) != 6 ||
-        text.ends_with("BC"))
-      return false;
-    const char* rest = text.c_str() + used;
-    int nanos = 0;
-    if (*rest == '.')
-      for (int unit = 100'000'000; *++rest >= '0' && *rest <= '9'; unit /= 10) nanos += (*rest - '0') * unit;
-    std::array<int, 3> zone{};
-    if (*rest != '\0' && std::sscanf(rest, "%*1[+-]%2d:%2d:%2d", &zone[0], &zone[1], &zone[2]) < 1) return false;
-    const auto date = year(part[0]) / part[1] / part[2];
-    const auto offset = (hours(zone[0]) + minutes(zone[1]) + seconds(zone[2])) * (*rest == '-' ? -1 : 1);
-    value.set_seconds(
-        (sys_days(date) + hours(part[3]) + minutes(part[4]) + seconds(part[5]) - offset).time_since_epoch().count());
-    value.set_nanos(nanos);
-    return date.ok();
   }
 };
 
