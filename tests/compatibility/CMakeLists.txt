@@ -5,7 +5,7 @@ quadrille_tests(compatibility_tests IN system_test
 
 # Source code that released programs may contain. These tests need no servers.
 quadrille_tests(source_compatibility_tests IN unit_test
-  SOURCES sql_type_test.cpp
+  SOURCES returned_structs_test.cpp sql_type_test.cpp
   DEPS quadrille::testing)
 
 # tests/campaigns/rolling-upgrade runs it, after it has built the old programs.
