@@ -141,7 +141,8 @@ class SagaReader {
             "let " + std::string(method.output_type()->name()) + " be an event, or have one that is not failure: true");
     if (!has_field(command, [](const auto& field) { return field_option(field).command_key() && can_be_key(field); }))
       fault(step.location, "command " + std::string(command.name()) + " has no field for its key",
-            "add `string command_key = 15 [(quadrille.v1.field).command_key = true];`: the same for each repetition");
+            "add `string command_key = 15 [(quadrille.v1.field).command_key = true];`: it stays the same when the "
+            "command is resent");
     saga_.steps.push_back(std::move(step));
   }
 

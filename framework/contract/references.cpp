@@ -30,11 +30,11 @@ std::vector<Fault> unresolved(const Participant& participant) {
     for (const auto& settled : step.settles) must_exist(step, settled, "settles");
     if (step.timeout) must_exist(step, step.timeout->armed_by, "timeout.armed_by");
     if (step.timeout && (step.timeout->armed_by.empty() || step.timeout->after.count() <= 0))
-      fault(step.location, "step " + step.name + " has a timeout without armed_by or with no time",
+      fault(step.location, "step " + step.name + " has a timeout without armed_by or without a delay",
             "set timeout: { armed_by: \"...\", after: { seconds: ... } }");
     if (step.bound && !step.bound->loop.empty() && (step.bound->max == 0 || step.bound->exit.empty()))
       fault(step.location, "step " + step.name + " bounds loop " + step.bound->loop + " without max or exit",
-            "set bound: { loop: \"...\", max: 3, exit: \"...\" }, exit being the field of its outcome that leaves the "
+            "set bound: { loop: \"...\", max: 3, exit: \"...\" }, where exit is its outcome field that ends the "
             "loop");
     if (step.bound && !step.bound->exit.empty() && !has_outcome_field(step, step.bound->exit))
       fault(step.location,

@@ -37,7 +37,7 @@ void fill_random(std::span<unsigned char> bytes) {
   for (auto& byte : bytes) {
     if (left == 0) {
       if (!is_fork_safe || RAND_bytes(stock.data(), static_cast<int>(stock.size())) != 1)
-        throw Error(Disposition::stop, "OpenSSL has no randomness; is its configuration restricted?");
+        throw Error(Disposition::stop, "OpenSSL cannot generate random bytes; is its configuration restricted?");
       left = stock.size();
     }
     byte = std::exchange(stock[--left], 0);

@@ -16,7 +16,7 @@ namespace quadrille {
   std::string secret;
   std::getline(input, secret);
   if (secret.ends_with('\r')) secret.pop_back();
-  if (secret.empty()) throw Error(Disposition::stop, setting + ": nothing in the first line of " + file.string());
+  if (secret.empty()) throw Error(Disposition::stop, setting + ": the first line is empty in " + file.string());
   return secret;
 }
 

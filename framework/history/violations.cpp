@@ -90,7 +90,7 @@ struct Inspection {
       add("QDR205", Weight::breaks,
           "saga " + view.name + " ended in two ways: " + graph.event(instance.ends.front()).short_name + " and " +
               graph.event(instance.ends.back()).short_name,
-          "one participant has to decide: see QDR160", instance.ends);
+          "let one participant decide how the saga ends: see QDR160", instance.ends);
   }
 
   void judge_pivot_and_undo() {
@@ -134,7 +134,7 @@ struct Inspection {
       failed = failed || graph.event(happening.event).failure;
       if (step.kind == v1::COMPENSATION && passed != TimePoint::max() && !before_a_new_try(happening))
         add("QDR206", has_had_effect(happening) && went_forward ? Weight::breaks : Weight::error,
-            graph.label(happening.step) + " undid something in a saga whose pivot had passed",
+            graph.label(happening.step) + " ran as a compensation after the saga's pivot had passed",
             "past the pivot a saga only goes forward: see QDR127 and QDR161", {happening.step});
       if (happening.recorded_at > ended && has_had_effect(happening) &&
           std::ranges::find(instance.ends, happening.event) == instance.ends.end() &&
@@ -154,8 +154,7 @@ struct Inspection {
             instance.ends, [&](Graph::Node end) { return graph.event(end).has_role(v1::SagaRole::END_UNDONE); });
         if (failed && cancelled)
           add("QDR207", Weight::error,
-              graph.label(happening.step) + " had been done in a cancelled saga and was not undone by " +
-                  graph.label(undo),
+              graph.label(happening.step) + " succeeded in a cancelled saga and was not undone by " + graph.label(undo),
               "an operator must check and undo the remaining effect", {happening.step, undo});
       } else if (undone->recorded_at < happening.recorded_at && !led_to(*undone, happening)) {
         add("QDR209", Weight::warning,
@@ -185,7 +184,7 @@ struct Inspection {
             graph.label(happening.step) + " answered one " +
                 graph.event(instance.happened[static_cast<std::size_t>(happening.cause)].event).short_name +
                 " twice, the second time by " + graph.event(happening.event).short_name,
-            "an effect was applied twice, or a choice was made twice: look at its inbox",
+            "an effect was applied twice, or a decision was made twice: check the participant's inbox",
             {happening.step, happening.event});
     }
   }
@@ -203,7 +202,7 @@ struct Inspection {
       if (!same_run && ++count > step.bound->max + 1 && step.bound->max > 0)  // the exit is said once more
         add("QDR208", Weight::error,
             graph.label(happening.step) + " ran more often than its bound of " + std::to_string(step.bound->max),
-            "the loop has to be left by " + step.bound->exit, {happening.step});
+            "the step must exit the loop by returning " + step.bound->exit, {happening.step});
       if (graph.event(happening.event).name == step.loop_exit()) count = 0;
       for (const auto& inner : step.bound->resets) rounds.erase(inner);
     }

@@ -58,11 +58,11 @@ void Connection::configure(natsOptions* options, const std::string& role, bool s
   // A blocked write holds the connection's lock, so not even missed pings would end it.
   check(natsOptions_SetWriteDeadline(options, 5'000), "set the write deadline");
   check(natsOptions_SetCustomInboxPrefix(options, inbox_prefix_.c_str()), "set the inbox prefix");
-  check(natsOptions_SetMaxReconnect(options, -1), "set reconnects");
-  check(natsOptions_SetCustomReconnectDelay(options, wait_to_reconnect, this), "set reconnects");
-  check(natsOptions_SetPingInterval(options, 10'000), "set pings");
-  check(natsOptions_SetMaxPingsOut(options, 2), "set pings");
-  check(natsOptions_SetSendAsap(options, send_asap), "set sending");
+  check(natsOptions_SetMaxReconnect(options, -1), "configure reconnects");
+  check(natsOptions_SetCustomReconnectDelay(options, wait_to_reconnect, this), "configure reconnects");
+  check(natsOptions_SetPingInterval(options, 10'000), "configure pings");
+  check(natsOptions_SetMaxPingsOut(options, 2), "configure pings");
+  check(natsOptions_SetSendAsap(options, send_asap), "configure sending");
   // Otherwise each subscription, and so each request, starts a thread.
   check(natsOptions_UseGlobalMessageDelivery(options, true), "share the delivery thread");
   check(natsOptions_SetErrorHandler(options, on_error, this), "set a handler");

@@ -46,14 +46,14 @@ void set_keys(natsOptions* options, const JetStreamSettings& settings) {
                                          "; `nsc generate creds` writes such a file");
     auto* closure = const_cast<std::string*>(&file);
     check(natsOptions_SetUserCredentialsCallbacks(options, supply_jwt, closure, sign_nonce, closure),
-          "setting nats-credentials");
+          "use the setting nats-credentials");
   }
   if (const auto& file = settings.nkey_seed_file; !file.empty()) {
     if (find_credential(file, user_seed_prefix).empty())
       throw Error(Disposition::stop,
                   "setting nats-nkey-seed: cannot read a user seed (58 characters, starting with SU) from " + file);
     check(natsOptions_SetNKey(options, settings.nkey.c_str(), sign_nonce, const_cast<std::string*>(&file)),
-          "settings nats-nkey and nats-nkey-seed");
+          "use the settings nats-nkey and nats-nkey-seed");
   }
 }
 
@@ -90,7 +90,7 @@ void set_servers(natsOptions* options, const std::vector<ServerUrl>& urls, const
   for (const auto& url : urls) texts.push_back(url_for_client(url, login));
   std::vector<const char*> servers;
   for (const auto& text : texts) servers.push_back(text.c_str());
-  check(natsOptions_SetServers(options, servers.data(), static_cast<int>(servers.size())), "setting nats-url");
+  check(natsOptions_SetServers(options, servers.data(), static_cast<int>(servers.size())), "use the setting nats-url");
   if (login.user.empty()) return;
   const auto user = json_escaped(login.user);
   check(login.password.empty() ? natsOptions_SetToken(options, user.c_str())
@@ -105,10 +105,10 @@ void set_tls(natsOptions* options, const std::vector<ServerUrl>& urls, const Jet
     check(natsOptions_SetSecure(options, true), "require TLS");
   if (!settings.tls_ca.empty())
     check(natsOptions_LoadCATrustedCertificates(options, settings.tls_ca.c_str()),
-          "setting tls-ca '" + settings.tls_ca + "'");
+          "use the setting tls-ca '" + settings.tls_ca + "'");
   if (has_certificate)
     check(natsOptions_LoadCertificatesChain(options, settings.tls_certificate.c_str(), settings.tls_key.c_str()),
-          "settings tls-certificate '" + settings.tls_certificate + "' and tls_key");
+          "use the settings tls-certificate '" + settings.tls_certificate + "' and tls_key");
 }
 
 Options options_for(const std::string& list, const JetStreamSettings& settings) {

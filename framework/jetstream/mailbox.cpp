@@ -23,7 +23,7 @@ Mailbox::Mailbox(const Connection& connection)
   auto* raw = subscription_.get();
   check(natsSubscription_SetOnCompleteCB(raw, on_complete, share.get()), "set a handler");
   static_cast<void>(share.release());                                                // on_complete has it
-  check(natsSubscription_SetPendingLimits(raw, -1, -1), "lift the pending limits");  // what is asked for bounds it
+  check(natsSubscription_SetPendingLimits(raw, -1, -1), "remove the pending limits");  // what is asked for bounds it
 }
 
 Msg Mailbox::next(std::chrono::milliseconds longest) {

@@ -51,7 +51,7 @@ void PullReceiver::subscribe() {
   inbox_ = connection_.new_inbox();
   auto subscription = connection_.subscribe(inbox_ + ".*", on_message, this);
   auto* raw = subscription.get();
-  check(natsSubscription_SetPendingLimits(raw, -1, -1), "lift the pending limits");  // what we ask for bounds it
+  check(natsSubscription_SetPendingLimits(raw, -1, -1), "remove the pending limits");  // what we ask for bounds it
   const std::scoped_lock lock(mutex_);
   check(natsSubscription_SetOnCompleteCB(raw, on_complete, this), "set a handler");
   ++open_subscriptions_;
@@ -77,7 +77,7 @@ void PullReceiver::end_requests() {
     for (auto left = pulls_.size(); left > 0; --left)
       if (!inquiry.next()) throw Error(Disposition::retry, "NATS has not answered");
   } catch (const Error& error) {
-    warn_(std::string("messages that are given back may wait for their ack deadline: ") + error.what());
+    warn_(std::string("unprocessed messages may not be redelivered before their ack deadline: ") + error.what());
   }
 }
 

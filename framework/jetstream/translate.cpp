@@ -26,7 +26,7 @@ Disposition disposition_of(natsStatus status) {
 
 void check(natsStatus status, const std::string& doing) {
   if (status == NATS_OK) return;
-  throw Error(disposition_of(status), "NATS, " + doing + ": " + natsStatus_GetText(status));
+  throw Error(disposition_of(status), "NATS: failed to " + doing + ": " + natsStatus_GetText(status));
 }
 
 Published meaning_of(natsStatus status, int error_code, bool duplicate, std::uint64_t sequence) {

@@ -31,7 +31,7 @@ bool Quantities::repeats(std::string_view resource, std::int64_t held, std::int6
   if (held == amount) return true;
   throw Error(
       Disposition::park,
-      "this saga holds " + std::to_string(held) + " of " + std::string(resource) + " and wants to hold " +
+      "this saga holds " + std::to_string(held) + " of " + std::string(resource) + " and tries to hold " +
           std::to_string(amount) +
           " as well; a saga has one hold on a resource, so that duplicates can be detected: hold the sum at once",
       ReasonClass::technical);

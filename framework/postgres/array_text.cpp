@@ -22,7 +22,7 @@ void append_hex(std::string& text, std::string_view bytes) {
 unsigned value_of(char digit) {
   const auto value = digits.find(digit);
   if (value == std::string_view::npos)
-    throw Error(Disposition::stop, "PostgreSQL sent bytes in another form than hexadecimal; set bytea_output to hex");
+    throw Error(Disposition::stop, "PostgreSQL sent a bytea value that is not in hex format; set bytea_output to hex");
   return static_cast<unsigned>(value);
 }
 

@@ -61,7 +61,8 @@ void Bell::listen() {
   polls_ = setup.shared;
   if (polls_) return;
   if (!execute(connection.get(), (setup.query + "; LISTEN quadrille_outbox").c_str()))
-    throw Error(Disposition::retry, std::string("PostgreSQL, listen: ") + PQerrorMessage(connection.get()));
+    throw Error(Disposition::retry,
+                std::string("PostgreSQL: failed to listen for notifications: ") + PQerrorMessage(connection.get()));
   listening_ = std::move(connection);
 }
 
@@ -87,7 +88,7 @@ bool Bell::await(std::chrono::milliseconds longest) {
   next_poll_ = std::chrono::steady_clock::now() + settings_.silence_timeout;
   if (has_input ? PQconsumeInput(listening_.get()) == 0 : !execute(listening_.get(), "LISTEN quadrille_outbox")) {
     listening_.reset();
-    throw Error(Disposition::retry, "PostgreSQL, listen: connection lost");
+    throw Error(Disposition::retry, "PostgreSQL: failed to listen for notifications: connection lost");
   }
   return drain_notifications(listening_.get());
 }

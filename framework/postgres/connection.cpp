@@ -24,12 +24,12 @@ void refuse_nul(const Command& command) {
   for (const auto& parameter : command.parameters)
     if (const auto& text = parameter.bytes(); !parameter.is_binary() && text.find('\0') != std::string::npos &&
                                               (command.statement != nullptr || text != sql_null))
-      throw Error(Disposition::park, std::string("PostgreSQL, ") + command.doing() +
-                                         ": a text holds a NUL, which PostgreSQL cannot store: \"" +
+      throw Error(Disposition::park, std::string("PostgreSQL: failed to ") + command.doing() +
+                                         ": a text parameter contains a NUL byte, which PostgreSQL cannot store: \"" +
                                          text.substr(0, text.find('\0')) + "\"...");
 }
 
-const char* Command::doing() const { return statement == nullptr ? "a statement of the service" : statement->name; }
+const char* Command::doing() const { return statement == nullptr ? "run a statement of the service" : statement->name; }
 
 Connection::Connection(const PostgresSettings& settings)
     : deadline_(settings), handle_(open_connection(connection_string(settings))) {

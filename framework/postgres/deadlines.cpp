@@ -67,12 +67,12 @@ constexpr Statement find_armed{"find deadlines of a saga", "SELECT " DEADLINE_CO
                                                            "ORDER BY extract(epoch FROM due_at), id LIMIT $2::bigint"};
 
 constexpr Statement hurry_deadlines{
-    "make deadlines due",
+    "bring deadlines forward",
     "UPDATE quadrille.deadlines SET due_at = least(due_at, to_timestamp($3::bigint / 1000000.0)) "
     "WHERE saga_id = $1 AND (step = $2) IS TRUE AND attempts >= $4::integer RETURNING " DEADLINE_COLUMNS};
 
 constexpr Statement measure_due{
-    "measure the deadlines",
+    "read the deadline statistics",
     "SELECT (SELECT count(*) FROM (SELECT FROM quadrille.deadlines LIMIT $1::bigint) AS d), "
     "(extract(epoch FROM (SELECT min(due_at) FROM quadrille.deadlines)) * 1000000)::bigint"};
 

@@ -99,7 +99,8 @@ void copy_events(const PostgresSettings& settings, const std::function<void(cons
     ByteReader row(std::string_view(raw, static_cast<std::size_t>(size)));
     if (first) {
       if (row.bytes(signature.size()) != signature)
-        throw Error(Disposition::stop, "PostgreSQL, read all events: the server's COPY has an unknown format");
+        throw Error(Disposition::stop,
+                    "PostgreSQL: failed to read all events: the server's COPY has an unknown format");
       static_cast<void>(row.u32());  // flags: we asked for none
       static_cast<void>(row.bytes(row.u32()));
       first = false;

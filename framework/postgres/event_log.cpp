@@ -66,8 +66,8 @@ constexpr Statement append_or_fail{"append events at commit",
                                    "SELECT p.position, " TIME_OF_TRANSACTION
                                    " FROM unnest(quadrille.append_or_fail(" COLUMNS_OF_EVENTS ")) AS p (position)"};
 
-constexpr Statement find_settled{"find the settled position", "SELECT quadrille.settled_position()",
-                                 Statement::Effect::reads};
+constexpr Statement find_settled{"find the position up to which all events are committed",
+                                 "SELECT quadrille.settled_position()", Statement::Effect::reads};
 
 // A page of large events is shorter than its limit, so only an empty page is the last.
 constexpr Statement read_events{"read all events",
@@ -132,7 +132,7 @@ BinaryArray array_of(std::span<const std::uint64_t> positions) {
 }
 
 constexpr Statement measure_outbox{
-    "measure the outbox",
+    "read the size and age of the outbox",
     "SELECT count(*), (extract(epoch FROM (SELECT e.recorded_at FROM quadrille.events e WHERE e.position = "
     "min(o.position))) * 1000000)::bigint "
     "FROM (SELECT position FROM quadrille.outbox WHERE position >= $2::bigint ORDER BY position LIMIT $1::bigint) AS o",

@@ -37,7 +37,7 @@ ConnectionHandle open_connection(const std::string& conninfo) {
   if (PQstatus(connection) == CONNECTION_OK) return handle;
   std::string text = PQerrorMessage(connection);
   text.erase(text.find_last_not_of('\n') + 1);
-  const auto refusal = "PostgreSQL refuses the connection of setting database-url: " + text;
+  const auto refusal = "PostgreSQL refuses the connection (setting database-url): " + text;
   if (PQconnectionNeedsPassword(connection) == 1) throw Error(Disposition::stop, refusal);
   // A slow failure is a timeout, which is not worth a second wait.
   if (std::chrono::steady_clock::now() - started > std::chrono::seconds(3)) throw Error(Disposition::retry, text);

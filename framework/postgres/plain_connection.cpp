@@ -13,7 +13,7 @@ Error failure(PGconn* connection, const PGresult* result, const char* doing) {
   const char* sqlstate = result == nullptr ? nullptr : PQresultErrorField(result, PG_DIAG_SQLSTATE);
   const std::string_view code = sqlstate == nullptr ? "" : sqlstate;
   std::string text = PQerrorMessage(connection);
-  text = std::string("PostgreSQL, ") + doing + ": " + text.substr(0, text.find('\n'));
+  text = std::string("PostgreSQL: failed to ") + doing + ": " + text.substr(0, text.find('\n'));
   if (code.starts_with("42"))  // no such table or schema, or no right to it
     return {Disposition::stop,
             text + "; is setting database-url a participant's database, and its role a member of quadrille_service?"};

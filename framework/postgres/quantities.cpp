@@ -20,7 +20,7 @@ constexpr Statement take_quantity{"take from a quantity",
 
 // One statement: the guard and the change see the same row, whoever else changes it at the time.
 constexpr Statement place_hold{
-    "hold",
+    "place a hold",
     "WITH mine AS (SELECT amount FROM quadrille.holds WHERE resource = $1 AND holder = $2), "
     "grown AS (UPDATE quadrille.quantities SET held = held + $3::bigint "
     "WHERE resource = $1 AND total - held >= $3::bigint AND NOT EXISTS (SELECT FROM mine) RETURNING resource), "

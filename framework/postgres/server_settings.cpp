@@ -5,17 +5,18 @@
 namespace quadrille::postgres {
 namespace {
 
-constexpr Statement read_settings{"read_settings",
+constexpr Statement read_settings{"read the server settings",
                                   "SELECT name, pg_catalog.current_setting(name) FROM pg_catalog.pg_settings WHERE "
                                   "name = ANY(string_to_array($1, ','))"};
-constexpr Statement read_role{"read_role", "SELECT rolsuper FROM pg_catalog.pg_roles WHERE rolname = current_user"};
+constexpr Statement read_role{"read the role", "SELECT rolsuper FROM pg_catalog.pg_roles WHERE rolname = current_user"};
 constexpr Statement find_schema{
-    "find_schema",
+    "find the schema",
     "SELECT to_regclass('quadrille.events') IS NOT NULL, to_regclass('quadrille.migrations') IS "
     "NOT NULL AND has_table_privilege(to_regclass('quadrille.migrations'), 'SELECT')"};
 constexpr Statement newest_migration{
-    "newest_migration", "SELECT coalesce(max(name), '') FROM quadrille.migrations WHERE name LIKE 'framework/%'"};
-constexpr Statement event_rights{"event_rights",
+    "find the newest migration",
+    "SELECT coalesce(max(name), '') FROM quadrille.migrations WHERE name LIKE 'framework/%'"};
+constexpr Statement event_rights{"check event privileges",
                                  "SELECT has_table_privilege('quadrille.events', 'UPDATE') OR "
                                  "has_table_privilege('quadrille.events', 'DELETE')"};
 

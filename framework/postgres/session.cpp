@@ -102,13 +102,13 @@ std::vector<Rows> Session::commit_with(std::vector<Command> commands) {
   auto answers = exchange(std::move(commands));
   // The server ends a transaction in which something has failed without complaint, and undoes it.
   if (answers.back().tag() != "COMMIT")
-    throw Error(Disposition::retry, "PostgreSQL, commit: rolled back because an earlier statement failed");
+    throw Error(Disposition::retry, "PostgreSQL: the transaction was rolled back because an earlier statement failed");
   return answers;
 }
 
 std::vector<Rows> Session::exchange(std::vector<Command> commands) {
   if (!connection_ && !caller_)
-    throw Error(Disposition::retry, "PostgreSQL: the transaction has no connection any more");
+    throw Error(Disposition::retry, "PostgreSQL: the transaction has lost its connection");
   std::vector<Command> all;
   if (!begun_) all = connection_->begin_commands();
   const auto set_lock_timeout = [&](std::chrono::milliseconds timeout) {

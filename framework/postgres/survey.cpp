@@ -9,7 +9,7 @@ namespace {
 
 // A pending message that waits for a gap or for a version can become due without a change of its row, so it counts as
 // due.
-constexpr Statement survey_queues{"survey the queues", R"(
+constexpr Statement survey_queues{"read the queue statistics", R"(
   SELECT (extract(epoch FROM statement_timestamp()) * 1000000)::bigint,
     (SELECT (extract(epoch FROM least(greatest(due_at, 'epoch'), now() + interval '1 day')) * 1000000)::bigint
      FROM quadrille.deadlines ORDER BY due_at LIMIT 1),

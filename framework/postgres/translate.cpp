@@ -62,7 +62,7 @@ ReasonClass reason_class_of(const std::string& sqlstate) {
 
 Error failure_of(const char* doing, const std::string& sqlstate, const std::string& text) {
   return {disposition_of(sqlstate),
-          std::string("PostgreSQL, ") + doing + ": " + text.substr(0, text.find('\n')) + advice(sqlstate),
+          std::string("PostgreSQL: failed to ") + doing + ": " + text.substr(0, text.find('\n')) + advice(sqlstate),
           reason_class_of(sqlstate)};
 }
 

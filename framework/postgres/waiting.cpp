@@ -45,7 +45,7 @@ constexpr Statement put{
     "excluded.stuck, first_failed_at = excluded.first_failed_at, headers = excluded.headers, payload = "
     "excluded.payload"};
 
-constexpr Statement wake_after_item{"wake the message after an item",
+constexpr Statement wake_after_item{"unblock the message after a fan-out item",
                                     "UPDATE quadrille.waiting w SET state = 1, due_at = first_failed_at WHERE " MINE(
                                         "w") "AND category = $2 AND key = $3 AND version = $4::bigint + 1 AND "
                                              "(state = 3) IS TRUE"};
@@ -145,7 +145,7 @@ constexpr Statement find_oldest{"find the head of a stream", "SELECT min(version
                                                                  "w") "AND category = $2 AND key = $3"};
 
 constexpr Statement find_items{
-    "find the items that a stream has passed",
+    "find the fan-out items kept for a newer version",
     "SELECT l.item FROM quadrille.waiting l WHERE " MINE("l") "AND (l.left_type <> '') IS TRUE AND "
     "l.left_category = $2 AND l.left_key = $3",
     Statement::Effect::reads};

@@ -42,7 +42,8 @@ Choreography& Choreography::resource(const std::string& participant, std::string
   if (impl_->director != nullptr) impl_->director->prepares(participant);
   const auto transaction = impl_->world.actor(participant).store.begin();
   if (!transaction->quantities().add(name, amount))
-    throw std::runtime_error("resource: there is less than " + std::to_string(-amount) + " of " + std::string(name));
+    throw std::runtime_error("resource(): cannot remove " + std::to_string(-amount) +
+                             ", which exceeds the free amount of " + std::string(name));
   transaction->commit();
   return *this;
 }

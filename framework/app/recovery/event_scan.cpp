@@ -37,7 +37,8 @@ void EventScan::read(std::uint64_t after, TimePoint since, const std::function<v
   for (int waits = 0; after < last_;) {
     auto page = store_.begin()->events().read_all({.position = after}, scan_batch);
     if (page.empty()) {
-      if (++waits > 20) throw Error(Disposition::retry, "an open transaction holds back newer events");
+      if (++waits > 20)
+        throw Error(Disposition::retry, "newer events cannot be read until an open database transaction ends");
       std::this_thread::sleep_for(std::chrono::milliseconds(50));
       continue;
     }

@@ -25,7 +25,7 @@ std::string RetryCheck::run(Store& store) {
             "LIMIT 10000) AS d WHERE attempts > 0 ORDER BY id LIMIT 1",
             {std::to_string(std::max(TimePoint{}, store.outlook().next_timer).time_since_epoch().count())});
   if (failing_timer_.stalled(timers.empty() ? "" : timers[0][0]))
-    add("timer step " + timers[0][1] + " keeps failing: the log has the error");
+    add("timer step " + timers[0][1] + " keeps failing; see the log for the error");
   return causes;
 }
 

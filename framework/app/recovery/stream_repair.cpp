@@ -37,7 +37,8 @@ void StreamRepair::run(const Observation& seen, const std::stop_token& stopping)
     std::erase_if(before.consumers, [](const auto& consumer) { return partition_of_consumer(consumer.name) > 0; });
     for (const auto& left : context_.admin.consumers(before, before.stream))
       if (left.exists)
-        raise_alarm("consumer " + left.spec.name + " was left on stream EVT, and may have unhandled messages");
+        raise_alarm("consumer " + left.spec.name +
+                    " is obsolete but still exists on stream EVT, and may have unhandled messages");
   }
   const bool lost = shrunk || confirm_loss(seen, base);
   if (lost) {

@@ -54,7 +54,7 @@ void ReplicationConnection::Free::operator()(char* bytes) const { PQfreemem(byte
 
 Error ReplicationConnection::failure(const char* doing) const {
   std::string text = PQerrorMessage(connection_.get());
-  return {Disposition::retry, std::string("PostgreSQL, ") + doing + ": " + text.substr(0, text.find('\n'))};
+  return {Disposition::retry, std::string("PostgreSQL: failed to ") + doing + ": " + text.substr(0, text.find('\n'))};
 }
 
 ReplicationConnection::ReplicationConnection(const std::string& keywords)
@@ -83,12 +83,12 @@ std::string_view ReplicationConnection::take() {
   const int size = PQgetCopyData(connection_.get(), &bytes, 1);
   frame_.reset(bytes);
   if (!skipped_publication_.empty())
-    throw Error(Disposition::retry, "PostgreSQL, read the log: " + skipped_publication_);
+    throw Error(Disposition::retry, "PostgreSQL: failed to read the write-ahead log: " + skipped_publication_);
   if (size > 0) return {bytes, static_cast<std::size_t>(size)};
   if (size == 0) return {};
   // Ended: the reason, if there is one, is in the result that follows.
   const Result answer(AnswerDeadline("").next_result(connection_.get()), PQclear);
-  throw failure("read the log");
+  throw failure("read the write-ahead log");
 }
 
 std::string_view ReplicationConnection::receive(std::chrono::milliseconds longest) {
@@ -97,10 +97,10 @@ std::string_view ReplicationConnection::receive(std::chrono::milliseconds longes
   if (poll(&ready, 1, static_cast<int>(longest.count())) <= 0) {
     // A server that skips a large transaction reads our requests only every half of its own timeout.
     if ((silence_ += longest) < PostgresSettings().silence_timeout + patience_ / 2) return {};
-    throw Error(Disposition::retry, "PostgreSQL, read the log: the server does not answer");
+    throw Error(Disposition::retry, "PostgreSQL: failed to read the write-ahead log: the server does not respond");
   }
   silence_ = {};
-  if (PQconsumeInput(connection_.get()) == 0) throw failure("read the log");
+  if (PQconsumeInput(connection_.get()) == 0) throw failure("read the write-ahead log");
   return take();
 }
 
@@ -109,7 +109,7 @@ void ReplicationConnection::report(Lsn confirmed) {
   if (silence_ >= std::chrono::seconds(5)) update.back() = 1;  // asks for a reply
   if (PQputCopyData(connection_.get(), update.data(), static_cast<int>(update.size())) != 1 ||
       PQflush(connection_.get()) != 0)
-    throw failure("confirm what was published");
+    throw failure("advance the replication slot");
 }
 
 }  // namespace quadrille::postgres

@@ -106,7 +106,8 @@ std::vector<std::string> Slot::check(const std::string& conninfo) {
   // A failover loses the slot. If nothing else is missing, the relay creates it again.
   if (!truth(found[6]) && !missing.empty())
     lacks("there is no replication slot " + slot, "quadrille migrate --log-tailing");
-  if (!missing.empty()) throw Error(Disposition::stop, "this database cannot be tailed (setting relay):" + missing);
+  if (!missing.empty())
+    throw Error(Disposition::stop, "this database is not set up for log tailing (setting relay):" + missing);
   std::vector<std::string> warnings;
   if (found[3] == "-1")
     warnings.emplace_back(

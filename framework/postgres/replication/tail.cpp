@@ -139,7 +139,7 @@ void Tail::read(const std::string& slot, const std::stop_token& stopping) {
   ReplicationConnection connection(settings_.keywords);
   connection.start(slot, publication_name, settings_.from);
   begin_session();
-  settings_.info("relay reads the log through slot " + slot);
+  settings_.info("relay reads the write-ahead log through slot " + slot);
   stream(connection, stopping);
 }
 
@@ -203,7 +203,7 @@ void Tail::end_session() {
 void Tail::complain(const std::string& what) {
   if (what == complaint_) return;
   complaint_ = what;
-  settings_.warn("the log cannot be read, so the relay polls the outbox: " + what);
+  settings_.warn("the write-ahead log cannot be read, so the relay polls the outbox: " + what);
 }
 
 }  // namespace quadrille::postgres

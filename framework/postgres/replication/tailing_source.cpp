@@ -144,7 +144,8 @@ class TailingSource final : public OutboxSource {
     const auto lag = lag_bytes();
     if (lag && *lag > settings_.lag_limit)
       settings_.warn("the relay is " + std::to_string(*lag >> 20U) +
-                     " MiB of log behind; past max_slot_wal_keep_size the server drops what the slot has not read");
+                     " MiB behind the write-ahead log; beyond max_slot_wal_keep_size, PostgreSQL invalidates the "
+                     "replication slot");
   }
 
   Store& store_;
@@ -178,7 +179,7 @@ std::string forgotten_slot(Store& store) {
   const auto lag = slot_lag_bytes(store, [](bool) {});
   if (!lag) return {};
   return "this relay polls, but a replication slot for log tailing exists and retains " + std::to_string(*lag >> 20U) +
-         " MiB of the server's log; if it is not needed any more: quadrille migrate --drop-log-tailing";
+         " MiB of write-ahead log; if it is not needed any more: quadrille migrate --drop-log-tailing";
 }
 
 }  // namespace quadrille::postgres

@@ -100,7 +100,7 @@ std::optional<v1::Case> Reader::next() {
   for (;;) {
     const auto at = offset_;
     auto next = record();
-    if (next.has_header() == reading_.has_header()) fail(at, "has no header, or two,");
+    if (next.has_header() == reading_.has_header()) fail(at, "has a missing or repeated header");
     if (next.has_header()) {
       ++cases_;
       more_ = next.header().more();

@@ -91,7 +91,7 @@ std::string text(const Disturbance& one, const std::vector<Delivered>& deliverie
     case Kind::twice:
       return event + " comes again" + (one.amount == 0 ? " at once" : " " + places(one.amount) + " later");
     case Kind::lost:
-      return event + " is lost and comes " + std::to_string(ack_wait.count()) + " s later";
+      return event + " is lost and redelivered " + std::to_string(ack_wait.count()) + " s later";
     case Kind::late:
       return event + " comes " + std::to_string(one.amount) + " ms later";
   }

@@ -55,7 +55,7 @@ bool EffectComparison::assume_refusal(const Effect& call, bool has_failed) {
       });
   if (!record_->truncated())
     unchecked_.insert("whether a new or changed " + call.function() +
-                      " finds its amount free; assumed: " + (is_refused ? "no" : "yes"));
+                      " finds enough of its resource available; assumed: " + (is_refused ? "no" : "yes"));
   return is_refused;
 }
 

@@ -124,8 +124,9 @@ std::vector<std::string> divergence(const Report& undisturbed, const Report& dis
                       named(at(before.resources, name), "nothing held"));
   for (const auto& step : keys_of(before.waits, now.waits))
     if (at(before.waits, step) != at(now.waits, step))
-      lines.push_back(now.waits.contains(step) ? step + " waits at the end: " + now.waits.at(step)
-                                               : step + " does not wait at the end, but does without faults");
+      lines.push_back(now.waits.contains(step)
+                          ? step + " is still pending when the run ends: " + now.waits.at(step)
+                          : step + " is still pending when the run without faults ends, but not in this run");
   return lines;
 }
 

@@ -55,7 +55,8 @@ class Fuzzer {
       auto runs = run(smallest);
       for (const auto& line : divergence(undisturbed_, runs, options_.tolerated)) fuzz.add_divergence(line);
       const auto broken = broken_rule(role_.part, runs);
-      fuzz.add_divergence(broken.empty() ? "the four rules hold, so this can be another legal outcome" : broken);
+      fuzz.add_divergence(broken.empty() ? "none of the four rules is broken, so this outcome may also be valid"
+                                         : broken);
       for (const auto& one : smallest) fuzz.add_disturbance(text(one, deliveries_));
       *fuzz.mutable_smallest() = case_.header().variation();
       const auto found = std::move(*report.mutable_fuzz());

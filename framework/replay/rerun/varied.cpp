@@ -251,7 +251,7 @@ class Varied {
         call.error = error.what();
         throw;
       }
-      call.note = "as recorded: it asked for " + watch_.asked.back();
+      call.note = "the recorded outcome is used, because the step requested " + watch_.asked.back();
       outcome.reset(watch_.recorded->New());
       outcome->CopyFrom(*watch_.recorded);
     }
@@ -310,7 +310,7 @@ class Varied {
     const auto add = [&](const PlannedRun& run, const std::string& why) {
       auto& line = add_line(run);
       line.set_error(why);
-      line.set_note("waits at the end");
+      line.set_note("still pending when the run ends");
     };
     for (const auto& [id, item, handled] : published_)
       if (!item->run->missing.empty())

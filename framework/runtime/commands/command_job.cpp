@@ -299,7 +299,7 @@ http::Response CommandJob::response() const {
   if (state.cancelled || !state.decision) {
     if (state.blocked_by.starts_with(about.request_key + "\x1f"))
       return key_in_use(state.blocked_by == about.id, metrics);
-    return unavailable("The request waited too long behind other work. Send it again with the same Idempotency-Key.");
+    return unavailable("The request waited too long in the queue. Send it again with the same Idempotency-Key.");
   }
   const auto& events = state.decision->events;
   if (stored_.status == 0) return unchanged();

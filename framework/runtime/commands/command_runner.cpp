@@ -131,7 +131,7 @@ http::Response CommandRunner::run_in(Transaction& transaction, CommandJob& job) 
   if (const auto& spans = engine_.context().instruments.spans) {
     auto failure = current_failure(job.step_name());
     // The caller's transaction may be unusable, so the message cannot be masked with the aggregate's events.
-    failure.reason = "the command failed; its caller has the error";
+    failure.reason = "the command failed; the error was returned to its caller";
     spans->add(step_spans({.runs = {failed_attempt(engine_.context().part, job, failure)}}));
   }
   throw;

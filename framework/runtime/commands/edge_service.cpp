@@ -138,7 +138,8 @@ Response EdgeService::view(const Edge::ViewRoute& route, const Request& request)
   UnitOfWork unit(part_, *transaction, settings_.limits, clock_.now());
   const auto* aggregate = is_key(request.rest) ? unit.state(request.rest) : nullptr;
   if (aggregate == nullptr)
-    return problem(404, "There is no such " + part_.declared().aggregate, "'" + request.rest + "' has no events here.");
+    return problem(404, "There is no such " + part_.declared().aggregate,
+                   "'" + request.rest + "' has no events in this service.");
   return {200, to_json(*route.show(request.rest, *aggregate)), "application/json", {}};
 }
 

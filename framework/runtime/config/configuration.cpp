@@ -141,7 +141,7 @@ void Configuration::apply_file() {
     const auto [known, first] = in_file_.try_emplace(option, FileEntry{entry.line, option->count() == 0});
     if (!is_list && !first) {
       std::cerr << "warning: " << place << entry.name << " is already set in line " << known->second.line
-                << ", which counts; remove one of the two\n";
+                << ", which takes precedence; remove one of the two\n";
       continue;
     }
     if (!known->second.applies) continue;

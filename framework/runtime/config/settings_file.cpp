@@ -24,7 +24,7 @@ class SettingsParser {
     std::vector<SettingsEntry> entries;
     for (skip_empty_lines(); !rest_.empty(); skip_empty_lines()) {
       if (const auto line = rest_of_line(); line.size() < 3) {
-        warn("this line is no setting and is ignored; remove it");
+        warn("this line is not a setting and is ignored; remove it");
         rest_.remove_prefix(line.size());
       } else if (!take("["))
         entries.push_back(entry(form_of));

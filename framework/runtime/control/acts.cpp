@@ -76,7 +76,8 @@ bool Acts::discard(const std::string& message_id) {
   const auto message = find_pending(transaction->pending(), participant, message_id, queue);
   if (!message || !message->stuck) return false;
   if (queue != participant && !copy_in(*message))
-    throw Error(Disposition::park, "a recorded event cannot be discarded; let its stream accept it");
+    throw Error(Disposition::park,
+                "a recorded event cannot be discarded; fix the reason why its NATS stream rejects it");
   // What was left to a newer version, its stream has passed.
   if (queue == participant && !message->stream.category.empty() && message->left_type.empty()) {
     const auto applied =
@@ -162,7 +163,8 @@ void Acts::note(const std::string& saga_id, const std::string& act) {
   check_text("the declared action", act);
   if (std::ranges::find(own_acts, act) != own_acts.end() || act.starts_with(edited_retry_action) ||
       act.starts_with("call:") || act.starts_with(erase_action))
-    throw Error(Disposition::park, "'" + act + "' is a separate operator action and cannot just be declared");
+    throw Error(Disposition::park,
+                "'" + act + "' is a built-in operator action; run it instead of declaring it in the audit trail");
   const auto transaction = store_.begin();
   StuckStep saga;
   saga.cause.saga_id = saga_id;

@@ -67,7 +67,7 @@ class StillBehind final : public Error {
  public:
   explicit StillBehind(const StreamName& stream)
       : Error(Disposition::park, "an older message of stream " + stream.text() +
-                                     " waits and would be lost too; decide about that one first") {}
+                                     " is pending and would be lost too; retry or discard that one first") {}
 };
 
 }  // namespace quadrille::runtime

@@ -119,7 +119,8 @@ std::string Control::misdirected(const Ask& ask, Asked how) const {
   if (is_act(ask) && how != Asked::to_act) return "this is an operator action: send it to " + act_subject(part_.name());
   if (!is_act(ask) && how == Asked::to_act)
     return "this is not an operator action: send it to " + control_subject(part_.name());
-  if (!ask.has_status() && how == Asked::instances) return std::string("only Status goes to ") + instances_subject;
+  if (!ask.has_status() && how == Asked::instances)
+    return std::string("only Status requests can be sent to ") + instances_subject;
   return {};
 }
 

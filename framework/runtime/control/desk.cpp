@@ -18,7 +18,9 @@ void check_found(bool found, const std::string& what) {
   if (!found) throw Refusal(Why::NOT_FOUND, what);
 }
 
-std::string nothing_stuck(const std::string& message_id) { return "no message " + message_id + " is stuck here"; }
+std::string nothing_stuck(const std::string& message_id) {
+  return "no message " + message_id + " is stuck at this participant";
+}
 
 }  // namespace
 
@@ -97,9 +99,10 @@ void Desk::act(const Ask& ask, control::v1::ActDone& done) const {
   } else if (ask.has_settle_call()) {
     const auto& call = ask.settle_call();
     check_found(acts.settle_call(call.key(), call.has_answer() ? std::optional(call.answer()) : std::nullopt),
-                "no call with the key " + call.key() + " is open here");
+                "no call with the key " + call.key() + " is open at this participant");
   } else if (const auto& resend = ask.resend_calls(); resend.has_key()) {
-    check_found(acts.resend_call(resend.key()), "no call with the key " + resend.key() + " is open here");
+    check_found(acts.resend_call(resend.key()),
+                "no call with the key " + resend.key() + " is open at this participant");
     done.add_message_id(resend.key());
   } else if (ask.has_resend_calls()) {
     const auto before = resend.has_sent_before() ? to_time(resend.sent_before()) : clock_.now();
@@ -114,7 +117,7 @@ void Desk::act(const Ask& ask, control::v1::ActDone& done) const {
 void Desk::retry_all(const Ask& ask, control::v1::ActDone& done) const {
   const auto& asked = ask.retry_all();
   if (asked.reason().empty() && asked.reason_class() == v1::REASON_CLASS_UNSPECIFIED)
-    throw Refusal(Why::REFUSED, "RetryAll names neither a class nor a part of the reason");
+    throw Refusal(Why::REFUSED, "a RetryAll request needs a class or a part of the reason");
   control::v1::ListStuck which;
   which.set_reason(asked.reason());
   which.set_reason_class(asked.reason_class());

@@ -95,7 +95,7 @@ control::v1::StuckMessage Questions::show(const control::v1::ShowStuck& asked) c
 
 control::v1::Located Questions::locate(const control::v1::Locate& asked) const {
   if (asked.event_id().empty() && asked.saga_id().empty())
-    throw Refusal(Why::REFUSED, "Locate names neither an event nor a saga");
+    throw Refusal(Why::REFUSED, "a Locate request needs an event id or a saga id");
   if (asked.event_id_size() > most_events)
     throw Refusal(Why::REFUSED, "Locate names more than " + std::to_string(most_events) + " events; split the request");
   check_text(asked.saga_id(), "saga_id");

@@ -44,7 +44,7 @@ Message Registrar::registration() const {
   try {
     add_file(contract::Expansion({service.file()}).steps_file(service), *registration.mutable_contract(), added);
   } catch (const std::runtime_error& error) {
-    log_.warn(std::string("registering the contract in its short form: ") + error.what());
+    log_.warn(std::string("cannot expand the contract, so it is registered in its short form: ") + error.what());
     add_file(*service.file(), *registration.mutable_contract(), added);
   }
   return {bucket_subject(Topology{}.registry, part_.name() + "." + part_.fingerprint()),

@@ -31,7 +31,8 @@ void store_answers(const Engine::Context& context, const Job& job) try {
   transaction->calls().put(answered);
   transaction->commit();
 } catch (const std::exception& error) {
-  context.log.debug("answers not stored before the next run: " + job.shown(error.what()), job.about.log);
+  context.log.debug("cannot store the answers of outside calls before the next attempt: " + job.shown(error.what()),
+                    job.about.log);
 }
 
 }  // namespace

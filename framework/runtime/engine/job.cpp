@@ -7,8 +7,8 @@ namespace quadrille::runtime {
 void Job::advance(Move move) {
   const auto next = stage_after(stage(), move);
   if (!next)
-    throw std::logic_error("job " + about.id + " cannot make move " + std::to_string(static_cast<int>(move)) +
-                           " while it is " + std::string(name_of(stage())));
+    throw std::logic_error("job " + about.id + " cannot make state transition " +
+                           std::to_string(static_cast<int>(move)) + " while it is " + std::string(name_of(stage())));
   stage_ = *next;
 }
 

@@ -12,7 +12,7 @@ std::string step_text(const Job& job) {
 }
 
 std::string exclusive_text(const Job& job) {
-  return step_text(job) + " runs alone, to tell whether it has ended the process";
+  return step_text(job) + " runs alone, to find out whether it crashed the process";
 }
 
 }  // namespace
@@ -72,10 +72,10 @@ void Engine::watch_task(const TaskPtr& task) {
   } else {
     abandoned_.insert(task);
     const auto step = seen.job->step_name();
-    const auto reason =
-        "step " + step +
-        (overdue ? " exceeded its timeout of " + duration_text(timeout) : " still ran when the instance stopped") +
-        "; its outside call may have happened";
+    const auto reason = "step " + step +
+                        (overdue ? " exceeded its timeout of " + duration_text(timeout)
+                                 : " was still running when the instance stopped") +
+                        "; its outside call may have happened";
     seen.job->state.failure = Failure{Failure::Kind::transient, reason, ReasonClass::overload, step};
     context_.log.warn(reason, seen.job->about.log);
     context_.instruments.metrics.add(telemetry::Counter::step_timeouts, {step});
@@ -149,7 +149,7 @@ void Engine::report_search(const Job& job) {
   const auto delay = std::chrono::floor<std::chrono::seconds>(state.not_before - context_.clock.steady());
   if (state.interruptions < 2 || delay.count() <= 0 || job.stage() != Stage::queued) return;
   const auto text = "the process ended " + std::to_string(state.interruptions) + " times while " + step_text(job) +
-                    " ran; it is delayed by " + duration_text(delay) + " to tell whether it is the cause";
+                    " ran; it is delayed by " + duration_text(delay) + " to find out whether it is the cause";
   context_.log.warn(text, job.about.log);
   longest_restart_delay_ = std::max(longest_restart_delay_, std::pair(state.not_before, text));
 }

@@ -30,7 +30,7 @@ LeaseKeeper::~LeaseKeeper() {
     transaction->leases().release(owner_);
     transaction->commit();
   } catch (const Error& error) {
-    log_.warn(std::string("leases are left to expire: ") + error.what());
+    log_.warn(std::string("cannot release the leases, so they will expire: ") + error.what());
   }
 }
 
@@ -63,7 +63,7 @@ std::chrono::milliseconds LeaseKeeper::step() {
   if (instruments_ != nullptr) {
     instruments_->heartbeats.beat(telemetry::Loop::leases);
     if (const auto hanging = instruments_->heartbeats.silent_for(); !hanging.empty()) {
-      log_.error("leases are left to other instances, this one has to be restarted: " + hanging.front());
+      log_.error("this instance has stopped renewing its leases and must be restarted: " + hanging.front());
       return time_to_live_;
     }
   }
@@ -100,7 +100,7 @@ void LeaseKeeper::renew() {
     transaction->leases().give_back(surplus, owner_);
     transaction->commit();
   } catch (const Error& error) {
-    log_.info(std::string("surplus leases are left to expire: ") + error.what());
+    log_.info(std::string("cannot release surplus leases, so they will expire: ") + error.what());
   }
 }
 

@@ -207,7 +207,7 @@ void Dispatcher::pass_over_strays(std::vector<Delivery>& deliveries) {
   });
   if (strays.empty()) return;
   for (const auto& stray : strays)
-    log_.warn("consumer " + stray.consumer + " was given a message of " + stray.message.subject +
+    log_.warn("consumer " + stray.consumer + " received a message on subject " + stray.message.subject +
               ", which is outside its filter: skipped. The server may be confusing the stream with a deleted one");
   receiver_->ack(std::span(strays.begin(), strays.end()));
   deliveries.erase(strays.begin(), strays.end());

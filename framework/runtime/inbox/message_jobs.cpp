@@ -246,7 +246,8 @@ void DeliveryJob::defer(JobRows& rows) {
 void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict, bool may_advance) {
   if (verdict == Gate::Verdict::old) {
     ++rows.tally.stale;
-    return engine_.context().log.warn("dropped: this version of its stream was applied before", about.log);
+    return engine_.context().log.warn("message dropped: this version of its stream has already been applied",
+                                      about.log);
   }
   const bool is_first = rows.new_pending.empty() || rows.new_pending.back().stream != stream();
   auto& message = rows.new_pending.emplace_back(as_pending(rows.now));
@@ -261,7 +262,7 @@ void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict, bool 
   rows.gate.hold_back(message.stream, message.version);
   message.state = Waiting::gap;
   message.reason = "version " + std::to_string(message.version) + " of stream " + message.stream.text() +
-                   " came before an older one";
+                   " arrived before an earlier version";
   message.due_at += retry_.gap_wait;
 }
 

@@ -23,7 +23,7 @@ std::optional<Failure> try_upcasters(Engine& engine, const Event& event) {
   // Until that instance's lease ends, nothing tells whether it has crashed.
   if (earlier.running && earlier.owner != attempt.owner)
     return Failure{.kind = Failure::Kind::waiting,
-                   .reason = "another instance runs its upcasters",
+                   .reason = "another instance is upcasting this message",
                    .delay = std::chrono::seconds(1)};
   const auto crashes =
       earlier.owner == attempt.owner || earlier.blame == KeyLocks::Blame::other ? earlier.starts - 1 : earlier.starts;

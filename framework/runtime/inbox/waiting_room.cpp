@@ -91,7 +91,8 @@ JobPtr WaitingRoom::after_gap(const WaitingMessage& message, bool may_begin) {
   }
   auto job = std::make_shared<PendingJob>(*this, engine_, retry_, message, true, true);
   auto reason = "version " + std::to_string(message.version) + " of stream " + message.stream.text() +
-                " came before an older one and none came within " + std::to_string(gap_wait.count()) + " ms";
+                " arrived before an earlier version, which did not arrive within " + std::to_string(gap_wait.count()) +
+                " ms";
   // The older message may wait or run for longer than that, and the broker knows whether it is still unacknowledged.
   switch (beginning_.ask(message)) {
     case Beginning::Answer::here:

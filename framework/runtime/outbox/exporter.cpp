@@ -121,7 +121,8 @@ void Exporter::adopt(std::span<const Outbox::Entry> entries) {
     try {
       if (const auto copy = export_of(part_, *event)) rows.push_back(export_row(*event, copy));
     } catch (const Error& error) {  // the version that recorded it did not export its type
-      log_.error(std::string("the event has no copy: ") + error.what(), {.saga = event->saga_id, .event = event->id});
+      log_.error(std::string("cannot create the event's copy for publish_to: ") + error.what(),
+                 {.saga = event->saga_id, .event = event->id});
     }
   }
   if (rows.empty()) return;

@@ -78,9 +78,9 @@ void Housekeeper::sample() {
   metrics.set(telemetry::Gauge::holds_expired, static_cast<double>(expired.size()));
   for (const auto& hold : expired)
     if (hold.expires_at > reported_until_)
-      context_.log.warn(
-          std::to_string(hold.amount) + " of " + hold.resource + " is held past its time or after the end of its saga",
-          {.saga = hold.holder});
+      context_.log.warn(std::to_string(hold.amount) + " of " + hold.resource +
+                            " is still held, although the hold has expired or its saga has ended",
+                        {.saga = hold.holder});
   if (!expired.empty()) reported_until_ = expired.back().expires_at;
 }
 

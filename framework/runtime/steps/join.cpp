@@ -20,7 +20,7 @@ std::string slot_of(const contract::Step& step, const google::protobuf::Message&
                 "step " + step.name + " gathers " + std::string(field.message_type()->name()) +
                     ", but this event does not come from " +
                     (field.is_repeated() ? "an item of a fan-out" : "an event that accompanies a fan-out") +
-                    "; run `quadrille check`, and let every service on the way pass the tracestate header on",
+                    "; run `quadrille check`, and make every service in between forward the tracestate header",
                 ReasonClass::contract);
   constexpr std::uint64_t same_width = 10'000'000'000;
   return field.is_repeated() ? "item " + std::to_string(same_width + number)

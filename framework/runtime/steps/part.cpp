@@ -163,7 +163,7 @@ const PlannedStep& Part::step(std::string_view name) const {
 
 MessagePtr Part::parse(const std::string& type, const std::string& payload) const {
   const auto* descriptor = linked(type);
-  if (descriptor == nullptr) throw NeedsOtherVersion("event type " + type + " is not one this program was built with");
+  if (descriptor == nullptr) throw NeedsOtherVersion("event type " + type + " is not compiled into this program");
   MessagePtr message(
       (dynamic_ ? dynamic_.get() : MessageFactory::generated_factory())->GetPrototype(descriptor)->New());
   if (!message->ParseFromString(payload))

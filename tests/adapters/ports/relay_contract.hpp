@@ -149,7 +149,7 @@ class RelayBench : public ::testing::Test, public runtime::Stopper {
   }
   /// The log has been read from, for the given time.
   bool await_tailing(std::size_t times = 1) {
-    return embedded::await([&] { return noted("relay reads the log through slot") >= times; }, patience);
+    return embedded::await([&] { return noted("relay reads the write-ahead log through slot") >= times; }, patience);
   }
 
   void note(const std::string& text) {

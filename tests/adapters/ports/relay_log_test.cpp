@@ -112,7 +112,7 @@ TEST_F(LogTailing, KeepsTheServerPatientWhileTheBrokerIsSlow) {
   }
   reset("wal_sender_timeout");
   EXPECT_EQ(expect_sound(), 0U);
-  EXPECT_EQ(noted("relay reads the log"), 1U) << "one connection";
+  EXPECT_EQ(noted("relay reads the write-ahead log"), 1U) << "one connection";
   EXPECT_EQ(noted("cannot be read"), 0U);
 }
 
@@ -164,7 +164,7 @@ TEST_F(LogTailing, PollsAndSaysSoWhereItMayNotMakeASlotAnew) {
       sql("SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE database = current_database()");
     } catch (const pqxx::sql_error&) {
     }
-    return noted("the log cannot be read, so the relay polls the outbox") > 0;
+    return noted("the write-ahead log cannot be read, so the relay polls the outbox") > 0;
   };
   EXPECT_TRUE(embedded::await(refused, patience));
   record("a");
@@ -224,7 +224,7 @@ TEST_F(LogTailing, TellsHowFarBehindItIsAndWarnsPastALimit) {
   const auto relay = working();
   record("a");
   sql("CREATE TABLE noise AS SELECT generate_series(1, 50000)");
-  EXPECT_TRUE(embedded::await([&] { return noted("MiB of log behind") > 0; }, patience));
+  EXPECT_TRUE(embedded::await([&] { return noted("MiB behind the write-ahead log") > 0; }, patience));
   EXPECT_GT(make_source(RelayUnderTest::log_tailing, *store_)->lag_bytes(), 1'000'000U);
   EXPECT_EQ(make_source(RelayUnderTest::polling, *store_)->lag_bytes(), std::nullopt);
   EXPECT_NE(postgres::forgotten_slot(*store_).find("quadrille migrate --drop-log-tailing"), std::string::npos);
@@ -309,7 +309,7 @@ TEST_F(LogTailing, GoesOnWhenNatsWasKilled) {
                                [&](const auto& each) { return newest["thing-" + each.first] == each.second; });
   };
   EXPECT_TRUE(embedded::await(all, patience));
-  EXPECT_EQ(noted("relay reads the log"), 1U) << "a broker that is away is no reason to leave the log";
+  EXPECT_EQ(noted("relay reads the write-ahead log"), 1U) << "a broker that is away is no reason to leave the log";
 }
 
 }  // namespace

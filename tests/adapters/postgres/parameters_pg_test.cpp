@@ -64,7 +64,7 @@ TEST_F(BinaryArrays, TextWithANulIsRefusedBeforeItIsSent) {
     ADD_FAILURE() << "accepted";
   } catch (const Error& error) {
     EXPECT_EQ(error.disposition(), Disposition::park);
-    EXPECT_THAT(error.what(), ::testing::HasSubstr("holds a NUL"));
+    EXPECT_THAT(error.what(), ::testing::HasSubstr("contains a NUL byte"));
   }
   EXPECT_EQ(session_.run_once("SELECT 1", {}).number(0, 0), 1);
 }

@@ -170,7 +170,7 @@ TEST_F(ShopProgram, TailsTheLogWhereTheToolHasPreparedIt) {
     return embedded::await([&] { return embedded::tail(log).find(text) != std::string::npos; },
                            std::chrono::seconds(20));
   };
-  EXPECT_TRUE(says("relay=log-tailing") && says("relay reads the log through slot")) << embedded::tail(log);
+  EXPECT_TRUE(says("relay=log-tailing") && says("relay reads the write-ahead log through slot")) << embedded::tail(log);
   const auto too_early = run_built("quadrille", {"migrate", "--drop-log-tailing"}, owner);
   EXPECT_EQ(too_early.exit_code, 2);
   expect_in(too_early.output, {"stop the relay that reads it, or let it poll, first"});

@@ -92,7 +92,7 @@ TEST_F(SettingsFiles, SlipsThatTheFirstReleaseAcceptedGetAWarning) {
   for (const auto& [line, warning, setting] : std::vector<std::array<std::string, 3>>{
            {"batch = 8", "batch is already set in line 3", R"(batch = "7")"},
            {"shop.max-attempts = 20", "the name's prefix", R"(max-attempts = "20")"},
-           {"--", "this line is no setting", R"(batch = "7")"},
+           {"--", "this line is not a setting", R"(batch = "7")"},
            {"instance = \"a b # why", "the closing quote", R"(instance = "a b")"},
            {"instance = a#1", "the # is part of the value", R"(instance = "a#1")"},
            {"instance = \u201ca\u201d", "the value has typographic", "instance = \"\u201ca\u201d\""},
