@@ -2,7 +2,7 @@
 name: quadrille
 
 x-program: &program
-  image: quadrille:0.3.0
+  image: quadrille:0.4.0
   build: {context: .., dockerfile: compose/Dockerfile}
   read_only: true
   cap_drop: [ALL]

@@ -68,11 +68,11 @@ void add_timeouts(CLI::App& app, std::map<std::string, std::chrono::milliseconds
            for (const auto& entry : entries) {
              const auto equals = entry.find('=');
              if (equals == std::string::npos)
-               throw CLI::ValidationError("--timeout", "'" + entry + "' is not STEP=TIME, such as GiveUp=3s");
+               throw CLI::ValidationError("--timeout", "'" + entry + "' is not STEP=TIME, such as Expire=3s");
              timeouts[entry.substr(0, equals)] = duration("--timeout", entry.substr(equals + 1));
            }
          },
-         "Override the contract's delay of a timer step, such as GiveUp=3s; may be repeated")
+         "Override the contract's delay of a timer step, such as Expire=3s; may be repeated")
       ->envname("QUADRILLE_TIMEOUT")
       ->delimiter(',')
       ->type_name("STEP=TIME");

@@ -11,7 +11,7 @@
 namespace holiday {
 namespace {
 
-struct ComputingAgency : AgencySteps {
+struct ComputingAgency : steps::Agency {
   [[nodiscard]] BookFlight command_flight(const Trip& trip) const override {
     BookFlight command;
     command.set_city(trip.city() == "potsdam" ? "berlin" : trip.city());
