@@ -155,8 +155,8 @@ TEST(ManualExamples, OrchestratorOnlyRepeatsASilentPivot) {
 }
 
 /// Refuses the first command and obeys its repetition.
-struct FickleAirline : holiday::AirlineSteps<> {
-  BookResult book(const holiday::BookFlight&, const State& flight, Step& step) override {
+struct FickleAirline : holiday::steps::Airline {
+  BookResult book(const holiday::BookFlight&, Step& step, const State& flight) override {
     if (flight.empty()) return holiday::FlightRefused{};
     if (flight.has<holiday::FlightBooked>()) return step.already_recorded();
     return holiday::FlightBooked{};

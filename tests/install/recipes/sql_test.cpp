@@ -29,7 +29,7 @@ TEST_F(SalesTable, GetsOneRowPerCharge) {
   Database database("migrations/office");
   Scenario<OfficeService> scenario(database.store());
   scenario.when(message<PaymentCharged>("order_id: '1' cents: 300")).then();
-  EXPECT_EQ(database.sql("SELECT cents FROM sales"), std::vector<Step::Row>{{"300"}});
+  EXPECT_EQ(database.sql("SELECT cents FROM sales"), std::vector<quadrille::Step::Row>{{"300"}});
 }
 
 TEST_F(SalesTable, NeedsItsGrant) {
@@ -71,7 +71,7 @@ void explore_board() {
   std::filesystem::current_path(quadrille::root() / "services/patterns");
   Database database("migrations/board");
   const auto story = [&](Choreography& system) {
-    system.add<OrdersSteps<>>().add<WarehouseSteps<>>().add<Board>();
+    system.add<steps::Orders>().add<steps::Warehouse>().add<Board>();
     system.tables("board", database.store());
     system.when(message<PlaceOrder>("order_id: '1' item: 'book'"));
   };
