@@ -35,15 +35,23 @@ class ClassWriter {
     const auto events = type_list(recorded_events(participant_, *service_.file()));
     line("template <class OwnState>");
     line("struct " + name + "With : ::quadrille::detail::StepsBase {");
-    line("  using Generated = " + name + "With;");
     line("  using State = OwnState;");
     line("  using Folded = ::quadrille::AggregateOf<State" + (events.empty() ? "" : ", " + events) + ">;");
+    for (const auto& step : steps_) {
+      const auto& types = step.types.result;
+      line("  using " + step.declared.rpc +
+           "Result = " + (types.empty() ? output(step) : "::quadrille::Result<" + type_list(types) + ">") + ";");
+    }
+    line(" private:");
     for (const auto& step : steps_)
       if (!step.declared.passes_on) declare(step);
-    if (std::ranges::any_of(steps_, [](const auto& step) { return step.declared.passes_on; })) line("");
-    for (const auto& step : steps_)
-      if (step.declared.passes_on) declare_without_code(step);
     line("");
+    line(
+        "  // The rest is not for your code. It explains mistakes to the compiler, and gives the runtime a table of "
+        "the steps.");
+    for (const auto& step : steps_) reject_mistakes(step);
+    line(" public:");
+    line("  using Generated = " + name + "With;");
     write_checks();
     write_table();
     write_contract();
@@ -65,7 +73,7 @@ class ClassWriter {
   void line(std::string text) {
     constexpr std::size_t columns = 120;
     const auto indent = text.substr(0, text.find_first_not_of(' ')) + "    ";
-    while (text.size() > columns) {
+    while (text.size() > columns && !text.starts_with("  //")) {
       auto end = text.rfind('\t', columns);
       if (end == std::string::npos && text.find('"') > columns && (end = text.rfind(", ", columns - 1)) != text.npos)
         ++end;
@@ -77,12 +85,12 @@ class ClassWriter {
     out_.PrintRaw(text + "\n");
   }
 
-  /// Without its namespace, where the class does not hide the name.
+  /// Without its namespace, where nothing hides the name. The classes of other files could.
   [[nodiscard]] std::string type(const google::protobuf::Descriptor& message) const {
     const auto qualified = cpp_type(message);
     const auto name = qualified.substr(qualified.rfind(':') + 1);
-    const bool is_visible = message.file()->package() == service_.file()->package() && !hidden_.contains(name) &&
-                            std::isupper(static_cast<unsigned char>(name.front())) != 0;
+    const bool is_visible = message.file() == service_.file() && contract::is_short_form(source_) &&
+                            !hidden_.contains(name) && std::isupper(static_cast<unsigned char>(name.front())) != 0;
     return is_visible ? name : qualified;
   }
 
@@ -104,10 +112,8 @@ class ClassWriter {
   }
 
   void declare(const Step& step) {
-    line("");
-    const auto returned =
-        step.types.result.empty() ? output(step) : "::quadrille::Result<" + type_list(step.types.result) + ">";
-    line("  using " + step.declared.rpc + "Result = " + returned + ";");
+    const auto undoes = step.types.undone == nullptr ? "" : ", and undoes " + type(*step.types.undone);
+    line("  // " + step.declared.rpc + " handles " + trigger(step) + undoes + ". Override one of these:");
     const auto function = [&](const std::string& first, const std::string& last) {
       line("  virtual " + result(step) + " " + step.types.function + "(const " + first + "&, Step& s" +
            (last.empty() ? "" : ", const " + last + "&") + ")\t{ " + (result(step) == "void" ? "" : "return ") +
@@ -119,7 +125,6 @@ class ClassWriter {
     }
     function(trigger(step), "");
     function(trigger(step), "State");
-    line("  QUADRILLE_WRONG_ORDER(" + step.types.function + ", " + trigger(step) + ")");
   }
 
   /// How a step without code gets some: the type in quadrille::repair, and the same in words.
@@ -133,11 +138,16 @@ class ClassWriter {
     return {"Declare_the_kind_of_this_step_in_the_contract", "declare its kind"};
   }
 
-  void declare_without_code(const Step& step) {
-    for (const auto* event : {step.types.method.input_type(), step.types.undone})
-      if (event != nullptr)
-        line("  QUADRILLE_WITHOUT_CODE(" + step.types.function + ", " + type(*event) + ",\t" + repair(step).first +
-             ")");
+  void reject_mistakes(const Step& step) {
+    for (const auto* event : {step.types.method.input_type(), step.types.undone}) {
+      if (event == nullptr) continue;
+      const auto arguments = "(" + step.types.function + ", " + type(*event);
+      if (step.declared.passes_on)
+        line("  QUADRILLE_REJECT_CODE" + arguments + ",\t" + repair(step).first + ")");
+      else
+        line((event == step.types.undone ? "  QUADRILLE_REJECT_UNDONE_WITH_STATE" : "  QUADRILLE_REJECT_STATE_FIRST") +
+             arguments + ")");
+    }
   }
 
   void write_checks() {
@@ -206,6 +216,20 @@ class ClassWriter {
                                 "State",          "Step",      "StepsBase", "Takes",    "Class"};
 };
 
+/// The older header has to be written all the same, so a conflict is an error only for a program that includes this
+/// one.
+std::string name_conflict(const google::protobuf::FileDescriptor& file) {
+  const auto package = file.package().empty() ? "" : std::string(file.package()) + ".";
+  if (file.pool()->FindMessageTypeByName(package + "steps") != nullptr)
+    return "the message `steps` has the name of the generated namespace; rename it";
+  std::set<std::string> names;
+  for (int i = 0; i < file.service_count(); ++i)
+    for (const auto* ending : {"", "With"})
+      if (const auto name = plain_class_name(*file.service(i)) + ending; !names.insert(name).second)
+        return "two services need the C++ name steps::" + name + "; rename one of them";
+  return {};
+}
+
 }  // namespace
 
 std::string plain_class_name(const google::protobuf::ServiceDescriptor& service) {
@@ -216,6 +240,8 @@ std::string plain_class_name(const google::protobuf::ServiceDescriptor& service)
 
 void write_steps_header(google::protobuf::io::Printer& out, const google::protobuf::FileDescriptor& file,
                         const google::protobuf::FileDescriptor& source, const contract::Model& model) {
+  if (const auto conflict = name_conflict(file); !conflict.empty())
+    return out.Print("#error $text$\n", "text", contract::cpp_literal(conflict));
   out.Print("#include \"quadrille/detail/step_table.hpp\"\n");
   if (std::ranges::any_of(model.participants, [](const auto& one) { return one.orchestration.has_value(); }))
     out.Print("#include \"quadrille/orchestrator.hpp\"\n");

@@ -24,7 +24,7 @@ class WatchedStep final : public Step {
   [[nodiscard]] AlreadyRecorded already_recorded() override { return inner_.already_recorded(); }
   [[nodiscard]] detail::Runner* step_runner() const override { return runtime_of(inner_).step_runner(); }
   [[nodiscard]] bool undoes_calls() override { return watch_.effects && watch_.effects->has_effects(); }
-  void note_exchange(std::function<void()> /*undone*/) override { runtime_of(inner_).note_exchange(std::exchange(undo_, {})); }
+  void note_exchange(std::function<void()> /*undone*/) override { inner_.note_exchange(std::exchange(undo_, {})); }
 
   /// A rerun must not charge a card again.
   void run_call(detail::OutsideCall& call) const override {

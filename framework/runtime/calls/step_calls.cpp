@@ -106,17 +106,17 @@ void StepCalls::park(std::size_t index, CallDecision::Reason reason) {
 }
 
 void StepCalls::await_steps_to_undo() const {
-  const auto& distant = run_.part.rules().distant_steps(run_.step);
-  const auto item = Scope::of(run_.cause.traceparent).item_text();
+  const auto& beside = run_.part.started_by(run_.cause.event_type);
   for (const auto& step : run_.part.declared().steps) {
-    if (step.compensated_by != run_.step.name) continue;
-    const auto aggregate = std::ranges::count(distant, &step) > 0 ? "" : index_key(run_.cause.key);
+    const auto undoes_it = [&](const PlannedStep* other) { return other->declared->name == step.compensated_by; };
+    if (step.compensated_by != run_.step.name && std::ranges::none_of(beside, undoes_it)) continue;
     std::vector<CallRecord> calls;
-    run_.database.read([&](Transaction& transaction) {
-      calls = transaction.calls().of_saga(run_.cause.saga_id, step.name, aggregate);
-    });
+    run_.database.read(
+        [&](Transaction& transaction) { calls = transaction.calls().of_saga(run_.cause.saga_id, step.name, ""); });
     for (const auto& call : calls) {
-      if (!call.is_open() || call.job == job() || is_of_other_item(call, item)) continue;
+      if (!call.is_pending() || !call.stands() || call.job == job() ||
+          is_of_other_item(call, Scope::of(run_.cause.traceparent).item_text()))
+        continue;
       run_.database.before_outside_call();  // a batch would not see the results of its own steps
       throw AwaitsCall(call, run_.now);
     }

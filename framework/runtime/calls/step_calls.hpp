@@ -37,7 +37,8 @@ class StepCalls {
   /// Precedes every outside call, also one that only reads.
   void prepare(std::string answer_type = {});
   std::optional<std::string> call(std::string_view request, const Function& function);
-  /// Throws AwaitsCall while a step that this one compensates has a standing call and no outcome.
+  /// Throws AwaitsCall while the trigger starts the compensation of a step that has a standing call and no outcome.
+  /// The trigger's other steps wait too, because their calls could hold up that step.
   void await_steps_to_undo() const;
   void step_returned() const;
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.

@@ -9,8 +9,7 @@ namespace quadrille::runtime {
 MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                            const detail::StepCode& code) {
   using detail::Signature;
-  const auto& declared = run_.step;
-  const bool emits = !declared.emits().empty();
+  const auto& declared = step_of(entry);
   const auto skip = [&] {
     static_cast<void>(step.already_recorded());
     return MessagePtr(entry.outcome->New());
@@ -20,24 +19,24 @@ MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigge
     has_code_ = true;
     auto outcome = code.call(signature, undone);
     if (!has_code_) return nullptr;
-    return emits ? std::move(outcome) : nothing_undone(declared, entry, trigger);
+    return outcome ? std::move(outcome) : nothing_undone(declared, entry, trigger);
   };
   const auto required = [&](MessagePtr outcome) {
     if (!outcome) throw Error(Disposition::stop, "step " + declared.name + " has no code; override its function");
     return outcome;
   };
 
+  if (!code.early_run) calls_.await_steps_to_undo();  // first, because that outcome can change the verdict
   const auto verdict = admission_.verdict();
   if (verdict == StepAdmission::Verdict::forbidden) return skip();
-  if (declared.kind == v1::COMPENSATION && !code.early_run) calls_.await_steps_to_undo();
-  if (declared.passes_on) return admission_.is_out_of_turn() ? skip() : pass_on(entry, trigger);
+  if (!code.call) return admission_.is_out_of_turn() ? skip() : pass_on(entry, trigger);
   if (declared.kind == v1::COMPENSATION && verdict == StepAdmission::Verdict::nothing_to_undo) {
     if (code.early_run) code.early_run();
     return nothing_undone(declared, entry, trigger);
   }
 
   if (auto outcome = call(Signature::trigger_and_state)) return outcome;
-  if (emits && admission_.is_out_of_turn()) return skip();
+  if (!declared.emits().empty() && admission_.is_out_of_turn()) return skip();
   if (auto outcome = call(Signature::trigger); outcome || entry.undone == nullptr) return required(std::move(outcome));
   return undo_each(entry, trigger, [&](const Message& undone) {
     auto outcome = call(Signature::undone_and_trigger, &undone);
@@ -45,16 +44,22 @@ MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigge
   });
 }
 
+const contract::Step& StepRunner::step_of(const detail::StepEntry& entry) const {
+  const auto* named = entry.rpc.empty() ? nullptr : run_.part.declared().find_step(entry.rpc);
+  return named == nullptr ? run_.step : *named;
+}
+
 MessagePtr StepRunner::pass_on(const detail::StepEntry& entry, const Message& trigger) {
+  const auto& declared = step_of(entry);
   // The state of a shared aggregate would add up the amounts of an event that has undone nothing.
-  if (run_.step.kind == v1::COMPENSATION && entry.has_own_state &&
-      admission_.verdict() == StepAdmission::Verdict::nothing_to_undo && run_.part.event_type(run_.step.output).shared)
-    return nothing_undone(run_.step, entry, trigger);
+  if (declared.kind == v1::COMPENSATION && entry.has_own_state &&
+      admission_.verdict() == StepAdmission::Verdict::nothing_to_undo && run_.part.event_type(declared.output).shared)
+    return nothing_undone(declared, entry, trigger);
   MessagePtr event(entry.outcome->New());
   detail::copy_with_member(trigger, *event);
-  if (!run_.step.copies.empty())
+  if (!declared.copies.empty())
     for (const auto& bytes : admission_.events())
-      detail::copy_with_member(*run_.part.parse(run_.step.copies, bytes), *event);
+      detail::copy_with_member(*run_.part.parse(declared.copies, bytes), *event);
   if (!entry.reason.empty())
     event->GetReflection()->SetString(event.get(), event->GetDescriptor()->FindFieldByName("reason"),
                                       std::string(entry.reason));
@@ -63,9 +68,10 @@ MessagePtr StepRunner::pass_on(const detail::StepEntry& entry, const Message& tr
 
 MessagePtr StepRunner::undo_each(const detail::StepEntry& entry, const Message& trigger,
                                  const std::function<MessagePtr(const Message&)>& code) {
+  const auto& declared = step_of(entry);
   const auto events = admission_.events();
   const auto& type = *entry.undone->GetDescriptor();
-  const auto emitted = run_.step.emits().size();
+  const auto emitted = declared.emits().size();
   if (entry.has_own_state && emitted > 0 && events.size() > 1)
     throw Error(Disposition::park,
                 "the compensation undoes " + std::to_string(events.size()) + " events " + std::string(type.name()) +
@@ -88,30 +94,12 @@ MessagePtr StepRunner::undo_each(const detail::StepEntry& entry, const Message& 
                   ReasonClass::contract);
     last = std::move(outcome);
   }
-  return last ? std::move(last) : nothing_undone(run_.step, entry, trigger);
+  return last ? std::move(last) : nothing_undone(declared, entry, trigger);
 }
 
 MessagePtr nothing_undone(const contract::Step& step, const detail::StepEntry& entry,
                           const google::protobuf::Message& trigger) {
-  using google::protobuf::FieldDescriptor;
-  const auto skips = [&](const FieldDescriptor& source, const FieldDescriptor& target) {
-    return !detail::same_type(source, target) || std::ranges::count(entry.left_empty, std::string(target.name())) > 0;
-  };
-  MessagePtr outcome(entry.outcome->New());
-  const auto& type = *outcome->GetDescriptor();
-  const bool is_event = contract::is_event(type);
-  if (is_event) detail::copy_with_member(trigger, *outcome, skips);
-  const auto& reflection = *outcome->GetReflection();
-  for (int i = 0; !is_event && i < type.field_count(); ++i) {
-    const auto* field = type.field(i);
-    const auto* choice = field->real_containing_oneof();
-    // Nothing is the only member without fields. An event takes its place, so that the saga goes on.
-    const auto* chosen = choice == nullptr ? nullptr : reflection.GetOneofFieldDescriptor(*outcome, choice);
-    if (!field->is_repeated() && (chosen == nullptr || chosen->message_type()->field_count() == 0 ||
-                                  std::ranges::count(step.open_events, chosen->message_type()->name()) > 0))
-      detail::copy_with_member(trigger, *reflection.MutableMessage(outcome.get(), field), skips);
-  }
-  return outcome;
+  return detail::first_outcome(entry, trigger, contract::is_event(*entry.outcome->GetDescriptor()), step.open_events);
 }
 
 void StepRunner::before_call() {

@@ -60,6 +60,7 @@ class StepRunner final : public detail::Runner {
 
  private:
   OlderRun& older_run();
+  [[nodiscard]] const contract::Step& step_of(const detail::StepEntry& entry) const;
   [[nodiscard]] MessagePtr pass_on(const detail::StepEntry& entry, const Message& trigger);
 
   const StepCalls::Run run_;
@@ -75,8 +76,7 @@ class StepRunner final : public detail::Runner {
   return static_cast<StepRunner*>(runtime_of(step).step_runner())->admission();
 }
 
-/// The outcome of a compensation with nothing to undo: the first event of each group that does not leave the
-/// compensation open, with the trigger's fields of the same name and type.
+/// The outcome of a compensation with nothing to undo.
 [[nodiscard]] MessagePtr nothing_undone(const contract::Step& step, const detail::StepEntry& entry,
                                         const google::protobuf::Message& trigger);
 

@@ -39,6 +39,8 @@ endforeach()
 step_mistake(wrong_order Put_the_Step_before_the_State)
 step_mistake(code_without_kind Declare_the_kind_of_this_step_in_the_contract)
 step_mistake(other_code_without_kind "Complete in purchase.proto:[0-9]+: declare its kind")
+step_mistake(undone_with_state Take_the_trigger_instead_of_the_undone_event)
+step_mistake(call_of_the_base private)
 step_mistake(no_mistake "")
 compile_with(older_forms_warn_on_request older_forms
   "replaced by steps::Shipping in purchase.steps.hpp.*replaced by step.call" -DQUADRILLE_WARN_DEPRECATED)

@@ -7,7 +7,7 @@ namespace purchase {
 
 struct Order : steps::Order {
 #if defined(code_without_kind)
-  OrderCompleted complete(const ParcelShipped&, Step&) override { return {}; }
+  CompleteResult complete(const ParcelShipped&, Step&) override { return {}; }
 #elif defined(other_code_without_kind)
   OrderCompleted complete(ParcelShipped) { return {}; }
 #endif
@@ -25,6 +25,16 @@ class Shipping : public steps::Shipping {
   ShipResult ship(const PaymentCharged&, Step&) override { return {}; }
 #endif
 };
+
+#if defined(undone_with_state)
+struct Payment : steps::Payment {
+  PaymentRefunded refund(const PaymentCharged&, Step&, const State&) override { return {}; }
+};
+#elif defined(call_of_the_base)
+struct Payment : steps::Payment {
+  ChargeResult charge(const OrderPlaced& order, Step& step) override { return steps::Payment::charge(order, step); }
+};
+#endif
 
 void start() {
   Shipping shipping;

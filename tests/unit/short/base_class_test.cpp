@@ -1,5 +1,6 @@
 // The base classes in `*.steps.hpp`, and their agreement with the older ones.
 #include "deposit.steps.hpp"
+#include "intake.quadrille.hpp"
 #include "lease.quadrille.hpp"
 #include "lease.steps.hpp"
 #include "purchase.quadrille.hpp"
@@ -126,6 +127,16 @@ TEST(BaseClass, AMissingStepThatNoCheckHasSeenIsAnError) {
               ThrowsMessage<std::runtime_error>(HasSubstr("step HandOver has no code")));
 }
 
+TEST(OlderBaseClass, LetsAStepCallOneWithoutCode) {
+  struct Order : intake::OrderSteps<> {
+    intake::Placed import_order(const intake::Import& order, const State& state, Step& step) override {
+      return place(from<intake::Buy>(order), state, step);
+    }
+  };
+  const auto order = message<intake::Import>("id: '1' cents: 5");
+  Scenario<Order>().when(order).then(from<intake::Placed>(order)).when(order).then();
+}
+
 /// A test's own Step, with the functions that the first release required.
 struct OwnStep : Step {
   const std::string& saga_id() const override { return id; }
@@ -146,6 +157,7 @@ struct OwnStep : Step {
 
 TEST(OwnStep, GetsEveryFormOfCallAndTimerChange) {
   struct WithTimers : OwnStep {
+    void require_answers() const override { OwnStep::require_answers(); }
     void change_timer(std::string_view name, std::optional<std::chrono::milliseconds>) override { id = name; }
   } own;
   Step& step = own;
@@ -158,6 +170,7 @@ TEST(OwnStep, GetsEveryFormOfCallAndTimerChange) {
   EXPECT_EQ(step.read("status", [] { return 7; }), 7);
   EXPECT_EQ(step.calls("Charge").at(0).key, "saga:Charge:do");
   EXPECT_EQ(quadrille::key_of_call(step, "Charge"), "saga:Charge:do");
+  step.note_exchange({});
   step.cancel_timer("Remind");
   EXPECT_EQ(own.id, "Remind");
   EXPECT_THROW(OwnStep().cancel_timer("Remind"), quadrille::Error);
@@ -170,6 +183,8 @@ TEST(OwnStep, RunsTheOlderBaseClassesWithoutRules) {
   DepotOn<DepotSteps<>::WithRules> depot;
   EXPECT_TRUE(static_cast<DepotSteps<>&>(depot).hand_over({}, {}, step).outcome().has_handed_over());
   EXPECT_EQ(step.total, -1);
+  BankOn<BankSteps<Debt>::WithRules> bank;
+  EXPECT_EQ(static_cast<BankSteps<Debt>&>(bank).repay(message<Refused>("id: '7'"), {}, step).id(), "7");
 }
 
 }  // namespace

@@ -48,7 +48,9 @@ Variables variables_of(const ServiceDescriptor& service, const contract::Model& 
       {"undone", types.undone == nullptr ? "" : cpp_type(*types.undone)},
       {"undone_or_void", types.undone == nullptr ? "void" : cpp_type(*types.undone)},
       {"entry", "QuadrilleEntryOf" + step.rpc},
-      {"entry_arguments", types.left_empty + (types.reason.empty() ? "" : ", " + types.reason)}};
+      {"is_event", contract::is_event(*types.method.output_type()) ? "true" : "false"},
+      {"entry_arguments",
+       contract::cpp_literal(step.rpc) + ", " + types.left_empty + (types.reason.empty() ? "" : ", " + types.reason)}};
 }
 
 /// Declares the older signature. It is pure virtual, unless the step has no code.
@@ -89,7 +91,8 @@ void write_step_with_code(Printer& out, const Variables& names, const contract::
         "  virtual $own_result$ $name$($trigger$ trigger, $step$ step) {\n"
         "    const auto code = [&](const auto& undone) { return this->$name$(undone, step, trigger); };\n");
     out.Print(is_silent ? "    " : "    return ");
-    out.Print(names, "$compat$::undo_each<$output$, $undone$>(this->$entry$(), trigger, step, code);\n  }\n");
+    out.Print(names,
+              "$compat$::undo_each<$output$, $is_event$, $undone$>(this->$entry$(), trigger, step, code);\n  }\n");
   }
   out.Print(names, "  virtual $own_result$ $name$($trigger$ trigger, $step$ step, const State&) {\n");
   if (!is_silent) out.Print(names, "    if ($compat$::is_out_of_turn(step)) return step.already_recorded();\n");

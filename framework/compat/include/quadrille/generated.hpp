@@ -19,10 +19,10 @@ namespace quadrille::detail::compat {
 
 /// What a row of the table of steps has. `Undone` is void if the step cannot take an undone event.
 template <class Output, class Undone, class State>
-StepEntry entry(std::vector<std::string_view> left_empty, std::string_view reason = {}) {
+StepEntry entry(std::string_view rpc, std::vector<std::string_view> left_empty, std::string_view reason = {}) {
   const google::protobuf::Message* undone = nullptr;
   if constexpr (!std::is_void_v<Undone>) undone = &Undone::default_instance();
-  return {&Output::default_instance(), undone, is_own_state<State>, std::move(left_empty), reason};
+  return {&Output::default_instance(), undone, is_own_state<State>, std::move(left_empty), reason, rpc};
 }
 
 template <class Output>
@@ -58,10 +58,10 @@ inline bool is_out_of_turn(const Step& step) {
   return older != nullptr && older->is_out_of_turn();
 }
 
-template <class Output, class Undone, class Code>
+template <class Output, bool is_event, class Undone, class Code>
 Output undo_each(const StepEntry& entry, const google::protobuf::Message& trigger, Step& step, const Code& code) {
   auto* older = Step::older_functions(step);
-  if (older == nullptr) return Output();
+  if (older == nullptr) return unboxed<Output>(first_outcome(entry, trigger, is_event, {}));
   return unboxed<Output>(older->undo_each(entry, trigger, [&](const google::protobuf::Message& undone) {
     return boxed_result([&] { return code(static_cast<const Undone&>(undone)); });
   }));

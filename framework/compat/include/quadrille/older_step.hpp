@@ -50,6 +50,7 @@ struct StandingCall {
   }
 };
 
+/// @cond
 namespace detail::compat {
 
 /// What the older forms need of one run of a step. The runtime creates it at their first use.
@@ -130,7 +131,7 @@ class OlderStep : protected StepRuntime {
     std::vector<StandingCall> standing;
     for (auto& made : calls(step))
       if (made.answer) standing.push_back({std::move(made.key), std::move(made.request), std::move(*made.answer)});
-    if (auto* older = older_functions(*this)) older->require_answers();
+    require_answers();
     return standing;
   }
 
@@ -141,7 +142,6 @@ class OlderStep : protected StepRuntime {
     return find_calls(step);
   }
 
-  /// @cond
   /// Returns the encoded answer. Returns nothing only if the caller `can_derive` the answer from recorded_outcome().
   virtual std::optional<std::string> call_outside(std::string_view request, const OutsideCall::Function& call,
                                                   bool can_derive) {
@@ -170,6 +170,10 @@ class OlderStep : protected StepRuntime {
     for (const auto& row : call.rows) found.push_back({row.at(0).value_or(""), row.at(1).value_or(""), row.at(2)});
     return found;
   }
+  virtual void require_answers() const {
+    if (auto* older = older_functions(*this)) older->require_answers();
+  }
+  void note_exchange(std::function<void()> /*undone*/) override {}
   [[nodiscard]] virtual std::string find_call_key(std::string_view step) const {
     auto* older = older_functions(*this);
     return older == nullptr ? saga_id() + ":" + std::string(step) + ":do" : older->key_of_call(step);
@@ -196,11 +200,9 @@ class OlderStep : protected StepRuntime {
     if (call.older) return call.older(nullptr);
     call.answer = const_cast<OlderStep*>(this)->call_outside(call.request.value_or(""), call.function, false);
   }
-  void note_exchange(std::function<void()> /*undone*/) override {}
   void set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override {
     change_timer(timer_step, after);
   }
-  /// @endcond
 
  private:
   [[noreturn]] static void not_overridden(const std::string& function) {
@@ -255,4 +257,5 @@ class OlderStep : protected StepRuntime {
 QUADRILLE_END_OLDER_CODE
 
 }  // namespace detail::compat
+/// @endcond
 }  // namespace quadrille

@@ -1,9 +1,11 @@
 #pragma once
 
+#include "quadrille/copy_by_name.hpp"
 #include "quadrille/recordable.hpp"
 
 #include <google/protobuf/message.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -33,13 +35,39 @@ struct StepEntry {
   /// The fields that a compensation with nothing to undo does not copy from its trigger.
   std::vector<std::string_view> left_empty{};
   std::string_view reason{};  ///< the contract's option, for a step without code
+  std::string_view rpc{};     ///< empty: the running step. In the older base classes, one step can call another.
 };
+
+/// The first event of each of the outcome's groups, with the trigger's fields of the same name and type. An event of
+/// `left_open` is chosen only if its group has no other.
+inline Outcome first_outcome(const StepEntry& entry, const google::protobuf::Message& trigger, bool is_event,
+                             const std::vector<std::string>& left_open) {
+  using google::protobuf::FieldDescriptor;
+  const auto skips = [&](const FieldDescriptor& source, const FieldDescriptor& target) {
+    return !same_type(source, target) || std::ranges::count(entry.left_empty, std::string(target.name())) > 0;
+  };
+  Outcome outcome(entry.outcome->New());
+  const auto& type = *outcome->GetDescriptor();
+  if (is_event) copy_with_member(trigger, *outcome, skips);
+  const auto& reflection = *outcome->GetReflection();
+  for (int i = 0; !is_event && i < type.field_count(); ++i) {
+    const auto* field = type.field(i);
+    const auto* choice = field->real_containing_oneof();
+    // Nothing is the only member without fields. An event takes its place, so that the saga goes on.
+    const auto* chosen = choice == nullptr ? nullptr : reflection.GetOneofFieldDescriptor(*outcome, choice);
+    if (!field->is_repeated() && (chosen == nullptr || chosen->message_type()->field_count() == 0 ||
+                                  std::ranges::count(left_open, chosen->message_type()->name()) > 0))
+      copy_with_member(trigger, *reflection.MutableMessage(outcome.get(), field), skips);
+  }
+  return outcome;
+}
 
 /// The parameters that a step's function has besides the Step.
 enum class Signature : std::uint8_t { trigger_and_state, trigger, undone_and_trigger, undone };
 
 struct StepCode {
-  /// Calls the step's function with that signature. The outcome of a function that returns void is null.
+  /// Calls the step's function with that signature. The outcome of a function that returns void is null. Empty
+  /// for a step without code.
   std::function<Outcome(Signature, const google::protobuf::Message* undone)> call{};
   /// Set by the older base classes, whose compensations do not wait for an outcome. Runs if there is nothing to undo.
   std::function<void()> early_run{};

@@ -38,7 +38,7 @@ class StepsBase : public Participant, public Routes {
     const auto call = [&](Signature signature, const google::protobuf::Message* undone) {
       return row.call(*this, signature, {trigger, undone, aggregate, step});
     };
-    return runner_of(step).run(row.entry, trigger, step, {.call = std::cref(call)});
+    return runner_of(step).run(row.entry, trigger, step, row.call == nullptr ? StepCode() : StepCode{std::cref(call)});
   }
 
  protected:
@@ -111,11 +111,11 @@ struct StepCheck {
   static constexpr bool overrides = std::is_invocable_v<Overloads, Takes<Parameters...>> && !inherits<Parameters...>;
 
   using State = typename Base::State;
-  /// The compiler reports an override with the older order of parameters by itself.
+  /// The compiler reports by itself an override of a function that returns a type in quadrille::repair.
   static constexpr bool has_override =
       overrides<const Trigger&, Step&> || overrides<const Trigger&, Step&, const State&> ||
-      overrides<const Trigger&, const State&, Step&> || overrides<const Undone&, Step&> ||
-      overrides<const Undone&, Step&, const Trigger&>;
+      overrides<const Trigger&, const State&, Step&> || overrides<const Undone&, Step&, const State&> ||
+      overrides<const Undone&, Step&> || overrides<const Undone&, Step&, const Trigger&>;
   /// A private function cannot be inspected.
   static constexpr bool has_code = has_override || (!is_one_public_function && !inherits<const Trigger&, Step&>);
   static constexpr bool has_no_other_code = has_override || !is_one_public_function;
@@ -126,6 +126,7 @@ struct StepCheck {
 /// The return types of functions that must not be overridden. The compiler's error about an override shows their name.
 namespace quadrille::repair {
 struct Put_the_Step_before_the_State {};
+struct Take_the_trigger_instead_of_the_undone_event_to_get_the_State {};
 struct Declare_the_kind_of_this_step_in_the_contract {};
 struct Replace_the_saga_timeout_by_what_quadrille_expand_prints {};
 struct Remove_passes_on_from_this_step_in_the_contract {};
@@ -140,13 +141,17 @@ struct Remove_passes_on_from_this_step_in_the_contract {};
 #define QUADRILLE_HAS_CODE(function, ...) QUADRILLE_STEP_CHECK(function, __VA_ARGS__)::has_code
 #define QUADRILLE_HAS_NO_CODE(function, ...) QUADRILLE_STEP_CHECK(function, __VA_ARGS__)::has_no_other_code
 
-/// Declares the one order of parameters that would look right, so that the compiler rejects it.
-#define QUADRILLE_WRONG_ORDER(function, Trigger)                                                             \
+/// These declare signatures that would look right, so that the compiler rejects an override with the repair.
+#define QUADRILLE_REJECT_STATE_FIRST(function, Trigger)                                                      \
   virtual ::quadrille::repair::Put_the_Step_before_the_State function(const Trigger&, const State&, Step&) { \
     return {};                                                                                               \
   }
-/// Declares the functions of a step without code, so that the compiler rejects an override.
-#define QUADRILLE_WITHOUT_CODE(function, Event, Repair)                                          \
+#define QUADRILLE_REJECT_UNDONE_WITH_STATE(function, Undone)                                           \
+  virtual ::quadrille::repair::Take_the_trigger_instead_of_the_undone_event_to_get_the_State function( \
+      const Undone&, Step&, const State&) {                                                            \
+    return {};                                                                                         \
+  }
+#define QUADRILLE_REJECT_CODE(function, Event, Repair)                                           \
   virtual ::quadrille::repair::Repair function(const Event&, Step&) { return {}; }               \
   virtual ::quadrille::repair::Repair function(const Event&, Step&, const State&) { return {}; } \
   virtual ::quadrille::repair::Repair function(const Event&, const State&, Step&) { return {}; }

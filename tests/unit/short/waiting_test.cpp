@@ -1,0 +1,128 @@
+// A compensation waits for its step's outcome beside other steps, in a loop, and after an older form of call.
+#include "card.hpp"
+#include "fallback.steps.hpp"
+#include "quadrille/testing/message.hpp"
+#include "quadrille/testing/provider.hpp"
+#include "recharge.steps.hpp"
+
+#include <gmock/gmock.h>
+
+namespace waiting {
+namespace {
+
+using namespace quadrille::testing;
+using namespace std::chrono_literals;
+using quadrille::from;
+using quadrille::Step;
+
+/// A bank whose charges fail after their call, until `is_broken` is cleared.
+struct Bank {
+  template <class Charged>
+  Charged charge(Step& step, std::uint32_t broken_round = 1) {
+    const auto request = "round " + std::to_string(step.round().number);
+    Charged charged;
+    charged.set_charge_id(step.call(request, [&](const auto& key) { return fake.create_charge(key, request, 300); }));
+    if (is_broken && step.round().number == broken_round)
+      throw quadrille::Error(quadrille::Disposition::park, "broken");
+    return charged;
+  }
+  void refund(Step& step, const std::string& id) {
+    step.call("refund " + id, [&](const auto& key) { fake.refund(key, id); });
+  }
+
+  FakeProvider fake;
+  bool is_broken = true;
+};
+
+TEST(WaitingCompensation, HoldsUpTheOtherStepsOfItsTrigger) {
+  using namespace fallback;
+  struct Payment : steps::Payment {
+    explicit Payment(Bank& shared) : bank(shared) {}
+    Charged charge(const Placed&, Step& step) override { return bank.charge<Charged>(step); }
+    Invoiced invoice(const Late&, Step& step) override {
+      step.call("invoice", [&](const auto& key) { bank.fake.send(key, "invoice"); });
+      return {};
+    }
+    Refunded refund(const Charged& charged, Step& step) override {
+      return bank.refund(step, charged.charge_id()), Refunded();
+    }
+    Bank& bank;
+  };
+  struct Clock : steps::Clock {
+    Shipped ship(const Charged&, Step&) override { return {}; }
+  };
+  Bank bank;
+  Choreography system;
+  system.add<steps::Order>().add<Clock>().add(std::make_unique<Payment>(bank));
+  system.when(message<Buy>("id: '1'"));
+  system.advance(1h);
+  EXPECT_EQ(bank.fake.requests(), 1U) << "an open call of Invoice would make Charge wait for Refund";
+  bank.is_broken = false;
+  system.retry("payment").advance(1h);
+  EXPECT_EQ(system.count<Refunded>(), 1);
+  EXPECT_EQ(bank.fake.balance(), 0);
+}
+
+TEST(WaitingCompensation, IsNotSkippedBecauseItHasUndoneAnEarlierRound) {
+  using namespace recharge;
+  struct Order : steps::Order {
+    RetryResult retry(const Refunded&, Step&) override { return Again(); }
+  };
+  struct Payment : steps::Payment {
+    explicit Payment(Bank& shared) : bank(shared) {}
+    Charged charge(const Due&, Step& step) override { return bank.charge<Charged>(step, 2); }
+    RefundResult refund(const Charged& charged, Step& step, const Undo& cause) override {
+      bank.refund(step, charged.charge_id());
+      if (cause.has_refused()) return Aborted();
+      return Refunded();
+    }
+    Bank& bank;
+  };
+  struct Risk : steps::Risk {
+    CheckResult check(const Charged&, Step& step) override {
+      if (step.round().number == 1) return Doubted();
+      return Checked();
+    }
+  };
+  struct Shipping : steps::Shipping {
+    ShipResult ship(const Checked&, Step&) override { return Shipped(); }
+  };
+  Bank bank;
+  Choreography system;
+  system.add<Order>().add(std::make_unique<Payment>(bank)).add<Risk>().add<Shipping>();
+  const auto saga = system.when(message<Buy>("id: '1'"));
+  system.advance(1h);
+  bank.is_broken = false;
+  system.retry("payment").advance(1h).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(bank.fake.ledger().size(), 2U);
+  EXPECT_EQ(bank.fake.balance(), 0);
+}
+
+TEST(WaitingCompensation, AlsoWaitsForAPollOfTheOlderFunction) {
+  using namespace card;
+  struct Payment : steps::Payment {
+    explicit Payment(Bank& shared) : bank(shared) {}
+    ChargeResult charge(const OrderPlaced&, Step& step) override {
+      PaymentCharged charged;
+      charged.set_charge_id(
+          step.outside("charge", [&](const auto& key) { return bank.fake.create_charge(key, "1", 300); }));
+      if (bank.is_broken) throw quadrille::NotYet("the bank has not confirmed");
+      return charged;
+    }
+    PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
+      return bank.refund(step, charged.charge_id()), PaymentRefunded();
+    }
+    Bank& bank;
+  };
+  Bank bank;
+  Choreography system;
+  system.add<Order>().add(std::make_unique<Payment>(bank)).add<Shipping>();
+  const auto saga = system.when(message<PlaceOrder>("order_id: '1'"));
+  system.advance(1h);
+  bank.is_broken = false;
+  system.retry("payment").advance(1h).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(bank.fake.balance(), 0);
+}
+
+}  // namespace
+}  // namespace waiting
