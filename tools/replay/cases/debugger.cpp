@@ -28,9 +28,13 @@ void exec_gdb(const Program& program, const casefile::v1::Case& one, const casef
   // The program traps just before the step, so the next function of that name in the user's code is the right one.
   const std::string in_user_code =
       R"gdb(!$_caller_matches("([^ <(]+ )?(std|google|quadrille)::|.*(::WithRules|steps::[^:<]+With<.*>)::[a-z0-9_]+([(]|$)", 0))gdb";
+  const std::string not_called =
+      "python if not gdb.selected_inferior().pid: print('The function of this step was not called. The step has no "
+      "code, a rule has skipped it, or it has nothing to undo.')";
   if (step != nullptr)
-    arguments.insert(arguments.end(), {"-ex", "tbreak " + contract::step_function(step->step()), "-ex",
-                                       "condition $bpnum " + in_user_code, "-ex", "catch throw", "-ex", "continue"});
+    arguments.insert(arguments.end(),
+                     {"-ex", "tbreak " + contract::step_function(step->step()), "-ex",
+                      "condition $bpnum " + in_user_code, "-ex", "catch throw", "-ex", "continue", "-ex", not_called});
   arguments.insert(arguments.end(), {"--args", program.path, "case", "run", file});
   if (step != nullptr) arguments.insert(arguments.end(), {"--break-at", step->step() + ":" + step->cause_id()});
   std::vector<char*> pointers(arguments.size() + 1);
