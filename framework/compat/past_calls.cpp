@@ -84,7 +84,10 @@ std::vector<CallRecord> past_calls(const Part& part, Transaction& transaction, c
   const auto* compensation = part.declared().find_step(step.compensated_by);
   if (calls.empty() && item.empty() && (compensation == nullptr || compensation->key != step.key))
     return transaction.calls().of_saga(cause.saga_id, step.name, "");
-  std::erase_if(calls, [&](const CallRecord& call) { return is_of_other_item(call, item); });
+  const auto fan_out = item.substr(0, item.find('.'));
+  std::erase_if(calls, [&](const CallRecord& call) {
+    return !item.empty() && call.item.starts_with(fan_out) && call.item != item;
+  });
   return calls;
 }
 

@@ -125,6 +125,8 @@ class Participant {
                                                                           const Aggregate& aggregate, Step& step) = 0;
   /// Override to register how events of old are read (upcast.hpp). Asked once, at start.
   virtual void upcasters(Upcasters&) const {}
+  /// Whether a compensation waits until its step's outside calls have an outcome. A wrapper forwards this.
+  [[nodiscard]] virtual bool compensations_wait() const { return false; }
 };
 
 namespace detail {

@@ -38,8 +38,9 @@ bool may_oppose(const Part& part, const std::string& name, const contract::Step&
 bool must_await(const Part& part, const CallRecord& call, const std::set<std::string>& steps) {
   const auto* caller = part.declared().find_step(call.step);
   if (caller == nullptr) return decides_saga(part, call);
-  // Its compensation may cancel it by its key, or wait for its answer.
-  if (steps.contains(caller->compensated_by) || caller->kind == v1::OBSERVER) return false;
+  // In the older base classes, its compensation may cancel it by its key, or wait for its answer.
+  if (steps.contains(caller->compensated_by)) return part.participant().compensations_wait();
+  if (caller->kind == v1::OBSERVER || call.is_poll()) return false;
   if (caller->kind == v1::QUERY && !call.is_exact() && !caller->timeout) return false;  // a released poll
   return std::ranges::any_of(steps, [&](const std::string& name) {
     const auto* step = part.declared().find_step(name);
@@ -144,6 +145,10 @@ AwaitsCall::AwaitsCall(const CallRecord& call, TimePoint now)
           std::chrono::duration_cast<std::chrono::milliseconds>(now - call.started_at) / 4,
           std::chrono::milliseconds(200), std::chrono::seconds(30))) {}
 
+bool may_hold_up(const Part& part, const CallRecord& call) {
+  return call.is_open() || (call.is_pending() && call.stands() && part.participant().compensations_wait());
+}
+
 const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> calls, const std::string& job,
                                   const std::string& saga_id, const std::set<std::string>& aggregates,
                                   const std::set<std::string>& steps, TimePoint now) {
@@ -154,7 +159,7 @@ const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> 
     return nullptr;
   const CallRecord* found = nullptr;
   for (const auto& call : calls) {
-    if (!call.is_open() || call.job == job) continue;
+    if (!may_hold_up(part, call) || call.job == job) continue;
     if (std::ranges::none_of(aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; })) continue;
     const auto holds_it_up = [&](const auto& own) {
       return is_own_and_open(own) && must_await(part, own, {call.step});
@@ -163,7 +168,7 @@ const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> 
         (call.is_exact() || kind_of_caller(part, call) != v1::QUERY) && now < call.started_at + open_call_patience;
     const bool is_rival = call.saga_id == saga_id && must_await(part, call, steps) &&
                           (decides_saga(part, call) || std::ranges::none_of(calls, holds_it_up));
-    if (is_rival || (is_recent && !has_open_call)) found = &call;
+    if (is_rival || (is_recent && call.is_open() && !has_open_call)) found = &call;
   }
   return found;
 }

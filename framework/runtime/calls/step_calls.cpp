@@ -28,10 +28,6 @@ std::string first_call_name(const contract::Step& step, const Scope& scope) {
 
 std::string command_suffix(const std::string& idempotency_key) { return ":c" + sha256(idempotency_key).substr(0, 12); }
 
-bool is_of_other_item(const CallRecord& call, const std::string& item) {
-  return !item.empty() && call.item.starts_with(item.substr(0, item.find('.'))) && call.item != item;
-}
-
 StepCalls::StepCalls(const Run& run) : run_(run) {
   for (const auto& call : records_)
     if (call.is_exact() && call.stands() && call.job == job()) step_time_ = call.step_time;
@@ -103,24 +99,6 @@ void StepCalls::park(std::size_t index, CallDecision::Reason reason) {
                             : reason == passed_over
                                 ? "may have been applied, but the step now makes another call first"
                                 : "has an unknown result, and is repeated after a call that may have reversed it"));
-}
-
-void StepCalls::await_steps_to_undo() const {
-  const auto& beside = run_.part.started_by(run_.cause.event_type);
-  for (const auto& step : run_.part.declared().steps) {
-    const auto undoes_it = [&](const PlannedStep* other) { return other->declared->name == step.compensated_by; };
-    if (step.compensated_by != run_.step.name && std::ranges::none_of(beside, undoes_it)) continue;
-    std::vector<CallRecord> calls;
-    run_.database.read(
-        [&](Transaction& transaction) { calls = transaction.calls().of_saga(run_.cause.saga_id, step.name, ""); });
-    for (const auto& call : calls) {
-      if (!call.is_pending() || !call.stands() || call.job == job() ||
-          is_of_other_item(call, Scope::of(run_.cause.traceparent).item_text()))
-        continue;
-      run_.database.before_outside_call();  // a batch would not see the results of its own steps
-      throw AwaitsCall(call, run_.now);
-    }
-  }
 }
 
 std::size_t StepCalls::begin_call(const std::string& request) {

@@ -12,8 +12,6 @@ namespace quadrille::runtime {
 [[nodiscard]] std::string first_call_name(const contract::Step& step, const Scope& scope);
 /// What a command that continues a saga adds to that name.
 [[nodiscard]] std::string command_suffix(const std::string& idempotency_key);
-/// Whether the call belongs to another item of the fan-out that `item`, a Scope::item_text(), is in.
-[[nodiscard]] bool is_of_other_item(const CallRecord& call, const std::string& item);
 
 /// The outside calls of one run of a step. It carries out what decide_call() decides, and stores the results.
 class StepCalls {
@@ -37,9 +35,6 @@ class StepCalls {
   /// Precedes every outside call, also one that only reads.
   void prepare(std::string answer_type = {});
   std::optional<std::string> call(std::string_view request, const Function& function);
-  /// Throws AwaitsCall while the trigger starts the compensation of a step that has a standing call and no outcome.
-  /// The trigger's other steps wait too, because their calls could hold up that step.
-  void await_steps_to_undo() const;
   void step_returned() const;
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.
   void step_threw(bool by_effect);

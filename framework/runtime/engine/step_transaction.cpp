@@ -45,7 +45,7 @@ bool has_lost_its_job(const Part& part, Transaction& transaction, const CallReco
 void end_lost_calls(const Part& part, const Job& job, std::span<const JobPtr> batch, JobRows& rows) {
   constexpr std::chrono::seconds usual_retry{30};
   for (auto& call : rows.calls) {
-    if (!call.is_open() || rows.now < call.started_at + usual_retry ||
+    if (!may_hold_up(part, call) || rows.now < call.started_at + usual_retry ||
         std::ranges::none_of(
             job.about.aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; }) ||
         std::ranges::any_of(

@@ -23,7 +23,6 @@ struct Cause {
   bool joined = false;               ///< the trigger already has all events of its join
   std::string command_key{};         ///< of an orchestrator's command; the same when it is sent again
   bool is_scenario = false;          ///< a unit test, whose triggers have neither a saga nor a history of their own
-  std::string event_type{};          ///< empty where no event started the step
 };
 
 }  // namespace quadrille::runtime

@@ -85,8 +85,7 @@ void EventHandler::run(const PlannedStep& step, const google::protobuf::Message&
                                 .recorded_at = event.recorded_at,
                                 .attempt = attempt,
                                 .subject = event.subject,
-                                .command_key = command_key_of(part_, message),
-                                .event_type = std::string(message.GetTypeName())});
+                                .command_key = command_key_of(part_, message)});
   unit.note_end(part_.event_type(std::string(message.GetTypeName())), event.saga_id);
   log_.debug(result.recorded.empty() ? "step returned no new event" : "step decided",
              {.saga = event.saga_id,

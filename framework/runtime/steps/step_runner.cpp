@@ -26,7 +26,6 @@ MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigge
     return outcome;
   };
 
-  if (!code.early_run) calls_.await_steps_to_undo();  // first, because that outcome can change the verdict
   const auto verdict = admission_.verdict();
   if (verdict == StepAdmission::Verdict::forbidden) return skip();
   if (!code.call) return admission_.is_out_of_turn() ? skip() : pass_on(entry, trigger);

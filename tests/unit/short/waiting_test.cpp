@@ -4,6 +4,7 @@
 #include "quadrille/testing/message.hpp"
 #include "quadrille/testing/provider.hpp"
 #include "recharge.steps.hpp"
+#include "withdrawal.steps.hpp"
 
 #include <gmock/gmock.h>
 
@@ -61,6 +62,24 @@ TEST(WaitingCompensation, HoldsUpTheOtherStepsOfItsTrigger) {
   system.retry("payment").advance(1h);
   EXPECT_EQ(system.count<Refunded>(), 1);
   EXPECT_EQ(bank.fake.balance(), 0);
+}
+
+TEST(WaitingCompensation, GoesOnWhenTheTimerOfItsStepIsCancelled) {
+  using namespace withdrawal;
+  struct Payment : steps::Payment {
+    Charged charge(const quadrille::v1::Timer&, Step& step) override {
+      step.outside("charge", [](const std::string&) {});
+      throw quadrille::NotYet("the bank has not confirmed");
+    }
+    Dropped drop(const Late&, Step&) override { return {}; }
+    Refunded refund(const Charged&, Step&) override { return {}; }
+  };
+  struct Clock : steps::Clock {
+    Shipped ship(const Charged&, Step&) override { return {}; }
+  };
+  Choreography system;
+  system.add<steps::Order>().add<Clock>().add<Payment>().when(message<Buy>("id: '1'"));
+  EXPECT_EQ(system.advance(1h).count<Cancelled>(), 1);
 }
 
 TEST(WaitingCompensation, IsNotSkippedBecauseItHasUndoneAnEarlierRound) {

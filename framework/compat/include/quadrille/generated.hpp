@@ -33,8 +33,7 @@ Output unboxed(const Outcome& outcome) {
 /// A step without code.
 template <class Output>
 Output pass_on(const StepEntry& entry, const google::protobuf::Message& trigger, Step& step) {
-  if (auto* runner = runtime_of(step).step_runner())
-    return unboxed<Output>(runner->run(entry, trigger, step, {.early_run = [] {}}));
+  if (auto* runner = runtime_of(step).step_runner()) return unboxed<Output>(runner->run(entry, trigger, step, {}));
   auto event = from<Output>(trigger);
   if constexpr (requires { event.set_reason(std::string()); })
     if (!entry.reason.empty()) event.set_reason(std::string(entry.reason));

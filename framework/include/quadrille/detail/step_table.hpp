@@ -40,6 +40,7 @@ class StepsBase : public Participant, public Routes {
     };
     return runner_of(step).run(row.entry, trigger, step, row.call == nullptr ? StepCode() : StepCode{std::cref(call)});
   }
+  [[nodiscard]] bool compensations_wait() const final { return true; }
 
  protected:
   /// In the order of the contract's rpcs.
