@@ -31,7 +31,7 @@ add_subdirectory(contracts ${on_demand})
 add_subdirectory(framework ${on_demand})
 add_subdirectory(tools ${on_demand})
 if(QUADRILLE_SHOP)
-  add_subdirectory(framework/compat/shop)
+  add_subdirectory(framework/compat/shop services/shop)
 endif()
 add_subdirectory(services)
 # Builds what is installed, without the examples and the tests.
