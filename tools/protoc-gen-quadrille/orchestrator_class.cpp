@@ -9,9 +9,8 @@
 namespace quadrille {
 
 void write_orchestrator(google::protobuf::io::Printer& out, const google::protobuf::ServiceDescriptor& service,
-                        const contract::Participant& participant, const std::string& name,
-                        const std::string& attribute) {
-  const auto& saga = *participant.orchestration;
+                        const contract::Participant& participant, const contract::Orchestration& saga,
+                        const std::string& name, const std::string& attribute) {
   const auto& pool = *service.file()->pool();
   const auto type = [&](const std::string& message) { return cpp_type(*pool.FindMessageTypeByName(message)); };
   const auto context = type(saga.context);

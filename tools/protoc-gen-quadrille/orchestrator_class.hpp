@@ -9,7 +9,7 @@ namespace quadrille {
 
 /// Writes an orchestrator's base class, whose functions build each command and fold each reply into the context.
 void write_orchestrator(google::protobuf::io::Printer& out, const google::protobuf::ServiceDescriptor& service,
-                        const contract::Participant& participant, const std::string& name,
-                        const std::string& attribute = {});
+                        const contract::Participant& participant, const contract::Orchestration& saga,
+                        const std::string& name, const std::string& attribute = {});
 
 }  // namespace quadrille

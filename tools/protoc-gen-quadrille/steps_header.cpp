@@ -257,7 +257,7 @@ void write_steps_header(google::protobuf::io::Printer& out, const google::protob
       const auto& service = *file.service(i);
       if (participant.service != service.full_name()) continue;
       if (participant.orchestration)
-        write_orchestrator(out, service, participant, plain_class_name(service));
+        write_orchestrator(out, service, participant, *participant.orchestration, plain_class_name(service));
       else
         ClassWriter(out, service, source, model, participant).write();
     }

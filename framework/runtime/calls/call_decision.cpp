@@ -53,7 +53,7 @@ CallDecision decide_call(std::span<const KnownCall> journal, const CallRequest& 
   const auto passed =
       first_call(journal, false, [](const auto& call) { return call.stands() && !call.is_confirmed(); });
   if (replaces && passed) return {park, *passed, Reason::passed_over};
-  if (known == nullptr) return {begin, 0, Reason::none, replaces};
+  if (!index) return {begin, 0, Reason::none, replaces};
 
   // Rules 2 and 4: a stored result is replayed, and any other call is sent within its window.
   if (known->handed_over) return {park, *index, Reason::compensated, replaces};

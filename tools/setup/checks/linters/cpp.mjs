@@ -59,8 +59,8 @@ function commandFor(file, commands, includes) {
     const command = commands.get(candidate);
     if (command) return command;
     for (const [includer, names] of includes) {
-      const matches = names.some(name => name.includes('/') ? refersTo(includer, name, candidate, includes.keys())
-                                                            : candidate === path.resolve(includer, '..', name));
+      const matches = names.some(name => candidate === path.resolve(includer, '..', name) ||
+                                         (name.includes('/') && refersTo(includer, name, candidate, includes.keys())));
       if (matches) candidates.add(includer);
     }
   }
