@@ -96,7 +96,7 @@ std::unique_ptr<Store> connect_store(const postgres::PostgresSettings& database,
 
 void serve_once(Participant& participant, const Edge& edge, const runtime::Settings& settings,
                 const telemetry::Log& log, app::Host& host, int& failed_starts, bool& has_connected) {
-  const runtime::Part part(participant, settings.timeouts);
+  const runtime::Part part(participant, settings.timeouts, &log);
   log.info("starting with contract " + part.fingerprint().substr(0, 12) + ", " + printable(settings));
   telemetry::Instruments instruments(part.name());
   instruments.spans = runtime::start_tracing(settings, part.name(), log);

@@ -50,7 +50,6 @@ class Witness final : public Participant {
                                                                   const google::protobuf::Message& trigger,
                                                                   const Aggregate& aggregate, Step& step) override;
   void upcasters(Upcasters& all) const override { inner_.upcasters(all); }
-  [[nodiscard]] bool compensations_wait() const override { return inner_.compensations_wait(); }
 
  private:
   struct Failing {

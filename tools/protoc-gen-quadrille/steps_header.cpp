@@ -195,8 +195,7 @@ class ClassWriter {
     line("  static const auto& service_descriptor()\t{ " + lookup + " }");
     line("  const ::google::protobuf::ServiceDescriptor& contract() const final { return service_descriptor(); }");
     line("  std::string_view fingerprint() const final\t{ return \"" + contract::fingerprint(service_) + "\"; }");
-    line(
-        "  std::unique_ptr<::quadrille::Aggregate> new_aggregate() const final { return std::make_unique<Folded>(); }");
+    line("  std::unique_ptr<::quadrille::Aggregate> new_aggregate() const final { return NewAggregate<Folded>(); }");
     std::string routes;
     for (const auto& step : steps_)
       if (step.declared.start == contract::Start::command && has_short_code())

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <stdexcept>
 #include <string>
 
@@ -31,6 +32,16 @@ class Error : public std::runtime_error {
 
   [[nodiscard]] Disposition disposition() const noexcept { return disposition_; }
   [[nodiscard]] ReasonClass reason_class() const noexcept { return reason_; }
+  /// The least time until the next attempt. Zero leaves that to the retry policy.
+  [[nodiscard]] std::chrono::milliseconds retry_after() const noexcept { return retry_after_; }
+
+ protected:
+  /// A delay is cut to a day, so that a wrong value cannot suspend a step for good.
+  Error(const std::string& what, ReasonClass reason, std::chrono::duration<double> delay)
+      : Error(Disposition::retry, what, reason) {
+    using namespace std::chrono;
+    if (delay > seconds(0)) retry_after_ = delay < days(1) ? ceil<milliseconds>(delay) : days(1);
+  }
 
  private:
   static ReasonClass usual_reason(Disposition disposition) {
@@ -47,6 +58,7 @@ class Error : public std::runtime_error {
 
   Disposition disposition_;
   ReasonClass reason_;
+  std::chrono::milliseconds retry_after_{};
 };
 
 /// A stream has moved since it was read. The work is done again on its new state.
@@ -72,8 +84,19 @@ class NotYet final : public Error {
 /// again and repeats the call with the same idempotency key.
 class Unknown final : public Error {
  public:
-  explicit Unknown(const std::string& call)
-      : Error(Disposition::retry, "unknown: " + call + " was not answered, and may have happened") {}
+  explicit Unknown(const std::string& call) : Unknown(call, {}) {}
+  /// The next attempt also waits for `delay`, as after a 503 with Retry-After.
+  Unknown(const std::string& call, std::chrono::duration<double> delay)
+      : Error("unknown: " + call + " was not answered, and may have happened", ReasonClass::technical, delay) {}
+};
+
+/// Thrown by a step, or by the function of a call that the provider has not applied, to run again after `delay`. The
+/// wait is not a failed attempt.
+///
+///     if (quota_is_used_up) throw quadrille::RetryAfter(std::chrono::seconds(30), "the provider's quota is used up");
+class RetryAfter final : public Error {
+ public:
+  RetryAfter(std::chrono::duration<double> delay, const std::string& why) : Error(why, ReasonClass::overload, delay) {}
 };
 
 }  // namespace quadrille

@@ -32,6 +32,12 @@ class Aggregate {
   virtual void restore(const std::string&) {}
   /// Lists the state's fields for the debugger. Returns false if its type cannot.
   virtual bool describe(Fields&) const { return false; }
+
+  /// @cond
+  /// Set by the classes in `*.steps.hpp`, whose steps all obey the rules. Every wrapper of a participant passes its
+  /// aggregates on, so the runtime reads this here.
+  bool steps_obey_rules = false;
+  /// @endcond
 };
 
 /// `state.apply(event)` exists: a state must take in every event its participant may record.
@@ -125,8 +131,6 @@ class Participant {
                                                                           const Aggregate& aggregate, Step& step) = 0;
   /// Override to register how events of old are read (upcast.hpp). Asked once, at start.
   virtual void upcasters(Upcasters&) const {}
-  /// Whether a compensation waits until its step's outside calls have an outcome. A wrapper forwards this.
-  [[nodiscard]] virtual bool compensations_wait() const { return false; }
 };
 
 namespace detail {

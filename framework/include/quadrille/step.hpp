@@ -4,6 +4,7 @@
 #include "quadrille/detail/step_runtime.hpp"
 #include "quadrille/older_step.hpp"
 #include "quadrille/sql.hpp"
+#include "quadrille/step_log.hpp"
 
 #include <chrono>
 #include <concepts>
@@ -49,6 +50,8 @@ class Step : public detail::compat::OlderStep {
   };
   /// The round of the loop that this step bounds, or else of the innermost loop around it.
   [[nodiscard]] virtual Round round() const { return {}; }
+  /// The participant's log, with the ids of this run in each line.
+  [[nodiscard]] StepLog log() const { return StepLog(step_runner()); }
   /// @}
 
   /// @name Results
@@ -60,6 +63,14 @@ class Step : public detail::compat::OlderStep {
     (detail::copy_with_member(sources, event), ...);
     event.set_reason(reason);
     return event;
+  }
+  /// Ends a command without an event, and undoes everything that it has done in the database. The client gets 422 with
+  /// the reason. A step that an event or a timer starts has no client, so it returns refuse() instead.
+  [[noreturn]] AlreadyRecorded refuse_command(const std::string& reason) const {
+    if (const auto* runner = step_runner(); runner != nullptr && !runner->runs_command())
+      throw Error(Disposition::park, "only a command can call refuse_command; return a failure event for: " + reason,
+                  ReasonClass::contract);
+    throw Error(Disposition::park, reason);
   }
   /// Return this to record no event, for example for a repeated command.
   [[nodiscard]] virtual AlreadyRecorded already_recorded() = 0;
@@ -95,6 +106,9 @@ class Step : public detail::compat::OlderStep {
       rows.push_back(sql_detail::read_row<Columns...>(row, std::index_sequence_for<Columns...>()));
     return rows;
   }
+  /// Undoes the statements that this run of the step has sent so far. Call it before a refusal, which otherwise commits
+  /// them. Counted resources, holds, timers and calls stay as they are.
+  void undo_sql() { sql(detail::undo_sql_statement, {}); }
   using Row = std::vector<std::optional<std::string>>;
   /// The same with text parameters and columns.
   virtual std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) = 0;

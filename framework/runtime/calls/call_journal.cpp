@@ -39,7 +39,7 @@ bool must_await(const Part& part, const CallRecord& call, const std::set<std::st
   const auto* caller = part.declared().find_step(call.step);
   if (caller == nullptr) return decides_saga(part, call);
   // In the older base classes, its compensation may cancel it by its key, or wait for its answer.
-  if (steps.contains(caller->compensated_by)) return part.participant().compensations_wait();
+  if (steps.contains(caller->compensated_by)) return part.steps_obey_rules();
   if (caller->kind == v1::OBSERVER || call.is_poll()) return false;
   if (caller->kind == v1::QUERY && !call.is_exact() && !caller->timeout) return false;  // a released poll
   return std::ranges::any_of(steps, [&](const std::string& name) {
@@ -146,7 +146,7 @@ AwaitsCall::AwaitsCall(const CallRecord& call, TimePoint now)
           std::chrono::milliseconds(200), std::chrono::seconds(30))) {}
 
 bool may_hold_up(const Part& part, const CallRecord& call) {
-  return call.is_open() || (call.is_pending() && call.stands() && part.participant().compensations_wait());
+  return call.is_open() || (call.is_pending() && call.stands() && part.steps_obey_rules());
 }
 
 const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> calls, const std::string& job,

@@ -51,8 +51,9 @@ const Descriptor* Part::linked(const std::string& type) const {
       ->FindMessageTypeByName(type);
 }
 
-Part::Part(Participant& participant, const std::map<std::string, std::chrono::milliseconds>& timeouts)
-    : participant_(participant), fingerprint_(contract::fingerprint(participant.contract())) {
+Part::Part(Participant& participant, const std::map<std::string, std::chrono::milliseconds>& timeouts,
+           const telemetry::Log* step_log)
+    : participant_(participant), step_log_(step_log), fingerprint_(contract::fingerprint(participant.contract())) {
   auto reading = contract::read_participant(participant.contract());
   if (!reading.faults.empty())
     throw Error(Disposition::stop, "the contract of " + std::string(participant.contract().full_name()) +
@@ -72,8 +73,9 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
   check_laws(declared());
   rules_ = std::make_unique<history::Rules>(model_, declared());
   participant.upcasters(upcasters_);
-  if (const auto shape = participant.new_aggregate()->shape(); !shape.empty())
-    snapshot_shape_ = sha256(fingerprint_ + shape);
+  const auto aggregate = participant.new_aggregate();
+  if (const auto shape = aggregate->shape(); !shape.empty()) snapshot_shape_ = sha256(fingerprint_ + shape);
+  steps_obey_rules_ = aggregate->steps_obey_rules;
   plan(timeouts);
 }
 

@@ -5,6 +5,7 @@
 #include "core/stream_name.hpp"
 #include "history/rules.hpp"
 #include "quadrille/participant.hpp"
+#include "telemetry/log.hpp"
 
 #include <google/protobuf/message.h>
 
@@ -43,6 +44,8 @@ struct PlannedStep {
   std::string correlation;                             ///< contract::correlation_field()
   bool outside_sagas = false;
   mutable std::atomic<bool> has_warned_of_add = false;
+  /// In an older base class: this process has seen the step's signature ask the rules before it runs.
+  mutable std::atomic<bool> has_asked_rules = false;
 
   [[nodiscard]] bool is_compensation() const { return declared->kind == v1::COMPENSATION; }
 };
@@ -53,7 +56,8 @@ class Part {
  public:
   /// `timeouts` replaces the times of timer steps, by step name. Throws Error(stop) when the contract has a fault, the
   /// generated code is older or newer than the linked contract, or a name in `timeouts` is no timer step.
-  explicit Part(Participant& participant, const std::map<std::string, std::chrono::milliseconds>& timeouts = {});
+  explicit Part(Participant& participant, const std::map<std::string, std::chrono::milliseconds>& timeouts = {},
+                const telemetry::Log* step_log = nullptr);
 
   [[nodiscard]] Participant& participant() const { return participant_; }
   [[nodiscard]] const contract::Participant& declared() const { return model_.participants.front(); }
@@ -66,6 +70,10 @@ class Part {
   [[nodiscard]] StreamName stream_of(const std::string& key) const { return {declared().aggregate, key}; }
   /// Its aggregate with this key; and where it commands others, the streams of its commands, one for each of them.
   [[nodiscard]] std::vector<StreamName> streams_of(const std::string& key) const;
+  /// False for the older base classes, in which a step's signature decides whether the rules apply to it.
+  [[nodiscard]] bool steps_obey_rules() const { return steps_obey_rules_; }
+  /// Receives the lines of Step::log(). Null in a test or a replay.
+  [[nodiscard]] const telemetry::Log* step_log() const { return step_log_; }
   [[nodiscard]] bool orchestrates() const { return declared().orchestration.has_value(); }
 
   /// The steps an event starts; none where the participant only lets it pass.
@@ -108,11 +116,13 @@ class Part {
   [[nodiscard]] const google::protobuf::Descriptor* linked(const std::string& type) const;
 
   Participant& participant_;
+  const telemetry::Log* step_log_;
   std::shared_ptr<google::protobuf::MessageFactory> dynamic_;  ///< for a contract that was loaded at run time
   contract::Model model_;
   std::unique_ptr<const history::Rules> rules_;
   std::string fingerprint_;
   std::string snapshot_shape_;
+  bool steps_obey_rules_ = false;
   std::vector<std::unique_ptr<PlannedStep>> steps_;
   std::map<std::string, std::vector<const PlannedStep*>> started_by_;
   Upcasters upcasters_;

@@ -1,8 +1,10 @@
 #include "runtime/steps/step_runner.hpp"
 
 #include "contract/declared.hpp"
+#include "core/trace_context.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace quadrille::runtime {
 
@@ -103,6 +105,15 @@ MessagePtr nothing_undone(const contract::Step& step, const detail::StepEntry& e
 
 void StepRunner::before_call() {
   if (older_) older_->before_call();
+}
+
+void StepRunner::log(detail::LogLevel level, std::string_view text) const {
+  static constexpr std::array writers{&telemetry::Log::debug, &telemetry::Log::info, &telemetry::Log::warn,
+                                      &telemetry::Log::error};
+  const auto& cause = run_.cause;
+  if (const auto* log = run_.part.step_log())
+    (log->*writers.at(static_cast<std::size_t>(level)))(
+        text, {.saga = cause.saga_id, .step = run_.step.name, .event = cause.id, .trace = trace_id(cause.traceparent)});
 }
 
 void StepRunner::send(detail::OutsideCall& call) {

@@ -40,6 +40,8 @@ class StepRunner final : public detail::Runner {
   void note_no_code() override { has_code_ = false; }
 
   void before_call() override;
+  [[nodiscard]] bool runs_command() const override { return run_.step.start == contract::Start::command; }
+  void log(detail::LogLevel level, std::string_view text) const override;
   void send(detail::OutsideCall& call);
   /// For the step's own effects.
   [[nodiscard]] StepDatabase& database();

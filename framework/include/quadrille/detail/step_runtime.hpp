@@ -73,6 +73,11 @@ struct StepCode {
   std::function<void()> early_run{};
 };
 
+enum class LogLevel : std::uint8_t { debug, info, warn, error };
+
+/// Step::undo_sql() sends this statement, so that it is recorded and replayed like any other.
+inline constexpr std::string_view undo_sql_statement = "ROLLBACK TO quadrille_sql";
+
 /// One run of a step.
 class Runner {
  public:
@@ -84,6 +89,8 @@ class Runner {
   virtual void note_no_code() = 0;
   /// Precedes Step::call(), also in a replay.
   virtual void before_call() = 0;
+  [[nodiscard]] virtual bool runs_command() const = 0;
+  virtual void log(LogLevel level, std::string_view text) const = 0;
   [[nodiscard]] virtual compat::OlderFunctions& older() = 0;
 };
 

@@ -40,7 +40,6 @@ class StepsBase : public Participant, public Routes {
     };
     return runner_of(step).run(row.entry, trigger, step, row.call == nullptr ? StepCode() : StepCode{std::cref(call)});
   }
-  [[nodiscard]] bool compensations_wait() const final { return true; }
 
  protected:
   /// In the order of the contract's rpcs.
@@ -51,6 +50,13 @@ class StepsBase : public Participant, public Routes {
   static AlreadyRecorded NoCode(Step& step) {
     runner_of(step).note_no_code();
     return {};
+  }
+
+  template <class Folded>
+  static std::unique_ptr<Aggregate> NewAggregate() {
+    auto aggregate = std::make_unique<Folded>();
+    aggregate->steps_obey_rules = true;
+    return aggregate;
   }
 
   /// Refers to a message of the service's file, or the linker would drop the file.

@@ -1,0 +1,49 @@
+#pragma once
+
+#include "quadrille/detail/step_runtime.hpp"
+
+#include <sstream>
+
+namespace quadrille {
+
+/// The participant's log, as Step::log() returns it. Each function joins its arguments with `operator<<` into one line,
+/// and adds the ids of the saga, the step, its trigger and the trace. The line is written at once, also if the step
+/// fails later, and again in each attempt. Log no secrets and no personal data, because erasure cannot reach a log.
+///
+///     step.log().info("charged ", order.cents(), " cents");
+class StepLog {
+ public:
+  /// @cond
+  explicit StepLog(detail::Runner* runner) : runner_(runner) {}
+  /// @endcond
+
+  template <class... Values>
+  void debug(const Values&... values) const {
+    write(detail::LogLevel::debug, values...);
+  }
+  template <class... Values>
+  void info(const Values&... values) const {
+    write(detail::LogLevel::info, values...);
+  }
+  template <class... Values>
+  void warn(const Values&... values) const {
+    write(detail::LogLevel::warn, values...);
+  }
+  template <class... Values>
+  void error(const Values&... values) const {
+    write(detail::LogLevel::error, values...);
+  }
+
+ private:
+  template <class... Values>
+  void write(detail::LogLevel level, const Values&... values) const {
+    if (runner_ == nullptr) return;
+    std::ostringstream text;
+    (text << ... << values);
+    runner_->log(level, text.str());
+  }
+
+  detail::Runner* runner_;
+};
+
+}  // namespace quadrille
