@@ -45,8 +45,20 @@ class PostgresQuantities final : public Quantities {
                               bool lock) override;
   void write(const Settlement& settlement) override;
 
+  /// A savepoint begins here. After a rollback to it, repeat_changes() makes the changes since then again, and throws
+  /// Contention if one has another result.
+  void remember_changes() { changes_.emplace(); }
+  void repeat_changes();
+
  private:
+  Rows change(const Statement& statement, ParameterList parameters);
+
+  struct Change {
+    Command command;
+    std::vector<SqlRow> result;
+  };
   Session& session_;
+  std::optional<std::vector<Change>> changes_;
 };
 
 class PostgresLeases final : public Leases {

@@ -20,7 +20,7 @@
 #include "postgres/step_sql.hpp"
 #include "postgres/survey.hpp"
 #include "postgres/translate.hpp"
-#include "quadrille/error.hpp"
+#include "quadrille/step.hpp"
 
 #include <cstdint>
 #include <thread>
@@ -84,10 +84,16 @@ class PostgresTransaction final : public Transaction {
   HistoryStore* history() override { return &history_; }
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     only_queries_ = false;
+    if (control_of(statement) == SqlControl::rollback_to) step_sql_.forget();
     return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); }, statement);
   }
   std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) override {
     constexpr std::size_t max_checked_bytes = 64U << 10U;
+    if (statement == detail::undo_sql_statement) {
+      if (as_fault_of_step([this] { return step_sql_.undo(); })) quantities_.repeat_changes();
+      return {};
+    }
+    if (!step_sql_.has_statements()) quantities_.remember_changes();
     only_queries_ = only_queries_ && (only_reads(statement) || statement.starts_with("WITH ")) &&
                     queries_.size() < max_checked_bytes;
     if (only_queries_) queries_.append(statement) += '\n';

@@ -16,7 +16,7 @@ constexpr Statement add_quantity{"add to a quantity",
 
 constexpr Statement take_quantity{"take from a quantity",
                                   "UPDATE quadrille.quantities SET total = total + $2::bigint WHERE resource = $1 AND "
-                                  "total - held >= -$2::bigint RETURNING total"};
+                                  "total - held >= -$2::bigint RETURNING true"};
 
 // One statement: the guard and the change see the same row, whoever else changes it at the time.
 constexpr Statement place_hold{
@@ -79,9 +79,24 @@ std::optional<Quantities::Quantity> PostgresQuantities::find(std::string_view re
   return Quantity{rows.number(0, 0), rows.number(0, 1)};
 }
 
+Rows PostgresQuantities::change(const Statement& statement, ParameterList parameters) {
+  Command command{.statement = &statement, .parameters = std::move(parameters)};
+  if (!changes_) return session_.run(std::move(command));
+  auto rows = session_.run(command);
+  changes_->push_back({std::move(command), rows.to_sql_rows()});
+  return rows;
+}
+
+void PostgresQuantities::repeat_changes() {
+  if (!changes_) return;
+  for (const auto& [command, result] : *changes_)
+    if (session_.run(command).to_sql_rows() != result)
+      throw Contention("a counted resource has changed while the step undid its SQL");
+}
+
 bool PostgresQuantities::add(std::string_view resource, std::int64_t delta) {
-  if (delta < 0) return !session_.run(take_quantity, {std::string(resource), std::to_string(delta)}).empty();
-  session_.run(add_quantity, {std::string(resource), std::to_string(delta)});
+  if (delta < 0) return !change(take_quantity, {std::string(resource), std::to_string(delta)}).empty();
+  change(add_quantity, {std::string(resource), std::to_string(delta)});
   return true;
 }
 
@@ -91,17 +106,17 @@ void PostgresQuantities::shorten(std::span<const std::string> holders, TimePoint
 
 Quantities::Placed PostgresQuantities::place(std::string_view resource, std::string_view holder, std::int64_t amount,
                                              TimePoint expires_at) {
-  const auto rows = session_.run(
+  const auto rows = change(
       place_hold, {std::string(resource), std::string(holder), std::to_string(amount), micros(expires_at)});
   return {rows.truth(0, 0), rows.is_null(0, 1) ? 0 : rows.number(0, 1)};
 }
 
 std::int64_t PostgresQuantities::release(std::string_view resource, std::string_view holder) {
-  return session_.run(release_hold, {std::string(resource), std::string(holder)}).number(0, 0);
+  return change(release_hold, {std::string(resource), std::string(holder)}).number(0, 0);
 }
 
 std::int64_t PostgresQuantities::settle(std::string_view resource, std::string_view holder) {
-  return session_.run(settle_hold, {std::string(resource), std::string(holder)}).number(0, 0);
+  return change(settle_hold, {std::string(resource), std::string(holder)}).number(0, 0);
 }
 
 std::vector<Quantities::Hold> PostgresQuantities::expired(TimePoint now, std::size_t limit) {

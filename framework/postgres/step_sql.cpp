@@ -1,12 +1,14 @@
 #include "postgres/step_sql.hpp"
 
-#include "quadrille/sql.hpp"
+#include "quadrille/step.hpp"
 
 #include <utility>
 
 namespace quadrille::postgres {
 namespace {
 
+constexpr Statement mark_step{"set the step's savepoint", "SAVEPOINT quadrille_sql"};
+constexpr Statement keep_step{"release the step's savepoint", "RELEASE quadrille_sql"};
 constexpr Statement mark_statement{"set a savepoint", "SAVEPOINT quadrille_statement"};
 constexpr Statement keep_statement{"release a savepoint", "RELEASE quadrille_statement"};
 
@@ -41,13 +43,18 @@ std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std
 }
 
 Rows StepSql::run_recoverably(Command command) {
+  const bool is_first = !is_shared_ && !std::exchange(has_first_savepoint_, true);
   try {
     if (is_shared_) return session_.run(std::move(command));
+    if (is_first) return std::move(session_.run_all({{.statement = &mark_step}, std::move(command)})[1]);
     return std::move(
         session_.run_all({{.statement = &mark_statement}, std::move(command), {.statement = &keep_statement}})[1]);
   } catch (const SqlError&) {
     if (is_shared_) throw NeedsOwnTransaction();
-    session_.run_all({{.text = "ROLLBACK TO quadrille_statement"}, {.statement = &keep_statement}});
+    if (is_first)
+      session_.run({.text = std::string(detail::undo_sql_statement)});
+    else
+      session_.run_all({{.text = "ROLLBACK TO quadrille_statement"}, {.statement = &keep_statement}});
     failure_ = nullptr;
     throw;
   }
@@ -62,6 +69,7 @@ void StepSql::control(SqlControl kind, std::string_view statement) {
                 ReasonClass::technical);
   if (is_shared_) throw NeedsOwnTransaction(true);
   const auto send = [this](std::string_view text) { session_.run({.text = std::string(text), .of_step = true}); };
+  if (!std::exchange(has_first_savepoint_, true)) session_.run(mark_step);
   const bool undoes = kind == SqlControl::rollback || kind == SqlControl::rollback_to;
   if (!undoes && (has_begun_ || kind == SqlControl::release)) require_intact_block();
   if (kind != SqlControl::prepare) has_failed_block_ = false;
@@ -83,11 +91,22 @@ void StepSql::require_intact_block() const {
                 ReasonClass::technical);
 }
 
+bool StepSql::undo() {
+  if (is_shared_) throw NeedsOwnTransaction();
+  if (failure_) std::rethrow_exception(failure_);
+  if (!has_first_savepoint_) return false;
+  session_.run({.text = std::string(detail::undo_sql_statement), .of_step = true});
+  has_begun_ = has_failed_block_ = false;
+  return true;
+}
+
 void StepSql::end() {
+  const bool has_savepoint = std::exchange(has_first_savepoint_, false);
   if (std::exchange(has_begun_, false)) require_intact_block();
   has_failed_block_ = false;
   if (failure_) std::rethrow_exception(std::exchange(failure_, nullptr));
   try {
+    if (has_savepoint) session_.later(keep_step, {});
     session_.end_step();
   } catch (const SqlError&) {
     // Alone, the step gets the error of a DEFERRABLE constraint at its statement, unless that is initially deferred.

@@ -15,6 +15,12 @@ class StepSql {
   void share() { is_shared_ = true; }
   /// See Transaction::step_sql().
   std::vector<SqlRow> run(std::string_view statement, std::span<const std::string> parameters);
+  /// Returns to the state before the step's first statement. False if it has sent none in this transaction.
+  bool undo();
+  /// The step has sent a statement in this transaction, which undo() would undo.
+  [[nodiscard]] bool has_statements() const { return has_first_savepoint_; }
+  /// The step's savepoints are gone, although it has not ended.
+  void forget() { has_first_savepoint_ = has_begun_ = has_failed_block_ = false; }
   /// See Transaction::end_step_sql().
   void end();
 
@@ -25,6 +31,7 @@ class StepSql {
 
   Session& session_;
   bool is_shared_ = false;
+  bool has_first_savepoint_ = false;
   bool has_begun_ = false;         ///< the step has sent BEGIN
   bool has_failed_block_ = false;  ///< a statement has failed since the last BEGIN, savepoint or rollback
   std::exception_ptr failure_;     ///< has aborted the transaction, even if the step has caught it

@@ -73,6 +73,36 @@ TEST_F(SqlOfSteps, EachSagaHasItsOwnSettingsAndErrors) {
   EXPECT_EQ(rows_of("changes WHERE who <> '' OR checked_by <> ''"), "20");
 }
 
+TEST_F(SqlOfSteps, IsUndoneBeforeARefusalOnlyIfTheStepAsks) {
+  struct Refusing : CouponKiosk {
+    ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
+      step.undo_sql();  // nothing to undo yet
+      static_cast<void>(step.add("fees", 1));
+      if (sale.item() == "block") step.query("BEGIN");
+      step.query("INSERT INTO changes VALUES ($1)", sale.item());
+      static_cast<void>(step.add("fees", 10));
+      if (!step.take("pens", 1)) throw Error(Disposition::park, "no pens");
+      step.query("INSERT INTO changes VALUES ($1)", sale.item());
+      if (sale.item() != "keep") step.undo_sql();
+      step.query("INSERT INTO changes VALUES ('after')");
+      return kiosk::Declined{};
+    }
+  } service;
+  supply("kiosk", "('pens', 100)");
+  Runtime runtime(service, {{"nats-url", system_->nats_url("kiosk")}, {"database-url", system_->service_url("kiosk")}});
+  runtime.start();
+  for (int i = 0; i < 30; ++i) {
+    const std::string item = std::array{"keep", "undo", "block"}.at(i % 3);
+    const auto id = std::to_string(i);
+    runtime.submit("Open", make<kiosk::OpenSale>("id: '" + id + "' item: '" + item + "'"), id);
+  }
+  ASSERT_TRUE(records("kiosk", "Declined", 30));
+  EXPECT_EQ(rows_of("changes WHERE id = 'keep'"), "20");
+  EXPECT_EQ(rows_of("changes WHERE id <> 'keep'"), "30");
+  EXPECT_EQ(total("kiosk", "fees"), 30 * 11);
+  EXPECT_EQ(total("kiosk", "pens"), 100);
+}
+
 TEST_F(SqlOfSteps, LeavesNothingForTheNextStep) {
   const std::string state =
       "SELECT concat(current_user, current_setting('app.who', true), (SELECT string_agg(setting, '') FROM "
