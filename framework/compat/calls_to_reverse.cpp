@@ -42,10 +42,15 @@ bool CallsToReverse::has_call_to_reverse() {
       if (!call.stands() || call.job == job()) continue;
       run_.database.before_outside_call();  // a batch would not see the results of its own steps
       if (call.is_open() && call.is_unknown()) throw AwaitsCall(call, run_.now);
+      if (call.is_open()) open_ = call;
       found = true;
     }
   }
   return found;
+}
+
+void CallsToReverse::await_outcome() {
+  if (open_) stop(AwaitsCall(*open_, run_.now));
 }
 
 void CallsToReverse::abandon_run() {

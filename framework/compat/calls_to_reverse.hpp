@@ -16,6 +16,8 @@ class CallsToReverse : public CallsAdapter {
   void leave_to_operator(const std::string& why);
   /// Whether a step that this one compensates has a call that stands. Waits while the result of one is unknown.
   [[nodiscard]] bool has_call_to_reverse();
+  /// After has_call_to_reverse(): stops the step, to run again later, if the step of such a call may still commit.
+  void await_outcome();
   /// The step's result is rolled back, so its calls are listed for an operator.
   void abandon_run();
   /// The step's result has this event, which may mean that a call was not reversed, or will not be.
@@ -30,6 +32,8 @@ class CallsToReverse : public CallsAdapter {
  private:
   void check_saga_of(const contract::Step& step);
   [[nodiscard]] bool compensates(const std::string& step) const;
+
+  std::optional<CallRecord> open_;  ///< found by has_call_to_reverse()
 };
 
 }  // namespace quadrille::runtime

@@ -1,6 +1,7 @@
 // Connects the older functions and base classes to one run of a step.
 #include "compat/released_calls.hpp"
 #include "compat/tentative_database.hpp"
+#include "core/sql_statement.hpp"
 #include "quadrille/history.hpp"
 #include "runtime/steps/step_runner.hpp"
 
@@ -22,7 +23,10 @@ class ReleasedRun final : public OlderRun, public detail::compat::OlderFunctions
   [[nodiscard]] OlderFunctions& functions() override { return *this; }
   [[nodiscard]] StepDatabase& database() override { return effects_; }
 
-  [[nodiscard]] std::string idempotency_key() override { return calls_.key(); }
+  [[nodiscard]] std::string idempotency_key() override {
+    note_sending();
+    return calls_.key();
+  }
   std::optional<std::string> outside(std::string_view request, const std::optional<std::string>& answer_type,
                                      const detail::OutsideCall::Function& function) override {
     runner_.calls().prepare(answer_type.value_or(""));
@@ -48,16 +52,20 @@ class ReleasedRun final : public OlderRun, public detail::compat::OlderFunctions
     detail::has_read_missing_event = has_own_state;  // reads of an own state cannot be observed
     try {
       code();
-    } catch (const IgnoresCalls&) {
-      return;
+    } catch (const IgnoresCalls&) {      // NOLINT(bugprone-empty-catch): it only ends the run
     } catch (const std::logic_error&) {  // it has looked for a row or a field that only a success has
       if (!must_ask_for_calls_) throw;
+    } catch (const Error& error) {
+      if (must_ask_for_calls_ && error.disposition() != Disposition::stop) calls_.await_outcome();
+      throw;
     }
+    if (must_ask_for_calls_ || (!has_sent_ && lacks_outcome())) calls_.await_outcome();
   }
   void asks_for_calls() override { must_ask_for_calls_ = false; }
   void before_call() override {
     if (must_ask_for_calls_) throw IgnoresCalls();
   }
+  void before_sql(std::string_view statement) override { has_read_rows_ |= asks_for_rows(statement); }
   void before_sending() override {
     check_for_missing_event();
     calls_.require_answers(true);
@@ -66,6 +74,7 @@ class ReleasedRun final : public OlderRun, public detail::compat::OlderFunctions
   MessagePtr undo_each(const detail::StepEntry& entry, const Message& trigger,
                        const std::function<MessagePtr(const Message&)>& code) override {
     if (admission_.verdict() != StepAdmission::Verdict::nothing_to_undo) return runner_.undo_each(entry, trigger, code);
+    calls_.await_outcome();
     detail::has_read_missing_event = true;
     return code(*entry.undone);
   }
@@ -103,8 +112,16 @@ class ReleasedRun final : public OlderRun, public detail::compat::OlderFunctions
   /// Ends an early run that makes a call of its own without asking for the calls of its step.
   struct IgnoresCalls {};
 
+  /// An early run has read an event or rows that its step has not committed.
+  [[nodiscard]] bool lacks_outcome() const { return detail::has_read_missing_event || has_read_rows_; }
+
+  void note_sending() {
+    if (only_calls_ && !std::exchange(has_sent_, true) && lacks_outcome()) calls_.await_outcome();
+  }
+
   /// Stops a call that may have taken its values, such as an amount of 0, from an event that does not exist.
   void check_for_missing_event() {
+    note_sending();
     if (!only_calls_ || !detail::has_read_missing_event) return;
     calls_.leave_to_operator(
         "has no event, which step " + run_.step.name +
@@ -118,6 +135,8 @@ class ReleasedRun final : public OlderRun, public detail::compat::OlderFunctions
   TentativeDatabase effects_{run_.database};
   bool only_calls_ = false;
   bool must_ask_for_calls_ = false;
+  bool has_read_rows_ = false;
+  bool has_sent_ = false;
 };
 
 }  // namespace

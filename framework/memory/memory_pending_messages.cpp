@@ -36,7 +36,9 @@ std::map<StreamName, std::uint64_t> MemoryPendingMessages::waiting_streams(std::
 }
 
 void MemoryPendingMessages::put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
-  for (const auto& message : messages) tables_.waiting.change()[{std::string(consumer), message.message_id}] = message;
+  for (const auto& message : messages)
+    if (auto& row = tables_.waiting.change()[{std::string(consumer), message.message_id}]; message.stuck || !row.stuck)
+      row = message;
   for (const auto& item : messages) {
     if (item.item.empty()) continue;
     for (auto& [place, next] : tables_.waiting.change())

@@ -25,6 +25,7 @@ constexpr Statement find_streams{
     "WHERE o.version IS NOT NULL",
     Statement::Effect::reads};
 
+// A duplicate of a stuck message that the inbox has forgotten must not take its place.
 constexpr Statement put{
     "store pending messages",
     "INSERT INTO quadrille.waiting AS w (consumer, message_id, category, key, version, state, reason, attempts, "
@@ -43,7 +44,7 @@ constexpr Statement put{
     "ON CONFLICT (consumer, message_id) DO UPDATE SET state = excluded.state, reason = excluded.reason, attempts = "
     "excluded.attempts, due_at = excluded.due_at, reason_class = excluded.reason_class, step = excluded.step, stuck = "
     "excluded.stuck, first_failed_at = excluded.first_failed_at, headers = excluded.headers, payload = "
-    "excluded.payload"};
+    "excluded.payload WHERE excluded.stuck OR NOT w.stuck"};
 
 constexpr Statement wake_after_item{"unblock the message after a fan-out item",
                                     "UPDATE quadrille.waiting w SET state = 1, due_at = first_failed_at WHERE " MINE(

@@ -40,6 +40,7 @@ quadrille_library(runtime
     inbox/external_event.cpp
     inbox/importer.cpp
     inbox/left_to_newer.cpp
+    inbox/superseded.cpp
     inbox/upcast_guard.cpp
     inbox/waiting_room.cpp
     engine/batch_resources.cpp

@@ -9,10 +9,12 @@ std::string RetryCheck::run(Store& store) {
   std::string causes;
   const auto add = [&](const std::string& cause) { causes += (causes.empty() ? "" : "; ") + cause; };
   // Personal data was masked before the reason was stored. Stuck messages have their own report and alert.
+  // A step that waits for another step, or for the time that it has named, is not failing.
   for (const auto& row :
        query(store,
              "SELECT step, count(*), min(reason) FROM (SELECT step, reason FROM quadrille.waiting WHERE state = 1 AND "
-             "attempts > 0 AND NOT stuck AND first_failed_at < now() - make_interval(secs => $1::integer) "
+             "attempts > 0 AND NOT stuck AND reason !~ '^waits for (step |[0-9])' AND first_failed_at < now() - "
+             "make_interval(secs => $1::integer) "
              "LIMIT 10000) AS w GROUP BY step ORDER BY 2 DESC, step LIMIT 3",
              {std::to_string(runtime::StallDetector::patience().count())}))
     add((row[0].empty() ? "a step" : "step " + row[0]) + " keeps failing (" + row[1] +

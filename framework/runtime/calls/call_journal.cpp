@@ -95,6 +95,36 @@ void CallJournal::check_none_is_left(const Part& part) const {
   }
 }
 
+std::string CallJournal::advice() const {
+  std::string text;
+  for (const auto& call : calls.records)
+    if (is_refused(call, calls.records))
+      text += "; the provider refused the call " + call.key() + ", and an operator's retry gives it a new key";
+  if (!reused.empty()) text += "; stored answers were used, which `quadrille calls settle` can replace:" + reused;
+  return text;
+}
+
+bool is_refused(const CallRecord& call, std::span<const CallRecord> of_job) {
+  if (!call.is_exact() || !call.is_pending() || !call.is_void() || call.is_dismissed()) return false;
+  if (call.first_sent_at == TimePoint{}) return false;  // an operator has asked for a resend under its key
+  if (call.thrown == CallRecord::Thrown::nothing) return call.answer == refusal_mark;
+  return call.thrown == CallRecord::Thrown::park && std::ranges::none_of(of_job, [&](const CallRecord& later) {
+           return later.step == call.step && later.stands() && later.position > call.position;
+         });
+}
+
+std::vector<CallRecord> dismiss_refused(std::span<CallRecord> of_job, TimePoint now) {
+  std::vector<CallRecord> dismissed;
+  for (auto& call : of_job) {
+    if (!is_refused(call, of_job)) continue;
+    apply(call, CallEvent::dismissed);
+    call.thrown = CallRecord::Thrown::nothing;
+    call.expires_at = now + call_retention_without_end;
+    dismissed.push_back(call);
+  }
+  return dismissed;
+}
+
 void CallJournal::let_others_pass(TimePoint now) {
   for (auto& call : calls.records)
     if (call.is_open() && call.has_answer())

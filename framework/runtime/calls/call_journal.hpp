@@ -40,6 +40,8 @@ struct CallJournal {
 
   /// Throws Error(park) if an earlier attempt has made a call that this one has not reached.
   void check_none_is_left(const Part& part) const;
+  /// What an operator has to know about the calls of a failed attempt, as the end of its reason.
+  [[nodiscard]] std::string advice() const;
   /// A step waits for other work or for an operator, so the job's answered calls hold up only its rivals.
   void let_others_pass(TimePoint now);
   /// The command commits, so no resend takes up the abandoned calls that it has left out.
@@ -55,6 +57,14 @@ inline constexpr std::chrono::days call_retention_without_end{400};
 
 /// Parks a step until an operator has settled a call. `why` continues "the call KEY of step NAME".
 [[nodiscard]] Error needs_operator(const CallRecord& call, const std::string& why);
+
+/// CallRecord::answer of a call whose function has thrown Error(park), and whose step has not caught that.
+inline constexpr std::string_view refusal_mark = "refused";
+/// Its provider has refused it, no sending of it was unknown, and no later call of the job depends on that error.
+[[nodiscard]] bool is_refused(const CallRecord& call, std::span<const CallRecord> of_job);
+/// For an operator's retry. A provider may store a refusal with its key, so the refused calls are dismissed, and the
+/// step makes them under new keys. Returns the records that have changed.
+[[nodiscard]] std::vector<CallRecord> dismiss_refused(std::span<CallRecord> of_job, TimePoint now);
 
 /// Marks a call whose effect no step will record.
 void abandon(CallRecord& call, TimePoint now);

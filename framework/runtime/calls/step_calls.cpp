@@ -20,6 +20,12 @@ namespace {
   throw Error(call.thrown == Thrown::retry ? Disposition::retry : Disposition::park, call.answer.value_or(""));
 }
 
+bool is_retry_after() try { throw; } catch (const RetryAfter&) {
+  return true;
+} catch (...) {
+  return false;
+}
+
 }  // namespace
 
 std::string first_call_name(const contract::Step& step, const Scope& scope) {
@@ -232,13 +238,14 @@ void StepCalls::step_threw(bool by_effect) {
       stop(needs_operator(*journal[*later].record,
                           "was made after an earlier call failed, and the retry does not catch that failure, which is "
                           "replayed as quadrille::Error"));
-    records_[index].thrown = Thrown::nothing;  // the step has not caught it
+    // The step has not caught it.
+    if (std::exchange(records_[index].thrown, Thrown::nothing) == Thrown::park) records_[index].answer = refusal_mark;
   }
   const auto thrown = by_effect ? Thrown::other : classify_thrown();
   if (thrown == Thrown::park && run_.step.start == contract::Start::command)
     for (auto& call : records_)
       if (call.is_open() && call.has_answer()) abandon(call, run_.now);  // the command is refused
-  if (thrown == Thrown::park || thrown == Thrown::not_yet) run_.journal.let_others_pass(run_.now);
+  if (thrown == Thrown::park || thrown == Thrown::not_yet || is_retry_after()) run_.journal.let_others_pass(run_.now);
 }
 
 bool StepCalls::has_caught_error() const {

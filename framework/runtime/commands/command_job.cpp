@@ -261,7 +261,13 @@ void CommandJob::record_timer(JobRows& rows, bool admitted) {
     auto failure = *state.failure;
     failure.reason = shown(std::move(failure.reason));
     if (timer_) return put_off_timer(rows, retry_, *timer_, failure, context_.log, about.log);
-    if (const auto& timer = state.calls.timer) deadlines.arm(std::span(&*timer, 1));
+    if (auto timer = state.calls.timer) {
+      if (timer->due_at < rows.now + failure.delay && !has_earlier_attempt_) {
+        deadlines.remove(timer->id);
+        timer->due_at = rows.now + failure.delay;
+      }
+      deadlines.arm(std::span(&*timer, 1));
+    }
     return;
   } else if (!has_earlier_attempt_) {
     if (!state.calls.records.empty()) deadlines.remove(call_job_);

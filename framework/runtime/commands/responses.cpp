@@ -20,9 +20,12 @@ http::Response response_to(const Failure& failure, const std::string& shown, con
   if (failure.kind == Failure::Kind::left)
     return unavailable("Another version of this service has to serve this request. Send the same request again.");
   // After a commit in doubt, only the next request with the same key can tell the result.
-  return unavailable(
+  auto response = unavailable(
       (failure.step.empty() ? "The database did not respond" : "Step " + failure.step + " could not finish") +
       ". Send the same request again, with the same Idempotency-Key if it has one: it is applied only once.");
+  if (failure.delay > std::chrono::seconds(1) && failure.reason_class == ReasonClass::overload)
+    response.headers["Retry-After"] = std::to_string(std::chrono::ceil<std::chrono::seconds>(failure.delay).count());
+  return response;
 }
 
 http::Response key_in_use(bool same_request, const telemetry::Metrics& metrics) {

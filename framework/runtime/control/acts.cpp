@@ -112,6 +112,7 @@ bool Acts::fire_timer(const std::string& saga_id, const std::string& step, const
   const auto armed = transaction->deadlines().hurry(saga_id, step, clock_.now(), failures);
   if (armed.empty()) return false;
   for (auto timer : armed) {
+    if (act == "retry") renew_refused_calls(*transaction, timer);
     if (!untried.contains(timer.id)) continue;
     timer.traceparent = in_last_rounds(Scope::of(timer.traceparent), leave_loops).into(timer.traceparent);
     timer.due_at = clock_.now();

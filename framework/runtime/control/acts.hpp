@@ -51,6 +51,8 @@ class Acts {
   bool change_call(const std::string& key, const std::string& act, const std::function<void(CallRecord&)>& change);
   /// The calls of a discarded message hold nothing up any more. An unknown one stays listed.
   void abandon_calls(Transaction& transaction, const WaitingMessage& message) const;
+  /// A message gets this from its next job, but a timer does not show that an operator has retried it.
+  void renew_refused_calls(Transaction& transaction, const Deadline& timer) const;
   /// Says and records an act on a timer's saga, and commits.
   void finish(Transaction& transaction, const Deadline& timer, const std::string& act);
   void record(Transaction& transaction, const std::string& act, const std::string& about,

@@ -26,6 +26,15 @@ std::vector<CallRecord> unsettled_calls(Transaction& transaction, const std::str
   return calls;
 }
 
+void lock_key_of(Transaction& transaction, const CallRecord& call) {
+  const auto locks = transaction.key_locks().lock(std::span(&call.aggregate, 1));
+  if (!locks.busy.empty() || std::ranges::any_of(locks.attempts, [](const auto& attempt) {
+        return attempt.second.running && attempt.second.starts > 0;
+      }))
+    throw Refusal(control::v1::Failure::BLOCKED,
+                  "a step is running on the key of this call; repeat the action when its attempt has ended");
+}
+
 template <class Number>
 bool is_number(const std::string& text, long double low, long double high) {
   Number number{};
@@ -131,12 +140,7 @@ bool Acts::change_call(const std::string& key, const std::string& act, const std
   const auto transaction = store_.begin();
   auto calls = unsettled_calls(*transaction, key);
   if (calls.empty()) return false;
-  const auto locks = transaction->key_locks().lock(std::span(&calls.front().aggregate, 1));
-  if (!locks.busy.empty() || std::ranges::any_of(locks.attempts, [](const auto& attempt) {
-        return attempt.second.running && attempt.second.starts > 0;
-      }))
-    throw Refusal(control::v1::Failure::BLOCKED,
-                  "a step is running on the key of this call; repeat the action when its attempt has ended");
+  lock_key_of(*transaction, calls.front());
   calls = unsettled_calls(*transaction, key);  // now under the lock
   if (calls.empty()) return false;
 
@@ -150,6 +154,18 @@ bool Acts::change_call(const std::string& key, const std::string& act, const std
   transaction->commit();
   store_.ring();
   return true;
+}
+
+void Acts::renew_refused_calls(Transaction& transaction, const Deadline& timer) const {
+  const auto dismiss = [&] {
+    auto calls = transaction.calls().of_saga(timer.saga_id, "", "");
+    std::erase_if(calls, [&](const CallRecord& call) { return call.job != timer.id; });
+    return dismiss_refused(calls, clock_.now());
+  };
+  const auto refused = dismiss();
+  if (refused.empty()) return;
+  lock_key_of(transaction, refused.front());
+  transaction.calls().put(dismiss());  // as they are under the lock
 }
 
 void Acts::abandon_calls(Transaction& transaction, const WaitingMessage& message) const {

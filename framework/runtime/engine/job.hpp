@@ -136,6 +136,7 @@ class Job {
   [[nodiscard]] virtual Cause cause() const { return {}; }
   /// Completes state.calls before a run that may call another system.
   virtual void prepare_calls(TimePoint /*now*/) { state.calls.may_repeat = false; }
+  [[nodiscard]] virtual bool is_retried_by_operator() const { return false; }
   /// Whether it continues a call of its own that is no longer pending, as a command does that is sent again.
   [[nodiscard]] virtual bool takes_up(const CallRecord& /*call*/) const { return false; }
   /// An error text without the job's personal data.

@@ -93,7 +93,7 @@ bool KeyGuard::admit_to(const std::string& key, Job& job, const Clock& clock) {
   state.blame = attempt.blame;
   if (attempt.starts >= max_crashes_ && attempt.blame == KeyLocks::Blame::own)
     state.failure = Failure{Failure::Kind::crashed,
-                            "the process ended " + std::to_string(attempt.starts) + " times while step " +
+                            std::string(crash_reason) + std::to_string(attempt.starts) + " times while step " +
                                 job.step_name() + " ran; fix the crash, then retry",
                             ReasonClass::technical, job.step_name()};
   else if (attempt.blame == KeyLocks::Blame::own)

@@ -108,8 +108,7 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   if (failure) {
     if (failure->kind != Failure::Kind::waiting)
       failure->run = failed_run(unit.tally(), failure->step, job->shown(failure->reason));
-    if (!journal.reused.empty() && job->source.traits.durable)
-      failure->reason += "; stored answers were used, which `quadrille calls settle` can replace:" + journal.reused;
+    if (job->source.traits.durable && failure->kind != Failure::Kind::waiting) failure->reason += journal.advice();
     store_failure(state, std::move(*failure), environment.clock.steady());
     return exit;
   }
@@ -240,6 +239,7 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
   if (job->stage() == Stage::launching && !state.cancelled) {
     if (!job->needs_run()) return true;  // the next transaction claims and records it
     job->prepare_calls(rows.now);
+    if (job->is_retried_by_operator()) rows.transaction.calls().put(dismiss_refused(state.calls.records, rows.now));
     state.aggregates = unit.lend(job->about.aggregates);
     guard.begin_attempt(*job, rows.now, timeout_of(*job, environment_.step_limits));
     result_.moves[job.get()] = Move::call;
@@ -262,9 +262,12 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
       reason = without_personal(reason, environment_.part, rows.transaction, job->about.aggregates);
     rows.tally.runs.push_back(failed_attempt(environment_.part, *job, *state.failure));
   }
-  if (admitted && state.failure) close_attempt(state.calls.records, false, rows.now);
+  // An operator may have retried the message during its run. The results of that run's calls hold all the same.
+  const bool has_results =
+      state.failure && (admitted || (state.has_attempt && !state.cancelled && job->about.request_key.empty()));
+  if (has_results) close_attempt(state.calls.records, false, rows.now);
   if (!state.cancelled) job->record(rows, admitted);
-  if (admitted && state.failure) rows.transaction.calls().put(state.calls.records);
+  if (has_results) rows.transaction.calls().put(state.calls.records);
   if (admitted && state.failure && job->has_open_call())
     guard.reserve(*job, rows.now);
   else

@@ -24,7 +24,8 @@ void put_off_timer(JobRows& rows, const RetryPolicy& retry, Deadline timer, cons
   }
   const bool crashed = failure.kind == Failure::Kind::crashed;
   timer.attempts = std::max(timer.attempts + 1, crashed ? retry.max_attempts : 0);
-  timer.due_at = rows.now + (crashed ? until_an_operator_retries : retry.backoff.delay(timer.attempts));
+  timer.due_at =
+      rows.now + (crashed ? until_an_operator_retries : std::max(retry.backoff.delay(timer.attempts), failure.delay));
   if (failure.kind == Failure::Kind::left)
     timer.due_at = std::min<TimePoint>(timer.due_at, rows.now + RetryPolicy::version_interval);
   deadlines.put_off(timer);

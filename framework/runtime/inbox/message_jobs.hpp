@@ -99,6 +99,7 @@ class PendingJob final : public MessageJob {
     return is_unstarted_item() && is_ordered(message_) && !despite_gap_ && message_.attempts == 0 && !message_.stuck;
   }
   void set_aside(JobRows& rows) override;
+  [[nodiscard]] bool is_retried_by_operator() const override { return message_.stuck && message_.attempts == 0; }
   [[nodiscard]] std::string polled_step() const override { return message_.step; }
 
   /// False for a message without a stream, and for one that its stream has passed.

@@ -28,7 +28,7 @@ std::optional<Failure> try_upcasters(Engine& engine, const Event& event) {
   const auto crashes =
       earlier.owner == attempt.owner || earlier.blame == KeyLocks::Blame::other ? earlier.starts - 1 : earlier.starts;
   if (crashes >= engine.environment().max_crashes) {
-    return Failure{Failure::Kind::crashed, "the process ended " + std::to_string(crashes) +
+    return Failure{Failure::Kind::crashed, std::string(crash_reason) + std::to_string(crashes) +
                                                " times while an upcaster of " + event.type +
                                                " ran; fix the crash, then retry"};
   }

@@ -19,14 +19,16 @@ Housekeeper::Housekeeper(Engine& engine, OutboxSource& source)
       next_sample_(context_.clock.steady()),
       next_report_(next_sample_),
       next_prune_(next_sample_) {
-  if (engine.settings().drive == Drive::threads)
-    task_.start([this] { return step() ? std::optional(Recurring::Pause(200)) : std::nullopt; });
+  if (engine.settings().drive == Drive::steps) return;
+  superseded_.emplace(engine);
+  task_.start([this] { return step() ? std::optional(Recurring::Pause(200)) : std::nullopt; });
 }
 
 bool Housekeeper::step() {
   const auto look_at_store = [this] {
     context_.store.rest_what_is_behind();
     sample();
+    if (superseded_ && has_stuck_messages_) superseded_->release();
   };
   return run_if_due(next_sample_, std::chrono::seconds(2), look_at_store) &&
          run_if_due(next_report_, {}, [this] { unclaimed_.report(); }) &&
@@ -68,6 +70,7 @@ void Housekeeper::sample() {
       waiting[name_of(count.state)] += count.messages;
       if (count.stuck) stuck[count.reason_class] += count.messages;
     }
+  has_stuck_messages_ = std::ranges::any_of(stuck, [](const auto& count) { return count.second > 0; });
   for (const auto& [state, count] : waiting)
     metrics.set(telemetry::Gauge::waiting_messages, static_cast<double>(count), {state});
   for (const auto& [reason, count] : stuck)

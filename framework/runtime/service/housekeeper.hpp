@@ -4,11 +4,12 @@
 #include "ports/outbox_source.hpp"
 #include "runtime/engine/engine.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
+#include "runtime/inbox/superseded.hpp"
 
 namespace quadrille::runtime {
 
 /// The work that no saga waits for: it prunes the store, reports expired holds and unclaimed
-/// messages, and samples the database for metrics.
+/// messages, releases superseded ones, and samples the database for metrics.
 class Housekeeper {
  public:
   Housekeeper(Engine& engine, OutboxSource& source);
@@ -27,6 +28,8 @@ class Housekeeper {
   OutboxSource& source_;
   const std::chrono::milliseconds prune_interval_;
   UnclaimedWork unclaimed_;
+  std::optional<SupersededMessages> superseded_;  ///< empty in the test kit, where a parked message is a finding
+  bool has_stuck_messages_ = false;
   TimePoint reported_until_{};  ///< holds that expired until then have been logged
   SteadyTime next_sample_;
   SteadyTime next_report_;

@@ -2,6 +2,7 @@
 
 #include "core/busy.hpp"
 #include "core/needs_other_version.hpp"
+#include "core/time_text.hpp"
 #include "core/utf8.hpp"
 #include "runtime/calls/call_journal.hpp"
 
@@ -22,6 +23,15 @@ Failure current_failure(const std::string& step) {
     throw;
   } catch (const AwaitsCall& wait) {
     return to_failure(wait, step);
+  } catch (const RetryAfter& wait) {
+    constexpr std::chrono::milliseconds shortest{100};
+    const auto delay = std::max(wait.retry_after(), shortest);
+    return {Kind::waiting,
+            "waits for " + duration_text(delay) + ": " + to_text(wait.what()),
+            wait.reason_class(),
+            step,
+            nullptr,
+            delay};
   } catch (const NeedsOtherVersion& error) {
     return {Kind::left, "waits for another version of this participant: " + to_text(error.what()), error.reason_class(),
             step};
@@ -35,7 +45,7 @@ Failure current_failure(const std::string& step) {
     const auto kind = error.disposition() == Disposition::stop   ? Kind::fatal
                       : error.disposition() == Disposition::park ? Kind::permanent
                                                                  : Kind::transient;
-    return {kind, to_text(error.what()), error.reason_class(), step};
+    return {kind, to_text(error.what()), error.reason_class(), step, nullptr, error.retry_after()};
   } catch (const std::exception& error) {
     return {Kind::unexpected, to_text(error.what()), ReasonClass::technical, step};
   } catch (...) {

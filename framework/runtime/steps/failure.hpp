@@ -5,6 +5,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace quadrille::runtime {
 
@@ -20,7 +21,7 @@ struct Failure {
     busy,        ///< a lock or a connection was not available in time
     fatal,       ///< Error(stop)
     crashed,     ///< the process ended repeatedly while the step ran; only an operator retries it
-    waiting,     ///< AwaitsCall; not counted as an attempt
+    waiting,     ///< AwaitsCall or RetryAfter; not counted as an attempt
     left,        ///< NeedsOtherVersion; never parked
   };
   Kind kind = Kind::transient;
@@ -28,10 +29,13 @@ struct Failure {
   ReasonClass reason_class = ReasonClass::technical;
   std::string step;                            ///< empty if no step had begun
   std::shared_ptr<RecordedRun> run = nullptr;  ///< set if a step threw, or its result was refused
-  std::chrono::milliseconds delay{};           ///< of a wait
+  std::chrono::milliseconds delay{};           ///< of a wait; otherwise the least time until a retry
 
   [[nodiscard]] bool hopeless() const { return kind == Kind::permanent || kind == Kind::crashed; }
 };
+
+/// The reason of a Failure::Kind::crashed begins with this. It is stored with the message.
+inline constexpr std::string_view crash_reason = "the process ended ";
 
 class AwaitsCall;
 [[nodiscard]] Failure to_failure(const AwaitsCall& wait, const std::string& step);

@@ -54,7 +54,7 @@ struct RetryPolicy {
     const bool give_up = failure.kind == Failure::Kind::crashed ||
                          (!never_give_up && (failure.hopeless() || message.attempts >= max_attempts));
     message.state = give_up ? Waiting::parked : Waiting::retry;
-    message.due_at = now + backoff.delay(message.attempts);
+    message.due_at = now + std::max(backoff.delay(message.attempts), failure.delay);
     const bool stuck_now = give_up || (never_give_up && out_of_patience);
     message.stuck = message.stuck || stuck_now;
     return stuck_now;

@@ -310,6 +310,17 @@ TEST_P(StoreContract, ListsAndCountsWhatIsStuck) {
   });
 }
 
+TEST_P(StoreContract, KeepsAStuckMessageWhenItsDuplicateArrives) {
+  auto parked = waiting("a1", stream_a, 1, Waiting::parked, now);
+  parked.stuck = true;
+  for (const auto& message : {parked, waiting("a1", stream_a, 1, Waiting::behind, now)})
+    commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, std::span(&message, 1)); });
+  const auto found = look([&](Transaction& transaction) { return transaction.pending().look(consumer, {}, 10); });
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_TRUE(found[0].stuck);
+  EXPECT_EQ(found[0].state, Waiting::parked);
+}
+
 TEST_P(StoreContract, LooksForWhatMeetsEverythingThatIsAsked) {
   auto first = waiting("a1", stream_a, 1, Waiting::parked, now);
   first.stuck = true;

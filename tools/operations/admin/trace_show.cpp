@@ -158,7 +158,7 @@ std::string as_text(const Trace& trace, TimePoint now) {
                       short_name(message.event_type()) + " " + message.message_id() + " " + sentence(message, now)});
     for (const auto& call : answer.located().call())
       rows.push_back({"", answer.participant(),
-                      "call " + call.key() + " has had no answer for " +
+                      "call " + call.key() + (call.pending() ? " has had no answer for " : " has been undecided for ") +
                           terminal::age_text(std::chrono::seconds(seconds_since(call.started_at(), now))) +
                           (call.pending() ? "; its step is repeated" : "; nothing repeats it, see `quadrille calls`")});
     for (const auto& call : answer.located().answered_call())

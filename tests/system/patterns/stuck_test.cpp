@@ -1,0 +1,72 @@
+// A saga is STUCK only while an operator has something to repair.
+#include "support/patterns/make.hpp"
+#include "system/patterns/real_calls.hpp"
+
+namespace patterns {
+namespace {
+
+/// Ships nothing. A crate is parked after its parcel was ordered, anything else before.
+struct KioskWithoutCarrier : kiosk::Kiosk {
+  kiosk::Opened open(const kiosk::OpenSale& sale, Step& step) override {
+    if (sale.item().empty()) return step.refuse_command("name an item");
+    return from<kiosk::Opened>(sale);
+  }
+  ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
+    step.deadline("Lapse", std::chrono::hours(1));
+    return from<kiosk::Charged>(sale);
+  }
+  ShipResult ship(const kiosk::Charged& sale, Step& step) override {
+    step.log().warn("no carrier for ", sale.item(), '\n', 7);
+    if (sale.item() == "crate") step.call("parcel", [](const std::string&) {});
+    throw Error(Disposition::park, "no carrier");
+  }
+};
+
+class StuckSaga : public PatternSystem {
+ protected:
+  void SetUp() override {
+    prepare({"kiosk"});
+    const std::multimap<std::string, std::string> settings{{"nats-url", system_->nats_url("kiosk")},
+                                                           {"database-url", system_->service_url("kiosk")}};
+    runtime_ = std::make_unique<Runtime>(service_, settings);
+    runtime_->start();
+  }
+  void TearDown() override { runtime_.reset(); }
+  auto sell(const std::string& item) {
+    return runtime_->submit("Open", make<kiosk::OpenSale>("id: 'a" + item + "' item: '" + item + "'"), "a" + item);
+  }
+  bool parks(int count) {
+    return eventually([&] { return sql("kiosk", "SELECT count(*) FROM quadrille.waiting WHERE state = 4") == count; });
+  }
+
+  KioskWithoutCarrier service_;
+  std::unique_ptr<Runtime> runtime_;
+};
+
+TEST_F(StuckSaga, GoesOnWhenItsParkedStepCanNoLongerRun) {
+  for (const auto* item : {"piano", "harp", "crate"}) sell(item);
+  ASSERT_TRUE(parks(3));
+  sql("kiosk", "UPDATE quadrille.deadlines SET due_at = now() WHERE key IN ('apiano', 'acrate')");
+  ASSERT_TRUE(records("kiosk", "StepResumed", 1));
+  EXPECT_TRUE(records("kiosk", "Refunded", 1)) << "it has waited behind the parked message";
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM quadrille.waiting WHERE stuck AND key IN ('aharp', 'acrate')"), 2);
+  EXPECT_EQ(events("kiosk", "Shipped"), 0);
+}
+
+TEST_F(StuckSaga, HasTheLogLinesOfItsStep) {
+  ::testing::internal::CaptureStderr();
+  const auto saga = sell("piano").saga_id;
+  const bool is_parked = parks(1);
+  runtime_.reset();
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(),
+              ::testing::HasSubstr("no carrier for piano 7 saga=" + saga + " step=Ship event="));
+  EXPECT_TRUE(is_parked);
+}
+
+TEST_F(StuckSaga, DoesNotBeginWithARefusedCommand) {
+  EXPECT_THAT([&] { sell(""); }, ::testing::ThrowsMessage<Error>(::testing::HasSubstr("name an item")));
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM quadrille.events"), 0);
+}
+
+}  // namespace
+}  // namespace patterns

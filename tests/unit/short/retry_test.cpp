@@ -1,0 +1,179 @@
+// When a failed step runs again, and under which idempotency key.
+#include "card.hpp"
+#include "card.quadrille.hpp"
+#include "quadrille/testing/message.hpp"
+#include "quadrille/testing/provider.hpp"
+
+#include <gmock/gmock.h>
+
+namespace card {
+namespace {
+
+using namespace quadrille::testing;
+using namespace std::chrono_literals;
+using quadrille::Disposition;
+using quadrille::Error;
+using ::testing::Contains;
+using ::testing::HasSubstr;
+
+/// A card payment whose provider runs `before_charge` and `before_refund`, and notes the keys that it gets.
+class Retry : public ::testing::Test {
+ protected:
+  std::string place(const std::string& item) {
+    auto payment = std::make_unique<CardPayment>();
+    payment->provider.charge = [this](const std::string& key, const std::string& request, std::uint32_t cents) {
+      keys_.push_back(key);
+      before_charge_();
+      return fake_.create_charge(key, request, cents);
+    };
+    payment->provider.refund = [this](const std::string& key, const std::string& id) {
+      keys_.push_back(key);
+      before_refund_();
+      fake_.refund(key, id);
+    };
+    system_.add<Order>().add(std::move(payment)).add<Shipping>().resource("shipping", "stock/book", 1);
+    return system_.when(message<PlaceOrder>("order_id: '1' cents: 300 item: '" + item + "'"));
+  }
+  [[nodiscard]] std::size_t distinct_keys() const { return std::set(keys_.begin(), keys_.end()).size(); }
+
+  FakeProvider fake_;
+  std::vector<std::string> keys_;
+  std::function<void()> before_charge_ = [] {};
+  std::function<void()> before_refund_ = [] {};
+  Choreography system_;
+};
+
+TEST_F(Retry, AfterTheNamedDelayIsNoFailedAttempt) {
+  before_charge_ = [this] {
+    if (keys_.size() <= 20) throw quadrille::RetryAfter(30s, "the quota is used up");
+  };
+  const auto saga = place("book");
+  system_.advance(29s);
+  EXPECT_EQ(keys_.size(), 1U);
+  system_.advance(9min).expect_state(saga, SagaState::running);
+  system_.advance(2min).expect_state(saga, SagaState::completed);
+  EXPECT_EQ(keys_.size(), 21U);
+  EXPECT_EQ(distinct_keys(), 1U);
+}
+
+TEST_F(Retry, OfAnUnknownCallWaitsForTheNamedDelay) {
+  before_charge_ = [this] {
+    if (keys_.size() == 1) throw quadrille::Unknown("charge", 2min);
+  };
+  const auto saga = place("book");
+  system_.advance(119s);
+  EXPECT_EQ(keys_.size(), 1U);
+  system_.advance(5s).expect_state(saga, SagaState::completed);
+}
+
+TEST(RetryAfter, KeepsItsDelayWithinADay) {
+  EXPECT_EQ(quadrille::RetryAfter(std::chrono::hours::max(), "").retry_after(), 24h);
+  EXPECT_EQ(quadrille::RetryAfter(-1s, "").retry_after(), 0s);
+}
+
+TEST_F(Retry, ByAnOperatorGivesARefusedCallANewKey) {
+  before_refund_ = [this] {
+    if (keys_.back() == keys_.at(1)) throw Error(Disposition::park, "400 is stored with the key");
+  };
+  const auto saga = place("lamp");
+  system_.advance(1h).expect_state(saga, SagaState::stuck);
+  EXPECT_GT(keys_.size(), 3U);
+  EXPECT_EQ(distinct_keys(), 2U) << "automatic retries keep their key";
+  EXPECT_THAT(system_.stuck("payment"), Contains(HasSubstr("refused the call " + keys_.back())));
+  system_.retry("payment").advance(1s).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(distinct_keys(), 3U);
+  EXPECT_EQ(fake_.balance(), 0);
+}
+
+TEST_F(Retry, ByAnOperatorKeepsTheKeyOfACallThatWasEverUnknown) {
+  before_refund_ = [this] {
+    if (keys_.size() == 2) throw quadrille::Unknown("refund");
+    throw Error(Disposition::park, "401");
+  };
+  const auto saga = place("lamp");
+  system_.advance(1h).expect_state(saga, SagaState::stuck);
+  before_refund_ = [] {};
+  system_.retry("payment").advance(1s).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(distinct_keys(), 2U);
+}
+
+TEST_F(Retry, ByAnOperatorKeepsTheKeyAfterATemporaryError) {
+  before_charge_ = [] { throw Error(Disposition::retry, "a timeout that the program has misjudged"); };
+  const auto saga = place("book");
+  system_.advance(10min).expect_state(saga, SagaState::stuck);
+  before_charge_ = [] {};
+  system_.retry("payment").advance(1s).expect_state(saga, SagaState::completed);
+  EXPECT_EQ(distinct_keys(), 1U);
+}
+
+TEST(RefuseCommand, AnswersItsClientAndParksAnyOtherStep) {
+  struct Picky : steps::Payment {
+    ChargeResult charge(const OrderPlaced&, Step& step) override { return step.refuse_command("no"); }
+    PaymentRefunded refund(const PaymentCharged&, Step&) override { return {}; }
+  };
+  Choreography system;
+  system.add<Order>().add<Picky>().add<Shipping>().when(message<PlaceOrder>("order_id: '1'"));
+  EXPECT_THAT(system.stuck("payment"), Contains(HasSubstr("only a command can call refuse_command")));
+}
+
+/// An older class whose charge is parked after the provider has answered, until `is_broken` is cleared.
+struct OlderCharge : PaymentSteps<>::WithRules {
+  ChargeResult charge(const OrderPlaced& order, Step& step) override {
+    auto charged = quadrille::from<PaymentCharged>(order);
+    charged.set_charge_id(step.call("charge", [&](const auto& key) { return fake.create_charge(key, "1", 300); }));
+    if (is_broken) throw Error(Disposition::park, "the table is missing");
+    return charged;
+  }
+  PaymentRefunded send_back(const std::string& id, Step& step) {
+    step.call("refund", [&](const auto& key) { fake.refund(key, id); });
+    return {};
+  }
+
+  FakeProvider fake;
+  bool is_broken = true;
+};
+struct OlderFromEvent : OlderCharge {
+  PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
+    return send_back(charged.charge_id(), step);
+  }
+};
+struct OlderFromState : OlderCharge {
+  PaymentRefunded refund(const ShipmentRefused&, Step& step, const State& state) override {
+    return send_back(state.last<PaymentCharged>().charge_id(), step);
+  }
+};
+struct OlderWithGuard : OlderCharge {
+  PaymentRefunded refund(const ShipmentRefused&, Step& step, const State& state) override {
+    if (!state.has<PaymentCharged>()) return {};
+    return send_back(step.standing_calls("Charge").at(0).answer, step);
+  }
+};
+struct OlderFromCallAndState : OlderCharge {
+  PaymentRefunded refund(const ShipmentRefused&, Step& step, const State& state) override {
+    const auto charges = step.standing_calls("Charge");
+    return state.last<PaymentCharged>().cents() == 0 ? PaymentRefunded() : send_back(charges.at(0).answer, step);
+  }
+};
+
+template <class Service>
+class OlderRefund : public ::testing::Test {};
+using OlderRefunds = ::testing::Types<OlderFromEvent, OlderFromState, OlderWithGuard, OlderFromCallAndState>;
+TYPED_TEST_SUITE(OlderRefund, OlderRefunds, ::testing::internal::DefaultNameGenerator);
+
+TYPED_TEST(OlderRefund, WaitsIfItNeedsTheOutcomeOfItsStep) {
+  auto owned = std::make_unique<TypeParam>();
+  auto& payment = *owned;
+  Choreography system;
+  system.add<Order>().add(std::unique_ptr<quadrille::Participant>(std::move(owned))).template add<Shipping>();
+  const auto saga = system.when(message<PlaceOrder>("order_id: '1' cents: 300"));
+  system.advance(2h).expect_state(saga, SagaState::stuck);
+  EXPECT_EQ(system.count<PaymentRefunded>(), 0);
+
+  payment.is_broken = false;
+  system.retry("payment").advance(5min).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(payment.fake.balance(), 0);
+  EXPECT_EQ(payment.fake.requests(), 2U);
+}
+
+}  // namespace
+}  // namespace card
