@@ -37,7 +37,7 @@ Answer dev_run_without_programs(const std::vector<std::string>& flags) {
   return run(arguments);
 }
 
-TEST(Help, OfNoCommandNamesTheShop) {
+TEST(Help, OfNoCommandNamesTheShopOrShowsTheParsersNotation) {
   const auto completion = tool({"completion"}).output;
   const std::regex command("'(quadrille[a-z -]*)'\\) words=");
   std::string script;
@@ -46,6 +46,10 @@ TEST(Help, OfNoCommandNamesTheShop) {
   ASSERT_THAT(script, ::testing::HasSubstr("quadrille dev run --help"));
   std::istringstream commands(script);
   for (std::string line; std::getline(commands, line);) expect_no_shop(line);
+  const std::regex notation(R"((TEXT|INT):|Excludes:|Needs:|Env:|REQUIRED|Option Group|options are allowed)");
+  const auto all = docs::shell(script).output;
+  std::smatch shown;
+  EXPECT_FALSE(std::regex_search(all, shown, notation)) << shown.str();
   expect_no_shop("quadrille-tracker --help");
   expect_no_shop("tools/demo --help");
 }
