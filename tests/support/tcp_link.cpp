@@ -47,7 +47,7 @@ class Socket {
 };
 
 /// One direction of a connection. False when it is over.
-bool pump(const Socket& from, const Socket& to, std::string& rest) {
+bool pump(const Socket& from, const Socket& to, std::string& rest, const TcpLink::Rewrite& rewrite = {}) {
   while (true) {
     if (!rest.empty()) {
       const auto sent = ::send(to.fd(), rest.data(), rest.size(), MSG_NOSIGNAL);
@@ -60,6 +60,7 @@ bool pump(const Socket& from, const Socket& to, std::string& rest) {
     if (got == 0) return false;
     if (got < 0) return errno == EAGAIN || errno == EINTR;
     rest.assign(buffer.data(), static_cast<std::size_t>(got));
+    if (rewrite) rewrite(rest);
   }
 }
 
@@ -73,7 +74,7 @@ struct Pair {
 
 }  // namespace
 
-TcpLink::TcpLink() : listener_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {
+TcpLink::TcpLink(Rewrite rewrite) : rewrite_(std::move(rewrite)), listener_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {
   auto address = loopback(0);
   socklen_t length = sizeof address;
   constexpr int queue = 64;
@@ -120,7 +121,7 @@ void TcpLink::run(const std::stop_token& stopping) {
     }
     std::erase_if(pairs, [&](Pair& pair) {
       if (!pump(pair.near, pair.far, pair.to_far)) return true;
-      if (state != State::losing) return !pump(pair.far, pair.near, pair.to_near);
+      if (state != State::losing) return !pump(pair.far, pair.near, pair.to_near, rewrite_);
       const auto dropped = ::recv(pair.far.fd(), nullptr, piece, MSG_TRUNC);
       if (dropped > 0) lost_ += static_cast<std::size_t>(dropped);
       return dropped == 0;

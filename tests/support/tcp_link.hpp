@@ -2,6 +2,8 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
+#include <string>
 #include <thread>
 
 namespace quadrille::support {
@@ -10,7 +12,9 @@ namespace quadrille::support {
 /// comes, in both directions, to another. Thread-safe.
 class TcpLink {
  public:
-  TcpLink();
+  /// Changes each piece that the server sends.
+  using Rewrite = std::function<void(std::string&)>;
+  explicit TcpLink(Rewrite rewrite = {});
   ~TcpLink();
   TcpLink(const TcpLink&) = delete;
   TcpLink& operator=(const TcpLink&) = delete;
@@ -34,6 +38,7 @@ class TcpLink {
  private:
   void run(const std::stop_token& stopping);
 
+  const Rewrite rewrite_;
   int listener_ = -1;
   int port_ = 0;
   std::atomic<int> target_{0};

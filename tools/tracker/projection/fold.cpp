@@ -121,6 +121,7 @@ std::optional<std::uint64_t> Fold::look() {
   const auto stream = follower_.look();
   if (!stream) return std::nullopt;
   stream_first_ = stream->first;
+  if (stream->last == read_up_to_) last_in_stream_ = read_up_to_;
   const bool lost = read_up_to_ < stream->last && std::chrono::steady_clock::now() - heard_at_ > silence;
   if (stream->created != stream_created_ || stream->last < read_up_to_ || lost) started_ = false;
   return stream->last;
@@ -138,7 +139,8 @@ bool Fold::has_caught_up_with(const Fold& other) const {
 }
 
 std::chrono::milliseconds Fold::lag(TimePoint now) const {
-  const bool is_behind = !follower_.drained() && newest_recorded_ != TimePoint{};
+  // The server's count of pending messages can drift, so its last sequence overrules it.
+  const bool is_behind = !follower_.drained() && read_up_to_ != last_in_stream_ && newest_recorded_ != TimePoint{};
   const auto since = is_behind ? newest_recorded_ : gathered_ ? gathered_->since : now;
   return std::max(std::chrono::milliseconds(0), std::chrono::duration_cast<std::chrono::milliseconds>(now - since));
 }

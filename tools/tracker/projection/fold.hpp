@@ -66,6 +66,7 @@ class Fold {
   bool rewound_ = false;
   std::uint64_t read_up_to_ = 0;  ///< handed out by the follower
   std::uint64_t stream_first_ = 0;
+  std::uint64_t last_in_stream_ = 0;  ///< read_up_to_ when the stream last had nothing newer
   std::uint64_t passed_over_ = 0;
   std::string latest_wrong_;
   TimePoint newest_recorded_{};
