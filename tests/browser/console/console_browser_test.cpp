@@ -228,8 +228,8 @@ TEST_F(Console, LooksRightEverywhere) {
   system_.place(12);
   open();
   const auto id = first_saga("STUCK");
-  for (const auto& [width, dark] : {std::pair{1280, false}, {1280, true}, {400, false}, {400, true}}) {
-    browser_.resize(width, 900, dark);
+  for (const auto& [width, dark] : {std::pair{1440, false}, {1440, true}, {390, false}, {390, true}}) {
+    browser_.resize(width, 800, dark);
     for (const auto& [name, hash] : std::vector<std::pair<std::string, std::string>>{{"overview", "#/overview"},
                                                                                      {"flow", "#/flow/checkout"},
                                                                                      {"sagas", "#/sagas"},
@@ -238,6 +238,17 @@ TEST_F(Console, LooksRightEverywhere) {
       go(hash);
       browser_.await(name == "saga" ? "document.querySelector('.timeline li')" : "document.querySelector('main h1')");
       EXPECT_LE(browser_.evaluate("document.documentElement.scrollWidth").get<int>(), width) << name;
+      const auto edge = [&](const std::string& selector, const std::string& side) {
+        browser_.await("document.querySelector('" + selector + "')");
+        return browser_.evaluate("document.querySelector('" + selector + "').getBoundingClientRect()." + side).get<double>();
+      };
+      EXPECT_LT(edge("#alarm summary", "height"), 40) << name;
+      if (name == "saga") {
+        EXPECT_LT(edge(".incident .error", "bottom"), 800);
+        EXPECT_LT(edge(".incident button", "bottom"), 800);
+      } else if (name == "sagas") {
+        EXPECT_LT(edge(".body .row", "top"), 280) << "the list begins with its rows";
+      }
       // Where somebody wants to look at them.
       if (const char* folder = std::getenv("QUADRILLE_SCREENSHOTS"))
         browser_.screenshot(std::string(folder) + "/" + name + "-" + std::to_string(width) +

@@ -148,9 +148,11 @@ TEST_F(OnCall, RetriesAndCancelsAFilteredSetUnderAVerifiedName) {
   ASSERT_TRUE(embedded::await([&] { return !audit_trail(2).empty(); }, std::chrono::seconds(60)));
   EXPECT_EQ(audit_trail(2)[0]["who"], "ada");
 
-  go("#/sagas?key=o-0&to=" + third_start);
-  await_text("1 saga", ".found");
-  click("Cancel matching…");
+  go("#/sagas?key=o-&to=" + third_start);
+  await_text("2 sagas", ".found");
+  await_text("Filters: key o-, to", ".filtering:not([open]) summary");
+  browser_.click(select(".body .row input"));
+  click("Cancel 1 selected…");
   fill("[name=why]", "the customer left");
   click("Cancel 1 saga");
   await_text("applied to 1 of 1");

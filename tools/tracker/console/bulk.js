@@ -1,4 +1,4 @@
-// Retries or cancels the sagas of a filtered list. Only the sagas shown in the dry run are affected.
+// Retries or cancels the selected sagas, or else those of a filtered list. Only the sagas shown in the dry run are affected.
 import {act} from './act.js';
 import {Refused, get, post, query} from './api.js';
 import {button, element, table} from './dom.js';
@@ -29,6 +29,20 @@ async function dryRun(action, filter) {
 }
 
 /**
+ * @param {string} action
+ * @param {string[]} ids
+ */
+async function dryRunOf(action, ids) {
+  /** @type {PlannedSaga[]} */
+  const all = [];
+  for (const id of new Set(ids)) {
+    const {sagas} = await get('api/plan' + query({id, act: action}));
+    all.push(...sagas.filter((/** @type {PlannedSaga} */ saga) => saga.saga_id === id));  // the filter matches prefixes
+  }
+  return {planned: all.filter((saga) => saga.requests.length > 0), skipped: all.filter((saga) => saga.requests.length === 0), more: false};
+}
+
+/**
  * @param {PlannedSaga[]} planned
  * @param {object} signature who and why
  * @returns {Promise<{done: number, failures: string[][]}>}
@@ -52,10 +66,12 @@ async function apply(planned, signature) {
 /**
  * @param {string} verb
  * @param {object} filter
+ * @param {string[]} selected saga ids, which take the place of the filter
  * @returns {Promise<(string|Element)[]>} the result to display
  */
-async function run(verb, filter) {
-  const {planned, skipped, more} = await dryRun(verb.toLowerCase(), filter);
+async function run(verb, filter, selected) {
+  const action = verb.toLowerCase();
+  const {planned, skipped, more} = await (selected.length > 0 ? dryRunOf(action, selected) : dryRun(action, filter));
   const what = `Dry run: ${planned.length} to ${verb.toLowerCase()}, ${skipped.length} skipped.` +
       (more ? ' More sagas match; narrow the filter or repeat this afterwards.' : '');
   if (planned.length === 0) return [what, skipped.length > 0 ? ' First reason: ' + skipped[0].reason : ''];
@@ -70,12 +86,23 @@ async function run(verb, filter) {
 
 /**
  * @param {() => object} filter returns the list's current filter
- * @returns {Element}
+ * @param {{selected: Map<string, any>, clearSelection: () => void}} rows
+ * @returns {{root: Element, update: () => void}} `update` follows a change of the selection
  */
-export function bulkActions(filter) {
+export function bulkActions(filter, rows) {
   const status = element('div', {role: 'status'});
   const start = async (/** @type {string} */ verb) => {
-    status.replaceChildren(...await run(verb, filter()).catch((error) => [error.message]));
+    const selected = [...rows.selected.values()].map((row) => row.saga_id);
+    status.replaceChildren(...await run(verb, filter(), selected).catch((error) => [error.message]));
   };
-  return element('div', {class: 'bulk buttons'}, ['Retry', 'Cancel'].map((verb) => button(verb + ' matching…', () => start(verb))), status);
+  const verbs = ['Retry', 'Cancel'];
+  const buttons = verbs.map((verb) => button('', () => start(verb), {class: 'small'}));
+  const clear = button('Select none', () => rows.clearSelection(), {class: 'small'});
+  const update = () => {
+    const {size} = rows.selected;
+    verbs.forEach((verb, index) => { buttons[index].textContent = verb + (size > 0 ? ` ${size} selected…` : ' matching…'); });
+    clear.hidden = size === 0;
+  };
+  update();
+  return {root: element('div', {class: 'bulk buttons'}, buttons, clear, status), update};
 }

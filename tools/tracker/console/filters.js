@@ -12,6 +12,15 @@ export function filterOf(parameters) {
   return filter;
 }
 
+/**
+ * @param {Object<string, string|string[]>} filter
+ * @returns {string} the heading of the folded filters, with those that are set
+ */
+export function filterText(filter) {
+  const set = Object.entries(filter).filter(([name, value]) => name !== 'newest' && value.length > 0);
+  return 'Filters' + set.map(([name, value], index) => (index === 0 ? ': ' : ', ') + name.replace('_', ' ') + ' ' + [value].flat().join(' or ')).join('');
+}
+
 const untilQuiet = 350;
 
 function text(label, filter, name, changed, attributes) {

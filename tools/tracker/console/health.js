@@ -1,4 +1,4 @@
-// How things stand at large: asked once for all views, said in a line nobody can overlook when somebody is needed.
+// How things stand at large: asked once for all views, and shown as one line that opens.
 
 import {get} from './api.js';
 import {byId, element, link, say} from './dom.js';
@@ -24,35 +24,43 @@ export function rebuildShare(rebuild) {
   return rebuild.until === 0 ? 100 : Math.min(100, Math.floor(100 * rebuild.sequence / rebuild.until));
 }
 
+/** @typedef {{kind: 'bad'|'warn', brief: string, full: (string|Node|null)[]}} Complaint */
+
+/** @returns {Complaint[]} */
 function complaints() {
   const found = [];
-  const bad = (...children) => found.push(element('p', {class: 'bad'}, '✖ ', ...children));
-  const warn = (...children) => found.push(element('p', {class: 'warn'}, '▲ ', ...children));
-  if (silent) bad('The tracker does not respond (', silent, '). ',
+  const add = (kind) => (brief, ...full) => found.push({kind, brief, full: full.length > 0 ? full : [brief + '.']});
+  const [bad, warn] = [add('bad'), add('warn')];
+  if (silent) bad('The tracker does not respond', 'The tracker does not respond (', silent, '). ',
                   overview ? 'The data shown is ' + span(Date.now() - heardAt) + ' old.' : 'Nothing can be shown.');
   if (!overview) return found;
   const {tracker} = overview;
-  if (!silent && tracker.failure) bad('The data shown is not being updated: ' + tracker.failure);
-  else if (!silent && !tracker.broker) bad('The broker does not respond to the tracker: the data shown is not being updated.');
-  if (!silent && !tracker.database) bad('The tracker’s database does not respond.');
+  const stale = 'The data shown is not being updated';
+  if (!silent && tracker.failure) bad(stale, stale + ': ' + tracker.failure);
+  else if (!silent && !tracker.broker) bad(stale, stale + ': the broker does not respond to the tracker.');
+  if (!silent && !tracker.database) bad('The tracker’s database does not respond');
   const stuck = stuckIn(overview);
-  if (stuck > 0) bad(link(sagasHref({state: 'STUCK'}), plural(stuck, 'saga is', 'sagas are') + ' STUCK'), ' and cannot continue without an operator.');
-  if (missed.length > 0 && tracker.broker) bad(link('#/participants', missed.join(', ') + (missed.length === 1 ? ' is' : ' are') + ' SILENT'), ': no instance responds, so its steps are not running.');
-  if (tracker.broker) for (const cause of failingSteps) warn(cause);
-  if (tracker.lag_ms > lagWorthSaying) warn('The tracker is ' + span(tracker.lag_ms) + ' behind.');
-  if (tracker.rebuild) warn('The tracker is being rebuilt: ' + rebuildShare(tracker.rebuild) + ' %, started ', age(tracker.rebuild.started_at), ' ago.');
-  if (tracker.rebuild_error) warn('The requested rebuild has not started: ' + tracker.rebuild_error);
+  const areStuck = plural(stuck, 'saga is', 'sagas are') + ' STUCK';
+  if (stuck > 0) bad(areStuck, link(sagasHref({state: 'STUCK'}), areStuck), ' and cannot continue without an operator.');
+  const areSilent = missed.join(', ') + (missed.length === 1 ? ' is' : ' are') + ' SILENT';
+  if (missed.length > 0 && tracker.broker) bad(areSilent, link('#/participants', areSilent), ': no instance responds, so its steps are not running.');
+  if (tracker.broker) for (const cause of failingSteps) warn(cause.split(':')[0] + ' has failing steps', cause);
+  if (tracker.lag_ms > lagWorthSaying) warn('The tracker is ' + span(tracker.lag_ms) + ' behind');
+  if (tracker.rebuild) warn('The tracker is being rebuilt', 'The tracker is being rebuilt: ' + rebuildShare(tracker.rebuild) + ' %, started ', age(tracker.rebuild.started_at), ' ago.');
+  if (tracker.rebuild_error) warn('The rebuild has not started', 'The requested rebuild has not started: ' + tracker.rebuild_error);
   return found;
 }
 
 function show() {
   const alarm = byId('alarm');
   const found = complaints();
-  morphChildren(alarm, found);
+  const sign = (kind) => element('span', {class: 'sign ' + kind + '-sign', 'aria-hidden': 'true'}, kind === 'bad' ? '✖' : '▲');
+  const line = found.map(({brief}) => brief).join(' · ');
+  morphChildren(alarm, found.length === 0 ? [] : [element('summary', {}, sign(found[0].kind), line),
+                                                  ...found.map(({kind, full}) => element('p', {}, sign(kind), full))]);
   alarm.hidden = found.length === 0;
   // Without the numbers that change by themselves: a screen reader hears what is new, once.
-  const words = found.map((one) => one.textContent).filter((text) => !text.includes('rebuilt')).join(' ');
-  say(words.replace(/\d+ (s|min|h|d) (old|behind)/g, '$2'));
+  say(line.replace(/\d+ (s|min|h|d) behind/g, 'behind'));
 }
 
 /** Nobody waits for this: what it finds is shown when it is there. */

@@ -3,10 +3,10 @@
 import {get, query} from './api.js';
 import {bulkActions} from './bulk.js';
 import {element, say} from './dom.js';
-import {filterForm, filterOf} from './filters.js';
+import {filterForm, filterOf, filterText} from './filters.js';
 import {Pages, keyOf} from './pages.js';
 import {Rows} from './rows.js';
-import {age, duration} from './time.js';
+import {age, duration, startTime} from './time.js';
 import {count, plural, sagaHref, sagaLink, sagasHref, stateMark} from './words.js';
 
 function why(row) {
@@ -20,7 +20,7 @@ function why(row) {
 }
 
 const cellsOf = (row) => [
-  stateMark(row.state), sagaLink(row.saga_id, row.key || row.saga_id), row.saga || '(unknown)', why(row),
+  stateMark(row.state), sagaLink(row.saga_id, row.key || row.saga_id), row.saga || '(unknown)', why(row), startTime(row.started_at),
   row.ended_at ? ['ended ', age(row.ended_at), ' ago'] : ['open ', age(row.started_at)],
 ];
 
@@ -30,8 +30,11 @@ export function listView(_, parameters) {
   let shown = true;
   const found = element('p', {class: 'found', role: 'status'});
   const problem = element('p', {class: 'bad', role: 'alert', hidden: true});
-  const rows = new Rows({label: 'Sagas', columns: ['State', 'Key', 'Saga', 'Pending step or cause', 'Age'],
-                         cellsOf, keyOf, hrefOf: (row) => sagaHref(row.saga_id), nearEnd: () => more()});
+  const rows = new Rows({label: 'Sagas', columns: ['State', 'Key', 'Saga', 'Pending step or cause', 'Started', 'Age'],
+                         cellsOf, keyOf, nameOf: (row) => row.key || row.saga_id, hrefOf: (row) => sagaHref(row.saga_id),
+                         nearEnd: () => more(), onSelect: () => bulk.update()});
+  const bulk = bulkActions(() => filter, rows);
+  const summary = element('summary', {}, filterText(filter));
   let total = null;
 
   const tell = () => {
@@ -72,6 +75,8 @@ export function listView(_, parameters) {
     history.replaceState(null, '', sagasHref(filter));
     pages = new Pages(filter);
     rows.box.scrollTop = 0;
+    rows.clearSelection();  // an action must not reach rows that are no longer listed
+    summary.textContent = filterText(filter);
     if (!wanted) form.replaceWith(form = filterForm(() => filter, changed));
     again().then(() => say(found.textContent));
   };
@@ -79,10 +84,8 @@ export function listView(_, parameters) {
     title: 'Sagas',
     async mount(root) {
       form = filterForm(() => filter, changed);
-      const narrow = matchMedia('(max-width: 700px)').matches;
-      root.replaceChildren(element('h1', {}, 'Sagas'),
-          element('details', {open: !narrow, class: 'filtering'}, element('summary', {}, 'Filters'), form), found,
-          bulkActions(() => filter), problem, rows.box);
+      root.replaceChildren(element('div', {class: 'list-head'}, element('h1', {}, 'Sagas'), found, bulk.root),
+                           element('details', {class: 'filtering'}, summary, form), problem, rows.box);
       await again();
     },
     refresh: again,

@@ -7,15 +7,18 @@ const beyond = 8;  // rows drawn outside of the sight, so that scrolling shows n
 
 export class Rows {
   /** columns: headings; cellsOf(row): as many; keyOf(row); opened(row); wanted(last): more rows are needed soon */
-  constructor({label, columns, cellsOf, keyOf, hrefOf, nearEnd}) {
-    Object.assign(this, {cellsOf, keyOf, hrefOf, nearEnd});
+  constructor({label, columns, cellsOf, keyOf, nameOf, hrefOf, nearEnd, onSelect}) {
+    Object.assign(this, {cellsOf, keyOf, nameOf, hrefOf, nearEnd, onSelect});
+    /** @type {Map<string, object>} the rows that are ticked for an action, by key */
+    this.selected = new Map();
     this.rows = [];
     this.chosen = null;
     this.body = element('div', {class: 'body', role: 'rowgroup'});
     this.box = element('div', {class: 'scroller', tabindex: '0', role: 'region', 'aria-label': label, onkeydown: (event) => this.#key(event)});
     this.table = element('div', {class: 'grid', role: 'table', 'aria-label': label},
         element('div', {class: 'head', role: 'rowgroup'},
-                element('div', {class: 'row', role: 'row'}, columns.map((text) => element('span', {role: 'columnheader'}, text)))),
+                element('div', {class: 'row', role: 'row'}, element('span', {role: 'columnheader', 'aria-label': 'Selected'}),
+                        columns.map((text) => element('span', {role: 'columnheader'}, text)))),
         this.body);
     this.box.append(this.table);
     this.box.addEventListener('scroll', () => this.#later(), {passive: true});
@@ -62,6 +65,7 @@ export class Rows {
     morphChildren(this.body, drawn);
     // Places are set on what is shown: a style that stands in an attribute would not be let in.
     for (const shown of this.body.children) shown.style.transform = 'translateY(' + (shown.ariaRowIndex - 2) * height + 'px)';
+    for (const shown of this.body.children) shown.querySelector('input').checked = this.selected.has(shown.dataset.key);
     if (until + 3 * (until - from) >= this.rows.length) this.nearEnd();
   }
 
@@ -70,11 +74,27 @@ export class Rows {
     const key = this.keyOf(row);
     return element('div', {class: 'row', role: 'row', 'data-key': key, 'aria-rowindex': place + 2,
                            'aria-current': key === this.chosen ? 'true' : null, onclick: (event) => this.#clicked(event, key)},
+                   element('span', {role: 'cell'}, element('input', {type: 'checkbox', 'aria-label': 'Select ' + this.nameOf(row),
+                                                                    onchange: () => this.#toggle(row)})),
                    this.cellsOf(row).map((cell) => element('span', {role: 'cell'}, cell)));
   }
 
+  /** @param {object} row */
+  #toggle(row) {
+    const key = this.keyOf(row);
+    if (!this.selected.delete(key)) this.selected.set(key, row);
+    this.#draw();
+    this.onSelect();
+  }
+
+  clearSelection() {
+    this.selected.clear();
+    this.#draw();
+    this.onSelect();
+  }
+
   #clicked(event, key) {
-    if (event.target.closest('a')) return;
+    if (event.target.closest('a, input')) return;
     this.chosen = key;
     this.#draw();
   }
@@ -102,6 +122,9 @@ export class Rows {
     if (event.key in moves && !event.ctrlKey && !event.altKey && !event.metaKey) {
       event.preventDefault();
       this.#choose(moves[event.key]);
+    } else if (event.key === ' ' && at >= 0 && !event.target.closest('input')) {
+      event.preventDefault();
+      this.#toggle(this.rows[at]);
     } else if (event.key === 'Enter' && at >= 0 && event.target === this.box) {
       location.hash = this.hrefOf(this.rows[at]);
     }

@@ -15,12 +15,26 @@ const stepOf = (name, part) => (part.waiting.some(({step}) => step === name) ? m
 
 const pivots = {open: 'not decided', passed: 'decided: it only goes forward', refused: 'refused: completed steps are compensated'};
 
-function incident(parts) {
-  const reasons = parts.flatMap((part) => part.stuck);
+/**
+ * @param {{can: object[], part: number}} part
+ * @param {{message_id: string, step: string}} reason
+ * @param {string} id
+ * @returns {Element|undefined}
+ */
+function retryButton(part, reason, id) {
+  const retry = part.can.find((can) => can.act === 'retry' && can.allowed &&
+      (reason.message_id ? can.message_id === reason.message_id : !can.message_id && reason.step.endsWith(can.step)));
+  const made = retry && actButton(retry, {saga_id: id, part: part.part});
+  made?.classList.add('first', 'small');
+  return made;
+}
+
+function incident(parts, id) {
+  const reasons = parts.flatMap((part) => part.stuck.map((reason) => ({...reason, retry: retryButton(part, reason, id)})));
   if (reasons.length === 0) return null;
   return element('section', {class: 'incident', 'aria-label': 'Incident'},
       reasons.map((reason) => element('div', {'data-key': reason.participant + reason.message_id + reason.step},
-          mark('stuck', '✖ ' + reason.class), element('b', {}, reason.step), element('span', {class: 'error'}, reason.error),
+          mark('stuck', '✖ ' + reason.class), element('b', {}, reason.step), reason.retry, element('span', {class: 'error'}, reason.error),
           element('span', {}, 'Attempts: ' + reason.attempts, reason.parked ? ', parked' : ''),
           element('span', {}, 'For ', age(reason.since)),
           element('span', {}, 'Same cause: ', reason.same_cause > 1
@@ -151,7 +165,7 @@ export function sagaView([id = '']) {
               downloadError = await downloadCase(id, personal()).catch((error) => error.message);
               view.redraw();
             }, {class: 'small'}))),
-    downloadError && element('p', {class: 'bad', role: 'alert'}, downloadError), incident(saga.parts),
+    downloadError && element('p', {class: 'bad', role: 'alert'}, downloadError), incident(saga.parts, id),
   ];
   const view = reloading({
     title: 'Saga ' + id,

@@ -43,6 +43,16 @@ export function clock(at) {
     hourCycle: 'h23', timeZoneName: 'short'}));
 }
 
+/**
+ * @param {string} at
+ * @returns {Element|null} the local time to the second, short enough for a column
+ */
+export function startTime(at) {
+  if (!at) return null;
+  return element('time', {datetime: at, title: exact(at)}, new Date(at).toLocaleString(undefined, {
+    month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23'}));
+}
+
 /** Ages go on while nothing else moves. */
 export function startAges() {
   setInterval(() => {
