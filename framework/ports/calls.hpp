@@ -131,7 +131,7 @@ class Calls {
   [[nodiscard]] virtual std::vector<CallRecord> of_saga(const std::string& saga_id, const std::string& step,
                                                         const std::string& aggregate) = 0;
   /// The unknown and the abandoned calls, oldest first. Of those that started before `overdue`, also one without a
-  /// result, one that has lost its job, and one whose error is replayed. Also an answered call whose message is parked.
+  /// result, one that has lost its job, and one whose error is replayed.
   [[nodiscard]] virtual std::vector<CallRecord> unknown(TimePoint overdue, std::size_t limit) = 0;
   /// The saga of the Step::call() with this key, if that is pending, listed or answered by an operator.
   [[nodiscard]] virtual std::string saga_of(const std::string& key) = 0;

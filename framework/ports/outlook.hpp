@@ -16,7 +16,6 @@ struct Outlook {
   std::uint64_t first_in_outbox = 0;          ///< no entry has a lower position, now or later
   bool is_idle = false;                       ///< nothing has changed or been due for some seconds
   TimePoint unseen_timer = TimePoint::max();  ///< another process has committed, and may have armed a timer this early
-  bool has_parked = true;                     ///< at the survey
 
   [[nodiscard]] TimePoint timers_from() const { return std::min(next_timer, unseen_timer); }
 };
