@@ -34,6 +34,10 @@ namespace {
 
 [[maybe_unused]] void unpack(const Edge::ViewRoute& value) { [[maybe_unused]] const auto& [path, show, type] = value; }
 
+[[maybe_unused]] void unpack(const Edge::ListRoute& value) {
+  [[maybe_unused]] const auto& [path, statement, query, row] = value;
+}
+
 [[maybe_unused]] void unpack(const Webhook& value) { [[maybe_unused]] const auto& [id, data, verify] = value; }
 
 [[maybe_unused]] void unpack(const testing::FakeProvider::Entry& value) {

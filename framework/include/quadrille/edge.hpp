@@ -64,6 +64,20 @@ class Edge {
                       View::descriptor()});
   }
 
+  /// GET `path`?NAME=VALUE answers with a page of the rows of `statement`, a SELECT with an ORDER BY. The fields of
+  /// `Query` are the query parameters, and are bound to $1, $2, ... in the order of their declaration. A field is
+  /// required unless it is `optional`, and is then NULL when absent. Each field of `Row` is filled from the column of
+  /// its name. The statement runs read-only. The service does not start if PostgreSQL rejects it.
+  template <class Query, class Row>
+  void list(std::string path, std::string statement) {
+    lists_.push_back({std::move(path), std::move(statement), &Query::default_instance(), &Row::default_instance()});
+  }
+  /// A list without query parameters.
+  template <class Row>
+  void list(std::string path, std::string statement) {
+    lists_.push_back({std::move(path), std::move(statement), nullptr, &Row::default_instance()});
+  }
+
   struct CommandRoute {
     std::string path;
     std::string step;
@@ -76,12 +90,20 @@ class Edge {
     std::function<std::unique_ptr<google::protobuf::Message>(const std::string& key, const Aggregate&)> show;
     const google::protobuf::Descriptor* type = nullptr;  ///< of the message that `show` returns
   };
+  struct ListRoute {
+    std::string path;
+    std::string statement;
+    const google::protobuf::Message* query = nullptr;  ///< a prototype; null if the list has no query parameters
+    const google::protobuf::Message* row = nullptr;    ///< a prototype
+  };
   [[nodiscard]] const std::vector<CommandRoute>& commands() const { return commands_; }
   [[nodiscard]] const std::vector<ViewRoute>& views() const { return views_; }
+  [[nodiscard]] const std::vector<ListRoute>& lists() const { return lists_; }
 
  private:
   std::vector<CommandRoute> commands_;
   std::vector<ViewRoute> views_;
+  std::vector<ListRoute> lists_;
 };
 
 }  // namespace quadrille
