@@ -1,6 +1,7 @@
 #include "cli/commands/nats_arguments.hpp"
 
 #include "cli/commands/production.hpp"
+#include "cli/commands/project_defaults.hpp"
 #include "jetstream/tool_settings.hpp"
 
 namespace quadrille::tool {
@@ -18,11 +19,15 @@ CLI::Option* NatsArguments::add_to(CLI::App& command) {
                   "NATS user whose inbox (_INBOX_<user>) receives replies; default: the user in the URL, or operator")
       ->envname("QUADRILLE_NATS_USER");
   add_project_login(command, "operator");
+  url_option = where;
   return where;
 }
 
 jetstream::JetStreamSettings NatsArguments::settings() const {
-  auto settings = jetstream::settings_of_tool(given);
+  auto chosen = given;
+  if (url_option != nullptr && url_option->empty())
+    if (const auto url = project_nats_url(); !url.empty()) chosen.url = url;
+  auto settings = jetstream::settings_of_tool(chosen);
   if (!as.empty()) settings.client_name = as;
   return settings;
 }

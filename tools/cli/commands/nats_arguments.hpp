@@ -16,9 +16,11 @@ namespace quadrille::tool {
 struct NatsArguments {
   jetstream::JetStreamSettings given{.url = "nats://127.0.0.1:4222"};
   std::string as;
+  const CLI::Option* url_option = nullptr;
 
   /// The option of the URL, for what excludes it.
   CLI::Option* add_to(CLI::App& command);
+  /// If no URL is given, it is that of the project's running `quadrille dev`, or else the default.
   [[nodiscard]] jetstream::JetStreamSettings settings() const;
 };
 

@@ -51,6 +51,19 @@ std::string project_nats_url() {
   return url;
 }
 
+void use_project_tracker(std::string& url, std::string& token_file) {
+  const auto project = current_project();
+  if (!project || !is_own_file(project->root() / ".dev")) return;
+  const auto running = dev::running_tracker_url(project->root() / ".dev");
+  note_choice(running.empty() ? url +
+                                    ", because the project's tracker is stopped; start it with `quadrille dev run "
+                                    "--project .`"
+                              : "the tracker of the running `quadrille dev` at " + running);
+  if (running.empty()) return;
+  url = running;
+  if (token_file.empty()) token_file = project->root() / ".dev" / "tracker-token";
+}
+
 std::vector<cases::Program> project_programs() {
   std::vector<cases::Program> programs;
   const auto project = current_project();

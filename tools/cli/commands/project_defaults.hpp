@@ -14,6 +14,9 @@ namespace quadrille::tool {
 [[nodiscard]] std::vector<std::filesystem::path> project_contracts();
 /// Of the `quadrille dev` that runs for the project.
 [[nodiscard]] std::string project_nats_url();
+/// Takes the URL and, unless one is given, the token file of the tracker that `quadrille dev` runs for the project.
+/// Changes nothing if there is none.
+void use_project_tracker(std::string& url, std::string& token_file);
 /// One for each participant whose program is built.
 [[nodiscard]] std::vector<cases::Program> project_programs();
 /// Where the project's build finds tests that may use all participants.

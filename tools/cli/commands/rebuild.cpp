@@ -1,5 +1,6 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/person.hpp"
+#include "cli/commands/project_defaults.hpp"
 #include "cli/commands/read_model.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "operations/saga/tracker_client.hpp"
@@ -111,9 +112,9 @@ void add_rebuild(CLI::App& app, int& exit_code) {
       "  quadrille rebuild --participant ratings_2\n\n"
       "Exit code: 0 rebuilt, 1 --watch found no rebuild or the participant has a stuck message, 2 the\n"
       "request failed.");
-  command->add_option("--tracker", options->tracker, "URL of quadrille-tracker")
-      ->envname("QUADRILLE_TRACKER")
-      ->capture_default_str();
+  auto* tracker = command->add_option("--tracker", options->tracker, "URL of quadrille-tracker")
+                      ->envname("QUADRILLE_TRACKER")
+                      ->capture_default_str();
   command->add_option("--token-file", options->token_file, "File with the tracker's token")
       ->envname("QUADRILLE_TOKEN_FILE")
       ->check(CLI::ExistingFile);
@@ -134,12 +135,13 @@ void add_rebuild(CLI::App& app, int& exit_code) {
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   options->person.add_to(*command);
-  command->callback([options, &exit_code] {
+  command->callback([options, tracker, &exit_code] {
     if (!options->participant.empty()) {
       exit_code = follow_read_model(options->nats, options->participant);
       return;
     }
     if (!options->watch) options->person.check();
+    if (tracker->empty()) use_project_tracker(options->tracker, options->token_file);
     exit_code = rebuild(*options);
   });
 }

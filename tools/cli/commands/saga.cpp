@@ -1,5 +1,6 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/person.hpp"
+#include "cli/commands/project_defaults.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "core/time_text.hpp"
 #include "operations/saga/act.hpp"
@@ -16,6 +17,7 @@ namespace {
 
 struct SagaOptions {
   std::string tracker = "http://127.0.0.1:8080";
+  bool has_tracker = false;
   std::string token_file;
   std::string tls_ca;
   std::string format;
@@ -27,7 +29,8 @@ struct SagaOptions {
   saga::Act act;
 };
 
-saga::TrackerClient client_of(const SagaOptions& options) {
+saga::TrackerClient client_of(SagaOptions options) {
+  if (!options.has_tracker) use_project_tracker(options.tracker, options.token_file);
   return {options.tracker, saga::read_token_file(options.token_file), options.tls_ca};
 }
 
@@ -93,6 +96,7 @@ int act(const SagaOptions& options) {
 void add_common(CLI::App& command, SagaOptions& options) {
   command.add_option("--tracker", options.tracker, "URL of quadrille-tracker")
       ->envname("QUADRILLE_TRACKER")
+      ->each([&options](const std::string&) { options.has_tracker = true; })
       ->capture_default_str();
   command
       .add_option("--token-file", options.token_file,

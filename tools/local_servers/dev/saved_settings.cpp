@@ -10,6 +10,7 @@
 #include <fstream>
 #include <iostream>
 #include <stdexcept>
+#include <string_view>
 #include <sys/file.h>
 #include <system_error>
 #include <unistd.h>
@@ -22,6 +23,14 @@ void save(const std::filesystem::path& file, const std::string& value) {
   embedded::write_private(file, value);
 }
 
+bool is_locked(const std::filesystem::path& folder) {
+  const int descriptor = open((folder / "lock").c_str(), O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0) return false;
+  const bool is_held = flock(descriptor, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  close(descriptor);
+  return is_held;
+}
+
 }  // namespace
 
 void lock_folder(const std::filesystem::path& folder) {
@@ -32,13 +41,20 @@ void lock_folder(const std::filesystem::path& folder) {
 }
 
 std::string running_nats_url(const std::filesystem::path& folder) {
-  const int descriptor = open((folder / "lock").c_str(), O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) return {};
-  const bool is_running = flock(descriptor, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-  close(descriptor);
   int port = 0;
-  return is_running && std::ifstream(folder / "ports" / "nats-1") >> port ? "nats://127.0.0.1:" + std::to_string(port)
-                                                                          : "";
+  if (!is_locked(folder) || !(std::ifstream(folder / "ports" / "nats-1") >> port)) return {};
+  return "nats://127.0.0.1:" + std::to_string(port);
+}
+
+std::string running_tracker_url(const std::filesystem::path& folder) {
+  if (!is_locked(folder)) return {};
+  // The tracker's saved port outlasts a run with --no-tracker, so only `env` shows whether one was started.
+  constexpr std::string_view start = "export QUADRILLE_TRACKER='";
+  std::ifstream exports(folder / "env");
+  for (std::string line; std::getline(exports, line);)
+    if (line.starts_with(start) && line.size() > start.size())
+      return line.substr(start.size(), line.size() - start.size() - 1);
+  return {};
 }
 
 int saved_port(const std::filesystem::path& folder, const std::string& name) {

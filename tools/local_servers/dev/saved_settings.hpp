@@ -18,5 +18,7 @@ void lock_folder(const std::filesystem::path& folder);
 
 /// Empty unless a process holds the lock of the folder.
 [[nodiscard]] std::string running_nats_url(const std::filesystem::path& folder);
+/// The same for the tracker. It is also empty if that process has started no tracker.
+[[nodiscard]] std::string running_tracker_url(const std::filesystem::path& folder);
 
 }  // namespace quadrille::dev
