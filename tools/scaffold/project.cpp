@@ -100,6 +100,15 @@ fs::path Project::program(const std::string& participant) const {
   return fs::exists(root_ / "services" / participant / "main.cpp") ? root_ / "build" / "bin" / participant : fs::path();
 }
 
+std::map<std::string, fs::path> Project::local_providers() const {
+  std::map<std::string, fs::path> programs;
+  std::error_code none;
+  for (const auto& entry : fs::directory_iterator(root_ / "local_providers", none))
+    if (const auto name = entry.path().stem().string(); entry.path().extension() == ".cpp")
+      programs[name] = root_ / "build" / "bin" / ("local-" + name);
+  return programs;
+}
+
 void Project::add_containers(Edits& edits, const std::string& participant) const {
   const fs::path containers = "compose/compose.yaml";
   const auto program = form_ == Form::short_form ? name_ : participant;
@@ -154,32 +163,6 @@ void Project::add_participant(Edits& edits, const std::string& participant) cons
 }
 
 void Project::add_empty_files(Edits& edits) const { fill(edits, "empty", {{"project", name_}}); }
-
-void Project::add_example(Edits& edits) const {
-  const auto example = data::folder("example");
-  const auto renamed = [&](const std::string& text) {
-    return std::regex_replace(text, std::regex(example_name), name_);
-  };
-  Edits originals(example);
-  std::vector<std::string> parts{"migrations"};
-  if (form_ == Form::long_form) {
-    parts.insert(parts.end(), {"contracts", "services"});
-  } else {
-    Edits files(data::folder("short"));
-    edits.create("contracts/purchase.proto", files.text("purchase.proto"));
-    for (const fs::path file : {short_project::code_file, short_project::tests_file, short_project::main_file})
-      edits.create(file, files.text(file.filename()));
-  }
-  for (const auto& part : parts)
-    for (const auto& entry : fs::recursive_directory_iterator(example / part)) {
-      const auto path = entry.path().lexically_relative(example);
-      if (path == long_story_file)
-        edits.set(path, renamed(originals.text(path)));
-      else if (entry.is_regular_file())
-        edits.create(renamed(path.string()), renamed(originals.text(path)));
-    }
-  for (const auto* participant : example_participants) add_containers(edits, participant);
-}
 
 std::string Project::default_key(const std::string& owner) const {
   Edits files(root_);

@@ -2,7 +2,6 @@
 
 #include "scaffold/edits.hpp"
 
-#include <array>
 #include <filesystem>
 #include <map>
 #include <string>
@@ -12,11 +11,6 @@ namespace quadrille::scaffold {
 
 /// The short form has one contract file and one program. The long form has two files and a program per participant.
 enum class Form { short_form, long_form };
-
-/// The default name and the participants of the example, which services/purchase and tools/scaffold/example hold in
-/// the two forms.
-inline constexpr const char* example_name = "webshop";
-inline constexpr std::array example_participants{"order", "payment", "shipping"};
 
 /// A project of participants, as `quadrille new project` lays it out.
 class Project {
@@ -33,6 +27,8 @@ class Project {
   [[nodiscard]] Form form() const { return form_; }
   /// The built program of a participant; empty for a folder of the long form that has no main.cpp.
   [[nodiscard]] std::filesystem::path program(const std::string& participant) const;
+  /// The built program of each local_providers/NAME.cpp, by name.
+  [[nodiscard]] std::map<std::string, std::filesystem::path> local_providers() const;
 
   /// Files of a participant in the long form, relative to the project.
   [[nodiscard]] std::filesystem::path steps_file(const std::string& participant) const;
@@ -45,15 +41,14 @@ class Project {
   void add_participant(Edits& edits, const std::string& participant) const;
   /// Gives a new project of the short form its files, without a participant.
   void add_empty_files(Edits& edits) const;
-  /// Copies the three-step example into a project without participants.
-  void add_example(Edits& edits) const;
+  /// Adds a participant to the Compose file, if the project has one.
+  void add_containers(Edits& edits, const std::string& participant) const;
   /// The saga's key in the short form. In the long form, the key that all existing events share, or else PROJECT_id.
   [[nodiscard]] std::string default_key(const std::string& owner) const;
 
  private:
   Project(std::filesystem::path root, std::string name, Form form)
       : root_(std::move(root)), name_(std::move(name)), form_(form) {}
-  void add_containers(Edits& edits, const std::string& participant) const;
   void fill(Edits& edits, const std::string& part, const std::map<std::string, std::string>& words) const;
 
   std::filesystem::path root_;

@@ -1,8 +1,10 @@
 // The demo, the example project, `quadrille dev` and use as a subproject. tests/campaigns/test-install has the slow
 // checks.
 #include "support/program.hpp"
+#include "support/validators.hpp"
 
 #include <gmock/gmock.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 
@@ -21,6 +23,8 @@ class FirstUse : public testing::Test {
     EXPECT_EQ(answer.exit_code, 0) << answer.output;
     return answer.output;
   }
+
+  [[nodiscard]] std::filesystem::path work() const { return folder_.path(); }
 
  private:
   embedded::TemporaryFolder folder_;
@@ -47,6 +51,40 @@ TEST_F(FirstUse, ExampleTakesTheProjectNameAndHasNoFinding) {
   EXPECT_THAT(output, testing::HasSubstr("bakery/build/bin/bakery; build it first"));
   EXPECT_THAT(output, testing::HasSubstr("dairy/build/bin/order; build it first"));
   EXPECT_THAT(output, testing::HasSubstr("choose another name"));
+}
+
+TEST_F(FirstUse, CardTemplateIsACopyWithItsProviderInTheContainers) {
+  const auto output = bash(R"sh(
+    quadrille new project bakery --template card && cd bakery
+    quadrille check --strict contracts
+    for file in services/*pp contracts/*.proto; do cmp $file $SOURCE/services/card/${file#*/}; done
+    diff -r local_providers $SOURCE/services/card/local_providers
+    grep -x '## The card example' README.md
+    cp compose/compose.yaml ..
+    quadrille new participant mail
+    cd ..
+    quadrille new project --template card --long || test ! -e cardshop
+    quadrille new project --template cards || true
+    quadrille new project card --example && test -e card/contracts/purchase.proto)sh");
+  EXPECT_THAT(output, testing::ContainsRegex("card has no long form.*no example 'cards'; choose purchase or card"));
+  EXPECT_EQ(complaints("compose", {work() / "compose.yaml", work() / "bakery/compose/compose.yaml"}), "");
+  const auto services = nlohmann::json::parse(yaml_to_json(work() / "compose.yaml")).at("services");
+  EXPECT_EQ(services.at("payment").at("network_mode"), "service:bank");
+  EXPECT_EQ(services.at("payment").at("environment").at("QUADRILLE_BANK_URL"),
+            "http://127.0.0.1:" + services.at("bank").at("environment").at("PORT").get<std::string>());
+}
+
+TEST_F(FirstUse, DevExplainsAWrongSettingOrProvider) {
+  const auto output = bash(R"sh(
+    printf '#!/bin/sh\necho no licence\n' > broken && chmod +x broken
+    for wrong in '--set timeout=3s' '--set order.timeout' '--set mail.batch=1' '--provider bank' '--provider Bank=broken' \
+        '--provider order=broken' '--provider bank=missing' '--provider bank=broken'; do
+      quadrille dev run --no-tracker --service order=$BIN/card $wrong || test $? = 2
+    done)sh");
+  EXPECT_THAT(output, testing::ContainsRegex("'timeout=3s' is not PARTICIPANT.SETTING=VALUE.*'order.timeout' is not.*"
+                                             "no participant 'mail'; choose one of order.*not NAME=PROGRAM.*"
+                                             "'Bank' must start.*name of a participant.*missing; build it first.*"
+                                             "does not listen.*no licence"));
 }
 
 TEST_F(FirstUse, ScaffoldingWritesNoGuardAndExploresEachParticipant) {

@@ -7,11 +7,13 @@
 #include "local_servers/embedded/private_file.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "scaffold/project.hpp"
+#include "scaffold/words.hpp"
 
 #include <algorithm>
 #include <csignal>
 #include <fstream>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -26,6 +28,8 @@ struct DevOptions {
   std::filesystem::path migrations;
   std::filesystem::path project;
   std::vector<std::string> services;
+  std::vector<std::string> providers;
+  std::vector<std::string> settings;
   bool orchestrated = false;
   bool no_stock = false;
   bool no_tracker = false;
@@ -42,6 +46,43 @@ dev::ServiceSpec parse_service(const std::string& text) {
           {{"QUADRILLE_PARTICIPANT", text.substr(0, equals)}}};
 }
 
+/// `bank=build/bin/local-bank`
+std::map<std::string, std::filesystem::path> parse_providers(const std::vector<std::string>& texts,
+                                                             const std::vector<dev::ServiceSpec>& services) {
+  std::map<std::string, std::filesystem::path> providers;
+  for (const auto& text : texts) {
+    const auto equals = text.find('=');
+    if (equals == std::string::npos) throw CLI::ValidationError("--provider", "'" + text + "' is not NAME=PROGRAM");
+    const auto name = text.substr(0, equals);
+    scaffold::check_lower_name(name, "the name of the provider");
+    if (name == "nats" || name == "database" || std::ranges::count(services, name, &dev::ServiceSpec::participant) > 0)
+      throw std::runtime_error("the provider " + name + " has the name of a participant or server; rename it");
+    providers.emplace(name, std::filesystem::absolute(text.substr(equals + 1)));
+  }
+  for (const auto& [name, program] : providers)
+    if (embedded::find_program(program).empty())
+      throw std::runtime_error("program of the provider " + name + " not found: " + program.string() +
+                               "; build it first");
+  return providers;
+}
+
+/// `order.timeout=Expire=3s` gives the flag `--timeout=Expire=3s` to `order`.
+void apply_setting(const std::string& text, std::vector<dev::ServiceSpec>& services) {
+  const auto dot = text.find('.');
+  const auto equals = text.find('=');
+  if (equals == std::string::npos || dot >= equals || dot + 1 == equals)
+    throw CLI::ValidationError("--set",
+                               "'" + text + "' is not PARTICIPANT.SETTING=VALUE, such as order.timeout=Expire=3s");
+  const auto name = text.substr(0, dot);
+  const auto service = std::ranges::find(services, name, &dev::ServiceSpec::participant);
+  if (service == services.end()) {
+    std::string known;
+    for (const auto& one : services) known += (known.empty() ? "" : ", ") + one.participant;
+    throw CLI::ValidationError("--set", "there is no participant '" + name + "'; choose one of " + known);
+  }
+  service->flags.push_back("--" + text.substr(dot + 1));
+}
+
 /// Derives the options that were not given from the layout of `quadrille new project`.
 DevOptions with_project(DevOptions options) {
   if (options.project.empty()) return options;
@@ -51,6 +92,8 @@ DevOptions with_project(DevOptions options) {
       options.services.push_back(name + "=" + program.string());
   if (options.services.empty())
     throw std::runtime_error("the project has no participant; add one with `quadrille new participant NAME`");
+  for (const auto& [name, program] : project.local_providers())
+    options.providers.push_back(name + "=" + program.string());
   options.project = std::filesystem::absolute(project.root());
   if (options.folder.empty()) options.folder = project.root() / ".dev";
   if (options.migrations.empty()) options.migrations = project.root() / "migrations";
@@ -140,14 +183,17 @@ void run(const DevOptions& options, bool start_services) {
   if (const auto contracts = options.project / "contracts";
       tracker && !options.project.empty() && checker::Contracts(std::vector{contracts}, {}).reading().faults.empty())
     services.back().environment["QUADRILLE_EXTERNAL_CONTRACTS"] = contracts;
+  for (const auto& text : options.settings) apply_setting(text, services);
   if (start_services) require_programs(services);
+  const auto providers = parse_providers(start_services ? options.providers : std::vector<std::string>(), services);
   dev::System system({.folder = folder,
                       .services = services,
                       .migrations = options.migrations,
                       .nats_servers = options.cluster ? cluster_servers : 1,
                       .progress = [](const std::string& text) { std::cerr << "  " << text << std::endl; },
                       .port = [&](const std::string& name) { return dev::saved_port(folder, name); },
-                      .password = [&](const std::string& name) { return dev::saved_password(folder, name); }});
+                      .password = [&](const std::string& name) { return dev::saved_password(folder, name); },
+                      .providers = providers});
   if (shop && !options.no_stock)
     (options.orchestrated ? shop::open_orchestrated_shop : shop::open_shop)(system, shop::usual_opening());
   if (start_services) {
@@ -159,6 +205,8 @@ void run(const DevOptions& options, bool start_services) {
   if (start_services)
     for (const auto& service : services)
       std::cout << "HTTP        http://" << system.http(service.participant) << "  (" << service.participant << ")\n";
+  for (const auto& [name, provider] : system.providers())
+    std::cout << "HTTP        " << provider.url() << "  (provider " << name << ")\n";
   if (tracker)
     std::cout << "\nWatch sagas at http://" << system.http("tracker")
               << " or with\n  quadrille saga list --tracker http://" << system.http("tracker")
@@ -191,7 +239,7 @@ void add_options(CLI::App& command, DevOptions& options) {
                          "PARTICIPANT=PROGRAM, may be repeated; for programs that are not in a project");
   command
       .add_option("--project", options.project,
-                  "Use this project's participants, build/bin and migrations, and keep data in its .dev")
+                  "Use this project's participants, local providers and migrations, and keep data in its .dev")
       ->check(CLI::ExistingDirectory)
       ->excludes(service);
   command.add_flag("--no-tracker", options.no_tracker, "Do not start the tracker and its console");
@@ -222,8 +270,15 @@ void add_dev(CLI::App& app, int&) {
                          "  quadrille dev run --project . --folder data  keep data, logs and ports in another folder\n"
                          "  quadrille dev run --project . --cluster      on a NATS cluster of three");
   add_options(*command, *options);
-  auto* run_command = command->add_subcommand("run", "Also start the services");
+  auto* run_command = command->add_subcommand("run",
+                                              "Also start the services and their local providers.\n\n"
+                                              "  quadrille dev run --project . --set order.timeout=Expire=3s");
   add_options(*run_command, *options);
+  run_command->add_option("--set", options->settings,
+                          "PARTICIPANT.SETTING=VALUE, may be repeated; gives one participant the flag --SETTING=VALUE");
+  run_command->add_option("--provider", options->providers,
+                          "NAME=PROGRAM, may be repeated; a local provider, which listens on $PORT. The participants "
+                          "get its URL as their setting NAME-url");
   command->callback([options, command, run_command] {
     check_orchestrated(*command);
     check_orchestrated(*run_command);

@@ -1,6 +1,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/new_tests.hpp"
 #include "core/time_text.hpp"
+#include "scaffold/examples.hpp"
 #include "scaffold/short_project.hpp"
 #include "scaffold/step.hpp"
 #include "scaffold/words.hpp"
@@ -23,7 +24,7 @@ struct ProjectOptions {
   std::string participant;
   fs::path folder = ".";
   bool empty = false;
-  bool example = false;
+  std::string example;
   bool long_form = false;
 };
 
@@ -50,16 +51,19 @@ void begin(scaffold::Project& project, const std::string& participant) {
 }
 
 void new_project(const ProjectOptions& options) {
-  if (options.name.empty() && !options.example) throw CLI::RequiredError("name");
-  const auto name = options.name.empty() ? scaffold::example_name : options.name;
+  const auto* example = options.example.empty() ? nullptr : &scaffold::find_example(options.example);
+  if (options.name.empty() && example == nullptr) throw CLI::RequiredError("name");
+  if (example != nullptr && options.long_form && !example->has_long_form)
+    throw std::runtime_error("the example " + example->name + " has no long form; leave out --long");
+  const auto name = options.name.empty() ? example->project : options.name;
   const auto participant = options.participant.empty() ? "desk" : options.participant;
   auto variable = participant;
   for (char& letter : variable) letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
   auto request = "$" + variable + "_URL/" + (options.long_form ? participant : "open") + " -d '{}'";
   if (options.empty) request = "$PARTICIPANT_URL/step_name -d '{}'";
-  if (options.example) {
+  if (example != nullptr) {
     for (const auto* one : scaffold::example_participants) scaffold::check_participant(one, name);
-    request = R"($ORDER_URL/orders -d '{"account": "ada", "item": "book", "cents": 1200}')";
+    request = example->request;
   } else {
     scaffold::check_participant(participant, name);
   }
@@ -69,12 +73,12 @@ void new_project(const ProjectOptions& options) {
   const auto where = project.root().lexically_normal().string();
   std::cout << where << "\n";
   scaffold::Edits edits(project.root());
-  if (options.example)
-    project.add_example(edits);
+  if (example != nullptr)
+    example->copy(edits, project);
   else if (!options.long_form)
     project.add_empty_files(edits);
   const auto written = edits.write();
-  if (options.example || options.empty)
+  if (example != nullptr || options.empty)
     tell(project.root(), written);
   else
     begin(project, participant);
@@ -94,18 +98,25 @@ void add_new_project(CLI::App& parent) {
       "Writes contracts, services, tests and build files, with one participant and a working saga.\n"
       "The project has one contract file in the short form, and one program for all participants.\n\n"
       "  quadrille new project --example\n"
+      "  quadrille new project --template card\n"
       "  quadrille new project cinema --participant desk\n"
       "  quadrille new project cinema --empty");
-  command->add_option("name", options->name, "Lower-case letters, digits and underscores; optional with --example");
+  command->add_option("name", options->name, "Lower-case letters, digits and underscores; optional for an example");
   command->add_option("--participant", options->participant, "Name of the first participant; default: desk");
   command->add_option("--folder", options->folder, "Parent folder of the new project")->check(CLI::ExistingDirectory);
   command->add_flag("--empty", options->empty, "Create no participant");
   command->add_flag("--long", options->long_form, "Use the long form, with a folder and a program per participant");
   command
-      ->add_flag("--example", options->example,
-                 "Copy the three-step example: place, charge, ship; default name: webshop")
-      ->excludes("--empty")
-      ->excludes("--participant");
+      ->add_flag_function(
+          "--example", [options](std::int64_t count) { options->example = count > 0 ? "purchase" : ""; },
+          "Copy the three-step example: place, charge, ship; default name: webshop")
+      ->excludes("--empty", "--participant");
+  command
+      ->add_option("--template", options->example,
+                   "Copy an example: purchase, as --example does, or card, which calls a payment provider and keeps "
+                   "SQL tables; default name for card: cardshop")
+      ->type_name("EXAMPLE")
+      ->excludes("--empty", "--participant", "--example");
   command->callback([options] { new_project(*options); });
 }
 

@@ -6,16 +6,13 @@
 #include <fstream>
 
 namespace quadrille::dev {
-namespace {
 
-std::string variable_prefix(const std::string& participant) {
+std::string variable_prefix(const std::string& name) {
   std::string prefix;
-  for (const unsigned char letter : participant)
+  for (const unsigned char letter : name)
     prefix += std::isalnum(letter) != 0 ? static_cast<char>(std::toupper(letter)) : '_';
   return prefix;
 }
-
-}  // namespace
 
 std::string shell_word(const std::string& text) {
   std::string word = "'";
@@ -40,6 +37,7 @@ std::string export_lines(System& system, bool services_started) {
     if (services_started) add(variable_prefix(name) + "_URL", "http://" + system.http(name));
     add(variable_prefix(name) + "_DATABASE", system.service_url(name));
   }
+  for (const auto& [name, provider] : system.providers()) add(variable_prefix(name) + "_URL", provider.url());
   return lines;
 }
 

@@ -6,6 +6,9 @@
 
 namespace quadrille::dev {
 
+/// The name of a participant or provider as a part of a variable's name, such as PAYMENT.
+[[nodiscard]] std::string variable_prefix(const std::string& name);
+
 /// Quotes text as one word for a POSIX shell.
 [[nodiscard]] std::string shell_word(const std::string& text);
 

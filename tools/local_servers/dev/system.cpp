@@ -1,6 +1,7 @@
 #include "local_servers/dev/system.hpp"
 
 #include "core/uuid.hpp"
+#include "local_servers/dev/exports.hpp"
 #include "local_servers/dev/provision.hpp"
 #include "local_servers/embedded/private_file.hpp"
 #include "local_servers/embedded/probe.hpp"
@@ -51,6 +52,10 @@ System::System(Options options) : options_(std::move(options)) {
     options_.progress("preparing the database of " + service.participant);
     prepare_database(service);
   }
+  for (const auto& [name, program] : options_.providers) {
+    options_.progress("starting the provider " + name);
+    providers_.try_emplace(name, program, options_.folder / "providers" / name, options_.port("provider." + name));
+  }
 }
 
 void System::prepare_database(const ServiceSpec& service) {
@@ -98,6 +103,9 @@ void System::start(const std::string& participant, int instance) {
   const auto name = id(participant, instance);
   if (!http_ports_.contains(name)) http_ports_[name] = options_.port(name);
   auto environment = service.environment;
+  if (!service.owns_schema)
+    for (const auto& [provider, local] : providers_)
+      environment["QUADRILLE_" + variable_prefix(provider) + "_URL"] = local.url();
   if (options_.log_tailing) environment["QUADRILLE_RELAY"] = "log-tailing";
   environment["QUADRILLE_NATS_URL"] =
       through(nats_url(participant), "127.0.0.1:", nats_->server(0).port(), options_.nats_through, participant);
@@ -110,9 +118,11 @@ void System::start(const std::string& participant, int instance) {
   // PostgreSQL may have been killed, and recovers for as long as it takes.
   environment.emplace("QUADRILLE_START_TIMEOUT", "120s");
   processes_.erase(name);
-  processes_.emplace(name, embedded::ChildProcess({.arguments = {service.program.string()},
-                                                   .environment = environment,
-                                                   .output = log(participant, instance)}));
+  auto arguments = service.flags;
+  arguments.insert(arguments.begin(), service.program.string());
+  processes_.emplace(name,
+                     embedded::ChildProcess(
+                         {.arguments = arguments, .environment = environment, .output = log(participant, instance)}));
 }
 
 void System::start_all() {
@@ -158,6 +168,8 @@ std::map<std::string, System::End> System::ended() {
   for (std::size_t i = 0; i < nats_->size(); ++i)
     if (const auto code = nats_->server(i).ended())
       ends.emplace("nats-" + std::to_string(i + 1), End{*code, nats_->server(i).log()});
+  for (auto& [name, provider] : providers_)
+    if (const auto code = provider.ended()) ends.emplace("provider " + name, End{*code, provider.log()});
   if (const auto code = postgres_->ended()) ends.emplace("postgresql", End{*code, postgres_->log()});
   return ends;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/uuid.hpp"
+#include "local_servers/dev/local_provider.hpp"
 #include "local_servers/embedded/child_process.hpp"
 #include "local_servers/embedded/nats_cluster.hpp"
 #include "local_servers/embedded/postgres_server.hpp"
@@ -22,6 +23,7 @@ struct ServiceSpec {
   std::map<std::string, std::string> environment;  ///< further settings, QUADRILLE_...
   bool owns_schema = false;                        ///< it makes its tables itself: no participant, such as the tracker
   std::map<std::string, std::string> further_users = {};  ///< variables with the URL of NATS as that user
+  std::vector<std::string> flags = {};                    ///< its command line
 };
 
 /// A whole choreography on this machine: NATS, PostgreSQL with a migrated database and a role of least privilege for
@@ -48,9 +50,11 @@ class System {
     /// A running server to use instead of starting one, and a database on it that new ones are copied from.
     std::shared_ptr<embedded::PostgresServer> postgres;
     std::string database_template = "template1";
+    /// Programs that stand in for HTTP providers, by name. Each participant gets their URLs as QUADRILLE_NAME_URL.
+    std::map<std::string, std::filesystem::path> providers;
   };
 
-  /// Starts NATS and PostgreSQL and prepares the databases; starts no service yet.
+  /// Starts NATS, PostgreSQL and the providers, and prepares the databases; starts no service yet.
   explicit System(Options options);
 
   /// The first server; of a cluster see cluster().
@@ -86,6 +90,7 @@ class System {
   /// Exit codes of all services stopped by SIGTERM, by `participant-instance`.
   std::map<std::string, int> stop_services();
   [[nodiscard]] const std::vector<ServiceSpec>& services() const { return options_.services; }
+  [[nodiscard]] const std::map<std::string, LocalProvider>& providers() const { return providers_; }
 
  private:
   void prepare_database(const ServiceSpec& service);
@@ -97,6 +102,7 @@ class System {
   std::shared_ptr<embedded::PostgresServer> postgres_;
   std::map<std::string, std::string> passwords_;
   std::map<std::string, int> http_ports_;
+  std::map<std::string, LocalProvider> providers_;
   std::map<std::string, embedded::ChildProcess> processes_;
 };
 

@@ -6,8 +6,8 @@
 namespace quadrille::data {
 
 /// Where the files are that travel with the tool: `contracts` (the vocabulary), `migrations`, `rules` (examples of
-/// `explain`), `templates` and `example` (of `new`). Beside an installed program it is ../share/quadrille/NAME; else it
-/// is the source tree that the program was built from.
+/// `explain`), `templates`, `example`, `short` and `card` (of `new`). Beside an installed program it is
+/// ../share/quadrille/NAME; else it is the source tree that the program was built from.
 [[nodiscard]] std::filesystem::path folder(const std::string& name);
 
 }  // namespace quadrille::data

@@ -11,9 +11,10 @@ include(GoogleTest)
 
 add_subdirectory(contracts)
 add_subdirectory(services)
+quadrille_local_providers(local_providers)
 
 # `cmake --install` deploys to this machine, or to the folder in DESTDIR. `quadrille export --format settings` writes production/.
-install(DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} DESTINATION /opt/@project@ REGEX "(_test|-tests)$" EXCLUDE
+install(DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} DESTINATION /opt/@project@ REGEX "(_test|-tests|/local-[^/]*)$" EXCLUDE
   PATTERN "*" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 install(DIRECTORY systemd/ DESTINATION /etc/systemd/system)
 install(DIRECTORY production/ DESTINATION /etc/@project@

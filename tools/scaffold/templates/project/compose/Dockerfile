@@ -11,7 +11,7 @@ RUN cmake -S /source -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release \
 
 FROM debian:@debian@-slim
 COPY compose/packages/ /packages/
-# The CLI package installs the libraries that participants link, except the allocator.
+# The CLI package installs the libraries that participants link, except the allocator and libcurl, which comes with curl.
 RUN apt-get update -q \
  && apt-get install -q -y --no-install-recommends /packages/quadrille_*.deb curl libjemalloc2 openssl \
  && rm -rf /var/lib/apt/lists/* /packages \

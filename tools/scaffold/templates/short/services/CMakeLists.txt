@@ -5,13 +5,14 @@ list(FILTER sources EXCLUDE REGEX "/(main|[^/]*_test)\\.cpp$")
 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
   add_executable(@project@ main.cpp ${sources})
-  target_link_libraries(@project@ PRIVATE @project@_contracts quadrille::framework)
+  target_link_libraries(@project@ PRIVATE @project@_contracts quadrille::framework quadrille::provider)
   quadrille_precompile_headers(@project@)
 endif()
 
 if(tests)
   add_executable(@project@_test ${tests} ${sources})
-  target_link_libraries(@project@_test PRIVATE @project@_contracts quadrille::orchestrator quadrille::testing_postgres GTest::gtest_main)
+  target_link_libraries(@project@_test PRIVATE @project@_contracts quadrille::orchestrator quadrille::provider quadrille::testing_postgres
+    GTest::gtest_main)
   quadrille_precompile_headers(@project@_test <gtest/gtest.h> <quadrille/testing.hpp> <quadrille/testing/explore.hpp>)
   gtest_discover_tests(@project@_test WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} DISCOVERY_TIMEOUT 60)
 endif()

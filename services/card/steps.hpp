@@ -1,0 +1,74 @@
+#pragma once
+
+#include "card.steps.hpp"
+#include "quadrille/provider.hpp"
+
+namespace card {
+
+struct Order : steps::Order {
+  void routes(quadrille::Edge& edge) const override {
+    edge.command<PlaceOrder>("/orders", "Place", [](const PlaceOrder& order) -> std::optional<std::string> {
+      if (order.account().empty() || order.lines().empty() || order.cents() == 0) return "set account, lines and cents";
+      for (const auto& line : order.lines())
+        if (line.item().empty() || line.count() == 0) return "set item and count in each line";
+      return std::nullopt;
+    });
+    edge.list<OrdersOf, OrderRow>(
+        "/orders", "SELECT order_id, cents, status, reason FROM orders WHERE account = $1 ORDER BY number DESC");
+  }
+
+  OrderPlaced place(const PlaceOrder& order, Step& step) override {
+    step.query("INSERT INTO orders (order_id, account, cents) VALUES ($1, $2, $3)", order.order_id(), order.account(),
+               order.cents());
+    return quadrille::from<OrderPlaced>(order);
+  }
+
+  OrderCancelled cancel(const OrderPlaced& order, Step& step, const CancelCause& cause) override {
+    auto cancelled = quadrille::from<OrderCancelled>(cause);
+    step.query("UPDATE orders SET status = 'cancelled', reason = $2 WHERE order_id = $1", order.order_id(),
+               cancelled.reason());
+    return cancelled;
+  }
+
+  OrderCompleted complete(const ParcelShipped& parcel, Step& step) override {
+    step.query("UPDATE orders SET status = 'shipped' WHERE order_id = $1", parcel.order_id());
+    return OrderCompleted{};
+  }
+};
+
+struct Payment : steps::Payment {
+  quadrille::Provider bank{"bank"};
+
+  ChargeResult charge(const OrderPlaced& order, Step& step) override {
+    const auto charge = bank.post(step, "/charges", {{"amount", order.cents()}, {"order", order.order_id()}});
+    if (charge.is_declined()) return step.refuse<PaymentDeclined>(charge.text("error.message"));
+    auto charged = quadrille::from<PaymentCharged>(order);
+    charged.set_charge_id(charge.text("id"));
+    step.query("INSERT INTO payments (order_id, charge_id, cents) VALUES ($1, $2, $3)", order.order_id(),
+               charged.charge_id(), order.cents());
+    return charged;
+  }
+
+  PaymentRefunded refund(const PaymentCharged& charged, Step& step, const ShipmentRefused& refused) override {
+    bank.post(step, "/refunds", {{"charge", charged.charge_id()}});
+    step.query("UPDATE payments SET refunded = true WHERE order_id = $1", charged.order_id());
+    step.log().info("refunded ", charged.cents(), " cents of ", charged.charge_id());
+    return quadrille::from<PaymentRefunded>(charged, refused);
+  }
+};
+
+struct Shipping : steps::Shipping {
+  ShipResult ship(const PaymentCharged& order, Step& step) override {
+    for (const auto& line : order.lines()) {
+      const auto taken = step.query("UPDATE stock SET count = count - $2 WHERE item = $1 AND count >= $2 RETURNING 1",
+                                    line.item(), line.count());
+      if (taken.empty()) {
+        step.undo_sql();  // puts the earlier lines back
+        return step.refuse<ShipmentRefused>("out of stock: " + line.item());
+      }
+    }
+    return ParcelShipped{};
+  }
+};
+
+}  // namespace card

@@ -1,0 +1,59 @@
+#include "steps.hpp"
+
+#include "quadrille/testing/database.hpp"
+#include "quadrille/testing/explore.hpp"
+#include "quadrille/testing/message.hpp"
+
+#include <gtest/gtest.h>
+
+namespace card {
+namespace {
+
+using namespace quadrille::testing;
+using Rows = std::vector<quadrille::Step::Row>;
+
+// The migrations put 1000 books, 1000 pens and no lamp in stock.
+constexpr const char* books_and_pens = "lines { item: 'book' count: 2 } lines { item: 'pen' count: 5 }";
+constexpr const char* books_and_lamp = "lines { item: 'book' count: 2 } lines { item: 'lamp' count: 1 }";
+
+struct CardSaga : ::testing::Test {
+  std::string buy(Choreography& system, const std::string& lines) {
+    system.add<Order>().add<Payment>().add<Shipping>();
+    system.tables("order", orders.store()).tables("payment", payments.store()).tables("shipping", stock.store());
+    return system.when(message<PlaceOrder>("order_id: '1' account: 'ada' cents: 300 " + lines));
+  }
+
+  /// Explores an order, and compares its rows with the events at the end of each run.
+  void explore(const std::string& lines) {
+    const auto story = [&](Choreography& system, FakeProvider& bank) {
+      bank.limit(FakeProvider::strict());
+      buy(system, lines);
+    };
+    const auto is_paid_if_shipped = [](Choreography& system) {
+      const auto shipped = system.sql("order", "SELECT order_id, cents FROM orders WHERE status <> 'cancelled'");
+      return std::ssize(shipped) == system.count<ParcelShipped>() &&
+             shipped == system.sql("payment", "SELECT order_id, cents FROM payments WHERE NOT refunded");
+    };
+    explore_saga(story, {.invariant = is_paid_if_shipped, .depth = 2, .tables = {"stock"}});
+  }
+
+  Database orders{"migrations/order"};
+  Database payments{"migrations/payment"};
+  Database stock{"migrations/shipping"};
+};
+
+TEST_F(CardSaga, ChargesTheCardAndShipsEachLine) {
+  FakeProvider bank;
+  Choreography system;
+  system.expect_state(buy(system, books_and_pens), SagaState::completed);
+  EXPECT_EQ(bank.balance(), 300);
+  EXPECT_EQ(system.sql("order", "SELECT status FROM orders"), Rows{{"shipped"}});
+  EXPECT_EQ(system.sql("shipping", "SELECT count FROM stock ORDER BY item"), (Rows{{"998"}, {"0"}, {"995"}}));
+}
+
+TEST_F(CardSaga, SurvivesEveryFault) { explore(books_and_pens); }
+
+TEST_F(CardSaga, SurvivesEveryFaultWhenTheLastLineIsShort) { explore(books_and_lamp); }
+
+}  // namespace
+}  // namespace card

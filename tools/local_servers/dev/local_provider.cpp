@@ -1,0 +1,34 @@
+#include "local_servers/dev/local_provider.hpp"
+
+#include "local_servers/embedded/probe.hpp"
+
+#include <chrono>
+#include <stdexcept>
+
+namespace quadrille::dev {
+namespace {
+
+embedded::ChildProcess start_in_folder(const embedded::Command& command) {
+  std::filesystem::create_directories(command.directory);
+  return embedded::ChildProcess(command);
+}
+
+}  // namespace
+
+LocalProvider::LocalProvider(const std::filesystem::path& program, const std::filesystem::path& folder, int port)
+    : url_("http://127.0.0.1:" + std::to_string(port)),
+      log_(folder.string() + ".log"),
+      process_(start_in_folder({.arguments = {program.string()},
+                                .environment = {{"PORT", std::to_string(port)}},
+                                .output = log_,
+                                .directory = folder})) {
+  constexpr std::chrono::seconds patience{30};
+  const auto has_started = [&] { return !process_.running() || embedded::accepts_connections(port); };
+  if (!embedded::await(has_started, patience) || !process_.running())
+    throw std::runtime_error("the provider " + program.string() + " does not listen on 127.0.0.1 at the port in its " +
+                             "variable PORT; the end of " + log_.string() + ":\n" + embedded::tail(log_));
+}
+
+std::optional<int> LocalProvider::ended() { return process_.wait(std::chrono::milliseconds(0)); }
+
+}  // namespace quadrille::dev

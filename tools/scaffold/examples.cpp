@@ -1,0 +1,114 @@
+#include "scaffold/examples.hpp"
+
+#include "scaffold/short_project.hpp"
+#include "scaffold/story.hpp"
+#include "support/data/data_folder.hpp"
+
+#include <regex>
+#include <stdexcept>
+#include <vector>
+
+namespace quadrille::scaffold {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// The project name in the files of tools/scaffold/example.
+constexpr const char* purchase_project = "webshop";
+
+void copy_short_form(Edits& edits, const fs::path& source, const fs::path& contract) {
+  Edits files(source);
+  edits.create("contracts" / contract, files.text(contract));
+  for (const fs::path file : {short_project::code_file, short_project::tests_file, short_project::main_file})
+    edits.create(file, files.text(file.filename()));
+}
+
+/// The files below these subfolders of `source`, relative to `source`.
+std::vector<fs::path> files_below(const fs::path& source, const std::vector<std::string>& subfolders) {
+  std::vector<fs::path> paths;
+  for (const auto& subfolder : subfolders)
+    for (const auto& entry : fs::recursive_directory_iterator(source / subfolder))
+      if (entry.is_regular_file()) paths.push_back(entry.path().lexically_relative(source));
+  return paths;
+}
+
+void copy_purchase(Edits& edits, const Project& project) {
+  const auto source = data::folder("example");
+  const auto renamed = [&](const std::string& text) {
+    return std::regex_replace(text, std::regex(purchase_project), project.name());
+  };
+  std::vector<std::string> subfolders{"migrations"};
+  if (project.form() == Form::long_form)
+    subfolders.insert(subfolders.end(), {"contracts", "services"});
+  else
+    copy_short_form(edits, data::folder("short"), "purchase.proto");
+  Edits originals(source);
+  for (const auto& path : files_below(source, subfolders)) {
+    if (path == long_story_file)
+      edits.set(path, renamed(originals.text(path)));
+    else
+      edits.create(renamed(path.string()), renamed(originals.text(path)));
+  }
+  for (const auto* participant : example_participants) project.add_containers(edits, participant);
+}
+
+void add_card_containers(Edits& edits, const Project& project) {
+  const fs::path file = "compose/compose.yaml";
+  project.add_containers(edits, "order");
+  project.add_containers(edits, "shipping");
+  edits.insert_before(file, "volumes: {", R"(  payment:
+    <<: *service
+    command: [")" + project.name() + R"(", "--config", "production/payment.conf"]
+    environment: {<<: *environment, QUADRILLE_BANK_URL: "http://127.0.0.1:9000"}
+    network_mode: service:bank
+
+  # The local provider listens on loopback only, so payment shares its network. For a real provider, change
+  # QUADRILLE_BANK_URL, delete network_mode, and move `ports` to payment.
+  bank:
+    <<: *image
+    command: ["local-bank"]
+    environment: {PORT: "9000"}
+    working_dir: /var/tmp
+    volumes: ["bank:/var/tmp"]
+    init: true
+    restart: unless-stopped
+    ports: ["127.0.0.1::8080"]
+
+)");
+  edits.replace(file, "volumes: {", "volumes: {bank: {}, ");
+}
+
+void copy_card(Edits& edits, const Project& project) {
+  const auto source = data::folder("card");
+  copy_short_form(edits, source, "card.proto");
+  Edits originals(source);
+  for (const auto& path : files_below(source, {"local_providers", "migrations"}))
+    edits.create(path, originals.text(path));
+  edits.append("README.md", "\n#" + originals.text("README.md"));  // its title becomes a section
+  add_card_containers(edits, project);
+}
+
+}  // namespace
+
+const Example& find_example(const std::string& name) {
+  static const std::array examples{
+      Example{.name = "purchase",
+              .project = purchase_project,
+              .request = R"($ORDER_URL/orders -d '{"account": "ada", "item": "book", "cents": 1200}')",
+              .has_long_form = true,
+              .copy = copy_purchase},
+      Example{
+          .name = "card",
+          .project = "cardshop",
+          .request =
+              R"($ORDER_URL/orders -d '{"account": "ada", "cents": 1200, "lines": [{"item": "book", "count": 1}]}')",
+          .copy = copy_card}};
+  std::string known;
+  for (const auto& example : examples) {
+    if (example.name == name) return example;
+    known += (known.empty() ? "" : " or ") + example.name;
+  }
+  throw std::runtime_error("there is no example '" + name + "'; choose " + known);
+}
+
+}  // namespace quadrille::scaffold
