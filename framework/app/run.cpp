@@ -2,6 +2,7 @@
 
 #include "app/compose.hpp"
 #include "app/recovery/restore_effects.hpp"
+#include "app/run_participant.hpp"
 #include "app/supervisor.hpp"
 #include "contract/declared.hpp"
 #include "core/stop_signals.hpp"
@@ -9,6 +10,7 @@
 #include "quadrille/exit_code.hpp"
 #include "replay/rerun/case_command.hpp"
 #include "runtime/commands/openapi.hpp"
+#include "runtime/config/own_settings.hpp"
 #include "runtime/engine/crash_witness.hpp"
 
 #include <atomic>
@@ -97,15 +99,25 @@ void prefer_batch_scheduling() {
 }  // namespace
 
 int run(int argc, char** argv, Participant& participant, const Edge& edge) {
+  return app::run_participant(argc, argv, participant, edge, {});
+}
+
+int app::run_participant(int argc, char** argv, Participant& participant, const Edge& edge,
+                         const runtime::SettingsScope& scope) {
   const std::string name = contract::participant_option(participant.contract()).name();
-  if (argc > 1 && std::string_view(argv[1]) == "case")
-    return rerun::case_command(argc, argv, participant, name, scratch_stores);
+  const auto closed = runtime::OwnSettings::close();
+  if (argc > 1 && std::string_view(argv[1]) == "case") {
+    std::vector<std::string> arguments(argv, argv + argc);
+    if (const auto exit_code = runtime::take_replay_settings(arguments, name)) return *exit_code;
+    return rerun::case_command(static_cast<int>(arguments.size()), as_argv(arguments).data(), participant, name,
+                               scratch_stores);
+  }
   if (argc > 1 && std::string_view(argv[1]) == "openapi")
     return runtime::openapi_command(argc, argv, participant, app::with_routes(participant, edge));
   if (argc > 1 && std::string_view(argv[1]) == "restore-effects")
-    return recovery::restore_effects_command(argc, argv, participant, name);
+    return recovery::restore_effects_command(argc, argv, participant, name, scope);
   const StopSignals signals;
-  const auto [settings, exit_code] = runtime::parse_settings(argc, argv, name);
+  const auto [settings, exit_code] = runtime::parse_settings(argc, argv, name, scope);
   if (exit_code) return *exit_code;
   prefer_batch_scheduling();
   runtime::CrashWitness::install_handlers();

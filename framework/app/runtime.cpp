@@ -15,13 +15,15 @@
 namespace quadrille {
 namespace {
 
-runtime::Settings library_settings(const std::string& name, const std::multimap<std::string, std::string>& values) {
+runtime::Settings library_settings(const std::string& name, std::span<const std::byte> object,
+                                   const std::multimap<std::string, std::string>& values) {
   std::vector<std::string> arguments{name};
   for (const auto& [flag, value] : values) arguments.insert(arguments.end(), {"--" + flag, value});
   std::vector<char*> pointers;
   std::ranges::transform(arguments, std::back_inserter(pointers),
                          [](std::string& argument) { return argument.data(); });
-  auto parsed = runtime::parse_settings(static_cast<int>(pointers.size()), pointers.data(), name);
+  auto parsed = runtime::parse_settings(static_cast<int>(pointers.size()), pointers.data(), name,
+                                        {.purpose = runtime::SettingsScope::Purpose::embedded, .participant = object});
   if (parsed.exit_code)
     throw Error(Disposition::stop, "invalid settings for participant " + name + "; standard error has the cause");
   return std::move(parsed.settings);
@@ -47,10 +49,11 @@ Runtime::Receipt to_receipt(const http::Response& response) {
 }  // namespace
 
 struct Runtime::Impl final : app::Host {
-  Impl(Participant& its_participant, const std::multimap<std::string, std::string>& values, Edge its_edge)
+  Impl(Participant& its_participant, std::span<const std::byte> object,
+       const std::multimap<std::string, std::string>& values, Edge its_edge)
       : participant(its_participant),
-        edge(app::with_routes(its_participant, std::move(its_edge))),
-        settings(library_settings(name, values)) {}
+        settings(library_settings(name, object, values)),
+        edge(app::with_routes(its_participant, std::move(its_edge))) {}
 
   template <class Change>
   void update(const Change& change) {
@@ -93,8 +96,8 @@ struct Runtime::Impl final : app::Host {
 
   Participant& participant;
   const std::string name = contract::participant_option(participant.contract()).name();
-  const Edge edge;
   const runtime::Settings settings;
+  const Edge edge;  ///< after the settings, which routes() may read
   const telemetry::Log log{name, settings.log_level, settings.log_format};
   std::mutex mutex;
   std::condition_variable changed;
@@ -106,7 +109,11 @@ struct Runtime::Impl final : app::Host {
 };
 
 Runtime::Runtime(Participant& participant, const std::multimap<std::string, std::string>& settings, Edge edge)
-    : impl_(std::make_unique<Impl>(participant, settings, std::move(edge))) {}
+    : Runtime(participant, {}, settings, std::move(edge)) {}
+
+Runtime::Runtime(Participant& participant, std::span<const std::byte> object,
+                 const std::multimap<std::string, std::string>& settings, Edge edge)
+    : impl_(std::make_unique<Impl>(participant, object, settings, std::move(edge))) {}
 
 Runtime::~Runtime() { stop(); }
 

@@ -1,8 +1,10 @@
 // A program with several participants: runs the selected one, or starts itself once for each.
+#include "app/run_participant.hpp"
 #include "app/supervisor.hpp"
 #include "contract/declared.hpp"
 #include "quadrille/exit_code.hpp"
 #include "quadrille/run.hpp"
+#include "runtime/config/own_settings.hpp"
 #include "runtime/config/settings_file.hpp"
 
 #include <algorithm>
@@ -10,6 +12,7 @@
 #include <iostream>
 #include <map>
 #include <optional>
+#include <set>
 #include <unistd.h>
 
 namespace quadrille {
@@ -71,6 +74,18 @@ void fill_environment(const std::string& name) {
   for (const auto& [variable, value] : variables) ::setenv(variable.c_str(), value.c_str(), 1);
 }
 
+std::set<std::string> settings_of_others(const std::vector<detail::Runnable>& all, const detail::Runnable& own) {
+  std::set<std::string> names;
+  for (const auto& other : all) try {
+      if (&other == &own) continue;
+      const auto participant = other.make();
+      names.merge(runtime::OwnSettings::names());
+    } catch (const std::exception&) {
+      continue;  // its own process reports why it cannot be constructed
+    }
+  return names;
+}
+
 std::string several_usage(const std::string& program, const Words& names) {
   std::string list;
   for (const auto& name : names) list += (list.empty() ? "" : ", ") + name;
@@ -120,8 +135,19 @@ int detail::run_several(int argc, char** argv, const std::vector<Runnable>& part
   auto own = arguments_of(*found, names, arguments);
   if (!settings_file_in(own).empty())
     for (const auto& name : names) own.push_back(std::string(runtime::program_participant_flag) + "=" + name);
-  const auto participant = participants[found - names.begin()].make();
-  return run(static_cast<int>(own.size()), app::as_argv(own).data(), *participant);
+  const auto& runnable = participants[found - names.begin()];
+  const auto participant = runnable.make();
+  // The others are constructed only for a name that this participant does not know.
+  std::optional<std::set<std::string>> declared;
+  const auto is_foreign = [&](const std::string& setting) {
+    const auto prefixed = "--" + *found + "." + setting;
+    if (std::ranges::any_of(arguments, [&](const auto& word) { return word.substr(0, word.find('=')) == prefixed; }))
+      return false;
+    if (!declared) declared = settings_of_others(participants, runnable);
+    return declared->contains(setting);
+  };
+  return app::run_participant(static_cast<int>(own.size()), app::as_argv(own).data(), *participant, {},
+                              {.is_foreign = is_foreign});
 }
 
 }  // namespace quadrille

@@ -95,6 +95,9 @@ quadrille_library(runtime
     steps/unit_of_work.cpp
     timers/sweeper.cpp
     timers/timer_job.cpp
+    common/provider_stand_in.cpp
+    config/declared_setting.cpp
+    config/own_settings.cpp
   DEPS quadrille::api quadrille::core quadrille::contract quadrille::history quadrille::telemetry quadrille::http Threads::Threads
   PRIVATE quadrille::version quadrille::manual CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_compile_definitions(quadrille_runtime PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" $<$<BOOL:${QUADRILLE_FAULT_POINTS}>:QUADRILLE_FAULT_POINTS>)

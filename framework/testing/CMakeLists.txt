@@ -2,3 +2,5 @@ quadrille_library(testing
   SOURCES call_explorer.cpp call_faults.cpp choreography.cpp coverage_record.cpp explored_run.cpp provider.cpp replayed.cpp
           saga_explorer.cpp scenario.cpp witness.cpp world.cpp
   DEPS quadrille::api PRIVATE quadrille::runtime quadrille::memory)
+target_sources(quadrille_testing PRIVATE provider_routes.cpp)
+target_link_libraries(quadrille_testing PRIVATE nlohmann_json::nlohmann_json)

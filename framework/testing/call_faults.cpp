@@ -95,6 +95,7 @@ void CallFaults::settle_calls(World::Actor& actor) {
       static_cast<void>(acts.resend_call(call.key()));
     } else if (call.stands()) {
       auto answer = has_arrived ? known->second.answer : std::nullopt;
+      if (answer && known->second.recorded) answer = known->second.recorded(*answer);
       if (answer && call.answer_type != "string") answer = answer->empty() ? "0" : "1";
       static_cast<void>(acts.settle_call(call.key(), answer));
     }

@@ -31,10 +31,19 @@ void FakeProvider::advance(std::chrono::milliseconds length) {
 }
 
 void FakeProvider::refund(const std::string& key, const std::string& charge_id) {
-  if (const std::scoped_lock lock(mutex_);
-      std::ranges::none_of(ledger_, [&](const Entry& entry) { return entry.is_charge && entry.id == charge_id; }))
-    throw Error(Disposition::park, "the provider has no charge with the id '" + charge_id + "'");
+  check_refund(charge_id, std::nullopt);
   receive({{key, "refund " + charge_id}, charge_id});
+}
+
+void FakeProvider::check_refund(const std::string& charge_id, std::optional<std::int64_t> amount) {
+  const std::scoped_lock lock(mutex_);
+  const auto charge =
+      std::ranges::find_if(ledger_, [&](const Entry& entry) { return entry.is_charge && entry.id == charge_id; });
+  if (charge == ledger_.end())
+    throw Error(Disposition::park, "the provider has no charge with the id '" + charge_id + "'");
+  if (amount && *amount != charge->amount)
+    throw Error(Disposition::park, "the refund of " + charge_id + " has the amount " + std::to_string(*amount) +
+                                       ", and the charge has " + std::to_string(charge->amount));
 }
 
 void FakeProvider::send(const std::string& key, const std::string& request) { receive({{key, request}}); }
@@ -62,6 +71,7 @@ std::string FakeProvider::receive(const Request& request) {
   const auto now = age_ + (clock_ ? clock_() : std::chrono::milliseconds());
   auto& known = keys_.try_emplace(key, Key{text, now}).first->second;
   if (limits.key_lifetime && now - known.since >= *limits.key_lifetime && !known.is_looked_up) known = {text, now};
+  known.recorded = request.recorded;
   if (known.request != text && limits.compares_requests)
     throw Error(Disposition::park,
                 "the provider refuses '" + text + "', because '" + known.request + "' has the same key");

@@ -18,6 +18,7 @@ dependencies:
   - libpqxx
   - libpq
   - cpp-httplib
+  - libcurl
   - prometheus-cpp
   - libboost-headers
   - yaml-cpp

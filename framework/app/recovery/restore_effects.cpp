@@ -184,8 +184,10 @@ std::size_t rerun_all(const runtime::Part& part, Store& store, const telemetry::
 
 }  // namespace
 
-int restore_effects_command(int argc, char** argv, Participant& participant, const std::string& name) {
-  const auto [settings, exit_code] = runtime::parse_settings(argc - 1, argv + 1, name);
+int restore_effects_command(int argc, char** argv, Participant& participant, const std::string& name,
+                            runtime::SettingsScope scope) {
+  scope.purpose = runtime::SettingsScope::Purpose::replay;
+  const auto [settings, exit_code] = runtime::parse_settings(argc - 1, argv + 1, name, scope);
   if (exit_code) return *exit_code;
   const telemetry::Log log(name, settings.log_level, settings.log_format);
   try {

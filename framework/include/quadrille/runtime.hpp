@@ -4,10 +4,13 @@
 #include "quadrille/participant.hpp"
 
 #include <chrono>
+#include <concepts>
+#include <cstddef>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -36,10 +39,11 @@ class Runtime {
   /// the others. Throws Error(stop) for an invalid one. The participant outlives this object.
   explicit Runtime(Participant& participant, const std::multimap<std::string, std::string>& settings = {},
                    Edge edge = {});
-  template <detail::ImplementsSteps Service>
+  template <std::derived_from<Participant> Service>
   explicit Runtime(Service& participant, const std::multimap<std::string, std::string>& settings = {}, Edge edge = {})
-      : Runtime(static_cast<Participant&>(participant), settings, std::move(edge)) {
-    detail::require_steps<Service>();
+      : Runtime(participant, {reinterpret_cast<const std::byte*>(std::addressof(participant)), sizeof(Service)},
+                settings, std::move(edge)) {
+    if constexpr (detail::ImplementsSteps<Service>) detail::require_steps<Service>();
   }
   ~Runtime();
   Runtime(const Runtime&) = delete;
@@ -73,6 +77,9 @@ class Runtime {
   [[nodiscard]] std::optional<Result> wait(const Receipt& receipt, std::chrono::milliseconds timeout);
 
  private:
+  /// The settings that lie within `object` are those of this participant.
+  Runtime(Participant& participant, std::span<const std::byte> object,
+          const std::multimap<std::string, std::string>& settings, Edge edge);
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };

@@ -68,6 +68,7 @@ class Secret {
   void set(std::string content) { declared_.set(std::move(content)); }
 
  private:
+  friend class detail::SettingAccess;
   detail::DeclaredSetting declared_;
 };
 

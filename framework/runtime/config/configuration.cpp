@@ -110,8 +110,13 @@ Configuration::Configuration(CLI::App& app) : app_(app) {
 }
 
 std::optional<int> Configuration::read(int argc, char** argv) {
+  if (!mistakes_.empty()) {
+    std::cerr << mistakes_;
+    return set_up_is_wrong;
+  }
   prepare_environment(app_);
   try {
+    accept_foreign_flags(argc, argv);
     app_.parse(argc, argv);
     check_environment(app_);
     if (!manual_.empty()) {
@@ -122,6 +127,7 @@ std::optional<int> Configuration::read(int argc, char** argv) {
     if (!file_.empty()) apply_file();
     if (print_) std::cout << text() << std::flush;
     check();
+    if (finish_) finish_();
   } catch (const CLI::Success& success) {
     return app_.exit(success);
   } catch (const CLI::ParseError& error) {
@@ -130,12 +136,24 @@ std::optional<int> Configuration::read(int argc, char** argv) {
   return print_ ? std::optional(0) : std::nullopt;
 }
 
+void Configuration::accept_foreign_flags(int argc, char** argv) {
+  for (int i = 1; i < argc && is_foreign_; ++i) {
+    const std::string word = argv[i];
+    const auto flag = word.substr(0, word.find('='));
+    if (flag.starts_with("--") && app_.get_option_no_throw(flag) == nullptr && is_foreign_(flag.substr(2)))
+      app_.add_option(flag)->group("");
+  }
+}
+
 void Configuration::apply_file() {
   for (const auto& entry : entries_for(app_.get_name(), participants_, file_, entries_in_file(file_, app_))) {
     const auto place = file_ + ":" + std::to_string(entry.line) + ": ";
     const auto error = [&](const std::string& message) { return CLI::ConfigError("--config " + place + message); };
     auto* option = app_.get_option_no_throw("--" + entry.name);
-    if (option == nullptr || !is_setting(*option))
+    const bool is_unknown = option == nullptr || !is_setting(*option);
+    if (is_unknown && is_foreign_ && is_foreign_(entry.prefix.empty() ? entry.name : entry.prefix + "." + entry.name))
+      continue;
+    if (is_unknown)
       throw error("there is no setting '" + entry.name + "'; use the name of a flag without its leading dashes");
     const bool is_list = form_of_setting(option) == SettingForm::list;
     const auto [known, first] = in_file_.try_emplace(option, FileEntry{entry.line, option->count() == 0});

@@ -22,6 +22,12 @@ class Configuration {
   void together(const std::string& one, const std::string& other) { together_.emplace_back(one, other); }
   /// A setting that has no default.
   void required(const std::string& name) { required_.push_back(name); }
+  /// Makes read() fail with this mistake of the program.
+  void refuse(const std::string& mistake) { mistakes_ += mistake + "\n"; }
+  /// Skips the flags and the file's lines with an unknown name for which `is_foreign` holds.
+  void ignore(std::function<bool(const std::string&)> is_foreign) { is_foreign_ = std::move(is_foreign); }
+  /// Runs when all values have passed their own checks. It may throw CLI::ParseError.
+  void finish_with(std::function<void()> finish) { finish_ = std::move(finish); }
 
   /// Reads all settings. An exit code where the process is to end: 0 after --help, --version or --print-config, 2 after
   /// an error, which it has printed with setting, value, where that came from and what the setting takes.
@@ -36,6 +42,7 @@ class Configuration {
     bool applies = false;  ///< no flag or variable overrides it
   };
 
+  void accept_foreign_flags(int argc, char** argv);
   void apply_file();
   void check() const;
   [[nodiscard]] bool given_by_flag(const CLI::Option& option) const;
@@ -52,6 +59,9 @@ class Configuration {
   std::map<const CLI::Option*, FileEntry> in_file_;
   std::vector<std::pair<std::string, std::string>> together_;
   std::vector<std::string> required_;
+  std::string mistakes_;
+  std::function<bool(const std::string&)> is_foreign_;
+  std::function<void()> finish_;
 };
 
 }  // namespace quadrille::runtime

@@ -5,6 +5,7 @@
 #include "quadrille/exit_code.hpp"
 #include "runtime/config/common_options.hpp"
 #include "runtime/config/configuration.hpp"
+#include "runtime/config/own_settings.hpp"
 #include "runtime/config/step_limit_text.hpp"
 
 #include <CLI/CLI.hpp>
@@ -177,7 +178,7 @@ void add_behaviour(CLI::App& app, Settings& settings) {
 
 }  // namespace
 
-ParsedSettings parse_settings(int argc, char** argv, const std::string& participant) {
+ParsedSettings parse_settings(int argc, char** argv, const std::string& participant, const SettingsScope& scope) {
   ParsedSettings parsed;
   parsed.settings.instance = default_instance();
   CLI::App app(
@@ -195,6 +196,7 @@ ParsedSettings parse_settings(int argc, char** argv, const std::string& particip
   configuration.required("database-url");
   configuration.together("nats-nkey", "nats-nkey-seed");
   configuration.together("tls-certificate", "tls-key");
+  const OwnSettings own(app, configuration, scope);
   parsed.exit_code = configuration.read(argc, argv);
   return parsed;
 }

@@ -5,9 +5,12 @@
 #include "telemetry/log.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 
 namespace quadrille::runtime {
@@ -55,13 +58,27 @@ struct Settings {
   StepLimits step_limits;
 };
 
+/// Who reads the settings that a service has declared itself (quadrille/setting.hpp).
+struct SettingsScope {
+  enum class Purpose : std::uint8_t {
+    run,       ///< all declarations of the process belong to the participant
+    embedded,  ///< the process may have other participants
+    replay,    ///< none is required
+  };
+  Purpose purpose = Purpose::run;
+  std::span<const std::byte> participant{};  ///< the object of an embedded one, which contains its members
+  /// Whether an unknown name is a setting of another participant of the program.
+  std::function<bool(const std::string& name)> is_foreign{};
+};
+
 /// Reads the settings of `participant`. An exit code instead when the process is to end: 0 after --help, 2 after an
 /// error it has printed.
 struct ParsedSettings {
   Settings settings;
   std::optional<int> exit_code;
 };
-[[nodiscard]] ParsedSettings parse_settings(int argc, char** argv, const std::string& participant);
+[[nodiscard]] ParsedSettings parse_settings(int argc, char** argv, const std::string& participant,
+                                            const SettingsScope& scope = {});
 
 /// One line a setting, without secrets.
 [[nodiscard]] std::string printable(const Settings& settings);

@@ -111,6 +111,12 @@ macro(quadrille_find_dependencies purpose)
   if("${purpose}" STREQUAL "USE")
     set(quadrille_missing)
   endif()
+  # Only quadrille::provider needs libcurl. A build with the tools makes packages, which must have that library.
+  set(quadrille_missing_before ${quadrille_missing})
+  quadrille_find(curl MODULE libcurl)
+  if("${purpose}" STREQUAL "USE" OR NOT QUADRILLE_TOOLS)
+    set(quadrille_missing ${quadrille_missing_before})
+  endif()
 
   quadrille_find_protobuf()
   foreach(quadrille_package Threads Iconv OpenSSL spdlog nlohmann_json CLI11)

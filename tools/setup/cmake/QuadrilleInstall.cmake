@@ -13,6 +13,9 @@ set(quadrille_linked
   quadrille_http quadrille_orchestrator quadrille_memory quadrille_casefile quadrille_casefile_messages quadrille_runtime quadrille_testing quadrille_rerun
   quadrille_recovery quadrille_framework)
 list(APPEND quadrille_linked quadrille_testing_postgres quadrille_embedded quadrille_migrate quadrille_temporary quadrille_data)
+if(TARGET quadrille_provider)
+  list(APPEND quadrille_linked quadrille_provider)
+endif()
 target_compile_definitions(quadrille_testing_postgres INTERFACE
   $<INSTALL_INTERFACE:QUADRILLE_FRAMEWORK_MIGRATIONS="$<INSTALL_PREFIX>/${quadrille_share}/migrations/framework">)
 foreach(target ${quadrille_linked})
@@ -111,5 +114,5 @@ set(CPACK_DEBIAN_TOOLS_PACKAGE_DEPENDS graphviz)
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libquadrille-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
-  "quadrille (= ${PROJECT_VERSION}), protobuf-compiler, libprotobuf-dev, libnats-dev, libpq-dev, libpqxx-dev, libcpp-httplib-dev, zlib1g-dev, libbrotli-dev, libspdlog-dev, prometheus-cpp-dev, libcli11-dev, nlohmann-json3-dev, libssl-dev, uuid-dev, libjemalloc-dev, pkg-config")
+  "quadrille (= ${PROJECT_VERSION}), protobuf-compiler, libprotobuf-dev, libnats-dev, libpq-dev, libpqxx-dev, libcpp-httplib-dev, libcurl4-openssl-dev | libcurl-dev, zlib1g-dev, libbrotli-dev, libspdlog-dev, prometheus-cpp-dev, libcli11-dev, nlohmann-json3-dev, libssl-dev, uuid-dev, libjemalloc-dev, pkg-config")
 include(CPack)

@@ -7,7 +7,7 @@ build_packages=(
   g++ cmake ninja-build pkg-config patch ca-certificates
   protobuf-compiler libprotobuf-dev libprotoc-dev
   libnats-dev libpqxx-dev libpq-dev
-  libspdlog-dev prometheus-cpp-dev libcli11-dev nlohmann-json3-dev libcpp-httplib-dev
+  libspdlog-dev prometheus-cpp-dev libcli11-dev nlohmann-json3-dev libcpp-httplib-dev libcurl4-openssl-dev
   libboost-dev libssl-dev uuid-dev libjemalloc-dev zlib1g-dev libbrotli-dev libzstd-dev libyaml-cpp-dev
 )
 

@@ -79,14 +79,16 @@ class DeclaredSetting {
   void set(SettingValue value);
   /// Whether run() or a Runtime has read the settings for it.
   [[nodiscard]] bool is_configured() const;
+  void place_in(const void* owner);
 
  private:
   friend class runtime::OwnSettings;
   [[nodiscard]] std::string secret_in(const std::string& file) const;
 
   const Declaration declaration_;
-  bool is_late_ = false;     ///< declared after run() has read the settings
-  bool is_claimed_ = false;  ///< as a member of a Runtime's participant; guarded by the list's mutex
+  const void* place_ = this;  ///< guarded by the list's mutex
+  bool is_late_ = false;      ///< declared after run() has read the settings
+  bool is_claimed_ = false;   ///< as a member of a Runtime's participant; guarded by the list's mutex
   mutable std::mutex mutex_;
   std::optional<SettingValue> fallback_;  ///< the default, or the value of set()
   std::optional<SettingValue> given_;     ///< by an operator; of a secret, the name of its file
@@ -97,7 +99,9 @@ class DeclaredSetting {
 
 class SettingAccess {
  public:
-  static const DeclaredSetting& of(const auto& setting) { return setting.declared_; }
+  [[nodiscard]] static bool is_configured(const auto& setting) { return setting.declared_.is_configured(); }
+  /// Settings on the heap count as members of the participant that contains `owner`.
+  static void place_in(const void* owner, auto&... settings) { (settings.declared_.place_in(owner), ...); }
 };
 
 }  // namespace quadrille::detail

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "quadrille/detail/provider_stand_in.hpp"
 #include "quadrille/testing/choreography.hpp"
 
 #include <chrono>
@@ -19,6 +20,9 @@ namespace quadrille::testing {
 ///
 /// A `request` names what the step intends, and differs between any two calls that should both be applied: "charge
 /// order 7, try 2". That is how the provider tells a lost call and a doubled call from a correct one.
+///
+/// It also answers every quadrille::Provider on the thread that has made it, so a step needs no change for a test. By
+/// default, a path that ends in `/charges` charges its `amount`, and one that ends in `/refunds` refunds its `charge`.
 class FakeProvider {
  public:
   enum class Fault : std::uint8_t {
@@ -58,6 +62,29 @@ class FakeProvider {
   void reverse(const std::string& key, const std::string& charge_key);
   void apply_late_calls();
 
+  /// The names in a Provider's requests and answers, with dots for nesting.
+  struct Members {
+    std::string amount = "amount";  ///< of a charge. A refund may omit it, and otherwise repeats it.
+    std::string charge = "charge";  ///< of a refund, unless its path has a `{}` for the charge's id
+    std::string id = "id";          ///< of the answer
+    std::string success = "{}";     ///< the rest of a successful answer, as JSON
+    std::string decline = R"({"error":{"code":"card_declined","message":"card declined"}})";
+  };
+  /// These say what a Provider's request to `path` does. Write the path as the step does, with its `{}`.
+  FakeProvider& charges(const std::string& path, Members members = usual_members());
+  FakeProvider& refunds(const std::string& path, Members members = usual_members());
+  FakeProvider& sends(const std::string& path, Members members = usual_members());
+  /// Provider::get() receives this body for `path`, or is_missing() without one. A path with its values precedes one
+  /// with `{}`.
+  FakeProvider& answers(const std::string& path, std::optional<std::string> body);
+  /// Answers this Provider on every thread, as a Runtime needs it, and ahead of any other FakeProvider.
+  template <class Client>
+    requires requires(Client& client) { client.connect_to(""); }
+  FakeProvider& serve(Client& provider) {
+    stand_in_.serve(&provider);
+    return *this;
+  }
+
   struct Entry {
     std::string key;
     std::string request;
@@ -83,6 +110,11 @@ class FakeProvider {
   struct Request {
     Entry entry;
     std::string reverses{};
+    std::function<std::string(const std::string& id)> recorded{};  ///< the answer that a Provider records
+  };
+  struct Route {
+    enum class Kind : std::uint8_t { charge, refund, send } kind;
+    Members members;
   };
   struct Key {
     std::string request;
@@ -90,10 +122,17 @@ class FakeProvider {
     std::optional<std::string> answer{};  ///< the id of what it has applied; empty for a decline
     bool has_failed = false;
     bool is_looked_up = false;  ///< by the explorer's operator, so no limit applies to it
+    std::function<std::string(const std::string& id)> recorded{};
   };
   friend class CallFaults;
   std::string receive(const Request& request);
   void apply(const Request& request);
+  [[nodiscard]] static Members usual_members() { return {}; }
+  FakeProvider& add_route(const std::string& path, Route route);
+  [[nodiscard]] Route route_of(const detail::ProviderRequest& request);
+  [[nodiscard]] std::string answer_read(const detail::ProviderRequest& request);
+  [[nodiscard]] std::string answer_client(const std::string& key, const detail::ProviderRequest& request);
+  void check_refund(const std::string& charge_id, std::optional<std::int64_t> amount);
 
   mutable std::mutex mutex_;
   Faults faults_;
@@ -106,6 +145,10 @@ class FakeProvider {
   std::vector<Entry> ledger_;
   std::set<std::string> dropped_;
   std::set<std::string> written_off_;  ///< keys that the explorer's operator has dealt with
+  std::map<std::string, Route> routes_;
+  std::map<std::string, std::optional<std::string>> reads_;
+  detail::ProviderStandIn stand_in_{
+      [this](const std::string& key, const detail::ProviderRequest& request) { return answer_client(key, request); }};
 };
 
 /// What explore_calls() has found.

@@ -1,0 +1,194 @@
+#include "provider/connections.hpp"
+
+#include "core/lower_case.hpp"
+
+#include <algorithm>
+#include <arpa/inet.h>
+#include <charconv>
+#include <ctime>
+#include <curl/curl.h>
+#include <new>
+
+static_assert(CURL_AT_LEAST_VERSION(7, 84, 0), "the provider client needs libcurl 7.84 or newer");
+
+namespace quadrille::provider {
+namespace {
+
+constexpr std::chrono::milliseconds connect_timeout = std::chrono::seconds(5);
+/// Many servers close an idle connection after five seconds. A request that meets that close has an unknown result.
+constexpr long max_idle_seconds = 4;
+constexpr std::size_t max_idle_connections = 64;
+
+struct Transfer {
+  bool may_resend = false;
+  bool is_resend = false;
+  bool is_oversized = false;
+  Exchange exchange{};
+};
+
+/// libcurl calls it when it has a connection and is about to send. It sends a request again by itself if a reused
+/// connection ends without a response. That would double a call at a provider without keys, and the second result
+/// would hide that the first request may have been applied.
+int before_sending(void* data, char* /*peer*/, char* /*local*/, int /*peer_port*/, int /*local_port*/) {
+  auto& transfer = *static_cast<Transfer*>(data);
+  transfer.is_resend = std::exchange(transfer.exchange.may_have_arrived, true) && !transfer.may_resend;
+  return transfer.is_resend ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+}
+
+std::size_t receive_body(char* bytes, std::size_t /*size*/, std::size_t count, void* data) {
+  auto& transfer = *static_cast<Transfer*>(data);
+  transfer.is_oversized = transfer.exchange.body.size() + count > Connections::max_body_bytes;
+  if (transfer.is_oversized) return 0;
+  transfer.exchange.body.append(bytes, count);
+  return count;
+}
+
+const char* response_header(CURL* handle, const char* name) {
+  curl_header* header = nullptr;
+  return curl_easy_header(handle, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value : nullptr;
+}
+
+/// A date counts from the response's own Date, so that the two clocks need not agree.
+std::optional<std::chrono::seconds> retry_after_of(CURL* handle) {
+  const char* value = response_header(handle, "Retry-After");
+  if (value == nullptr) return std::nullopt;
+  const std::string text = value;
+  if (!text.empty() && text.find_first_not_of("0123456789.") == std::string::npos) {
+    auto seconds = std::numeric_limits<std::int32_t>::max();  // stays if the number is larger
+    if (std::from_chars(text.data(), text.data() + text.size(), seconds).ec == std::errc::invalid_argument) return {};
+    return std::chrono::seconds(seconds);
+  }
+  const auto until = curl_getdate(text.c_str(), nullptr);
+  if (until < 0) return std::nullopt;
+  const char* date = response_header(handle, "Date");
+  const auto sent = date == nullptr ? -1 : curl_getdate(date, nullptr);
+  return std::chrono::seconds(until - (sent < 0 ? std::time(nullptr) : sent));
+}
+
+template <class Value>
+void set_option(CURL* handle, CURLoption option, Value value) {
+  if (const auto result = curl_easy_setopt(handle, option, value); result != CURLE_OK)
+    throw Error(Disposition::park,
+                "libcurl refuses option " + std::to_string(option) + ": " + curl_easy_strerror(result),
+                ReasonClass::configuration);
+}
+
+void set_target(CURL* handle, const Target& target, const Request& request) {
+  set_option(handle, CURLOPT_URL, (target.url.text + request.target).c_str());
+  set_option(handle, CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+  set_option(handle, CURLOPT_NOSIGNAL, 1L);
+  set_option(handle, CURLOPT_MAXAGE_CONN, max_idle_seconds);
+  set_option(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(target.timeout.count()));
+  set_option(handle, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(std::min(connect_timeout, target.timeout).count()));
+  set_option(handle, CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
+  set_option(handle, CURLOPT_ACCEPT_ENCODING, "");  // the limit applies to the decoded body
+  // A proxy from the environment only tunnels TLS, so it never sees a token.
+  if (!target.url.has_tls || target.url.is_loopback) set_option(handle, CURLOPT_PROXY, "");
+  if (!target.tls_ca.empty()) {
+    set_option(handle, CURLOPT_CAINFO, target.tls_ca.c_str());
+    curl_easy_setopt(handle, CURLOPT_CAPATH, nullptr);  // fails for a TLS library that has no such folder
+  }
+  if (!target.tls_certificate.empty()) {
+    set_option(handle, CURLOPT_SSLCERT, target.tls_certificate.c_str());
+    set_option(handle, CURLOPT_KEYPASSWD, "");  // never asks on the terminal
+  }
+  if (!target.tls_key.empty()) set_option(handle, CURLOPT_SSLKEY, target.tls_key.c_str());
+}
+
+using HeaderList = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
+
+HeaderList header_list(const Headers& headers) {
+  HeaderList list(nullptr, curl_slist_free_all);
+  const auto append = [&](const std::string& line) {
+    auto* longer = curl_slist_append(list.get(), line.c_str());
+    if (longer == nullptr) throw std::bad_alloc();
+    if (!list) list.reset(longer);
+  };
+  // In libcurl, "name;" sends an empty header, and "name:" removes one of its own.
+  for (const auto& [name, value] : headers) append(value.empty() ? name + ";" : name + ": " + value);
+  append("expect:");
+  if (!headers.contains("content-type")) append("content-type:");
+  return list;
+}
+
+bool is_loopback_host(const std::string& host) {
+  constexpr std::uint32_t loopback_network = 127;
+  if (in_addr address{}; inet_pton(AF_INET, host.c_str(), &address) == 1)
+    return ntohl(address.s_addr) >> 24U == loopback_network;
+  return host == "[::1]" || lower_case(host) == "localhost";  // libcurl resolves that name by itself
+}
+
+}  // namespace
+
+std::optional<BaseUrl> BaseUrl::parse(const std::string& url) {
+  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), curl_url_cleanup);
+  if (url.find_first_of(std::string_view("?#\0", 3)) != std::string::npos ||
+      curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), CURLU_DISALLOW_USER) != CURLUE_OK)
+    return std::nullopt;
+  const auto part = [&](CURLUPart which) {
+    char* value = nullptr;
+    curl_url_get(parsed.get(), which, &value, 0);
+    const std::unique_ptr<char, decltype(&curl_free)> owned(value, curl_free);
+    return std::string(owned ? owned.get() : "");
+  };
+  const auto scheme = part(CURLUPART_SCHEME);
+  if (scheme != "http" && scheme != "https") return std::nullopt;
+  const auto text = part(CURLUPART_URL);
+  return BaseUrl{.text = text.substr(0, text.find_last_not_of('/') + 1),
+                 .has_tls = scheme == "https",
+                 .is_loopback = is_loopback_host(part(CURLUPART_HOST))};
+}
+
+void Connections::Cleanup::operator()(void* handle) const { curl_easy_cleanup(handle); }
+
+Connections::Handle Connections::take_handle() {
+  static const auto initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
+  if (const std::scoped_lock lock(mutex_); !idle_.empty()) {
+    auto handle = std::move(idle_.back());
+    idle_.pop_back();
+    return handle;
+  }
+  Handle handle(initialised == CURLE_OK ? curl_easy_init() : nullptr);
+  if (!handle) throw Error(Disposition::retry, "libcurl cannot start");
+  return handle;
+}
+
+Exchange Connections::send(const Target& target, const Request& request, const Headers& headers) {
+  Transfer transfer{.may_resend = request.method == "GET"};
+  const auto list = header_list(headers);
+  auto owned = take_handle();
+  auto* handle = owned.get();
+  set_target(handle, target, request);
+  set_option(handle, CURLOPT_HTTPHEADER, list.get());
+  set_option(handle, CURLOPT_PREREQFUNCTION, before_sending);
+  set_option(handle, CURLOPT_PREREQDATA, &transfer);
+  set_option(handle, CURLOPT_WRITEFUNCTION, receive_body);
+  set_option(handle, CURLOPT_WRITEDATA, &transfer);
+  if (request.method != "GET") {
+    set_option(handle, CURLOPT_CUSTOMREQUEST, request.method.c_str());
+    set_option(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
+    set_option(handle, CURLOPT_POSTFIELDS, request.body.data());
+  }
+
+  const auto result = curl_easy_perform(handle);
+  auto& exchange = transfer.exchange;
+  long status = 0;
+  curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
+  exchange.status = static_cast<int>(status);
+  exchange.retry_after = retry_after_of(handle);
+  // libcurl's detailed messages are not used, because they can quote the URL and the response.
+  if (transfer.is_oversized)
+    exchange.failure = "the response has more than " + std::to_string(max_body_bytes) + " bytes";
+  else if (transfer.is_resend || (result == CURLE_COULDNT_CONNECT && exchange.may_have_arrived))
+    exchange.failure = "the connection was closed";
+  else if (result != CURLE_OK)
+    exchange.failure = curl_easy_strerror(result);
+  exchange.is_misconfigured =
+      result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE || result == CURLE_SSL_CERTPROBLEM;
+
+  curl_easy_reset(handle);  // keeps the connection
+  if (const std::scoped_lock lock(mutex_); idle_.size() < max_idle_connections) idle_.push_back(std::move(owned));
+  return std::move(exchange);
+}
+
+}  // namespace quadrille::provider

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "quadrille/detail/provider_stand_in.hpp"
+#include "quadrille/provider.hpp"
+
+#include <map>
+#include <string>
+
+namespace quadrille::provider {
+
+using Headers = std::map<std::string, std::string>;
+
+enum class Encoding : std::uint8_t { json, form, query };
+
+struct Request : detail::ProviderRequest {
+  std::string name;  ///< for error messages, so it has none of the step's values: "bank POST /charges/{}"
+  std::string body;
+  Headers headers;
+};
+
+/// Throws Error(park) for a path, a method, a header or a value that cannot be sent as it is.
+[[nodiscard]] Request make_request(const std::string& provider, Encoding encoding, const ProviderPath& path,
+                                   const nlohmann::json& members, const ProviderCall& call);
+
+/// Whether a header can have this name and value without changing the rest of the request.
+[[nodiscard]] bool is_header(const std::string& name, const std::string& value);
+
+}  // namespace quadrille::provider
