@@ -1,1 +1,2 @@
+add_subdirectory(card_faults EXCLUDE_FROM_ALL)
 add_subdirectory(faults)

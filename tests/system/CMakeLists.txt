@@ -1,3 +1,4 @@
+add_subdirectory(card)
 add_subdirectory(debugging)
 add_subdirectory(engine)
 add_subdirectory(formats)
