@@ -66,7 +66,7 @@ std::set<fs::path> markdown_files() {
 bool is_walkthrough(const fs::path& page) {
   const auto folder = page.parent_path();
   return (folder == pages() / "start" || folder == pages() / "guides") &&
-         content(page).find("quadrille new project --example") != std::string::npos;
+         std::regex_search(content(page), std::regex("quadrille new project --(example|template)"));
 }
 
 std::vector<Block> blocks() {

@@ -1,7 +1,7 @@
 set(short ${PROJECT_SOURCE_DIR}/services/purchase)
 quadrille_contract(errand_contract PROTOS decimal.proto deposit.proto errand.proto fallback.proto intake.proto lease.proto recharge.proto
   rematch.proto replan.proto voucher.proto withdrawal.proto)
-# The example's contract with the change that framework/docs/guides/outside-calls.md makes.
+# The example's contract with the id of a charge in PaymentCharged.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${short}/purchase.proto)
 file(READ ${short}/purchase.proto card)
 string(REPLACE "package purchase" "package card" card "${card}")
