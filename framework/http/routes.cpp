@@ -73,7 +73,8 @@ const Route* Routes::find(std::string_view target, Request& request, Response& r
       request.rest = std::move(rest).value_or("");
       return &route;
     }
-    other_method = route.method;
+    if (other_method.find(route.method) == std::string::npos)
+      other_method += (other_method.empty() ? "" : ", ") + route.method;
   }
   refusal = other_method.empty() ? problem(404, "Route not found", request.method + " " + request.path)
                                  : problem(405, "Method not allowed", request.path + " takes " + other_method);

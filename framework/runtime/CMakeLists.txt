@@ -12,6 +12,9 @@ quadrille_library(runtime
     commands/saga_result.cpp
     commands/submitted_calls.cpp
     commands/openapi.cpp
+    commands/event_fields.cpp
+    commands/list_request.cpp
+    commands/sql_list.cpp
     common/fault_point.cpp
     config/common_options.cpp
     config/configuration.cpp

@@ -1,6 +1,7 @@
 add_subdirectory(debugging)
 add_subdirectory(engine)
 add_subdirectory(formats)
+add_subdirectory(http_api)
 add_subdirectory(interop)
 add_subdirectory(outside)
 add_subdirectory(patterns)

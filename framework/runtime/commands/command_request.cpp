@@ -114,6 +114,13 @@ std::chrono::seconds preferred_wait(std::string_view header) {
   return {};
 }
 
+std::optional<http::Response> check_caller(const http::Request& request, const std::string& caller_header) {
+  if (caller_header.empty() || is_short_ascii(request.header(lower_case(caller_header)))) return std::nullopt;
+  return http::problem(401, "Caller not identified",
+                       "The reverse proxy must name the caller in the header " + caller_header +
+                           " (at most 255 printable ASCII characters).");
+}
+
 std::variant<CommandRequest, http::Response> parse_command_request(const Edge::CommandRoute& route,
                                                                    const http::Request& request,
                                                                    const std::string& caller_header,
@@ -126,15 +133,9 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
         400, "Idempotency-Key header missing or malformed",
         "Send a new unique value (a UUID; at most 255 printable ASCII characters) with each new request and the "
         "same one when repeating it.");
-  std::string scope;
-  if (!caller_header.empty()) {
-    const auto caller = request.header(lower_case(caller_header));
-    if (!is_short_ascii(caller))
-      return http::problem(401, "Caller not identified",
-                           "The reverse proxy must name the caller in the header " + caller_header +
-                               " (at most 255 printable ASCII characters).");
-    scope = caller + "\n";  // neither caller nor key contains a line break
-  }
+  if (auto refusal = check_caller(request, caller_header)) return *refusal;
+  // Neither caller nor key contains a line break.
+  const auto scope = caller_header.empty() ? "" : request.header(lower_case(caller_header)) + "\n";
   auto error = contract::read_json_message(request.body, command);
   if (!error) error = route.complaint(command);
   if (error)

@@ -3,6 +3,7 @@
 #include "http/http_message.hpp"
 #include "quadrille/edge.hpp"
 
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -26,6 +27,10 @@ struct CommandRequest {
 
 /// The `wait` preference of a Prefer header (RFC 7240), at most 30 seconds; 0 if there is none.
 [[nodiscard]] std::chrono::seconds preferred_wait(std::string_view header);
+
+/// The 401 for a request that does not name its caller in `caller_header`. No request needs to if that is empty.
+[[nodiscard]] std::optional<http::Response> check_caller(const http::Request& request,
+                                                         const std::string& caller_header);
 
 /// Validates the headers and reads the body into `command`. Returns a problem document for an invalid request.
 [[nodiscard]] std::variant<CommandRequest, http::Response> parse_command_request(const Edge::CommandRoute& route,

@@ -1,17 +1,17 @@
 #include "runtime/commands/edge_service.hpp"
 
-#include "contract/protobuf_compat.hpp"
 #include "core/key.hpp"
 #include "core/percent_encoding.hpp"
 #include "core/strict_json.hpp"
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/commands/command_request.hpp"
+#include "runtime/commands/event_fields.hpp"
 #include "runtime/commands/idempotency_policy.hpp"
 #include "runtime/commands/saga_result.hpp"
+#include "runtime/commands/sql_list.hpp"
 #include "runtime/steps/personal_text.hpp"
 
-#include <google/protobuf/util/json_util.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -26,15 +26,6 @@ using http::Request;
 using http::Response;
 
 constexpr const char* sagas_path = "/quadrille/sagas";
-
-std::string to_json(const google::protobuf::Message& message) {
-  google::protobuf::util::JsonPrintOptions options;
-  options.preserve_proto_field_names = true;
-  contract::print_default_values(options);
-  std::string json;
-  static_cast<void>(google::protobuf::util::MessageToJsonString(message, &json, options));
-  return json + "\n";
-}
 
 }  // namespace
 
@@ -81,10 +72,29 @@ void EdgeService::serve(http::HttpServer& server) {
                      [&](MessagePtr&) { return saga(request.asked("key"), request.rest, request); });
     });
   server.get(idempotency_policy_path, [](const Request&) { return idempotency_policy(); });
+  // Before the views, so that a list at /orders/open is not taken for the order "open".
+  for (const auto& route : edge_.lists()) serve_list(server, route);
   for (const auto& route : edge_.views())
     server.get_below(route.path, [this, &route](const Request& request) {
       return in_turn(view_places_, std::chrono::seconds(10), [&](MessagePtr&) { return view(route, request); });
     });
+}
+
+void EdgeService::serve_list(http::HttpServer& server, const Edge::ListRoute& route) {
+  if (std::ranges::count(edge_.lists(), route.path, &Edge::ListRoute::path) > 1)
+    throw Error(Disposition::stop, "two lists have the path " + route.path + "; give each a path of its own");
+  const SqlList list(route, store_);
+  try {
+    list.check();
+  } catch (const Error& error) {
+    if (error.disposition() == Disposition::stop) throw;
+    log_.warn("list " + route.path + " is served without a check of its statement: " + error.what());
+  }
+  server.get(route.path, [this, list](const Request& request) {
+    if (auto refusal = check_caller(request, settings_.caller_header)) return *refusal;
+    return in_turn(view_places_, std::chrono::seconds(10),
+                   [&](MessagePtr& query) { return list.page(request, query); });
+  });
 }
 
 Response EdgeService::command(const Edge::CommandRoute& route, const Request& request, MessagePtr& command) {
@@ -125,10 +135,13 @@ Response EdgeService::saga(const std::string& key, const std::string& saga_id, c
   const auto result = await_result(part_, store_, key, saga_id, wanted, [&] { return !place || stopping_; });
   if (!result.known)
     return problem(404, "Saga not found", "The aggregate in the parameter `key` has no event of this saga.");
-  std::map<std::string, std::string> members{
-      {"key", key}, {"saga_id", saga_id}, {"state", result.state}, {"verdict", result.verdict}};
-  if (result.end) members["event"] = result.end->GetTypeName();
-  Response response{200, http::json_object(members), "application/json", {{"Vary", "Prefer"}}};
+  nlohmann::json members{{"key", key}, {"saga_id", saga_id}, {"state", result.state}, {"verdict", result.verdict}};
+  if (result.end) {
+    members["event"] = std::string(result.end->GetTypeName());
+    members["data"] = public_fields(*result.end);
+  }
+  const auto body = members.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+  Response response{200, body, "application/json", {{"Vary", "Prefer"}}};
   if (place) response.headers["Preference-Applied"] = "wait=" + std::to_string(wanted.count());
   return response;
 }
@@ -140,7 +153,7 @@ Response EdgeService::view(const Edge::ViewRoute& route, const Request& request)
   if (aggregate == nullptr)
     return problem(404, "There is no such " + part_.declared().aggregate,
                    "'" + request.rest + "' has no events in this service.");
-  return {200, to_json(*route.show(request.rest, *aggregate)), "application/json", {}};
+  return {200, json_of(*route.show(request.rest, *aggregate)) + "\n", "application/json", {}};
 }
 
 }  // namespace quadrille::runtime

@@ -26,7 +26,7 @@ class EdgeService {
     /// Names who asks; whose keys are apart from those of others then. Empty: all are one caller.
     std::string caller_header;
     Limits limits;
-    /// Views that are in the database at a time; the others wait. What the loops do needs connections too.
+    /// Views and lists that are in the database at a time; the others wait. What the loops do needs connections too.
     std::ptrdiff_t most_at_once = 4;
   };
 
@@ -47,6 +47,7 @@ class EdgeService {
   /// command that it reads, whose personal data is not logged.
   template <class Work>
   [[nodiscard]] http::Response in_turn(Places& places, std::chrono::seconds patience, const Work& work);
+  void serve_list(http::HttpServer& server, const Edge::ListRoute& route);
   [[nodiscard]] http::Response command(const Edge::CommandRoute& route, const http::Request& request,
                                        MessagePtr& command);
   /// Adds Location to a 201, and the saga's state if the caller prefers to wait.

@@ -4,6 +4,7 @@
 #include "contract/json_schema.hpp"
 #include "quadrille/exit_code.hpp"
 #include "quadrille/v1/options.pb.h"
+#include "runtime/commands/list_request.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -22,6 +23,7 @@ class OpenApiWriter {
     info["version"] = participant.fingerprint().substr(0, 12);
     for (const auto& route : edge.commands()) add_command(route, participant.contract());
     for (const auto& route : edge.views()) add_view(route);
+    for (const auto& route : edge.lists()) add_list(route);
     return document_.dump(2) + "\n";
   }
 
@@ -76,6 +78,39 @@ class OpenApiWriter {
     add_operation(route.path + "/{key}", "get", std::move(operation));
   }
 
+  void add_list(const Edge::ListRoute& route) {
+    auto operation = Json::parse(R"({
+      "parameters": [],
+      "responses": {"200": {"description": "One page of the list.", "content": {"application/json": {"schema": {
+        "type": "object", "required": ["items"],
+        "properties": {
+          "items": {"type": "array"},
+          "next": {"type": "string", "format": "uri-reference",
+                   "description": "The path and query of the next page. The last page has none."}}}}}}}})");
+    operation["operationId"] = unique_id("list" + route.path);
+    operation["responses"]["200"]["content"]["application/json"]["schema"]["properties"]["items"]["items"] =
+        schema(route.row->GetDescriptor());
+    const auto add_parameter = [&](const std::string& name, bool required, const Json& type) {
+      operation["parameters"].push_back({{"name", name}, {"in", "query"}, {"required", required}, {"schema", type}});
+    };
+    for (int i = 0; route.query != nullptr && i < route.query->GetDescriptor()->field_count(); ++i) {
+      const auto& field = *route.query->GetDescriptor()->field(i);
+      Json schemas;
+      contract::add_schema(*field.containing_type(), contract::FieldNames::proto, schemas);
+      const std::string name(field.name());
+      add_parameter(name, !is_optional_parameter(field),
+                    schemas[std::string(route.query->GetTypeName())]["properties"][name]);
+    }
+    const auto integer = [](std::uint32_t min, std::uint32_t max, std::uint32_t usual) {
+      return Json{{"type", "integer"}, {"minimum", min}, {"maximum", max}, {"default", usual}};
+    };
+    add_parameter("limit", false, integer(1, ListRequest::max_limit, ListRequest::default_limit));
+    add_parameter("offset", false, integer(0, ListRequest::max_offset, 0));
+    add_problem(operation, "400", "A query parameter is unknown, missing, repeated or invalid.");
+    add_problem(operation, "401", "The service expects a caller header, and the request has none.");
+    add_operation(route.path, "get", std::move(operation));
+  }
+
   void add_operation(const std::string& path, const char* method, Json operation) {
     add_problem(operation, "429", "The rate limit was exceeded. Repeat the request after Retry-After seconds.");
     add_problem(operation, "503", "The service is unavailable. Repeat the request after Retry-After seconds.");
@@ -109,7 +144,10 @@ class OpenApiWriter {
       "quadrille.Accepted": {
         "type": "object", "required": ["key", "saga_id"],
         "properties": {"key": {"type": "string"}, "saga_id": {"type": "string"}, "event": {"type": "string"},
-                       "state": {"enum": ["RUNNING", "COMPENSATING", "COMPLETED", "CANCELLED", "STUCK"]}}},
+                       "state": {"enum": ["RUNNING", "COMPENSATING", "COMPLETED", "CANCELLED", "STUCK"]},
+                       "verdict": {"type": "string"},
+                       "data": {"type": "object",
+                                "description": "The fields of the end event, except personal ones."}}},
       "quadrille.Problem": {
         "type": "object", "required": ["type", "title", "status", "detail"],
         "properties": {"type": {"type": "string"}, "title": {"type": "string"}, "status": {"type": "integer"},

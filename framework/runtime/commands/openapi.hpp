@@ -6,7 +6,7 @@
 
 namespace quadrille::runtime {
 
-/// The OpenAPI 3.1 document, as JSON, for the command and view routes of a participant.
+/// The OpenAPI 3.1 document, as JSON, for the commands, views and lists of a participant.
 [[nodiscard]] std::string openapi_document(const Participant& participant, const Edge& edge);
 
 /// Runs `PROGRAM openapi`, which prints the document, and returns the exit code.

@@ -1,8 +1,18 @@
 #include "runtime/commands/responses.hpp"
 
+#include "contract/protobuf_compat.hpp"
 #include "http/body.hpp"
 
 namespace quadrille::runtime {
+
+std::string json_of(const google::protobuf::Message& message) {
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  contract::print_default_values(options);
+  std::string json;
+  static_cast<void>(google::protobuf::util::MessageToJsonString(message, &json, options));
+  return json;
+}
 
 http::Response unavailable(const std::string& detail) {
   auto response = http::problem(503, "Service unavailable", detail);

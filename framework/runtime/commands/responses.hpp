@@ -5,8 +5,12 @@
 #include "telemetry/log.hpp"
 #include "telemetry/metrics.hpp"
 
+#include <google/protobuf/message.h>
+
 namespace quadrille::runtime {
 
+/// A message as responses show it: with the field names of the contract, and with default values.
+[[nodiscard]] std::string json_of(const google::protobuf::Message& message);
 /// 503 with Retry-After.
 [[nodiscard]] http::Response unavailable(const std::string& detail);
 /// Logs `shown`, the failure's reason without personal data, unless the caller is at fault.

@@ -184,9 +184,9 @@ TEST(Reference, OfErrorsIsWhatTheSourcesSay) {
   const std::string field = R"((\w+) = [1-9];\s+// ([^\n]+))";
   std::string problems = "| Status | Title |\n|---|---|\n";
   std::string edge;
-  for (const auto* file :
-       {"runtime/commands/edge_service.cpp", "runtime/commands/command_request.cpp", "runtime/commands/command_job.cpp",
-        "runtime/commands/responses.cpp", "http/connection.hpp", "http/routes.cpp"})
+  for (const auto* file : {"runtime/commands/edge_service.cpp", "runtime/commands/command_request.cpp",
+                           "runtime/commands/command_job.cpp", "runtime/commands/list_request.cpp",
+                           "runtime/commands/responses.cpp", "http/connection.hpp", "http/routes.cpp"})
     edge += content(source / "framework" / file);
   const std::regex problem(R"x(problem\(\s*(\d+), "([^"]+)")x");
   std::set<std::string> rows;

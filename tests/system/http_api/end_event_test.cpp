@@ -1,0 +1,25 @@
+#include "system/http_api/kiosk.hpp"
+
+namespace kiosk {
+namespace {
+
+using PreferWait = Kiosk;
+
+TEST_F(PreferWait, ReturnsTheEndEventWithoutPersonalOrErasedFields) {
+  start();
+  httplib::Response response;
+  ASSERT_TRUE(quadrille::eventually([&] {
+    response = order("1");
+    return response.body.find("CANCELLED") != std::string::npos;
+  }));
+  auto body = nlohmann::json::parse(response.body);
+  EXPECT_EQ(body_of(response.get_header_value("Location")), body);
+  EXPECT_EQ(body.erase("saga_id"), 1U);
+  EXPECT_EQ(body, nlohmann::json::parse(R"({
+    "key": "1", "state": "CANCELLED", "verdict": "CANCELLED", "event": "kiosk.Refused",
+    "data": {"id": "1", "reason": "sold out", "account": "a-1", "cents": 0, "address": {"country": "NO"},
+             "earlier": [{"country": "SE"}], "by_use": {"bill": {"country": "DK"}}}})"));
+}
+
+}  // namespace
+}  // namespace kiosk

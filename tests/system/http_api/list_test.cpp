@@ -1,0 +1,281 @@
+#include "adapters/servers/pgbouncer.hpp"
+#include "core/percent_encoding.hpp"
+#include "runtime/commands/openapi.hpp"
+#include "support/validators.hpp"
+#include "system/http_api/kiosk.hpp"
+
+#include <fstream>
+#include <future>
+#include <random>
+
+namespace kiosk {
+namespace {
+
+using nlohmann::json;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+void add_orders(quadrille::Edge& edge) {
+  edge.list<OrderQuery, OrderRow>(
+      "/orders", "SELECT id, cents FROM orders WHERE account = $1 AND cents >= coalesce($2, 0) ORDER BY id");
+}
+
+class Lists : public Kiosk {
+ protected:
+  Lists() {
+    add_orders(edge_);
+    edge_.list<EveryParameter, EveryParameter>(
+        "/echo",
+        "SELECT $1::text AS text, $2::int AS small, $3::numeric AS large, $4::float8 AS ratio, $5::bool AS flag, "
+        "$6::text AS colour, $7::timestamptz AS time ORDER BY 1 -- one row");
+  }
+
+  void expect_problem(const std::string& address, int status, const std::string& detail) {
+    const auto response = get(address);
+    EXPECT_EQ(response.status, status) << address;
+    EXPECT_EQ(response.get_header_value("Content-Type"), "application/problem+json") << address;
+    EXPECT_THAT(response.body, HasSubstr(detail)) << address;
+  }
+
+  /// With one server session, the second list and the step see whatever the first list leaves behind.
+  void expect_clean_session() {
+    edge_.list<Text, Text>("/untidy",
+                           "SELECT concat(set_config('role', 'quadrille_service', false), pg_advisory_lock(81), "
+                           "set_config('work_mem', '77MB', false), 1 / length($1)) AS text "
+                           "FROM orders WHERE pg_try_advisory_lock(82) AND 1 / (id - length($1)) < 9 ORDER BY id");
+    edge_.list<Text>(
+        "/session",
+        "SELECT concat_ws(' ', current_user, current_setting('work_mem') = '77MB', "
+        "current_setting('transaction_read_only'), current_setting('statement_timeout')) AS text ORDER BY 1");
+    start();
+    for (const auto& [text, status] : std::map<std::string, int>{{"xx", 500}, {std::string(200, 'x'), 200}}) {
+      EXPECT_EQ(get("/untidy?text=" + text).status, status);
+      EXPECT_EQ(as_owner("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid IN (81, 82)"), "0");
+      EXPECT_EQ(body_of("/session")["items"][0]["text"], "tester f on 5s");
+      EXPECT_EQ(store_->begin()->sql("SHOW statement_timeout", {}).at(0).at(0), "30s");
+      EXPECT_EQ(order(std::to_string(status)).status, 201);
+    }
+    stop();
+  }
+};
+
+TEST_F(Lists, NextLeadsThroughAllRowsOnce) {
+  start();
+  std::vector<std::size_t> sizes;
+  int id = 0;
+  for (std::string next = "/orders?account=ada"; !next.empty();) {
+    const auto page = body_of(next);
+    sizes.push_back(page.at("items").size());
+    for (const auto& item : page.at("items")) {
+      ++id;
+      EXPECT_EQ(item, json({{"id", std::to_string(id)}, {"cents", 10 * id}}));
+    }
+    next = page.value("next", "");
+  }
+  EXPECT_THAT(sizes, ::testing::ElementsAre(50, 50, 20));
+  EXPECT_EQ(get("/orders?min_cents=1190&limit=1&account=ada").body,
+            R"({"items":[{"id":"119","cents":1190}],"next":"/orders?account=ada&limit=1&min_cents=1190&offset=1"})"
+            "\n");
+  EXPECT_FALSE(body_of("/orders?account=ada&limit=120").contains("next"));
+  EXPECT_EQ(body_of("/orders?account=bob+%26+co%2B")["items"].size(), 1U);
+  EXPECT_EQ(get("/orders?account=ada'%20OR%20'1'='1").body, "{\"items\":[]}\n");
+}
+
+TEST_F(Lists, SharesItsPathWithACommandAndAView) {
+  edge_.view<Counter::Folded>("/orders", [](const std::string& key, const auto&) {
+    return quadrille::testing::message<Text>("text: '" + key + "'");
+  });
+  edge_.list<OrderRow>("/orders/all", "SELECT * FROM orders ORDER BY id DESC;\n");
+  start();
+  EXPECT_EQ(order("7").get_header_value("Location"), "/orders/7");
+  EXPECT_EQ(body_of("/orders/7")["text"], "7");
+  EXPECT_EQ(body_of("/orders?account=ada")["items"][0]["id"], "1");
+  EXPECT_EQ(body_of("/orders/all")["items"][0]["id"], "121");
+  EXPECT_EQ(send({.method = "DELETE", .path = "/orders"}).get_header_value("Allow"), "POST, GET");
+}
+
+TEST_F(Lists, ParametersAndColumnsKeepTheirValues) {
+  edge_.list<EveryColumn>("/columns",
+                          "SELECT '{\"flag\": true}'::jsonb AS nested, convert_to(repeat('abc', 30), 'UTF8') AS blob, "
+                          "ARRAY[1, 2] AS tags, interval '-90.5 s' AS age, 12.50 AS price, NULL AS absent, "
+                          "NULL::int AS count, 'hidden' AS extra ORDER BY 3");
+  start();
+  EXPECT_EQ(body_of("/echo?text=%C3%A4%22&small=-5&large=18446744073709551615&ratio=0.25&flag=false&colour=RED&"
+                    "time=2030-01-31T12:00:00.5%2B01:00")["items"][0],
+            json::parse(R"({"text": "ä\"", "small": -5, "large": "18446744073709551615", "ratio": 0.25, "flag": false,
+                            "colour": "RED", "time": "2030-01-31T11:00:00.500Z"})"));
+  EXPECT_EQ(body_of("/echo")["items"][0], json::object());
+  auto row = body_of("/columns")["items"][0];
+  EXPECT_THAT(row.value("blob", ""), ::testing::MatchesRegex("(YWJj){30}"));
+  row.erase("blob");
+  EXPECT_EQ(row, json::parse(R"({"nested": {"flag": true}, "tags": ["1", "2"], "age": "-90.500s", "price": "12.50",
+                                 "count": 0})"));
+}
+
+TEST_F(Lists, InvalidParametersGetCauseAndFix) {
+  edge_.list<Text, Text>("/uuids", "SELECT $1::uuid AS text ORDER BY 1");
+  start();
+  for (const auto& [address, detail] : std::map<std::string, std::string>{
+           {"/orders", "`account` is missing"},
+           {"/orders?acount=ada", "`acount` is unknown. This list takes `account`, `min_cents`, `limit`, `offset`."},
+           {"/orders?account=ada&account=bob", "`account` is repeated"},
+           {"/orders?account=a%00", "`account` must be percent-encoded UTF-8"},
+           {"/orders?account=%E4", "`account` must be percent-encoded UTF-8"},
+           {"/orders?account=ada&min_cents=1.5", "`min_cents` must be a whole number"},
+           {"/orders?account=ada&min_cents=", "`min_cents` must be a whole number"},
+           {"/orders?account=ada&min_cents=3000000000", "`min_cents` must be a valid value of the type integer"},
+           {"/orders?account=ada&limit=0", "`limit` must be a whole number from 1 to 1000"},
+           {"/orders?account=ada&limit=1001", "`limit` must be"},
+           {"/orders?account=ada&offset=-1", "`offset` must be"},
+           {"/echo?large=-1", "`large` must be a whole number from 0"},
+           {"/echo?ratio=1,5", "`ratio` must be a number"},
+           {"/echo?flag=yes", "`flag` must be true or false"},
+           {"/echo?colour=1", "`colour` must be one of NO_COLOUR, RED"},
+           {"/echo?time=2030-01-31T12:00:00+01:00", "write a plus sign as %2B"},
+           {"/uuids?text=7", "`text` must be a valid value of the type uuid"}})
+    expect_problem(address, 400, detail);
+}
+
+TEST_F(Lists, DamagedParametersNeverFailTheService) {
+  start();
+  std::mt19937 random(1);
+  const std::string alphabet("0123456789+-.eE:TZxN '\"\\%&\0\xff", 28);
+  for (const auto& [name, valid] : std::map<std::string, std::string>{{"text", "ada"},
+                                                                      {"small", "-2147483648"},
+                                                                      {"large", "18446744073709551615"},
+                                                                      {"ratio", "1.5e30"},
+                                                                      {"time", "2030-01-31T12:00:00.5+01:00"},
+                                                                      {"limit", "1000"}})
+    for (int i = 0; i < 40; ++i) {
+      auto value = valid;
+      const auto at = random() % value.size();
+      const auto length = random() % 3;
+      value.replace(at, length, 1, alphabet[random() % alphabet.size()]);
+      const auto address = "/echo?" + name + "=" + quadrille::percent_encode(value, "+&#");
+      EXPECT_THAT(get(address).status, ::testing::AnyOf(200, 400)) << address;
+    }
+}
+
+TEST_F(Lists, PageEndsBeforeOneMebibyte) {
+  edge_.list<Text, Text>("/wide", "SELECT repeat('x', $1::int) AS text FROM orders ORDER BY id");
+  start();
+  const auto page = body_of("/wide?text=400000");
+  EXPECT_EQ(page.at("items").size(), 2U);
+  EXPECT_EQ(page.at("next"), "/wide?text=400000&offset=2");
+  expect_problem("/wide?text=1100000&limit=1", 500, "log");
+}
+
+TEST_F(Lists, FaultyDeclarationStopsTheStart) {
+  const auto expect_stop = [&](const std::function<void(quadrille::Edge&)>& declare, const std::string& cause) {
+    edge_ = {};
+    declare(edge_);
+    const auto error = quadrille::servers::error_of([&] { start(); });
+    EXPECT_EQ(error.disposition(), quadrille::Disposition::stop);
+    EXPECT_THAT(error.what(), ::testing::AllOf(HasSubstr("/bad"), HasSubstr(cause)));
+    stop();
+  };
+  as_owner("CREATE TABLE secrets (id int, cents int)");
+  for (const auto& faulty : std::map<std::string, std::string>{
+           {"SELECT * FROM orders WHERE account = $1", "no ORDER BY"},
+           {"SELEKT $1 ORDER BY 1", "syntax error"},
+           {"SELECT * FROM order_list WHERE id = $1 ORDER BY 1", "\"order_list\" does not exist"},
+           {"SELECT * FROM secrets WHERE id = $1 ORDER BY 1", "GRANT SELECT ON TABLE secrets"},
+           {"SELECT id FROM orders WHERE account = $1 ORDER BY 1", "column \"cents\" does not exist"},
+           {"SELECT id, account AS cents FROM orders WHERE id = $1 ORDER BY 1", "a column of a matching type"},
+           {"SELECT * FROM orders ORDER BY 1", "uses 1 parameter"},
+           {"SELECT * FROM orders WHERE id = $1 AND cents = $2 ORDER BY 1", "uses 1 parameter"},
+           {"SELECT * FROM orders WHERE id = $1 ORDER BY 1 FOR UPDATE", "read-only transaction"},
+           {"WITH d AS (DELETE FROM orders WHERE id = $1 RETURNING *) SELECT * FROM d ORDER BY 1", "data-modifying"}})
+    expect_stop([&](auto& edge) { edge.template list<Text, OrderRow>("/bad", faulty.first); }, faulty.second);
+  const std::string valid = "SELECT 'a' AS text ORDER BY 1";
+  expect_stop([&](quadrille::Edge& edge) { edge.list<PagedQuery, Text>("/bad", valid); }, "selects the page");
+  expect_stop([&](quadrille::Edge& edge) { edge.list<EveryColumn, Text>("/bad", valid); }, "cannot be a query");
+  expect_stop(
+      [&](quadrille::Edge& edge) {
+        for (int i = 0; i < 2; ++i) edge.list<Text>("/bad", valid);
+      },
+      "two lists");
+}
+
+TEST_F(Lists, FailureWritesNothingAndShowsItsCauseOnlyInTheLog) {
+  as_owner("CREATE FUNCTION purge() RETURNS text LANGUAGE sql AS 'DELETE FROM orders RETURNING account'");
+  edge_.list<Text>("/purge", "SELECT purge() AS text ORDER BY 1");
+  edge_.list<OrderRow>("/negative", "SELECT id, -cents AS cents FROM orders ORDER BY id");
+  edge_.list<OrderQuery, Text>(
+      "/cast", "SELECT account::int + $2 + cents::numeric / 0 AS text FROM orders WHERE account = $1 ORDER BY id");
+  ::testing::internal::CaptureStderr();
+  start();
+  for (const auto* address : {"/purge", "/negative", "/cast?account=ada&min_cents=1"})
+    expect_problem(address, 500, "Nothing was done. See the service's log for details.");
+  as_owner("REVOKE SELECT ON orders FROM quadrille_service");
+  expect_problem("/orders?account=ada", 500, "Nothing was done. See the service's log for details.");
+  stop();
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(),
+              ::testing::AllOf(HasSubstr("read-only transaction"), HasSubstr("does not fit kiosk.OrderRow"),
+                               HasSubstr("(personal)"), HasSubstr("permission denied"), Not(HasSubstr("ada"))));
+  EXPECT_EQ(as_owner("SELECT count(*) FROM orders"), "121");
+}
+
+TEST_F(Lists, LeavesNothingInTheSession) {
+  postgres_.connections = settings_.database_connections = 1;
+  expect_clean_session();
+}
+
+TEST_F(Lists, LeavesNothingInThePoolersSession) {
+  const int port = quadrille::embedded::free_port();
+  const quadrille::servers::PgBouncer pooler(port, {postgres_.url}, "pool_mode = transaction\ndefault_pool_size = 1");
+  postgres_.url += " port=" + std::to_string(port);
+  expect_clean_session();
+}
+
+TEST_F(Lists, SlowOnesTimeOutAndLeaveConnectionsForSteps) {
+  postgres_.connections = settings_.database_connections = 4;
+  edge_.list<Text>("/slow", "SELECT pg_sleep(600)::text AS text ORDER BY 1");
+  start();
+  std::vector<std::future<int>> requests(4);
+  for (auto& request : requests) request = std::async(std::launch::async, [&] { return get("/slow").status; });
+  int most = 0;
+  ASSERT_TRUE(quadrille::eventually([&] {
+    most = std::max(most, std::stoi(as_owner("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND "
+                                             "datname = current_database()")));
+    return std::ranges::all_of(requests, [](const auto& request) {
+      return request.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+    });
+  }));
+  EXPECT_LE(most, 2);
+  for (auto& request : requests) EXPECT_EQ(request.get(), 503);
+}
+
+TEST_F(Lists, NeedsTheCallerIfCommandsDo) {
+  settings_.http_caller = "X-User";
+  start();
+  expect_problem("/orders?account=ada", 401, "X-User");
+  EXPECT_EQ(send({.method = "GET", .path = "/orders?account=ada", .headers = {{"X-User", "ada"}}}).status, 200);
+}
+
+TEST_F(Lists, OpenApiDescribesParametersAndPages) {
+  start();
+  const quadrille::embedded::TemporaryFolder folder;
+  const auto write = [&](const std::string& name, const json& content) {
+    std::ofstream(folder.path() / name) << content;
+    return folder.path() / name;
+  };
+  auto document = json::parse(quadrille::runtime::openapi_document(counter_, edge_));
+  EXPECT_EQ(quadrille::complaints("openapi", {write("openapi.json", document)}), "");
+  const auto& path = document["paths"]["/orders"];
+  json parameters;
+  for (const auto& parameter : path.at("get").at("parameters"))
+    parameters.push_back({parameter.at("name"), parameter.at("required"), parameter.at("schema").at("type")});
+  EXPECT_EQ(parameters, json::parse(R"([["account", true, "string"], ["min_cents", false, ["string", "integer"]],
+                                        ["limit", false, "integer"], ["offset", false, "integer"]])"));
+  for (auto& schema : document["components"]["schemas"]) schema["additionalProperties"] = false;
+  json schemas{{"components", document["components"]}};
+  for (const auto& response : {path.at("get").at("responses").at("200"), path.at("post").at("responses").at("201")})
+    schemas["items"].push_back(response.at("content").front().at("schema"));
+  const auto bodies = json::array({body_of("/orders?account=ada"), json::parse(order("1").body)});
+  EXPECT_EQ(quadrille::complaints("schema:" + write("schema.json", schemas).string(), {write("bodies.json", bodies)}),
+            "");
+}
+
+}  // namespace
+}  // namespace kiosk
