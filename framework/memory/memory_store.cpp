@@ -221,6 +221,7 @@ class MemoryTransaction final : public Transaction {
                   "the in-memory store has no SQL; test steps that use step.sql() on PostgreSQL, by giving "
                   "Database::store() to the Scenario or to Choreography::tables()");
     if (!std::exchange(uses_sql_, true)) store_.own_tables_->sql("SAVEPOINT quadrille_memory", {});
+    ++store_.sql_statements_;
     return *store_.own_tables_;
   }
 

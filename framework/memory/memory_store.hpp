@@ -50,6 +50,8 @@ class MemoryStore final : public Store {
 
   /// How many transactions have been committed.
   [[nodiscard]] std::uint64_t commits() const { return commits_; }
+  /// How many statements have gone to the database of use_tables_of(), not counting its own savepoints.
+  [[nodiscard]] std::uint64_t sql_statements() const { return sql_statements_; }
   /// How many events are not known to be at the broker.
   [[nodiscard]] std::size_t unpublished();
   /// When the next timer is due.
@@ -102,6 +104,7 @@ class MemoryStore final : public Store {
   Fault fault_ = Fault::none;
   std::function<void(Moment)> on_moment_;
   std::atomic<std::uint64_t> commits_{0};
+  std::atomic<std::uint64_t> sql_statements_{0};
   std::unique_ptr<Tables> tables_;
   std::unique_ptr<Transaction> own_tables_;
 };

@@ -49,11 +49,15 @@ Choreography& Choreography::resource(const std::string& participant, std::string
 }
 
 Choreography& Choreography::tables(const std::string& participant, Store& database) {
-  impl_->world.actor(participant).store.use_tables_of(database);
+  auto& actor = impl_->world.actor(participant);
+  impl_->loans.push_back(borrow_store(database));
+  actor.store.use_tables_of(database);
+  if (impl_->director != nullptr) impl_->director->got_tables(actor);
   return *this;
 }
 
 std::vector<Step::Row> Choreography::sql(const std::string& participant, const std::string& statement) {
+  if (impl_->director != nullptr) impl_->director->prepares(participant);
   const auto transaction = impl_->world.actor(participant).store.begin();
   auto rows = transaction->sql(statement, {});
   transaction->commit();

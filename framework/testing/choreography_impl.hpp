@@ -2,6 +2,7 @@
 
 #include "core/random.hpp"
 #include "quadrille/testing/choreography.hpp"
+#include "testing/store_loan.hpp"
 #include "testing/world.hpp"
 
 #include <random>
@@ -46,7 +47,9 @@ class Director {
  public:
   virtual ~Director() = default;
   virtual void added(World::Actor& actor) = 0;
-  /// The story itself is about to change a participant's resources.
+  /// The story has given a participant a database.
+  virtual void got_tables(World::Actor& actor) = 0;
+  /// The story itself is about to change a participant's resources or tables.
   virtual void prepares(const std::string& participant) = 0;
   /// Sends a command of the story, and returns its saga.
   virtual std::string send(const google::protobuf::Message& command) = 0;
@@ -75,6 +78,7 @@ struct Choreography::Impl {
   Director* director = nullptr;
   std::vector<std::unique_ptr<Participant>> participants;
   std::vector<std::unique_ptr<Role>> roles;
+  std::vector<std::shared_ptr<StoreLoan>> loans;  ///< they end after the world
   World world;
 };
 

@@ -66,8 +66,10 @@ class ExploredRun::RefusingStep final : public runtime::EffectStep {
 };
 
 // With batches of one, each commit belongs to one saga.
-ExploredRun::ExploredRun(Plan plan)
-    : system(std::make_unique<Choreography::Impl>(1, World::Settings{.batch = 1})), plan_(std::move(plan)) {
+ExploredRun::ExploredRun(Plan plan, const ExploreOptions& options)
+    : system(std::make_unique<Choreography::Impl>(1, World::Settings{.batch = 1})),
+      plan_(std::move(plan)),
+      options_(options) {
   system.impl_->director = this;
   world().broker().decide_fates(
       [this](const auto& consumer, const auto& message) { return fate_of(consumer, message); });
@@ -115,7 +117,28 @@ void ExploredRun::added(World::Actor& actor) {
     for (const auto& [name, quantity] : actor.store.resources())
       changes[working_on_[participant]][{participant, name}] +=
           quantity.total - std::exchange(totals[name], quantity.total);
+    if (const auto audit = tables.find(participant); audit != tables.end())
+      audit->second.attribute_to(working_on_[participant]);
   };
+}
+
+void ExploredRun::got_tables(World::Actor& actor) {
+  const auto& participant = actor.role.part.name();
+  tables.insert_or_assign(participant, TableAudit(participant, actor.store, options_.tables, options_.may_change));
+}
+
+void ExploredRun::check_tables() const {
+  if (std::ranges::any_of(system.impl_->loans, [](const auto& loan) { return loan->orphan != nullptr; }))
+    throw std::runtime_error(
+        "a Database ends with the story; create it once, before explore_saga, which rolls back each run");
+  for (const auto& name : options_.tables) {
+    if (std::ranges::any_of(tables, [&](const auto& audit) { return audit.second.has_table(name); })) continue;
+    std::string searched;
+    for (const auto& [participant, audit] : tables) searched += (searched.empty() ? "" : " or ") + participant;
+    throw std::runtime_error("the option `tables` names '" + name + "', but " +
+                             (searched.empty() ? "no participant has a database" : "that is no table of " + searched) +
+                             "; check the name, and the story's calls of Choreography::tables()");
+  }
 }
 
 void ExploredRun::note(const StepRun& run) {

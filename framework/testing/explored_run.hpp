@@ -3,6 +3,7 @@
 #include "quadrille/testing/explore.hpp"
 #include "testing/call_faults.hpp"
 #include "testing/choreography_impl.hpp"
+#include "testing/table_audit.hpp"
 
 namespace quadrille::testing {
 
@@ -11,8 +12,11 @@ namespace quadrille::testing {
 class ExploredRun final : Director {
  public:
   using Plan = std::vector<std::string>;
-  explicit ExploredRun(Plan plan);
+  /// The options outlive the run.
+  ExploredRun(Plan plan, const ExploreOptions& options);
 
+  /// Throws std::runtime_error if the story's databases have ended, or lack a table that the options name.
+  void check_tables() const;
   /// Lets time pass until the faults are over and nothing more happens, or until the sagas are overdue.
   void finish();
   [[nodiscard]] World& world() { return system.impl_->world; }
@@ -22,12 +26,14 @@ class ExploredRun final : Director {
   std::map<std::string, std::vector<std::string>> steps;  ///< by participant
   /// By saga, then by participant and resource: what its steps have added to the total.
   std::map<std::string, std::map<std::pair<std::string, std::string>, std::int64_t>> changes;
+  std::map<std::string, TableAudit> tables;  ///< by participant
   FakeProvider provider;
   Choreography system;
 
  private:
   class RefusingStep;
   void added(World::Actor& actor) override;
+  void got_tables(World::Actor& actor) override;
   void prepares(const std::string& participant) override { working_on_.erase(participant); }
   std::string send(const google::protobuf::Message& command) override;
 
@@ -44,6 +50,7 @@ class ExploredRun final : Director {
   void note(const StepRun& run);
 
   const Plan plan_;
+  const ExploreOptions& options_;
   std::map<std::chrono::milliseconds, std::string> timeouts_;
   std::map<std::string, int> uses_;
   std::set<std::pair<std::string, std::string>> seen_;     ///< participant and message

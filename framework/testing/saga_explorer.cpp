@@ -40,6 +40,9 @@ std::vector<std::string> problems_of(ExploredRun& run, const ExploreOptions& opt
         problems.push_back("saga " + parts.front().saga + " (" + parts.front().key +
                            ") is cancelled, but has changed " + resource + " of " + place.first + " by " +
                            std::to_string(change));
+    for (const auto& [participant, audit] : run.tables)
+      for (const auto& change : audit.changes_of(id))
+        problems.push_back("saga " + parts.front().saga + " (" + parts.front().key + ") is cancelled, but " + change);
   }
   if (!awaits_operator) {
     for (const auto& actor : run.world().actors())
@@ -59,12 +62,14 @@ Explored explore_saga(const std::function<void(Choreography&, FakeProvider&)>& s
   Explored explored;
   std::set<decltype(ExploredRun::steps)> known;
   std::deque<ExploredRun::Plan> plans(1);
-  for (; !plans.empty() && explored.runs < options.max_runs; plans.pop_front(), ++explored.runs) {
+  for (; !plans.empty() && explored.runs < (options.max_runs == 0 ? 2000 : options.max_runs);
+       plans.pop_front(), ++explored.runs) {
     const auto& plan = plans.front();
-    ExploredRun run(plan);
+    ExploredRun run(plan, options);
     std::vector<std::string> problems;
     try {
       story(run.system, run.provider);
+      run.check_tables();
       run.finish();
       problems = problems_of(run, options);
     } catch (const std::exception& error) {

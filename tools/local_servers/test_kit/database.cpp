@@ -4,6 +4,7 @@
 #include "local_servers/embedded/postgres_server.hpp"
 #include "migrate/migrate.hpp"
 #include "postgres/postgres_store.hpp"
+#include "testing/store_loan.hpp"
 
 #include <pqxx/pqxx>
 
@@ -48,7 +49,7 @@ Database::Database(const fs::path& migrations, const fs::path& framework_migrati
   store_ = postgres::connect({.url = server.conninfo(name, name, password), .application_name = name});
 }
 
-Database::~Database() = default;
+Database::~Database() { give_up_store(std::move(store_)); }
 
 std::vector<Step::Row> Database::sql(const std::string& statement) const {
   std::vector<Step::Row> rows;
