@@ -4,3 +4,5 @@ quadrille_library(testing
   DEPS quadrille::api PRIVATE quadrille::runtime quadrille::memory)
 target_sources(quadrille_testing PRIVATE provider_routes.cpp)
 target_link_libraries(quadrille_testing PRIVATE nlohmann_json::nlohmann_json)
+          saga_explorer.cpp scenario.cpp store_loan.cpp table_audit.cpp witness.cpp world.cpp
+  DEPS quadrille::api PRIVATE quadrille::runtime quadrille::memory nlohmann_json::nlohmann_json)
