@@ -34,7 +34,7 @@ template <class Number>
 std::optional<Number> whole_text_as(const std::string& text) {
   Number number{};
   const auto* end = text.data() + text.size();
-  const auto read = std::from_chars(text.data() + (text.starts_with('+') ? 1 : 0), end, number);
+  const auto read = std::from_chars(text.data(), end, number);
   return read.ec == std::errc() && read.ptr == end ? std::optional(number) : std::nullopt;
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "office/v1/office.steps.hpp"
-#include "patterns/webshop/provider.hpp"
+#include "quadrille/provider.hpp"
 
 namespace recipes {
 
@@ -15,14 +15,13 @@ struct Office {
 };
 
 struct OfficeService final : office::v1::steps::OfficeWith<Office> {
-  std::string url;  ///< of the mail provider
+  quadrille::Provider mailer{"mailer"};
 
   MailSent send_mail(const OrderPlaced& order, Step& step, const Office& office) override {
     if (office.mail_sent) return step.already_recorded();
-    const httplib::Params mail{{"to", order.account()}, {"subject", "We received order " + order.order_id()}};
-    const auto send = [&](const std::string& key) { return post(url, "/mails", key, mail).body; };
+    const auto subject = "We received order " + order.order_id();
     MailSent sent;
-    sent.set_mail_id(step.call("mail about " + order.order_id(), send));
+    sent.set_mail_id(mailer.post_form(step, "/mails", {{"to", order.account()}, {"subject", subject}}).text("id"));
     return sent;
   }
 

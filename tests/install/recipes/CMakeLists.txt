@@ -3,4 +3,4 @@ set(example ${PROJECT_SOURCE_DIR}/tools/scaffold/example)
 file(GLOB_RECURSE example_tests CONFIGURE_DEPENDS ${example}/services/*_test.cpp)
 quadrille_tests(recipes_tests IN system_test
   SOURCES provider_test.cpp sql_test.cpp ${example_tests}
-  DEPS manual_contracts office_contracts quadrille::testing_postgres quadrille::webshop QuadrilleDep::httplib)
+  DEPS manual_contracts office_contracts quadrille::provider quadrille::testing_postgres quadrille::webshop QuadrilleDep::httplib)

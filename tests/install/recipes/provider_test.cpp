@@ -7,6 +7,7 @@
 #include "shipping/shipping_service.hpp"
 
 #include <gmock/gmock.h>
+#include <httplib.h>
 
 #include <atomic>
 #include <csignal>
@@ -33,7 +34,7 @@ class ProviderRecipe : public testing::Test {
       response.status = status == lost_response ? 200 : status.load();
       const auto id = "id of " + request.get_header_value("Idempotency-Key");
       if (response.status == 200) effects_.insert(id);
-      if (status == 200) response.set_content(id, "text/plain");
+      if (status == 200) response.set_content(nlohmann::json{{"id", id}}.dump(), "application/json");
       if (status == lost_response)
         response.set_content_provider(1, "text/plain",
                                       [](std::size_t, std::size_t, httplib::DataSink&) { return false; });
@@ -42,6 +43,7 @@ class ProviderRecipe : public testing::Test {
       const std::scoped_lock lock(mutex_);
       effects_.erase(request.get_param_value("charge"));
     });
+    server_.set_keep_alive_max_count(1);  // or stop() would wait for an idle connection
     url_ = "http://127.0.0.1:" + std::to_string(server_.bind_to_any_port("127.0.0.1"));
     thread_ = std::jthread([this] { server_.listen_after_bind(); });
     while (!server_.is_running()) std::this_thread::sleep_for(1ms);
@@ -54,7 +56,10 @@ class ProviderRecipe : public testing::Test {
   std::string buy(const std::string& item, int first_status) {
     status = first_status;
     auto service = std::make_unique<Service>();
-    service->url = url_;
+    if constexpr (std::same_as<Service, OfficeService>)
+      service->mailer.connect_to(url_);
+    else
+      service->bank.connect_to(url_);
     system.add(std::move(service));
     return system.when(message<webshop::order::v1::PlaceOrder>("order_id: '1' cents: 300 item: '" + item + "'"));
   }
