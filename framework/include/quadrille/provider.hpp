@@ -25,6 +25,7 @@ class ProviderPath {
   // NOLINTNEXTLINE(google-explicit-constructor,modernize-avoid-c-arrays): only a literal converts to a path
   ProviderPath(const char (&pattern)[size], const Values&... values)
       : pattern_(static_cast<const char*>(pattern)), values_{as_text(values)...} {}
+  ProviderPath(const std::string&) = delete;  // write {"/charges/{}", id} instead of "/charges/" + id
 
   [[nodiscard]] const std::string& pattern() const { return pattern_; }
   [[nodiscard]] const std::vector<std::string>& values() const { return values_; }

@@ -140,7 +140,9 @@ void Configuration::accept_foreign_flags(int argc, char** argv) {
   for (int i = 1; i < argc && is_foreign_; ++i) {
     const std::string word = argv[i];
     const auto flag = word.substr(0, word.find('='));
-    if (flag.starts_with("--") && app_.get_option_no_throw(flag) == nullptr && is_foreign_(flag.substr(2)))
+    const bool is_name = flag.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos &&
+                         flag.find_first_not_of('-') == 2;
+    if (is_name && app_.get_option_no_throw(flag) == nullptr && is_foreign_(flag.substr(2)))
       app_.add_option(flag)->group("");
   }
 }

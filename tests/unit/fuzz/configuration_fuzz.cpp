@@ -1,5 +1,6 @@
 // Settings files, and the policy file and baseline of the checker.
 #include "checker/policy.hpp"
+#include "quadrille/setting.hpp"
 #include "runtime/config/settings.hpp"
 #include "unit/fuzz/memory_file.hpp"
 #include "unit/fuzz/promise.hpp"
@@ -27,6 +28,10 @@ void read_as(const std::string& path) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const fuzz::MemoryFile file({reinterpret_cast<const char*>(data), size});
   auto path = file.path();
+  const Setting<int> fee{"fee", "", 0};
+  const Setting<double> rate{"rate", "", 0};
+  const Setting<bool> live{"live", "", false};
+  const Setting<std::chrono::milliseconds> grace{"grace", "", std::chrono::seconds(1)};
   std::array<char, 8> program{"payment"};
   std::array<char, 9> flag{"--config"};
   std::array<char*, 4> arguments{program.data(), flag.data(), path.data(), nullptr};

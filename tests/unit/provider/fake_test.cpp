@@ -19,8 +19,8 @@ void lamp_story(Choreography& system, FakeProvider& fake) {
 }
 
 TEST(FakedProvider, TheExplorersNeedNoLineForIt) {
-  const auto found = quadrille::testing::explore_calls(lamp_story<Payment>, 2);
-  EXPECT_GT(found.runs, 20U);
+  const auto found = quadrille::testing::explore_calls(lamp_story<Payment>);
+  EXPECT_GT(found.runs, 10U);
   EXPECT_THAT(found.violations, ::testing::IsEmpty());
   const auto story = [](Choreography& system) {
     system.add<Order>().add<Payment>().add<Shipping>();

@@ -1,0 +1,47 @@
+// A provider's response, and a user's text on its way into a request.
+#include "core/json_member.hpp"
+#include "core/percent_encoding.hpp"
+#include "core/utf8.hpp"
+#include "provider/outcome.hpp"
+#include "unit/fuzz/promise.hpp"
+
+#include <cstdint>
+
+using namespace quadrille;
+
+namespace {
+
+void judge_response(const std::string& body) {
+  const auto judged = [&](int status) {
+    return provider::recorded_answer({.may_have_arrived = true, .status = status, .body = body},
+                                     {.provider = "p", .call = "c", .requires_json = false, .declines = {402}});
+  };
+  const auto success = judged(200);
+  fuzz::expect(!provider::after_word(detail::declined_word, success), "a success is no decline");
+  fuzz::expect(provider::after_word(provider::success_word, success).value_or(success) == body, "a body is kept");
+  fuzz::expect(provider::after_word(detail::declined_word, judged(402)) == body, "a decline stays one");
+  fuzz::expect(provider::code_in(body, "").size() < 60, "an error has only a short code");
+  const auto line_end = std::min(body.find('\n'), body.size());
+  if (const auto json = provider::parse_body(body.substr(line_end)))
+    static_cast<void>(find_member(*json, body.substr(0, line_end)));
+}
+
+void build_request(const std::string& text) try {
+  const auto request = provider::make_request("p", provider::Encoding::form, {"/{}", text}, {{"n", text}}, {});
+  fuzz::expect(request.target.find_first_of("/?# \r\n", 1) == std::string::npos, "a value stays in its segment");
+  fuzz::expect(percent_decode(request.target) == "/" + text, "a path keeps its value");
+  fuzz::expect(request.body.find('&') == std::string::npos, "a value stays one member of the form");
+  fuzz::expect(request.text.size() <= 1024 && is_text(request.text), "a request fits its record");
+} catch (const Error& error) {
+  fuzz::expect(error.disposition() == Disposition::park, "a request that cannot be sent is parked");
+}
+
+}  // namespace
+
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer's name
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::string input(reinterpret_cast<const char*>(data), size);
+  judge_response(input);
+  build_request(input);
+  return 0;
+}
