@@ -16,6 +16,7 @@
 #include <iostream>
 #include <mutex>
 #include <string>
+#include <sys/socket.h>
 #include <utility>
 
 namespace {
@@ -108,6 +109,10 @@ int main() try {
   }
   Bank bank;
   httplib::Server server;
+  server.set_socket_options([](int socket) {  // the port may have been used a moment ago
+    const int yes = 1;
+    setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+  });
   server.set_keep_alive_max_count(1);  // an idle connection would occupy one of the server's few threads
   server.Post("/charges|/refunds", [&](const httplib::Request& request, httplib::Response& response) {
     const auto answer = bank.post(request);

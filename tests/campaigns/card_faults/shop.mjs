@@ -36,12 +36,15 @@ export class Shop {
   instances = participants.flatMap((participant) => [1, 2].map((n) => ({participant, name: `${participant}-${n}`})));
   /** @type {string[]} the instances that have ended without being killed */
   crashes = [];
+  /** @type {string[]} */
+  failedCommands = [];
   /** @type {Record<string, string>} the exports of `quadrille dev` */
   #variables = {};
   #servers;
   #bin;
   #folder;
   #providerUrl;
+  #requests = 0;
 
   /**
    * @param {string} bin the folder of the built programs
@@ -68,7 +71,7 @@ export class Shop {
   start(instance) {
     const flags = ['--participant', instance.participant, '--instance', instance.name];
     if (instance.participant === 'order') flags.push('--http', '127.0.0.1:0', '--timeout', `Expire=${orderTimeoutMs}ms`);
-    if (instance.participant === 'payment') flags.push('--bank-url', this.#providerUrl);
+    if (instance.participant === 'payment') flags.push('--bank-url', this.#providerUrl, '--max-attempts', '8');
     const variables = {QUADRILLE_DATABASE_URL: this.#database(instance.participant), QUADRILLE_START_TIMEOUT: '120s'};
     const child = this.#spawn(instance.name, 'hasty-card', flags, variables, (line) => {
       const port = line.match(/http on port (\d+)/)?.[1];
@@ -105,14 +108,13 @@ export class Shop {
       if (urls.length === 0) return null;
       const url = urls[this.#requests++ % urls.length];
       const answer = await fetch(url + path, {...options, signal: AbortSignal.timeout(30_000)})
-        .then(async (response) => ({status: response.status, text: await response.text()}), () => null)
+        .then(async (response) => ({status: response.status, text: await response.text()}))
         .catch(() => null);
       if (!answer || answer.status === 409 || answer.status >= 500) return null;
       if (answer.status >= 400) throw new Error(`${path} has answered ${answer.status} ${answer.text}`);
       return JSON.parse(answer.text);
     });
   }
-  #requests = 0;
 
   /**
    * Runs the command-line tool. Returns null if it fails, as it does when the asked instance is killed.
@@ -126,8 +128,6 @@ export class Shop {
       return null;
     });
   }
-  /** @type {string[]} */
-  failedCommands = [];
 
   /**
    * Runs SQL as the owner of a participant's database.

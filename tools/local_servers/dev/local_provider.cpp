@@ -25,8 +25,9 @@ LocalProvider::LocalProvider(const std::filesystem::path& program, const std::fi
   constexpr std::chrono::seconds patience{30};
   const auto has_started = [&] { return !process_.running() || embedded::accepts_connections(port); };
   if (!embedded::await(has_started, patience) || !process_.running())
-    throw std::runtime_error("the provider " + program.string() + " does not listen on 127.0.0.1 at the port in its " +
-                             "variable PORT; the end of " + log_.string() + ":\n" + embedded::tail(log_));
+    throw std::runtime_error("the provider " + program.string() +
+                             " does not listen; it must bind 127.0.0.1:$PORT with SO_REUSEADDR. The end of " +
+                             log_.string() + ":\n" + embedded::tail(log_));
 }
 
 std::optional<int> LocalProvider::ended() { return process_.wait(std::chrono::milliseconds(0)); }
