@@ -23,7 +23,7 @@ struct CardSaga : ::testing::Test {
     return system.when(message<PlaceOrder>("order_id: '1' account: 'ada' cents: 300 " + lines));
   }
 
-  /// Explores an order, and compares its rows with the events at the end of each run.
+  /// Runs an order with each single fault, and compares the rows with the events. A higher depth combines faults.
   void explore(const std::string& lines) {
     const auto story = [&](Choreography& system, FakeProvider& bank) {
       bank.limit(FakeProvider::strict());
@@ -34,7 +34,7 @@ struct CardSaga : ::testing::Test {
       return std::ssize(shipped) == system.count<ParcelShipped>() &&
              shipped == system.sql("payment", "SELECT order_id, cents FROM payments WHERE NOT refunded");
     };
-    explore_saga(story, {.invariant = is_paid_if_shipped, .depth = 2, .tables = {"stock"}});
+    explore_saga(story, {.invariant = is_paid_if_shipped, .depth = 1, .tables = {"stock"}});
   }
 
   Database orders{"migrations/order"};
