@@ -187,6 +187,7 @@ TEST_F(ProviderSaga, ADeclinedRefundIsNotDoneAndIsSentAgainByARetry) {
   server.answer_with(MockProvider::reply(200, R"({"id":"re_1"})"));
   system.retry("payment").advance(1min).expect_state(saga, SagaState::cancelled);
   EXPECT_EQ(server.requests().at(before).body, R"({"charge":"ch_1"})");
+  EXPECT_NE(server.requests().at(before).header("idempotency-key"), server.requests().at(1).header("idempotency-key"));
 }
 
 struct ForgivingPayment : Payment {
