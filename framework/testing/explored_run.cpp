@@ -1,5 +1,6 @@
 #include "testing/explored_run.hpp"
 
+#include "contract/orchestration.hpp"
 #include "core/envelope.hpp"
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
@@ -65,11 +66,30 @@ class ExploredRun::RefusingStep final : public runtime::EffectStep {
   const std::string name_;
 };
 
+/// Arms an orchestrator's timer for no less than a given delay.
+class ExploredRun::SlowingStep final : public runtime::EffectStep {
+ public:
+  SlowingStep(Step& inner, std::chrono::milliseconds min_delay) : EffectStep(inner), min_delay_(min_delay) {}
+
+  void deadline(std::string_view step, std::chrono::milliseconds after) override {
+    has_armed = true;
+    EffectStep::deadline(step, std::max(after, min_delay_));
+  }
+
+  bool has_armed = false;
+
+ private:
+  void perform(Effect& /*effect*/, const std::function<void()>& execute) const override { execute(); }
+
+  const std::chrono::milliseconds min_delay_;
+};
+
 // With batches of one, each commit belongs to one saga.
-ExploredRun::ExploredRun(Plan plan, const ExploreOptions& options)
+ExploredRun::ExploredRun(Plan plan, const ExploreOptions& options, ExploreBudget& budget)
     : system(std::make_unique<Choreography::Impl>(1, World::Settings{.batch = 1})),
       plan_(std::move(plan)),
-      options_(options) {
+      options_(options),
+      budget_(budget) {
   system.impl_->director = this;
   world().broker().decide_fates(
       [this](const auto& consumer, const auto& message) { return fate_of(consumer, message); });
@@ -104,6 +124,7 @@ std::string ExploredRun::numbered(const std::string& name) {
 }
 
 void ExploredRun::added(World::Actor& actor) {
+  budget_.add_work(ExploreBudget::work_of_participant);
   const auto& declared = actor.role.part.declared();
   for (const auto& step : declared.steps)
     if (step.timeout)
@@ -117,9 +138,20 @@ void ExploredRun::added(World::Actor& actor) {
     for (const auto& [name, quantity] : actor.store.resources())
       changes[working_on_[participant]][{participant, name}] +=
           quantity.total - std::exchange(totals[name], quantity.total);
-    if (const auto audit = tables.find(participant); audit != tables.end())
-      audit->second.attribute_to(working_on_[participant]);
+    note_commit(actor);
   };
+}
+
+void ExploredRun::note_commit(World::Actor& actor) {
+  const auto& participant = actor.role.part.name();
+  const auto audit = tables.find(participant);
+  const auto rows = audit == tables.end() ? 0 : audit->second.attribute_to(working_on_[participant]);
+  const auto statements = actor.store.sql_statements();
+  budget_.add_work(1 + rows / ExploreBudget::rows_per_unit + statements -
+                   std::exchange(sql_statements_[participant], statements));
+  // An exception would be taken for a failure of the step, so the World is told to stop.
+  if (budget_.is_spent() && !std::exchange(is_cut_short_, true))
+    static_cast<runtime::Stopper&>(world()).stop_because("the explorer's budget is spent");
 }
 
 void ExploredRun::got_tables(World::Actor& actor) {
@@ -158,7 +190,7 @@ Witness::Outcome ExploredRun::run_step(const Role& role, int index, const google
                                        Step& step, const Witness::Code& code) {
   const auto& part = role.part;
   working_on_[part.name()] = step.saga_id();
-  if (part.orchestrates()) return code(step);
+  if (part.orchestrates()) return run_orchestrator(role, index, step, code);
   const auto& declared = part.declared().steps.at(static_cast<std::size_t>(index));
   auto failures = declared.emits();
   const auto successes =
@@ -179,6 +211,20 @@ Witness::Outcome ExploredRun::run_step(const Role& role, int index, const google
   if (!refusing.has_asked || failures.size() > 1)
     for (const auto& failure : failures)
       if (refusal_of(part, declared, part.event_type(failure), trigger)) hits(fault(failure));
+  return outcome;
+}
+
+// An orchestrator resends an unanswered command every hour, and a fault can last for weeks. Here the delay keeps
+// doubling, up to a length that still leaves a few resends between the end of the faults and the verdict.
+Witness::Outcome ExploredRun::run_orchestrator(const Role& role, int index, Step& step, const Witness::Code& code) {
+  const std::pair<std::string, std::string> saga(role.part.name(), step.saga_id());
+  const bool is_timeout = role.part.participant().contract().method(index)->name() == contract::time_out_step;
+  const auto now = world().clock().now();
+  const auto silence = now - (is_timeout && unanswered_since_.contains(saga) ? unanswered_since_.at(saga) : now);
+  SlowingStep slowing(step, std::min(std::chrono::floor<std::chrono::milliseconds>(silence), patience() / 4));
+  auto outcome = code(slowing);
+  if (slowing.has_armed && is_timeout) unanswered_since_.try_emplace(saga, now);
+  if (slowing.has_armed && !is_timeout) unanswered_since_.erase(saga);
   return outcome;
 }
 
@@ -216,12 +262,14 @@ std::string ExploredRun::send(const google::protobuf::Message& command) {
     if (const auto fault = name + " comes after " + timeout; !steps.empty() && hits(fault))
       advance_to(end_of(fault, wait));
   constexpr int max_resends = 100;
+  const auto first_sent = world().clock().now();
   for (int resends = 0;; ++resends) try {
       return world().command(command);
     } catch (const World::Refused& refused) {
       if (plan_.empty()) throw;
       const auto next = world().next_moment();
-      if (refused.status != 404 || !next || resends == max_resends) {
+      const bool is_overdue = world().clock().now() > std::max(first_sent, faults_end_) + patience();
+      if (refused.status != 404 || !next || resends == max_resends || is_overdue) {
         story.push_back(name + " is answered with " + std::to_string(refused.status));
         return {};
       }
@@ -229,11 +277,16 @@ std::string ExploredRun::send(const google::protobuf::Message& command) {
     }
 }
 
-void ExploredRun::finish() {
+std::chrono::milliseconds ExploredRun::patience() {
   std::chrono::milliseconds patience = std::chrono::days(1);
   for (const auto& [wait, name] : timeouts_) patience += wait;
   for (const auto& actor : world().actors())
     for (const auto& saga : actor->role.part.model().sagas) patience = std::max(patience, saga.deadline);
+  return patience;
+}
+
+void ExploredRun::finish() {
+  const auto patience = this->patience();
   const auto await_ends = [&] {
     faults_end_ = std::max(faults_end_, world().clock().now());
     while (world().clock().now() < faults_end_ + patience)

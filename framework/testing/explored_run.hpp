@@ -3,6 +3,7 @@
 #include "quadrille/testing/explore.hpp"
 #include "testing/call_faults.hpp"
 #include "testing/choreography_impl.hpp"
+#include "testing/explore_budget.hpp"
 #include "testing/table_audit.hpp"
 
 namespace quadrille::testing {
@@ -12,13 +13,15 @@ namespace quadrille::testing {
 class ExploredRun final : Director {
  public:
   using Plan = std::vector<std::string>;
-  /// The options outlive the run.
-  ExploredRun(Plan plan, const ExploreOptions& options);
+  /// The options and the budget outlive the run.
+  ExploredRun(Plan plan, const ExploreOptions& options, ExploreBudget& budget);
 
   /// Throws std::runtime_error if the story's databases have ended, or lack a table that the options name.
   void check_tables() const;
   /// Lets time pass until the faults are over and nothing more happens, or until the sagas are overdue.
   void finish();
+  /// The budget has run out within the run, which has therefore thrown and shows nothing.
+  [[nodiscard]] bool is_cut_short() const { return is_cut_short_; }
   [[nodiscard]] World& world() { return system.impl_->world; }
 
   Plan possible;
@@ -32,6 +35,7 @@ class ExploredRun final : Director {
 
  private:
   class RefusingStep;
+  class SlowingStep;
   void added(World::Actor& actor) override;
   void got_tables(World::Actor& actor) override;
   void prepares(const std::string& participant) override { working_on_.erase(participant); }
@@ -47,16 +51,25 @@ class ExploredRun final : Director {
   [[nodiscard]] Witness::Outcome run_step(const Role& role, int index, const google::protobuf::Message& trigger,
                                           Step& step, const Witness::Code& code);
   [[nodiscard]] const CallFault* fault_of(const std::string& request, std::span<const CallFault> faults);
+  [[nodiscard]] Witness::Outcome run_orchestrator(const Role& role, int index, Step& step, const Witness::Code& code);
   void note(const StepRun& run);
+  void note_commit(World::Actor& actor);
+  /// How long a saga may take after its last fault.
+  [[nodiscard]] std::chrono::milliseconds patience();
 
   const Plan plan_;
   const ExploreOptions& options_;
+  ExploreBudget& budget_;
+  bool is_cut_short_ = false;
+  std::map<std::string, std::uint64_t> sql_statements_;  ///< by participant: those that the budget has counted
   std::map<std::chrono::milliseconds, std::string> timeouts_;
   std::map<std::string, int> uses_;
   std::set<std::pair<std::string, std::string>> seen_;     ///< participant and message
   std::set<std::pair<std::string, std::string>> doubled_;  ///< the same
   std::map<std::pair<std::string, StreamName>, TimePoint> held_until_;
   std::map<std::string, std::string> working_on_;  ///< by participant: the saga of its latest step
+  /// By orchestrator and saga: since when it has done nothing but send commands after timeouts.
+  std::map<std::pair<std::string, std::string>, TimePoint> unanswered_since_;
   TimePoint faults_end_{};
   CallFaults call_faults_{system, provider,
                           [this](const auto& request, auto faults) { return fault_of(request, faults); }};

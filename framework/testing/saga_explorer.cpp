@@ -1,3 +1,5 @@
+#include "testing/saga_explorer.hpp"
+
 #include "testing/explored_run.hpp"
 
 #include <algorithm>
@@ -59,13 +61,18 @@ std::vector<std::string> problems_of(ExploredRun& run, const ExploreOptions& opt
 }  // namespace
 
 Explored explore_saga(const std::function<void(Choreography&, FakeProvider&)>& story, const ExploreOptions& options) {
-  Explored explored;
+  return explore_within(ExploreBudget(options.max_runs), story, options);
+}
+
+Explored explore_within(ExploreBudget budget, const std::function<void(Choreography&, FakeProvider&)>& story,
+                        const ExploreOptions& options) {
   std::set<decltype(ExploredRun::steps)> known;
   std::deque<ExploredRun::Plan> plans(1);
-  for (; !plans.empty() && explored.runs < (options.max_runs == 0 ? 2000 : options.max_runs);
-       plans.pop_front(), ++explored.runs) {
+  for (; !plans.empty(); plans.pop_front(), budget.end_run()) {
     const auto& plan = plans.front();
-    ExploredRun run(plan, options);
+    budget.begin_run(plan.size(), plans.size());
+    if (budget.is_spent()) break;
+    ExploredRun run(plan, options, budget);
     std::vector<std::string> problems;
     try {
       story(run.system, run.provider);
@@ -75,6 +82,7 @@ Explored explore_saga(const std::function<void(Choreography&, FakeProvider&)>& s
     } catch (const std::exception& error) {
       problems.emplace_back(error.what());
     }
+    if (run.is_cut_short()) break;
     if (!problems.empty()) {
       std::string text;
       for (const auto& problem : problems) text += problem + "\n";
@@ -87,8 +95,8 @@ Explored explore_saga(const std::function<void(Choreography&, FakeProvider&)>& s
     for (const auto& fault : run.possible)
       if (std::ranges::count(plan, fault) == 0) plans.emplace_back(plan).push_back(fault);
   }
-  explored.is_complete = plans.empty();
-  return explored;
+  if (!plans.empty()) budget.report_rest(options.depth);
+  return {budget.runs(), plans.empty()};
 }
 
 }  // namespace quadrille::testing

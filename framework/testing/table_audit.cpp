@@ -50,16 +50,19 @@ std::multiset<std::string> TableAudit::read_rows(Transaction& transaction, const
   return rows;
 }
 
-void TableAudit::attribute_to(const std::string& saga_id) {
-  if (tables_.empty() || store_->sql_statements() == sql_statements_) return;
+std::size_t TableAudit::attribute_to(const std::string& saga_id) {
+  if (tables_.empty() || store_->sql_statements() == sql_statements_) return 0;
+  std::size_t rows_read = 0;
   const auto transaction = store_->begin();
   for (auto& [name, table] : tables_) {
     auto rows = read_rows(*transaction, table);
     for (const auto& row : rows_only_in(table.rows, rows)) count_row(name, saga_id, row, -1);
     for (const auto& row : rows_only_in(rows, table.rows)) count_row(name, saga_id, row, 1);
+    rows_read += rows.size();
     table.rows = std::move(rows);
   }
   sql_statements_ = store_->sql_statements();
+  return rows_read;
 }
 
 void TableAudit::count_row(const std::string& name, const std::string& saga_id, const std::string& row, int sign) {

@@ -19,8 +19,8 @@ class TableAudit {
              std::set<std::string> exempt);
 
   [[nodiscard]] bool has_table(const std::string& name) const { return tables_.contains(name); }
-  /// Attributes all changes since the last call to this saga.
-  void attribute_to(const std::string& saga_id);
+  /// Attributes all changes since the last call to this saga. Returns how many rows it has read.
+  std::size_t attribute_to(const std::string& saga_id);
   /// One text for each row or column that the saga has left changed, such as "has added the row ...".
   [[nodiscard]] std::vector<std::string> changes_of(const std::string& saga_id) const;
 

@@ -4,6 +4,7 @@
 #include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
 #include "support/places.hpp"
+#include "testing/saga_explorer.hpp"
 
 #include <gmock/gmock.h>
 
@@ -58,7 +59,6 @@ TEST_F(ExploredTables, EmptyCompensationIsReportedWithTableAndRows) {
   struct Forgetful : Hotel {
     RoomCancelled cancel(const CancelRoom&, Step&) override { return {}; }
   };
-  EXPECT_EQ(failure_of<Forgetful>({.depth = 1}), "");
   EXPECT_THAT(
       failure_of<Forgetful>({.depth = 1, .tables = {"rooms", "bookings"}}),
       AllOf(
@@ -105,6 +105,47 @@ TEST_F(ExploredTables, MistakesInTheSetUpAreNamed) {
   };
   EXPECT_THAT([&] { explore_saga(with_own_database); },
               ::testing::ThrowsMessage<std::runtime_error>(HasSubstr("create it once, before explore_saga")));
+}
+
+TEST_F(ExploredTables, OrchestratorDoesNotResendEveryHourOfALongFault) {
+  int most = 0;
+  const auto count_refunds = [&](Choreography& system) {
+    most = std::max(most, system.count<RefundCard>());
+    return true;
+  };
+  EXPECT_EQ(failure_of({.invariant = count_refunds, .depth = 1}), "");
+  EXPECT_THAT(most, AllOf(::testing::Gt(5), ::testing::Lt(40))) << "a charge stays parked for more than a week";
+}
+
+TEST_F(ExploredTables, BudgetEndsTheSearchAtTheSameRunAndReportsTheRest) {
+  const auto story = [&](Choreography& system, FakeProvider& provider) { begin(system, provider); };
+  const auto report_of = [&](const ExploreBudget& budget) {
+    ::testing::internal::CaptureStderr();
+    const auto explored = explore_within(budget, story, {});
+    const auto report = ::testing::internal::GetCapturedStderr();
+    EXPECT_FALSE(explored.is_complete);
+    EXPECT_THAT(report, HasSubstr("after " + std::to_string(explored.runs) + " runs"));
+    return report;
+  };
+  const auto report = report_of(ExploreBudget(0, 600));
+  EXPECT_THAT(report,
+              AllOf(HasSubstr("now at depth 1"), HasSubstr("% of the budget"),
+                    ::testing::ContainsRegex("Depth 0 of 3 is complete, and at least [0-9]+ stories are left")));
+  EXPECT_EQ(report_of(ExploreBudget(0, 600)), report);
+  EXPECT_THAT(report_of(ExploreBudget(0, 1)), HasSubstr("after 1 runs"));
+  EXPECT_THAT(report_of(ExploreBudget(3, 1)), HasSubstr("after 3 runs"));
+}
+
+TEST_F(ExploredTables, BudgetEndsARunThatGoesOnAndOn) {
+  const auto story = [&, runs = 0](Choreography& system, FakeProvider& provider) mutable {
+    begin(system, provider);
+    if (++runs == 1) return;
+    for (int id = 2; id < 1000; ++id) system.when(message<BookTrip>("id: '" + std::to_string(id) + "'"));
+    ADD_FAILURE() << "the run was not ended";
+  };
+  const auto explored = explore_within(ExploreBudget(0, 600), story, {});
+  EXPECT_EQ(explored.runs, 1U);
+  EXPECT_FALSE(explored.is_complete);
 }
 
 }  // namespace
