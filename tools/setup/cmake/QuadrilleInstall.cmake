@@ -13,6 +13,9 @@ set(quadrille_linked
   quadrille_http quadrille_orchestrator quadrille_memory quadrille_casefile quadrille_casefile_messages quadrille_runtime quadrille_testing quadrille_rerun
   quadrille_recovery quadrille_framework)
 list(APPEND quadrille_linked quadrille_testing_postgres quadrille_embedded quadrille_migrate quadrille_temporary quadrille_data)
+if(TARGET quadrille_provider)
+  list(APPEND quadrille_linked quadrille_provider)
+endif()
 target_compile_definitions(quadrille_testing_postgres INTERFACE
   $<INSTALL_INTERFACE:QUADRILLE_FRAMEWORK_MIGRATIONS="$<INSTALL_PREFIX>/${quadrille_share}/migrations/framework">)
 foreach(target ${quadrille_linked})
@@ -59,6 +62,10 @@ endif()
 file(RELATIVE_PATH quadrille_up /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 configure_file(${PROJECT_SOURCE_DIR}/tools/setup/cmake/quadrille.pc.in ${PROJECT_BINARY_DIR}/quadrille.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/quadrille.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
+if(TARGET quadrille_provider)
+  configure_file(${PROJECT_SOURCE_DIR}/tools/setup/cmake/quadrille-provider.pc.in ${PROJECT_BINARY_DIR}/quadrille-provider.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/quadrille-provider.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
+endif()
 
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/contracts/quadrille DESTINATION ${quadrille_share}/contracts COMPONENT tools)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/migrations/framework DESTINATION ${quadrille_share}/migrations COMPONENT tools)
@@ -74,6 +81,7 @@ install(DIRECTORY ${PROJECT_BINARY_DIR}/tools/cli/man1 DESTINATION ${CMAKE_INSTA
 install(FILES ${PROJECT_BINARY_DIR}/tools/cli/protoc-gen-quadrille.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT dev)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/scaffold/example DESTINATION ${quadrille_share} COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/services/purchase/ DESTINATION ${quadrille_share}/short COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/services/card DESTINATION ${quadrille_share} COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/scaffold/templates DESTINATION ${quadrille_share} COMPONENT tools)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/checker/examples/ DESTINATION ${quadrille_share}/rules COMPONENT tools
   FILES_MATCHING PATTERN repair.diff PATTERN change.diff PATTERN bases EXCLUDE PATTERN faulty EXCLUDE)
@@ -111,5 +119,5 @@ set(CPACK_DEBIAN_TOOLS_PACKAGE_DEPENDS graphviz)
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libquadrille-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
-  "quadrille (= ${PROJECT_VERSION}), protobuf-compiler, libprotobuf-dev, libnats-dev, libpq-dev, libpqxx-dev, libcpp-httplib-dev, zlib1g-dev, libbrotli-dev, libspdlog-dev, prometheus-cpp-dev, libcli11-dev, nlohmann-json3-dev, libssl-dev, uuid-dev, libjemalloc-dev, pkg-config")
+  "quadrille (= ${PROJECT_VERSION}), protobuf-compiler, libprotobuf-dev, libnats-dev, libpq-dev, libpqxx-dev, libcpp-httplib-dev, libcurl4-openssl-dev | libcurl-dev, zlib1g-dev, libbrotli-dev, libspdlog-dev, prometheus-cpp-dev, libcli11-dev, nlohmann-json3-dev, libssl-dev, uuid-dev, libjemalloc-dev, pkg-config")
 include(CPack)
