@@ -1,5 +1,5 @@
 // The explorer on a saga whose participants keep tables.
-#include "install/recipes/trip.hpp"
+#include "install/recipes/journey.hpp"
 #include "quadrille/testing/database.hpp"
 #include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
@@ -8,7 +8,7 @@
 
 #include <gmock/gmock.h>
 
-namespace trip {
+namespace journey {
 namespace {
 
 using namespace quadrille::testing;
@@ -44,7 +44,7 @@ class ExploredTables : public ::testing::Test {
     return error.what();
   }
 
-  const std::filesystem::path migrations_ = quadrille::root() / "tests/install/recipes/trip";
+  const std::filesystem::path migrations_ = quadrille::root() / "tests/install/recipes/journey";
   Database hotel_{migrations_ / "hotel"};
   Database airline_{migrations_ / "airline"};
 };
@@ -149,4 +149,4 @@ TEST_F(ExploredTables, BudgetEndsARunThatGoesOnAndOn) {
 }
 
 }  // namespace
-}  // namespace trip
+}  // namespace journey

@@ -1,9 +1,9 @@
-#include "system/http_api/kiosk.hpp"
+#include "system/http_api/stall.hpp"
 
-namespace kiosk {
+namespace stall {
 namespace {
 
-using PreferWait = Kiosk;
+using PreferWait = Stall;
 
 TEST_F(PreferWait, ReturnsTheEndEventWithoutPersonalOrErasedFields) {
   start();
@@ -16,10 +16,10 @@ TEST_F(PreferWait, ReturnsTheEndEventWithoutPersonalOrErasedFields) {
   EXPECT_EQ(body_of(response.get_header_value("Location")), body);
   EXPECT_EQ(body.erase("saga_id"), 1U);
   EXPECT_EQ(body, nlohmann::json::parse(R"({
-    "key": "1", "state": "CANCELLED", "verdict": "CANCELLED", "event": "kiosk.Refused",
+    "key": "1", "state": "CANCELLED", "verdict": "CANCELLED", "event": "stall.Refused",
     "data": {"id": "1", "reason": "sold out", "account": "a-1", "cents": 0, "address": {"country": "NO"},
              "earlier": [{"country": "SE"}], "by_use": {"bill": {"country": "DK"}}}})"));
 }
 
 }  // namespace
-}  // namespace kiosk
+}  // namespace stall

@@ -2,13 +2,13 @@
 #include "core/percent_encoding.hpp"
 #include "runtime/commands/openapi.hpp"
 #include "support/validators.hpp"
-#include "system/http_api/kiosk.hpp"
+#include "system/http_api/stall.hpp"
 
 #include <fstream>
 #include <future>
 #include <random>
 
-namespace kiosk {
+namespace stall {
 namespace {
 
 using nlohmann::json;
@@ -20,7 +20,7 @@ void add_orders(quadrille::Edge& edge) {
       "/orders", "SELECT id, cents FROM orders WHERE account = $1 AND cents >= coalesce($2, 0) ORDER BY id");
 }
 
-class Lists : public Kiosk {
+class Lists : public Stall {
  protected:
   Lists() {
     add_orders(edge_);
@@ -211,7 +211,7 @@ TEST_F(Lists, FailureWritesNothingAndShowsItsCauseOnlyInTheLog) {
   expect_problem("/orders?account=ada", 500, "Nothing was done. See the service's log for details.");
   stop();
   EXPECT_THAT(::testing::internal::GetCapturedStderr(),
-              ::testing::AllOf(HasSubstr("read-only transaction"), HasSubstr("does not fit kiosk.OrderRow"),
+              ::testing::AllOf(HasSubstr("read-only transaction"), HasSubstr("does not fit stall.OrderRow"),
                                HasSubstr("(personal)"), HasSubstr("permission denied"), Not(HasSubstr("ada"))));
   EXPECT_EQ(as_owner("SELECT count(*) FROM orders"), "121");
 }
@@ -278,4 +278,4 @@ TEST_F(Lists, OpenApiDescribesParametersAndPages) {
 }
 
 }  // namespace
-}  // namespace kiosk
+}  // namespace stall

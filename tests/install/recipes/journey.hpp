@@ -1,10 +1,10 @@
 // An orchestrated saga with a provider, a wait, and tables in two participants.
 #pragma once
 
+#include "journey.steps.hpp"
 #include "quadrille/testing/provider.hpp"
-#include "trip.steps.hpp"
 
-namespace trip {
+namespace journey {
 
 struct Agency : steps::Agency {};
 
@@ -56,4 +56,4 @@ struct Airline : steps::Airline {
   }
 };
 
-}  // namespace trip
+}  // namespace journey

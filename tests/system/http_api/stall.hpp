@@ -1,18 +1,18 @@
 #pragma once
 
 #include "adapters/servers/helpers.hpp"
-#include "kiosk.steps.hpp"
 #include "memory/memory_broker.hpp"
 #include "postgres/postgres_store.hpp"
 #include "quadrille/testing/message.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
+#include "stall.steps.hpp"
 #include "support/temporary_database.hpp"
 
 #include <httplib.h>
 #include <nlohmann/json.hpp>
 
-namespace kiosk {
+namespace stall {
 
 struct Counter : steps::Counter {
   SellResult sell(const Placed&, Step&) override {
@@ -37,9 +37,9 @@ struct Counter : steps::Counter {
 };
 
 /// A service with its HTTP API, on a database that has 120 orders of ada and one of bob.
-class Kiosk : public ::testing::Test, public quadrille::runtime::Stopper {
+class Stall : public ::testing::Test, public quadrille::runtime::Stopper {
  protected:
-  Kiosk() {
+  Stall() {
     as_owner(
         "CREATE TABLE orders (id int PRIMARY KEY, account text, cents int); GRANT ALL ON orders TO quadrille_service;"
         "INSERT INTO orders SELECT n, CASE WHEN n > 120 THEN 'bob & co+' ELSE 'ada' END, 10 * n "
@@ -54,6 +54,7 @@ class Kiosk : public ::testing::Test, public quadrille::runtime::Stopper {
     store_ = quadrille::postgres::connect(postgres_);
     source_.emplace(*store_);
     service_.emplace(part_, edge_, *store_, *source_, broker_, clock_, log_, instruments_, *this, settings_);
+    port_ = service_->http_port();
   }
   void stop() {
     service_.reset();
@@ -64,7 +65,7 @@ class Kiosk : public ::testing::Test, public quadrille::runtime::Stopper {
     return quadrille::servers::sql(database_.owner_url(), statements);
   }
   httplib::Response send(const httplib::Request& request) {
-    httplib::Client client("127.0.0.1", service_.value().http_port());
+    httplib::Client client("127.0.0.1", port_);
     client.set_url_encode(false);
     client.set_read_timeout(120);
     const auto result = client.send(request);
@@ -83,6 +84,7 @@ class Kiosk : public ::testing::Test, public quadrille::runtime::Stopper {
   quadrille::support::TemporaryDatabase database_;
   quadrille::postgres::PostgresSettings postgres_{.url = database_.service_url()};
   quadrille::runtime::Settings settings_;
+  int port_ = 0;
   quadrille::Edge edge_;
   Counter counter_;
   quadrille::runtime::Part part_{counter_};
@@ -95,4 +97,4 @@ class Kiosk : public ::testing::Test, public quadrille::runtime::Stopper {
   std::optional<quadrille::runtime::Service> service_;
 };
 
-}  // namespace kiosk
+}  // namespace stall
