@@ -1,6 +1,7 @@
 #include "runtime/calls/call_journal.hpp"
 
 #include "core/key.hpp"
+#include "core/percent_encoding.hpp"
 
 #include <algorithm>
 
@@ -100,7 +101,11 @@ std::string CallJournal::advice() const {
   for (const auto& call : calls.records)
     if (is_refused(call, calls.records))
       text += "; the provider refused the call " + call.key() + ", and an operator's retry gives it a new key";
-  if (!reused.empty()) text += "; stored answers were used, which `quadrille calls settle` can replace:" + reused;
+  auto answered = reused;
+  for (const auto& call : calls.records)
+    if (call.is_exact() && call.is_open() && call.has_answer() && answered.find(call.key()) == std::string::npos)
+      answered += " " + call.key();
+  if (!answered.empty()) text += "; " + std::string(settle_command) + " can replace the stored answers of:" + answered;
   return text;
 }
 
@@ -201,6 +206,16 @@ const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> 
     if (is_rival || (is_recent && call.is_open() && !has_open_call)) found = &call;
   }
   return found;
+}
+
+std::vector<CallRecord> unrecorded_calls(Transaction& transaction, const std::string& participant, std::size_t limit) {
+  std::vector<CallRecord> calls;
+  for (const auto& message :
+       transaction.pending().list(participant, {.reason = std::string(settle_command), .stuck = true}, limit))
+    if (const auto saga = message.message.headers.find("ce-sagaid"); saga != message.message.headers.end())
+      for (auto& call : transaction.calls().of_saga(percent_decode(saga->second).value_or(""), "", ""))
+        if (call.job == message.message_id && call.is_open() && call.has_answer()) calls.push_back(std::move(call));
+  return calls;
 }
 
 std::vector<CallRecord> unknown_calls(Transaction& transaction, TimePoint now, std::size_t limit) {

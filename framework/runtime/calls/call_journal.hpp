@@ -58,6 +58,9 @@ inline constexpr std::chrono::days call_retention_without_end{400};
 /// Parks a step until an operator has settled a call. `why` continues "the call KEY of step NAME".
 [[nodiscard]] Error needs_operator(const CallRecord& call, const std::string& why);
 
+/// The reason of a message contains this if its step has failed with a call that stands.
+inline constexpr std::string_view settle_command = "`quadrille calls settle`";
+
 /// CallRecord::answer of a call whose function has thrown Error(park), and whose step has not caught that.
 inline constexpr std::string_view refusal_mark = "refused";
 /// Its provider has refused it, no sending of it was unknown, and no later call of the job depends on that error.
@@ -91,6 +94,10 @@ class AwaitsCall final : public Error {
 
 /// The timer step that runs a command again while it has an open call. Earlier releases do not know the name.
 [[nodiscard]] inline std::string resume_timer_of(const std::string& step) { return step + ":resume"; }
+
+/// The answered calls of stuck messages. The provider has applied them, and nothing records that without an operator.
+[[nodiscard]] std::vector<CallRecord> unrecorded_calls(Transaction& transaction, const std::string& participant,
+                                                       std::size_t limit);
 
 /// The calls that people are shown as unknown, oldest first.
 [[nodiscard]] std::vector<CallRecord> unknown_calls(Transaction& transaction, TimePoint now, std::size_t limit);

@@ -60,7 +60,9 @@ std::vector<WaitingMessage> Questions::look(Transaction& transaction, const Pend
 
 control::v1::UnknownCalls Questions::unknown_calls(TimePoint now) const {
   const auto transaction = store_.begin();
-  const auto calls = runtime::unknown_calls(*transaction, now, longest_list + 1);
+  auto calls = runtime::unknown_calls(*transaction, now, longest_list + 1);
+  for (auto& call : unrecorded_calls(*transaction, participant_, longest_list + 1)) calls.push_back(std::move(call));
+  std::ranges::stable_sort(calls, {}, &CallRecord::started_at);
   control::v1::UnknownCalls listed;
   for (const auto& call : std::span(calls).first(std::min(longest_list, calls.size())))
     describe_call(*transaction, participant_, call, *listed.add_call());

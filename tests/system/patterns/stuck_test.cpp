@@ -53,6 +53,27 @@ TEST_F(StuckSaga, GoesOnWhenItsParkedStepCanNoLongerRun) {
   EXPECT_EQ(events("kiosk", "Shipped"), 0);
 }
 
+TEST_F(StuckSaga, ListsTheAnsweredCallOfItsParkedStep) {
+  for (const auto* item : {"piano", "crate"}) sell(item);
+  ASSERT_TRUE(parks(2));
+  const auto operate = [&](std::vector<std::string> arguments) {
+    arguments.insert(arguments.end(), {"--nats-url", system_->nats_url("operator")});
+    return tool(arguments);
+  };
+  quadrille::Answer listed;
+  ASSERT_TRUE(eventually([&] {  // the participant registers itself after its start
+    listed = operate({"calls", "list", "--format", "json"});
+    return listed.exit_code == 0 && listed.output.find("acrate") != std::string::npos;
+  }));
+  const auto calls = json::parse(listed.output);
+  ASSERT_EQ(calls.size(), 1U);
+  EXPECT_EQ(calls[0]["retried"], false);
+  const std::string key = calls[0]["key"];
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM quadrille.waiting WHERE reason LIKE '%" + key + "'"), 1);
+  EXPECT_EQ(operate({"calls", "settle", key, "--dismiss", "--why", "reversed by hand"}).output,
+            "dismissed: " + key + "\n");
+}
+
 TEST_F(StuckSaga, HasTheLogLinesOfItsStep) {
   ::testing::internal::CaptureStderr();
   const auto saga = sell("piano").saga_id;

@@ -63,11 +63,29 @@ int list_calls(CallsOptions options) {
   return exit_code;
 }
 
+/// The key of a Step::call() is unique among participants, so each is asked until one knows it.
+control::v1::Answer ask_owner(CallsOptions options, const control::v1::Ask& act) {
+  if (options.participant.empty() && (options.key.empty() || options.key.find(':') != std::string::npos))
+    throw CLI::RequiredError("--participant, with --step or a key of step.outside,");
+  control::v1::Answer answer;
+  answer.mutable_failure()->set_text("no participant is registered; pass --participant");
+  std::exception_ptr silence;
+  for (const auto& participant : options.participants()) try {
+      options.participant = participant;
+      answer = options.ask(act);
+      if (!answer.has_failure() || answer.failure().kind() != control::v1::Failure::NOT_FOUND) return answer;
+    } catch (const asking::Silent&) {
+      silence = std::current_exception();
+    }
+  if (silence) std::rethrow_exception(silence);  // it may be the one that has the call
+  return answer;
+}
+
 int resend_calls(const CallsOptions& options, control::v1::Ask act) {
   auto& resend = *act.mutable_resend_calls();
   options.step.empty() ? resend.set_key(options.key) : resend.set_step(options.step);
   for (int count = 0;;) {
-    const auto answer = options.ask(act);
+    const auto answer = ask_owner(options, act);
     if (answer.has_failure()) return report_failure(answer, calls_listing);
     for (const auto& key : answer.done().message_id())
       std::cout << "to be resent: " << terminal::printable(key) << "\n";
@@ -93,7 +111,7 @@ int settle_call(const CallsOptions& options) {
     if (!file) throw std::runtime_error("cannot read " + options.answer_file);
     settle.set_answer(std::string(std::istreambuf_iterator<char>(file), {}));
   }
-  const auto answer = options.ask(act);
+  const auto answer = ask_owner(options, act);
   if (answer.has_failure()) return report_failure(answer, calls_listing);
   std::cout << (settle.has_answer() ? "answered: " : "dismissed: ") << terminal::printable(options.key) << "\n";
   return 0;
@@ -111,19 +129,22 @@ void add_calls(CLI::App& app, int& exit_code) {
       "participant's audit trail and recorded as ActTaken. A call whose step has given up stays listed\n"
       "with your answer until its command is sent again, a compensation gets it, or you dismiss it.\n\n"
       "  quadrille calls list\n"
-      "  quadrille calls settle --participant payment --key 7c1e... --answer ch_81 --why \"ticket 41\"\n"
-      "  quadrille calls settle --participant payment --key 7c1e... --dismiss --why \"never arrived\"\n"
+      "  quadrille calls settle 7c1e... --answer ch_81 --why \"ticket 41\"\n"
+      "  quadrille calls settle 7c1e... --dismiss --why \"never arrived\"\n"
       "  quadrille calls settle --participant payment --step Charge --resend --why \"the provider was down\"");
   calls->require_subcommand(1);
-  auto* list = calls->add_subcommand("list", "List the calls with an unknown result, oldest first");
+  auto* list = calls->add_subcommand(
+      "list", "List the calls with an unknown result, and the answered ones that no step has recorded");
   options->add_to(*list, true);
   list->add_option("--format", options->format, "table or json; default: table on a terminal, json otherwise")
       ->check(CLI::IsMember({"table", "json"}));
   list->callback([options, &exit_code] { exit_code = list_calls(*options); });
 
   auto* settle = calls->add_subcommand("settle", "Record what became of a call, and retry its step now");
-  options->add_to(*settle, false);
-  auto* key = settle->add_option("--key", options->key, "The call's idempotency key");
+  options->add_to(*settle, true);
+  auto* bare_key =
+      settle->add_option("idempotency-key", options->key, "The call, as `calls list` or an error names it");
+  auto* key = settle->add_option("--key", options->key, "The same as a flag")->excludes(bare_key);
   auto* answer = settle->add_option("--answer", options->answer,
                                     "The step continues with this answer: a string, a number, true or false, as its "
                                     "call returns it. Any text will do for a call that returns nothing");
@@ -141,12 +162,12 @@ void add_calls(CLI::App& app, int& exit_code) {
                                 "has not applied it, or still knows the key")
                      ->excludes(answer, file, dismiss);
   auto* step =
-      settle->add_option("--step", options->step, "In place of --key: all unknown calls that this step still tries")
+      settle->add_option("--step", options->step, "In place of a key: all unknown calls that this step still tries")
           ->needs(resend)
-          ->excludes(key);
+          ->excludes(key, bare_key);
   options->person.add_to(*settle);
   settle->callback([=, &exit_code] {
-    if (key->count() + step->count() == 0) throw CLI::RequiredError("--key");
+    if (bare_key->count() + key->count() + step->count() == 0) throw CLI::RequiredError("A call's key");
     if (answer->count() + file->count() + dismiss->count() == 0 && !options->resend)
       throw CLI::RequiredError("--answer, --answer-file, --dismiss or --resend");
     exit_code = settle_call(*options);

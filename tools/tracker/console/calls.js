@@ -50,7 +50,7 @@ function settle({participant, key}) {
  */
 export function callsTable(calls, reload) {
   if (calls.length === 0) return null;
-  const title = 'Calls with an unknown result';
+  const title = 'Undecided calls';
   return element('section', {'data-key': 'calls'}, element('h2', {}, title),
       table(title, ['Step', 'Saga', 'Idempotency key', 'Since', 'Retried', 'Action'], calls.map((call) => [
         call.participant + '.' + call.step, sagaLink(call.saga_id, call.aggregate), code(call.key), age(call.started_at),
