@@ -65,7 +65,14 @@ class ReleasedRun final : public OlderRun, public detail::compat::OlderFunctions
   void before_call() override {
     if (must_ask_for_calls_) throw IgnoresCalls();
   }
-  void before_sql(std::string_view statement) override { has_read_rows_ |= asks_for_rows(statement); }
+  void after_sql(std::string_view statement, std::span<const SqlRow> rows) override {
+    // An aggregate such as count() or exists() reports missing rows by a value.
+    const auto is_nothing = [](const auto& value) {
+      return !value || value->find_first_not_of("0.") == std::string::npos || *value == "f";
+    };
+    has_missed_rows_ |= asks_for_rows(statement) &&
+                        (rows.empty() || (rows.size() == 1 && std::ranges::all_of(rows.front(), is_nothing)));
+  }
   void before_sending() override {
     check_for_missing_event();
     calls_.require_answers(true);
@@ -112,8 +119,8 @@ class ReleasedRun final : public OlderRun, public detail::compat::OlderFunctions
   /// Ends an early run that makes a call of its own without asking for the calls of its step.
   struct IgnoresCalls {};
 
-  /// An early run has read an event or rows that its step has not committed.
-  [[nodiscard]] bool lacks_outcome() const { return detail::has_read_missing_event || has_read_rows_; }
+  /// An early run has looked for an event or rows that its step has not committed.
+  [[nodiscard]] bool lacks_outcome() const { return detail::has_read_missing_event || has_missed_rows_; }
 
   void note_sending() {
     if (only_calls_ && !std::exchange(has_sent_, true) && lacks_outcome()) calls_.await_outcome();
@@ -135,7 +142,7 @@ class ReleasedRun final : public OlderRun, public detail::compat::OlderFunctions
   TentativeDatabase effects_{run_.database};
   bool only_calls_ = false;
   bool must_ask_for_calls_ = false;
-  bool has_read_rows_ = false;
+  bool has_missed_rows_ = false;
   bool has_sent_ = false;
 };
 

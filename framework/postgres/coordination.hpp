@@ -47,7 +47,12 @@ class PostgresQuantities final : public Quantities {
 
   /// A savepoint begins here. After a rollback to it, repeat_changes() makes the changes since then again, and throws
   /// Contention if one has another result.
-  void remember_changes() { changes_.emplace(); }
+  void remember_changes() {
+    changes_.emplace();
+    may_be_undone_ = false;
+  }
+  /// The step has rolled back to a savepoint of its own, which may lie before some of those changes.
+  void note_rollback() { may_be_undone_ |= changes_ && !changes_->empty(); }
   void repeat_changes();
 
  private:
@@ -59,6 +64,7 @@ class PostgresQuantities final : public Quantities {
   };
   Session& session_;
   std::optional<std::vector<Change>> changes_;
+  bool may_be_undone_ = false;
 };
 
 class PostgresLeases final : public Leases {

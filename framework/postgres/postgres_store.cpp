@@ -94,6 +94,8 @@ class PostgresTransaction final : public Transaction {
       return {};
     }
     if (!step_sql_.has_statements()) quantities_.remember_changes();
+    if (const auto kind = control_of(statement); kind == SqlControl::rollback || kind == SqlControl::rollback_to)
+      quantities_.note_rollback();
     only_queries_ = only_queries_ && (only_reads(statement) || statement.starts_with("WITH ")) &&
                     queries_.size() < max_checked_bytes;
     if (only_queries_) queries_.append(statement) += '\n';

@@ -89,6 +89,8 @@ Rows PostgresQuantities::change(const Statement& statement, ParameterList parame
 
 void PostgresQuantities::repeat_changes() {
   if (!changes_) return;
+  if (may_be_undone_)
+    throw Error(Disposition::park, "undo_sql() follows a ROLLBACK that may have undone a change to a counted resource; use only one of the two in a step", ReasonClass::technical);
   for (const auto& [command, result] : *changes_)
     if (session_.run(command).to_sql_rows() != result)
       throw Contention("a counted resource has changed while the step undid its SQL");

@@ -1,5 +1,6 @@
 #include "provider/outcome.hpp"
 
+#include "core/base64.hpp"
 #include "core/json_member.hpp"
 #include "core/strict_json.hpp"
 
@@ -18,8 +19,15 @@ std::string with_word(std::string_view word, const std::string& body) { return s
 std::string without_token(std::string body, const std::string& token) {
   constexpr std::size_t min_length = 12;
   if (token.size() < min_length) return body;
-  for (auto at = body.find(token); at != std::string::npos; at = body.find(token, at + 1))
-    body.replace(at, token.size(), "***");
+  const auto colon = token.find(':');  // of `user:password`, either of which may be the key
+  for (const auto& form : {token, to_base64(token), token.substr(0, colon), token.substr(colon + 1)}) {
+    std::string escaped;  // as some JSON writers have it
+    for (const char c : form) escaped += c == '/' ? std::string("\\/") : std::string(1, c);
+    for (const auto& text : {form, escaped})
+      for (auto at = body.find(text); text.size() >= min_length && at != std::string::npos;
+           at = body.find(text, at + 1))
+        body.replace(at, text.size(), "***");
+  }
   return body;
 }
 

@@ -14,9 +14,12 @@
 namespace quadrille {
 namespace {
 
+/// Null if a test implements the Step.
+runtime::StepRunner* runner_of(Step& step) { return static_cast<runtime::StepRunner*>(runtime_of(step).step_runner()); }
+
 /// Whether the running step has a way to say no. Any other step could only ignore a decline.
 bool can_refuse(Step& step) {
-  const auto* runner = static_cast<const runtime::StepRunner*>(runtime_of(step).step_runner());
+  const auto* runner = runner_of(step);
   if (runner == nullptr) return true;
   const auto& declared = runner->context().step;
   const auto has_choice = [](const contract::OutcomeGroup& group) { return group.exclusive; };
@@ -105,8 +108,18 @@ struct Provider::Impl {
   }
 
   [[nodiscard]] ProviderAnswer call(Step& step, const Request& request, const ProviderCall& details) {
+    auto* runner = runner_of(step);
+    const bool is_repeatable = !options.key_header.empty() || request.method == "PUT" || request.method == "DELETE";
+    if (!is_repeatable && runner != nullptr && !runner->context().step.resend_within)
+      throw Error(Disposition::park,
+                  request.name +
+                      " was not sent, because a resend without an idempotency key could be applied twice; give step " +
+                      runner->context().step.name + " the option resend_within: { seconds: 0 }",
+                  ReasonClass::configuration);
     const auto recorded = step.call(request.text, [&](const std::string& key) {
-      auto answered = answer(request, key, details.declines.value_or(options.declines));
+      auto declines = details.declines.value_or(options.declines);
+      if (runner != nullptr && runner->calls().is_resend()) declines.erase(409);  // the earlier sending may still run
+      auto answered = answer(request, key, declines);
       // As an error the call is void, so an operator's retry sends it again. An answer would be final.
       if (const auto decline = provider::after_word(detail::declined_word, answered);
           decline && !details.declines && !can_refuse(step))

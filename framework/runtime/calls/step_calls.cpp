@@ -20,6 +20,11 @@ namespace {
   throw Error(call.thrown == Thrown::retry ? Disposition::retry : Disposition::park, call.answer.value_or(""));
 }
 
+/// Such a request has not got past the provider's login, so nothing is stored with its key.
+bool is_about_configuration() try { throw; } catch (const Error& error) {
+  return error.reason_class() == ReasonClass::configuration;
+}
+
 bool is_retry_after() try { throw; } catch (const RetryAfter&) {
   return true;
 } catch (...) {
@@ -206,6 +211,7 @@ CallStatus StepCalls::begin_sending(std::size_t index) {
 
 std::optional<std::string> StepCalls::send(std::size_t index, CallStatus before, const Function& function) {
   const auto outer = std::exchange(current_, index);
+  is_resend_ = before.state == CallStatus::State::unknown;
   const auto end_with = [&](CallEvent event, std::optional<std::string> answer) {
     current_ = outer;
     records_[index].status = before;
@@ -239,7 +245,8 @@ void StepCalls::step_threw(bool by_effect) {
                           "was made after an earlier call failed, and the retry does not catch that failure, which is "
                           "replayed as quadrille::Error"));
     // The step has not caught it.
-    if (std::exchange(records_[index].thrown, Thrown::nothing) == Thrown::park) records_[index].answer = refusal_mark;
+    if (std::exchange(records_[index].thrown, Thrown::nothing) == Thrown::park && !is_about_configuration())
+      records_[index].answer = refusal_mark;
   }
   const auto thrown = by_effect ? Thrown::other : classify_thrown();
   if (thrown == Thrown::park && run_.step.start == contract::Start::command)

@@ -35,6 +35,8 @@ class StepCalls {
   /// Precedes every outside call, also one that only reads.
   void prepare(std::string answer_type = {});
   std::optional<std::string> call(std::string_view request, const Function& function);
+  /// Within a call's function: an earlier sending of this call may have been applied.
+  [[nodiscard]] bool is_resend() const { return is_resend_; }
   void step_returned() const;
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.
   void step_threw(bool by_effect);
@@ -75,6 +77,7 @@ class StepCalls {
   std::string answer_type_;
   Index current_;  ///< whose function runs
   Index claimed_;  ///< its start is committed already
+  bool is_resend_ = false;
   std::map<std::size_t, std::exception_ptr> errors_;
   std::set<std::size_t> replayed_;
   std::exception_ptr stop_;

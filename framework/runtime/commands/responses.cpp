@@ -33,7 +33,7 @@ http::Response response_to(const Failure& failure, const std::string& shown, con
   auto response = unavailable(
       (failure.step.empty() ? "The database did not respond" : "Step " + failure.step + " could not finish") +
       ". Send the same request again, with the same Idempotency-Key if it has one: it is applied only once.");
-  if (failure.delay > std::chrono::seconds(1) && failure.reason_class == ReasonClass::overload)
+  if (failure.delay > std::chrono::seconds(1) && (failure.kind != Failure::Kind::waiting || failure.is_postponed()))
     response.headers["Retry-After"] = std::to_string(std::chrono::ceil<std::chrono::seconds>(failure.delay).count());
   return response;
 }

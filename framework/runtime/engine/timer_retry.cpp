@@ -3,6 +3,18 @@
 #include <algorithm>
 
 namespace quadrille::runtime {
+namespace {
+
+void report_stuck(JobRows& rows, const Deadline& timer, const Failure& failure, const telemetry::Log& log,
+                  const telemetry::Fields& fields) {
+  auto step = stuck_step(timer);
+  step.reason = failure.reason;
+  step.reason_class = failure.reason_class;
+  say_stuck(rows.transaction, rows.speaker, step, rows.now);
+  log.error("timer step is stuck: " + failure.reason, fields);
+}
+
+}  // namespace
 
 void finish_timer(Transaction& transaction, const Speaker& speaker, const RetryPolicy& retry, const Deadline& timer,
                   TimePoint now) {
@@ -19,7 +31,17 @@ void put_off_timer(JobRows& rows, const RetryPolicy& retry, Deadline timer, cons
     timer.due_at = rows.now + failure.delay;
     deadlines.remove(timer.id);  // put_off() would need one more attempt
     deadlines.arm(std::span(&timer, 1));
+    // A timer does not store since when it waits. Its count grows with the time instead, up to the limit.
+    const auto tick =
+        std::chrono::milliseconds(RetryPolicy::postponement_patience) / std::min(retry.max_attempts, 3600U);
+    const bool may_become_stuck = failure.is_postponed() && timer.attempts < retry.max_attempts;
+    if (may_become_stuck)
+      timer.attempts = static_cast<std::uint32_t>(std::min<std::int64_t>(
+          retry.max_attempts,
+          timer.attempts + timer.due_at.time_since_epoch() / tick - rows.now.time_since_epoch() / tick));
     if (timer.attempts > 0) deadlines.put_off(timer);
+    if (may_become_stuck && timer.attempts == retry.max_attempts)
+      return report_stuck(rows, timer, failure, log, fields);
     return log.debug(failure.reason, fields);
   }
   const bool crashed = failure.kind == Failure::Kind::crashed;
@@ -33,11 +55,7 @@ void put_off_timer(JobRows& rows, const RetryPolicy& retry, Deadline timer, cons
   if (!crashed && timer.attempts != retry.max_attempts)
     return log.warn("timer step failed " + std::to_string(timer.attempts) + " times, retrying later: " + failure.reason,
                     fields);
-  auto step = stuck_step(timer);
-  step.reason = failure.reason;
-  step.reason_class = failure.reason_class;
-  say_stuck(rows.transaction, rows.speaker, step, rows.now);
-  log.error("timer step is stuck: " + failure.reason, fields);
+  report_stuck(rows, timer, failure, log, fields);
 }
 
 }  // namespace quadrille::runtime

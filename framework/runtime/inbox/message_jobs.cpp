@@ -86,7 +86,10 @@ void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure f
     message.attempts = 0;
   const bool stuck = retry_.note_failure(message, failure, compensates || calls_again, rows.now);
   if (!counts && !stuck) {
-    engine_.context().log.debug(failure.reason, about.log);
+    if (failure.is_postponed() && message.first_failed_at == rows.now)
+      engine_.context().log.info(failure.reason, about.log);
+    else
+      engine_.context().log.debug(failure.reason, about.log);
     return rows.new_pending.push_back(std::move(message));
   }
   const bool parked = message.state == Waiting::parked;
@@ -97,7 +100,7 @@ void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure f
   if (parked)
     log.error((message.attempts == 1 ? "parked: " : "parked after " + attempts + " attempts: ") + failure.reason,
               fields);
-  else if (left)
+  else if (!counts)
     log.error("stuck: " + failure.reason, fields);
   else if (stuck)
     log.error((compensates ? "compensation is stuck after attempt " : "call is stuck after attempt ") + attempts +

@@ -31,6 +31,8 @@ struct Failure {
   std::shared_ptr<RecordedRun> run = nullptr;  ///< set if a step threw, or its result was refused
   std::chrono::milliseconds delay{};           ///< of a wait; otherwise the least time until a retry
 
+  /// The step has named the delay itself, with RetryAfter.
+  [[nodiscard]] bool is_postponed() const { return kind == Kind::waiting && reason_class == ReasonClass::overload; }
   [[nodiscard]] bool hopeless() const { return kind == Kind::permanent || kind == Kind::crashed; }
 };
 

@@ -22,6 +22,8 @@ struct RetryPolicy {
   static constexpr std::chrono::minutes version_patience{5};
   /// Until then and afterwards, it is offered to the instances at least this often.
   static constexpr std::chrono::milliseconds version_interval{30'000};
+  /// A step that postpones itself beyond this is stuck, so that an operator sees it and can retry or discard it.
+  static constexpr std::chrono::minutes postponement_patience{60};
 
   /// Notes one more failure. `never_give_up`: a compensation; only a person may end it, by mending what fails. True
   /// when the message is stuck by this failure: parked, or out of patience as a compensation or as work for another
@@ -32,14 +34,17 @@ struct RetryPolicy {
     const bool begins = message.attempts == 0 || (left && message.reason != failure.reason);
     if (begins && !message.stuck) message.first_failed_at = now;
     const bool waits = failure.kind == Failure::Kind::waiting;
-    if ((!waits && !left) || message.attempts == 0) ++message.attempts;
+    // An operator's retry, which has set the count to 0, is still to come after a wait.
+    const bool keeps_count = message.attempts > 0 || (waits && message.stuck && message.left_type.empty());
+    if ((!waits && !left) || !keeps_count) ++message.attempts;
     message.reason = failure.reason;
     message.reason_class = failure.reason_class;
     message.step = failure.step;
     if (waits) {
       message.state = Waiting::retry;
       message.due_at = now + failure.delay;
-      return false;
+      return failure.is_postponed() && message.due_at > message.first_failed_at + postponement_patience &&
+             !std::exchange(message.stuck, true);
     }
     if (left) {
       const auto waited = std::chrono::duration_cast<std::chrono::milliseconds>(now - message.first_failed_at);

@@ -175,8 +175,8 @@ void StepContext::set_timer(std::string_view timer_step, std::optional<std::chro
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
   std::vector<Row> rows;
   uses_sql_ = true;
-  runner_.before_sql(statement);
   database().use_for_sql([&](Transaction& transaction) { rows = transaction.step_sql(statement, parameters); });
+  runner_.after_sql(statement, rows);
   if (statement == detail::undo_sql_statement) return rows;  // the store keeps the resources as they are
   if (const auto control = control_of(statement); control == SqlControl::begin || control == SqlControl::savepoint)
     first_savepoint_ = std::min(first_savepoint_, changes_.size());

@@ -15,7 +15,7 @@ class OlderRun {
   [[nodiscard]] virtual detail::compat::OlderFunctions& functions() = 0;
   [[nodiscard]] virtual StepDatabase& database() = 0;
   virtual void before_call() = 0;
-  virtual void before_sql(std::string_view statement) = 0;
+  virtual void after_sql(std::string_view statement, std::span<const SqlRow> rows) = 0;
   virtual void before_sending() = 0;
   virtual void begin_undoing(std::size_t index) = 0;
   virtual void step_returned() = 0;
@@ -43,8 +43,8 @@ class StepRunner final : public detail::Runner {
   void before_call() override;
   [[nodiscard]] bool runs_command() const override { return run_.step.start == contract::Start::command; }
   void log(detail::LogLevel level, std::string_view text) const override;
-  void before_sql(std::string_view statement) {
-    if (older_) older_->before_sql(statement);
+  void after_sql(std::string_view statement, std::span<const SqlRow> rows) {
+    if (older_) older_->after_sql(statement, rows);
   }
   void send(detail::OutsideCall& call);
   /// For the step's own effects.

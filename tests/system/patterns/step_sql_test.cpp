@@ -125,6 +125,13 @@ TEST_F(SqlOfSteps, LeavesNothingForTheNextStep) {
     EXPECT_THROW(in_step(statement), NeedsOwnTransaction) << statement;
 }
 
+TEST_F(SqlOfSteps, IsNotUndoneAfterAnOwnRollbackOfAResource) {
+  in_step("BEGIN");
+  EXPECT_TRUE(transaction_->quantities().add("pens", 7));
+  in_step("ROLLBACK");
+  EXPECT_THAT([&] { in_step(std::string(detail::undo_sql_statement)); }, ThrowsMessage<Error>(HasSubstr("only one")));
+}
+
 TEST_F(SqlOfSteps, KeepsNoSessionLockAfterAFailure) {
   in_step("SELECT pg_advisory_lock(7)");
   EXPECT_THROW(in_step("SELECT FROM missing"), Error);

@@ -22,6 +22,7 @@ file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/split/purchase.steps.hpp CONTE
 ]])
 target_include_directories(purchase-split PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/split)
 
+quadrille_tests(purchase_tests IN system_test SOURCES older_refund_test.cpp DEPS purchase_contract quadrille::testing_postgres)
 add_dependencies(system_test purchase purchase-split)
 
 add_test(NAME ShortForm.RunsAloneAndAgainstTheLongForm COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/both_forms ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

@@ -33,6 +33,39 @@ TEST_F(ProviderClient, AStatusSaysWhetherTheCallWasApplied) {
   EXPECT_EQ(elsewhere.connections(), 0U);
 }
 
+TEST_F(ProviderClient, AConflictAfterALostAnswerIsNoDecline) {
+  int requests = 0;
+  server.answer_with([&](const MockProvider::Request&) {
+    return MockProvider::reply(std::array{504, 409, 200}.at(std::min(requests++, 2)));
+  });
+  auto payment = std::make_unique<ScriptedPayment>();
+  payment->act = [&](Step& step) {
+    EXPECT_FALSE(bank.post(step, "/charges", {}, {.declines = std::set{409}}).is_declined());
+  };
+  Choreography system;
+  system.add<Order>().add(std::move(payment)).when(message<PlaceOrder>("order_id: '1'"));
+  EXPECT_EQ(system.advance(1min).count<PaymentCharged>(), 1);
+}
+
+TEST_F(ProviderClient, WithoutKeysSendsOnlyForAStepThatDeclaresItsResends) {
+  Provider mail("mail", {.key_header = ""});
+  mail.connect_to(server.url());
+  server.answer_with(MockProvider::reply(200));
+  EXPECT_THAT(result_of([&](Step& step) { mail.post(step, "/mails"); }),
+              AllOf(StartsWith("park|"), HasSubstr("resend_within")));
+  EXPECT_EQ(server.connections(), 0U);
+  EXPECT_EQ(result_of([&](Step& step) { mail.post(step, "/mails/1", {}, {.method = "PUT"}); }), "done");
+}
+
+TEST_F(ProviderClient, RecordsNoFormOfABasicLogin) {
+  Provider basic("basic", {.token_scheme = "Basic"});
+  basic.connect_to(server.url(), "sk/test_0123456789:");
+  server.answer_with([](const MockProvider::Request& request) {
+    return MockProvider::reply(200, R"({"by":"sk\/test_0123456789 )" + request.header("authorization") + "\"}");
+  });
+  EXPECT_EQ(result_of([&](Step& step) { EXPECT_EQ(basic.post(step, "/x").text("by"), "*** Basic ***"); }), "done");
+}
+
 TEST_F(ProviderClient, HonoursRetryAfterInBothForms) {
   const auto after = [&](int status, const std::string& value) {
     return charge(

@@ -56,6 +56,24 @@ TEST_F(Retry, AfterTheNamedDelayIsNoFailedAttempt) {
   EXPECT_EQ(distinct_keys(), 1U);
 }
 
+TEST_F(Retry, ThatIsPostponedForAnHourIsStuckAndCanBeHurried) {
+  before_refund_ = [] { throw quadrille::RetryAfter(25min, "the quota is used up"); };
+  const auto saga = place("lamp");
+  system_.advance(49min).expect_state(saga, SagaState::compensating);
+  system_.advance(2min).expect_state(saga, SagaState::stuck);
+  before_refund_ = [] {};
+  system_.retry("payment").advance(1s).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(distinct_keys(), 2U);
+}
+
+TEST_F(Retry, ByAnOperatorKeepsTheKeyAfterAFailedLogin) {
+  before_charge_ = [] { throw Error(Disposition::park, "401", quadrille::ReasonClass::configuration); };
+  const auto saga = place("book");
+  before_charge_ = [] {};
+  system_.retry("payment").advance(1s).expect_state(saga, SagaState::completed);
+  EXPECT_EQ(distinct_keys(), 1U);
+}
+
 TEST_F(Retry, OfAnUnknownCallWaitsForTheNamedDelay) {
   before_charge_ = [this] {
     if (keys_.size() == 1) throw quadrille::Unknown("charge", 2min);

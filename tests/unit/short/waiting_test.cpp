@@ -82,6 +82,25 @@ TEST(WaitingCompensation, GoesOnWhenTheTimerOfItsStepIsCancelled) {
   EXPECT_EQ(system.advance(1h).count<Cancelled>(), 1);
 }
 
+TEST(PostponedTimer, IsStuckAfterAnHourAndStillRuns) {
+  using namespace withdrawal;
+  static bool is_limited = true;
+  is_limited = true;
+  struct Payment : steps::Payment {
+    Charged charge(const quadrille::v1::Timer&, Step&) override {
+      if (is_limited) throw quadrille::RetryAfter(2h, "the quota is used up");
+      return {};
+    }
+    Dropped drop(const Late&, Step&) override { return {}; }
+    Refunded refund(const Charged&, Step&) override { return {}; }
+  };
+  Choreography system;
+  const auto saga = system.add<steps::Order>().add<Payment>().when(message<Buy>("id: '1'"));
+  system.advance(1h).expect_state(saga, SagaState::stuck);
+  is_limited = false;
+  EXPECT_EQ(system.advance(2h).count<Charged>(), 1);
+}
+
 TEST(WaitingCompensation, IsNotSkippedBecauseItHasUndoneAnEarlierRound) {
   using namespace recharge;
   struct Order : steps::Order {
