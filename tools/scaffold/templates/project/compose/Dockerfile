@@ -13,7 +13,7 @@ FROM debian:@debian@-slim
 COPY compose/packages/ /packages/
 # The CLI package installs the libraries that participants link, except the allocator and libcurl, which comes with curl.
 RUN apt-get update -q \
- && apt-get install -q -y --no-install-recommends /packages/quadrille_*.deb curl libjemalloc2 openssl \
+ && apt-get install -q -y --no-install-recommends /packages/quadrille_*.deb ca-certificates curl libjemalloc2 openssl \
  && rm -rf /var/lib/apt/lists/* /packages \
  && useradd --system --uid 10001 --no-create-home --shell /usr/sbin/nologin service \
  && install -d -o 10001 -m 700 /srv/@project@/production
