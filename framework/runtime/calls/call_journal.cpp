@@ -101,11 +101,17 @@ std::string CallJournal::advice() const {
   for (const auto& call : calls.records)
     if (is_refused(call, calls.records))
       text += "; the provider refused the call " + call.key() + ", and an operator's retry gives it a new key";
+    else if (call.is_open() && call.is_unknown() && call.answer == refusal_mark)
+      text +=
+          "; the call " + call.key() +
+          " may have been applied before this refusal, so a retry keeps its key; look it up at the provider, and run " +
+          std::string(settle_command) + " with --answer or --dismiss";
   auto answered = reused;
   for (const auto& call : calls.records)
     if (call.is_exact() && call.is_open() && call.has_answer() && answered.find(call.key()) == std::string::npos)
       answered += " " + call.key();
-  if (!answered.empty()) text += "; " + std::string(settle_command) + " can replace the stored answers of:" + answered;
+  if (!answered.empty())
+    text += "; a retry uses the stored answers, which " + std::string(settle_command) + " can correct, of:" + answered;
   return text;
 }
 

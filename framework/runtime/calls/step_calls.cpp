@@ -260,9 +260,15 @@ bool StepCalls::has_caught_error() const {
 }
 
 void StepCalls::step_emits(const contract::EventType& event) {
-  if (!event.failure || !has_caught_error() || run_.step.kind == v1::COMPENSATION) return;
-  for (auto& call : records_)
-    if (is_own(call) && call.stands()) abandon(call, run_.now);
+  if (!has_caught_error()) return;
+  if (run_.step.kind != v1::COMPENSATION) {
+    for (auto& call : records_)
+      if (event.failure && is_own(call) && call.stands()) abandon(call, run_.now);
+  } else if (run_.part.steps_obey_rules() && !run_.step.leaves_open(event)) {
+    const auto journal = own_calls();
+    for (const auto& [index, error] : errors_)  // a later call may have taken its place
+      if (auto& call = records_[index]; !call.has_answer() && !later_call(journal, call, true)) abandon(call, run_.now);
+  }
 }
 
 StepCalls::Thrown StepCalls::classify_thrown() try { throw; } catch (const Unknown&) {

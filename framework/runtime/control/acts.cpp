@@ -47,7 +47,7 @@ bool Acts::retry(const std::string& message_id, const Edit& edit) {
   const auto transaction = store_.begin();
   std::string queue;
   auto message = find_pending(transaction->pending(), speaker_.participant, message_id, queue);
-  if (!message || !message->stuck) return false;
+  if (!message || !(message->stuck || (message->state == Waiting::retry && message->attempts > 0 && !edit))) return false;
   if (edit && queue != speaker_.participant)
     throw Error(Disposition::park, "an outgoing message cannot be edited; retry it as it is, or discard it");
   std::string original;
@@ -59,7 +59,7 @@ bool Acts::retry(const std::string& message_id, const Edit& edit) {
     act = record_edited_retry(*transaction, speaker_.participant, *message, original);
   }
   message->state = Waiting::retry;
-  message->attempts = 0;
+  if (message->stuck) message->attempts = 0;  // any other only skips its delay
   message->due_at = TimePoint{};  // now, whatever the clocks of two machines say
   transaction->pending().put_waiting(queue, std::span(&*message, 1));
   if (const auto stuck = stuck_step(*message)) say_act(*transaction, speaker_, *stuck, act, hand_, clock_.now());

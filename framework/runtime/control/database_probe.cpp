@@ -8,6 +8,7 @@
 #include "runtime/steps/exports.hpp"
 #include "runtime/steps/supervision.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quadrille::runtime {
@@ -65,6 +66,8 @@ DatabaseProbe::Result DatabaseProbe::measure() const {
     const auto deadlines = transaction->deadlines().backlog(most_counted);
     found.set_deadlines_open(deadlines.entries);
     if (deadlines.oldest) *found.mutable_deadline_oldest() = to_timestamp(*deadlines.oldest);
+    constexpr std::size_t most_calls = 1000;
+    found.set_calls_abandoned(std::ranges::count_if(transaction->calls().unknown({}, most_calls), &CallRecord::is_abandoned));
     return {"ok", found};
   } catch (const std::exception& error) {
     return {to_text(without_password(error.what())), {}};

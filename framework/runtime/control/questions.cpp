@@ -39,6 +39,7 @@ void describe_call(Transaction& transaction, const std::string& participant, con
   shown.set_key(call.key());
   shown.set_saga_id(call.saga_id);
   shown.set_step(call.step);
+  shown.set_answered(call.has_answer());
   shown.set_aggregate(call.aggregate);
   *shown.mutable_started_at() = to_timestamp(call.first_sent_at == TimePoint{} ? call.started_at : call.first_sent_at);
   const auto messages = transaction.pending().list(participant, {.message_ids = {call.job}}, 1);

@@ -6,7 +6,7 @@ const marginMs = 10_000;
 
 /**
  * @typedef {object} Listing
- * @property {{key: string, aggregate: string, started_at: string}[]} calls
+ * @property {{key: string, aggregate: string, started_at: string, answered: boolean}[]} calls
  * @property {{message_id: string, key: string, reason: string, participant: string, age_seconds: number}[]} parked
  */
 
@@ -56,7 +56,8 @@ export class Operator {
 
   /** Settles the old calls. Then it retries the parked messages of the orders that have no unknown call. */
   async work() {
-    const {calls, parked} = (await this.list()) ?? {calls: [], parked: []};
+    const listing = (await this.list()) ?? {calls: [], parked: []};
+    const [calls, parked] = [listing.calls.filter((call) => !call.answered), listing.parked];
     for (const call of calls)
       if (this.#isDue(call.aggregate, Date.now() - Date.parse(call.started_at) - resendWindowMs - marginMs)) await this.#settle(call);
     const undecided = new Set(calls.map((call) => call.aggregate));

@@ -17,7 +17,7 @@ using ::testing::Not;
 
 void add_orders(quadrille::Edge& edge) {
   edge.list<OrderQuery, OrderRow>(
-      "/orders", "SELECT id, cents FROM orders WHERE account = $1 AND cents >= coalesce($2, 0) ORDER BY id");
+      "/orders", "SELECT id, cents FROM orders WHERE account = $1 AND cents >= coalesce($2::bigint, 0) ORDER BY id");
 }
 
 class Lists : public Stall {
@@ -123,7 +123,6 @@ TEST_F(Lists, InvalidParametersGetCauseAndFix) {
            {"/orders?account=%E4", "`account` must be percent-encoded UTF-8"},
            {"/orders?account=ada&min_cents=1.5", "`min_cents` must be a whole number"},
            {"/orders?account=ada&min_cents=", "`min_cents` must be a whole number"},
-           {"/orders?account=ada&min_cents=3000000000", "`min_cents` must be a valid value of the type integer"},
            {"/orders?account=ada&limit=0", "`limit` must be a whole number from 1 to 1000"},
            {"/orders?account=ada&limit=1001", "`limit` must be"},
            {"/orders?account=ada&offset=-1", "`offset` must be"},

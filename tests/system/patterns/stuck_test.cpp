@@ -17,9 +17,12 @@ struct KioskWithoutCarrier : kiosk::Kiosk {
   }
   ShipResult ship(const kiosk::Charged& sale, Step& step) override {
     step.log().warn("no carrier for ", sale.item(), '\n', 7);
+    if (sale.item() == "later" && !std::exchange(has_waited, true))
+      throw RetryAfter(std::chrono::minutes(30), "closed");
     if (sale.item() == "crate") step.call("parcel", [](const std::string&) {});
     throw Error(Disposition::park, "no carrier");
   }
+  bool has_waited = false;
 };
 
 class StuckSaga : public PatternSystem {
@@ -68,10 +71,28 @@ TEST_F(StuckSaga, ListsTheAnsweredCallOfItsParkedStep) {
   const auto calls = json::parse(listed.output);
   ASSERT_EQ(calls.size(), 1U);
   EXPECT_EQ(calls[0]["retried"], false);
+  EXPECT_EQ(calls[0]["answered"], true);
   const std::string key = calls[0]["key"];
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM quadrille.waiting WHERE reason LIKE '%" + key + "'"), 1);
+  const auto message = json::parse(operate({"parked", "list", "--reason", key, "--format", "json"}).output).at(0);
+  operate({"parked", "discard", "--participant", "kiosk", "--message", message["message_id"], "--why", "no carrier"});
+  EXPECT_THAT(operate({"status"}).output, ::testing::HasSubstr("1 outside call(s) that no step will record"));
   EXPECT_EQ(operate({"calls", "settle", key, "--dismiss", "--why", "reversed by hand"}).output,
             "dismissed: " + key + "\n");
+}
+
+TEST_F(StuckSaga, IsNotNeededForAnOperatorToEndAWait) {
+  sell("later");
+  ASSERT_TRUE(
+      eventually([&] { return sql("kiosk", "SELECT count(*) FROM quadrille.waiting WHERE reason ~ 'closed'") == 1; }));
+  pqxx::connection connection(system_->owner_url("kiosk"));
+  const auto id =
+      pqxx::nontransaction(connection).exec("SELECT message_id FROM quadrille.waiting")[0][0].as<std::string>();
+  EXPECT_EQ(tool({"parked", "retry", "--participant", "kiosk", "--message", id, "--why", "it is open", "--database-url",
+                  system_->service_url("kiosk")})
+                .exit_code,
+            0);
+  EXPECT_TRUE(parks(1));
 }
 
 TEST_F(StuckSaga, HasTheLogLinesOfItsStep) {

@@ -3,6 +3,7 @@
 #include "card.quadrille.hpp"
 #include "quadrille/testing/message.hpp"
 #include "quadrille/testing/provider.hpp"
+#include "testing/world.hpp"
 
 #include <gmock/gmock.h>
 
@@ -110,6 +111,7 @@ TEST_F(Retry, ByAnOperatorKeepsTheKeyOfACallThatWasEverUnknown) {
   };
   const auto saga = place("lamp");
   system_.advance(1h).expect_state(saga, SagaState::stuck);
+  EXPECT_THAT(system_.stuck("payment"), Contains(HasSubstr("may have been applied before this refusal")));
   before_refund_ = [] {};
   system_.retry("payment").advance(1s).expect_state(saga, SagaState::cancelled);
   EXPECT_EQ(distinct_keys(), 2U);
@@ -122,6 +124,30 @@ TEST_F(Retry, ByAnOperatorKeepsTheKeyAfterATemporaryError) {
   before_charge_ = [] {};
   system_.retry("payment").advance(1s).expect_state(saga, SagaState::completed);
   EXPECT_EQ(distinct_keys(), 1U);
+}
+
+TEST(CaughtRefusal, OfARefundLeavesItsCallListed) {
+  struct Careless : steps::Payment {
+    ChargeResult charge(const OrderPlaced& order, Step&) override { return quadrille::from<PaymentCharged>(order); }
+    PaymentRefunded refund(const PaymentCharged&, Step& step) override try {
+      step.call("refund", [](const std::string&) { throw Error(Disposition::park, "400"); });
+      return {};
+    } catch (const Error&) {
+      return {};
+    }
+  } payment;
+  Order order;
+  Shipping shipping;
+  Role ordering(order);
+  Role paying(payment);
+  Role shipper(shipping);
+  World world;
+  for (auto* role : {&ordering, &paying, &shipper}) world.add(*role);
+  world.command(message<PlaceOrder>("order_id: '1' item: 'lamp'"));
+  world.advance(1min);
+  const auto listed = quadrille::runtime::unknown_calls(*world.actor("payment").store.begin(), world.clock().now(), 9);
+  ASSERT_EQ(listed.size(), 1U);
+  EXPECT_EQ(listed[0].step, "Refund");
 }
 
 TEST(RefuseCommand, AnswersItsClientAndParksAnyOtherStep) {

@@ -9,6 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <fstream>
 #include <iostream>
 #include <iterator>
@@ -34,7 +35,7 @@ int list_calls(CallsOptions options) {
   question.mutable_list_calls();
   int exit_code = 0;
   auto json = nlohmann::ordered_json::array();
-  std::vector<std::vector<std::string>> rows{{"PARTICIPANT", "STEP", "AGGREGATE", "AGE", "RETRIED", "KEY"}};
+  std::vector<std::vector<std::string>> rows{{"PARTICIPANT", "STEP", "AGGREGATE", "AGE", "RESULT", "RETRIED", "KEY"}};
   for (const auto& participant : options.participants()) try {
       options.participant = participant;
       const auto answer = options.ask(question);
@@ -43,12 +44,13 @@ int list_calls(CallsOptions options) {
       for (const auto& call : answer.calls().call()) {
         const auto started = to_time(call.started_at());
         rows.push_back({participant, call.step(), call.aggregate(), terminal::age_text(SystemClock().now() - started),
-                        call.pending() ? "yes" : "no", call.key()});
+                        call.answered() ? "answered" : "unknown", call.pending() ? "yes" : "no", call.key()});
         json.push_back({{"participant", participant},
                         {"step", call.step()},
                         {"aggregate", call.aggregate()},
                         {"saga_id", call.saga_id()},
                         {"started_at", to_rfc3339(started)},
+                        {"answered", call.answered()},
                         {"retried", call.pending()},
                         {"key", call.key()}});
       }
@@ -60,6 +62,10 @@ int list_calls(CallsOptions options) {
     std::cout << terminal::printable_json(json.dump(2)) << "\n";
   else if (!json.empty() || exit_code == 0)
     std::cout << (json.empty() ? "no call has an unknown result\n" : terminal::table(rows));
+  if (terminal::as_table(options.format) &&
+      std::ranges::any_of(json, [](const auto& call) { return call["answered"] == true; }))
+    std::cout
+        << "The provider has applied an answered call. Retry its step, or reverse the call before you dismiss it.\n";
   return exit_code;
 }
 
@@ -134,7 +140,7 @@ void add_calls(CLI::App& app, int& exit_code) {
       "  quadrille calls settle --participant payment --step Charge --resend --why \"the provider was down\"");
   calls->require_subcommand(1);
   auto* list = calls->add_subcommand(
-      "list", "List the calls with an unknown result, and the answered ones that no step has recorded");
+      "list", "List the calls with an unknown result, and the answered ones whose step is stuck or has given up");
   options->add_to(*list, true);
   list->add_option("--format", options->format, "table or json; default: table on a terminal, json otherwise")
       ->check(CLI::IsMember({"table", "json"}));
@@ -145,9 +151,10 @@ void add_calls(CLI::App& app, int& exit_code) {
   auto* bare_key =
       settle->add_option("idempotency-key", options->key, "The call, as `calls list` or an error names it");
   auto* key = settle->add_option("--key", options->key, "The same as a flag")->excludes(bare_key);
-  auto* answer = settle->add_option("--answer", options->answer,
-                                    "The step continues with this answer: a string, a number, true or false, as its "
-                                    "call returns it. Any text will do for a call that returns nothing");
+  auto* answer = settle->add_option(
+      "--answer", options->answer,
+      "The step continues with this answer: a string, a number, true or false, as its "
+      "call returns it, or the JSON body for the provider client. Any text will do for a call that returns nothing");
   auto* file =
       settle->add_option("--answer-file", options->answer_file, "The same from a file, such as a serialized message")
           ->check(CLI::ExistingFile)

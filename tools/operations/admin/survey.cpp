@@ -112,6 +112,8 @@ std::vector<std::string> problems(const std::vector<Health>& all, const Limits& 
     }
     if (health.stuck > 0)
       add("has " + std::to_string(health.stuck) + " stuck: quadrille parked list --participant " + health.participant);
+    if (const auto calls = health.database.calls_abandoned(); calls > 0)
+      add("has " + std::to_string(calls) + " outside call(s) that no step will record: quadrille calls list");
     if (health.pending > limits.lag)
       add("is " + std::to_string(health.pending) + " messages behind, more than --max-lag " +
           std::to_string(limits.lag));

@@ -177,6 +177,7 @@ Json Inquiries::unknown_calls(const std::string& saga_id) {
                                {"step", call.step()},
                                {"aggregate", call.aggregate()},
                                {"started_at", time_or_null(true, call.started_at())},
+                               {"answered", call.answered()},
                                {"retried", call.pending()}});
     for (const auto& call : answer->second.located().answered_call())
       json["answered"].push_back({{"participant", participant}, {"key", call.key()}, {"step", call.step()}});

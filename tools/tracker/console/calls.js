@@ -14,6 +14,7 @@ import {code, sagaLink} from './words.js';
  * @property {string} step
  * @property {string} aggregate
  * @property {string} started_at
+ * @property {boolean} answered
  * @property {boolean} retried
  */
 
@@ -52,7 +53,7 @@ export function callsTable(calls, reload) {
   if (calls.length === 0) return null;
   const title = 'Undecided calls';
   return element('section', {'data-key': 'calls'}, element('h2', {}, title),
-      table(title, ['Step', 'Saga', 'Idempotency key', 'Since', 'Retried', 'Action'], calls.map((call) => [
+      table(title, ['Step', 'Saga', 'Idempotency key', 'Since', 'Result', 'Retried', 'Action'], calls.map((call) => [
         call.participant + '.' + call.step, sagaLink(call.saga_id, call.aggregate), code(call.key), age(call.started_at),
-        call.retried ? 'yes' : 'no', button('Settle', async () => { if (await settle(call)) reload(); })]), ''));
+        call.answered ? 'answered' : 'unknown', call.retried ? 'yes' : 'no', button('Settle', async () => { if (await settle(call)) reload(); })]), ''));
 }

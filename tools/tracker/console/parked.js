@@ -101,7 +101,7 @@ export function parkedView(_, parameters) {
       element('p', {class: 'buttons', hidden: isTriedNow(message)},
           button('Retry', attempt(() => act({title: 'Retry', what: 'Retries now, with a new count of attempts; blocked messages then follow in order.', body: {act: 'retry', ...idOf(message)}}))),
           button('Retry edited', attempt(() => retryEdited(message))),
-          button('Discard', attempt(() => act({title: 'Discard', what: 'The step never runs for this message. Blocked messages proceed.', body: {act: 'discard', ...idOf(message)}})))),
+          button('Discard', attempt(() => act({title: 'Discard', what: 'The step never runs for this message. Blocked messages proceed. Its outside calls are not reversed.', body: {act: 'discard', ...idOf(message)}})))),
       element('details', {ontoggle: (event) => showPayload(message, event.target.open)}, element('summary', {}, 'Payload'),
               element('p', {class: 'soft'}, 'Message ', code(message.message_id), message.reason === message.cause ? '' : ': ' + message.reason), payloadOf(message)));
   const group = ([key, messages]) => element('section', {class: 'card', 'data-key': key, 'aria-label': messages[0].cause},

@@ -122,7 +122,7 @@ std::vector<LegalAct> legal_acts(const Standing& standing, const Choreography* c
                     "tries " + reason.step + " again now; blocked messages then follow in order"});
     if (reason.parked && reason.behind.empty())
       acts.push_back({"discard", reason.participant, reason.message_id, "", true,
-                      reason.step + " never runs for this message; blocked messages proceed"});
+                      reason.step + " never runs for this message; blocked messages proceed; its outside calls are not reversed"});
   }
   if (standing.stuck.empty()) {
     std::string reason = "it has no parked message";
