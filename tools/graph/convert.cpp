@@ -19,7 +19,7 @@ std::string convert_svg(const Drawing& drawing, const std::string& format, doubl
 std::string as_png(const Drawing& drawing) {
   // Twice the size stays sharp on slides and dense screens, but is too much for a picture that is already huge.
   constexpr double max_doubled_side = 4000;
-  const auto layout = lay_out(with_separate_loose_ends(drawing));
+  const auto layout = lay_out(drawing);
   return convert_svg(drawing, "png", std::max(layout.width, layout.height) <= max_doubled_side ? 2 : 1);
 }
 

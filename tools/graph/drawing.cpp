@@ -9,17 +9,6 @@
 namespace quadrille::graph {
 namespace {
 
-std::string kind_text(const contract::Step& step) {
-  if (step.kind == v1::STEP_KIND_UNSPECIFIED) return "operation";
-  auto text = lower_case(v1::StepKind_Name(step.kind));
-  if (step.start == contract::Start::command && !step.continues.empty()) text += ", command";
-  if (step.start == contract::Start::all_of && step.input != step.output)
-    text += step.gathers.empty() ? ", join" : ", gather";
-  if (step.bound && step.bound->max > 0)
-    text += ", max " + std::to_string(step.bound->max) + (step.bound->max == 1 ? " round" : " rounds");
-  return step.fan_out().empty() ? text : text + ", fan-out";
-}
-
 /// Steps that hear an event, within a saga.
 std::vector<checker::Graph::Node> hearers(const checker::Graph& graph, const checker::SagaView& saga,
                                           checker::Graph::Node event) {
@@ -66,12 +55,30 @@ bool is_marked_external(const contract::Model& model, const std::string& name) {
          !std::ranges::all_of(model.participants, &contract::Participant::external);
 }
 
+std::string kind_text(v1::StepKind kind, bool chooses) {
+  if (kind == v1::STEP_KIND_UNSPECIFIED) return "operation";
+  if (kind == v1::QUERY) return chooses ? "decision" : "";
+  return lower_case(v1::StepKind_Name(kind));
+}
+
+void add_remark(Node& node, const std::string& remark) {
+  node.subtitle += (node.subtitle.empty() ? "" : ", ") + remark;
+}
+
 Node step_node(const checker::Graph& graph, checker::Graph::Node index) {
   const auto& step = graph.step(index);
   const bool chooses =
       std::ranges::any_of(step.outcomes, [](const auto& group) { return group.exclusive && group.events.size() > 1; });
-  Node node{graph.label(index), graph.label(index), kind_text(step), kind_of(step.kind, chooses)};
-  if (is_marked_external(graph.model(), step.participant)) node.subtitle += ", external";
+  Node node{graph.label(index), graph.label(index), kind_text(step.kind, chooses), kind_of(step.kind, chooses)};
+  if (step.kind != v1::STEP_KIND_UNSPECIFIED) {
+    if (step.start == contract::Start::command && !step.continues.empty()) add_remark(node, "command");
+    if (step.start == contract::Start::all_of && step.input != step.output)
+      add_remark(node, step.gathers.empty() ? "join" : "gather");
+    if (step.bound && step.bound->max > 0)
+      add_remark(node, "max " + std::to_string(step.bound->max) + (step.bound->max == 1 ? " round" : " rounds"));
+    if (!step.fan_out().empty()) add_remark(node, "fan-out");
+  }
+  if (is_marked_external(graph.model(), step.participant)) add_remark(node, "external");
   node.joins = step.start == contract::Start::all_of;
   return node;
 }

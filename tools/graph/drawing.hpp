@@ -8,7 +8,7 @@
 
 namespace quadrille::graph {
 
-/// What a node stands for; each kind has a shape and a colour of its own, so that colour is never alone.
+/// What a node stands for; its text tells that too, so that colour is never alone.
 enum class Kind {
   participant,
   compensatable,
@@ -80,6 +80,10 @@ struct Drawing {
 /// The mark is left out if all services are external, as they are in AsyncAPI documents.
 [[nodiscard]] bool is_marked_external(const contract::Model& model, const std::string& name);
 [[nodiscard]] Kind kind_of(v1::StepKind kind, bool chooses);
+/// The kind of a step for its subtitle. Empty for a query without a choice, which is just a step with nothing to undo.
+[[nodiscard]] std::string kind_text(v1::StepKind kind, bool chooses);
+/// Appends a remark to the subtitle.
+void add_remark(Node& node, const std::string& remark);
 [[nodiscard]] Node step_node(const checker::Graph& graph, checker::Graph::Node step);
 [[nodiscard]] Edge event_edge(const checker::Graph& graph, std::string from, std::string to,
                               checker::Graph::Node event);

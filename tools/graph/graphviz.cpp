@@ -29,11 +29,11 @@ std::string run_dot_cached(const std::string& source) {
 
 }  // namespace
 
-std::vector<std::string> run_graphviz(const std::vector<std::string>& sources) {
-  if (sources.size() == 1) return {run_dot_cached(sources.front())};
+std::vector<std::string> run_graphviz(const std::vector<std::string>& sources, bool cached) {
+  if (sources.empty()) return {};
   std::string all;
   for (const auto& source : sources) all += source;
-  const auto output = run_dot(all);
+  const auto output = cached ? run_dot_cached(all) : run_dot(all);
   constexpr std::string_view end_of_graph = "\n}\n";  // all other braces are indented
   std::vector<std::string> graphs;
   for (std::size_t at = 0; graphs.size() < sources.size();) {

@@ -73,60 +73,7 @@ bool boxes_overlap(const Box& a, const Box& b) {
   return a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
 }
 
-/// Zero for a label that is beside its own edge and clear of everything else. It stops counting at `enough`.
-double label_penalty(const Layout& layout, const std::vector<Polyline>& lines, std::size_t edge, const Box& label,
-                     double enough) {
-  constexpr double unreadable = 1e6;
-  constexpr double beside = 6;
-  constexpr double clearance = 14;
-  if (label.x < -1 || label.y < -1 || label.x + label.width > layout.width + 1 ||
-      label.y + label.height > layout.height + 1 ||
-      std::ranges::any_of(layout.nodes, [&](const auto& node) { return boxes_overlap(label, node.box); }))
-    return unreadable;
-  const double own = gap_to(label, lines[edge], enough + beside);
-  double penalty = own < 0 ? -own : std::max(0.0, own - beside);
-  const auto& base = layout.edges[edge].curve.back();
-  const auto& tip = layout.edges[edge].tip;
-  penalty += 2 * std::max(0.0, beside - std::min(gap_to(label, base, base), gap_to(label, tip, tip)));
-  for (std::size_t other = 0; other < lines.size() && penalty < enough; ++other) {
-    if (other == edge) continue;
-    if (boxes_overlap(label, layout.edges[other].label)) return unreadable;
-    penalty += clearance - gap_to(label, lines[other], clearance);
-  }
-  return penalty;
-}
-
-void adjust_label(Layout& layout, const std::vector<Polyline>& lines, std::size_t edge) {
-  constexpr double penalty_per_pixel_moved = 0.03;
-  constexpr std::size_t positions = 24;
-  const auto original = layout.edges[edge].label;
-  double best = label_penalty(layout, lines, edge, original, HUGE_VAL);
-  if (best <= 1) return;  // any move costs more
-  const auto& line = lines[edge].points;
-  for (std::size_t i = 1; i + 2 < line.size(); i += 1 + line.size() / positions)
-    for (const double left : {0.0, original.width / 2, original.width})
-      for (const double up : {0.0, original.height / 2, original.height}) {
-        const Box label{line[i].x - left, line[i].y - up, original.width, original.height};
-        double penalty = 1 + penalty_per_pixel_moved * std::hypot(label.x - original.x, label.y - original.y);
-        if (penalty < best) penalty += label_penalty(layout, lines, edge, label, best);
-        if (penalty >= best) continue;
-        best = penalty;
-        layout.edges[edge].label = label;
-      }
-}
-
 }  // namespace
-
-void adjust_labels(Layout& layout) {
-  constexpr std::size_t max_edges = 80;  // the search takes quadratic time
-  if (layout.edges.size() > max_edges) return;
-  std::vector<Polyline> lines(layout.edges.size());
-  std::ranges::transform(layout.edges, lines.begin(), sample_curve);
-  // The second pass uses the space that the first has freed.
-  for (int pass = 0; pass < 2; ++pass)
-    for (std::size_t edge = 0; edge < lines.size(); ++edge)
-      if (!layout.edges[edge].lines.empty()) adjust_label(layout, lines, edge);
-}
 
 void place_labels_on_edges(Layout& layout) {
   constexpr double clearance = 12;

@@ -15,16 +15,20 @@ struct Point {
 
 struct PlacedNode {
   Box box;
-  std::string title;  ///< as shown: a very long one is shortened
+  std::string title;  ///< as shown, with a line feed between its lines
   std::string subtitle;
+  double lists = 0;     ///< the height at the bottom of the box that its listed edges take
+  bool hidden = false;  ///< an unknown sender or receiver whose edges are listed
 };
 
 struct PlacedEdge {
   std::vector<Point> curve;  ///< start, then for each cubic curve its two control points and its end
-  Box label;                 ///< empty without a label
+  Box label;                 ///< on the curve; empty without a label
   std::vector<std::string> lines;
   Point tip;           ///< of the arrow, which starts at the end of the curve
   bool happy = false;  ///< part of the happy path
+  /// Its other end is unknown, so it has no curve. Its label stands in the box of its node, and begins with a heading.
+  bool listed = false;
 };
 
 struct Swimlane {
@@ -45,11 +49,6 @@ struct Layout {
 };
 
 inline constexpr std::size_t most_nodes = 300;
-
-/// In a drawing of services, gives each edge from an unknown sender or to an unknown receiver a small end of its own,
-/// so that it stays beside its service. These ends share their id. Trees and rings are returned unchanged.
-[[nodiscard]] Drawing with_separate_loose_ends(Drawing drawing);
-inline constexpr const char* loose_end_title = "?";
 
 /// Places nodes, edges and labels: as a tree if the drawing is one, in layers by Graphviz, or on a ring if it is too
 /// dense for layers. The result depends only on the drawing and the Graphviz version. Throws std::runtime_error if

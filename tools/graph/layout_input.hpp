@@ -19,12 +19,16 @@ enum class Labels { names, none };
 /// Adds a swimlane for each participant, and drops the participant from the titles of its steps.
 void assign_lanes(const Drawing& drawing, Layout& sizes);
 
-/// The indexes of the two nodes of each edge. Adjacent nodes that share an id take its edges in turn.
+/// The indexes of the two nodes of each edge.
 using EdgeEnds = std::vector<std::pair<std::size_t, std::size_t>>;
 [[nodiscard]] EdgeEnds edge_ends(const Drawing& drawing);
 
-/// The DOT graph from which Graphviz computes positions. It holds sizes and no text, so neither fonts nor names can
-/// affect it. Nodes, edges and swimlanes have the ids n0, e0, l0 and so on.
-[[nodiscard]] std::string layout_source(const Drawing& drawing, const Layout& sizes);
+[[nodiscard]] bool is_loose_end(const Node& node);
+
+/// Turns the edges from an unknown sender and to an unknown receiver into lists, and enlarges the boxes that hold them.
+void list_loose_ends(const Drawing& drawing, const EdgeEnds& ends, Layout& sizes);
+
+/// Moves those lists into their boxes, once the boxes have their places.
+void place_loose_ends(const Drawing& drawing, const EdgeEnds& ends, Layout& layout);
 
 }  // namespace quadrille::graph

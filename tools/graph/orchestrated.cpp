@@ -1,7 +1,6 @@
 #include "graph/orchestrated.hpp"
 
 #include "contract/orchestration.hpp"
-#include "core/lower_case.hpp"
 #include "core/time_text.hpp"
 
 #include <algorithm>
@@ -54,8 +53,9 @@ class OrchestratedDrawer {
     if (std::ranges::count(drawing_.nodes, id, &Node::id) > 0) id += " (" + step.name + ")";
     ids_[&step] = id;
     const bool joins = step.kind != v1::COMPENSATION && stage > 0 && stages_[stage - 1].size() > 1;
-    drawing_.nodes.push_back({id, id, lower_case(v1::StepKind_Name(step.kind)) + (joins ? ", join" : ""),
-                              kind_of(step.kind, step.ok.size() + step.no.size() > 1), "", joins, row});
+    const bool chooses = step.ok.size() + step.no.size() > 1;
+    drawing_.nodes.push_back({id, id, kind_text(step.kind, chooses), kind_of(step.kind, chooses), "", joins, row});
+    if (joins) add_remark(drawing_.nodes.back(), "join");
   }
 
   Edge& connect(const std::string& from, const std::string& to, const std::vector<std::string>& events, Line line) {

@@ -10,15 +10,7 @@
 namespace quadrille::graph {
 namespace {
 
-constexpr std::size_t longest_title = 44;
-constexpr double bold = 1.1;
-constexpr double point_of_hexagon = 14;
-constexpr double depth_of_box = 6;
-constexpr double slant = 7;
-constexpr double corner = 12;
-constexpr double ring = 4;  // between the two lines of an end
-constexpr double bracket = 6;
-constexpr double fold = 9;  // of a message's corner
+constexpr double bold = 1.12;
 
 /// In units of the font's size, for a common sans-serif font.
 double width_of(unsigned char lead) {
@@ -33,28 +25,8 @@ double width_of(unsigned char lead) {
 
 bool is_continuation(char byte) { return (static_cast<unsigned char>(byte) & 0xC0U) == 0x80U; }
 
-std::string polygon(std::initializer_list<std::pair<double, double>> corners) {
-  std::string text;
-  for (const auto& [x, y] : corners) text += (text.empty() ? "M" : "L") + point_at(x, y);
-  return text + "Z";
-}
-
-std::string rounded(const Box& box, double radius) {
-  const auto arc = [&](double x, double y) {
-    return "A" + number(radius) + " " + number(radius) + " 0 0 1 " + point_at(x, y);
-  };
-  const double right = box.x + box.width;
-  const double bottom = box.y + box.height;
-  return "M" + point_at(box.x + radius, box.y) + "H" + x_at(right - radius) + arc(right, box.y + radius) + "V" +
-         y_at(bottom - radius) + arc(right - radius, bottom) + "H" + x_at(box.x + radius) +
-         arc(box.x, bottom - radius) + "V" + y_at(box.y + radius) + arc(box.x + radius, box.y) + "Z";
-}
-
-std::string ellipse(const Box& box) {
-  const auto radii = number(box.width / 2) + " " + number(box.height / 2);
-  return "M" + point_at(box.x, box.middle_y()) + "A" + radii + " 0 1 1 " + point_at(box.x + box.width, box.middle_y()) +
-         "A" + radii + " 0 1 1 " + point_at(box.x, box.middle_y()) + "Z";
-}
+/// Where a flow begins or ends.
+bool is_terminal(Kind kind) { return kind == Kind::done || kind == Kind::undone || kind == Kind::outside; }
 
 }  // namespace
 
@@ -87,103 +59,32 @@ std::string counted(std::size_t count, const std::string& noun) {
   return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }
 
-Box size_of(const Node& node) {
-  const double text = std::max(text_width(shortened(node.title, longest_title), title_size) * bold,
-                               text_width(shortened(node.subtitle, longest_title), small_size));
-  const double lines = node.subtitle.empty() ? line_height : 2 * line_height;
-  Box box{0, 0, text + 24, lines + 14};
-  switch (node.kind) {
-    case Kind::decision:
-      return {0, 0, text * 1.5 + 24, lines * 2.4 + 10};
-    case Kind::observer:
-      return {0, 0, text * 1.25 + 24, lines * 1.3 + 16};
-    case Kind::done:
-    case Kind::undone:
-      return {0, 0, text + 40, lines + 22};
-    case Kind::pivot:
-      box.width += 2 * point_of_hexagon;
-      break;
-    case Kind::group:
-    case Kind::participant:
-      box.width += depth_of_box;
-      box.height += depth_of_box;
-      break;
-    default:
-      break;
+Box size_of(Kind kind, std::string_view title, std::string_view subtitle) {
+  double width = text_width(subtitle, small_size);
+  double lines = subtitle.empty() ? 0 : 1;
+  for (std::size_t at = 0; at <= title.size(); ++lines) {
+    const auto end = std::min(title.find('\n', at), title.size());
+    width = std::max(width, text_width(title.substr(at, end - at), title_size) * bold);
+    at = end + 1;
   }
-  return box;
+  if (is_terminal(kind)) return {0, 0, width + 32, lines * line_height + 14};
+  if (kind == Kind::message) return {0, 0, width + 16, lines * line_height + 10};
+  return {0, 0, std::max(width + 22, 104.0), std::max(lines, 2.0) * line_height + 12};
 }
 
-std::pair<double, double> middle_of_text(Kind kind, const Box& box) {
-  const double aside = kind == Kind::participant || kind == Kind::group ? depth_of_box / 2 : 0;  // on its front
-  return {box.middle_x() - aside, box.middle_y() + aside};
+std::string rounded(const Box& box, double radius) {
+  const auto arc = [&](double x, double y) {
+    return "A" + number(radius) + " " + number(radius) + " 0 0 1 " + point_at(x, y);
+  };
+  const double right = box.x + box.width;
+  const double bottom = box.y + box.height;
+  return "M" + point_at(box.x + radius, box.y) + "H" + x_at(right - radius) + arc(right, box.y + radius) + "V" +
+         y_at(bottom - radius) + arc(right - radius, bottom) + "H" + x_at(box.x + radius) +
+         arc(box.x, bottom - radius) + "V" + y_at(box.y + radius) + arc(box.x + radius, box.y) + "Z";
 }
 
 std::string border(Kind kind, const Box& box) {
-  const double right = box.x + box.width;
-  const double bottom = box.y + box.height;
-  switch (kind) {
-    case Kind::participant:
-      return polygon({{box.x, box.y + depth_of_box},
-                      {box.x + depth_of_box, box.y},
-                      {right, box.y},
-                      {right, bottom - depth_of_box},
-                      {right - depth_of_box, bottom},
-                      {box.x, bottom}});
-    case Kind::group:
-      return polygon({{box.x, box.y + depth_of_box},
-                      {box.x + depth_of_box, box.y + depth_of_box},
-                      {box.x + depth_of_box, box.y},
-                      {right, box.y},
-                      {right, bottom - depth_of_box},
-                      {right - depth_of_box, bottom - depth_of_box},
-                      {right - depth_of_box, bottom},
-                      {box.x, bottom}});
-    case Kind::message:
-      return polygon({{box.x, box.y}, {right - fold, box.y}, {right, box.y + fold}, {right, bottom}, {box.x, bottom}});
-    case Kind::pivot:
-      return polygon({{box.x, box.middle_y()},
-                      {box.x + point_of_hexagon, box.y},
-                      {right - point_of_hexagon, box.y},
-                      {right, box.middle_y()},
-                      {right - point_of_hexagon, bottom},
-                      {box.x + point_of_hexagon, bottom}});
-    case Kind::query:
-      return polygon({{box.x, box.y}, {right, box.y}, {right - slant, bottom}, {box.x + slant, bottom}});
-    case Kind::decision:
-      return polygon(
-          {{box.x, box.middle_y()}, {box.middle_x(), box.y}, {right, box.middle_y()}, {box.middle_x(), bottom}});
-    case Kind::observer:
-      return ellipse(box);
-    case Kind::done:
-    case Kind::undone:
-      return rounded(box, box.height / 2);
-    case Kind::retriable:
-      return rounded(box, corner);
-    case Kind::outside:
-    case Kind::compensatable:
-    case Kind::compensation:
-      return polygon({{box.x, box.y}, {right, box.y}, {right, bottom}, {box.x, bottom}});
-  }
-  return {};
-}
-
-std::string inner_lines(Kind kind, const Box& box) {
-  const double right = box.x + box.width;
-  const double bottom = box.y + box.height;
-  if (kind == Kind::done || kind == Kind::undone)
-    return rounded({box.x + ring, box.y + ring, box.width - 2 * ring, box.height - 2 * ring}, box.height / 2 - ring);
-  if (kind == Kind::participant)
-    return "M" + point_at(box.x, box.y + depth_of_box) + "H" + x_at(right - depth_of_box) + "V" + y_at(bottom) + "M" +
-           point_at(right - depth_of_box, box.y + depth_of_box) + "L" + point_at(right, box.y);
-  if (kind == Kind::group)
-    return "M" + point_at(box.x, box.y + depth_of_box) + "H" + x_at(right - depth_of_box) + "V" + y_at(bottom);
-  if (kind == Kind::message) return "M" + point_at(right - fold, box.y) + "V" + y_at(box.y + fold) + "H" + x_at(right);
-  if (kind == Kind::outside)
-    return "M" + point_at(box.x + bracket, box.y) + "H" + x_at(box.x) + "V" + y_at(bottom) + "H" +
-           x_at(box.x + bracket) + "M" + point_at(right - bracket, box.y) + "H" + x_at(right) + "V" + y_at(bottom) +
-           "H" + x_at(right - bracket);
-  return {};
+  return rounded(box, is_terminal(kind) ? std::min(box.height / 2, 22.0) : 6);
 }
 
 std::string number(double value) {

@@ -4,7 +4,6 @@
 
 #include <string>
 #include <string_view>
-#include <utility>
 
 /// What nodes look like and how much room text takes, for every format that draws by itself.
 namespace quadrille::graph {
@@ -30,14 +29,12 @@ inline constexpr double line_height = 15;
 /// "1 message", "2 messages"
 [[nodiscard]] std::string counted(std::size_t count, const std::string& noun);
 
-/// Room for the title and the subtitle inside the kind's shape.
-[[nodiscard]] Box size_of(const Node& node);
-/// Where its text is centred.
-[[nodiscard]] std::pair<double, double> middle_of_text(Kind kind, const Box& box);
+/// Room for a title, whose lines are separated by line feeds, and a subtitle.
+[[nodiscard]] Box size_of(Kind kind, std::string_view title, std::string_view subtitle);
 
-/// As the data of a path in a piece of markup: the border, and lines inside it where the kind has some.
+/// A rectangle with round corners, as the data of a path in a piece of markup.
+[[nodiscard]] std::string rounded(const Box& box, double radius);
 [[nodiscard]] std::string border(Kind kind, const Box& box);
-[[nodiscard]] std::string inner_lines(Kind kind, const Box& box);
 
 /// One decimal, always with a point.
 [[nodiscard]] std::string number(double value);

@@ -15,7 +15,7 @@ namespace {
 
 constexpr double margin = 20;
 constexpr double heading = 34;
-constexpr double legend_row = 22;
+constexpr double legend_row = 19;
 
 std::string escaped(const std::string& text) { return checker::xml_text(to_text(text)); }
 
@@ -36,7 +36,7 @@ std::string open_group(const std::string& look, const std::string& data, const s
 std::string extra_class(const std::string& name) { return name.empty() ? "" : " " + name; }
 
 std::string draw_lane(const Swimlane& lane) {
-  return open_group("lane", "", lane.name) + path("band", border(Kind::outside, lane.box)) +
+  return open_group("lane", "", lane.name) + path("band", rounded(lane.box, 6)) +
          text_at(lane.box.middle_x(), 22, lane.name, "title") + "</g>\n";
 }
 
@@ -47,18 +47,20 @@ PlacedPiece paint_node(const Node& node, const PlacedNode& placed, Pieces& piece
   const long height = tenths(placed.box.height);
   const auto draw = [&] {
     const Box box{0, 0, pixels(width), pixels(height)};
-    const auto [middle_x, middle_y] = middle_of_text(node.kind, box);
-    const double lift = placed.subtitle.empty() ? 0 : line_height / 2;
+    const auto lines = std::ranges::count(placed.title, '\n') + (placed.subtitle.empty() ? 1 : 2);
+    double y = (box.height - placed.lists - line_height * static_cast<double>(lines)) / 2 + 11.5;
     auto text = open_group(std::string("node ") + name_of(node.kind) + extra_class(node.state),
                            " data-node=\"" + escaped(node.id) + "\"",
                            node.subtitle.empty() ? node.title : node.title + " (" + node.subtitle + ")") +
-                path("border", border(node.kind, box)) + path("inner", inner_lines(node.kind, box)) +
-                text_at(middle_x, middle_y - lift + 4.5, placed.title, "title");
-    if (!placed.subtitle.empty()) text += text_at(middle_x, middle_y + lift + 4, placed.subtitle, "small");
+                path("border", border(node.kind, box));
+    std::istringstream title(placed.title + "\n");
+    for (std::string line; std::getline(title, line); y += line_height)
+      text += text_at(box.middle_x(), y, line, "title");
+    if (!placed.subtitle.empty()) text += text_at(box.middle_x(), y, placed.subtitle, "small soft");
     return text + "</g>\n";
   };
   return {pieces.get(draw, "node", name_of(node.kind), node.state, node.id, node.title, node.subtitle, placed.title,
-                     placed.subtitle, width, height),
+                     placed.subtitle, width, height, tenths(placed.lists)),
           tenths(placed.box.x), tenths(placed.box.y)};
 }
 
@@ -82,8 +84,8 @@ const char* weight_class(const Edge& edge) {
 }
 
 /// Opens the edge's group.
-PlacedPiece paint_edge_title(const Edge& edge, bool happy, bool weighted, Pieces& pieces) {
-  const char* emphasis = happy ? " happy" : "";
+PlacedPiece paint_edge_title(const Edge& edge, const PlacedEdge& placed, bool weighted, Pieces& pieces) {
+  const char* emphasis = placed.listed ? " listed" : placed.happy ? " happy" : "";
   const char* weight = weighted ? weight_class(edge) : "";
   const auto draw = [&] {
     return open_group(std::string("edge ") + name_of(edge.line) + emphasis + extra_class(edge.state) +
@@ -128,13 +130,29 @@ bool is_bare_count(const PlacedEdge& edge) {
 /// Closes the edge's group.
 PlacedPiece paint_label(const PlacedEdge& edge, Pieces& pieces) {
   const auto draw = [&] {
+    const auto& box = edge.label;
     std::string text;
+    if (!edge.lines.empty())
+      text = "<rect class=\"chip\" x=\"" + x_at(-box.width / 2) + "\" y=\"" + y_at(0) + "\" width=\"" +
+             number(box.width) + "\" height=\"" + number(box.height) + "\" rx=\"4\"/>";
     for (std::size_t i = 0; i < edge.lines.size(); ++i)
-      text += text_at(0, 11 + line_height * static_cast<double>(i), edge.lines[i],
-                      is_bare_count(edge) ? "small count" : "small");
+      text += text_at(0, 13.5 + line_height * static_cast<double>(i), edge.lines[i], "small");
     return text + "</g>\n";
   };
   return {pieces.get(draw, "label", edge.lines), tenths(edge.label.middle_x()), tenths(edge.label.y)};
+}
+
+/// Closes the group of an edge that is listed in its node.
+PlacedPiece paint_list(const PlacedEdge& edge, Pieces& pieces) {
+  const long width = tenths(edge.label.width);
+  const auto draw = [&] {
+    auto text = path("rule", "M" + point_at(0, 0) + "L" + point_at(pixels(width), 0));
+    for (std::size_t i = 0; i < edge.lines.size(); ++i)
+      text += text_at(9, 14.5 + line_height * static_cast<double>(i), edge.lines[i],
+                      i == 0 ? "small start soft" : "small start");
+    return text + "</g>\n";
+  };
+  return {pieces.get(draw, "list", edge.lines, width), tenths(edge.label.x), tenths(edge.label.y)};
 }
 
 PlacedPiece paint_markup(const std::string& markup, Pieces& pieces, double y = 0) {
@@ -171,16 +189,13 @@ Legend draw_legend(const Drawing& drawing, const Layout& layout) {
     legend.height = legend_row;
   };
   const auto add_note = [&](const std::string& text) {
-    legend.content += text_at(margin, legend.height + 14, text, "small start");
+    legend.content += text_at(margin, legend.height + 14, text, "small start soft");
     legend.width = std::max(legend.width, text_width(text, small_size));
     legend.height += legend_row;
   };
-  const std::vector<std::pair<Line, const char*>> meanings{{Line::forward, "event"},
-                                                           {Line::failure, "failure"},
-                                                           {Line::timer, "timeout"},
-                                                           {Line::never, "never seen"},
-                                                           {Line::undeclared, "undeclared"},
-                                                           {Line::assumed, "assumed connection"}};
+  const std::vector<std::pair<Line, const char*>> meanings{
+      {Line::forward, "event"},    {Line::failure, "failure"},       {Line::timer, "timeout"},
+      {Line::never, "never seen"}, {Line::undeclared, "undeclared"}, {Line::assumed, "assumed connection"}};
   if (std::ranges::any_of(drawing.edges, [](const Edge& edge) { return edge.line != Line::forward; }))
     for (const auto& [line, meaning] : meanings)
       if (std::ranges::count(drawing.edges, line, &Edge::line) > 0) add_line(name_of(line), meaning);
@@ -189,8 +204,6 @@ Legend draw_legend(const Drawing& drawing, const Layout& layout) {
   if (std::ranges::count(drawing.edges, Cycle::loop, &Edge::cycle) > 0) add_line("forward loop", "message loop");
   if (layout.weighted && std::ranges::any_of(drawing.edges, [](const Edge& edge) { return *weight_class(edge) != 0; }))
     add_note("Wider lines carry more messages.");
-  if (std::ranges::count(drawing.nodes, loose_end_title, &Node::title) > 0)
-    add_note("[ ? ] is an unknown sender or receiver.");
   if (const auto* note = note_on_labels(drawing, layout)) add_note(note);
   if (!drawing.note.empty()) {
     std::istringstream notes(drawing.note);
@@ -237,22 +250,30 @@ std::vector<PlacedPiece> paint(const Drawing& drawing, const Layout& layout, Sty
   for (const auto& lane : layout.lanes) text += draw_lane(lane);
   std::vector<PlacedPiece> picture{paint_markup(text, pieces)};
   picture.reserve(3 * drawing.edges.size() + drawing.nodes.size() + 2);
-  for (std::size_t i = 0; i < drawing.edges.size(); ++i) {
-    const auto& placed = layout.edges[i];
-    picture.push_back(paint_edge_title(drawing.edges[i], placed.happy, layout.weighted, pieces));
-    picture.push_back(paint_arrow(placed, drawing.edges[i].cycle == Cycle::loop, pieces));
-    picture.push_back(paint_label(placed, pieces));
-  }
+  // Edges may share the line to their label, so those of cycles are painted last.
+  for (const bool of_cycle : {false, true})
+    for (std::size_t i = 0; i < drawing.edges.size(); ++i) {
+      const auto& edge = drawing.edges[i];
+      const auto& placed = layout.edges[i];
+      if (placed.listed || (edge.cycle != Cycle::none) != of_cycle) continue;
+      picture.push_back(paint_edge_title(edge, placed, layout.weighted, pieces));
+      picture.push_back(paint_arrow(placed, edge.cycle == Cycle::loop, pieces));
+      picture.push_back(paint_label(placed, pieces));
+    }
   for (std::size_t i = 0; i < drawing.nodes.size(); ++i)
-    picture.push_back(paint_node(drawing.nodes[i], layout.nodes[i], pieces));
+    if (!layout.nodes[i].hidden) picture.push_back(paint_node(drawing.nodes[i], layout.nodes[i], pieces));
+  for (std::size_t i = 0; i < drawing.edges.size(); ++i) {
+    if (!layout.edges[i].listed) continue;
+    picture.push_back(paint_edge_title(drawing.edges[i], layout.edges[i], false, pieces));
+    picture.push_back(paint_list(layout.edges[i], pieces));
+  }
   picture.push_back(paint_markup("</g>\n" + legend.content + "</svg>\n", pieces, top + layout.height + margin));
   return picture;
 }
 
 std::string as_svg(const Drawing& drawing, Style style) {
   Pieces pieces;
-  const auto shown = with_separate_loose_ends(drawing);
-  return pieces.join(paint(shown, lay_out(shown), style, pieces));
+  return pieces.join(paint(drawing, lay_out(drawing), style, pieces));
 }
 
 }  // namespace quadrille::graph

@@ -14,12 +14,12 @@ struct ThemeColour {
 };
 
 constexpr ThemeColour theme_colours[] = {
-    {"$ink", "#1d2430", "#e8ebf0"},          {"$line", "#4a5565", "#a9b4c4"},      {"$bad", "#b3261e", "#ff8a80"},
-    {"$timer", "#6b5b00", "#e0cc6a"},        {"$paper", "#ffffff", "#14181f"},     {"$plain", "#e3ebf8", "#26344d"},
-    {"$pivot", "#ffe3a3", "#5e4709"},        {"$retriable", "#dcf1dc", "#1f4226"}, {"$query", "#efe3f7", "#412a52"},
-    {"$compensation", "#fae0de", "#562826"}, {"$observer", "#eeeeee", "#333840"},  {"$done", "#c5e8c5", "#1d5a2a"},
-    {"$undone", "#f6c9c5", "#7a2a25"},       {"$message", "#fff6d6", "#4a4122"},   {"$group", "#d0def5", "#2d4166"},
-    {"$cycle", "#8a2bc2", "#d9a0ff"}};
+    {"$ink", "#1d2430", "#e8ebf0"},   {"$soft", "#556173", "#b0bac9"},  {"$line", "#6b778a", "#8e9aad"},
+    {"$faint", "#cdd4df", "#424c5c"}, {"$paper", "#ffffff", "#14181f"}, {"$bad", "#b3261e", "#ff8a80"},
+    {"$timer", "#7d6200", "#e0cc6a"}, {"$cycle", "#7c4dbd", "#c9a2f5"}, {"$plain", "#eaf0fa", "#222e44"},
+    {"$blue", "#6f8cbb", "#6684b5"},  {"$pivot", "#fff0c7", "#4a3a10"}, {"$amber", "#b98400", "#d1a53a"},
+    {"$done", "#e2f3e5", "#1c3a25"},  {"$green", "#4f9562", "#5aa36e"}, {"$undone", "#fcebe9", "#452423"},
+    {"$red", "#c4655e", "#c9736c"},   {"$grey", "#f3f5f8", "#232932"},  {"$group", "#d9e4f6", "#2a3c5e"}};
 
 constexpr const char* geometry_rules =
     R"(.drawing text{font-family:"DejaVu Sans",Arial,sans-serif;text-anchor:middle}
@@ -27,24 +27,24 @@ constexpr const char* geometry_rules =
 .drawing .title{font-size:13px;font-weight:bold}
 .drawing .small{font-size:12px}
 .drawing .start{text-anchor:start}
-.drawing .edge text{paint-order:stroke;stroke-width:3px;stroke-linejoin:round}
-.drawing .edge .count{stroke-width:7px}
+.drawing .listed .soft{font-style:italic}
 .drawing .band{fill-opacity:.06;stroke-opacity:.3}
-.drawing .border{stroke-width:1.2;stroke-linejoin:round}
-.drawing .inner{fill:none;stroke-width:1.2}
-.drawing .pivot .border{stroke-width:2.4}
+.drawing .border{stroke-width:1.2}
+.drawing .rule{fill:none;stroke-opacity:.45}
+.drawing .pivot .border{stroke-width:2.2}
 .drawing .compensation .border{stroke-dasharray:6 3}
-.drawing .edge .line{fill:none;stroke-width:1.5}
+.drawing .outside .title,.drawing .message .title{font-weight:normal}
+.drawing .edge .line{fill:none;stroke-width:1.3}
 .drawing .halo{fill:none;stroke-width:9;stroke-opacity:.28}
 .drawing .failure .line{stroke-dasharray:7 4}
-.drawing .timer .line{stroke-dasharray:2 4;stroke-linecap:round;stroke-width:2}
+.drawing .timer .line{stroke-dasharray:2 4;stroke-linecap:round;stroke-width:1.7}
 .drawing .assumed .line{stroke-dasharray:4 4}
 .drawing .never .line{stroke-dasharray:3 3;opacity:.45}
 .drawing .never .head{opacity:.45}
 .drawing .undeclared .line{stroke-width:3}
-.drawing .happy .line{stroke-width:2.6}
-.drawing .several .line{stroke-width:2.6}
-.drawing .many .line{stroke-width:4.2}
+.drawing .happy .line{stroke-width:2.4}
+.drawing .several .line{stroke-width:2.2}
+.drawing .many .line{stroke-width:3.4}
 .drawing .dense .line{stroke-opacity:.4}
 .drawing .dense .several .line,.drawing .dense .cycle .line{stroke-opacity:.65}
 .drawing .dense .many .line,.drawing .dense .loop .line{stroke-opacity:.85}
@@ -61,23 +61,21 @@ constexpr const char* geometry_rules =
 
 constexpr const char* colour_rules = R"(.drawing .paper{fill:$paper}
 .drawing text{fill:$ink}
-.drawing .edge text{stroke:$paper}
+.drawing .soft,.drawing .outside text{fill:$soft}
+.drawing .chip{fill:$paper;stroke:$faint}
 .drawing .band{fill:$line;stroke:$line}
-.drawing .border{fill:$plain;stroke:$ink}
-.drawing .inner{stroke:$ink}
-.drawing .pivot .border{fill:$pivot}
-.drawing .retriable .border{fill:$retriable}
-.drawing .compensation .border{fill:$compensation}
-.drawing .query .border{fill:$query}
-.drawing .observer .border{fill:$observer}
-.drawing .done .border{fill:$done}
-.drawing .undone .border{fill:$undone}
-.drawing .message .border{fill:$message}
+.drawing .border{fill:$plain;stroke:$blue}
+.drawing .rule{stroke:$blue}
+.drawing .pivot .border{fill:$pivot;stroke:$amber}
+.drawing .done .border{fill:$done;stroke:$green}
+.drawing .compensation .border,.drawing .undone .border{fill:$undone;stroke:$red}
+.drawing .observer .border{fill:$grey;stroke:$line}
+.drawing .message .border{fill:$paper;stroke:$line}
 .drawing .group .border{fill:$group}
-.drawing .outside .border{fill:none;stroke:none}
+.drawing .outside .border{fill:$grey;stroke:$faint}
 .drawing .edge .line{stroke:$line}
 .drawing .edge .head{fill:$line}
-.drawing .cycle .line,.drawing .loop .line,.drawing .halo,.drawing .cyclic .border,.drawing .cyclic .inner{stroke:$cycle}
+.drawing .cycle .line,.drawing .loop .line,.drawing .halo,.drawing .cyclic .border{stroke:$cycle}
 .drawing .cycle .head,.drawing .loop .head{fill:$cycle}
 .drawing .failure .line,.drawing .undeclared .line{stroke:$bad}
 .drawing .failure .head,.drawing .failure text,.drawing .undeclared .head,.drawing .undeclared text{fill:$bad}

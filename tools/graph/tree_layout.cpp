@@ -35,12 +35,9 @@ class TreePlacer {
     double length = 0;  ///< of its nodes
     double labels = 0;  ///< the length of the straight part of the edges to their parents
   };
-  static constexpr double arrow = 10;
+  static constexpr double arrow = 8;
   static constexpr double spacing = 12;
-  static constexpr double bend = 60;
-
-  /// How far a label reaches above its edge.
-  [[nodiscard]] static double reach(const PlacedEdge& edge) { return edge.label.height + 1; }
+  static constexpr double bend = 50;
 
   double place_levels() {
     levels_[0].length = layout_.nodes[0].box.width;
@@ -49,7 +46,7 @@ class TreePlacer {
       level_[node] = level_[branch.parent] + (branch.upstream ? -1 : 1);
       auto& level = levels_[level_[node]];
       level.length = std::max(level.length, layout_.nodes[node].box.width);
-      level.labels = std::max(level.labels, layout_.edges[node - 1].label.width + 4);
+      level.labels = std::max(level.labels, layout_.edges[node - 1].label.width + 16);
     }
     double end = 0;
     for (auto& [index, level] : levels_) {
@@ -65,7 +62,7 @@ class TreePlacer {
     std::vector<double> band(level_.size());
     std::vector<std::array<double, 2>> children(level_.size());  // their bands' sum: downstream, upstream
     for (auto node = level_.size(); node-- > 0;) {
-      const double own = std::max(layout_.nodes[node].box.height, node == 0 ? 0 : 2 * reach(layout_.edges[node - 1]));
+      const double own = std::max(layout_.nodes[node].box.height, node == 0 ? 0 : layout_.edges[node - 1].label.height);
       band[node] = std::max({own + spacing, children[node][0], children[node][1]});
       if (node > 0) children[branches_[node - 1].parent][branches_[node - 1].upstream ? 1 : 0] += band[node];
     }
@@ -101,7 +98,7 @@ class TreePlacer {
     run(knot, end, node == from ? from : to, to);
     const double centre = (knot + (branch.upstream ? start : end)) / 2;
     edge.label.x = centre - edge.label.width / 2;
-    edge.label.y = middle_[node] - reach(edge);
+    edge.label.y = middle_[node] - edge.label.height / 2;
   }
 
   Layout layout_;

@@ -205,6 +205,20 @@ Drawing Views::finding(const checker::Finding& finding, bool summarize, Messages
   return has_steps ? finish_steps(std::move(drawing), messages) : finish_services(std::move(drawing), messages);
 }
 
+Drawing Views::marked_connections() const {
+  auto drawing = connections_;
+  std::erase_if(drawing.edges, [](const Edge& edge) { return edge.cycle == Cycle::none; });
+  return drawing;
+}
+
+std::vector<std::vector<std::string>> Views::cycles() const { return short_cycles(marked_connections()); }
+
+Drawing Views::cycle(const std::vector<std::string>& services, Messages messages) const {
+  auto drawing = only_cycle(marked_connections(), services);
+  drawing.title = "A cycle of " + counted(services.size(), "service");
+  return finish_services(std::move(drawing), messages);
+}
+
 Network Views::service_network(Messages messages) const {
   auto drawing = connections(messages);
   if (messages == Messages::as_nodes) drawing = with_message_nodes(graph_, std::move(drawing));

@@ -42,6 +42,12 @@ class Views {
   [[nodiscard]] Drawing finding(const checker::Finding& finding, bool summarize,
                                 Messages messages = Messages::on_edges) const;
 
+  /// Single cycles among the services, each as their names. Every line that pictures mark as part of a cycle of
+  /// services lies on one of them.
+  [[nodiscard]] std::vector<std::vector<std::string>> cycles() const;
+  /// One of those, with its messages.
+  [[nodiscard]] Drawing cycle(const std::vector<std::string>& services, Messages messages = Messages::on_edges) const;
+
   /// For the views around a service, and around an event.
   [[nodiscard]] Network service_network(Messages messages = Messages::on_edges) const;
   [[nodiscard]] Network event_network(Messages messages = Messages::on_edges,
@@ -51,6 +57,7 @@ class Views {
 
  private:
   void mark_assumed(Drawing& drawing) const;
+  [[nodiscard]] Drawing marked_connections() const;
   [[nodiscard]] Drawing connections(Messages messages) const;
   [[nodiscard]] Drawing finish_services(Drawing connections, Messages messages) const;
   [[nodiscard]] Drawing finish_steps(Drawing steps, Messages messages) const;

@@ -260,7 +260,6 @@ TEST_F(GraphViews, WidePictureNamesEveryMessage) {
   for (int i = 1; i <= 8; ++i)
     service("service-with-a-long-name-" + std::to_string(i), {message(0), message(i)}, {message(i + 1)});
   const auto picture = svg({});
-  EXPECT_THAT(picture, HasSubstr("from top to bottom"));
   for (int i = 0; i <= 9; ++i) EXPECT_THAT(picture, HasSubstr(">" + message(i) + "</text>"));
 }
 
@@ -268,9 +267,30 @@ TEST_F(GraphViews, EachServiceHasItsOwnLooseEnds) {
   service("a", {"Configured"}, {"Done", "Audited"});
   service("b", {"Done", "Reset"}, {"Logged", "Counted"});
   const auto picture = svg({});
-  EXPECT_EQ(occurrences(picture, "data-node=\"(unknown sender)"), 2);
-  EXPECT_EQ(occurrences(picture, "data-node=\"(unknown receiver)"), 2);
-  EXPECT_THAT(picture, HasSubstr("is an unknown sender or receiver"));
+  EXPECT_EQ(occurrences(picture, ">from unknown sender<"), 2);
+  EXPECT_EQ(occurrences(picture, ">to unknown receiver<"), 2);
+  EXPECT_EQ(occurrences(picture, "data-node="), 2);
+  for (const std::string name : {"Configured", "Audited", "Reset", "Logged", "Counted"})
+    EXPECT_THAT(picture, HasSubstr(">" + name + "</text>"));
+}
+
+TEST_F(GraphViews, OneOfSeveralCyclesIsDrawnAlone) {
+  service("a", {"B", "C"}, {"A"});
+  expect_answer(graph({"--view", "cycle:1"}), 2, {"the services form no cycle"});
+  service("b", {"A"}, {"B"});
+  service("c", {"B"}, {"C"});
+  expect_answer(graph({"-o", at("all.svg")}), 0, {"--view cycle:N with N from 1 to 2"});
+  EXPECT_THAT(rows({"--view", "cycle:1"}), UnorderedElementsAre("a b A", "b a B"));
+  EXPECT_THAT(rows({"--view", "cycle:2"}), UnorderedElementsAre("a b A", "b c B", "c a C"));
+  EXPECT_THAT(svg({"--view", "cycle:2"}), HasSubstr(">A cycle of 3 services<"));
+  for (const auto* view : {"cycle", "cycle:0", "cycle:3", "cycle:x"})
+    expect_answer(graph({"--view", view}), 2, {"cycle:1  a -> b -> a", "cycle:2  a -> b -> c -> a"});
+}
+
+TEST_F(GraphViews, StepWithNothingToUndoIsNotLabelledAsAQuery) {
+  expect_answer(tool({"graph", "contracts/shop", "-o", at("saga.svg")}), 0);
+  EXPECT_THAT(content(at("saga.svg")), testing::AllOf(HasSubstr("<title>order.GiveUp</title>"),
+                                                      HasSubstr(">pivot</text>"), Not(HasSubstr(">query"))));
 }
 
 TEST_F(GraphViews, TooManyServicesForOnePictureBecomeAnOverview) {

@@ -114,6 +114,58 @@ TEST(Report, FindingLinksToItsCycle) {
   EXPECT_GE(seen["marked"], 1);
 }
 
+/// Thirteen services in a ring. The first also hears the third, and each sends a message that has no receiver.
+std::string report_of_a_ring() {
+  constexpr int count = 13;
+  const embedded::TemporaryFolder folder;
+  for (int i = 0; i < count; ++i) {
+    json document{{"asyncapi", "3.0.0"}, {"info", {{"title", "Parcel Network Depot " + std::to_string(10 + i)}}}};
+    const auto add = [&](const char* action, const std::string& name) {
+      document["channels"][name] = {{"address", name}, {"messages", {{name, json::object()}}}};
+      document["operations"][name] = {{"action", action}, {"channel", {{"$ref", "#/channels/" + name}}}};
+    };
+    add("send", "Forwarded" + std::to_string(i));
+    add("send", "Audited" + std::to_string(i));
+    add("receive", "Forwarded" + std::to_string((i + count - 1) % count));
+    if (i == 0) add("receive", "Forwarded2");
+    std::ofstream(folder.path() / (std::to_string(i) + ".json")) << document;
+  }
+  return report_of(folder.path().string());
+}
+
+TEST(Report, OpensWithTheWholeSystemInView) {
+  const auto report = report_of_a_ring();
+  for (const int width : {1440, 390}) {
+    const auto seen = look(report, R"(
+      await settle();
+      await settle();
+      const svg = page().querySelector('.picture svg');
+      const {left, right, bottom} = svg.getBoundingClientRect();
+      return {left, right, bottom, scale: svg.getScreenCTM().a, names: svg.querySelectorAll('.listed').length};
+    )",
+                           width);
+    EXPECT_GE(seen["left"], 0);
+    EXPECT_LE(seen["right"], width);
+    EXPECT_LE(seen["bottom"], 900);
+    EXPECT_EQ(seen["names"], 13);
+    EXPECT_GE(seen["scale"], width == 1440 ? 0.85 : 0.2);
+  }
+}
+
+TEST(Report, PicksOutOneCycle) {
+  const auto seen = look(report_of_a_ring(), R"(
+    await settle();
+    const select = page().querySelector('.toolbar select');
+    const clear = (selector) => [...page().querySelectorAll(selector)].filter((one) => frame.getComputedStyle(one).opacity === '1').length;
+    return [1, 2, 0].map((index) => {
+      select.selectedIndex = index;
+      select.dispatchEvent(new Event('change'));
+      return [clear('.node'), clear('.cycle[data-from]')];
+    });
+  )");
+  EXPECT_EQ(seen, json::parse("[[3, 3], [13, 13], [13, 14]]"));
+}
+
 TEST(Report, EventPageOfAsyncApiIsLegibleAndShowsAMissingSender) {
   const auto seen = look(report_of("tests/unit/asyncapi/samples/orders.yaml"), R"(
     await go('#/event');

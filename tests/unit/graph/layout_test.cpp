@@ -1,6 +1,5 @@
 #include "graph/layout.hpp"
 
-#include "graph/labels.hpp"
 #include "graph/paths.hpp"
 
 #include <gtest/gtest.h>
@@ -127,13 +126,25 @@ TEST(Layout, LabelsOfEdgesThatCrossBetweenSwimlanesDoNotOverlap) {
   expect_well_drawn(drawing);
 }
 
-TEST(Layout, LabelBesideAnotherEdgeMovesToItsOwn) {
-  Layout layout{300, 100, {}, {}, {}};
-  for (const double x : {100.0, 200.0})
-    layout.edges.push_back({{{x, 0}, {x, 30}, {x, 60}, {x, 90}}, {200, 40, 50, 15}, {"Event"}, {x, 100}});
-  adjust_labels(layout);
-  EXPECT_NEAR(layout.edges[0].label.x, 100, 1);
-  EXPECT_NEAR(layout.edges[1].label.x, 200, 1);
+TEST(Layout, EachLabelLiesOnItsLine) {
+  for (const auto& drawing : {small_saga(), present(small_saga(), {.swimlanes = true}), tangle(12, 25)})
+    for (const auto& edge : lay_out(drawing).edges) {
+      if (edge.lines.empty()) continue;
+      int knots = 0;  // where the line enters and leaves the label
+      for (std::size_t i = 0; i < edge.curve.size(); i += 3)
+        knots += overlap(edge.label, {edge.curve[i].x - 3, edge.curve[i].y - 3, 6, 6}) ? 1 : 0;
+      EXPECT_GE(knots, 2) << edge.lines.front();
+    }
+}
+
+TEST(Layout, ReceiversOfTheSameMessagesShareALabel) {
+  auto drawing = chain(4);
+  drawing.edges = {{"0", "1", {"1 message"}, Line::forward, "", {7}},
+                   {"0", "2", {"1 message"}, Line::forward, "", {7}},
+                   {"0", "3", {"1 message"}, Line::forward, "", {8}}};
+  const auto edges = lay_out(drawing).edges;
+  EXPECT_TRUE(overlap(edges[0].label, edges[1].label));
+  EXPECT_FALSE(overlap(edges[0].label, edges[2].label));
 }
 
 TEST(Layout, HappyPathIncludesTheBranchesOfAJoin) {
@@ -198,7 +209,7 @@ TEST(Layout, LabelsStayBesideTheirEdgesAmongUnconnectedNodes) {
   EXPECT_GT(std::abs(layout.edges[0].curve.front().x - layout.edges[1].tip.x), 4) << "two directions, two lines";
 }
 
-TEST(Layout, LooseEndsStayAtTheirService) {
+TEST(Layout, LooseEndsAreListedInTheirService) {
   auto drawing = chain(6);
   for (auto& node : drawing.nodes) {
     node.kind = Kind::participant;
@@ -206,8 +217,33 @@ TEST(Layout, LooseEndsStayAtTheirService) {
     drawing.edges.push_back({node.id, unknown_receiver, {"Out"}});
   }
   add_outside_nodes(drawing);
-  for (const auto& edge : lay_out(with_separate_loose_ends(drawing)).edges)
-    EXPECT_LT(std::abs(edge.tip.y - edge.curve.front().y), 100);
+  const auto layout = lay_out(drawing);
+  for (std::size_t i = 0; i < 6; ++i) {
+    const auto& in = layout.edges[5 + 2 * i];
+    const auto& out = layout.edges[6 + 2 * i];
+    const auto& box = layout.nodes[i].box;
+    EXPECT_EQ(in.lines, (std::vector<std::string>{"from unknown sender", "In"}));
+    EXPECT_EQ(out.lines, (std::vector<std::string>{"to unknown receiver", "Out"}));
+    EXPECT_TRUE(overlap(in.label, box));
+    EXPECT_FALSE(overlap(in.label, out.label));
+    EXPECT_NEAR(out.label.y + out.label.height, box.y + box.height, 0.1);
+  }
+}
+
+TEST(Layout, TwentyServicesFitAScreenAsAChainAStarOrInPairs) {
+  auto line = chain(20);
+  for (auto& node : line.nodes)
+    node = {node.id, "Warehouse Management Service " + node.id + " (Event API)", "", Kind::participant};
+  auto star = line;
+  for (auto& edge : star.edges) edge.from = "0";
+  auto pairs = line;
+  std::erase_if(pairs.edges, [](const Edge& edge) { return std::stoi(edge.from) % 2 == 1; });
+  for (const auto& drawing : {line, star, pairs}) {
+    expect_well_drawn(drawing);
+    const auto layout = lay_out(drawing);
+    EXPECT_LT(layout.width, 1440) << drawing.edges.back().from << " " << drawing.edges.size();
+    EXPECT_LT(layout.height, 800) << drawing.edges.back().from << " " << drawing.edges.size();
+  }
 }
 
 TEST(Layout, DenseDrawingHasNoOverlap) { expect_well_drawn(tangle(30, 400)); }

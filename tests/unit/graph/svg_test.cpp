@@ -32,6 +32,19 @@ TEST(Svg, ShowsLongNamesShortAndTellsThemInFull) {
   EXPECT_TRUE(has(svg, ">" + name.substr(0, 43) + "\xE2\x80\xA6</text>"));
 }
 
+TEST(Svg, WrapsLongTitlesAndKeepsWhatTellsThemApart) {
+  const auto svg_of = [](const std::string& one, const std::string& other) {
+    return as_svg({"services", {{one, one, ""}, {other, other, ""}}, {}});
+  };
+  const std::string words = "Northwind Retail Platform Order Fulfilment and Returns ";
+  const auto ends = svg_of(words + words + "Europe", words + words + "Asia");
+  for (const auto* part : {"Europe</text>", "Asia</text>", "\u2026"}) EXPECT_TRUE(has(ends, part)) << part;
+  EXPECT_FALSE(has(svg_of(words + "Europe " + words, words + "Asia " + words), "\u2026"));
+  const auto dotted = svg_of("shop.fulfilment.warehouse.returns", "CustomerNotificationPreferenceService");
+  for (const auto* line : {">shop.fulfilment.</text>", ">warehouse.returns</text>", ">PreferenceService</text>"})
+    EXPECT_TRUE(has(dotted, line)) << line;
+}
+
 TEST(Svg, SaysInWordsWhatItShows) {
   const auto svg = as_svg(with_name("order.Place"));
   EXPECT_TRUE(has(svg, "role=\"img\" aria-labelledby=\"t d\""));

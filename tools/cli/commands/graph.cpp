@@ -198,7 +198,7 @@ void add_graph(CLI::App& app, int& exit_code) {
   command->add_option(
       "--view", options->request.view,
       "saga[:NAME], services, overview, group:NAME, service:NAME[:DEPTH], event:TYPE[:DEPTH], "
-      "upstream:TYPE[:DEPTH], downstream:TYPE[:DEPTH] or finding:ID; ID is a rule code, or the prefix of a "
+      "upstream:TYPE[:DEPTH], downstream:TYPE[:DEPTH], cycle:N or finding:ID; ID is a rule code, or the prefix of a "
       "fingerprint from check --format json; default: the only saga, or else the services, as an overview "
       "in a picture of more than 20");
   command

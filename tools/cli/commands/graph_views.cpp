@@ -138,6 +138,29 @@ graph::Drawing draw_services_view(const ViewRequest& request, const graph::Views
   return views.overview();
 }
 
+graph::Drawing draw_cycle_view(const ViewRequest& request, const graph::Views& views, const std::string& number) {
+  constexpr std::size_t max_listed = 30;
+  const auto cycles = views.cycles();
+  if (cycles.empty()) throw std::runtime_error("--view " + request.view + ": the services form no cycle");
+  std::string choices;
+  for (std::size_t i = 0; i < cycles.size(); ++i) {
+    if (number == std::to_string(i + 1)) return views.cycle(cycles[i], request.messages);
+    if (i >= max_listed) continue;
+    choices += "\n  cycle:" + std::to_string(i + 1) + "  ";
+    for (const auto& service : cycles[i]) choices += service + " -> ";
+    choices += cycles[i].front();
+  }
+  if (cycles.size() > max_listed) choices += "\n  and so on, up to cycle:" + std::to_string(cycles.size());
+  throw std::runtime_error("--view " + request.view + ": choose one of" + choices);
+}
+
+/// Cycles that overlap are hard to tell apart in one picture.
+void mention_single_cycles(const graph::Views& views) {
+  if (views.is_large()) return;
+  if (const auto count = views.cycles().size(); count > 1)
+    std::cerr << "note: to draw one cycle alone, add --view cycle:N with N from 1 to " << count << "\n";
+}
+
 }  // namespace
 
 const checker::SagaView& choose_saga(const std::vector<checker::SagaView>& sagas, const std::string& view) {
@@ -156,7 +179,7 @@ const checker::SagaView& choose_saga(const std::vector<checker::SagaView>& sagas
     throw std::runtime_error(std::to_string(sagas.size()) + " sagas are declared; add --view with one of" + names);
   throw std::runtime_error(
       "--view " + view + ": choose one of" + names +
-      " services overview group:NAME service:NAME event:TYPE upstream:TYPE downstream:TYPE finding:ID");
+      " services overview group:NAME service:NAME event:TYPE upstream:TYPE downstream:TYPE finding:ID cycle:N");
 }
 
 graph::Drawing draw_view(const ViewRequest& request, const checker::Graph& graph, const graph::ViewOptions& options,
@@ -167,6 +190,9 @@ graph::Drawing draw_view(const ViewRequest& request, const checker::Graph& graph
   const auto name = view.substr(colon + 1);
   if (kind == "group") return draw_group_view(request, graph, options, name);
   const graph::Views views(graph, options);
+  if (request.for_picture && (view.empty() || view == "services" || lower_case(view) == "finding:qdr142"))
+    mention_single_cycles(views);
+  if (kind == "cycle" || view == "cycle") return draw_cycle_view(request, views, name);
   if (view.empty()) return views.opening(request.messages);
   if (view == "overview") return views.overview();
   if (view == "services") return draw_services_view(request, views);

@@ -38,6 +38,7 @@ json system_json(const graph::Views& views, LayeredPictures& layered) {
   json system{{"grouped_by", views.grouping().by}, {"groups", json::array()}};
   layered.add("/system/opening", views.opening(), true);
   if (!views.is_large()) {
+    system["cycles"] = views.cycles();
     add_optional("/system/messages", views.opening(graph::Messages::as_nodes), max_nodes_with_messages, layered);
     return system;
   }

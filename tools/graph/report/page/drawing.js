@@ -3,6 +3,11 @@
 /** @typedef {{id: string, name: string, kinds: DOMTokenList, element: Element}} PictureNode */
 /** @typedef {{from: string, to: string, labels: string[], kinds: DOMTokenList, element: Element}} PictureEdge */
 /** @typedef {{svg: SVGSVGElement, nodes: PictureNode[], edges: PictureEdge[]}} Picture */
+/**
+ * @typedef {object} Framing
+ * @property {boolean} [whole] The picture opens scaled to fit the window.
+ * @property {(picture: Picture) => any} [controls] returns content to show beside the buttons for the size
+ */
 
 /**
  * @param {string} text Base64 of zlib
@@ -94,32 +99,38 @@ function linkNodes({svg, nodes, edges}) {
 
 /**
  * The picture in a box that scrolls, with buttons for its size.
- * @param {SVGSVGElement} svg
+ * @param {Picture} drawn
  * @param {string} label
+ * @param {Framing} framing
  */
-function scrollable(svg, label) {
+function scrollable(drawn, label, {whole, controls}) {
+  const {svg} = drawn;
   const {width, height} = svg.viewBox.baseVal;
   const box = element('div', {class: 'picture', role: 'group', 'aria-label': label, tabindex: '0'}, svg);
   const sizes = element('div', {class: 'sizes', role: 'group', 'aria-label': 'Size of the picture'});
   let scale = 1;
   const show = (wanted) => {
     scale = Math.min(3, Math.max(0.1, wanted));
-    svg.setAttribute('width', Math.round(width * scale));
-    svg.setAttribute('height', Math.round(height * scale));
+    svg.setAttribute('width', Math.floor(width * scale));
+    svg.setAttribute('height', Math.floor(height * scale));
   };
-  const fitting = () => Math.min(1, (box.clientWidth - 18) / width);
+  const fitting = () => {
+    const below = innerHeight - (box.getBoundingClientRect().top + scrollY);
+    return Math.min(1, (box.clientWidth - 2) / width, Math.max(below - 8, innerHeight / 2) / height);
+  };
   const button = (text, name, action) =>
       sizes.append(element('button', {type: 'button', 'aria-label': name, title: name, onclick: action}, text));
   button('−', 'Smaller', () => show(scale / 1.25));
   button('+', 'Larger', () => show(scale * 1.25));
-  button('Fit', 'Fit the width', () => show(fitting()));
+  button('Fit', 'Fit the window', () => show(fitting()));
   button('1:1', 'Natural size', () => show(1));
   requestAnimationFrame(() => {
+    if (whole) return show(fitting());
     const focus = svg.querySelector('.focus');
     const at = (focus || svg.querySelector('.node'))?.getBBox();
     if (at) box.scrollTo(at.x + at.width / 2 - box.clientWidth / 2, focus ? at.y - box.clientHeight / 2 : 0);
   });
-  return element('div', {}, sizes, box);
+  return element('div', {}, element('div', {class: 'toolbar'}, controls?.(drawn), sizes), box);
 }
 
 /**
@@ -145,16 +156,17 @@ function connections(all) {
  * @param {number} number
  * @param {string} label
  * @param {(picture: Picture) => any} [adapt] may change the picture, and return content to show below it
+ * @param {Framing} [framing]
  * @returns {Element} filled in as soon as the picture is unpacked
  */
-function picture(number, label, adapt) {
+function picture(number, label, adapt, framing = {}) {
   const holder = element('div', {'aria-busy': 'true'});
   unpackPicture(number).then((text) => {
     const parsed = parsePicture(text);
     const below = adapt?.(parsed);
     fillElement(parsed.svg, {role: 'group', 'aria-label': label}, []);
     linkNodes(parsed);
-    return [scrollable(parsed.svg, label), element('details', {}, element('summary', {}, 'Show as a list'), connections(parsed.edges)), below];
+    return [scrollable(parsed, label, framing), element('details', {}, element('summary', {}, 'Show as a list'), connections(parsed.edges)), below];
   }).catch((error) => element('p', {class: 'hint'}, 'This browser cannot show the picture: ' + error.message))
     .then((content) => fillElement(holder, {'aria-busy': 'false'}, [content]));
   return holder;

@@ -37,7 +37,8 @@ function findingCard(finding) {
 function cycleView(number) {
   const finding = model.findings[Number(number) - 1];
   if (!Number.isInteger(finding?.picture)) return findingsView();
-  return [element('h1', {}, 'Cycle of ' + finding.code), picture(finding.picture, 'Cycle of ' + finding.code),
+  return [element('h1', {}, 'Cycle of ' + finding.code),
+          picture(finding.picture, 'Cycle of ' + finding.code, undefined, {whole: true, controls: cycleChoice}),
           findingCard({...finding, picture: null})];
 }
 

@@ -26,15 +26,38 @@ function groupView(name) {
           picture(group.picture, 'Services of group ' + name)];
 }
 
+/**
+ * A list of the single cycles that a picture of services contains. Choosing one fades everything else.
+ * @param {Picture} picture
+ * @returns {?Element}
+ */
+function cycleChoice({svg, nodes, edges}) {
+  const edgesOf = (/** @type {string[]} */ cycle) => cycle.map((from, i) => edges.filter((edge) =>
+      edge.from === from && edge.to === cycle[(i + 1) % cycle.length] && edge.element.matches('.cycle, .loop')));
+  const cycles = /** @type {string[][]} */ (model.system.cycles ?? []);
+  const options = cycles.flatMap((cycle, i) =>
+      (edgesOf(cycle).every((found) => found.length > 0) ? [[String(i), `${i + 1}: ${[...cycle, cycle[0]].join(' → ')}`]] : []));
+  if (options.length === 0) return null;
+  return choice('Pick out a cycle', [['', 'none of ' + options.length], ...options], '', (value) => {
+    const cycle = cycles[value] ?? [];
+    const lit = new Set(edgesOf(cycle).flat());
+    svg.classList.toggle('some-lit', cycle.length > 0);
+    for (const node of nodes) node.kinds.toggle('lit', cycle.includes(node.id));
+    for (const edge of edges) edge.kinds.toggle('lit', lit.has(edge));
+  });
+}
+
 /** @param {boolean} withMessages */
 function systemView(withMessages) {
   const {opening, messages, groups, grouped_by} = model.system;
   const offersMessages = Number.isInteger(messages) && messages !== opening;
-  return [element('h1', {}, 'Services'), summary(),
+  const controls = (/** @type {Picture} */ drawn) => [
+    offersMessages && variants('Messages', [['Messages as labels', '#/services', !withMessages], ['Messages as nodes', '#/messages', withMessages]]),
+    cycleChoice(drawn)];
+  return [element('div', {class: 'headline'}, element('h1', {}, 'Services'), summary()),
+          picture(offersMessages && withMessages ? messages : opening, 'Map of services', undefined, {whole: groups.length === 0, controls}),
           element('p', {class: 'lead'}, groups.length > 0 ? `Grouped by ${grouped_by}. Point at a group to trace its messages, or select it to see its services.`
-                                                          : 'Select a service to see its messages and neighbours.'),
-          offersMessages && variants('Messages', [['Messages as labels', '#/services', !withMessages], ['Messages as nodes', '#/messages', withMessages]]),
-          picture(offersMessages && withMessages ? messages : opening, 'Map of services')];
+                                                          : 'Select a service to see its messages and neighbours.')];
 }
 
 function servicesView(name, depth) {
