@@ -74,6 +74,8 @@ std::string as_dot(const Drawing& drawing) {
   for (const auto& edge : drawing.edges)
     text += "  " + quoted(edge.from) + " -> " + quoted(edge.to) + " [label=" + lines(edge.labels) + look(edge.line) +
             "];\n";
+  if (!drawing.caption.empty())
+    text += "  graph [label=" + lines(drawing.caption) + ", labelloc=b, fontname=\"sans-serif\", fontsize=11];\n";
   return text + "}\n";
 }
 

@@ -74,7 +74,8 @@ struct Drawing {
   bool swimlanes = false;  ///< one column per participant, instead of a straight happy path
   /// Set for a tree around the first node, in which ids may repeat. Edge i joins node i + 1 to its parent.
   std::optional<std::vector<Branch>> tree = {};
-  std::string note = {};  ///< a sentence under the picture
+  std::string note = {};                  ///< a sentence under the picture
+  std::vector<std::string> caption = {};  ///< lines about the input, which every format shows under the picture
 };
 
 /// The mark is left out if all services are external, as they are in AsyncAPI documents.

@@ -21,6 +21,9 @@ std::string as_graphml(const Drawing& drawing) {
       "  <key id=\"kind\" for=\"all\" attr.name=\"kind\" attr.type=\"string\"/>\n"
       "  <graph id=\"" +
       xml_text(drawing.title) + "\" edgedefault=\"directed\">\n";
+  std::string caption;
+  for (const auto& line : drawing.caption) caption += (caption.empty() ? "" : " ") + line;
+  if (!caption.empty()) text += "    <desc>" + xml_text(caption) + "</desc>\n";
   for (const auto& node : drawing.nodes)
     text += "    <node id=\"" + xml_text(node.id) + "\">\n" + data("label", node.title) +
             data("kind", name_of(node.kind)) + "    </node>\n";

@@ -74,6 +74,11 @@ std::string as_mermaid(const Drawing& drawing) {
   for (const auto& edge : drawing.edges)
     text += "  " + ids.at(edge.from) + arrow(edge.line) +
             (edge.labels.empty() ? " " : "|" + label(edge.labels) + "| ") + ids.at(edge.to) + "\n";
+  if (!drawing.caption.empty()) {
+    std::string sentences;
+    for (const auto& line : drawing.caption) sentences += (sentences.empty() ? "" : " ") + line;
+    text += "  caption[" + label({sentences}) + "]\n  style caption fill:none,stroke:none\n";
+  }
   refuse_over_mermaids_limits(text.size(), drawing.edges.size());
   return text;
 }

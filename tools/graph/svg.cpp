@@ -175,12 +175,9 @@ Legend draw_legend(const Drawing& drawing, const Layout& layout) {
     legend.width = std::max(legend.width, text_width(text, small_size));
     legend.height += legend_row;
   };
-  const std::vector<std::pair<Line, const char*>> meanings{{Line::forward, "event"},
-                                                           {Line::failure, "failure"},
-                                                           {Line::timer, "timeout"},
-                                                           {Line::never, "never seen"},
-                                                           {Line::undeclared, "undeclared"},
-                                                           {Line::assumed, "assumed connection"}};
+  const std::vector<std::pair<Line, const char*>> meanings{
+      {Line::forward, "event"},    {Line::failure, "failure"},       {Line::timer, "timeout"},
+      {Line::never, "never seen"}, {Line::undeclared, "undeclared"}, {Line::assumed, "assumed connection"}};
   if (std::ranges::any_of(drawing.edges, [](const Edge& edge) { return edge.line != Line::forward; }))
     for (const auto& [line, meaning] : meanings)
       if (std::ranges::count(drawing.edges, line, &Edge::line) > 0) add_line(name_of(line), meaning);
@@ -196,6 +193,7 @@ Legend draw_legend(const Drawing& drawing, const Layout& layout) {
     std::istringstream notes(drawing.note);
     for (std::string note; std::getline(notes, note);) add_note(note);
   }
+  for (const auto& line : drawing.caption) add_note(line);
   legend.content = "<g class=\"legend\">" + legend.content + "</g>\n";
   return legend;
 }

@@ -14,6 +14,7 @@ constexpr std::size_t drawings_per_batch = 64;
 }  // namespace
 
 void LayeredPictures::add(std::string place, graph::Drawing drawing, bool required) {
+  drawing.caption = caption_;
   drawings_.push_back(graph::with_separate_loose_ends(std::move(drawing)));
   requests_.push_back({std::move(place), required});
 }

@@ -10,6 +10,9 @@ namespace quadrille::report {
 /// The pictures that need Graphviz. They are laid out in batches, while the caller draws the others.
 class LayeredPictures {
  public:
+  /// Each picture gets the caption.
+  explicit LayeredPictures(std::vector<std::string> caption) : caption_(std::move(caption)) {}
+
   /// `place` is the JSON pointer at which the model gets the picture's number. It gets null if Graphviz fails on a
   /// picture that is not required.
   void add(std::string place, graph::Drawing drawing, bool required);
@@ -27,6 +30,7 @@ class LayeredPictures {
 
   [[nodiscard]] Layouts lay_out_batch(std::size_t first, std::size_t count) const;
 
+  std::vector<std::string> caption_;
   std::vector<graph::Drawing> drawings_;
   std::vector<Request> requests_;
   std::vector<std::future<Layouts>> workers_;  ///< last, so that they end before what they read

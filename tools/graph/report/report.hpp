@@ -23,6 +23,7 @@ struct Report {
   std::map<std::string, std::string> comments = {};  ///< by full name of an event, or EVENT.FIELD
   graph::ViewOptions views = {};
   std::map<std::string, std::string> protocols = {};  ///< by full name of an event, for AsyncAPI
+  std::vector<std::string> caption = {};              ///< see Drawing::caption
 };
 
 /// The comments in the contracts on events and their fields.

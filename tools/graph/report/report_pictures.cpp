@@ -101,7 +101,7 @@ void add_saga_pictures(const graph::Drawing& drawing, const std::string& place, 
 void add_pictures(const Report& input, json& model) {
   const std::set<std::string> cycle_rules{"QDR140", "QDR141", "QDR142", "QDR143"};
   const graph::Views views(input.graph, input.views);
-  LayeredPictures layered;
+  LayeredPictures layered(input.caption);
   model["system"] = system_json(views, layered);
   for (std::size_t i = 0; i < input.sagas.size(); ++i)
     add_saga_pictures(views.saga(input.sagas[i].view), "/sagas/" + std::to_string(i),
