@@ -70,7 +70,8 @@ quadrille_tests(access_tests IN tools_test
   SOURCES tracker/access_test.cpp
   DEPS quadrille::embedded quadrille::tracker)
 quadrille_tests(asyncapi_tests IN tools_test
-  SOURCES asyncapi/asyncapi_connections_test.cpp asyncapi/asyncapi_test.cpp
+  SOURCES asyncapi/asyncapi_connections_test.cpp asyncapi/asyncapi_test.cpp asyncapi/catalog_test.cpp
+          asyncapi/omissions_test.cpp asyncapi/publish_meaning_test.cpp
   DEPS quadrille::embedded)
 
 add_subdirectory(checker)

@@ -1,5 +1,7 @@
 #include "checker/proto_files.hpp"
 
+#include "core/lower_case.hpp"
+
 #include <algorithm>
 #include <set>
 #include <stdexcept>
@@ -10,10 +12,12 @@ namespace fs = std::filesystem;
 
 namespace {
 
+bool has_proto_extension(const fs::path& path) { return lower_case(path.extension().string()) == ".proto"; }
+
 /// macOS leaves ._NAME beside a file, and Emacs .#NAME.
 bool is_proto_source(const fs::directory_entry& entry) {
   const auto name = entry.path().filename().string();
-  return entry.path().extension() == ".proto" && !name.starts_with("._") && !name.starts_with(".#") &&
+  return has_proto_extension(entry.path()) && !name.starts_with("._") && !name.starts_with(".#") &&
          !entry.is_directory();
 }
 
@@ -24,7 +28,7 @@ std::vector<fs::path> proto_files(const std::vector<fs::path>& paths) {
   for (const auto& path : paths) {
     if (!fs::exists(path)) throw std::runtime_error(path.string() + ": no such file or folder");
     if (!fs::is_directory(path)) {
-      if (path.extension() != ".proto")
+      if (!has_proto_extension(path))
         throw std::runtime_error(path.string() +
                                  " is neither a folder, a .proto file, nor a descriptor set (.binpb, .pb, .desc)");
       files.insert(fs::absolute(path).lexically_normal());
@@ -59,7 +63,7 @@ bool is_import_name(const std::string& name) {
 }
 
 bool is_descriptor_set(const fs::path& path) {
-  const auto extension = path.extension();
+  const auto extension = lower_case(path.extension().string());
   return extension == ".binpb" || extension == ".pb" || extension == ".desc";
 }
 

@@ -274,11 +274,11 @@ const std::vector<RuleText>& rule_book() {
       {"QDR214", "a step that ran against a rule",
        "It ran after a competing step had decided, after its own compensation, or to undo something a second time.",
        "Give its function the signature (trigger, step), unless it handles a late arrival on purpose."},
-      {"QDR301", "a part of an AsyncAPI document that is not read",
+      {"QDR301", "a part of an AsyncAPI document or catalog page that is not read",
        "Without a payload schema, the report lacks its fields. Without a trait, binding or server, connections can be "
        "wrong.",
        "Correct the key or the $ref, or refer to a local file."},
-      {"QDR302", "a file that is not an AsyncAPI document",
+      {"QDR302", "a file that is not read",
        "If the file was meant to describe a service, that service is missing from the graph.",
        "Correct the file, or pass only the AsyncAPI documents."},
       {"QDR303", "an assumed connection between AsyncAPI documents",

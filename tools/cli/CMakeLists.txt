@@ -5,7 +5,7 @@ quadrille_library(cli
           commands/production.cpp commands/project_defaults.cpp commands/replay.cpp commands/saga_reference.cpp commands/source_arguments.cpp commands/view_names.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::archive quadrille::asyncapi quadrille::checker quadrille::console quadrille::deploy quadrille::dev quadrille::evolution quadrille::graph
-       quadrille::inspect quadrille::jetstream quadrille::lookup quadrille::postgres quadrille::replay quadrille::report quadrille::runtime
+       quadrille::inspect quadrille::jetstream quadrille::lookup quadrille::observe quadrille::postgres quadrille::replay quadrille::report quadrille::runtime
        quadrille::scaffold quadrille::shop_opening quadrille::terminal quadrille::version CLI11::CLI11)
 target_compile_definitions(quadrille_cli PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
 

@@ -3,5 +3,8 @@ quadrille_tests(reader_tests IN system_test
   SOURCES command_request_test.cpp formats_test.cpp generated_code_test.cpp outputs_test.cpp
   DEPS quadrille::checker quadrille::memory quadrille::runtime quadrille::shop_order quadrille::validators QuadrilleDep::httplib
        nlohmann_json::nlohmann_json)
+quadrille_tests(observed_tests IN system_test
+  SOURCES observed_system_test.cpp
+  DEPS quadrille::embedded quadrille::jetstream quadrille::validators nlohmann_json::nlohmann_json)
 
 add_subdirectory(plugin)

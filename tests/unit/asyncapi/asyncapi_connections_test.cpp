@@ -1,15 +1,9 @@
-#include "support/input_files.hpp"
-
-#include <regex>
-#include <set>
-#include <sstream>
+#include "support/drawn_edges.hpp"
 
 namespace quadrille {
 namespace {
 
-using Edges = std::set<std::string>;
-
-class AsyncApiConnections : public InputFiles {
+class AsyncApiConnections : public DrawnEdges {
  protected:
   /// An operation with a channel of its own. Both are the contents of YAML flow mappings.
   struct Use {
@@ -30,18 +24,6 @@ class AsyncApiConnections : public InputFiles {
     }
     return write(title + ".yaml", "asyncapi: 3.0.0\ninfo: {title: " + title + "}\n" + channels + operations +
                                       (protocol.empty() ? "" : "servers: {s: {protocol: " + protocol + "}}\n"));
-  }
-
-  /// "FROM>TO LABEL", with ? for an unknown sender or receiver.
-  [[nodiscard]] Edges edges() const {
-    expect_answer(tool({"graph", at(""), "--view", "services", "--format", "text", "-o", at("edges.txt")}), 0);
-    std::istringstream lines(
-        replaced(content(at("edges.txt")), {{"(unknown sender)", "?"}, {"(unknown receiver)", "?"}}));
-    static const std::regex row(R"((\S+) +(\S+) +(.*\S) *)");
-    Edges all;
-    for (std::string line; std::getline(lines, line);)
-      if (!line.starts_with("FROM")) all.insert(std::regex_replace(line, row, "$1>$2 $3"));
-    return all;
   }
 
   /// Whether the message M gets from one channel to another.

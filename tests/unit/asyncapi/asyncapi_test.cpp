@@ -146,7 +146,7 @@ TEST_F(AsyncApi, PayloadProblemsAreWarnings) {
   expect_answer(tool({"check", with("{$ref: m.proto}"), "--strict"}), 0, {"note QDR301"});
 }
 
-TEST_F(AsyncApi, SkipsUnrelatedFilesButNotDamagedDocuments) {
+TEST_F(AsyncApi, SkipsUnrelatedFilesButCheckStopsAtADamagedDocument) {
   std::filesystem::copy(root() / samples, at(""));
   write("deploy/site.yaml", "name: asyncapi-site\n---\ndata: |\n  asyncapi: 3.0.0\n");
   write("values.yaml", "asyncapi: {enabled: true}\n");
@@ -156,7 +156,7 @@ TEST_F(AsyncApi, SkipsUnrelatedFilesButNotDamagedDocuments) {
   expect_answer(tool({"graph", at("")}), 0, {edge, "site.yaml:1:1: warning QDR302", "values.yaml:1:1: warning QDR302"});
   expect_answer(tool({"graph", at("orders.yaml"), at("messages.yaml"), at("billing.json")}), 0, {edge, "QDR302"});
   write("stock.yaml", "asyncapi: 3.0.0\ninfo: [\n");
-  expect_answer(tool({"graph", at("")}), 2, {"stock.yaml:3:1: invalid YAML"});
+  expect_answer(tool({"check", at("")}), 2, {"stock.yaml:3:1: invalid YAML"});
 }
 
 TEST_F(AsyncApi, ExplainsInvalidAndOversizedInput) {

@@ -26,5 +26,6 @@ quadrille_fuzz(contract quadrille::checker quadrille::export quadrille::graph qu
 quadrille_fuzz(edge quadrille::memory quadrille::runtime quadrille::shop_order)
 quadrille_fuzz(envelope quadrille::core)
 quadrille_fuzz(event quadrille::memory quadrille::replay quadrille::runtime quadrille::shop_payment)
+quadrille_fuzz(foreign quadrille::observe)
 quadrille_fuzz(pgoutput quadrille::postgres)
 quadrille_fuzz(traffic quadrille::traffic)

@@ -4,29 +4,34 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 
 namespace quadrille::asyncapi {
 namespace {
 
 class OperationReader {
  public:
-  OperationReader(Documents& documents, const Value& root, std::string service, bool publish_sends, System& system)
+  OperationReader(Documents& documents, const Source& source, System& system)
       : documents_(documents),
-        root_(root),
-        version_2_(root["asyncapi"].text().starts_with("2.")),
-        publish_sends_(publish_sends),
-        service_(std::move(service)),
+        root_(source.root),
+        version_2_(source.is_version_2()),
+        publish_sends_(source.publish_sends),
+        observed_(source.is_observed()),
+        service_(source.service),
         system_(system),
-        channels_(documents, root, version_2_),
+        channels_(documents, root_, version_2_),
         payloads_(documents) {}
 
   std::vector<Operation> read() {
     reject_other_version();
     check_keys(root_, ObjectKind::document);
-    if (version_2_)
-      for (const auto& channel : documents_.resolve(root_["channels"]).children()) add_version_2(channel);
-    else
-      for (const auto& operation : documents_.resolve(root_["operations"]).children()) add_version_3(operation);
+    std::vector<std::pair<std::string, InputError>> losses;
+    for (const auto& entry : documents_.resolve(root_[version_2_ ? "channels" : "operations"]).children())
+      if (auto error = try_to_add(entry)) losses.emplace_back(entry.key, std::move(*error));
+    if (operations_.empty() && !losses.empty()) throw InputError(losses.front().second);
+    for (const auto& [key, error] : losses)
+      documents_.report_loss(error, service_ + "." + key,
+                             (version_2_ ? "channel " : "operation ") + key + " of " + service_ + " is left out");
     if (operations_.empty())
       documents_.report(skipped_part, checker::Severity::note, root_["channels"].location(), service_,
                         service_ + " has no operations, so it has no connections",
@@ -36,6 +41,43 @@ class OperationReader {
   }
 
  private:
+  /// Adds a channel of version 2 or an operation of version 3, either whole or not at all.
+  std::optional<InputError> try_to_add(const Value& entry) {
+    const auto operations = operations_.size();
+    const auto messages = system_.messages.size();
+    const auto exchanges = system_.exchanges.size();
+    new_messages_.clear();
+    try {
+      if (version_2_)
+        add_version_2(entry);
+      else
+        add_version_3(entry);
+      return std::nullopt;
+    } catch (const InputError& error) {
+      if (messages_ > max_messages) throw;
+      operations_.resize(operations);
+      system_.messages.resize(messages);
+      system_.exchanges.resize(exchanges);
+      for (const auto known : new_messages_) known_messages_.erase(known);
+      return error;
+    }
+  }
+
+  /// A broken reference still tells the name of its message, which keeps the connection. The result is then missing,
+  /// and has that name as its key.
+  Value resolve_message(const Value& reference) {
+    try {
+      return documents_.resolve(reference);
+    } catch (const BrokenReference& error) {
+      const std::filesystem::path target(error.reference);
+      const bool whole_file = error.reference.find('#') == std::string::npos;
+      const auto& name = *guessed_names_.insert((whole_file ? target.stem() : target.filename()).string()).first;
+      documents_.report_loss(error, service_ + "." + name,
+                             "the message " + name + " of " + service_ + " cannot be read, so only its name is used");
+      return {reference.file, reference.node, true, name};
+    }
+  }
+
   void check_keys(const Value& object, ObjectKind kind) {
     if (object.exists() && checked_.insert(object.node).second)
       report_unknown_keys(documents_, object, kind, version_2_, service_);
@@ -82,7 +124,7 @@ class OperationReader {
   void add_choices(const Value& message, std::vector<Value>& choices, int depth) {
     count(message);
     if (depth > max_depth) message.fail("oneOf contains itself; list the messages");
-    const auto options = documents_.resolve(message)["oneOf"].children();
+    const auto options = resolve_message(message)["oneOf"].children();
     if (options.empty()) choices.push_back(message);
     for (const auto& option : options) add_choices(option, choices, depth + 1);
   }
@@ -135,18 +177,19 @@ class OperationReader {
     auto read = channels_.read(channel, key, operation, sends);
     auto& shared = known_channels_[read.identity + key];
     if (!shared) shared = std::make_shared<const Channel>(std::move(read));
-    return {.service = service_, .sent = sends, .channel = shared};
+    return {.service = service_, .sent = sends, .observed = observed_, .channel = shared};
   }
 
   /// `alternatives` is the number of messages on the channel.
   std::size_t add(Message message, const Value& reference, std::size_t alternatives) {
-    const auto source = documents_.resolve(reference);
+    const auto source = resolve_message(reference);
     const WithTraits merged(documents_, source, version_2_);
     message.name = name_of_message(reference, source, merged, *message.channel, alternatives);
     const auto exchange = message.to_requester ? system_.exchanges.size() + 1 : 0;
     const auto [known, added] = known_messages_.try_emplace(
         {message.channel->identity, message.name.text, message.sent, message.reply, exchange}, system_.messages.size());
     if (!added) return known->second;
+    new_messages_.push_back(known);
     message.description = first_text({merged.at({"description"}).text(), merged.at({"summary"}).text()});
     message.payload = payloads_.read(source["payload"], message.label());
     message.location = reference.location();
@@ -178,28 +221,35 @@ class OperationReader {
   }
 
   void count(const Value& at) {
-    constexpr std::size_t max_messages = 200'000;
     if (++messages_ > max_messages) at.fail("the operations use more than 200,000 messages; split the document");
   }
+
+  static constexpr std::size_t max_messages = 200'000;
+  using KnownMessages = std::map<std::tuple<std::string, std::string, bool, bool, std::size_t>, std::size_t>;
 
   Documents& documents_;
   Value root_;
   bool version_2_;
   bool publish_sends_;
+  bool observed_;
   std::string service_;
   System& system_;
   ChannelReader channels_;
   PayloadReader payloads_;
   std::vector<Operation> operations_;
   std::map<std::string, std::shared_ptr<const Channel>> known_channels_;
-  std::map<std::tuple<std::string, std::string, bool, bool, std::size_t>, std::size_t> known_messages_;
+  KnownMessages known_messages_;
+  std::vector<KnownMessages::iterator> new_messages_;  ///< of the entry that is being read
+  std::set<std::string> guessed_names_;
   std::set<const Node*> checked_;
   std::size_t messages_ = 0;
 };
 
+bool is_idle(const Operation& operation) { return operation.receives.empty() && operation.sends.empty(); }
+
 /// x-quadrille-steps states which received message leads to which sent ones.
-std::vector<Operation> group_into_steps(const Value& declared, std::vector<Operation> operations,
-                                        const System& system) {
+/// Throws InputError before it changes the operations.
+void group_into_steps(const Value& declared, std::vector<Operation>& operations, const System& system) {
   std::map<std::pair<bool, std::string>, std::set<std::size_t>> by_name;
   for (const auto& operation : operations)
     for (const auto* ids : {&operation.receives, &operation.sends})
@@ -225,35 +275,60 @@ std::vector<Operation> group_into_steps(const Value& declared, std::vector<Opera
   for (auto& operation : operations) {
     for (auto* ids : {&operation.receives, &operation.sends})
       std::erase_if(*ids, [&](std::size_t id) { return used.contains(id); });
-    if (!operation.receives.empty() || !operation.sends.empty()) steps.push_back(std::move(operation));
+    if (!is_idle(operation)) steps.push_back(std::move(operation));
   }
-  return steps;
+  operations = std::move(steps);
 }
 
 }  // namespace
 
-void read_application(Documents& documents, const Value& root, bool publish_sends, System& system) {
+Application& System::application(const std::string& name, const contract::Location& location) {
+  const auto [place, added] = places.try_emplace(name, applications.size());
+  if (added) {
+    auto& participant = applications.emplace_back().participant;
+    participant.name = participant.service = name;
+    participant.external = true;
+    participant.location = location;
+  }
+  return applications[place->second];
+}
+
+std::string title_of_document(Documents& documents, const Value& root) {
   const auto version = root["asyncapi"].text();
   if (!version.starts_with("2.") && !version.starts_with("3."))
     root["asyncapi"].fail("expected an AsyncAPI version 2.x or 3.x, such as \"3.0.0\"");
+  const auto title = documents.resolve(root["info"])["title"];
+  if (title.text().empty()) title.fail("info.title is missing; it names the service");
+  return title.text();
+}
+
+void read_application(Documents& documents, const Source& source, System& system) {
+  const auto& root = source.root;
   const auto info = documents.resolve(root["info"]);
-  const auto title = info["title"].text();
-  if (title.empty()) info["title"].fail("info.title is missing; it names the service");
-  if (system.applications.empty() || system.applications.back().participant.name != title) {
-    auto& added = system.applications.emplace_back().participant;
-    added.name = added.service = title;
-    added.external = true;
-    added.location = root["info"].location();
+  const auto messages = system.messages.size();
+  const auto exchanges = system.exchanges.size();
+  std::vector<Operation> read;
+  try {
+    read = OperationReader(documents, source, system).read();
+  } catch (const InputError&) {
+    system.messages.resize(messages);
+    system.exchanges.resize(exchanges);
+    throw;
   }
-  auto& [participant, operations, domain] = system.applications.back();
+  try {
+    group_into_steps(root["x-quadrille-steps"], read, system);
+  } catch (const InputError& error) {
+    documents.report_loss(error, source.service + ".x-quadrille-steps",
+                          "x-quadrille-steps of " + source.service + " is left out, so loops may be missing");
+    std::erase_if(read, is_idle);
+  }
+  auto& [participant, operations, domain] = system.application(source.service, root["info"].location());
   participant.owner = first_text(
       {participant.owner, info["x-quadrille-owner"].text(), documents.resolve_or_skip(info["contact"])["name"].text()});
   participant.description = first_text({participant.description, info["description"].text()});
-  const auto tags = documents.entries_or_skip((version.starts_with("2.") ? root : info)["tags"]);
+  const auto tags = documents.entries_or_skip((source.is_version_2() ? root : info)["tags"]);
   if (domain.empty() && !tags.empty()) domain = tags.front()["name"].text();
-  auto read = OperationReader(documents, root, title, publish_sends, system).read();
-  std::ranges::move(group_into_steps(root["x-quadrille-steps"], std::move(read), system),
-                    std::back_inserter(operations));
+  std::ranges::move(read, std::back_inserter(operations));
 }
 
 }  // namespace quadrille::asyncapi

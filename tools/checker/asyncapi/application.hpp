@@ -12,6 +12,8 @@ struct Message {
   bool sent = false;
   bool reply = false;
   bool to_requester = false;  ///< a reply whose address comes with the request
+  bool command = false;       ///< a command or query of a catalog
+  bool observed = false;      ///< its name is the one on the wire, so no other name can mean it
   std::shared_ptr<const Channel> channel;
   MessageName name;
   std::string description;
@@ -47,11 +49,30 @@ struct Application {
 
 struct System {
   std::vector<Application> applications;
-  std::vector<Message> messages;  ///< those of an application are adjacent
+  std::vector<Message> messages;
   std::vector<Exchange> exchanges;
+  std::map<std::string, std::size_t> places;  ///< in `applications`, by name
+
+  /// Adds the application if it is new.
+  Application& application(const std::string& name, const contract::Location& location);
 };
 
-/// Adds one document. Documents of one title must follow each other, and become one application. Throws InputError.
-void read_application(Documents& documents, const Value& root, bool publish_sends, System& system);
+/// A document, and how it is to be read.
+struct Source {
+  Value root;
+  std::string service;  ///< usually its title; the documents of one service become one application
+  bool publish_sends = false;
+
+  [[nodiscard]] bool is_version_2() const { return root["asyncapi"].text().starts_with("2."); }
+  /// Whether it was written from the traffic on a server.
+  [[nodiscard]] bool is_observed() const { return root["info"]["x-quadrille-observed"].text() == "true"; }
+};
+
+/// Checks the version and returns the title. Throws InputError.
+[[nodiscard]] std::string title_of_document(Documents& documents, const Value& root);
+
+/// Adds the operations that can be read, and reports the others. If errors leave none, it throws InputError and adds
+/// nothing.
+void read_application(Documents& documents, const Source& source, System& system);
 
 }  // namespace quadrille::asyncapi

@@ -151,13 +151,14 @@ class RouteBuilder {
 std::string Channel::protocol_names() const {
   std::set<std::string> names;
   for (const auto& route : routes)
-    if (route.protocol != any_protocol) names.emplace(route.protocol->name);
+    if (!route.protocol->name.empty()) names.emplace(route.protocol->name);
   std::string text;
   for (const auto& name : names) text += (text.empty() ? "" : ", ") + name;
   return text;
 }
 
 std::string Channel::describe() const {
+  if (is_in_catalog()) return "in the catalog";
   if (address.empty()) return key.empty() ? "at an unknown address" : "on channel " + key + ", which has no address";
   auto details = protocol_names();
   if (!routes.front().scope.empty()) details += ", " + routes.front().scope;

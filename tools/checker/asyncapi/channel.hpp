@@ -14,6 +14,7 @@ struct Channel {
 
   /// The address, or the key if there is none.
   [[nodiscard]] const std::string& label() const { return address.empty() ? key : address; }
+  [[nodiscard]] bool is_in_catalog() const { return routes.front().protocol->by_name; }
   /// Separated by commas; empty if they are unknown.
   [[nodiscard]] std::string protocol_names() const;
   /// For findings: "at orders (kafka)".

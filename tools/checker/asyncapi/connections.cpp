@@ -85,7 +85,8 @@ class Connector {
       at_address[{message.service, message.channel->label()}].insert(comparable(message.label()));
     for (std::size_t id = 0; id < messages_.size(); ++id) {
       const auto& message = messages_[id];
-      const bool sole = !message.name.nameless && at_address[{message.service, message.channel->label()}].size() == 1;
+      const bool sole = !message.observed && !message.name.nameless &&
+                        at_address[{message.service, message.channel->label()}].size() == 1;
       for (const auto& route : message.channel->routes) {
         auto& group = group_for(message, route);
         count();
@@ -100,7 +101,8 @@ class Connector {
   RouteGroup& group_for(const Message& message, const Route& route) {
     auto& side = message.sent ? sent_ : received_;
     const auto identity = (route.is_unknown() ? std::string(route.protocol->name) : route.identity()) +
-                          (message.reply ? 'r' : '-') + (message.to_requester ? 'q' : '-');
+                          (message.reply ? 'r' : '-') + (message.to_requester ? 'q' : '-') +
+                          (route.protocol->by_name ? 'c' : '-');
     const auto [entry, added] = side.by_identity.try_emplace(identity, side.groups.size());
     if (added) {
       const AddressPattern pattern(route);
@@ -154,7 +156,8 @@ class Connector {
 
   /// Costs as much as the smaller group.
   void join_by_name(const RouteGroup& from, const RouteGroup& to) {
-    const bool assumed = !have_fixed_addresses(from, to);
+    const bool in_catalog = from.route->protocol->by_name && to.route->protocol->by_name;
+    const bool assumed = !in_catalog && !have_fixed_addresses(from, to);
     const bool with_own = !assumed && are_brokered(from, to);
     for (const auto& entry : from.by_name.size() < to.by_name.size() ? from.by_name : to.by_name) {
       const auto senders = from.by_name.find(entry.first);

@@ -1,7 +1,6 @@
 #include "checker/asyncapi/design.hpp"
 
 #include "checker/asyncapi/connections.hpp"
-#include "checker/asyncapi/discovery.hpp"
 
 #include <algorithm>
 
@@ -125,7 +124,8 @@ class DesignBuilder {
       const auto answers = [&](std::size_t receiver) {
         return answered.contains({receiver, system_.messages[id].service});
       };
-      if (!receivers.empty() && (awaiting_reply.contains(id) || std::ranges::all_of(receivers, answers)))
+      if (!receivers.empty() &&
+          (system_.messages[id].command || awaiting_reply.contains(id) || std::ranges::all_of(receivers, answers)))
         design_.model.events.at(events_[id].front()).command_to = system_.messages[receivers.front()].service;
     }
   }
@@ -168,6 +168,8 @@ class DesignBuilder {
           other.service + " sends " + describe_message(other) +
           "; if that is the same message, give both the same `name`, or else add the sender's document";
       origin.sender_is_needed &= message.name.declared && other.name.declared;
+    } else if (channel.is_in_catalog()) {
+      origin.likely_cause = "if a service of the catalog sends it, list it under `sends` on that service's page";
     } else if (channel.address.empty() && !message.to_requester) {
       origin.likely_cause = "give the channel an `address`, or add the sender's document";
     }
@@ -231,21 +233,6 @@ class DesignBuilder {
 
 }  // namespace
 
-std::optional<Design> read_design(const std::vector<std::filesystem::path>& paths, bool publish_sends) {
-  Documents documents;
-  auto roots = find_documents(paths, documents);
-  if (roots.empty()) return std::nullopt;
-  const auto title = [&](const Value& root) { return documents.resolve(root["info"])["title"].text(); };
-  std::ranges::stable_sort(roots, {}, title);
-  System system;
-  for (const auto& root : roots) read_application(documents, root, publish_sends, system);
-  auto design = DesignBuilder(system).build();
-  for (const auto& root : roots) {
-    design.files[title(root)].push_back(root.file->path.string());
-    design.has_version_2 |= root["asyncapi"].text().starts_with("2.");
-  }
-  design.notices.insert(design.notices.end(), documents.findings().begin(), documents.findings().end());
-  return design;
-}
+Design design_of(const System& system) { return DesignBuilder(system).build(); }
 
 }  // namespace quadrille::asyncapi

@@ -2,13 +2,11 @@
 
 #include "checker/graph.hpp"
 
-#include <filesystem>
-#include <optional>
 #include <set>
 
 namespace quadrille::asyncapi {
 
-/// The services of several AsyncAPI documents, connected by their channels.
+/// The services of AsyncAPI documents, a catalog or an observed server, and their connections.
 struct Design {
   /// What findings say about an event beyond the model.
   struct Origin {
@@ -25,13 +23,12 @@ struct Design {
   std::vector<checker::Finding> notices;         ///< what was skipped or assumed
   /// The event name and the receiving service of each connection that the documents do not prove.
   std::set<std::pair<std::string, std::string>> assumed;
-  std::map<std::string, std::vector<std::string>> files;  ///< by service
-  bool has_version_2 = false;
 };
 
-/// Reads YAML and JSON files, and folders without Quadrille contracts. Empty if the paths contain no AsyncAPI document.
-/// `publish_sends` reverses the directions of version 2. Throws std::runtime_error for invalid input.
-[[nodiscard]] std::optional<Design> read_design(const std::vector<std::filesystem::path>& paths, bool publish_sends);
+struct System;
+
+/// Connects the services. Throws std::runtime_error if there are too many connections.
+[[nodiscard]] Design design_of(const System& system);
 
 /// The notices, and the wiring and cycle rules in the terms of AsyncAPI. The other rules need saga roles and step
 /// kinds, which AsyncAPI lacks.

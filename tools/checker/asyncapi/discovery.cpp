@@ -1,11 +1,15 @@
 #include "checker/asyncapi/discovery.hpp"
 
+#include "checker/asyncapi/catalog.hpp"
 #include "core/lower_case.hpp"
+#include "core/redact.hpp"
 #include "core/text_file.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <optional>
+#include <unistd.h>
 
 namespace quadrille::asyncapi {
 namespace {
@@ -32,21 +36,72 @@ bool may_mention(const fs::path& file, std::string_view word) {
   return !text || text->find(word) != std::string::npos;
 }
 
-/// The files that may be AsyncAPI documents. A folder with Quadrille contracts has none.
-std::set<fs::path> candidates_in(const fs::path& folder) {
-  std::set<fs::path> files;
-  for (fs::recursive_directory_iterator entry(folder, fs::directory_options::skip_permission_denied), end; entry != end;
-       ++entry) {
-    const auto& path = entry->path();
-    const auto name = path.filename().string();
-    if (name == "node_modules" || name == ".git") entry.disable_recursion_pending();
-    if (std::error_code ignored; name.starts_with('.') || !entry->is_regular_file(ignored)) continue;
-    if (path.extension() == ".proto" && may_mention(path, "quadrille")) return {};
-    if (is_yaml_or_json(path)) files.insert(path);
-  }
-  std::erase_if(files, [](const fs::path& file) { return !may_mention(file, "asyncapi"); });
-  return files;
+/// Such as a schema, or the template orders.yaml.j2.
+bool could_describe_a_service(const fs::path& file) {
+  const auto extension = lower_case(file.extension().string());
+  return extension == ".proto" || extension == ".avsc" || is_yaml_or_json(file.stem());
 }
+
+/// Whether the front matter of a page has a list of messages or of their users.
+bool lists_connections(const fs::path& page) {
+  const auto text = text_if_readable(page).value_or("");
+  const auto start = text.find_first_not_of(" \n");
+  if (start == std::string::npos || text.compare(start, 3, "---") != 0) return false;
+  const auto end = text.find("\n---", start);
+  return std::ranges::any_of(std::array{"\nsends:", "\nreceives:", "\nproducers:", "\nconsumers:"},
+                             [&](const char* key) { return text.find(key) < end; });
+}
+
+/// The files of a folder and its subfolders, by what their names say.
+struct Listing {
+  explicit Listing(const fs::path& folder) {
+    for (fs::recursive_directory_iterator entry(folder, fs::directory_options::skip_permission_denied), end;
+         entry != end; ++entry) {
+      const auto& path = entry->path();
+      const auto name = lower_case(path.filename().string());
+      std::error_code ignored;
+      if (name == "node_modules" || name == ".git" || name == ".eventcatalog-core")
+        entry.disable_recursion_pending();
+      else if (!entry->is_directory(ignored))
+        add_file(path, name, entry->is_regular_file(ignored));
+      else if (entry->is_symlink(ignored))
+        others.insert(path);
+      else if (::access(path.c_str(), R_OK | X_OK) != 0)
+        closed_folders.insert(path);
+    }
+  }
+
+  void add_file(const fs::path& path, const std::string& name, bool regular) {
+    if (name.starts_with('.') || !regular) {
+      if (is_yaml_or_json(path) && (!name.starts_with('.') || name.find("asyncapi") != std::string::npos))
+        others.insert(path);
+    } else if (is_yaml_or_json(path)) {
+      data_files.insert(path);
+    } else if (name.starts_with("eventcatalog.config.")) {
+      catalog_settings.insert(path);
+    } else if (is_catalog_page(path)) {
+      pages.insert(path);
+    } else if (name.ends_with(".md") || name.ends_with(".mdx")) {
+      other_pages.insert(path);
+    } else if (could_describe_a_service(path)) {
+      has_contracts = has_contracts || (name.ends_with(".proto") && may_mention(path, "quadrille"));
+      others.insert(path);
+    }
+  }
+
+  /// Other sites have pages such as services/NAME/index.md too.
+  [[nodiscard]] bool is_catalog() const {
+    return !catalog_settings.empty() || std::ranges::any_of(pages, lists_connections);
+  }
+
+  std::set<fs::path> data_files;
+  std::set<fs::path> pages;
+  std::set<fs::path> other_pages;
+  std::set<fs::path> catalog_settings;
+  std::set<fs::path> others;
+  std::set<fs::path> closed_folders;
+  bool has_contracts = false;
+};
 
 /// Whether a file that cannot be parsed has `asyncapi: VERSION`. In YAML, an indented one belongs to something else.
 bool has_version_line(const fs::path& file) {
@@ -66,62 +121,107 @@ bool is_document(const Value& root) {
   return !version.empty() && (root["info"].exists() || (version.front() >= '0' && version.front() <= '9'));
 }
 
-class DocumentFinder {
+class InputFinder {
  public:
-  explicit DocumentFinder(Documents& documents) : documents_(documents) {}
+  explicit InputFinder(Documents& documents) : documents_(documents) {}
 
-  /// Returns whether the file is an AsyncAPI document.
-  bool add(const fs::path& file, bool named) {
+  /// Returns whether the folder has documents or a catalog.
+  bool add_folder(const fs::path& folder) {
+    const Listing listing(folder);
+    if (listing.has_contracts) {
+      std::ranges::copy_if(listing.data_files, std::back_inserter(found.beside_contracts), has_version_line);
+      std::ranges::copy(listing.catalog_settings, std::back_inserter(found.beside_contracts));
+      return false;
+    }
+    bool has_input = listing.is_catalog();
+    if (has_input) add_catalog(listing);
+    if (listing.pages.empty()) std::ranges::copy(listing.catalog_settings, std::back_inserter(found.empty_catalogs));
+    for (const auto& file : listing.data_files) has_input |= add_found_file(file);
+    std::ranges::copy(listing.others, std::back_inserter(found.others));
+    for (const auto& closed : listing.closed_folders)
+      documents_.report(skipped_file, checker::Severity::warning, {closed.string()}, closed.filename().string(),
+                        "this folder is skipped, because it cannot be opened", "give this user permission to read it");
+    return has_input;
+  }
+
+  /// Returns whether the file is an AsyncAPI document. If it is not, a file that was `meant` gets a warning.
+  bool add_file(const fs::path& file, bool named, bool meant) {
     try {
       const auto root = documents_.open(file);
       if (is_document(root)) {
-        if (seen_.insert(root.node).second) roots.push_back(root);
+        if (seen_.insert(root.node).second) found.documents.push_back({file, named, root});
         return true;
       }
-      if (named || !root["asyncapi"].missing || (root["info"].exists() && root["channels"].exists()))
-        root["asyncapi"].fail("expected an AsyncAPI version, such as asyncapi: 3.0.0");
+      meant = named || !root["asyncapi"].missing || (root["info"].exists() && root["channels"].exists());
+      root["asyncapi"].fail("expected an AsyncAPI version, such as asyncapi: 3.0.0");
     } catch (const InputError& error) {
-      if (std::error_code ignored; !fs::is_regular_file(file, ignored) || has_version_line(file)) throw;
+      if (std::error_code ignored; !fs::is_regular_file(file, ignored)) throw;
+      if (meant && has_version_line(file)) {
+        found.documents.push_back({file, named, error});
+        return true;
+      }
       if (named && !first_problem) first_problem = error;
-      documents_.report(skipped_file, checker::Severity::warning, {file.string(), std::max(error.location.line, 1), 1},
-                        file.filename().string(), "this file is skipped, because it is not an AsyncAPI document",
-                        "if it should be one: " + error.problem);
+      if (meant)
+        documents_.report(skipped_file, checker::Severity::warning,
+                          {file.string(), std::max(error.location.line, 1), 1}, file.filename().string(),
+                          "this file is skipped, because it is not an AsyncAPI document",
+                          "if it should be one: " + error.problem);
+      else
+        found.others.push_back(file);
     }
     return false;
   }
 
-  std::vector<Value> roots;
+  FoundInput found;
   std::optional<InputError> first_problem;  ///< of a file that was named
 
  private:
+  void add_catalog(const Listing& listing) {
+    std::ranges::copy(listing.pages, std::back_inserter(found.pages));
+    for (const auto& page : listing.other_pages)
+      if (lists_connections(page))
+        documents_.report(skipped_file, checker::Severity::warning, {page.string()}, page.filename().string(),
+                          "this page lists messages, but is skipped, because it is not in the place of a service",
+                          "if it describes a service, move it to services/NAME/index.md");
+  }
+
+  /// Parses only the files that can be documents, or documents that lack their version.
+  bool add_found_file(const fs::path& file) {
+    const auto text = text_if_readable(file);
+    const bool meant = !text || text->find("asyncapi") != std::string::npos;
+    if (meant || text->find("channels") != std::string::npos) return add_file(file, false, meant);
+    found.others.push_back(file);
+    return false;
+  }
+
   Documents& documents_;
   std::set<const Node*> seen_;
 };
 
 }  // namespace
 
-std::vector<Value> find_documents(const std::vector<fs::path>& paths, Documents& documents) {
-  DocumentFinder finder(documents);
+FoundInput find_input(const std::vector<fs::path>& paths, Documents& documents) {
+  InputFinder finder(documents);
   std::string other;
   for (const auto& given : paths) {
     const auto path = given.lexically_normal();
     std::error_code ignored;
-    const bool folder = fs::is_directory(path, ignored);
-    if (!folder && is_yaml_or_json(path)) {
-      finder.add(path, true);
-      continue;
+    if (fs::is_directory(path, ignored)) {
+      if (!finder.add_folder(path)) other = given.string();
+    } else if (is_yaml_or_json(path)) {
+      finder.add_file(path, true, true);
+    } else if (is_catalog_page(path) && fs::is_regular_file(path, ignored)) {
+      finder.found.pages.push_back(path);
+    } else {
+      other = given.string();
     }
-    bool found = false;
-    if (folder)
-      for (const auto& file : candidates_in(path)) found |= finder.add(file, false);
-    if (!found) other = given.string();
   }
-  if (finder.roots.empty() && finder.first_problem) throw InputError(*finder.first_problem);
-  if (!finder.roots.empty() && !other.empty())
+  if (finder.found.is_empty() && finder.first_problem) throw InputError(*finder.first_problem);
+  if (!finder.found.is_empty() && !other.empty())
     throw std::runtime_error(
-        other +
+        without_password(other) +
         " is not AsyncAPI, and formats cannot be mixed; convert contracts with `quadrille export --format asyncapi`");
-  return finder.roots;
+  return std::move(finder.found);
 }
 
 }  // namespace quadrille::asyncapi

@@ -4,9 +4,26 @@
 
 namespace quadrille::asyncapi {
 
-/// The AsyncAPI documents among files and in folders, each once. Empty if the paths are Protobuf contracts.
-/// Unrelated files are skipped, with a warning if they were named or might have been meant. A damaged AsyncAPI document
-/// throws, because a graph without it would look complete.
-[[nodiscard]] std::vector<Value> find_documents(const std::vector<std::filesystem::path>& paths, Documents& documents);
+/// A file that declares an AsyncAPI version.
+struct FoundDocument {
+  std::filesystem::path file;
+  bool named = false;  ///< on the command line, and not just found in a folder
+  std::variant<Value, InputError> content;
+};
+
+struct FoundInput {
+  std::vector<FoundDocument> documents;                 ///< each once
+  std::vector<std::filesystem::path> pages;             ///< of catalogs
+  std::vector<std::filesystem::path> empty_catalogs;    ///< the settings files of catalogs without pages
+  std::vector<std::filesystem::path> others;            ///< that could describe a service, but are not AsyncAPI
+  std::vector<std::filesystem::path> beside_contracts;  ///< documents and catalogs in folders of Quadrille contracts
+
+  /// If so, the paths are taken to be Protobuf contracts.
+  [[nodiscard]] bool is_empty() const { return documents.empty() && pages.empty() && empty_catalogs.empty(); }
+};
+
+/// Sorts the files and the contents of the folders. An unrelated file gets a warning if it was named or might have been
+/// meant. Throws std::runtime_error for a missing file, and for a mixture with contracts.
+[[nodiscard]] FoundInput find_input(const std::vector<std::filesystem::path>& paths, Documents& documents);
 
 }  // namespace quadrille::asyncapi

@@ -58,6 +58,13 @@ Value Documents::open(const std::filesystem::path& path) {
   return {&file->second, file->second.root, false, {}};
 }
 
+Value Documents::adopt(const std::filesystem::path& path, Node content) {
+  const auto& root = adopted_.emplace_back(std::move(content));
+  return {&adopted_files_.emplace_back(File{path, &root}), &root, false, {}};
+}
+
+bool Documents::is_referenced(const std::filesystem::path& path) const { return referenced_.contains(path.string()); }
+
 Value Documents::resolve(const Value& value, int depth) {
   const auto source = value["$ref"];
   const auto reference = source.text();
@@ -69,14 +76,16 @@ Value Documents::resolve(const Value& value, int depth) {
   if (const auto known = targets_.find(value.node); known != targets_.end()) return known->second;
   if (depth > max_depth) source.fail("$ref '" + reference + "' is circular; point it at a definition");
   if (reference.find("://") != std::string::npos)
-    source.fail("$ref '" + reference + "' is a URL, which is not fetched; download the file and refer to its path");
+    throw BrokenReference(
+        source, "$ref '" + reference + "' is a URL, which is not fetched; download the file and refer to its path");
   const auto hash = std::min(reference.find('#'), reference.size());
   const auto decoded = [](const std::string& text) { return percent_decode(text).value_or(text); };
   auto path = value.file->path;
   if (hash > 0) path = (path.parent_path() / decoded(reference.substr(0, hash))).lexically_normal();
   if (std::error_code ignored; hash > 0 && !std::filesystem::is_regular_file(path, ignored))
-    source.fail("$ref '" + reference + "': there is no file " + path.string());
-  auto target = open(path);
+    throw BrokenReference(source, "$ref '" + reference + "': there is no file " + path.string());
+  if (hash > 0) referenced_.insert(path.string());
+  auto target = hash > 0 ? open(path) : Value{value.file, value.file->root, false, {}};
   target.key = value.key;
   std::istringstream tokens(decoded(reference.substr(std::min(hash + 2, reference.size()))));
   for (std::string token; std::getline(tokens, token, '/');) {
@@ -86,7 +95,7 @@ Value Documents::resolve(const Value& value, int depth) {
     else if (target["type"].text() != "record" || target["name"].text() != name)  // FILE.avsc#/Record is the record
       target = resolve(target, depth + 1)[name];
   }
-  if (!target.exists()) source.fail("$ref '" + reference + "' has no target; correct the path");
+  if (!target.exists()) throw BrokenReference(source, "$ref '" + reference + "' has no target; correct the path");
   target = resolve(target, depth + 1);
   targets_.emplace(value.node, target);
   return target;
@@ -115,6 +124,10 @@ void Documents::report(const char* code, checker::Severity severity, const contr
                        const std::string& about, const std::string& message, const std::string& hint) {
   if (reported_.emplace(location.file, location.line, location.column).second)
     findings_.push_back({code, severity, location, message, hint, {}, {about}, ""});
+}
+
+void Documents::report_loss(const InputError& error, const std::string& about, const std::string& consequence) {
+  report(skipped_part, checker::Severity::error, error.location, about, consequence, error.problem);
 }
 
 WithTraits::WithTraits(Documents& documents, const Value& object, bool version_2)

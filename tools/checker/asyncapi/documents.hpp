@@ -3,6 +3,7 @@
 #include "checker/asyncapi/syntax_tree.hpp"
 #include "checker/finding.hpp"
 
+#include <deque>
 #include <map>
 #include <set>
 #include <unordered_map>
@@ -40,6 +41,13 @@ struct Value {
   [[noreturn]] void fail(const std::string& problem) const { throw InputError(location(), problem); }
 };
 
+/// A $ref that leads nowhere.
+struct BrokenReference : InputError {
+  BrokenReference(const Value& source, const std::string& text)
+      : InputError(source.location(), text), reference(source.text()) {}
+  std::string reference;
+};
+
 /// The first text that is not empty.
 [[nodiscard]] std::string first_text(std::initializer_list<std::string> texts);
 
@@ -48,6 +56,10 @@ class Documents {
  public:
   /// Throws InputError.
   [[nodiscard]] Value open(const std::filesystem::path& path);
+  /// Takes over content that was parsed elsewhere.
+  [[nodiscard]] Value adopt(const std::filesystem::path& path, Node content);
+  /// Whether a $ref has led to the file.
+  [[nodiscard]] bool is_referenced(const std::filesystem::path& path) const;
   /// The value itself, or the target of its $ref. Throws InputError.
   [[nodiscard]] Value resolve(const Value& value, int depth = 0);
   /// For parts that a graph can do without: a broken $ref gives a warning and a missing value.
@@ -58,11 +70,16 @@ class Documents {
   /// Adds a finding, unless its place has one. `about` identifies it in baselines and waivers.
   void report(const char* code, checker::Severity severity, const contract::Location& location,
               const std::string& about, const std::string& message, const std::string& hint);
+  /// Reports an error that costs the graph a part of a document.
+  void report_loss(const InputError& error, const std::string& about, const std::string& consequence);
   [[nodiscard]] const std::vector<checker::Finding>& findings() const { return findings_; }
 
  private:
   std::map<std::string, File> files_;
   std::map<std::string, std::variant<Node, InputError>> contents_;  ///< by canonical path
+  std::deque<Node> adopted_;
+  std::deque<File> adopted_files_;
+  std::set<std::string> referenced_;
   std::unordered_map<const Node*, Value> targets_;
   std::set<std::tuple<std::string, int, int>> reported_;
   std::vector<checker::Finding> findings_;

@@ -15,17 +15,10 @@ bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_in_word(char c) { return is_upper(c) || is_lower(c) || is_digit(c) || static_cast<unsigned char>(c) > 127; }
 
 std::set<std::string> words_of(const std::string& text) {
-  std::vector<std::string> words(1);
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    const bool starts_word = at > 0 && is_upper(text[at]) && (!is_upper(text[at - 1]) || is_lower(text[at + 1]));
-    if (starts_word || !is_in_word(text[at])) words.emplace_back();
-    if (is_in_word(text[at])) words.back() += text[at];
-  }
   std::set<std::string> all;
-  for (auto& word : words) {
-    word = lower_case(word);
+  for (auto& word : split_words(text)) {
     if (word.size() > 2 && word.ends_with('s')) word.pop_back();
-    if (!word.empty()) all.insert(word);
+    all.insert(word);
   }
   return all;
 }
@@ -55,6 +48,18 @@ bool MessageName::is_same(const MessageName& other) const {
   return other.spellings.contains(comparable(without_package(text))) ||
          spellings.contains(comparable(without_package(other.text))) ||
          std::ranges::any_of(spellings, [&](const auto& one) { return other.spellings.contains(one); });
+}
+
+std::vector<std::string> split_words(const std::string& text) {
+  std::vector<std::string> words(1);
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const bool starts_word = at > 0 && is_upper(text[at]) && (!is_upper(text[at - 1]) || is_lower(text[at + 1]));
+    if (starts_word || !is_in_word(text[at])) words.emplace_back();
+    if (is_in_word(text[at])) words.back() += text[at];
+  }
+  std::erase(words, "");
+  for (auto& word : words) word = lower_case(word);
+  return words;
 }
 
 std::string comparable(const std::string& name) {

@@ -2,6 +2,7 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 namespace quadrille::asyncapi {
 
@@ -17,6 +18,9 @@ struct MessageName {
   [[nodiscard]] std::set<std::string> search_keys() const;
   [[nodiscard]] bool is_same(const MessageName& other) const;
 };
+
+/// The words of a name or a sentence, in lower case: onOrderPlaced has three.
+[[nodiscard]] std::vector<std::string> split_words(const std::string& text);
 
 /// Makes OrderPlaced, order_placed and order.placed equal.
 [[nodiscard]] std::string comparable(const std::string& name);

@@ -1,5 +1,7 @@
 #include "checker/asyncapi/payload.hpp"
 
+#include "core/lower_case.hpp"
+
 namespace quadrille::asyncapi {
 namespace {
 
@@ -19,7 +21,8 @@ std::string schema_type(const Value& schema) {
 
 /// A schema in a registry or in another language is valid, although it is not read.
 bool is_foreign_schema(const std::string& reference) {
-  const auto extension = std::filesystem::path(reference.substr(0, reference.find('#'))).extension();
+  const auto extension =
+      lower_case(std::filesystem::path(reference.substr(0, reference.find('#'))).extension().string());
   return reference.find("://") != std::string::npos || extension == ".proto" || extension == ".xsd";
 }
 

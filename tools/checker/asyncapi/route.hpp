@@ -17,6 +17,7 @@ struct Protocol {
   std::string_view wildcards = "*+>#";  ///< as whole segments: * and + are one, > is one or more, # is any number
   std::string_view globs;               ///< special characters that may stand anywhere
   bool brokered = true;                 ///< if not, an application never receives what it sends
+  bool by_name = false;                 ///< there are no addresses, and equal names prove a connection, as in a catalog
 };
 
 /// The allowed values of those parameters that have an `enum`.

@@ -159,6 +159,53 @@ std::string yaml_hint(const std::string& text) {
   return text.find("\u00a0") == std::string::npos ? "" : "; replace non-breaking spaces with plain ones";
 }
 
+Node parse_yaml(const std::string& text) {
+  const auto root = YAML::Load(text);
+  return YamlConverter().convert(root, root.Mark(), 0);
+}
+
+/// Includes the opening line, so that positions are those in the page.
+std::string front_matter_of(const std::string& page) {
+  std::istringstream lines(page);
+  std::string matter;
+  bool open = false;
+  for (std::string line; std::getline(lines, line); matter += line + '\n') {
+    const auto content = line.substr(0, line.find_last_not_of(" \t") + 1);
+    if (content == "---" && open) return matter;
+    if (content != "---" && !content.empty() && !open) return "";
+    open |= content == "---";
+  }
+  if (open) throw std::runtime_error("the front matter has no end; close it with a line ---");
+  return "";
+}
+
+void drop_positions(Node& node) {
+  node.line = node.column = 0;
+  std::ranges::for_each(node.children, drop_positions);
+}
+
+/// Calls `parse` with the text of the file, and turns every failure into an InputError.
+template <class Parse>
+Node parse_text_of(const std::filesystem::path& file, Parse parse) {
+  constexpr std::size_t max_mib = 4;
+  std::string text;
+  try {
+    text = read_text_file(file, max_mib);
+    return parse(text);
+  } catch (const YAML::DeepRecursion&) {
+    throw InputError({file.string()}, too_deep);
+  } catch (const YAML::Exception& error) {
+    throw InputError({file.string(), error.mark.line + 1, error.mark.column + 1},
+                     "invalid YAML: " + error.msg + yaml_hint(text));
+  } catch (const std::runtime_error& error) {
+    throw InputError({file.string()}, error.what());
+  }
+}
+
+void require_text(const std::string& text) {
+  if (!is_text(text)) throw std::runtime_error("not valid UTF-8; save it in that encoding");
+}
+
 std::string place_of(const contract::Location& at) {
   return at.line == 0 ? at.file : at.file + ":" + std::to_string(at.line) + ":" + std::to_string(at.column);
 }
@@ -185,27 +232,31 @@ bool is_json(const std::filesystem::path& file) {
 }
 
 Node parse_file(const std::filesystem::path& file) {
-  constexpr std::size_t max_mib = 4;
-  std::string text;
-  try {
-    text = read_text_file(file, max_mib);
-    if (!is_text(text)) throw std::runtime_error("not valid UTF-8; save it in that encoding");
+  return parse_text_of(file, [&](const std::string& text) {
+    require_text(text);
     if (text.starts_with("```")) throw std::runtime_error("remove the Markdown fence around the document");
     if (is_json(file)) {
       static_cast<void>(parse_strict_json(text));
       return JsonWalker(text).value();
     }
     if (has_second_document(text)) throw std::runtime_error("several YAML documents; put each into its own file");
-    const auto root = YAML::Load(text);
-    return YamlConverter().convert(root, root.Mark(), 0);
-  } catch (const YAML::DeepRecursion&) {
-    throw InputError({file.string()}, too_deep);
-  } catch (const YAML::Exception& error) {
-    throw InputError({file.string(), error.mark.line + 1, error.mark.column + 1},
-                     "invalid YAML: " + error.msg + yaml_hint(text));
-  } catch (const std::runtime_error& error) {
-    throw InputError({file.string()}, error.what());
-  }
+    return parse_yaml(text);
+  });
+}
+
+Node parse_front_matter(const std::filesystem::path& file) {
+  return parse_text_of(file, [](const std::string& text) {
+    const auto matter = front_matter_of(text);
+    require_text(matter);
+    return parse_yaml(matter);
+  });
+}
+
+Node parse_generated_json(const std::string& text) {
+  static_cast<void>(parse_strict_json(text));
+  auto root = JsonWalker(text).value();
+  drop_positions(root);
+  return root;
 }
 
 }  // namespace quadrille::asyncapi

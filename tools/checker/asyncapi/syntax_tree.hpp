@@ -38,4 +38,10 @@ inline constexpr int max_depth = 100;
 /// Reads a file within fixed limits, and expands YAML aliases and merge keys. Throws InputError.
 [[nodiscard]] Node parse_file(const std::filesystem::path& file);
 
+/// The YAML between the two --- lines at the top of a Markdown page; null if it has none. Throws InputError.
+[[nodiscard]] Node parse_front_matter(const std::filesystem::path& file);
+
+/// For JSON that is in no file, so its values have no positions. Throws std::runtime_error.
+[[nodiscard]] Node parse_generated_json(const std::string& text);
+
 }  // namespace quadrille::asyncapi

@@ -79,9 +79,10 @@ void look_at_servers(const CheckOptions& options, const contract::Model& model,
 }
 
 std::vector<checker::Finding> judge(const CheckOptions& options, const contract::Reading& reading,
+                                    const std::vector<checker::Contracts>& older,
                                     std::vector<checker::Finding> findings) {
   const auto& model = reading.model;
-  for (const auto& old : options.contracts.load_older()) {
+  for (const auto& old : older) {
     auto mixed = evolution::merge(model, old.reading().model);
     mixed.events.insert(model.events.begin(), model.events.end());
     append(findings, evolution::order_findings(mixed, model));
@@ -144,13 +145,16 @@ std::string report(const CheckOptions& options, const contract::Model& model, bo
 }
 
 int run(const CheckOptions& options) {
-  const auto design = options.contracts.load_asyncapi();
+  const auto input = options.contracts.load_asyncapi();
+  // Without one of the documents, the findings about all its peers would be wrong.
+  if (!input.damage.empty()) throw std::runtime_error(input.damage);
+  const auto& design = input.design;
   if (design && !options.server.empty())
     throw std::runtime_error("--server needs Protobuf contracts; omit it for AsyncAPI documents");
   const auto contracts = design ? std::nullopt : std::optional(options.contracts.load());
   const auto reading = contracts ? contracts->reading() : contract::Reading{design->model, {}};
-  const auto findings =
-      judge(options, reading, contracts ? checker::check(*contracts) : asyncapi::check_design(*design));
+  const auto findings = contracts ? judge(options, reading, options.contracts.load_older(), checker::check(*contracts))
+                                  : judge(options, reading, {}, asyncapi::check_design(*design));
   auto inputs = options.contracts.paths;
   inputs.push_back(options.policy);
   if (!options.write_baseline.empty()) {

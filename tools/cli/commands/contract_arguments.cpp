@@ -1,5 +1,7 @@
 #include "cli/commands/contract_arguments.hpp"
 
+#include "checker/asyncapi/observe/describe.hpp"
+#include "checker/asyncapi/observe/server.hpp"
 #include "checker/check.hpp"
 #include "checker/report.hpp"
 #include "cli/commands/nats_arguments.hpp"
@@ -34,37 +36,20 @@ void ContractArguments::add_to(CLI::App& command) {
 void ContractArguments::add_with_asyncapi_to(CLI::App& command) {
   add_to(command);
   auto* inputs = command.get_option("contracts");
-  inputs->description(inputs->get_description() + "; or AsyncAPI files (.yaml, .json) and folders of them. "
-                                                  "Default: the project's contracts");
+  inputs->description(inputs->get_description() +
+                      "; or AsyncAPI files (.yaml, .json), folders of them, an EventCatalog folder, or nats://HOST "
+                      "of a JetStream system without contracts. Default: the project's contracts");
   inputs->required(false);
   command
       .add_option("--publish-means", publish_means,
                   "What a service does with the messages under `publish` in AsyncAPI 2: receive, as the specification "
-                  "says, or send")
-      ->check(CLI::IsMember({"receive", "send"}))
-      ->capture_default_str();
+                  "says, or send; default: what each document's wording shows, or else receive")
+      ->check(CLI::IsMember({"receive", "send"}));
 }
 
 void ContractArguments::default_to_project() {
   if (paths.empty()) paths = project_contracts();
   if (paths.empty()) throw CLI::RequiredError("Outside of a project, the argument contracts");
-}
-
-std::optional<asyncapi::Design> ContractArguments::load_asyncapi() const {
-  const bool publish_sends = publish_means == "send";
-  auto design = asyncapi::read_design(paths, publish_sends);
-  if (!design) return design;
-  if (design->has_version_2)
-    std::cerr << "note: `publish` in AsyncAPI 2 is read as what the service "
-              << (publish_sends ? "sends, and `subscribe` as what it receives\n"
-                                : "receives, as the specification says; if the documents mean what it sends, add "
-                                  "--publish-means=send\n");
-  for (const auto& [service, files] : design->files)
-    for (std::size_t i = 1; i < files.size(); ++i)
-      std::cerr << terminal::printable("note: " + files.front() + " and " + files[i] +
-                                       " have the same info.title and are read as one service, " + service)
-                << "\n";
-  return design;
 }
 
 namespace {
@@ -87,6 +72,27 @@ checker::Contracts newest(const std::vector<v1::Registration>& registrations, co
 }
 
 }  // namespace
+
+std::optional<asyncapi::Observation> ContractArguments::observe() const {
+  if (paths.size() != 1 || !is_server(paths.front().string())) return std::nullopt;
+  auto server = login;
+  server.url = paths.front().string();
+  const jetstream::ServerApi api(jetstream::settings_of_tool(server));
+  if (!observe::lacks_contracts(api)) return std::nullopt;
+  return observe::describe(observe::read_server(api), without_password(server.url));
+}
+
+asyncapi::Input ContractArguments::load_asyncapi() const {
+  const auto publish_sends = publish_means.empty() ? std::nullopt : std::optional(publish_means == "send");
+  const auto observation = observe();
+  auto input = observation ? asyncapi::read_observation(*observation) : asyncapi::read_input(paths, publish_sends);
+  print_notes(input.account);
+  return input;
+}
+
+void print_notes(const asyncapi::Account& account) {
+  for (const auto& note : account.notes) std::cerr << terminal::printable("note: " + note) << "\n";
+}
 
 checker::Contracts ContractArguments::load() const {
   const auto first = paths.front().string();

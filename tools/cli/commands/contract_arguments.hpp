@@ -1,6 +1,6 @@
 #pragma once
 
-#include "checker/asyncapi/design.hpp"
+#include "checker/asyncapi/input.hpp"
 #include "checker/load.hpp"
 #include "replay/traffic/sources.hpp"
 
@@ -17,15 +17,18 @@ struct ContractArguments {
   std::vector<std::filesystem::path> paths;
   std::vector<std::filesystem::path> import_roots;
   jetstream::JetStreamSettings login;  ///< for the registry of a running system
-  std::string publish_means = "receive";
+  std::string publish_means;           ///< empty to judge each document
 
   void add_to(CLI::App& command);
   /// The same for a command that also reads AsyncAPI documents.
   void add_with_asyncapi_to(CLI::App& command);
   /// Such a command calls this first, because its paths are optional.
   void default_to_project();
-  /// Reads AsyncAPI documents, and says on standard error how it interprets them. Empty if the paths contain none.
-  [[nodiscard]] std::optional<asyncapi::Design> load_asyncapi() const;
+  /// Reads AsyncAPI documents, a catalog or a server without contracts, and says on standard error what it has read and
+  /// left out. The result has no design if the paths are contracts.
+  [[nodiscard]] asyncapi::Input load_asyncapi() const;
+  /// Empty unless the path is a NATS server without a contract registry.
+  [[nodiscard]] std::optional<asyncapi::Observation> observe() const;
   /// Reads them. Throws std::runtime_error when there is nothing to read or no participant in it.
   [[nodiscard]] checker::Contracts load() const;
   /// Where the contracts are what runs at a server: older versions that still run beside the newest, one a participant
@@ -37,6 +40,9 @@ struct ContractArguments {
 /// they are from. Throws std::runtime_error where nothing says them.
 [[nodiscard]] checker::Contracts contracts_for(const std::vector<std::filesystem::path>& given,
                                                const traffic::Source& source);
+
+/// Prints the notes on standard error.
+void print_notes(const asyncapi::Account& account);
 
 /// Tells on standard error what could not be read; true when that was anything.
 [[nodiscard]] bool report_faults(const checker::Contracts& contracts);

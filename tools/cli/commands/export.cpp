@@ -5,6 +5,7 @@
 #include "cli/commands/layout_arguments.hpp"
 #include "cli/commands/production.hpp"
 #include "operations/deploy/permissions.hpp"
+#include "support/terminal/table.hpp"
 
 #include <memory>
 
@@ -29,7 +30,7 @@ const auto& pick(const Things& things, const std::string& name, const char* what
     if (thing.name == name || (name.empty() && things.size() == 1)) return thing;
     names += " " + thing.name;
   }
-  throw std::runtime_error(std::string("--of: name the ") + what + "; there are" + names);
+  throw std::runtime_error(std::string("--of: name the ") + what + "; there are" + terminal::printable(names));
 }
 
 std::string write(const ExportOptions& options, const checker::Contracts& contracts) {
@@ -44,6 +45,22 @@ std::string write(const ExportOptions& options, const checker::Contracts& contra
   return exports::canvas(graph, pick(sagas, options.of, "saga"));
 }
 
+/// Writes the document of one service, or those of all services into a folder.
+void write_observed(const ExportOptions& options, const asyncapi::Observation& observation) {
+  if (options.of.empty() && options.output.empty())
+    throw std::runtime_error(
+        "the server has no contracts; save all observed services with -o FOLDER, or one with --of");
+  print_notes(observation.account);
+  if (!options.of.empty()) {
+    write_output(options.output, pick(observation.services, options.of, "service").document, {});
+    return;
+  }
+  if (exists(options.output) && !is_directory(options.output))
+    throw std::runtime_error("-o: " + options.output.string() + " is a file; give a folder, or one service with --of");
+  create_directories(options.output);
+  for (const auto& service : observation.services) write_output(options.output / service.file, service.document, {});
+}
+
 int run(ExportOptions options) {
   const bool settings = options.format == "settings";
   if (settings && (options.project.empty() || !options.output.empty()))
@@ -51,6 +68,10 @@ int run(ExportOptions options) {
   auto& paths = options.contracts.paths;
   if (paths.empty() && options.project.empty()) throw CLI::RequiredError("--project or contracts");
   if (paths.empty()) paths = {Production(options.project).root() / "contracts"};
+  if (const auto observation = options.format == "asyncapi" ? options.contracts.observe() : std::nullopt) {
+    write_observed(options, *observation);
+    return 0;
+  }
   const auto contracts = options.contracts.load();
   if (report_faults(contracts)) return 1;
   if (settings)
@@ -74,7 +95,8 @@ void add_export(CLI::App& app, int& exit_code) {
       "                    events and read its own consumers. Passwords come from the server's environment\n"
       "                    (PAYMENT_PASSWORD ...). Services cannot create streams: run `quadrille deploy` first\n"
       "  streams           streams and durable consumers in the format of the JetStream API\n"
-      "  asyncapi          AsyncAPI 3.0 document of one participant (--of NAME)\n"
+      "  asyncapi          AsyncAPI 3.0 document of one participant (--of NAME). For a NATS server without\n"
+      "                    contracts, the documents of all observed services (-o FOLDER)\n"
       "  canvas            Markdown summary of one saga for review (--of NAME): steps, compensations, outcomes\n"
       "  alert-rules       Prometheus rules for step objectives and saga deadlines\n\n"
       "  quadrille export --project . --format settings --tls-ca ca.pem \\\n"

@@ -35,6 +35,7 @@ struct GraphInput {
   std::map<std::string, std::string> comments;
   graph::ViewOptions views;
   std::map<std::string, std::string> protocols = {};
+  std::vector<std::string> caption = {};
 };
 
 bool is_binary_format(const std::string& format) { return format == "png" || format == "pdf"; }
@@ -62,7 +63,7 @@ std::string tell_scenarios(const GraphOptions& options, const checker::Graph& gr
 /// Whatever the view: the report has them all.
 std::string everything(const checker::Graph& graph, const std::vector<checker::SagaView>& sagas,
                        const GraphInput& source) {
-  report::Report input{graph, {}, source.check(graph), source.comments, source.views, source.protocols};
+  report::Report input{graph, {}, source.check(graph), source.comments, source.views, source.protocols, source.caption};
   for (const auto& saga : sagas) input.sagas.push_back({saga, graph::scenarios(graph, saga)});
   return report::as_html(input);
 }
@@ -102,7 +103,8 @@ std::string picture(const GraphOptions& options, const checker::Graph& graph, co
                                request.view);
     return tell_scenarios(options, graph, choose_saga(sagas, request.view));
   }
-  const auto drawing = draw_view(request, graph, source.views, sagas, source.check);
+  auto drawing = draw_view(request, graph, source.views, sagas, source.check);
+  drawing.caption = source.caption;
   if (format == "text") return connections_text(drawing);
   if (format == "dot") return graph::as_dot(drawing);
   if (format == "graphml") return graph::as_graphml(drawing);
@@ -153,14 +155,17 @@ void refuse_conflicting_options(const GraphOptions& options) {
 
 int run(const GraphOptions& options) {
   refuse_conflicting_options(options);
-  if (const auto design = options.contracts.load_asyncapi()) {
+  const auto input = options.contracts.load_asyncapi();
+  auto caption = input.account.caption;
+  for (auto& line : caption) line = terminal::printable(line);
+  if (const auto& design = input.design) {
     if (options.request.view.starts_with("saga"))
       throw std::runtime_error("--view " + options.request.view +
                                ": AsyncAPI documents declare no sagas; use --view services or --view event:NAME");
     std::cerr << checker::as_text(asyncapi::gaps_in_design(*design), false);
     const auto check = [&](const checker::Graph&) { return asyncapi::check_design(*design); };
     const graph::ViewOptions views{true, design->domains, options.group_by, design->assumed};
-    write_picture(options, design->model, {check, design->comments, views, design->protocols});
+    write_picture(options, design->model, {check, design->comments, views, design->protocols, caption});
     return 0;
   }
   const auto contracts = options.contracts.load();
@@ -169,7 +174,7 @@ int run(const GraphOptions& options) {
   const auto check = [](const checker::Graph& graph) { return checker::check(graph, checker::sagas(graph)); };
   warn_of_absent_participants(checker::Graph(model));
   write_picture(options, model,
-                {check, report::event_comments(model, contracts.pool()), {.group_by = options.group_by}});
+                {check, report::event_comments(model, contracts.pool()), {.group_by = options.group_by}, {}, caption});
   return 0;
 }
 
@@ -180,9 +185,10 @@ void add_graph(CLI::App& app, int& exit_code) {
   auto* command = app.add_subcommand(
       "graph",
       "Draw the flow that the contracts declare.\n\n"
-      "Also reads AsyncAPI 2 and 3 documents. Pictures and HTML need Graphviz. PNG and PDF\n"
-      "also need rsvg-convert.\n\n"
+      "Also reads AsyncAPI 2 and 3 documents, EventCatalog folders and JetStream systems without\n"
+      "contracts. Pictures and HTML need Graphviz. PNG and PDF also need rsvg-convert.\n\n"
       "  quadrille graph orders.yaml billing.json -o services.svg\n"
+      "  quadrille graph nats://127.0.0.1:4222 -o observed.svg            from streams and consumers\n"
       "  quadrille graph asyncapi/ --group-by owner -o overview.png       a large system, in groups\n"
       "  quadrille graph asyncapi/ --view service:billing:2 -o billing.pdf\n"
       "  quadrille graph asyncapi/ --view downstream:OrderPlaced          everything that an event can cause\n"

@@ -1,0 +1,181 @@
+#include "jetstream/server_api.hpp"
+#include "jetstream/tool_settings.hpp"
+#include "local_servers/embedded/nats_server.hpp"
+#include "support/drawn_edges.hpp"
+#include "support/validators.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <optional>
+
+namespace quadrille {
+namespace {
+
+using nlohmann::json;
+
+/// A system that was built without Quadrille, on a server of its own.
+class ObservedSystem : public DrawnEdges {
+ protected:
+  void start(const std::string& config = "", const std::string& login = "") {
+    nats_.emplace(embedded::NatsServer::Options{.folder = server_folder_.path(), .extra_config = config});
+    api_.emplace(jetstream::settings_of_tool({.url = url(login)}));
+  }
+
+  [[nodiscard]] std::string url(const std::string& login = "") const {
+    return "nats://" + login + "127.0.0.1:" + std::to_string(nats_->port());
+  }
+
+  json ask(const Message& request) const {
+    auto answer = json::parse(api_->answer(request));
+    EXPECT_FALSE(answer.contains("error")) << request.subject << ": " << answer;
+    return answer;
+  }
+
+  void stream(const std::string& name, json config) const {
+    config["name"] = name;
+    ask({"$JS.API.STREAM.CREATE." + name, {}, config.dump()});
+  }
+
+  void stream_of(const std::string& name, const std::string& subject) const {
+    stream(name, {{"subjects", json::array({subject})}});
+  }
+
+  void consumer(const std::string& stream, const std::string& name, const std::string& filter = "") const {
+    const json config{{"durable_name", name}, {"ack_policy", "explicit"}, {"filter_subject", filter}};
+    ask({"$JS.API.CONSUMER.DURABLE.CREATE." + stream + "." + name,
+         {},
+         json{{"stream_name", stream}, {"config", config}}.dump()});
+  }
+
+  void event(const std::string& subject, const std::string& source, const std::string& type, const std::string& id,
+             const std::string& cause = "") const {
+    Message message{subject, {{"ce-type", type}, {"ce-source", source}, {"ce-id", id}}, "a secret"};
+    if (!cause.empty()) message.headers["ce-causationid"] = cause;
+    ask(message);
+  }
+
+  /// Six services. A declined payment makes orders ask again, which is a loop.
+  void build_shop() const {
+    stream_of("ORDERS", "orders.>");
+    stream_of("MONEY", "money.>");
+    stream_of("GOODS", "goods.>");
+    consumer("ORDERS", "billing-orders", "orders.*.placed");
+    consumer("ORDERS", "audit-orders");
+    consumer("MONEY", "orders_declines", "money.declined");
+    consumer("MONEY", "stock", "money.paid");
+    consumer("GOODS", "ShippingService", "goods.reserved");
+    consumer("GOODS", "mailer", "goods.shipped");
+    for (const std::string order : {"17", "18"}) {
+      event("orders." + order + ".placed", "/shop/orders", "OrderPlaced", order + "a");
+      event("money.declined", "/shop/billing/4711", "Declined", order + "b", order + "a");
+      event("orders." + order + ".placed", "/shop/orders", "OrderPlaced", order + "c", order + "b");
+      event("money.paid", "/shop/billing/4712", "Paid", order + "d", order + "c");
+      ask({"goods.reserved", {{"X-Event-Type", "Reserved"}, {"Source", "stock"}}, ""});
+      ask({"goods.shipped", {}, R"({"specversion": "1.0", "type": "Shipped", "source": "urn:shop:shipping"})"});
+    }
+  }
+
+  /// The consumers with their positions, and the streams with their sizes.
+  [[nodiscard]] json state() const {
+    auto all = json::array();
+    const auto listed = ask({"$JS.API.STREAM.LIST", {}, ""});
+    for (const auto& info : listed["streams"]) {
+      const auto consumers = ask({"$JS.API.CONSUMER.LIST." + info["config"]["name"].get<std::string>(), {}, ""});
+      all.push_back(info["state"]);
+      for (const auto& one : consumers["consumers"]) all.push_back(json::array({one["name"], one["delivered"]}));
+    }
+    return all;
+  }
+
+  const Edges shop_edges_{"orders>billing OrderPlaced", "orders>audit-orders OrderPlaced", "billing>orders Declined",
+                          "billing>stock Paid",         "stock>shipping Reserved",         "shipping>mailer Shipped"};
+  embedded::TemporaryFolder server_folder_;
+  std::optional<embedded::NatsServer> nats_;
+  std::optional<jetstream::ServerApi> api_;
+};
+
+TEST_F(ObservedSystem, SixServicesWithACycleAreDrawnFromTheServerAlone) {
+  start();
+  build_shop();
+  const auto before = state();
+  EXPECT_EQ(edges_of({url()}), shop_edges_);
+  EXPECT_THAT(picture(url()),
+              testing::AllOf(HasSubstr(">Observed on a NATS server, not declared."), HasSubstr(">message loop<"),
+                             HasSubstr("Read: 3 streams, 6 durable consumers and a sample of 12 messages.")));
+  expect_answer(tool({"check", url()}), 1,
+                {"error QDR140", "billing.on OrderPlaced", "billing and orders send messages to each other in a cycle",
+                 "billing-orders as billing", "6 services"});
+  EXPECT_EQ(state(), before);
+}
+
+TEST_F(ObservedSystem, SavedDocumentsAreValidAndGiveTheSamePicture) {
+  start();
+  build_shop();
+  expect_answer(tool({"export", url(), "--format", "asyncapi"}), 2, {"-o FOLDER"});
+  expect_answer(tool({"export", url(), "--format", "asyncapi", "-o", at("saved")}), 0);
+  expect_answer(tool({"export", url(), "--format", "asyncapi", "--of", "billing"}), 0,
+                {content(at("saved/billing.json"))});
+  nats_->stop();
+  EXPECT_EQ(edges_of({at("saved")}), shop_edges_);
+  EXPECT_THAT(picture(at("saved")), testing::AllOf(HasSubstr("Observed on a NATS"), HasSubstr(">message loop<")));
+  EXPECT_THAT(content(at("saved/billing.json")),
+              testing::AllOf(HasSubstr("orders.*.placed"), Not(HasSubstr("secret"))));
+  EXPECT_EQ(complaints("asyncapi", {at("saved/billing.json")}), "");
+}
+
+TEST_F(ObservedSystem, SubjectsAndFiltersGiveTheEdgesWithoutHeaders) {
+  start();
+  stream("JOBS", {{"subjects", json::array({"jobs.*"})}, {"retention", "workqueue"}});
+  consumer("JOBS", "resizer", "jobs.resize");
+  stream_of("RIDES", "rides.>");
+  consumer("RIDES", "fares", "rides.*.ended");
+  for (const auto* subject : {"rides.1.ended", "rides.2.ended", "rides.2.started"}) ask({subject, {}, "x"});
+  stream_of("KV_settings", "$KV.settings.>");
+  const json ephemeral{{"stream_name", "RIDES"},
+                       {"config", {{"ack_policy", "explicit"}, {"inactive_threshold", 3'600'000'000'000}}}};
+  ask({"$JS.API.CONSUMER.CREATE.RIDES", {}, ephemeral.dump()});
+  EXPECT_EQ(edges_of({url()}), (Edges{"stream JOBS>resizer jobs.resize", "stream RIDES>fares rides.*.ended",
+                                      "stream RIDES>? rides.*.started"}));
+  EXPECT_THAT(picture(url()), testing::AllOf(HasSubstr("Left out: 1 bucket (KV_settings)."),
+                                             HasSubstr("Left out: 1 ephemeral consumer")));
+}
+
+TEST_F(ObservedSystem, WildcardsInventNoReceiver) {
+  start();
+  stream_of("SALES", "sales.>");
+  consumer("SALES", "vat", "sales.eu");
+  event("sales.us", "west", "Sold", "1");
+  event("sales.ca", "west", "Sold", "2");
+  event("sales.eu", "../east", "Sold", "3");
+  EXPECT_EQ(edges_of({url()}),
+            (Edges{"east>vat Sold on sales.eu", "west>? Sold on sales.ca", "west>? Sold on sales.us"}));
+}
+
+TEST_F(ObservedSystem, SampleIsBoundedAndHasTheRareSubjects) {
+  start();
+  stream_of("LOG", "log.*");
+  consumer("LOG", "reader");
+  event("log.rare", "clock", "YearEnded", "0");
+  for (int i = 1; i <= 250; ++i) event("log.tick", "clock", "Ticked", std::to_string(i));
+  expect_answer(tool({"graph", url()}), 0, {"a sample of 200 messages", "clock  reader  YearEnded"});
+}
+
+TEST_F(ObservedSystem, NeedsOnlyPermissionsToReadAndNamesTheMissingOnes) {
+  const std::string lists = R"("$JS.API.STREAM.LIST", "$JS.API.STREAM.INFO.*", "$JS.API.CONSUMER.LIST.*")";
+  start(replaced(R"(authorization { users = [
+    {user: owner, password: hidden}
+    {user: reader, password: hidden, permissions: {publish: [LISTS, "$JS.API.STREAM.MSG.GET.*"]}}
+    {user: lister, password: hidden, permissions: {publish: [LISTS]}}
+  ]})",
+                 {{"LISTS", lists}}),
+        "owner:hidden@");
+  expect_answer(tool({"graph", url("reader:hidden@")}), 2, {"has no contracts and no streams"});
+  build_shop();
+  EXPECT_EQ(edges_of({url("reader:hidden@")}), shop_edges_);
+  const auto answer = tool({"check", url("lister:hidden@")});
+  expect_answer(answer, 0, {"left out the messages of 3 streams", "$JS.API.STREAM.MSG.GET.*"});
+  EXPECT_THAT(answer.output + tool({"check", url("reader:hidden@")}).output, Not(HasSubstr("hidden")));
+}
+
+}  // namespace
+}  // namespace quadrille

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "checker/asyncapi/observe/facts.hpp"
+#include "jetstream/server_api.hpp"
+
+namespace quadrille::observe {
+
+/// Whether the server says that it has no contract registry.
+[[nodiscard]] bool lacks_contracts(const jetstream::ServerApi& api);
+
+/// Lists streams and consumers, and gets a bounded number of single messages. None of these requests creates a consumer
+/// or changes one. Throws std::runtime_error if the streams cannot be listed.
+[[nodiscard]] Facts read_server(const jetstream::ServerApi& api);
+
+}  // namespace quadrille::observe

@@ -1,0 +1,99 @@
+#include "checker/asyncapi/observe/service_names.hpp"
+
+#include "checker/asyncapi/message_name.hpp"
+#include "checker/subject_pattern.hpp"
+#include "core/redact.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace quadrille::observe {
+namespace {
+
+/// The parts of a URI or a path, without the id of an instance at its end.
+std::vector<std::string> source_parts(const std::string& source) {
+  std::vector<std::string> parts(1);
+  for (const char c : without_password(source)) {
+    if (c == '?' || c == '#') break;
+    if (c == '/' || c == ':' || c == '@')
+      parts.emplace_back();
+    else
+      parts.back() += c;
+  }
+  std::erase(parts, "");
+  const auto is_instance = [](const std::string& part) {
+    return is_identifier(part) && part.find_first_not_of("0123456789abcdefABCDEF-") == std::string::npos;
+  };
+  while (parts.size() > 1 && is_instance(parts.back())) parts.pop_back();
+  return parts;
+}
+
+std::vector<std::string> significant_words(const std::string& name) {
+  auto words = asyncapi::split_words(name);
+  std::erase_if(words, [](const std::string& word) { return word == "service" || word == "svc"; });
+  return words;
+}
+
+}  // namespace
+
+bool is_identifier(std::string_view token) {
+  const auto digits =
+      static_cast<std::size_t>(std::ranges::count_if(token, [](char c) { return c >= '0' && c <= '9'; }));
+  const bool numbered = token.size() > 1 && digits > 0 && token.find_first_of("-_") != std::string_view::npos &&
+                        token.find_first_not_of("0123456789", token.find_last_of("-_") + 1) == std::string_view::npos;
+  return (digits > 0 && digits == token.size()) || numbered || (digits >= 3 && token.size() >= 8);
+}
+
+ServiceNames::ServiceNames(const Facts& facts) : facts_(facts) {
+  std::map<std::string, std::vector<std::string>> parts;
+  for (const auto& stream : facts.streams)
+    for (const auto& sample : stream.samples)
+      if (!parts.contains(sample.source)) parts[sample.source] = source_parts(sample.source);
+  std::erase_if(parts, [](const auto& entry) { return entry.second.empty(); });
+  std::map<std::string, std::set<std::vector<std::string>>> by_last_part;
+  for (const auto& [source, own] : parts) by_last_part[own.back()].insert(own);
+  for (const auto& [source, own] : parts) {
+    // /orders/api and /billing/api are two services.
+    const bool shared = own.size() > 1 && by_last_part[own.back()].size() > 1;
+    const auto name = shared ? own[own.size() - 2] + "/" + own.back() : own.back();
+    by_source_[source] = name;
+    words_[name] = significant_words(name);
+  }
+}
+
+std::string ServiceNames::sender(const Stream& stream, const Sample& sample) const {
+  if (const auto found = by_source_.find(sample.source); found != by_source_.end()) return found->second;
+  const auto takes = [&](const Stream& one) {
+    return std::ranges::any_of(one.subjects, [&](const auto& own) { return checker::covers(own, sample.subject); });
+  };
+  if (takes(stream)) return "stream " + stream.name;
+  const auto origin = std::ranges::find_if(facts_.streams, takes);
+  return "stream " + (origin == facts_.streams.end() ? stream.name : origin->name);
+}
+
+std::string ServiceNames::receiver(const Stream& stream, const Durable& consumer) const {
+  if (!consumer.service.empty()) return consumer.service;
+  std::set<std::string> heard;
+  for (const auto& sample : stream.samples)
+    if (std::ranges::any_of(consumer.filters,
+                            [&](const auto& filter) { return checker::covers(filter, sample.subject); }))
+      heard.insert(sender(stream, sample));
+  const auto own = significant_words(consumer.name);
+  auto best = consumer.name;
+  std::size_t best_rank = 0;
+  for (const auto& [service, words] : words_) {
+    if (words.empty() || words.size() > own.size()) continue;
+    if (words == own) return service;
+    // In orders-audit and audit-orders, the word may only say whose messages the consumer gets.
+    const bool begins = std::equal(words.begin(), words.end(), own.begin()) && heard != std::set{service};
+    const bool ends =
+        std::equal(words.rbegin(), words.rend(), own.rbegin()) && !heard.empty() && !heard.contains(service);
+    const auto rank = begins ? own.size() + words.size() : ends ? words.size() : 0;
+    if (rank <= best_rank) continue;
+    best = service;
+    best_rank = rank;
+  }
+  return best;
+}
+
+}  // namespace quadrille::observe
