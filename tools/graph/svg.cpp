@@ -209,6 +209,7 @@ Legend draw_legend(const Drawing& drawing, const Layout& layout) {
     std::istringstream notes(drawing.note);
     for (std::string note; std::getline(notes, note);) add_note(note);
   }
+  for (const auto& line : drawing.caption) add_note(line);
   legend.content = "<g class=\"legend\">" + legend.content + "</g>\n";
   return legend;
 }
