@@ -8,7 +8,7 @@
 
 namespace quadrille::graph {
 
-/// What a node stands for; each kind has a shape and a colour of its own, so that colour is never alone.
+/// What a node stands for; its text tells that too, so that colour is never alone.
 enum class Kind {
   participant,
   compensatable,
@@ -74,12 +74,17 @@ struct Drawing {
   bool swimlanes = false;  ///< one column per participant, instead of a straight happy path
   /// Set for a tree around the first node, in which ids may repeat. Edge i joins node i + 1 to its parent.
   std::optional<std::vector<Branch>> tree = {};
-  std::string note = {};  ///< a sentence under the picture
+  std::string note = {};                  ///< a sentence under the picture
+  std::vector<std::string> caption = {};  ///< lines about the input, which every format shows under the picture
 };
 
 /// The mark is left out if all services are external, as they are in AsyncAPI documents.
 [[nodiscard]] bool is_marked_external(const contract::Model& model, const std::string& name);
 [[nodiscard]] Kind kind_of(v1::StepKind kind, bool chooses);
+/// The kind of a step for its subtitle. Empty for a query without a choice, which is just a step with nothing to undo.
+[[nodiscard]] std::string kind_text(v1::StepKind kind, bool chooses);
+/// Appends a remark to the subtitle.
+void add_remark(Node& node, const std::string& remark);
 [[nodiscard]] Node step_node(const checker::Graph& graph, checker::Graph::Node step);
 [[nodiscard]] Edge event_edge(const checker::Graph& graph, std::string from, std::string to,
                               checker::Graph::Node event);

@@ -38,6 +38,7 @@ json system_json(const graph::Views& views, LayeredPictures& layered) {
   json system{{"grouped_by", views.grouping().by}, {"groups", json::array()}};
   layered.add("/system/opening", views.opening(), true);
   if (!views.is_large()) {
+    system["cycles"] = views.cycles();
     add_optional("/system/messages", views.opening(graph::Messages::as_nodes), max_nodes_with_messages, layered);
     return system;
   }
@@ -101,7 +102,7 @@ void add_saga_pictures(const graph::Drawing& drawing, const std::string& place, 
 void add_pictures(const Report& input, json& model) {
   const std::set<std::string> cycle_rules{"QDR140", "QDR141", "QDR142", "QDR143"};
   const graph::Views views(input.graph, input.views);
-  LayeredPictures layered;
+  LayeredPictures layered(input.caption);
   model["system"] = system_json(views, layered);
   for (std::size_t i = 0; i < input.sagas.size(); ++i)
     add_saga_pictures(views.saga(input.sagas[i].view), "/sagas/" + std::to_string(i),
