@@ -146,7 +146,9 @@ PlacedPiece paint_label(const PlacedEdge& edge, Pieces& pieces) {
 PlacedPiece paint_list(const PlacedEdge& edge, Pieces& pieces) {
   const long width = tenths(edge.label.width);
   const auto draw = [&] {
-    auto text = path("rule", "M" + point_at(0, 0) + "L" + point_at(pixels(width), 0));
+    const auto left = point_at(0, 0);
+    const auto right = point_at(pixels(width), 0);
+    auto text = path("rule", "M" + left + "C" + left + " " + right + " " + right);  // the form of every edge's path
     for (std::size_t i = 0; i < edge.lines.size(); ++i)
       text += text_at(9, 14.5 + line_height * static_cast<double>(i), edge.lines[i],
                       i == 0 ? "small start soft" : "small start");
