@@ -50,6 +50,14 @@ std::vector<int> folded_layers(const std::vector<Neighbours>& nodes, const std::
   }
   const int period = 2 * (max_layers - 1);
   for (auto& layer : layers) layer = std::min(layer % period, period - layer % period);
+  // The receivers of a hub would form one long row, so every second one that sends nothing moves to its other side.
+  constexpr std::size_t max_on_one_side = 8;
+  for (std::size_t hub = 0; hub < nodes.size(); ++hub) {
+    if (nodes[hub].after.size() <= max_on_one_side) continue;
+    int leaves = 0;
+    for (const auto next : nodes[hub].after)
+      if (nodes[next].after.empty() && ++leaves % 2 == 0) layers[next] = layers[hub] - 1;
+  }
   return layers;
 }
 
