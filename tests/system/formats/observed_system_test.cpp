@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include <optional>
+#include <memory>
 
 namespace quadrille {
 namespace {
@@ -17,8 +17,9 @@ using nlohmann::json;
 class ObservedSystem : public DrawnEdges {
  protected:
   void start(const std::string& config = "", const std::string& login = "") {
-    nats_.emplace(embedded::NatsServer::Options{.folder = server_folder_.path(), .extra_config = config});
-    api_.emplace(jetstream::settings_of_tool({.url = url(login)}));
+    nats_ = std::make_unique<embedded::NatsServer>(
+        embedded::NatsServer::Options{.folder = server_folder_.path(), .extra_config = config});
+    api_ = std::make_unique<jetstream::ServerApi>(jetstream::settings_of_tool({.url = url(login)}));
   }
 
   [[nodiscard]] std::string url(const std::string& login = "") const {
@@ -90,8 +91,8 @@ class ObservedSystem : public DrawnEdges {
   const Edges shop_edges_{"orders>billing OrderPlaced", "orders>audit-orders OrderPlaced", "billing>orders Declined",
                           "billing>stock Paid",         "stock>shipping Reserved",         "shipping>mailer Shipped"};
   embedded::TemporaryFolder server_folder_;
-  std::optional<embedded::NatsServer> nats_;
-  std::optional<jetstream::ServerApi> api_;
+  std::unique_ptr<embedded::NatsServer> nats_;
+  std::unique_ptr<jetstream::ServerApi> api_;
 };
 
 TEST_F(ObservedSystem, SixServicesWithACycleAreDrawnFromTheServerAlone) {
@@ -149,6 +150,16 @@ TEST_F(ObservedSystem, WildcardsInventNoReceiver) {
   event("sales.eu", "../east", "Sold", "3");
   EXPECT_EQ(edges_of({url()}),
             (Edges{"east>vat Sold on sales.eu", "west>? Sold on sales.ca", "west>? Sold on sales.us"}));
+}
+
+TEST_F(ObservedSystem, ConsumerOfAMirrorGetsTheMessagesOfItsOrigin) {
+  start();
+  stream_of("SALES", "sales.*");
+  event("sales.made", "till", "Sold", "1");
+  // The mirror copies nothing, so only the sample of its origin has the message.
+  stream("COPY", {{"mirror", {{"name", "SALES"}, {"opt_start_seq", 1000}}}});
+  consumer("COPY", "reports");
+  EXPECT_EQ(edges_of({url()}), Edges{"till>reports Sold"});
 }
 
 TEST_F(ObservedSystem, SampleIsBoundedAndHasTheRareSubjects) {

@@ -6,6 +6,9 @@
 
 namespace quadrille::observe {
 
+/// Stands for the subjects that a stream copies from another account or domain.
+inline constexpr const char* unknown_subjects = ">";
+
 struct Durable {
   std::string name;
   std::string service;               ///< from the metadata key `service`; usually empty

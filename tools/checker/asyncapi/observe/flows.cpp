@@ -48,31 +48,27 @@ struct Sighting {
   Use use;
 };
 
-/// Adds the senders and receivers of one stream.
-class StreamFlows {
+/// Adds the senders and receivers of streams. A stream and its mirrors have the same subjects, so a message that is
+/// sampled in one of them reaches the consumers of all.
+class FlowFinder {
  public:
-  StreamFlows(const Stream& stream, const ServiceNames& names, Services& services)
-      : stream_(stream), names_(names), services_(services) {
-    for (const auto& consumer : stream.consumers) {
-      const auto service = names.receiver(stream, consumer);
-      services[service].consumers.insert(consumer.name);
-      for (const auto& filter : consumer.filters) {
-        index_.add(filter, static_cast<int>(filters_.size()));
-        filters_.emplace_back(filter, service);
-      }
+  FlowFinder(const Facts& facts, Services& services) : names_(facts), services_(services) {
+    for (const auto& stream : facts.streams) {
+      for (const auto& consumer : stream.consumers) add_consumer(stream, consumer);
+      for (const auto& sample : stream.samples) sampled_.add(sample.subject, 0);
     }
   }
 
   /// Messages of one sender and type share an address, in which * stands for the tokens that vary.
-  void add_samples(std::vector<Sighting>& sightings) {
+  void add_samples(const Stream& stream, std::vector<Sighting>& sightings) {
     std::map<std::tuple<std::string, std::string, std::size_t>, std::vector<const Sample*>> kinds;
-    for (const auto& sample : stream_.samples)
-      kinds[{names_.sender(stream_, sample), sample.type, split_subject(sample.subject).size()}].push_back(&sample);
+    for (const auto& sample : stream.samples)
+      kinds[{names_.sender(stream, sample), sample.type, split_subject(sample.subject).size()}].push_back(&sample);
     for (const auto& [kind, samples] : kinds) {
       const auto& [sender, type, length] = kind;
       const auto varies = varying_tokens(samples, length, !type.empty());
       for (const auto* sample : samples) {
-        const auto address = widened(sample->subject, varies);
+        const auto address = widened(stream, sample->subject, varies);
         const Use use{type.empty() ? address : type, address};
         add_use(sender, use);
         sightings.push_back({sample, sender, use});
@@ -81,19 +77,32 @@ class StreamFlows {
   }
 
   /// A work queue keeps no handled messages. Subjects and filters still show who gets what from the stream.
-  void add_unseen_subjects() {
-    for (const auto& subject : stream_.stored_subjects) {
+  void add_unseen_subjects(const Stream& stream) {
+    for (const auto& subject : stream.stored_subjects) {
+      if (subject == unknown_subjects) continue;
       std::set<std::string> patterns;
       for (const auto place : index_.overlapping(subject)) patterns.insert(intersection(subject, filter(place).first));
       if (patterns.empty()) patterns.insert(subject);
       for (const auto& pattern : patterns)
-        if (std::ranges::none_of(stream_.samples,
-                                 [&](const Sample& one) { return checker::covers(pattern, one.subject); }))
-          add_use(names_.sender(stream_, {pattern}), {pattern, pattern});
+        if (sampled_.overlapping(pattern).empty()) add_use(names_.sender(stream, {pattern}), {pattern, pattern});
     }
   }
 
  private:
+  void add_consumer(const Stream& stream, const Durable& consumer) {
+    const auto service = names_.receiver(stream, consumer);
+    services_[service].consumers.insert(consumer.name);
+    std::set<std::string> subjects(stream.stored_subjects.begin(), stream.stored_subjects.end());
+    if (subjects.erase(unknown_subjects) > 0)
+      for (const auto& sample : stream.samples) subjects.insert(sample.subject);
+    for (const auto& own : consumer.filters)
+      for (const auto& subject : subjects) {
+        if (!checker::overlap(own, subject)) continue;
+        filters_.emplace_back(intersection(own, subject), service);
+        index_.add(filters_.back().first, static_cast<int>(filters_.size()) - 1);
+      }
+  }
+
   /// Without a type, the subject is all that tells messages apart. A token then varies only if it has many values.
   static std::vector<bool> varying_tokens(const std::vector<const Sample*>& samples, std::size_t length, bool typed) {
     constexpr std::size_t max_names = 12;
@@ -108,7 +117,8 @@ class StreamFlows {
   }
 
   /// A token stays if * in its place would reach other services, or leave the stream.
-  [[nodiscard]] std::string widened(const std::string& subject, const std::vector<bool>& varies) const {
+  [[nodiscard]] std::string widened(const Stream& stream, const std::string& subject,
+                                    const std::vector<bool>& varies) const {
     const auto receivers = receivers_of(subject);
     auto tokens = split_subject(subject);
     for (std::size_t i = 0; i < tokens.size(); ++i) {
@@ -117,7 +127,7 @@ class StreamFlows {
       wider[i] = "*";
       const auto pattern = join_subject(wider);
       const bool stored =
-          std::ranges::any_of(stream_.stored_subjects, [&](const auto& own) { return checker::covers(own, pattern); });
+          std::ranges::any_of(stream.stored_subjects, [&](const auto& own) { return checker::covers(own, pattern); });
       if (stored && receivers_of(pattern) == receivers) tokens = std::move(wider);
     }
     return join_subject(tokens);
@@ -140,11 +150,11 @@ class StreamFlows {
     return filters_[static_cast<std::size_t>(place)];
   }
 
-  const Stream& stream_;
-  const ServiceNames& names_;
+  ServiceNames names_;
   Services& services_;
   std::vector<std::pair<std::string, std::string>> filters_;  ///< each with its service
   checker::SubjectIndex index_;
+  checker::SubjectIndex sampled_;
   std::set<std::pair<std::string, Use>> added_;
 };
 
@@ -175,13 +185,12 @@ void add_causation(const std::vector<Sighting>& sightings, Services& services) {
 }  // namespace
 
 Services find_flows(const Facts& facts) {
-  const ServiceNames names(facts);
   Services services;
   std::vector<Sighting> sightings;
+  FlowFinder finder(facts, services);
   for (const auto& stream : facts.streams) {
-    StreamFlows flows(stream, names, services);
-    flows.add_samples(sightings);
-    flows.add_unseen_subjects();
+    finder.add_samples(stream, sightings);
+    finder.add_unseen_subjects(stream);
   }
   add_causation(sightings, services);
   return services;

@@ -135,7 +135,7 @@ std::vector<std::string> stored_subjects(const json& config, const std::map<std:
     if (known != infos.end() && !origin.contains("external"))
       copied = field<std::vector<std::string>>(known->second["config"], "subjects");
     if (const auto filter = field<std::string>(origin, "filter_subject"); !filter.empty()) copied = {filter};
-    if (copied.empty()) copied = {">"};
+    if (copied.empty()) copied = {unknown_subjects};
     subjects.insert(subjects.end(), copied.begin(), copied.end());
   }
   return subjects;
