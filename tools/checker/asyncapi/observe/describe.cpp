@@ -87,10 +87,10 @@ asyncapi::Account account_of(const Facts& facts, const std::map<std::string, Ser
 }  // namespace
 
 asyncapi::Observation describe(const Facts& facts, const std::string& server) {
-  if (facts.streams.empty())
+  const auto services = find_flows(facts);
+  if (services.empty())
     throw std::runtime_error(server +
                              " has no contracts and no streams of messages; check the NATS account and --nats-domain");
-  const auto services = find_flows(facts);
   asyncapi::Observation observation{server, {}, account_of(facts, services)};
   SafeNames files;
   for (const auto& [name, service] : services)

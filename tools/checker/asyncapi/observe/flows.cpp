@@ -54,7 +54,8 @@ class FlowFinder {
  public:
   FlowFinder(const Facts& facts, Services& services) : names_(facts), services_(services) {
     for (const auto& stream : facts.streams) {
-      for (const auto& consumer : stream.consumers) add_consumer(stream, consumer);
+      const auto subjects = subjects_in(stream);
+      for (const auto& consumer : stream.consumers) add_consumer(stream, subjects, consumer);
       for (const auto& sample : stream.samples) sampled_.add(sample.subject, 0);
     }
   }
@@ -89,12 +90,19 @@ class FlowFinder {
   }
 
  private:
-  void add_consumer(const Stream& stream, const Durable& consumer) {
+  /// Only the sample shows subjects that were transformed, or copied from elsewhere.
+  static std::vector<std::string> subjects_in(const Stream& stream) {
+    auto subjects = stream.stored_subjects;
+    std::erase(subjects, unknown_subjects);
+    for (const auto& sample : stream.samples)
+      if (std::ranges::none_of(subjects, [&](const auto& own) { return checker::covers(own, sample.subject); }))
+        subjects.push_back(sample.subject);
+    return subjects;
+  }
+
+  void add_consumer(const Stream& stream, const std::vector<std::string>& subjects, const Durable& consumer) {
     const auto service = names_.receiver(stream, consumer);
     services_[service].consumers.insert(consumer.name);
-    std::set<std::string> subjects(stream.stored_subjects.begin(), stream.stored_subjects.end());
-    if (subjects.erase(unknown_subjects) > 0)
-      for (const auto& sample : stream.samples) subjects.insert(sample.subject);
     for (const auto& own : consumer.filters)
       for (const auto& subject : subjects) {
         if (!checker::overlap(own, subject)) continue;
