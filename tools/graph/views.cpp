@@ -108,7 +108,7 @@ Drawing Views::overview() const {
     auto& node = connections.nodes.emplace_back(group_node(group, sizes.at(id)));
     if (inside[id] == Cycle::none) continue;
     node.state = "cyclic";
-    node.subtitle += inside[id] == Cycle::loop ? ", with a loop" : ", with a cycle";
+    node.subtitle += inside[id] == Cycle::loop ? ", part of a loop" : ", part of a cycle";
   }
   auto drawing = bundled(std::move(connections));
   for (auto& edge : drawing.edges) edge.labels = {counted(edge.events.size(), "message")};

@@ -210,7 +210,7 @@ TEST_F(GraphViews, CyclesAreMarkedAndOtherEdgesAreNot) {
   EXPECT_EQ(occurrences(finding, "loop\" data-from"), 2);
   EXPECT_THAT(finding, HasSubstr(">QDR140: a cycle without a bound<"));
   EXPECT_THAT(svg({"--view", "finding:QDR142"}), HasSubstr(">QDR142: a cyclic dependency between services<"));
-  EXPECT_THAT(svg({"--view", "overview"}), HasSubstr("2 services, with a loop"));
+  EXPECT_THAT(svg({"--view", "overview"}), HasSubstr("2 services, part of a loop"));
   EXPECT_THAT(svg({"--view", "downstream:Ping"}), HasSubstr("b (shown elsewhere)"));
 }
 

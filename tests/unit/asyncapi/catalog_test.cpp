@@ -100,6 +100,14 @@ TEST_F(Catalog, ServicePageInAnotherPlaceIsNamed) {
   expect_answer(tool({"check", at("")}), 0, {"mail.md: warning QDR302", "0 errors, 1 warning"});
 }
 
+TEST_F(Catalog, FlowsAndServicesWithoutAPageAreNamed) {
+  library();
+  page("flows/Borrow/index.mdx", "id: borrow\nsteps: []");
+  page("domains/Post/index.md", "id: post\nservices: [{id: Gone}]");
+  EXPECT_THAT(picture(at("")), HasSubstr("Borrow/index.mdx"));
+  expect_answer(tool({"check", at("")}), 0, {"the service Gone has no page"});
+}
+
 TEST_F(Catalog, EmptyCatalogIsNamedAndOtherSitesAreNoCatalog) {
   write("site/eventcatalog.config.js", "export default {};\n");
   expect_answer(tool({"graph", at("")}), 2, {"the catalog has no page"});

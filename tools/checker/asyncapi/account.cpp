@@ -2,6 +2,8 @@
 
 #include "core/lower_case.hpp"
 
+#include <algorithm>
+
 namespace quadrille::asyncapi {
 namespace {
 
@@ -40,8 +42,13 @@ std::string some_of(const std::vector<std::string>& names, std::size_t max_bytes
 std::string some_files(const std::vector<std::filesystem::path>& files) {
   std::vector<std::string> names;
   for (const auto& file : files) {
+    if (names.size() > caption_bytes) {  // it is only counted
+      names.emplace_back(file.filename().string());
+      continue;
+    }
     const auto stem = lower_case(file.stem().string());
-    const bool common = stem == "index" || stem == "asyncapi" || stem == "openapi" || stem == "schema";
+    const bool common = stem == "index" || stem == "asyncapi" || stem == "openapi" || stem == "schema" ||
+                        std::ranges::count(files, file.filename(), &std::filesystem::path::filename) > 1;
     names.push_back((common ? file.parent_path().filename() / file.filename() : file.filename()).string());
   }
   return some_of(names, caption_bytes);

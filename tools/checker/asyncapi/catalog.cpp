@@ -169,6 +169,9 @@ void Catalog::add_domain(const Page& page, System& system) {
     if (const auto name = service_names_.find(comparable(service)); name != service_names_.end()) {
       auto& domain = system.application(name->second, entry.location()).domain;
       if (domain.empty()) domain = page.name;
+    } else {
+      documents_.report(skipped_part, checker::Severity::warning, entry.location(), service,
+                        "the service " + service + " has no page and is not drawn", "add its page, or correct its id");
     }
   for (const auto* key : {"sends", "receives"})
     if (page.root[key].size() > 0)

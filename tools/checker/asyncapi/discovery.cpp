@@ -183,6 +183,8 @@ class InputFinder {
         documents_.report(skipped_file, checker::Severity::warning, {page.string()}, page.filename().string(),
                           "this page lists messages, but is skipped, because it is not in the place of a service",
                           "if it describes a service, move it to services/NAME/index.md");
+      else if (lower_case(page.parent_path().parent_path().filename().string()) == "flows")
+        found.others.push_back(page);  // its steps may name connections that no service's page has
   }
 
   /// Parses only the files that can be documents, or documents that lack their version.

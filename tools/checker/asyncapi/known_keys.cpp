@@ -18,7 +18,9 @@ const KnownKeys& known_keys(ObjectKind kind) {
   static const std::array<KnownKeys, 4> all{
       {{"a document",
         {"asyncapi", "channels", "components", "defaultContentType", "externalDocs", "id", "info", "servers", "tags"},
-        {"asyncapi", "channels", "components", "defaultContentType", "id", "info", "operations", "servers"}},
+        // Version 3 has moved externalDocs and tags into info. They hold no connection in either place.
+        {"asyncapi", "channels", "components", "defaultContentType", "externalDocs", "id", "info", "operations",
+         "servers", "tags"}},
        {"a channel",
         {"bindings", "deprecated", "description", "parameters", "publish", "servers", "subscribe"},
         {"address", "bindings", "description", "externalDocs", "messages", "parameters", "servers", "summary", "tags",

@@ -193,6 +193,8 @@ graph::Drawing draw_view(const ViewRequest& request, const checker::Graph& graph
   if (request.for_picture && (view.empty() || view == "services" || lower_case(view) == "finding:qdr142"))
     mention_single_cycles(views);
   if (kind == "cycle" || view == "cycle") return draw_cycle_view(request, views, name);
+  if (request.for_picture && view.empty() && views.is_large())
+    std::cerr << "note: an overview leaves out the messages within a group; see them with --view group:NAME\n";
   if (view.empty()) return views.opening(request.messages);
   if (view == "overview") return views.overview();
   if (view == "services") return draw_services_view(request, views);
