@@ -82,7 +82,7 @@ void CallJournal::check_none_is_left(const Part& part) const {
     const auto& left = calls.records[i];
     if (reached.contains(i) || !left.stands() || (!left.is_exact() && kind_of_caller(part, left) == v1::QUERY))
       continue;
-    if (!left.is_confirmed() && (left.is_open() || left.is_exact()))
+    if (!left.is_confirmed() && ((left.is_open() && !undecided.contains(i)) || left.is_exact()))
       throw needs_operator(left, "may have been applied, but the step no longer makes it");
     // The answer of a call outlives its reversal, so only an operator's answer can be trusted then.
     for (const auto index : reached) {
@@ -152,11 +152,12 @@ CallsByName CallJournal::conclude(TimePoint now) {
   auto all = std::exchange(handed_over, {});
   for (auto& [name, call] : all) call.expires_at = now + call_retention;
   for (std::size_t i = 0; i < calls.records.size(); ++i)
-    if (auto& call = calls.records[i]; call.is_open() && call.is_confirmed() && !reached.contains(i))
+    if (auto& call = calls.records[i];
+        undecided.contains(i) || (call.is_open() && call.is_confirmed() && !reached.contains(i)))
       abandon(call, now);
   close_attempt(calls.records, true, now);
   for (auto& call : std::exchange(calls.records, {})) all[{call.saga_id, call.name}] = call;
-  reached = unsaved = {};
+  reached = unsaved = undecided = {};
   return all;
 }
 

@@ -33,8 +33,9 @@ using CallsByName = std::map<std::pair<std::string, std::string>, CallRecord>;
 /// The calls of one attempt of a job, across its steps.
 struct CallJournal {
   JobCalls calls;
-  std::set<std::size_t> reached;  ///< indexes into calls.records
-  std::set<std::size_t> unsaved;  ///< whose results commit with the start of the next call
+  std::set<std::size_t> reached;    ///< indexes into calls.records
+  std::set<std::size_t> unsaved;    ///< whose results commit with the start of the next call
+  std::set<std::size_t> undecided;  ///< which are listed for an operator if the steps commit
   CallsByName handed_over;
   std::string reused{};  ///< the keys of stored answers that the steps got, and that no retry asks for again
 

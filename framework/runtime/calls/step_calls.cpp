@@ -259,16 +259,17 @@ bool StepCalls::has_caught_error() const {
   return std::ranges::any_of(errors_, [this](const auto& error) { return !records_[error.first].has_answer(); });
 }
 
-void StepCalls::step_emits(const contract::EventType& event) {
+void StepCalls::step_emits(std::span<const contract::EventType* const> events) {
   if (!has_caught_error()) return;
-  if (run_.step.kind != v1::COMPENSATION) {
-    for (auto& call : records_)
-      if (event.failure && is_own(call) && call.stands()) abandon(call, run_.now);
-  } else if (run_.part.steps_obey_rules() && !run_.step.leaves_open(event)) {
-    const auto journal = own_calls();
-    for (const auto& [index, error] : errors_)  // a later call may have taken its place
-      if (auto& call = records_[index]; !call.has_answer() && !later_call(journal, call, true)) abandon(call, run_.now);
-  }
+  const bool undoes = run_.step.kind == v1::COMPENSATION;
+  const bool is_done =
+      std::ranges::none_of(events, [this](const auto* event) { return run_.step.leaves_open(*event); });
+  const bool refuses = std::ranges::any_of(events, &contract::EventType::failure);
+  for (std::size_t i = 0; i < records_.size(); ++i)
+    if (const auto& call = records_[i];
+        undoes ? is_done && run_.part.steps_obey_rules() && errors_.contains(i) && !call.has_answer()
+               : refuses && is_own(call) && call.stands())
+      run_.journal.undecided.insert(i);
 }
 
 StepCalls::Thrown StepCalls::classify_thrown() try { throw; } catch (const Unknown&) {

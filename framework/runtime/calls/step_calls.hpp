@@ -40,9 +40,9 @@ class StepCalls {
   void step_returned() const;
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.
   void step_threw(bool by_effect);
-  /// A refusal after a caught error may leave calls that nothing reverses, so they are listed. So is the failed call
+  /// A refusal after a caught error may leave calls that nothing reverses, so they are listed. So is each failed call
   /// of a compensation that reports its work as done.
-  void step_emits(const contract::EventType& event);
+  void step_emits(std::span<const contract::EventType* const> events);
 
  private:
   friend class CallsAdapter;

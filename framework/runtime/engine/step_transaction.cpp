@@ -108,7 +108,8 @@ StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, 
   if (failure) {
     if (failure->kind != Failure::Kind::waiting)
       failure->run = failed_run(unit.tally(), failure->step, job->shown(failure->reason));
-    if (job->source.traits.durable && failure->kind != Failure::Kind::waiting) failure->reason += journal.advice();
+    if (job->source.traits.durable && (failure->kind != Failure::Kind::waiting || failure->is_postponed()))
+      failure->reason += journal.advice();
     store_failure(state, std::move(*failure), environment.clock.steady());
     return exit;
   }
@@ -264,7 +265,7 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
   }
   // An operator may have retried the message during its run. The results of that run's calls hold all the same.
   const bool has_results =
-      state.failure && (admitted || (state.has_attempt && !state.cancelled && job->about.request_key.empty()));
+      admitted ? state.failure.has_value() : state.has_attempt && !state.cancelled && job->about.request_key.empty();
   if (has_results) close_attempt(state.calls.records, false, rows.now);
   if (!state.cancelled) job->record(rows, admitted);
   if (has_results) rows.transaction.calls().put(state.calls.records);

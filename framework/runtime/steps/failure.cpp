@@ -6,6 +6,7 @@
 #include "core/utf8.hpp"
 #include "runtime/calls/call_journal.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <cxxabi.h>
 #include <memory>
@@ -42,10 +43,12 @@ Failure current_failure(const std::string& step) {
   } catch (const VersionConflict& error) {
     return {Kind::contention, to_text(error.what()), error.reason_class(), step};
   } catch (const Error& error) {
+    constexpr std::chrono::milliseconds longest =
+        std::chrono::hours(1);  // an unknown call has to be resent in its window
     const auto kind = error.disposition() == Disposition::stop   ? Kind::fatal
                       : error.disposition() == Disposition::park ? Kind::permanent
                                                                  : Kind::transient;
-    return {kind, to_text(error.what()), error.reason_class(), step, nullptr, error.retry_after()};
+    return {kind, to_text(error.what()), error.reason_class(), step, nullptr, std::min(error.retry_after(), longest)};
   } catch (const std::exception& error) {
     return {Kind::unexpected, to_text(error.what()), ReasonClass::technical, step};
   } catch (...) {

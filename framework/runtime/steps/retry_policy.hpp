@@ -34,8 +34,10 @@ struct RetryPolicy {
     const bool begins = message.attempts == 0 || (left && message.reason != failure.reason);
     if (begins && !message.stuck) message.first_failed_at = now;
     const bool waits = failure.kind == Failure::Kind::waiting;
-    // An operator's retry, which has set the count to 0, is still to come after a wait.
-    const bool keeps_count = message.attempts > 0 || (waits && message.stuck && message.left_type.empty());
+    // An operator's retry, which has set the count to 0, is still to come after a wait for another step.
+    const bool is_polled_by_time = message.left_type.empty() || !message.item.empty();
+    const bool keeps_count = message.attempts > 0 || (waits && !failure.is_postponed() && message.stuck && is_polled_by_time);
+    const bool has_waited = message.reason_class == ReasonClass::overload && message.reason.starts_with("waits for ");
     if ((!waits && !left) || !keeps_count) ++message.attempts;
     message.reason = failure.reason;
     message.reason_class = failure.reason_class;
@@ -54,7 +56,7 @@ struct RetryPolicy {
     }
     const bool told = message.stuck;  // and again after a person has had it tried, which counts anew
     const bool out_of_patience = failure.hopeless()
-                                     ? !told || message.attempts == 1
+                                     ? !told || message.attempts == 1 || has_waited
                                      : message.attempts == max_attempts || (message.attempts > max_attempts && !told);
     const bool give_up = failure.kind == Failure::Kind::crashed ||
                          (!never_give_up && (failure.hopeless() || message.attempts >= max_attempts));

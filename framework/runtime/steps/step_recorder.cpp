@@ -24,7 +24,7 @@ void note_current_exception(EffectStep::Effect& effect) {
       effect.set_sqlstate(sql->sqlstate());
       effect.set_constraint(sql->constraint());
     }
-    if (typeid(error) == typeid(Error) || sql != nullptr)
+    if (typeid(error) == typeid(Error) || typeid(error) == typeid(RetryAfter) || sql != nullptr)
       effect.set_exception(error.disposition() == Disposition::retry ? Effect::RETRY : Effect::PARK);
   } catch (const std::exception& error) {
     effect.set_error(without_password(error.what()));

@@ -146,7 +146,10 @@ void StepRunner::step_threw(bool by_effect, bool after_call) {
 
 std::string StepRunner::review(std::span<Message* const> events) {
   admission_.check_partial_undo();
-  for (const auto* event : events) calls_.step_emits(run_.part.event_type(std::string(event->GetTypeName())));
+  std::vector<const contract::EventType*> types;
+  types.reserve(events.size());
+  for (const auto* event : events) types.push_back(&run_.part.event_type(std::string(event->GetTypeName())));
+  calls_.step_emits(types);
   return older_ || (admission_.is_forbidden() && !events.empty()) ? older_run().review(events) : "";
 }
 

@@ -126,16 +126,8 @@ TEST_F(Retry, ByAnOperatorKeepsTheKeyAfterATemporaryError) {
   EXPECT_EQ(distinct_keys(), 1U);
 }
 
-TEST(CaughtRefusal, OfARefundLeavesItsCallListed) {
-  struct Careless : steps::Payment {
-    ChargeResult charge(const OrderPlaced& order, Step&) override { return quadrille::from<PaymentCharged>(order); }
-    PaymentRefunded refund(const PaymentCharged&, Step& step) override try {
-      step.call("refund", [](const std::string&) { throw Error(Disposition::park, "400"); });
-      return {};
-    } catch (const Error&) {
-      return {};
-    }
-  } payment;
+/// The calls that are listed after an order for which shipping has no stock.
+std::vector<quadrille::CallRecord> listed_after_refund(quadrille::Participant& payment) {
   Order order;
   Shipping shipping;
   Role ordering(order);
@@ -145,9 +137,50 @@ TEST(CaughtRefusal, OfARefundLeavesItsCallListed) {
   for (auto* role : {&ordering, &paying, &shipper}) world.add(*role);
   world.command(message<PlaceOrder>("order_id: '1' item: 'lamp'"));
   world.advance(1min);
-  const auto listed = quadrille::runtime::unknown_calls(*world.actor("payment").store.begin(), world.clock().now(), 9);
+  EXPECT_EQ(std::ranges::count(world.recorded(), "card.OrderCancelled", &quadrille::Event::type), 1);
+  return quadrille::runtime::unknown_calls(*world.actor("payment").store.begin(), world.clock().now(), 9);
+}
+
+TEST(CaughtRefusal, OfARefundIsListedWhenItsStepCommits) {
+  struct Careless : steps::Payment {
+    ChargeResult charge(const OrderPlaced& order, Step&) override { return quadrille::from<PaymentCharged>(order); }
+    PaymentRefunded refund(const PaymentCharged&, Step& step) override {
+      EXPECT_THROW(step.call("refund 1", [](const std::string&) { throw Error(Disposition::park, "400"); }), Error);
+      step.call("refund 2", [](const std::string&) {});
+      // The first result is rejected after the step has returned.
+      return message<PaymentRefunded>(runs++ == 0 ? "order_id: 'another'" : "");
+    }
+    int runs = 0;
+  } payment;
+  const auto listed = listed_after_refund(payment);
+  EXPECT_EQ(payment.runs, 2);
   ASSERT_EQ(listed.size(), 1U);
-  EXPECT_EQ(listed[0].step, "Refund");
+  EXPECT_EQ(listed[0].request, "refund 1");
+}
+
+TEST(PostponedStep, NamesItsAnsweredCallAndGetsOneNewKeyForEachRetry) {
+  struct Capturing : steps::Payment {
+    ChargeResult charge(const OrderPlaced&, Step& step) override try {
+      step.call("authorize", [](const std::string&) {});
+      step.call("capture", [this](const std::string& key) {
+        keys.insert(key);
+        throw Error(Disposition::park, "400");
+      });
+      return PaymentCharged();
+    } catch (const Error&) {
+      throw quadrille::RetryAfter(10min, "the bank is closed");
+    }
+    PaymentRefunded refund(const PaymentCharged&, Step&) override { return {}; }
+    std::set<std::string> keys;
+  };
+  auto owned = std::make_unique<Capturing>();
+  const auto& keys = owned->keys;
+  Choreography system;
+  system.add<Order>().add(std::move(owned)).when(message<PlaceOrder>("order_id: '1'"));
+  EXPECT_THAT(system.advance(70min).stuck("payment"), Contains(HasSubstr("the stored answers")));
+  EXPECT_EQ(keys.size(), 1U);
+  system.retry("payment").advance(70min);
+  EXPECT_EQ(keys.size(), 2U);
 }
 
 TEST(RefuseCommand, AnswersItsClientAndParksAnyOtherStep) {
