@@ -4,6 +4,8 @@
 #include "cli/commands/project_defaults.hpp"
 #include "jetstream/tool_settings.hpp"
 
+#include <algorithm>
+
 namespace quadrille::tool {
 
 runtime::NatsFlags flags_of(jetstream::JetStreamSettings& settings) {
@@ -19,13 +21,13 @@ CLI::Option* NatsArguments::add_to(CLI::App& command) {
                   "NATS user whose inbox (_INBOX_<user>) receives replies; default: the user in the URL, or operator")
       ->envname("QUADRILLE_NATS_USER");
   add_project_login(command, "operator");
-  url_option = where;
+  url_options.push_back(where);
   return where;
 }
 
 jetstream::JetStreamSettings NatsArguments::settings() const {
   auto chosen = given;
-  if (url_option != nullptr && url_option->empty())
+  if (!url_options.empty() && std::ranges::all_of(url_options, &CLI::Option::empty))
     if (const auto url = project_nats_url(); !url.empty()) chosen.url = url;
   auto settings = jetstream::settings_of_tool(chosen);
   if (!as.empty()) settings.client_name = as;

@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 
 #include <string>
+#include <vector>
 
 namespace quadrille::tool {
 
@@ -16,7 +17,7 @@ namespace quadrille::tool {
 struct NatsArguments {
   jetstream::JetStreamSettings given{.url = "nats://127.0.0.1:4222"};
   std::string as;
-  const CLI::Option* url_option = nullptr;
+  std::vector<const CLI::Option*> url_options;  ///< several commands may share these arguments
 
   /// The option of the URL, for what excludes it.
   CLI::Option* add_to(CLI::App& command);
