@@ -97,7 +97,7 @@ TEST_F(DeploymentGuide, CompletesAnOrderAfterEightCommands) {
   follow(R"sh(
     psql -X "$SUPERUSER" -c "CREATE ROLE admin LOGIN CREATEDB CREATEROLE PASSWORD 'secret'"
     # The program is built already, so only the install rules are needed.
-    sed -i '/find_package\|add_subdirectory/d; s/LANGUAGES CXX/LANGUAGES NONE/' CMakeLists.txt
+    sed -i '/find_package\|add_subdirectory\|local_providers/d; s/LANGUAGES CXX/LANGUAGES NONE/' CMakeLists.txt
     cmake -B build -G Ninja --log-level=WARNING
     export QUADRILLE_NATS_URL=left-over://from-quadrille-dev
   )sh" + steps({1, 2, 3, 4, 5, 6, 7}) +

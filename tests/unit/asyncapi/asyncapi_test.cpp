@@ -119,8 +119,8 @@ operations:
     const auto file = write("a.yaml", replaced(document, {{right + ":", wrong + ":"}}));
     expect_answer(tool({"graph", file}), 0, {"a.yaml:" + place + ": warning QDR301", "did you mean `" + right + "`?"});
   }
-  expect_answer(tool({"check", write("a.yaml", version_3 + "tags: []\n")}), 0,
-                {"`tags` is not a key of a document in AsyncAPI 3", "start the key with x-"});
+  expect_answer(tool({"check", write("a.yaml", version_3 + "labels: []\n")}), 0,
+                {"`labels` is not a key of a document in AsyncAPI 3", "start the key with x-"});
 }
 
 TEST_F(AsyncApi, ManualExampleShowsAnOutsideSenderAndExplainsItsSeverity) {
