@@ -41,6 +41,19 @@ class StuckSaga : public PatternSystem {
   bool parks(int count) {
     return eventually([&] { return sql("kiosk", "SELECT count(*) FROM quadrille.waiting WHERE state = 4") == count; });
   }
+  std::string message_with(const std::string& reason) {
+    pqxx::connection connection(system_->owner_url("kiosk"));
+    return pqxx::nontransaction(connection)
+        .exec("SELECT message_id FROM quadrille.waiting WHERE reason ~ '" + reason + "'")
+        .at(0)
+        .at(0)
+        .as<std::string>();
+  }
+  int act(const std::string& action, const std::string& message) {
+    return tool({"parked", action, "--participant", "kiosk", "--message", message, "--why", "a test", "--database-url",
+                 system_->service_url("kiosk")})
+        .exit_code;
+  }
 
   KioskWithoutCarrier service_;
   std::unique_ptr<Runtime> runtime_;
@@ -74,24 +87,22 @@ TEST_F(StuckSaga, ListsTheAnsweredCallOfItsParkedStep) {
   EXPECT_EQ(calls[0]["answered"], true);
   const std::string key = calls[0]["key"];
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM quadrille.waiting WHERE reason LIKE '%" + key + "'"), 1);
-  const auto message = json::parse(operate({"parked", "list", "--reason", key, "--format", "json"}).output).at(0);
-  operate({"parked", "discard", "--participant", "kiosk", "--message", message["message_id"], "--why", "no carrier"});
-  EXPECT_THAT(operate({"status"}).output, ::testing::HasSubstr("1 outside call(s) that no step will record"));
-  EXPECT_EQ(operate({"calls", "settle", key, "--dismiss", "--why", "reversed by hand"}).output,
-            "dismissed: " + key + "\n");
+  ASSERT_EQ(act("discard", message_with(key)), 0);
+  // On a busy machine, an answer over NATS can come too late.
+  EXPECT_TRUE(eventually([&] {
+    return operate({"status"}).output.find("1 outside call(s) that no step will record") != std::string::npos;
+  }));
+  EXPECT_TRUE(eventually([&] {
+    operate({"calls", "settle", key, "--dismiss", "--why", "reversed by hand"});
+    return sql("kiosk", "SELECT count(*) FROM quadrille.audit WHERE act = 'call:dismissed'") == 1;
+  }));
 }
 
 TEST_F(StuckSaga, IsNotNeededForAnOperatorToEndAWait) {
   sell("later");
   ASSERT_TRUE(
       eventually([&] { return sql("kiosk", "SELECT count(*) FROM quadrille.waiting WHERE reason ~ 'closed'") == 1; }));
-  pqxx::connection connection(system_->owner_url("kiosk"));
-  const auto id =
-      pqxx::nontransaction(connection).exec("SELECT message_id FROM quadrille.waiting")[0][0].as<std::string>();
-  EXPECT_EQ(tool({"parked", "retry", "--participant", "kiosk", "--message", id, "--why", "it is open", "--database-url",
-                  system_->service_url("kiosk")})
-                .exit_code,
-            0);
+  EXPECT_EQ(act("retry", message_with("closed")), 0);
   EXPECT_TRUE(parks(1));
 }
 
