@@ -28,7 +28,11 @@ function readCommands(build) {
   const commands = new Map();
   for (const entry of JSON.parse(fs.readFileSync(database, 'utf8'))) {
     const sources = entry.file.includes('/Unity/unity_') ? includesOf(entry.file) : [entry.file];
-    for (const source of sources.filter(fs.existsSync)) commands.set(fs.realpathSync(source), entry);
+    // A target that was not built may lack its generated headers.
+    const isBuilt = fs.existsSync(path.resolve(entry.directory, / -o (\S+)/.exec(entry.command)?.[1] ?? ''));
+    for (const source of sources.filter(fs.existsSync).map((/** @type {string} */ name) => fs.realpathSync(name))) {
+      if (isBuilt || !commands.has(source)) commands.set(source, entry);
+    }
   }
   return commands;
 }
