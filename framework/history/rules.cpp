@@ -48,7 +48,7 @@ std::string Ruling::reason() const {
   return event + (forbids == Rule::undoes_once ? " had undone its step already" : " had ended the saga");
 }
 
-Rules::Rules(const contract::Model& model, const contract::Participant& participant)
+Rules::Rules(const contract::Model& model, const contract::Participant& participant, const contract::Model* whole_file)
     : model_(model), participant_(participant) {
   for (const auto& step : participant.steps) plans_[&step];
   if (participant.orchestration) return;  // its state machine decides
@@ -64,6 +64,7 @@ Rules::Rules(const contract::Model& model, const contract::Participant& particip
           plan.ends.insert(role.saga());
       }
     plan_rivals(step, plan);
+    plan.loop = contract::undo_loop(whole_file == nullptr ? model : *whole_file, step);
     relevant.insert(plan.decisions.begin(), plan.decisions.end());
     for (const auto& [decision, events] : plan.reopened_by) relevant.insert(events.begin(), events.end());
     if (!step.copies.empty()) with_payload_.insert(&model.events.at(step.copies));
@@ -256,6 +257,12 @@ Ruling Rules::judge_compensation(const contract::Step& step, const Scope& scope,
   ruling.is_unassigned = std::ranges::any_of(undoes, leaves_no_trace);
   ruling.nothing_to_undo = !ruling.is_unassigned;
   return ruling;
+}
+
+bool Rules::ends_loop(const contract::Step& step, const Ruling& ruling, const std::string& trigger) const {
+  const auto& loop = plans_.at(&step).loop;
+  return ruling.forbids == Rule::undoes_once && loop.continued_by.contains(ruling.because->type->name) &&
+         loop.ended_by.contains(trigger);
 }
 
 bool Rules::contradicts(const contract::Step& step, const Ruling& ruling, const EventType& event) const {

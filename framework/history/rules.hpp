@@ -1,6 +1,7 @@
 #pragma once
 
 #include "contract/model.hpp"
+#include "contract/undo_loops.hpp"
 #include "core/scope.hpp"
 
 #include <cstdint>
@@ -47,7 +48,9 @@ struct Ruling {
 /// Immutable and thread-safe. The model outlives it.
 class Rules {
  public:
-  Rules(const contract::Model& model, const contract::Participant& participant);
+  /// `whole_file` has the other participants of its file, if `model` lacks them.
+  Rules(const contract::Model& model, const contract::Participant& participant,
+        const contract::Model* whole_file = nullptr);
 
   /// Empty for an event that no rule looks at.
   [[nodiscard]] std::optional<Fact> fact_of(const std::string& type, std::string_view trace_context) const;
@@ -57,6 +60,9 @@ class Rules {
 
   /// `facts` are in the order of their stream, and `scope` is that of the step's trigger.
   [[nodiscard]] Ruling judge(const contract::Step& step, const Scope& scope, std::span<const Fact> facts) const;
+  /// A compensation has undone one round of a loop, and the next round is on its way. A trigger from beside the loop
+  /// then has nothing to undo instead of being forbidden, because only the compensation's event stops that round.
+  [[nodiscard]] bool ends_loop(const contract::Step& step, const Ruling& ruling, const std::string& trigger) const;
   /// Whether the event of a forbidden run turns the saga both ways. Any other one may handle a late arrival on purpose.
   [[nodiscard]] bool contradicts(const contract::Step& step, const Ruling& ruling,
                                  const contract::EventType& event) const;
@@ -86,6 +92,7 @@ class Rules {
     std::vector<const contract::Step*> undoes;
     std::vector<const contract::Step*> distant;
     std::set<std::string> ends;  ///< sagas
+    contract::UndoLoop loop;
   };
   void plan_rivals(const contract::Step& step, Plan& plan) const;
   [[nodiscard]] bool is_by(const Fact& fact, const contract::Step& step) const;

@@ -71,7 +71,10 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
     dynamic_ = factory;
   }
   check_laws(declared());
-  rules_ = std::make_unique<history::Rules>(model_, declared());
+  contract::Model whole_file;
+  if (std::ranges::any_of(declared().steps, contract::may_end_a_loop))
+    whole_file = contract::read(std::vector{participant.contract().file()}).model;
+  rules_ = std::make_unique<history::Rules>(model_, declared(), &whole_file);
   participant.upcasters(upcasters_);
   const auto aggregate = participant.new_aggregate();
   if (const auto shape = aggregate->shape(); !shape.empty()) snapshot_shape_ = sha256(fingerprint_ + shape);

@@ -66,6 +66,15 @@ bool StepAdmission::is_ruled_out() const {
   return ruling_.forbids != history::Rule::none && !repeats;
 }
 
+void StepAdmission::note_trigger(const google::protobuf::Message& trigger) {
+  if (ruling_.forbids != history::Rule::undoes_once) return;
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  if (step_.start == contract::Start::any_of) trigger.GetReflection()->ListFields(trigger, &fields);
+  const auto* type = fields.empty() ? trigger.GetDescriptor() : fields.front()->message_type();
+  if (type != nullptr && part_.rules().ends_loop(step_, ruling_, std::string(type->full_name())))
+    ruling_ = {.nothing_to_undo = true};
+}
+
 StepAdmission::Verdict StepAdmission::verdict() {
   if (!std::exchange(has_asked_, true)) add_facts_of_other_aggregates();
   if (ruling_.forbids != history::Rule::none) return is_ruled_out() ? Verdict::forbidden : Verdict::run;

@@ -12,6 +12,8 @@ class StepAdmission {
 
   StepAdmission(const StepCalls::Run& run, SagaFacts& known);
 
+  /// `trigger` is the input of the step.
+  void note_trigger(const google::protobuf::Message& trigger);
   [[nodiscard]] Verdict verdict();
   /// A second start on one aggregate, or a command for which no saga waits. A step that takes its state decides itself.
   [[nodiscard]] bool is_out_of_turn();

@@ -29,6 +29,7 @@ MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigge
   };
 
   if (!run_.part.steps_obey_rules() && &declared == &run_.step) run_.part.step(declared.name).has_asked_rules = true;
+  admission_.note_trigger(trigger);
   const auto verdict = admission_.verdict();
   if (verdict == StepAdmission::Verdict::forbidden) return skip();
   if (!code.call) return admission_.is_out_of_turn() ? skip() : pass_on(entry, trigger);

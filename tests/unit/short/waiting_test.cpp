@@ -1,5 +1,6 @@
 // A compensation waits for its step's outcome beside other steps, in a loop, and after an older form of call.
 #include "card.hpp"
+#include "contract/undo_loops.hpp"
 #include "fallback.steps.hpp"
 #include "quadrille/testing/message.hpp"
 #include "quadrille/testing/provider.hpp"
@@ -101,7 +102,8 @@ TEST(PostponedTimer, IsStuckAfterAnHourAndStillRuns) {
   EXPECT_EQ(system.advance(2h).count<Charged>(), 1);
 }
 
-TEST(WaitingCompensation, IsNotSkippedBecauseItHasUndoneAnEarlierRound) {
+/// The first round is doubted and refunded. Returns the saga.
+std::string recharge_once(Choreography& system, Bank& bank) {
   using namespace recharge;
   struct Order : steps::Order {
     RetryResult retry(const Refunded&, Step&) override { return Again(); }
@@ -125,10 +127,36 @@ TEST(WaitingCompensation, IsNotSkippedBecauseItHasUndoneAnEarlierRound) {
   struct Shipping : steps::Shipping {
     ShipResult ship(const Checked&, Step&) override { return Shipped(); }
   };
+  system.add<Order>().add(std::make_unique<Payment>(bank)).add<Risk>().add<Shipping>();
+  return system.when(message<Buy>("id: '1'"));
+}
+
+TEST(CompensationInALoop, StopsARoundThatATimeoutHasOvertaken) {
+  Bank bank;
+  bank.is_broken = false;
+  Choreography system;
+  const auto saga = recharge_once(system.delay<recharge::Again>(20min), bank);
+  system.advance(1h).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(bank.fake.balance(), 0);
+  EXPECT_EQ(system.count<recharge::Charged>(), 1);
+}
+
+TEST(CompensationInALoop, IsEndedOnlyFromBesideTheLoop) {
+  auto model = quadrille::contract::read(std::vector{recharge::Buy::descriptor()->file()}).model;
+  const auto& refund = *model.find_participant("payment")->find_step("Refund");
+  const quadrille::contract::UndoLoop loop{{"recharge.Refunded"}, {"recharge.Refused"}};
+  EXPECT_EQ(undo_loop(model, refund), loop);
+  for (auto& step : model.participants.front().steps) step.location.file = "order.proto";
+  EXPECT_EQ(undo_loop(model, refund, false), loop);
+  EXPECT_TRUE(undo_loop(model, refund).ended_by.empty());
+  model.participants.back().steps.front().triggers.emplace_back("recharge.Again");  // each round has its own timeout
+  EXPECT_TRUE(undo_loop(model, refund, false).ended_by.empty());
+}
+
+TEST(WaitingCompensation, IsNotSkippedBecauseItHasUndoneAnEarlierRound) {
   Bank bank;
   Choreography system;
-  system.add<Order>().add(std::make_unique<Payment>(bank)).add<Risk>().add<Shipping>();
-  const auto saga = system.when(message<Buy>("id: '1'"));
+  const auto saga = recharge_once(system, bank);
   system.advance(1h);
   bank.is_broken = false;
   system.retry("payment").advance(1h).expect_state(saga, SagaState::cancelled);

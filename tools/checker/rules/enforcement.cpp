@@ -1,6 +1,7 @@
 // Designs in which the runtime's four rules would not do what their author means.
 #include "checker/rules.hpp"
 #include "contract/identity.hpp"
+#include "contract/undo_loops.hpp"
 
 #include <algorithm>
 
@@ -125,6 +126,14 @@ void overtaking_compensation(const Context& context, const SagaFlow& saga, Graph
   if (saga.way_without(saga.saga().roots, undo, [&](Graph::Node other) { return other == done; }).empty()) return;
   field_lost_without_the_step(context, saga, done, undo);
   result_without_the_step(context, saga, done, undo);
+  if (saga.reaches(undo, done) && contract::undo_loop(graph.model(), graph.step(undo)) !=
+                                      contract::undo_loop(graph.model(), graph.step(undo), false))
+    context.add(
+        "QDR126", Severity::warning, {undo, done},
+        graph.label(undo) + " cannot stop the next round of " + graph.label(done) +
+            " when it is triggered from outside their loop, because its program does not see that loop",
+        "declare the participants of the loop and of that trigger in one file, or arm the timeout in each round", {},
+        saga.saga().name);
   if (!contract::have_same_key(graph.model(), graph.step(done), graph.step(undo)))
     context.add("QDR126", Severity::warning, {undo, done},
                 graph.label(undo) + " may run before " + graph.label(done) +
