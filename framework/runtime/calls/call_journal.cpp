@@ -100,7 +100,7 @@ std::string CallJournal::advice() const {
   std::string text;
   for (const auto& call : calls.records)
     if (is_refused(call, calls.records))
-      text += "; the provider refused the call " + call.key() + ", and an operator's retry gives it a new key";
+      text += "; " + std::string(refused_call) + call.key() + ", and an operator's retry gives it a new key";
     else if (call.is_open() && call.is_unknown() && call.answer == refusal_mark)
       text +=
           "; the call " + call.key() +

@@ -62,6 +62,9 @@ inline constexpr std::chrono::days call_retention_without_end{400};
 /// The reason of a message contains this if its step has failed with a call that stands.
 inline constexpr std::string_view settle_command = "`quadrille calls settle`";
 
+/// The same if the provider has refused a call.
+inline constexpr std::string_view refused_call = "the provider refused the call ";
+
 /// CallRecord::answer of a call whose function has thrown Error(park), and whose step has not caught that.
 inline constexpr std::string_view refusal_mark = "refused";
 /// Its provider has refused it, no sending of it was unknown, and no later call of the job depends on that error.

@@ -126,6 +126,26 @@ TEST_F(RestoredDatabase, EditedRetriesAreListedAndNeverRerun) {
   EXPECT_EQ(count("quantities"), 0);
 }
 
+TEST_F(RestoredDatabase, CallUnderANewKeyIsListedIfItsResultIsLost) {
+  start({{"QUADRILLE_LEASE_TIME", "2s"}});
+  order(1, "Charge:refused Charge:note Charge:hang");
+  order(1, "Charge:refused");
+  ASSERT_TRUE(in_time([&] { return count("waiting WHERE state = 4") == 2; }));
+  halt("till");
+  copy("till", "backup");
+  release();
+  launch("till");
+  ASSERT_EQ(tool({"parked", "retry", "--participant", "till", "--nats-url", system_->nats().url(), "--all", "--reason",
+                  "400", "--who", "ada", "--why", "funds"})
+                .exit_code,
+            0);
+  ASSERT_TRUE(called(1) && charged(1) && in_time([&] { return count("outbox") == 0; }));
+  halt("till");
+  copy("backup", "till");
+  recover(1, {"--apply"});
+  EXPECT_EQ(count("unproven WHERE reason LIKE '%under a new key%'"), 1);
+}
+
 TEST_F(RestoredDatabase, EventsWithoutAnyCopyAreListed) {
   prepare_with({});
   launch();

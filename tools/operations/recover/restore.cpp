@@ -120,6 +120,7 @@ class Restoration {
     note_steps_without_events();
     reserve_keys();
     find_edits();
+    list_renewed_calls();
     for (const auto& outcome : outcomes_) note_step(outcome);
     for (const auto& [id, act] : unlisted_edits_)
       list(act.saga_id(), act.step(),
@@ -201,6 +202,14 @@ class Restoration {
       add(act.message_id(), act.who(), act.act(), act.why());
       unlisted_edits_[act.message_id()] = act;
     }
+  }
+
+  void list_renewed_calls() {
+    for (const auto& act : retries_of_refused_calls(participant_.name, events_, *transaction_))
+      if (!handled_.contains(act.message_id()))
+        list(act.saga_id(), act.step(),
+             "an operator retried its refused call under a new key, and the result is lost; look the call up at the "
+             "provider, and reverse it if it was applied, because the step will send it again");
   }
 
   /// Returns the number of restored events.

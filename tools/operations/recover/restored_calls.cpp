@@ -32,6 +32,25 @@ void end_restored_calls(const contract::Step& step, const Event& event, Transact
   if (!responses.empty()) transaction.idempotency().put(responses, runtime::response_retention);
 }
 
+std::vector<v1::ActTaken> retries_of_refused_calls(const std::string& participant, std::span<const Event> restored,
+                                                   Transaction& transaction) {
+  const auto names_refusal = [](const std::string& reason) {
+    return reason.find(runtime::refused_call) != std::string::npos;
+  };
+  std::set<std::string> refused;
+  std::vector<v1::ActTaken> retries;
+  for (const auto& event : restored) {
+    if (v1::StepStuck stuck;
+        event.type == stuck.GetTypeName() && stuck.ParseFromString(event.payload) && names_refusal(stuck.last_error()))
+      refused.insert(stuck.message_id());
+    v1::ActTaken act;
+    if (event.type != act.GetTypeName() || !act.ParseFromString(event.payload) || act.act() != "retry") continue;
+    const auto message = transaction.pending().find_waiting(participant, act.message_id());
+    if (refused.contains(act.message_id()) || (message && names_refusal(message->reason))) retries.push_back(act);
+  }
+  return retries;
+}
+
 void reserve_first_key(const contract::Step& step, const Event& trigger, Transaction& transaction) {
   // It is dismissed, so it is neither listed nor given to a compensation.
   static_cast<void>(transaction.calls().start({.saga_id = trigger.saga_id,

@@ -2,6 +2,7 @@
 
 #include "contract/model.hpp"
 #include "ports/store.hpp"
+#include "quadrille/v1/supervision_events.pb.h"
 
 /// Brings the call records of a backup in line with the steps that have committed since.
 namespace quadrille::recover {
@@ -12,5 +13,10 @@ void end_restored_calls(const contract::Step& step, const Event& event, Transact
 
 /// A step with several triggers has handled `trigger` without an event, and may have used its first key.
 void reserve_first_key(const contract::Step& step, const Event& trigger, Transaction& transaction);
+
+/// The operators' retries among the restored events that gave a call a new key, which the backup does not know.
+[[nodiscard]] std::vector<v1::ActTaken> retries_of_refused_calls(const std::string& participant,
+                                                                 std::span<const Event> restored,
+                                                                 Transaction& transaction);
 
 }  // namespace quadrille::recover
