@@ -191,5 +191,34 @@ TEST(OwnStep, RunsTheOlderBaseClassesWithoutRules) {
   EXPECT_EQ(static_cast<BankSteps<Debt>&>(bank).repay(message<Refused>("id: '7'"), {}, step).id(), "7");
 }
 
+TEST(OwnStep, ForwardsTheHooksOfAnEarlierRelease) {
+  struct Decorator : OwnStep {
+    explicit Decorator(Step& step) : inner(step) {}
+    void prepare_call(quadrille::detail::CallKind kind, const std::string& type) override {
+      inner.prepare_call(kind, type);
+    }
+    std::optional<std::string> call_outside(std::string_view request,
+                                            const std::function<std::string(std::string)>& call,
+                                            bool can_derive) override {
+      return inner.call_outside(request, call, can_derive);
+    }
+    quadrille::detail::Admission& admission() const override { return inner.admission(); }
+    Step& inner;
+  };
+  struct Payment : purchase::Payment {
+    ChargeResult charge(const purchase::OrderPlaced&, Step& step) override {
+      Decorator decorated(step);
+      const auto echo = [](const std::string& key) { return key; };
+      EXPECT_EQ(decorated.call("first", echo).size(), step.call("second", echo).size());
+      EXPECT_EQ(Step::older_functions(decorated), Step::older_functions(step));
+      return purchase::PaymentDeclined();
+    }
+  };
+  Choreography system;
+  system.add<purchase::Order>().add<Payment>().when(
+      message<purchase::PlaceOrder>("order_id: '1' account: 'a' item: 'b' cents: 1"));
+  EXPECT_EQ(system.count<purchase::PaymentDeclined>(), 1);
+}
+
 }  // namespace
 }  // namespace lease::base_classes

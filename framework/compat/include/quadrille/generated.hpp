@@ -33,7 +33,7 @@ Output unboxed(const Outcome& outcome) {
 /// A step without code.
 template <class Output>
 Output pass_on(const StepEntry& entry, const google::protobuf::Message& trigger, Step& step) {
-  if (auto* runner = runtime_of(step).step_runner()) return unboxed<Output>(runner->run(entry, trigger, step, {}));
+  if (auto* runner = step.admission().runner) return unboxed<Output>(runner->run(entry, trigger, step, {}));
   auto event = from<Output>(trigger);
   if constexpr (requires { event.set_reason(std::string()); })
     if (!entry.reason.empty()) event.set_reason(std::string(entry.reason));
@@ -43,7 +43,7 @@ Output pass_on(const StepEntry& entry, const google::protobuf::Message& trigger,
 /// The older signature in WithRules. `code` calls the one with the trigger and the state.
 template <class Output, class Code>
 Output with_rules(const StepEntry& entry, const google::protobuf::Message& trigger, Step& step, const Code& code) {
-  auto* runner = runtime_of(step).step_runner();
+  auto* runner = step.admission().runner;
   if (runner == nullptr) return unboxed<Output>(boxed_result(code));
   const auto call = [&](Signature, const google::protobuf::Message*) { return boxed_result(code); };
   const auto early_run = [&] {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 /// Marks an older form. Compile with -DQUADRILLE_WARN_DEPRECATED to get a warning for each use.
@@ -51,6 +52,18 @@ struct StandingCall {
 };
 
 /// @cond
+namespace detail {
+
+/// Which function of Step makes an outside call.
+enum class CallKind : std::uint8_t { outside, call, read };
+
+/// A program's own Step that forwards admission() to the runtime's Step obeys the contract's rules.
+struct Admission {
+  Runner* runner = nullptr;
+};
+
+}  // namespace detail
+
 namespace detail::compat {
 
 /// What the older forms need of one run of a step. The runtime creates it at their first use.
@@ -145,8 +158,16 @@ class OlderStep : protected StepRuntime {
   /// Returns the encoded answer. Returns nothing only if the caller `can_derive` the answer from recorded_outcome().
   virtual std::optional<std::string> call_outside(std::string_view request, const OutsideCall::Function& call,
                                                   bool can_derive) {
-    return send_outside(request, {}, call, can_derive);
+    const auto [kind, type] = std::exchange(prepared_, {});
+    if (kind == CallKind::outside || step_runner() == nullptr) return send_outside(request, type, call, can_derive);
+    OutsideCall exact{.request = request, .is_read = kind == CallKind::read, .answer_type = type, .function = call};
+    if (!exact.is_read) before_own_call();
+    run_call(exact);
+    return std::move(exact.answer);
   }
+  /// Describes the call_outside() that follows.
+  virtual void prepare_call(CallKind kind, const std::string& answer_type) { prepared_ = {kind, answer_type}; }
+  [[nodiscard]] virtual Admission& admission() const { return admission_ = {step_runner()}; }
   /// For a call whose answer cannot be encoded.
   virtual void call_unrecorded(const std::function<void(std::string)>& function) {
     OutsideCall call{.effect = "idempotency_key"};
@@ -190,7 +211,7 @@ class OlderStep : protected StepRuntime {
 
   /// Null if a program implements the Step.
   static OlderFunctions* older_functions(const OlderStep& step) {
-    auto* runner = step.step_runner();
+    auto* runner = step.admission().runner;
     return runner == nullptr ? nullptr : &runner->older();
   }
 
@@ -198,7 +219,9 @@ class OlderStep : protected StepRuntime {
   [[nodiscard]] Runner* step_runner() const override { return nullptr; }
   void run_call(OutsideCall& call) const override {
     if (call.older) return call.older(nullptr);
-    call.answer = const_cast<OlderStep*>(this)->call_outside(call.request.value_or(""), call.function, false);
+    auto& self = const_cast<OlderStep&>(*this);
+    self.prepare_call(call.is_read ? CallKind::read : CallKind::call, call.answer_type);
+    call.answer = self.call_outside(call.request.value_or(""), call.function, false);
   }
   void set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override {
     change_timer(timer_step, after);
@@ -210,7 +233,7 @@ class OlderStep : protected StepRuntime {
   }
 
   void before_own_call() const {
-    if (auto* runner = step_runner()) runner->before_call();
+    if (auto* runner = admission().runner) runner->before_call();
   }
 
   std::optional<std::string> send_outside(std::string_view request, const std::string& answer_type,
@@ -231,6 +254,7 @@ class OlderStep : protected StepRuntime {
   auto recorded_call(std::string_view request, const Call& call, bool can_derive) {
     before_own_call();
     return typed_call(call, [&](const std::string& type, const OutsideCall::Function& function) {
+      if (step_runner() == nullptr) prepare_call(CallKind::outside, type);
       return step_runner() == nullptr ? call_outside(request, function, can_derive)
                                       : send_outside(request, type, function, can_derive);
     });
@@ -253,6 +277,9 @@ class OlderStep : protected StepRuntime {
       return call(idempotency_key());
     }
   }
+
+  std::pair<CallKind, std::string> prepared_;
+  mutable Admission admission_;
 };
 QUADRILLE_END_OLDER_CODE
 
