@@ -24,11 +24,13 @@ class ReleasedRun final : public OlderRun, public detail::compat::OlderFunctions
   [[nodiscard]] StepDatabase& database() override { return effects_; }
 
   [[nodiscard]] std::string idempotency_key() override {
+    run_.database.defer_nothing();
     note_sending();
     return calls_.key();
   }
   std::optional<std::string> outside(std::string_view request, const std::optional<std::string>& answer_type,
                                      const detail::OutsideCall::Function& function) override {
+    run_.database.defer_nothing();
     runner_.calls().prepare(answer_type.value_or(""));
     check_for_missing_event();
     const auto recorded = [&](std::string key) {

@@ -17,16 +17,16 @@ class TentativeDatabase final : public StepDatabase {
   }
 
   void use(const std::function<void(Transaction&)>& operation) override {
-    is_tentative_ ? use_for_sql(operation) : inner_.use(operation);
-  }
-  void use_for_sql(const std::function<void(Transaction&)>& operation) override {
-    inner_.use_for_sql([&](Transaction& transaction) {  // the batch has written its resources by then
+    inner_.use([&](Transaction& transaction) {
       if (is_tentative_ && !std::exchange(has_savepoint_, true)) transaction.savepoint();
       operation(transaction);
     });
   }
-  [[nodiscard]] Quantities& quantities(Transaction& transaction) override {
-    return is_tentative_ ? transaction.quantities() : inner_.quantities(transaction);
+  std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
+    return is_tentative_ ? StepDatabase::sql(statement, parameters) : inner_.sql(statement, parameters);
+  }
+  std::int64_t change(ResourceUse resource) override {
+    return is_tentative_ ? StepDatabase::change(std::move(resource)) : inner_.change(std::move(resource));
   }
 
  private:

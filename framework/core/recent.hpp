@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <type_traits>
+#include <unordered_map>
 #include <utility>
 
 namespace quadrille {
@@ -48,8 +50,10 @@ class Recent {
   std::size_t most_;
   std::size_t most_bytes_;
   std::size_t young_bytes_ = 0;
-  std::map<Key, std::pair<Value, std::size_t>> young_;
-  std::map<Key, std::pair<Value, std::size_t>> old_;
+  using Entry = std::pair<Value, std::size_t>;
+  std::conditional_t<std::is_default_constructible_v<std::hash<Key>>, std::unordered_map<Key, Entry>,
+                     std::map<Key, Entry>>
+      young_, old_;
 };
 
 }  // namespace quadrille

@@ -1,6 +1,7 @@
 #include "core/worker_pool.hpp"
 
 #include <system_error>
+#include <utility>
 
 namespace quadrille {
 
@@ -21,9 +22,12 @@ void WorkerPool::post(std::function<void()> task) {
     const std::scoped_lock lock(mutex_);
     if (idle_ == 0) grow();
     tasks_.push_back(std::move(task));
+    if (!needs_waking()) return;
   }
   posted_.notify_one();
 }
+
+bool WorkerPool::needs_waking() { return !tasks_.empty() && asleep_ > 0 && !std::exchange(is_waking_, true); }
 
 bool WorkerPool::is_starved() {
   const std::scoped_lock lock(mutex_);
@@ -47,7 +51,12 @@ void WorkerPool::work(Threads::iterator self) {
   constexpr std::chrono::seconds max_idle{10};
   std::unique_lock lock(mutex_);
   for (;;) {
-    posted_.wait_for(lock, max_idle, [this] { return closing_ || !tasks_.empty(); });
+    for (auto woken = std::cv_status::no_timeout; tasks_.empty() && !closing_ && woken != std::cv_status::timeout;) {
+      ++asleep_;
+      woken = posted_.wait_for(lock, max_idle);
+      --asleep_;
+      is_waking_ = false;
+    }
     if (tasks_.empty() && (closing_ || max_threads_ == 0 || threads_.size() > 1)) break;
     if (tasks_.empty()) continue;
     auto task = std::move(tasks_.front());
@@ -55,7 +64,9 @@ void WorkerPool::work(Threads::iterator self) {
     // Growing by one at a time lets a few threads finish many short tasks.
     if (--idle_ == 0 && !tasks_.empty()) grow();
     if (idle_ == 0) all_busy_at_ = std::chrono::steady_clock::now();
+    const bool wakes_next = needs_waking();
     lock.unlock();
+    if (wakes_next) posted_.notify_one();
     task();
     task = nullptr;
     lock.lock();

@@ -26,6 +26,8 @@ class WorkerPool {
   using Threads = std::list<std::jthread>;
   void work(Threads::iterator self);
   void grow();
+  /// Threads are woken one after the other, so that those that are awake finish a burst of short tasks.
+  [[nodiscard]] bool needs_waking();
 
   const std::size_t max_threads_ = 0;  ///< 0: no limit
   std::mutex mutex_;
@@ -33,6 +35,8 @@ class WorkerPool {
   std::condition_variable ended_;
   std::deque<std::function<void()>> tasks_;
   std::size_t idle_ = 0;
+  std::size_t asleep_ = 0;
+  bool is_waking_ = false;
   std::chrono::steady_clock::time_point all_busy_at_;
   bool closing_ = false;
   Threads threads_;

@@ -39,7 +39,8 @@ class MemoryKeyLocks final : public KeyLocks {
       if (row == tables_.attempts->end()) continue;
       auto& attempt = state.attempts[key] = row->second;
       const auto lease = tables_.leases->find("instance/" + attempt.owner);
-      attempt.running = attempt.expires_at > now_ && lease != tables_.leases->end() && lease->second.expires_at > now_;
+      attempt.owner_is_alive = lease != tables_.leases->end() && lease->second.expires_at > now_;
+      attempt.running = attempt.expires_at > now_ && attempt.owner_is_alive;
     }
     return state;
   }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/clock.hpp"
+#include "quadrille/error.hpp"
 
 #include <set>
 #include <span>
@@ -23,6 +24,12 @@ class Inbox {
   /// Those of the messages that were claimed.
   [[nodiscard]] virtual std::set<std::string> claimed(std::string_view consumer,
                                                       std::span<const std::string> message_ids) = 0;
+  /// For messages that are expected to be new. If one is not, this call or a later one throws, the commit at the
+  /// latest.
+  virtual void claim_last(std::string_view consumer, std::span<const Key> keys) {
+    for (const bool is_new : claim(consumer, keys))
+      if (!is_new) throw Contention("another transaction has claimed the message");
+  }
 };
 
 }  // namespace quadrille

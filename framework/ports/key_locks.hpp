@@ -15,8 +15,9 @@ namespace quadrille {
 class KeyLocks {
  public:
   virtual ~KeyLocks() = default;
-  /// Which job is at fault if the process of an attempt has ended.
-  enum class Blame { unknown, own, other };
+  /// Which job is at fault if the process of an attempt has ended. The only job of a process that has ended is read as
+  /// `own`. Stored: never renumber.
+  enum class Blame { unknown, own, other, shared };
   struct Attempt {
     std::string key;
     std::string job;    ///< the message, timer or command
@@ -25,7 +26,9 @@ class KeyLocks {
     TimePoint expires_at{};  ///< written only
     bool running = false;    ///< read only: the attempt has not expired, and its owner is alive
     Blame blame = Blame::unknown;
-    TimePoint restart_at{};  ///< the job's earliest next start, if its process ends and the blame is unknown
+    TimePoint restart_at{};       ///< the job's earliest next start, if its process ends and the blame is unknown
+    std::uint32_t crashes = 0;    ///< earlier starts whose blame was `own`
+    bool owner_is_alive = false;  ///< read only
   };
   struct State {
     std::set<std::string> busy;  ///< locked by another transaction
@@ -41,8 +44,9 @@ class KeyLocks {
   // Only a store that outlives a crash needs these.
   /// Records in all attempts of the owner that this job has crashed its process. Skips those that are being changed.
   virtual void blame(const std::string& /*owner*/, const std::string& /*job*/) {}
-  /// Sets the blame of the job's attempts from `own` to `unknown`.
-  virtual void excuse(const std::string& /*owner*/, const std::string& /*job*/) {}
+  /// Sets the blame of the owner's attempts from `unknown` to `shared`, so that the last one left is not taken for the
+  /// only job of its process.
+  virtual void share_blame(const std::string& /*owner*/) {}
 };
 
 }  // namespace quadrille

@@ -30,6 +30,15 @@ class Leases {
   virtual void give_back(std::span<const std::string> names, std::string_view owner) = 0;
   /// How many leases whose name begins so somebody has.
   [[nodiscard]] virtual std::size_t held(std::string_view prefix) = 0;
+  struct Instances {
+    std::size_t alive = 0;
+    std::size_t crashed = 0;  ///< within crash_window
+  };
+  static constexpr std::chrono::minutes crash_window{10};
+  /// In the owner name of an instance whose orderly stop removes its lease. Earlier releases let it expire.
+  static constexpr const char* reports_its_stop = "+s";
+  /// Counts the leases `instance/OWNER`.
+  [[nodiscard]] virtual Instances instances() { return {held("instance/")}; }
   /// True when all leases are still at their epoch; then nobody can take one over before this transaction ends.
   [[nodiscard]] virtual bool verify(std::span<const Lease> leases, std::string_view owner) = 0;
   virtual void release(std::string_view owner) = 0;

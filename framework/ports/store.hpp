@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/clock.hpp"
+#include "core/sql_shape.hpp"
 #include "core/stream_name.hpp"
 #include "ports/applied_versions.hpp"
 #include "ports/audit_trail.hpp"
@@ -72,12 +73,20 @@ struct CallStart {
   CallRecord write(Calls& calls, Deadlines& deadlines) const;
 };
 
-/// A step's statement cannot run in the transaction of a batch. The batch rolls back, and the step runs again alone.
-class NeedsOwnTransaction final : public Error {
- public:
-  explicit NeedsOwnTransaction(bool in_every_run = false)
-      : Error(Disposition::retry, "the step's SQL needs a transaction of its own"), always(in_every_run) {}
-  bool always;
+/// A plain statement of a step, which is sent in the transaction that commits the step.
+struct DeferredStatement {
+  std::string text;
+  std::vector<std::string> parameters;
+  std::string table;  ///< that the step writes
+  bool only_inserts = false;
+  std::vector<SqlRow> rows{};  ///< the result that the step has relied on
+};
+
+/// The deferred statements that did not have the expected result, by their indexes.
+struct DeferredFaults {
+  std::vector<std::size_t> changed;
+  std::optional<std::size_t> failed;
+  bool is_about_data = false;  ///< so the same statement may succeed with other parameters
 };
 
 class HistoryStore;
@@ -107,8 +116,7 @@ class Transaction {
   [[nodiscard]] virtual BatchStart start_batch(const BatchStart::Question& question);
   /// A statement of the service's own, with parameters, never spliced text. Error(stop) where the store has no SQL.
   virtual std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) = 0;
-  /// A statement that a step's author has written. After start_batch(), it throws NeedsOwnTransaction in place of any
-  /// SqlError.
+  /// A statement that a step's author has written, in the step's own transaction.
   virtual std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) {
     return sql(statement, parameters);
   }
@@ -117,9 +125,15 @@ class Transaction {
   /// Marks the state of the counted resources and of the service's own tables, and returns to the newest mark.
   virtual void savepoint() { sql("SAVEPOINT quadrille_step", {}); }
   virtual void roll_back_to_savepoint() { sql("ROLLBACK TO SAVEPOINT quadrille_step", {}); }
-  /// Whether the statements of step_sql() have written, locked and set nothing, so that a rollback loses nothing of
-  /// them.
-  [[nodiscard]] virtual bool has_only_read() { return false; }
+  /// A plain query as the transaction's only statement. Nothing if it has written or locked after all.
+  [[nodiscard]] virtual std::optional<std::vector<SqlRow>> query_alone(std::string_view /*statement*/,
+                                                                       std::span<const std::string> /*parameters*/) {
+    return std::nullopt;
+  }
+  /// Sends the statements of several steps together, with short time limits. The caller rolls back after a fault.
+  [[nodiscard]] virtual DeferredFaults send_deferred(std::span<const DeferredStatement* const> /*statements*/) {
+    return {.failed = 0};
+  }
   /// From now on, a statement that waits this long for a lock throws Busy. Zero removes the limit. A limit that the
   /// service has set itself stays.
   virtual void limit_lock_waits(std::chrono::milliseconds /*longest*/) {}
@@ -147,6 +161,11 @@ class Store {
       std::span<const std::uint64_t> positions, const Lease& lease, std::string_view owner);
   /// Commits the start at once, even if the caller has a transaction open. Returns what Calls::start() returns.
   [[nodiscard]] virtual CallRecord start_call(const CallStart& start);
+  /// While the result lives, start_call() does not have to wait for a connection pooler.
+  [[nodiscard]] virtual std::shared_ptr<void> prepare_for_calls() { return nullptr; }
+  /// Whether a query or write is plain: it neither changes its session nor depends on which transaction runs it.
+  /// It may take a connection.
+  [[nodiscard]] virtual bool is_plain(const SqlShape& /*statement*/) { return false; }
   /// Tells relays in other processes that the outbox has grown. Cheap; coalesced to one signal every few milliseconds.
   virtual void ring() = 0;
   /// Housekeeping that may run at any time, about once an hour: partitions of the inbox made ahead and dropped past

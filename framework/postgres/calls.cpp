@@ -257,6 +257,16 @@ CallRecord CallStarter::start(const CallStart& start) {
   return std::move(request.stored);
 }
 
+std::shared_ptr<void> CallStarter::keep_connection() {
+  const std::scoped_lock lock(connection_mutex_);
+  auto kept = kept_.lock();
+  if (!kept) kept_ = kept = std::make_shared<std::unique_ptr<Session>>();
+  auto session = *kept ? std::move(*kept) : std::make_unique<Session>(pool_);
+  session->run(Command{.text = "SELECT"});  // also keeps it from being idle for too long
+  *kept = std::move(session);
+  return kept;
+}
+
 std::vector<CallStarter::Request*> CallStarter::take_group() {
   // One statement cannot write a row twice, and the starts of one saga may compete for a name.
   std::set<std::pair<std::string_view, std::string_view>> names;
@@ -283,10 +293,15 @@ void CallStarter::commit(std::span<Request* const> group) {
     if (start.reopens) reopened.push_back(full_name(start.record));
     if (start.timer) timers.push_back(*start.timer);
   }
-  Session session(pool_);
-  PostgresCalls(session).put(earlier);
-  if (!timers.empty()) PostgresDeadlines(session).arm(timers);
-  auto stored = read_calls(session.run_and_commit(queue_starts(session, records, reopened)));
+  const std::scoped_lock lock(connection_mutex_);
+  const auto kept = kept_.lock();
+  auto session = kept && *kept ? std::move(*kept) : std::make_unique<Session>(pool_);
+  PostgresCalls(*session).put(earlier);
+  if (!timers.empty()) PostgresDeadlines(*session).arm(timers);
+  auto starts = queue_starts(*session, records, reopened);
+  auto stored =
+      read_calls(kept ? session->run_and_chain(std::move(starts)) : session->run_and_commit(std::move(starts)));
+  if (kept) *kept = std::move(session);
   for (std::size_t i = 0; i < group.size(); ++i) group[i]->stored = std::move(stored.at(i));
 }
 

@@ -32,6 +32,9 @@ class CallStarter {
  public:
   explicit CallStarter(Pool& pool) : pool_(pool) {}
   [[nodiscard]] CallRecord start(const CallStart& start);
+  /// While a result lives, the starts use one connection that is always in a transaction. Steps that hold all other
+  /// server connections of a pooler would otherwise wait for each other.
+  [[nodiscard]] std::shared_ptr<void> keep_connection();
 
  private:
   struct Request {
@@ -48,6 +51,8 @@ class CallStarter {
   std::mutex mutex_;
   std::list<Request*> queue_;
   bool committing_ = false;
+  std::mutex connection_mutex_;
+  std::weak_ptr<std::unique_ptr<Session>> kept_;  ///< empty inside after an error
 };
 
 }  // namespace quadrille::postgres

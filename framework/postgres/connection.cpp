@@ -64,6 +64,7 @@ std::optional<Recurring::Pause> Connection::send_heartbeat(std::chrono::millisec
 }
 
 std::vector<Rows> Connection::exchange(std::span<const Command> commands) {
+  not_done_ = 0;
   for (const auto& command : commands) refuse_nul(command);  // before anything is sent
   const std::scoped_lock lock(mutex_);
   if (out_of_step_) throw lost(commands.back().doing());
@@ -96,6 +97,7 @@ std::vector<Rows> Connection::exchange(std::span<const Command> commands) {
   }
   agree(last);
   idle_since_ = std::chrono::steady_clock::now();
+  not_done_ = commands.size() - answers.size();
   if (failure) std::rethrow_exception(failure);
   return answers;
 }

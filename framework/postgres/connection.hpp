@@ -61,6 +61,8 @@ class Connection {
   void send_off(const Command& command);
   /// False once the connection is lost, or its server has refused a write as read-only or lost a prepared statement.
   [[nodiscard]] bool usable() const { return !out_of_step_ && !is_spent_; }
+  /// How many commands at the end of the last exchange the server has refused or skipped.
+  [[nodiscard]] std::size_t commands_not_done() const { return not_done_; }
   [[nodiscard]] const SessionSetup& setup() const { return setup_; }
   /// The commands that start a transaction.
   [[nodiscard]] const std::vector<Command>& begin_commands() const { return begin_; }
@@ -93,6 +95,7 @@ class Connection {
   std::map<const Statement*, std::string> prepared_;
   std::map<std::string, Statement> recurring_;
   std::size_t sent_off_ = 0;  ///< answers that nobody has read yet
+  std::size_t not_done_ = 0;
   std::atomic<bool> out_of_step_ = false;
   bool is_spent_ = false;
   std::mutex mutex_;  ///< guards handle_ and idle_since_ against the heartbeat

@@ -76,6 +76,7 @@ class PostgresLeases final : public Leases {
                                                 std::chrono::milliseconds time_to_live, std::size_t most) override;
   void give_back(std::span<const std::string> names, std::string_view owner) override;
   [[nodiscard]] std::size_t held(std::string_view prefix) override;
+  [[nodiscard]] Instances instances() override;
   [[nodiscard]] bool verify(std::span<const Lease> leases, std::string_view owner) override;
   void release(std::string_view owner) override;
 
@@ -100,7 +101,7 @@ class PostgresKeyLocks final : public KeyLocks {
   void begin(std::span<const Attempt> attempts) override;
   void end(std::span<const Attempt> attempts) override;
   void blame(const std::string& owner, const std::string& job) override;
-  void excuse(const std::string& owner, const std::string& job) override;
+  void share_blame(const std::string& owner) override;
 
  private:
   Session& session_;

@@ -45,6 +45,11 @@ constexpr Statement load_from_snapshots{
     " FROM s CROSS JOIN LATERAL (" EVENTS_AFTER ") AS e ORDER BY 5, 6, 7",
     Statement::Effect::reads};
 
+constexpr Statement find_erasure{"look for an erasure",
+                                 "SELECT true FROM quadrille.snapshot_pauses WHERE category = $1 AND key = $2 "
+                                 "AND until > to_timestamp($3::bigint / 1000000.0)",
+                                 Statement::Effect::reads};
+
 constexpr Statement keep_snapshot{
     "save a snapshot",
     "INSERT INTO quadrille.snapshots AS n (category, key, version, shape, state) VALUES ($1, $2, $3::bigint, $4, "
@@ -231,6 +236,10 @@ std::map<StreamName, History> PostgresEventLog::load_page(std::span<const Stream
 void PostgresEventLog::keep(const StreamName& stream, const Snapshot& snapshot, std::string_view shape) {
   session_.later(keep_snapshot, {stream.category, stream.key, std::to_string(snapshot.version), std::string(shape),
                                  to_bytea(snapshot.state)});
+}
+
+bool PostgresEventLog::was_erased_since(const StreamName& stream, TimePoint time) {
+  return !session_.run(find_erasure, {stream.category, stream.key, micros(time)}).empty();
 }
 
 void PostgresEventLog::note(std::vector<Event> events, const Rows& places) {

@@ -18,6 +18,7 @@ class PostgresEventLog final : public EventLog {
   void keep(const StreamName& stream, const Snapshot& snapshot, std::string_view shape) override;
   void append(std::vector<Event> events) override;
   void append_last(std::vector<Event> events) override;
+  [[nodiscard]] bool was_erased_since(const StreamName& stream, TimePoint time) override;
   [[nodiscard]] std::vector<Place> find(std::span<const std::string> ids) override;
   [[nodiscard]] std::vector<std::pair<Position, Event>> read_all(Position after, std::size_t limit) override;
   /// What was appended so far, once.

@@ -18,6 +18,10 @@ constexpr Statement claim_messages{
     "SELECT $1, g.message_id, g.day FROM unnest($2::text[], $3::text[]::date[]) AS g (message_id, day) ORDER BY 2, 3 "
     "ON CONFLICT DO NOTHING RETURNING i.message_id"};
 
+constexpr Statement claim_new_messages{
+    "claim messages at commit",
+    "INSERT INTO quadrille.inbox (consumer, message_id, day) SELECT $1, unnest($2::text[]), unnest($3::text[]::date[])"};
+
 constexpr Statement find_claimed{
     "find claimed messages",
     "SELECT m.message_id FROM unnest($2::text[]) AS m (message_id) WHERE EXISTS (SELECT FROM quadrille.inbox i WHERE "
@@ -57,6 +61,10 @@ std::set<std::string> PostgresInbox::claimed(std::string_view consumer, std::spa
   std::set<std::string> found;
   for (std::size_t i = 0; i < rows.size(); ++i) found.insert(rows.text(i, 0));
   return found;
+}
+
+void PostgresInbox::claim_last(std::string_view consumer, std::span<const Key> keys) {
+  if (!keys.empty()) session_.later(claim_new_messages, ask_claims(consumer, keys).parameters);
 }
 
 }  // namespace quadrille::postgres

@@ -11,6 +11,7 @@ class PostgresInbox final : public Inbox {
   [[nodiscard]] std::vector<bool> claim(std::string_view consumer, std::span<const Key> keys) override;
   [[nodiscard]] std::set<std::string> claimed(std::string_view consumer,
                                               std::span<const std::string> message_ids) override;
+  void claim_last(std::string_view consumer, std::span<const Key> keys) override;
 
  private:
   Session& session_;

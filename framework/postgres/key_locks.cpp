@@ -10,29 +10,35 @@ constexpr Statement try_key_locks{
     "SELECT key FROM unnest($1::text[]) AS key WHERE NOT pg_try_advisory_xact_lock(hashtextextended(key, 0))"};
 
 // A separate statement, because its snapshot must be newer than the locks.
-constexpr Statement read_attempts{"read attempts",
-                                  "SELECT a.key, a.job, a.owner, a.starts, a.expires_at > clock_timestamp() AND EXISTS "
-                                  "(SELECT FROM quadrille.leases l "
-                                  "WHERE l.name = 'instance/' || a.owner AND l.expires_at > clock_timestamp()), "
-                                  "(extract(epoch FROM a.expires_at) * 1000000)::bigint, a.blame, "
-                                  "(extract(epoch FROM a.restart_at) * 1000000)::bigint "
-                                  "FROM quadrille.attempts a WHERE a.key = ANY ($1::text[])"};
+constexpr Statement read_attempts{
+    "read attempts",
+    "SELECT a.key, a.job, a.owner, a.starts, a.expires_at > clock_timestamp(), "
+    "(extract(epoch FROM a.expires_at) * 1000000)::bigint, a.blame, "
+    "(extract(epoch FROM a.restart_at) * 1000000)::bigint, a.crashes, EXISTS (SELECT FROM quadrille.leases l "
+    "WHERE l.name = 'instance/' || a.owner AND l.expires_at > clock_timestamp()) "
+    "FROM quadrille.attempts a WHERE a.key = ANY ($1::text[])"};
+
+constexpr Statement count_interrupted{
+    "count interrupted jobs", "SELECT count(DISTINCT job) FROM quadrille.attempts WHERE owner = $1 AND starts > 0"};
 
 constexpr Statement write_attempts{
     "begin attempts",
-    "INSERT INTO quadrille.attempts (key, job, owner, starts, expires_at, blame, restart_at) "
+    "INSERT INTO quadrille.attempts (key, job, owner, starts, expires_at, blame, restart_at, crashes) "
     "SELECT g.key, g.job, g.owner, g.starts, to_timestamp(g.expires / 1000000.0), g.blame, "
-    "to_timestamp(g.restart / 1000000.0) "
-    "FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::bigint[], $6::bigint[], $7::bigint[]) "
-    "AS g (key, job, owner, starts, expires, blame, restart) "
+    "to_timestamp(g.restart / 1000000.0), g.crashes FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[], "
+    "$5::bigint[], $6::bigint[], $7::bigint[], $8::bigint[]) "
+    "AS g (key, job, owner, starts, expires, blame, restart, crashes) "
     "ON CONFLICT (key) DO UPDATE SET job = excluded.job, owner = excluded.owner, starts = excluded.starts, "
-    "expires_at = excluded.expires_at, blame = excluded.blame, restart_at = excluded.restart_at"};
+    "expires_at = excluded.expires_at, blame = excluded.blame, restart_at = excluded.restart_at, "
+    "crashes = excluded.crashes"};
 
 constexpr Statement delete_attempts{"end attempts",
                                     "DELETE FROM quadrille.attempts WHERE key = ANY ($1::text[]) AND owner = $2"};
 
-constexpr Statement excuse_attempts{
-    "excuse attempts", "UPDATE quadrille.attempts SET blame = 0 WHERE owner = $1 AND job = $2 AND blame = 1"};
+constexpr Statement share_blame_of_attempts{
+    "share the blame for a crash",
+    "UPDATE quadrille.attempts SET blame = 3 WHERE key = ANY "
+    "(ARRAY(SELECT key FROM quadrille.attempts WHERE owner = $1 AND blame = 0 FOR UPDATE SKIP LOCKED))"};
 
 constexpr Statement blame_attempts{
     "blame attempts",
@@ -54,14 +60,23 @@ KeyLocks::State PostgresKeyLocks::lock(std::span<const std::string> keys) {
                                        .owner = rows.text(i, 2),
                                        .starts = static_cast<std::uint32_t>(rows.count(i, 3)),
                                        .expires_at = rows.time(i, 5),
-                                       .running = rows.truth(i, 4),
+                                       .running = rows.truth(i, 4) && rows.truth(i, 9),
                                        .blame = static_cast<Blame>(rows.count(i, 6)),
-                                       .restart_at = rows.time(i, 7)};
+                                       .restart_at = rows.time(i, 7),
+                                       .crashes = static_cast<std::uint32_t>(rows.count(i, 8)),
+                                       .owner_is_alive = rows.truth(i, 9)};
+  std::map<std::string, std::uint64_t> interrupted;  // by owner
+  for (auto& [key, attempt] : state.attempts) {
+    if (attempt.owner_is_alive || attempt.starts == 0 || attempt.blame != Blame::unknown) continue;
+    auto& jobs = interrupted[attempt.owner];
+    if (jobs == 0) jobs = session_.run(count_interrupted, {attempt.owner}).count(0, 0);
+    if (jobs == 1) attempt.blame = Blame::own;
+  }
   return state;
 }
 
 void PostgresKeyLocks::begin(std::span<const Attempt> attempts) {
-  std::array<BinaryArray, 7> columns;
+  std::array<BinaryArray, 8> columns;
   for (const auto& attempt : attempts) {
     columns[0].add(attempt.key);
     columns[1].add(attempt.job);
@@ -70,6 +85,7 @@ void PostgresKeyLocks::begin(std::span<const Attempt> attempts) {
     columns[4].add(attempt.expires_at.time_since_epoch().count());
     columns[5].add(static_cast<std::uint32_t>(attempt.blame));
     columns[6].add(attempt.restart_at.time_since_epoch().count());
+    columns[7].add(attempt.crashes);
   }
   session_.later(write_attempts, {columns.begin(), columns.end()});
 }
@@ -84,8 +100,6 @@ void PostgresKeyLocks::blame(const std::string& owner, const std::string& job) {
   session_.later(blame_attempts, {owner, job});
 }
 
-void PostgresKeyLocks::excuse(const std::string& owner, const std::string& job) {
-  session_.later(excuse_attempts, {owner, job});
-}
+void PostgresKeyLocks::share_blame(const std::string& owner) { session_.later(share_blame_of_attempts, {owner}); }
 
 }  // namespace quadrille::postgres

@@ -42,6 +42,12 @@ constexpr Statement count_held{
     "count leases",
     "SELECT count(*) FROM quadrille.leases WHERE starts_with(name, $1) AND expires_at > clock_timestamp()"};
 
+constexpr Statement count_instances{
+    "count instances",
+    "SELECT count(*) FILTER (WHERE expires_at > clock_timestamp()), "
+    "count(*) FILTER (WHERE expires_at <= clock_timestamp() AND strpos(owner, $1) > 0) FROM quadrille.leases "
+    "WHERE starts_with(name, 'instance/') AND expires_at > now() - $2::bigint * interval '1 minute'"};
+
 // Sorted as they are given back, or the two could deadlock.
 constexpr Statement verify_leases{
     "verify leases",
@@ -51,7 +57,9 @@ constexpr Statement verify_leases{
     "AS still_held"};
 
 constexpr Statement release_leases{"release leases",
-                                   "UPDATE quadrille.leases SET expires_at = clock_timestamp() WHERE owner = $1"};
+                                   "WITH own AS (DELETE FROM quadrille.leases WHERE name = 'instance/' || $1) "
+                                   "UPDATE quadrille.leases SET expires_at = clock_timestamp() "
+                                   "WHERE owner = $1 AND name <> 'instance/' || $1"};
 
 }  // namespace
 
@@ -80,6 +88,11 @@ void PostgresLeases::give_back(std::span<const std::string> names, std::string_v
 
 std::size_t PostgresLeases::held(std::string_view prefix) {
   return session_.run(count_held, {std::string(prefix)}).count(0, 0);
+}
+
+Leases::Instances PostgresLeases::instances() {
+  const auto rows = session_.run(count_instances, {std::string(reports_its_stop), std::to_string(crash_window.count())});
+  return {rows.count(0, 0), rows.count(0, 1)};
 }
 
 Command ask_leases(std::span<const Lease> leases, std::string_view owner) {

@@ -9,11 +9,13 @@
 #include "postgres/bell.hpp"
 #include "postgres/calls.hpp"
 #include "postgres/coordination.hpp"
+#include "postgres/deferred_sql.hpp"
 #include "postgres/deployments.hpp"
 #include "postgres/event_log.hpp"
 #include "postgres/housekeeping.hpp"
 #include "postgres/inbox.hpp"
 #include "postgres/pending_messages.hpp"
+#include "postgres/plain_statements.hpp"
 #include "postgres/pool.hpp"
 #include "postgres/postgres_history.hpp"
 #include "postgres/session.hpp"
@@ -30,19 +32,12 @@ namespace quadrille::postgres {
 namespace {
 
 /// The newest migration of framework/ this program relies on.
-constexpr const char* needed_migration = "framework/0030_restart_delay.sql";
+constexpr const char* needed_migration = "framework/0031_crash_count.sql";
 
 constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM quadrille.migrations WHERE name = $1"};
 constexpr Statement tell_time{"read the database time",
                               "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
                               Statement::Effect::reads};
-
-// A write or a row lock assigns a transaction id. Settings, notifications and advisory locks need a volatile function.
-constexpr Statement check_only_read{
-    "check whether a step has only read",
-    "SELECT txid_current_if_assigned() IS NULL AND current_setting('transaction_isolation') = 'read committed' AND "
-    "NOT EXISTS (SELECT FROM pg_proc WHERE provolatile = 'v' AND proname = ANY (ARRAY(SELECT unnest(ARRAY[word[1], "
-    "lower(word[1])])::name FROM regexp_matches($1::text, '[[:alnum:]_$]+', 'g') AS word)))"};
 
 /// A wrong statement is the fault of its step, not of the whole set-up: the message waits, the others go on.
 template <class Work>
@@ -60,8 +55,10 @@ auto as_fault_of_step(const Work& work, std::string_view statement = {}) {
 
 class PostgresTransaction final : public Transaction {
  public:
-  PostgresTransaction(Pool& pool, Survey& survey, bool records_steps)
-      : survey_(&survey), outlook_(survey.outlook()), session_(pool), history_(session_, records_steps) {}
+  PostgresTransaction(Pool& pool, Survey& survey, PlainStatements& plain, bool records_steps)
+      : survey_(&survey),
+        plain_(&plain),
+        outlook_(survey.outlook()), session_(pool), history_(session_, records_steps) {}
   PostgresTransaction(Executor execute, bool records_steps)
       : session_(std::move(execute)), history_(session_, records_steps) {}
   EventLog& events() override { return events_; }
@@ -83,12 +80,10 @@ class PostgresTransaction final : public Transaction {
   Calls& calls() override { return calls_; }
   HistoryStore* history() override { return &history_; }
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
-    only_queries_ = false;
     if (control_of(statement) == SqlControl::rollback_to) step_sql_.forget();
     return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); }, statement);
   }
   std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) override {
-    constexpr std::size_t max_checked_bytes = 64U << 10U;
     if (statement == detail::undo_sql_statement) {
       if (as_fault_of_step([this] { return step_sql_.undo(); })) quantities_.repeat_changes();
       return {};
@@ -96,16 +91,17 @@ class PostgresTransaction final : public Transaction {
     if (!step_sql_.has_statements()) quantities_.remember_changes();
     if (const auto kind = control_of(statement); kind == SqlControl::rollback || kind == SqlControl::rollback_to)
       quantities_.note_rollback();
-    only_queries_ = only_queries_ && (only_reads(statement) || statement.starts_with("WITH ")) &&
-                    queries_.size() < max_checked_bytes;
-    if (only_queries_) queries_.append(statement) += '\n';
     return as_fault_of_step([&] { return step_sql_.run(statement, parameters); }, statement);
   }
   void end_step_sql() override {
     as_fault_of_step([this] { step_sql_.end(); });
   }
-  [[nodiscard]] bool has_only_read() override {
-    return only_queries_ && session_.run(check_only_read, {queries_}).truth(0, 0);
+  [[nodiscard]] std::optional<std::vector<SqlRow>> query_alone(std::string_view statement,
+                                                               std::span<const std::string> parameters) override {
+    return as_fault_of_step([&] { return step_sql_.query_alone(statement, parameters); }, statement);
+  }
+  [[nodiscard]] DeferredFaults send_deferred(std::span<const DeferredStatement* const> statements) override {
+    return postgres::send_deferred(session_, *plain_, statements);
   }
   void limit_lock_waits(std::chrono::milliseconds longest) override { session_.limit_lock_waits(longest); }
   void check() override {
@@ -114,7 +110,6 @@ class PostgresTransaction final : public Transaction {
     });
   }
   [[nodiscard]] BatchStart start_batch(const BatchStart::Question& question) override {
-    step_sql_.share();
     writes_.has_steps = true;
     return postgres::start_batch(session_, question);
   }
@@ -127,10 +122,9 @@ class PostgresTransaction final : public Transaction {
 
  private:
   Survey* survey_ = nullptr;
+  PlainStatements* plain_ = nullptr;
   const Outlook outlook_{};
   Survey::Writes writes_;
-  bool only_queries_ = true;
-  std::string queries_;
   Session session_;
   StepSql step_sql_{session_};
   PostgresEventLog events_{session_};
@@ -159,7 +153,7 @@ class PostgresStore final : public Store {
         bell_(settings) {}
 
   [[nodiscard]] std::unique_ptr<Transaction> begin() override {
-    return std::make_unique<PostgresTransaction>(pool_, survey_, record_retention_.count() > 0);
+    return std::make_unique<PostgresTransaction>(pool_, survey_, plain_, record_retention_.count() > 0);
   }
   [[nodiscard]] TimePoint now() override { return Session(pool_).read_alone(tell_time).time(0, 0); }
   TimePoint survey() override {
@@ -173,6 +167,12 @@ class PostgresStore final : public Store {
     return postgres::remove_published(pool_, positions, lease, owner);
   }
   [[nodiscard]] CallRecord start_call(const CallStart& start) override { return starter_.start(start); }
+  [[nodiscard]] std::shared_ptr<void> prepare_for_calls() override {
+    return is_behind_pooler_ ? starter_.keep_connection() : nullptr;
+  }
+  [[nodiscard]] bool is_plain(const SqlShape& statement) override {
+    return plain_.contains(statement);
+  }
   void ring() override { bell_.ring(); }
   bool await_ring(std::chrono::milliseconds longest) override {
     const bool has_rung = bell_.await(longest);
@@ -183,6 +183,7 @@ class PostgresStore final : public Store {
   void rest_what_is_behind() override { defer_blocked_messages(pool_); }
   void check_schema() {
     Session session(pool_);
+    is_behind_pooler_ = session.setup().shared;
     if (session.run(find_migration, {std::string(needed_migration)}).count(0, 0) == 0)
       throw Error(Disposition::stop, std::string("the database lacks migration ") + needed_migration +
                                          ", which this program needs: run `quadrille migrate` on it first");
@@ -193,6 +194,8 @@ class PostgresStore final : public Store {
   const std::chrono::milliseconds record_retention_;
   Pool pool_;
   CallStarter starter_{pool_};
+  PlainStatements plain_{pool_};
+  bool is_behind_pooler_ = false;
   Survey survey_;
   Bell bell_;
 };

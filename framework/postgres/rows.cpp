@@ -81,7 +81,13 @@ std::exception_ptr Rows::failure(const char* doing, bool of_step) const {
     return std::make_exception_ptr(Busy("another transaction keeps a counted resource locked",
                                         PQresultErrorField(result_.get(), PG_DIAG_MESSAGE_PRIMARY)));
   const auto error = failure_of(doing, std::string(state), PQresultErrorMessage(result_.get()));
-  if (state == lock_not_available) return std::make_exception_ptr(Busy(error.what()));
+  if (state == lock_not_available) {
+    // The first line of the context names the row and its table. Further lines may quote statements and values.
+    const char* field = PQresultErrorField(result_.get(), PG_DIAG_CONTEXT);
+    const std::string context = field == nullptr ? "" : field;
+    return std::make_exception_ptr(
+        Busy(error.what() + (context.starts_with("while ") ? " " + context.substr(0, context.find('\n')) : "")));
+  }
   if (state == deadlock || state == not_serializable) return std::make_exception_ptr(Contention(error.what()));
   if (const char* name = PQresultErrorField(result_.get(), PG_DIAG_CONSTRAINT_NAME); of_step && rejects_data(state))
     return std::make_exception_ptr(SqlError(error, std::string(state), name == nullptr ? "" : name));

@@ -15,6 +15,11 @@ constexpr Statement limit_locks{"set the lock timeout",
                                 "current_setting('lock_timeout')::interval = $2::interval",
                                 Statement::Effect::reads};
 constexpr Statement check_deferred{"check the step's deferred constraints", "SET CONSTRAINTS ALL IMMEDIATE"};
+constexpr Statement take_own_role{"leave the step's role",
+                                  "SELECT pg_catalog.set_config('quadrille.step_role', current_setting('role'), true), "
+                                  "pg_catalog.set_config('role', $1, true)"};
+constexpr Statement take_step_role{"return to the step's role",
+                                   "SELECT pg_catalog.set_config('role', current_setting('quadrille.step_role'), true)"};
 constexpr Statement defer_again{"defer constraints", "SET CONSTRAINTS ALL DEFERRED"};
 constexpr Statement close_cursors{"close the step's cursors", "CLOSE ALL"};
 constexpr Statement drop_temporary{"drop the step's temporary tables", "DISCARD TEMP"};
@@ -58,9 +63,23 @@ Rows Session::run_once(std::string_view text, std::span<const std::string> param
 
 std::vector<Rows> Session::run_all(std::vector<Command> commands) {
   const auto asked = commands.size();
-  auto answers = exchange(std::move(commands));
+  const bool interrupts_step = connection_ && is_in_step_ && std::ranges::all_of(commands, [](const Command& command) {
+                                 return command.statement != nullptr;
+                               });
+  auto answers = interrupts_step ? run_in_own_role(std::move(commands)) : exchange(std::move(commands));
   answers.erase(answers.begin(), std::prev(answers.end(), static_cast<std::ptrdiff_t>(asked)));
   return answers;
+}
+
+std::vector<Rows> Session::run_in_own_role(std::vector<Command> commands) try {
+  commands.insert(commands.begin(), {.statement = &take_own_role, .parameters = {setup().role}});
+  commands.push_back({.statement = &take_step_role});
+  auto answers = exchange(std::move(commands));
+  answers.pop_back();
+  return answers;
+} catch (const Error& error) {
+  if (error.disposition() != Disposition::stop) throw;
+  throw Error(Disposition::retry, error.what(), error.reason_class());  // another setting of the step may be the cause
 }
 
 void Session::later(const Statement& statement, ParameterList parameters, Answered answered) {
@@ -95,6 +114,12 @@ Rows Session::run_and_commit(Command command) {
   auto answers = commit_with(std::move(commands));
   pool_->give_back(std::move(connection_));
   return std::move(answers[answers.size() - 2]);
+}
+
+Rows Session::run_and_chain(Command command) {
+  auto commands = connection_->begin_commands();
+  commands.insert(commands.begin(), {std::move(command), {.statement = &commit_transaction}});
+  return std::move(run_all(std::move(commands)).front());
 }
 
 std::vector<Rows> Session::commit_with(std::vector<Command> commands) {

@@ -43,15 +43,20 @@ class Session {
   void limit_lock_waits(std::chrono::milliseconds longest) { lock_timeout_ = longest; }
   /// Runs the deferred triggers under the step's settings, and then drops its settings, cursors and temporary tables.
   void end_step();
-  /// Whether end_step() leaves the transaction fit for another step.
-  [[nodiscard]] bool can_separate_steps() const {
-    return !connection_ || !(connection_->setup().has_pooler || connection_->setup().has_deferrable_trigger);
-  }
+  /// The step's statements have left nothing behind, so the rollback needs no clean-up and nobody waits for it.
+  void note_only_read() { is_in_step_ = locked_ = false; }
+  /// Not for a caller's transaction.
+  [[nodiscard]] const SessionSetup& setup() const { return connection_->setup(); }
+  [[nodiscard]] std::size_t commands_not_done() const { return connection_ ? connection_->commands_not_done() : 0; }
   void commit();
   /// A statement and the commit in one way there and back. Nothing may depend on its answer.
   Rows run_and_commit(Command command);
+  /// The same, and the next transaction begins at once, so that a pooler does not take the server connection away.
+  Rows run_and_chain(Command command);
 
  private:
+  /// Runs statements of the framework between those of a step, which may have changed the role.
+  std::vector<Rows> run_in_own_role(std::vector<Command> commands);
   std::vector<Rows> commit_with(std::vector<Command> commands);
   std::vector<Rows> exchange(std::vector<Command> commands);
   std::vector<Rows> send(std::span<const Command> commands);

@@ -22,7 +22,7 @@ constexpr const char* plan_settings =
     "(SELECT name FROM pg_catalog.pg_settings WHERE source = 'session' AND context = 'user' AND name !~ "
     "'^transaction_' "
     "UNION ALL SELECT 'role') AS initial), "
-    "EXISTS (SELECT FROM pg_catalog.pg_constraint WHERE contype = 't' AND condeferrable AND NOT condeferred) "
+    "current_setting('role') "
     "FROM unnest($1::text[], $2::text[]) AS w (name, value) "
     "JOIN pg_catalog.pg_settings s ON s.name = w.name";
 
@@ -113,6 +113,9 @@ SessionSetup plan_session(pg_conn* connection, const PostgresSettings& settings)
         ". If the pooler runs in session mode, --database-pooling session is faster");
   for (std::size_t i = 0; i < rows.size(); ++i) {
     const auto name = rows.text(i, 1);
+    if (name == "lock_timeout" || name == "statement_timeout")
+      setup.after_deferred +=
+          ", pg_catalog.set_config(" + (rows.truth(i, 3) ? "'" + name + "', NULL" : rows.text(i, 4)) + ", true)";
     if (rows.truth(i, 3) && !required.contains(name)) continue;
     // Every other level is durable, and the choice between them is the administrator's.
     if (name == "synchronous_commit" && settings.durable_commits && rows.view(i, 2) != "off") continue;
@@ -123,7 +126,11 @@ SessionSetup plan_session(pg_conn* connection, const PostgresSettings& settings)
     setup.untune += ", pg_catalog.set_config('" + name + "', NULL, true)";
   }
   setup.has_pooler = setup.shared || rows.number(0, 0) != PQbackendPID(connection);
-  setup.has_deferrable_trigger = rows.truth(0, 6);
+  setup.role = rows.text(0, 6);
+  setup.before_deferred = setup.untune +
+                          ", pg_catalog.set_config('lock_timeout', '250ms', true), "
+                          "pg_catalog.set_config('statement_timeout', '500ms', true)";
+  setup.after_deferred.insert(0, setup.tune);
   setup.restore = setup.query + ", pg_catalog.pg_advisory_unlock_all()";
   setup.restore.insert(std::string_view("SELECT ").size(), rows.text(0, 5));
   return setup;

@@ -29,8 +29,10 @@ struct SessionSetup {
   std::string restore{};
   /// RESET ALL would lose the custom settings of a pooler's connect query, which no view lists.
   bool has_pooler = false;
-  /// Nothing returns such a trigger to its initial mode within a transaction.
-  bool has_deferrable_trigger = false;
+  /// Like `untune` and `tune`. In between, a statement cannot keep the other steps of its transaction waiting for long.
+  std::string before_deferred{};
+  std::string after_deferred{};
+  std::string role{};  ///< the setting of that name
 };
 
 /// Inspects a new connection that is not in pipeline mode, and changes nothing. Throws Error.

@@ -11,6 +11,8 @@ constexpr Statement mark_step{"set the step's savepoint", "SAVEPOINT quadrille_s
 constexpr Statement keep_step{"release the step's savepoint", "RELEASE quadrille_sql"};
 constexpr Statement mark_statement{"set a savepoint", "SAVEPOINT quadrille_statement"};
 constexpr Statement keep_statement{"release a savepoint", "RELEASE quadrille_statement"};
+// A view can hide a row lock, and a stable function can call one that writes. Both assign a transaction id.
+constexpr Statement check_only_read{"check that a query has only read", "SELECT txid_current_if_assigned() IS NULL"};
 
 bool has_modes(std::string_view begin) {
   for (auto word = take_sql_word(begin); !word.empty(); word = take_sql_word(begin))
@@ -20,8 +22,17 @@ bool has_modes(std::string_view begin) {
 
 }  // namespace
 
+std::optional<std::vector<SqlRow>> StepSql::query_alone(std::string_view statement,
+                                                        std::span<const std::string> parameters) {
+  const auto answers = session_.run_all(
+      {{.text = std::string(statement), .parameters = {parameters.begin(), parameters.end()}, .of_step = true},
+       {.statement = &check_only_read}});
+  if (!answers[1].truth(0, 0)) return std::nullopt;
+  session_.note_only_read();
+  return answers[0].to_sql_rows();
+}
+
 std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std::string> parameters) {
-  if (is_shared_ && !session_.can_separate_steps()) throw NeedsOwnTransaction(true);
   try {
     std::vector<SqlRow> rows;
     if (const auto kind = control_of(statement); kind != SqlControl::none)
@@ -43,14 +54,12 @@ std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std
 }
 
 Rows StepSql::run_recoverably(Command command) {
-  const bool is_first = !is_shared_ && !std::exchange(has_first_savepoint_, true);
+  const bool is_first = !std::exchange(has_first_savepoint_, true);
   try {
-    if (is_shared_) return session_.run(std::move(command));
     if (is_first) return std::move(session_.run_all({{.statement = &mark_step}, std::move(command)})[1]);
     return std::move(
         session_.run_all({{.statement = &mark_statement}, std::move(command), {.statement = &keep_statement}})[1]);
   } catch (const SqlError&) {
-    if (is_shared_) throw NeedsOwnTransaction();
     if (is_first)
       session_.run({.text = std::string(detail::undo_sql_statement)});
     else
@@ -67,7 +76,6 @@ void StepSql::control(SqlControl kind, std::string_view statement) {
                     " statement, because Quadrille commits its transaction; throw an exception to undo the step, or "
                     "use a savepoint",
                 ReasonClass::technical);
-  if (is_shared_) throw NeedsOwnTransaction(true);
   const auto send = [this](std::string_view text) { session_.run({.text = std::string(text), .of_step = true}); };
   if (!std::exchange(has_first_savepoint_, true)) session_.run(mark_step);
   const bool undoes = kind == SqlControl::rollback || kind == SqlControl::rollback_to;
@@ -92,7 +100,6 @@ void StepSql::require_intact_block() const {
 }
 
 bool StepSql::undo() {
-  if (is_shared_) throw NeedsOwnTransaction();
   if (failure_) std::rethrow_exception(failure_);
   if (!has_first_savepoint_) return false;
   session_.run({.text = std::string(detail::undo_sql_statement), .of_step = true});
@@ -105,14 +112,8 @@ void StepSql::end() {
   if (std::exchange(has_begun_, false)) require_intact_block();
   has_failed_block_ = false;
   if (failure_) std::rethrow_exception(std::exchange(failure_, nullptr));
-  try {
-    if (has_savepoint) session_.later(keep_step, {});
-    session_.end_step();
-  } catch (const SqlError&) {
-    // Alone, the step gets the error of a DEFERRABLE constraint at its statement, unless that is initially deferred.
-    if (is_shared_) throw NeedsOwnTransaction();
-    throw;
-  }
+  if (has_savepoint) session_.later(keep_step, {});
+  session_.end_step();
 }
 
 }  // namespace quadrille::postgres

@@ -5,14 +5,14 @@
 
 namespace quadrille::postgres {
 
-/// Runs the statements of steps as if each step had the transaction to itself.
+/// Runs the statements of a step in its own transaction.
 class StepSql {
  public:
   explicit StepSql(Session& session) : session_(session) {}
 
-  /// From now on the transaction has the work of several steps. It gets no savepoints, because more than 64 of them
-  /// slow down the whole server.
-  void share() { is_shared_ = true; }
+  /// See Transaction::query_alone().
+  [[nodiscard]] std::optional<std::vector<SqlRow>> query_alone(std::string_view statement,
+                                                               std::span<const std::string> parameters);
   /// See Transaction::step_sql().
   std::vector<SqlRow> run(std::string_view statement, std::span<const std::string> parameters);
   /// Returns to the state before the step's first statement. False if it has sent none in this transaction.
@@ -30,7 +30,6 @@ class StepSql {
   void control(SqlControl kind, std::string_view statement);
 
   Session& session_;
-  bool is_shared_ = false;
   bool has_first_savepoint_ = false;
   bool has_begun_ = false;         ///< the step has sent BEGIN
   bool has_failed_block_ = false;  ///< a statement has failed since the last BEGIN, savepoint or rollback

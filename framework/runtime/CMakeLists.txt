@@ -47,20 +47,21 @@ quadrille_library(runtime
     inbox/upcast_guard.cpp
     inbox/waiting_room.cpp
     engine/batch_resources.cpp
-    engine/crash_search.cpp
+    engine/crash_count.cpp
     engine/crash_witness.cpp
     engine/engine.cpp
     engine/failed_attempt.cpp
     fencing/gate.cpp
     engine/job.cpp
-    engine/job_stage.cpp
     engine/key_guard.cpp
     engine/scheduler.cpp
     engine/step_profiles.cpp
+    engine/step_run.cpp
     engine/step_session.cpp
     engine/step_transaction.cpp
     engine/timer_retry.cpp
     engine/watchdog.cpp
+    engine/workers.cpp
     fencing/lease_keeper.cpp
     fencing/lease_round.cpp
     outbox/exporter.cpp

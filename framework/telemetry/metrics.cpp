@@ -91,6 +91,8 @@ const std::map<Gauge, Description>& gauges() {
         "Runs of a step that have not returned after its own timeout, or after 10 s if it has none.",
         {"step"}}},
       {Gauge::jobs_queued, {"jobs_queued", "Messages, timers and commands that wait or run in this process."}},
+      {Gauge::recent_crashes,
+       {"recent_crashes", "Processes of this participant that ended without an orderly stop in the last 10 minutes."}},
       {Gauge::health_check_failing,
        {"health_check_failing", "1 while a health check fails; /ready gives the cause.", {"check"}}},
       {Gauge::lanes_held, {"lanes_held", "Partitions leased by this instance."}},

@@ -50,6 +50,7 @@ enum class Gauge {
   steps_running,         ///< step
   steps_hanging,         ///< step
   jobs_queued,           //
+  recent_crashes,        //
 };
 enum class Histogram {
   saga_duration,         ///< saga

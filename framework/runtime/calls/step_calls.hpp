@@ -35,6 +35,7 @@ class StepCalls {
   /// Precedes every outside call, also one that only reads.
   void prepare(std::string answer_type = {});
   std::optional<std::string> call(std::string_view request, const Function& function);
+  [[nodiscard]] bool is_within_call() const { return current_.has_value(); }
   /// Within a call's function: an earlier sending of this call may have been applied.
   [[nodiscard]] bool is_resend() const { return is_resend_; }
   void step_returned() const;

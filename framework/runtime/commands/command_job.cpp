@@ -138,10 +138,7 @@ bool CommandJob::join_earlier_attempt(const JobRows& rows) {
     if (same && (call.is_pending() || !call.is_dismissed())) earlier = &call;
     open |= call.is_open();
   }
-  if (timer_) {
-    const auto armed = rows.timers.find(call_job_);  // another instance may have run it since the poll
-    if (!open || armed == rows.timers.end() || armed->second.attempts != timer_->attempts) return false;
-  }
+  if (timer_ && (!open || !is_still_due(*timer_, rows))) return false;
   if (earlier == nullptr) return true;
   has_earlier_attempt_ = true;
   if (request_.key_is_generated && earlier->aggregate != about.key) {
@@ -243,8 +240,7 @@ void CommandJob::store_response(JobRows& rows, const Decision& decision) {
 void CommandJob::record_timer(JobRows& rows, bool admitted) {
   auto& deadlines = rows.transaction.deadlines();
   if (!admitted) {
-    const auto armed = rows.timers.find(call_job_);
-    if (!timer_ || armed == rows.timers.end() || armed->second.attempts != timer_->attempts) return;
+    if (!timer_ || !is_still_due(*timer_, rows)) return;
     load_calls(rows.calls, rows.now);
     std::erase_if(state.calls.records,
                   [](const CallRecord& call) { return !call.is_pending(); });  // may have committed

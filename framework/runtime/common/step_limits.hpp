@@ -17,7 +17,7 @@ struct StepLimit {
 /// In place of a step name: the concurrency of all steps together.
 inline constexpr const char* all_steps = "*";
 
-/// By step name. A step that is listed never runs in a batch.
+/// By step name.
 using StepLimits = std::map<std::string, StepLimit>;
 
 }  // namespace quadrille::runtime

@@ -16,7 +16,7 @@ struct HealthCheck {
   bool decides_readiness;  ///< false if the instance can still take new sagas to their end
 };
 
-constexpr std::array<HealthCheck, 14> health_checks{{{"database", true},
+constexpr std::array<HealthCheck, 15> health_checks{{{"database", true},
                                                      {"broker", true},
                                                      {"topology", true},
                                                      {"leases", true},
@@ -24,6 +24,7 @@ constexpr std::array<HealthCheck, 14> health_checks{{{"database", true},
                                                      {"outbox", true},
                                                      {"relay", true},
                                                      {"steps", false},
+                                                     {"restarts", false},
                                                      {"retries", false},
                                                      {"timers", false},
                                                      {"slot", false},
@@ -105,6 +106,11 @@ HealthMonitor::Verdict HealthMonitor::readiness(const std::string& database) con
   const auto engine = engine_ == nullptr ? Engine::Health{} : engine_->health();
   if (!engine.failing.empty()) causes["transactions"] = "no step can commit: " + engine.failing;
   causes["steps"] = engine.hanging;
+  constexpr std::size_t crash_loop = 3;
+  if (const auto crashes = leases_.recent_crashes(); crashes >= crash_loop)
+    causes["restarts"] = "the participant keeps restarting: " + std::to_string(crashes) +
+                         " processes have ended without an orderly stop within " + duration_text(Leases::crash_window) +
+                         "; check their logs and their memory limit";
   // A publish timeout and a retry delay.
   const auto longest_relay_round = StallDetector::patience() + std::chrono::seconds(2);
   for (const auto& silent : heartbeats_.silent_for(longest_relay_round))

@@ -3,15 +3,6 @@
 #include <algorithm>
 
 namespace quadrille::runtime {
-namespace {
-
-constexpr std::int64_t largest_decided_amount = std::int64_t{1} << 58;
-
-bool allows(const Quantities::Settlement::Change& change, std::int64_t free) {
-  return change.lowest <= free && free <= change.highest;
-}
-
-}  // namespace
 
 std::optional<std::int64_t> KnownBalances::find(const std::string& resource) const {
   const std::scoped_lock lock(mutex_);
@@ -36,139 +27,80 @@ std::vector<std::string> KnownBalances::take_distrusted() {
   return {taken.begin(), taken.end()};
 }
 
-bool BatchResources::add(std::string_view resource, std::int64_t delta) {
-  if (!decides(resource, delta)) return direct().add(resource, delta);
-  if (delta < 0 && !is_free(resource, -delta)) return false;
-  auto& change = change_of(resource);
-  change.writes = true;
-  change.total += delta;
-  return true;
-}
-
-Quantities::Placed BatchResources::place(std::string_view resource, std::string_view holder, std::int64_t amount,
-                                         TimePoint expires_at) {
-  if (!decides(resource, amount)) return direct().place(resource, holder, amount, expires_at);
-  if (const auto existing = held_by(resource, holder); existing > 0) return {false, existing};
-  if (!is_free(resource, amount)) return {};
-  set_hold(resource, holder, amount, expires_at);
-  return {true, 0};
-}
-
-std::int64_t BatchResources::release(std::string_view resource, std::string_view holder) {
-  const auto amount = is_written_ ? 0 : held_by(resource, holder);
-  if (!decides(resource, amount)) return direct().release(resource, holder);
-  if (amount > 0) set_hold(resource, holder, 0, {});
-  return amount;
-}
-
-std::int64_t BatchResources::settle(std::string_view resource, std::string_view holder) {
-  const auto amount = is_written_ ? 0 : held_by(resource, holder);
-  if (!decides(resource, amount)) return direct().settle(resource, holder);
-  if (amount == 0) return 0;
-  set_hold(resource, holder, 0, {});
-  change_of(resource).total -= amount;
-  return amount;
-}
-
-bool BatchResources::decides(std::string_view resource, std::int64_t amount) {
-  const auto is_small = [](std::int64_t sum) { return -largest_decided_amount < sum && sum < largest_decided_amount; };
-  used_.emplace(resource);
-  if (is_written_ || !is_small(amount)) return false;
-  if (!std::exchange(has_begun_, true)) read_bases(known_.take_distrusted(), true);
-  const auto change = settlement_.resources.find(resource);
-  return change == settlement_.resources.end() || (is_small(change->second.total) && is_small(change->second.held));
-}
-
-Quantities::Settlement::Change& BatchResources::change_of(std::string_view resource) {
-  return settlement_.resources[std::string(resource)];
-}
-
-bool BatchResources::is_free(std::string_view resource, std::int64_t amount) {
-  const std::string name(resource);
-  if (!bases_.contains(name)) {
-    if (const auto free = known_.find(name))
-      bases_[name] = {*free, false};
-    else
-      read_bases(std::span(&name, 1), false);
+std::int64_t BatchResources::apply(const ResourceUse& use) {
+  using enum ResourceUse::Kind;
+  if (use.kind == add) {
+    if (use.amount < 0 && !is_free(use.resource, -use.amount)) return 0;
+    auto& change = settlement_.resources[use.resource];
+    change.writes = true;
+    change.total += use.amount;
+    return 1;
   }
-  auto& change = change_of(resource);
-  const auto needed = amount - (change.total - change.held);  // of the balance before the batch
-  const auto& base = bases_.at(name);
-  if (base.free < needed && !base.is_fresh) read_bases(std::span(&name, 1), false);
-  if (!allows(change, base.free)) throw StaleBalance();
-  if (base.free >= needed)
+  const auto held = held_by(use);
+  if (use.kind == place) {
+    if (held > 0 || !is_free(use.resource, use.amount)) return held;
+    set_hold(use, use.amount);
+    return ResourceUse::placed;
+  }
+  if (held > 0) set_hold(use, 0);
+  if (held > 0 && use.kind == settle) settlement_.resources[use.resource].total -= held;
+  return held;
+}
+
+bool BatchResources::is_free(const std::string& resource, std::int64_t amount) {
+  if (!bases_.contains(resource))
+    if (const auto free = known_.find(resource)) bases_[resource] = {*free, false};
+  auto& change = settlement_.resources[resource];
+  const auto needed = amount - (change.total - change.held);  // of the balance before the first use
+  if (const auto base = bases_.find(resource);
+      base == bases_.end() || (base->second.free < needed && !base->second.is_fresh))
+    note_read(read_(std::span(&resource, 1), {}));
+  const auto free = bases_.at(resource).free;
+  if (free < change.lowest || free > change.highest) throw StaleBalance();
+  if (free >= needed)
     change.lowest = std::max(change.lowest, needed);
   else
     change.highest = std::min(change.highest, needed - 1);
-  return base.free >= needed;
+  return free >= needed;
 }
 
-void BatchResources::read_bases(std::span<const std::string> resources, bool lock) {
-  for (const auto& [resource, free] : stored_.read(resources, {}, lock).free) bases_[resource] = {free, true};
+void BatchResources::note_read(const Quantities::Balances& balances) {
+  for (const auto& [resource, free] : balances.free) bases_[resource] = {free, true};
+  known_.put(balances.free);
 }
 
-std::int64_t BatchResources::held_by(std::string_view resource, std::string_view holder) {
-  if (!read_holders_.contains(std::string(holder))) {
+std::int64_t BatchResources::held_by(const ResourceUse& use) {
+  if (!read_holders_.contains(use.holder)) {
     auto holders = std::exchange(holders_, {});
-    holders.emplace_back(holder);
-    for (const auto& held : stored_.read({}, holders, false).holds) holds_[{held.resource, held.holder}] = held.amount;
+    holders.push_back(use.holder);
+    for (const auto& held : read_({}, holders).holds) holds_[{held.resource, held.holder}] = held.amount;
     read_holders_.insert(holders.begin(), holders.end());
   }
-  const auto found = holds_.find({std::string(resource), std::string(holder)});
-  return found == holds_.end() ? 0 : found->second;
+  return holds_[{use.resource, use.holder}];
 }
 
-void BatchResources::set_hold(std::string_view resource, std::string_view holder, std::int64_t amount,
-                              TimePoint expires_at) {
-  const std::pair<std::string, std::string> name(resource, holder);
+void BatchResources::set_hold(const ResourceUse& use, std::int64_t amount) {
+  const std::pair name(use.resource, use.holder);
   const auto before = std::exchange(holds_[name], amount);
-  auto& of_holder = settlement_.holds.try_emplace(name, Settlement::HoldChange{.before = before}).first->second;
-  of_holder.after = amount;
-  of_holder.expires_at = expires_at;
-  auto& change = change_of(resource);
+  auto& hold = settlement_.holds.try_emplace(name, Quantities::Settlement::HoldChange{.before = before}).first->second;
+  hold.after = amount;
+  hold.expires_at = use.expires_at;
+  auto& change = settlement_.resources[use.resource];
   change.writes = true;
   change.held += amount - before;
 }
 
-void BatchResources::flush() {
-  if (is_written_) return;
-  holds_.clear();
-  read_holders_.clear();
-  is_written_ = !settlement_.resources.empty();
-  if (is_written_)
-    stored_.write(settlement_);
-  else
-    bases_.clear();
-}
-
-Quantities& BatchResources::direct() {
-  flush();
-  is_written_ = true;
-  is_exact_ = false;
-  return stored_;
-}
-
-void BatchResources::verify() {
-  if (is_written_) return;
-  for (const auto& [resource, free] : stored_.read(resources(), {}, false).free)
-    if (!allows(settlement_.resources.at(resource), free)) throw StaleBalance();
-}
-
 void BatchResources::committed() {
-  if (!is_exact_) return;
   std::map<std::string, std::int64_t> balances;
   for (const auto& [resource, base] : bases_) {
-    const auto& change = change_of(resource);
-    balances[resource] = std::min(base.free, 8 * largest_decided_amount) + change.total - change.held;
+    const auto& change = settlement_.resources[resource];
+    balances[resource] = std::min(base.free, INT64_MAX / 2) + change.total - change.held;
   }
   known_.put(balances);
 }
 
-std::vector<std::string> BatchResources::resources() const {
-  std::vector<std::string> names;
-  names.reserve(settlement_.resources.size());
-  for (const auto& [resource, change] : settlement_.resources) names.push_back(resource);
-  return names;
+void BatchResources::was_stale() {
+  for (const auto& [resource, change] : settlement_.resources) known_.distrust({resource});
 }
 
 }  // namespace quadrille::runtime

@@ -1,8 +1,9 @@
 #pragma once
 
 #include "core/recent.hpp"
-#include "ports/quantities.hpp"
+#include "runtime/steps/resource_use.hpp"
 
+#include <functional>
 #include <mutex>
 #include <set>
 
@@ -23,71 +24,45 @@ class KnownBalances {
   std::set<std::string> distrusted_;
 };
 
-/// The counted resources as the steps of one batch see them. Decides in memory and without locks; write() then changes
-/// each resource once, guarded by the range of balances in which every decision would have been the same.
-class BatchResources final : public Quantities {
+/// Applies uses of counted resources in memory and without locks: a worker predicts their results with it, and a batch
+/// checks those. The batch then changes each resource once, guarded by the range of balances that give these results.
+class BatchResources {
  public:
-  /// `holders`: the sagas of the batch, whose holds are read together.
-  BatchResources(Quantities& stored, KnownBalances& known, std::vector<std::string> holders)
-      : stored_(stored), known_(known), holders_(std::move(holders)) {}
+  using Names = std::span<const std::string>;
+  using Reader = std::function<Quantities::Balances(Names resources, Names holders)>;
+  /// Larger amounts are left to the store, which reports an overflow.
+  static constexpr std::int64_t max_amount = std::int64_t{1} << 40;
 
-  [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override;
-  [[nodiscard]] Placed place(std::string_view resource, std::string_view holder, std::int64_t amount,
-                             TimePoint expires_at) override;
-  std::int64_t release(std::string_view resource, std::string_view holder) override;
-  std::int64_t settle(std::string_view resource, std::string_view holder) override;
+  /// The holds of `holders` are read together.
+  BatchResources(Reader read, KnownBalances& known, std::vector<std::string> holders = {})
+      : read_(std::move(read)), known_(known), holders_(std::move(holders)) {}
 
-  [[nodiscard]] std::optional<Quantity> find(std::string_view resource) override { return direct().find(resource); }
-  void shorten(std::span<const std::string> holders, TimePoint expires_at) override {
-    direct().shorten(holders, expires_at);
-  }
-  [[nodiscard]] std::vector<Hold> expired(TimePoint now, std::size_t limit) override {
-    return direct().expired(now, limit);
-  }
-  [[nodiscard]] Balances read(std::span<const std::string> resources, std::span<const std::string> holders,
-                              bool lock) override {
-    return direct().read(resources, holders, lock);
-  }
-  void write(const Settlement& settlement) override { direct().write(settlement); }
-
-  /// Writes what was decided, for the commit or for SQL that may read it. If that was anything, later changes go
-  /// straight to the store.
-  void flush();
-  /// Throws StaleBalance if a guard would fail now. Locks nothing.
-  void verify();
-  /// The resources that were used since the last call.
-  [[nodiscard]] std::set<std::string> take_used() { return std::exchange(used_, {}); }
+  /// Returns what ResourceUse::apply_to() would. Throws StaleBalance if an earlier result turns out to be wrong.
+  [[nodiscard]] std::int64_t apply(const ResourceUse& use);
+  /// Locks the resources whose guards have failed in an earlier batch.
+  void lock_distrusted(Quantities& stored) { note_read(stored.read(known_.take_distrusted(), {}, true)); }
+  [[nodiscard]] const Quantities::Settlement& settlement() const { return settlement_; }
   void committed();
-  void was_stale() { known_.distrust(resources()); }
+  void was_stale();
 
  private:
   struct Base {
-    std::int64_t free = 0;  ///< before the batch
-    bool is_fresh = false;  ///< read in this transaction
+    std::int64_t free = 0;  ///< before the first use
+    bool is_fresh = false;  ///< not from the cache
   };
-  /// Flushes, and sends all later changes to the store.
-  Quantities& direct();
-  /// False if the store has to do it. Sums near the limits of an integer are left to the store, which reports overflow.
-  [[nodiscard]] bool decides(std::string_view resource, std::int64_t amount);
-  Settlement::Change& change_of(std::string_view resource);
+  void note_read(const Quantities::Balances& balances);
   /// Whether `amount` is free. Narrows the resource's guard to the balances that give the same answer.
-  [[nodiscard]] bool is_free(std::string_view resource, std::int64_t amount);
-  void read_bases(std::span<const std::string> resources, bool lock);
-  [[nodiscard]] std::int64_t held_by(std::string_view resource, std::string_view holder);
-  void set_hold(std::string_view resource, std::string_view holder, std::int64_t amount, TimePoint expires_at);
-  [[nodiscard]] std::vector<std::string> resources() const;
+  [[nodiscard]] bool is_free(const std::string& resource, std::int64_t amount);
+  [[nodiscard]] std::int64_t held_by(const ResourceUse& use);
+  void set_hold(const ResourceUse& use, std::int64_t amount);
 
-  Quantities& stored_;
+  const Reader read_;
   KnownBalances& known_;
   std::vector<std::string> holders_;  ///< whose holds have not been read
   std::set<std::string> read_holders_;
   std::map<std::pair<std::string, std::string>, std::int64_t> holds_;
   std::map<std::string, Base> bases_;
-  Settlement settlement_;
-  std::set<std::string> used_;
-  bool has_begun_ = false;
-  bool is_written_ = false;
-  bool is_exact_ = true;  ///< the store has no changes but those of the settlement
+  Quantities::Settlement settlement_;
 };
 
 }  // namespace quadrille::runtime

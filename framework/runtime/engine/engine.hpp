@@ -4,9 +4,10 @@
 #include "runtime/common/drive.hpp"
 #include "runtime/engine/crash_witness.hpp"
 #include "runtime/engine/scheduler.hpp"
-#include "runtime/engine/step_transaction.hpp"
+#include "runtime/engine/step_run.hpp"
 #include "runtime/outbox/relay.hpp"
 #include "telemetry/instruments.hpp"
+#include "telemetry/repeated_warnings.hpp"
 
 #include <condition_variable>
 #include <list>
@@ -21,7 +22,7 @@ class Engine {
     std::size_t batch = 100;
     int database_connections = 8;
     std::uint32_t max_attempts = 12;
-    std::uint32_t trial_runs = 3;  ///< fast runs before a step joins batches
+    std::uint32_t trial_runs = 3;  ///< see StepProfiles
     Limits limits;
     StepLimits step_limits;
     Drive drive = Drive::threads;
@@ -46,8 +47,6 @@ class Engine {
   void submit(std::vector<JobPtr> jobs);
   /// Waits until the queues have room for another batch of the source's jobs. False after the timeout.
   [[nodiscard]] bool await_room(const JobSource& source, std::chrono::milliseconds timeout);
-  /// A source keeps the result while it reads messages, which runs their upcasters. Null if it must not read now.
-  [[nodiscard]] std::shared_ptr<void> begin_reading();
   /// Hands back matching jobs that have waited a second for a limit or for their key, and have not begun.
   [[nodiscard]] std::vector<JobPtr> withdraw_held_up(const std::function<bool(const Job&)>& matches);
   /// With Drive::steps: runs everything that can run now, or only that of one key. Otherwise does nothing.
@@ -71,67 +70,81 @@ class Engine {
   [[nodiscard]] StepEnvironment& environment() { return environment_; }
 
  private:
-  /// The work of one thread: a batch, or one isolated job.
-  struct Task {
-    Task(Engine& engine, std::vector<JobPtr> its_jobs, StepSession::Mode mode);
-    const std::vector<JobPtr> jobs;
-    const Instant began;
-    StepSession session;
-    bool reported = false;
-    bool is_excused = false;
+  /// A transaction that waits a moment for its chains. Guarded by the mutex.
+  struct Waiter {
+    std::set<JobPtr> unfinished;
+    std::size_t runs = 0;  ///< that have ended
+    bool has_left = false;
+    std::condition_variable finished;
   };
+  /// A chain of loaded jobs on its worker. Guarded by the mutex.
+  struct Task {
+    std::vector<JobPtr> jobs;
+    std::shared_ptr<Waiter> waiter;
+    std::size_t next = 0;    ///< the jobs before it have decided
+    StepRun* run = nullptr;  ///< of that job
+    bool is_slow = false;
+    bool is_abandoned = false;
+    bool is_reported = false;
+    std::optional<KeyLocks::Attempt> counting{};  ///< of a run that has timed out, which may outlive its source
+  };
+  using TaskRef = std::list<Task>::iterator;
   static constexpr std::size_t max_step_threads = 2048;
   static constexpr std::size_t few_tasks = 8;
-  using TaskPtr = std::shared_ptr<Task>;
 
-  // engine.cpp. These three are called with the mutex held.
-  [[nodiscard]] TaskPtr next_batch(const std::string& only_key = {});
+  // engine.cpp
+  /// Called with the mutex held.
   void start_batch();
-  void forget(const TaskPtr& task);
-  void run_batches(TaskPtr task, const std::string& only_key = {});
-  void launch(const TaskPtr& task);
-  void run_isolated(const TaskPtr& task);
-  void conclude_isolated(StepSession& session, const JobPtr& job);
-  void transact(StepSession& session, std::span<const JobPtr> jobs);
+  /// False if no job could be taken.
+  bool run_batch(const std::string& only_key = {});
+  /// `own` is the transaction of the only job, or null.
+  void transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession::OwnTransaction> own);
   void note_error(std::span<const JobPtr> jobs, bool at_commit);
-  /// Moves each job on after its transaction or its run. `result` is that of a transaction.
-  void settle(std::span<const JobPtr> jobs, const StepTransaction::Result& result = {});
+  /// Hands jobs back to the scheduler, or to their sources if they are done.
+  void settle(std::span<const JobPtr> jobs);
   static void notify_sources(std::vector<JobPtr> jobs);
+  /// A job that runs again without a failed attempt records nothing in between, and the process may end meanwhile.
+  void store_answers(std::span<const JobPtr> jobs) const;
 
-  // watchdog.cpp
+  // workers.cpp
+  void launch(std::vector<std::vector<JobPtr>> chains, const std::shared_ptr<Waiter>& waiter = nullptr);
+  /// See StepTransaction::Workers.
+  [[nodiscard]] std::set<JobPtr> run_briefly(std::vector<std::vector<JobPtr>> chains);
+  void run_chain(TaskRef task);
+  /// Commits a change of attempts. `what` describes it in a warning.
+  void change_attempts(const char* what, const std::function<void(KeyLocks&)>& change) const;
+
+  // watchdog.cpp. All but the first two are called with the mutex held.
   void watch(const std::stop_token& stopping);
-  void watch_task(const TaskPtr& task);
+  /// `uncounted` is the job at the site if it runs without an attempt.
+  void record_crash(const CrashSite& site, const JobPtr& uncounted);
+  void watch_task(Task& task);
   [[nodiscard]] std::vector<JobPtr> remove_unwanted();
-  /// Ends an exclusive run that takes long, once its attempt says so.
-  void excuse(const TaskPtr& task);
-  /// `job` is null unless the site is in one of this engine's steps.
-  void record_crash(const CrashSite& site, const JobPtr& job);
-  /// Records that this job ends the process, and that no other does. Empty: none of this engine does.
-  void blame(const std::string& job) const;
-  /// These two are called with the mutex held.
-  void report_search(const Job& job);
+  void report_restart_delay(const Job& job);
   void sample();
 
   const Context context_;
   const Settings settings_;
   EventHandler handler_;
   StepEnvironment environment_;
-  Places connections_;
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::condition_variable_any wake_watchdog_;
   StepProfiles profiles_;
   Scheduler scheduler_;
-  std::set<TaskPtr> tasks_;
-  std::list<TaskPtr> batches_;  ///< those of the tasks that are batches, oldest first
-  std::set<TaskPtr> abandoned_;
+  std::list<Task> tasks_;
+  std::size_t abandoned_ = 0;   ///< of these
+  std::list<Instant> batches_;  ///< when each began, oldest first
+  bool is_batch_posted_ = false;
+  bool leaves_attempts_ = false;  ///< of jobs that the stop has given up
+  telemetry::RepeatedWarnings warnings_{context_.log};
   std::set<const JobSource*> saturating_;  ///< had jobs in the last batch, which was full
   enum class Phase { running, stopping, aborting } phase_ = Phase::running;
   std::string hanging_;
   std::pair<Instant, std::string> longest_restart_delay_;  ///< its end and its report
   std::string last_error_;                                 ///< empty after a commit
   Instant failing_since_{};
-  std::unique_ptr<WorkerPool> workers_;  ///< for batches; keeps a thread, so that results commit at the thread limit
+  std::unique_ptr<WorkerPool> workers_;  ///< for batches and quick steps; keeps a thread even at the thread limit
   WorkerPool step_workers_;
   std::jthread watchdog_;
 };

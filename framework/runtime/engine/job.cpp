@@ -1,15 +1,27 @@
 #include "runtime/engine/job.hpp"
 
-#include <stdexcept>
-
 namespace quadrille::runtime {
 
-void Job::advance(Move move) {
-  const auto next = stage_after(stage(), move);
-  if (!next)
-    throw std::logic_error("job " + about.id + " cannot make state transition " +
-                           std::to_string(static_cast<int>(move)) + " while it is " + std::string(name_of(stage())));
-  stage_ = *next;
+void Job::discard_result() {
+  state.decision.reset();
+  state.failure.reset();
+  state.deferred = {};
+  state.mark = state.basis = nullptr;
+  state.aggregates.clear();
+}
+
+void Job::fail(Failure failure, Instant now) {
+  constexpr std::uint32_t free_contentions = 5;
+  constexpr std::uint32_t free_busy_runs = 12;  // about half a minute
+  discard_result();
+  if (failure.kind == Failure::Kind::contention && ++state.contentions <= free_contentions) return;
+  if (failure.kind == Failure::Kind::busy) {
+    state.may_defer = false;
+    state.not_before = now + lock_timeout_after(state.busy_runs);
+    if (++state.busy_runs <= free_busy_runs) return;
+    failure.kind = Failure::Kind::transient;
+  }
+  state.failure = std::move(failure);
 }
 
 void Job::load_calls(std::span<const CallRecord> stored, TimePoint now) {

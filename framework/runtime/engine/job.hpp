@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/common/fault_point.hpp"
-#include "runtime/engine/job_stage.hpp"
+#include "runtime/engine/crash_count.hpp"
 #include "runtime/fencing/gate.hpp"
 #include "runtime/steps/failure.hpp"
 #include "runtime/steps/supervision.hpp"
@@ -12,6 +12,7 @@
 #include <atomic>
 #include <memory>
 #include <optional>
+#include <variant>
 
 namespace quadrille::runtime {
 
@@ -28,6 +29,9 @@ inline constexpr std::chrono::milliseconds longest_lock_timeout{1600};
 [[nodiscard]] inline std::chrono::milliseconds lock_timeout_after(std::uint32_t busy_runs) {
   return longest_lock_timeout / (1U << (4 - std::min(busy_runs, 4U)));
 }
+
+/// From this many failed commits on, a job's writes are checked separately, to find the job at fault.
+inline constexpr std::uint32_t commits_before_blame = 2;
 
 /// The rows that the jobs of a transaction need. They are read together.
 struct RowRequest {
@@ -55,6 +59,27 @@ struct JobRows {
   IdempotencyKeys::Entries executed_commands;  ///< of orchestrators
 };
 
+/// What the steps of a run have left to the transaction that commits them.
+struct Deferred {
+  struct EndOfStep {};
+  /// In the order of the steps, each with the result that they have relied on.
+  std::vector<std::variant<ResourceUse, DeferredStatement, EndOfStep>> changes;
+  std::vector<std::function<void(Transaction&)>> writes;  ///< see StepDatabase::write()
+};
+
+/// Identifies a decision. True once that has committed.
+using DecisionMark = std::shared_ptr<std::atomic<bool>>;
+
+/// Where a job is.
+enum class Stage : std::uint8_t {
+  queued,      ///< waits for a transaction, to be loaded or with its result
+  loading,     ///< in a transaction that checks it and reads its aggregates
+  running,     ///< with a worker
+  committing,  ///< in a transaction that checks it again and records its result
+  deferring,   ///< in a transaction that moves its message to the pending table
+  done,
+};
+
 class Job;
 using JobPtr = std::shared_ptr<Job>;
 
@@ -75,8 +100,8 @@ class JobSource {
   const Traits traits;
 };
 
-/// One delivery, pending message, timer or command. StepTransaction calls request(), admit(), decide() and record() in
-/// that order, and again after a rollback.
+/// One delivery, pending message, timer or command. One transaction calls request() and admit(), a worker calls
+/// decide(), and a later transaction calls request(), admit() and record(). Each of them may be repeated.
 class Job {
  public:
   struct Description {
@@ -88,31 +113,40 @@ class Job {
     std::set<std::string> aggregates;
     telemetry::Fields log;
     std::size_t bytes = 0;
-    bool isolate = false;               ///< never runs in a batch
+    bool isolate = false;               ///< runs alone on its keys, under an attempt
     Instant start_by = Instant::max();  ///< cancelled if it still waits then
     std::string command_key{};          ///< of an orchestrator's command
     std::string item{};                 ///< WaitingMessage::item
-    bool may_wait = false;              ///< it only advances a stream's version, so it can wait for another job's batch
+    bool may_wait = false;              ///< it only advances a stream's version, which needs no run and is not urgent
   };
   /// What its runs have found. Belongs to the thread that has taken the job from the scheduler.
   struct State {
     std::optional<Decision> decision;
     std::optional<Failure> failure;
-    bool provisional = false;  ///< the decision depends on the open transaction
+    Deferred deferred;
+    DecisionMark mark;   ///< of its decision
+    DecisionMark basis;  ///< of the uncommitted decision that its result builds on
     bool cancelled = false;
-    bool not_admitted = false;        ///< there was nothing to launch
-    bool has_attempt = false;         ///< possibly committed, so a transaction has to end it
-    std::uint32_t interruptions = 0;  ///< earlier starts that never ended
-    KeyLocks::Blame blame{};          ///< for the last of them
-    bool is_exclusive = false;        ///< no other step runs beside it; see CrashSearch
+    bool not_admitted = false;     ///< there was nothing to run
+    bool is_blocked = false;       ///< another transaction or instance had its key
+    bool wants_attempt = false;    ///< for its next run
+    bool has_attempt = false;      ///< possibly committed, so a transaction has to end it
+    bool was_interrupted = false;  ///< another instance has begun it
+    bool has_timed_out = false;    ///< so its thread may still end the process
+    bool may_follow = true;        ///< it may build on uncommitted decisions
+    bool may_defer = true;
+    CrashCount crashes;
     std::uint32_t contentions = 0;
     std::uint32_t busy_runs = 0;  ///< that ended for lack of a lock or a connection
     std::uint32_t failed_commits = 0;
     std::uint32_t delays = 0;
     Instant not_before{};
     std::string blocked_by;                    ///< id of the job that has an attempt on its key
-    std::map<std::string, Folded> aggregates;  ///< loaded for the worker
-    JobCalls calls;                            ///< before a run: as stored; after it: with its results
+    std::map<std::string, Folded> aggregates;  ///< before a run: as cached; after it: with its events
+    std::vector<StreamRest> streams;           ///< with `histories`, what the cached aggregates lack
+    std::map<StreamName, History> histories;
+    TimePoint loaded_at{};  ///< after a run: that of its oldest aggregate
+    JobCalls calls;         ///< before a run: as stored; after it: with its results
   };
 
   Job(JobSource& its_source, Description description) : source(its_source), about(std::move(description)) {}
@@ -121,6 +155,8 @@ class Job {
   virtual void request(RowRequest& rows) = 0;
   /// False if the steps must not run, as for a duplicate. Writes nothing.
   [[nodiscard]] virtual bool admit(JobRows& rows) = 0;
+  /// It will run, so the jobs behind it are admitted as if it had committed.
+  virtual void assume_done(JobRows& /*rows*/) const {}
   /// Runs the steps. May outlive its timeout, so it reads only what never changes.
   virtual void decide(UnitOfWork& unit) const = 0;
   /// Writes the job's own rows: for state.decision or state.failure if it was admitted.
@@ -144,16 +180,9 @@ class Job {
   /// The job will not run. It may stay in the engine until its attempt is removed.
   virtual void cancelled() {}
 
-  [[nodiscard]] Stage stage() const { return stage_; }
-  /// The only way to change the stage. Throws std::logic_error for a move that stage_after() does not have.
-  void advance(Move move);
-  [[nodiscard]] bool has_left() const { return stage() == Stage::pending || stage() == Stage::done; }
-
   [[nodiscard]] std::string step_name() const { return about.steps.empty() ? "" : *about.steps.begin(); }
   /// The step under which its row is polled.
   [[nodiscard]] virtual std::string polled_step() const { return step_name(); }
-  /// It may have ended a process, so all code of the service runs for it under a committed attempt.
-  [[nodiscard]] bool runs_alone() const { return about.isolate || state.interruptions > 0; }
   /// Its key and the keys of its aggregates. No other job works on one of them at the same time.
   [[nodiscard]] std::vector<std::string_view> keys() const {
     std::vector<std::string_view> all(about.aggregates.begin(), about.aggregates.end());
@@ -164,6 +193,11 @@ class Job {
     return !state.decision && !state.failure && !state.cancelled && !state.not_admitted;
   }
 
+  /// The steps have to run again.
+  void discard_result();
+  /// A failure that others have caused only repeats the run, unless that happens again and again.
+  void fail(Failure failure, Instant now);
+
   /// Takes the job's records, and keeps the results of its run that they lack.
   void load_calls(std::span<const CallRecord> stored, TimePoint now);
   [[nodiscard]] bool has_open_call() const { return std::ranges::any_of(state.calls.records, &CallRecord::is_open); }
@@ -171,9 +205,7 @@ class Job {
   JobSource& source;
   const Description about;
   State state;
-
- private:
-  std::atomic<Stage> stage_ = Stage::queued;  ///< a run that has timed out still reads it
+  Stage stage = Stage::queued;
 };
 
 }  // namespace quadrille::runtime

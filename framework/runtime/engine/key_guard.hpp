@@ -13,8 +13,6 @@ class Orphans {
   /// Longer than the broker takes to redeliver the interrupted message. It follows the job's restart delay.
   static constexpr std::chrono::seconds grace{30};
   [[nodiscard]] bool grace_is_over(const KeyLocks::Attempt& attempt, Instant now);
-  /// Called while the interrupted jobs cannot start.
-  void restart_grace();
 
  private:
   std::mutex mutex_;
@@ -24,24 +22,22 @@ class Orphans {
 /// Ends the lease owner name of an instance that keeps call records.
 inline constexpr const char* keeps_call_records = "+c";
 
+/// The attempt of code that runs without one on its keys, as after its timeout. It holds up only its own job.
+[[nodiscard]] KeyLocks::Attempt counting_attempt(const Job& job, const std::string& owner);
+
 /// Decides within one transaction which jobs may work on their keys, and maintains their attempts.
 class KeyGuard {
  public:
-  /// Locks the keys of the jobs. A job fails as crashed once it has been interrupted `max_crashes` times, and is
-  /// to blame for the last time.
+  /// Locks the keys of the jobs. `max_crashes` limits CrashCount::own.
   KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
            std::uint32_t max_crashes);
 
-  /// Called in order. If false, the job's state tells the scheduler what happens next.
+  /// If false, the job's state tells the scheduler what happens next.
   [[nodiscard]] bool admit(Job& job, const Clock& clock);
   void begin_attempt(Job& job, TimePoint now, std::chrono::milliseconds timeout);
-  /// Gives a job that has crashed the process an attempt, if it ran without one: in a batch, or after its timeout.
-  /// It holds up no other job. Attempts of other jobs and instances stay.
-  void count_crash(const Job& job, TimePoint now);
-  void end_attempt(const Job& job, bool admitted);
-  /// Ends the attempt of a job that has an open call. Its rows stay with no starts, as a reservation that keeps
-  /// instances without call records away from its keys. Other instances go by the call records.
-  void reserve(const Job& job, TimePoint now);
+  /// The rows of a job that has an open call stay with no starts, as a reservation that keeps instances without call
+  /// records away from its keys. Other instances go by the call records.
+  void end_attempt(const Job& job, bool admitted, TimePoint now);
   void write();
 
  private:
@@ -52,7 +48,6 @@ class KeyGuard {
   const std::string owner_;
   const std::uint32_t max_crashes_;
   KeyLocks::State found_;
-  std::set<std::string> refused_;
   std::vector<KeyLocks::Attempt> begun_;
   std::vector<KeyLocks::Attempt> ended_;
 };

@@ -21,10 +21,11 @@ void Scheduler::add(JobPtr job, Instant now) {
 }
 
 void Scheduler::make_idle(Queue& queue) {
+  queue.is_idle = !queue.entries.front().taken;
+  if (!queue.is_idle) return;
   const auto& job = *queue.entries.front().job;
   const auto work = !job.needs_run()          ? Lane::Work::record
                     : job.state.busy_runs > 0 ? Lane::Work::run_busy
-                    : job.runs_alone()        ? Lane::Work::run_alone
                                               : Lane::Work::run;
   auto lane = std::ranges::find_if(lanes_, [&](const Lane& other) {
     return other.source == &job.source && other.work == work && other.steps == job.about.steps;
@@ -40,6 +41,7 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
     std::list<Lane>::iterator lane;
     std::list<Queue*>::iterator next;
   };
+  ++batches_;
   std::list<Cursor> cursors;
   for (auto lane = lanes_.begin(); lane != lanes_.end(); ++lane)
     if (!lane->queues.empty()) cursors.push_back({lane, lane->queues.begin()});
@@ -56,6 +58,7 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
     next = served ? lane->queues.erase(next) : std::next(next);
     if (served) {
       for (const auto& job : jobs) bytes += job->about.bytes;
+      queue.is_idle = false;
       left.max_jobs -= jobs.size();
       taken[queue.turn] = std::move(jobs);
       lanes_.splice(lanes_.end(), lanes_, lane);
@@ -71,80 +74,103 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
 }
 
 bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs) {
+  using enum KeyUse::Purpose;
   std::size_t bytes = 0;
+  bool is_loading = false;
   for (auto& entry : queue.entries) {
+    if (entry.taken) break;
     auto& job = *entry.job;
+    auto& state = job.state;
     if (std::exchange(bytes, bytes + job.about.bytes) >= max_batch_bytes) break;
-    if (jobs.size() == demand.max_jobs || job.state.not_before > now) break;
-    const auto move = !job.needs_run()           ? Move::record
-                      : !profiles_.isolates(job) ? Move::batch
-                      : job.may_be_set_aside()   ? Move::defer
-                                                 : Move::launch;
-    const bool launch = move == Move::launch;
-    if (!keys_are_free(entry, launch) || (launch && (queue.taken > 0 || !demand.may_launch))) break;
-    const bool runs = (launch || move == Move::batch) && !job.about.steps.empty();
-    if (runs && !crashes_.may_start(job, now)) break;
-    if (launch && !profiles_.reserve(job, now)) {
-      crashes_.returned(job, false);
-      return false;
+    if (jobs.size() == demand.max_jobs || state.not_before > now) break;
+    const bool runs = job.needs_run() && (is_loading || !job.about.may_wait);
+    const bool is_alone = runs && profiles_.isolates(job);
+    const bool must_lead = is_alone || !state.may_follow || !job.about.command_key.empty();
+    const auto stage = !runs                                 ? Stage::committing
+                       : must_lead && job.may_be_set_aside() ? Stage::deferring
+                                                             : Stage::loading;
+    if (stage == Stage::loading) {
+      if (!jobs.empty() && jobs.back()->stage == Stage::deferring) break;
+      const bool leads = may_take_keys(entry, alone);
+      if ((!leads && (must_lead || !may_take_keys(entry, chain))) || (is_alone && !demand.may_launch)) break;
+      if (!profiles_.reserve(job, now)) return !jobs.empty();
+      // An attempt also keeps other instances away from a key for which they compete.
+      state.wants_attempt = is_alone || state.has_attempt || (leads && (state.contentions > 0 || state.is_blocked));
+      take_keys(entry, is_alone ? alone : chain);
+      entry.reserved = is_loading = true;
+    } else if (is_loading) {
+      break;
+    } else if (stage == Stage::committing && !job.about.may_wait) {
+      if (!may_take_keys(entry, commit)) break;
+      take_keys(entry, commit);
     }
-    if (runs) crashes_.started(job, now);
-    take_keys(entry, launch);
-    job.advance(move);
+    job.stage = stage;
+    state.is_blocked = false;
     entry.taken = true;
+    entry.is_alone = is_alone;
     entry.taken_at = now;
-    entry.reserved = launch;
-    ++queue.taken;
     jobs.push_back(entry.job);
-    if (move == Move::defer) continue;
-    if (launch || job.state.has_attempt || job.about.isolate) break;  // later jobs depend on its commit
   }
   return true;
 }
 
-bool Scheduler::keys_are_free(const Entry& entry, bool alone) const {
+bool Scheduler::may_take_keys(const Entry& entry, KeyUse::Purpose purpose) const {
   return entry.has_keys || std::ranges::all_of(entry.job->keys(), [&](std::string_view key) {
            const auto use = keys_in_use_.find(key);
-           return use == keys_in_use_.end() || (!alone && !use->second);
+           return use == keys_in_use_.end() || (purpose != KeyUse::Purpose::alone && use->second.purpose == purpose &&
+                                                use->second.batch == batches_);
          });
 }
 
-void Scheduler::take_keys(Entry& entry, bool alone) {
+void Scheduler::take_keys(Entry& entry, KeyUse::Purpose purpose) {
   if (std::exchange(entry.has_keys, true)) return;
-  for (const auto key : entry.job->keys()) keys_in_use_.emplace(key, alone);
+  for (const auto key : entry.job->keys()) ++keys_in_use_.emplace(key, KeyUse{purpose, batches_}).first->second.jobs;
 }
 
 void Scheduler::release_keys(Entry& entry) {
   if (!std::exchange(entry.has_keys, false)) return;
-  for (const auto key : entry.job->keys()) keys_in_use_.erase(keys_in_use_.find(key));
+  for (const auto key : entry.job->keys())
+    if (const auto use = keys_in_use_.find(key); --use->second.jobs == 0) keys_in_use_.erase(use);
 }
 
-void Scheduler::settle(const JobPtr& job) {
-  auto& queue = queues_.at(job->about.key);
-  auto& entries = queue.entries;
-  const auto entry = std::ranges::find(entries, job, &Entry::job);
-  if (std::exchange(entry->reserved, false)) profiles_.release(*job, job->state.has_attempt);
-  entry->taken = false;
-  crashes_.returned(*job, false);
-  if (!job->state.has_attempt) release_keys(*entry);
-  if (job->has_left()) erase(queue, entry);
-  if (--queue.taken > 0) return;
-  if (entries.empty()) {
-    queues_.erase(job->about.key);
-    return;
+void Scheduler::settle(std::span<const JobPtr> jobs) {
+  std::vector<decltype(queues_)::iterator> changed;
+  for (const auto& job : jobs) {
+    const auto place = queues_.find(job->about.key);
+    auto& queue = place->second;
+    const auto entry = std::ranges::find(queue.entries, job, &Entry::job);
+    if (std::exchange(entry->reserved, false)) profiles_.release(*job, job->state.has_attempt);
+    entry->taken = false;
+    if (job->stage == Stage::done) erase(queue, entry);
+    if (std::ranges::count(changed, place) == 0) changed.push_back(place);
   }
-  if (const auto& head = *entries.front().job; head.stage() == Stage::blocked) {
-    // An interrupted job goes before the jobs that wait for it.
-    const auto awaited =
-        std::ranges::find_if(entries, [&](const Entry& other) { return other.job->about.id == head.state.blocked_by; });
-    if (awaited != entries.end()) entries.splice(entries.begin(), entries, awaited);
+  for (const auto place : changed) {
+    auto& queue = place->second;
+    auto& entries = queue.entries;
+    if (entries.empty()) {
+      queues_.erase(place);
+      continue;
+    }
+    if (const auto& head = entries.front(); !queue.is_idle && !head.taken && head.job->state.is_blocked) {
+      // An interrupted job goes before the jobs that wait for it.
+      const auto awaited = std::ranges::find_if(
+          entries, [&](const Entry& other) { return other.job->about.id == head.job->state.blocked_by; });
+      if (awaited != entries.end()) entries.splice(entries.begin(), entries, awaited);
+    }
+    // A result keeps its keys unless it waits for a job that may need them.
+    bool waits = false;
+    for (auto& entry : entries) {
+      if (entry.taken) continue;
+      waits |=
+          entry.job->state.is_blocked || (!entry.job->about.may_wait && (!entry.has_keys || entry.job->needs_run()));
+      if ((waits || entry.job->needs_run()) && !entry.job->state.has_attempt) release_keys(entry);
+    }
+    if (!queue.is_idle) make_idle(queue);
   }
-  make_idle(queue);
 }
 
 std::list<Scheduler::Entry>::iterator Scheduler::erase(Queue& queue, std::list<Entry>::iterator entry) {
   release_keys(*entry);
-  crashes_.returned(*entry->job, true);
   --size_;
   auto& load = loads_[&entry->job->source];
   --load.jobs;
@@ -157,7 +183,7 @@ std::vector<JobPtr> Scheduler::remove_if(const std::function<bool(Job&)>& matche
   for (auto& [key, queue] : queues_)
     for (auto entry = queue.entries.begin(); entry != queue.entries.end();) {
       const bool remove = !entry->taken && matches(*entry->job);
-      if (remove) removed.emplace_back(entry->job)->advance(Move::finish);
+      if (remove) removed.emplace_back(entry->job)->stage = Stage::done;
       entry = remove ? erase(queue, entry) : std::next(entry);
     }
   if (!removed.empty()) rebuild_lanes();
@@ -174,13 +200,13 @@ std::vector<JobPtr> Scheduler::remove_held_up(Instant since, const std::function
     if (entry == queue.entries.end() || entry->added > since) continue;
     // A queue that only waits for the next batch moves on by itself.
     const auto& head = queue.entries.front();
-    if (head.taken
-            ? !head.reserved && head.taken_at > since
-            : !profiles_.isolates(*head.job) && head.job->stage() != Stage::blocked && keys_are_free(head, false))
+    if (head.taken ? !head.is_alone && head.taken_at > since
+                   : !profiles_.isolates(*head.job) && !head.job->state.is_blocked &&
+                         may_take_keys(head, KeyUse::Purpose::alone))
       continue;
     while (entry != queue.entries.end()) {
       const bool leaves = may_leave(*entry);
-      if (leaves) removed.emplace_back(entry->job)->advance(Move::defer);
+      if (leaves) removed.emplace_back(entry->job)->stage = Stage::deferring;
       entry = leaves ? erase(queue, entry) : std::next(entry);
     }
   }

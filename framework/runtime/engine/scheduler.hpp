@@ -1,40 +1,37 @@
 #pragma once
 
-#include "runtime/engine/crash_search.hpp"
 #include "runtime/engine/job.hpp"
 #include "runtime/engine/step_profiles.hpp"
 
 #include <functional>
 #include <list>
 #include <map>
+#include <unordered_map>
 
 namespace quadrille::runtime {
 
-/// One queue of jobs per key. Hands out each key's jobs in order, and to one thread at a time. The kinds of work take
+/// One queue of jobs per key. Hands out each key's jobs in order. The kinds of work take
 /// turns, so that a flood of one delays no other. Not thread-safe.
 class Scheduler {
  public:
-  Scheduler(StepProfiles& profiles, std::uint32_t max_crashes) : profiles_(profiles), crashes_(max_crashes) {}
+  explicit Scheduler(StepProfiles& profiles) : profiles_(profiles) {}
 
   void add(JobPtr job, Instant now = {});
   struct Demand {
     std::size_t max_jobs = 1;
-    bool may_launch = true;
-    std::string only_key;  ///< empty: any key
+    bool may_launch = true;  ///< false: no job is loaded that runs alone
+    std::string only_key;    ///< empty: any key
   };
   /// The jobs for one transaction, each in the stage that says what it does there. They stay in their queues until
   /// settle().
   [[nodiscard]] std::vector<JobPtr> take(const Demand& demand, Instant now);
-  /// Returns a job that was taken. It leaves its queue if it has left the engine.
-  void settle(const JobPtr& job);
+  /// Returns jobs that were taken. Those that are done leave their queues.
+  void settle(std::span<const JobPtr> jobs);
   /// Removes the waiting jobs that match.
   [[nodiscard]] std::vector<JobPtr> remove_if(const std::function<bool(Job&)>& matches);
   /// Removes jobs that have not begun and match, from the queues in which one of them has waited since `since` for a
   /// limit or for its key. Each queue's jobs stay in order.
   [[nodiscard]] std::vector<JobPtr> remove_held_up(Instant since, const std::function<bool(const Job&)>& matches);
-
-  [[nodiscard]] CrashSearch& crashes() { return crashes_; }
-  [[nodiscard]] const CrashSearch& crashes() const { return crashes_; }
 
   /// False while only a few jobs could start, and all of them may still wait for a batch that is needed anyway.
   [[nodiscard]] bool needs_batch(std::size_t batch_size, Instant now) const;
@@ -53,17 +50,18 @@ class Scheduler {
     Instant added;
     Instant taken_at{};
     bool taken = false;
+    bool is_alone = false;
     bool reserved = false;
     bool has_keys = false;
   };
   struct Queue {
     std::list<Entry> entries;
-    std::size_t taken = 0;
+    bool is_idle = false;    ///< its first job is not taken
     std::uint64_t turn = 0;  ///< grows with the time at which it became idle
   };
-  /// The queues without a taken job whose first jobs are of one kind, and so share their limits. Longest wait first.
+  /// The idle queues whose first jobs are of one kind, and so share their limits. Longest wait first.
   struct Lane {
-    enum class Work { record, run, run_alone, run_busy };
+    enum class Work { record, run, run_busy };
     const JobSource* source;
     std::set<std::string> steps;
     Work work;
@@ -73,18 +71,24 @@ class Scheduler {
   /// False if a limit stops the first job, and with it the rest of its lane.
   bool take_from(Queue& queue, const Demand& demand, Instant now, std::vector<JobPtr>& jobs);
   void rebuild_lanes();
-  /// Jobs of different queues can share an aggregate. One that runs outside a batch has it alone until its commit.
-  [[nodiscard]] bool keys_are_free(const Entry& entry, bool alone) const;
-  void take_keys(Entry& entry, bool alone);
+  /// Jobs of different queues can share an aggregate, so a job has its keys from its load until its commit. Jobs share
+  /// a key only if one batch takes them for the same purpose.
+  struct KeyUse {
+    enum class Purpose : std::uint8_t { chain, alone, commit } purpose = Purpose::alone;
+    std::uint64_t batch = 0;
+    std::size_t jobs = 0;
+  };
+  [[nodiscard]] bool may_take_keys(const Entry& entry, KeyUse::Purpose purpose) const;
+  void take_keys(Entry& entry, KeyUse::Purpose purpose);
   void release_keys(Entry& entry);
   std::list<Entry>::iterator erase(Queue& queue, std::list<Entry>::iterator entry);
 
   StepProfiles& profiles_;
-  CrashSearch crashes_;
-  std::map<std::string, Queue> queues_;
+  std::unordered_map<std::string, Queue> queues_;
   std::list<Lane> lanes_;  ///< the one that was served last is at the end
   std::uint64_t turns_ = 0;
-  std::multimap<std::string, bool, std::less<>> keys_in_use_;  ///< true: by one job alone
+  std::uint64_t batches_ = 0;
+  std::map<std::string, KeyUse, std::less<>> keys_in_use_;
   std::size_t size_ = 0;
   std::map<const JobSource*, Load> loads_;
 };

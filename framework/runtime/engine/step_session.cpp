@@ -1,164 +1,234 @@
 #include "runtime/engine/step_session.hpp"
 
 #include "core/busy.hpp"
-
-#include <utility>
+#include "core/key.hpp"
+#include "core/utf8.hpp"
+#include "quadrille/sql.hpp"
 
 namespace quadrille::runtime {
 
-Transaction& StepSession::transaction() {
-  if (!transaction_) transaction_ = store_.begin();
-  return *transaction_;
+StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms terms)
+    : environment_(environment),
+      terms_(terms),
+      key_(job.about.key),
+      has_attempt_(job.state.has_attempt),
+      attempt_seen_at_(job.state.loaded_at),
+      may_defer_(job.state.may_defer && !terms.habits.is_serial),
+      lock_timeout_(lock_timeout_after(job.state.busy_runs)),
+      resources_(
+          [this](auto resources, auto holders) {
+            Quantities::Balances balances;
+            read(
+                [&](Transaction& transaction) { balances = transaction.quantities().read(resources, holders, false); });
+            return balances;
+          },
+          environment.balances) {}
+
+void StepSession::restart(Restart how) {
+  if (result_.restart == Restart::no) result_.restart = how;
+  throw Restart(how);
 }
 
-void StepSession::close() {
-  resources_ = nullptr;
-  transaction_.reset();
-  connection_.reset();
+Places::Place StepSession::await(Places& places) {
+  const auto asked = environment_.clock.steady();
+  Places::Place place;
+  while (!(place = places.take(std::chrono::seconds(1)))) guarded([] {});
+  result_.database_time += environment_.clock.steady() - asked;
+  return place;
 }
 
-void StepSession::enter(JobPtr job, bool follows) {
-  const std::scoped_lock lock(mutex_);
-  lock_timeout_ = lock_timeout_after(job->state.busy_runs);
-  busy_ = nullptr;
-  job_ = std::move(job);
-  follows_ = follows;
-  entered_ = clock_.steady();
-  queued_ = {};
-  usage_ = {};
-  only_sql_ = true;
-}
-
-StepSession::Exit StepSession::leave() {
-  const std::scoped_lock lock(mutex_);
-  job_.reset();
-  // After a revocation the transaction is over, and its jobs belong to other threads.
-  if (ends_transaction_ && mode_ != Mode::void_run && mode_ != Mode::abandoned)
-    std::rethrow_exception(ends_transaction_);
-  usage_.own_time = clock_.steady() - entered_ - queued_ - usage_.database_time;
-  usage_.was_busy = busy_ != nullptr;
-  return {mode_, usage_, busy_};
-}
-
-void StepSession::check_not_revoked() const {
-  if (mode_ == Mode::void_run || mode_ == Mode::abandoned) throw Restart();
-}
-
-void StepSession::use(const std::function<void(Transaction&)>& operation) {
+void StepSession::guarded(const std::function<void()>& operation) {
   std::unique_lock lock(mutex_);
-  check_not_revoked();
-  while (!transaction_ && !connection_) {
-    lock.unlock();
-    const auto asked = clock_.steady();
-    auto connection = connections_.take(std::chrono::seconds(1));
-    lock.lock();
-    queued_ += clock_.steady() - asked;
-    check_not_revoked();
-    connection_ = std::move(connection);
-  }
-  usage_.touched_database = true;
-  only_sql_ = false;
-  // After an outside call, giving up may mean calling again.
-  const auto timeout = usage_.called_outside ? longest_lock_timeout : lock_timeout_;
-  run_statement(lock, [&] {
-    transaction().limit_lock_waits(timeout);
-    operation(transaction());
-    transaction().limit_lock_waits({});
-  });
-}
-
-Quantities& StepSession::quantities(Transaction& transaction) {
-  return mode_ == Mode::batch && resources_ != nullptr ? *resources_ : transaction.quantities();
-}
-
-void StepSession::use_for_sql(const std::function<void(Transaction&)>& operation) {
-  const auto before = usage_.database_time;  // only this thread writes it
-  const bool only_sql = only_sql_;
-  use([&](Transaction& transaction) {
-    if (mode_ == Mode::batch && resources_ != nullptr) resources_->flush();
-    operation(transaction);
-  });
-  only_sql_ = only_sql;
-  usage_.sql_time += usage_.database_time - before;
-}
-
-void StepSession::end_sql() {
-  if (usage_.touched_database) StepDatabase::end_sql();
-}
-
-CallRecord StepSession::start_call(const CallStart& start) {
-  std::unique_lock lock(mutex_);
-  check_not_revoked();
-  CallRecord stored;
-  run_statement(lock, [&] { stored = store_.start_call(start); });
-  return stored;
-}
-
-void StepSession::run_statement(std::unique_lock<std::mutex>& lock, const std::function<void()>& operation) {
-  in_statement_ = true;
+  if (phase_ == Phase::over || result_.restart != Restart::no) throw Restart();
+  if (result_.error) std::rethrow_exception(result_.error);
+  phase_ = Phase::in_statement;
   lock.unlock();
-  const auto began = clock_.steady();
+  const auto began = environment_.clock.steady();
   std::exception_ptr error;
   try {
     operation();
   } catch (const Busy&) {
-    error = busy_ = std::current_exception();
-  } catch (const NeedsOwnTransaction& need) {
-    usage_.never_batch = need.always;
-    usage_.leaves_batch = true;
-    error = std::make_exception_ptr(Restart());
-  } catch (const StaleBalance&) {
-    error = ends_transaction_ = std::current_exception();
+    error = result_.error = std::current_exception();
   } catch (const std::exception&) {
     error = std::current_exception();
   } catch (...) {
-    error = ends_transaction_ = std::current_exception();
+    error = crash_ = std::current_exception();
   }
   lock.lock();
-  in_statement_ = false;
-  usage_.database_time += clock_.steady() - began;
-  usage_.database_failed |= error != nullptr;
+  phase_ = Phase::in_step;
+  result_.database_time += environment_.clock.steady() - began;
+  result_.has_failed |= error != nullptr;
   if (error) std::rethrow_exception(error);
 }
 
-void StepSession::read(const std::function<void(Transaction&)>& operation) {
-  std::unique_lock lock(mutex_);
-  const bool alone = mode_ == Mode::isolated && !transaction_;
-  lock.unlock();
-  const bool only_sql = only_sql_;
-  use(operation);
-  only_sql_ = only_sql;
-  if (alone) end_reading();
+void StepSession::open() {
+  if (terms_.follows) restart(Restart::without_following);
+  auto own = std::make_shared<OwnTransaction>();
+  if (!takes_turns()) own->calling_place = await(environment_.calling_connections);
+  own->place = await(environment_.sql_connections);
+  guarded([&] {
+    if (has_attempt_) own->for_calls = environment_.store.prepare_for_calls();
+    own->transaction = environment_.store.begin();
+    own->transaction->limit_lock_waits(lock_timeout_);
+    result_.own = std::move(own);
+  });
+  is_open_ = true;
 }
 
-void StepSession::end_reading() {
-  std::unique_lock lock(mutex_);
-  usage_.touched_database = false;
-  const Revoked ended{std::move(connection_), std::move(transaction_)};
-  lock.unlock();
+void StepSession::catch_up() {
+  if (result_.deferred.changes.empty()) return;
+  if (!is_open_) open();
+  bool is_same = false;
+  guarded([&] { is_same = repeat_deferred(*result_.own->transaction); });
+  if (!is_same) restart(Restart::without_deferring);
+}
+
+bool StepSession::repeat_deferred(Transaction& transaction) try {
+  for (const auto& change : std::exchange(result_.deferred.changes, {})) {
+    if (const auto* resource = std::get_if<ResourceUse>(&change)) {
+      if (resource->apply_to(transaction.quantities()) != resource->result) return false;
+    } else if (const auto* statement = std::get_if<DeferredStatement>(&change)) {
+      if (send(transaction, statement->text, statement->parameters) != statement->rows) return false;
+    } else {
+      transaction.end_step_sql();
+    }
+  }
+  return true;
+} catch (const Busy&) {
+  throw;
+} catch (const Error&) {
+  return false;  // the step gets the error at its statement
+}
+
+void StepSession::use(const std::function<void(Transaction&)>& operation) {
+  if (!has_attempt_) restart(Restart::without_deferring);
+  if (!is_open_) open();
+  catch_up();
+  guarded([&] {
+    result_.own->transaction->limit_lock_waits(lock_timeout_);
+    operation(*result_.own->transaction);
+  });
+}
+
+void StepSession::read(const std::function<void(Transaction&)>& operation) {
+  if (is_open_) return use(operation);
+  const auto place = await(environment_.reading_connections);
+  guarded([&] { operation(*environment_.store.begin()); });
+}
+
+std::int64_t StepSession::change(ResourceUse resource) {
+  constexpr auto most = BatchResources::max_amount;
+  if (is_open_ || !may_defer_ || resource.amount < -most || resource.amount > most || !is_text(resource.resource))
+    return StepDatabase::change(std::move(resource));
+  try {
+    resource.result = resources_.apply(resource);
+  } catch (const StaleBalance&) {
+    restart(Restart::without_deferring);
+  }
+  if (resource.result > most) return StepDatabase::change(std::move(resource));
+  return std::get<ResourceUse>(result_.deferred.changes.emplace_back(std::move(resource))).result;
+}
+
+std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const std::string> parameters) {
+  const auto has_nul = [](const std::string& text) { return text.find('\0') != std::string::npos && text != sql_null; };
+  const auto shape = shape_of(statement);
+  DeferredStatement plain{
+      std::string(statement), {parameters.begin(), parameters.end()}, shape.table, shape.only_inserts};
+  bool is_plain = !is_open_ && std::ranges::none_of(parameters, has_nul);
+  if (is_plain) guarded([&] { is_plain = environment_.store.is_plain(shape); });
+  if (is_plain && shape.kind == SqlShape::Kind::query && !has_deferred_sql_ && (may_defer_ || !takes_turns()))
+    if (auto rows = query_alone(plain)) {
+      plain.rows = std::move(*rows);
+      return queries_.emplace_back(std::move(plain)).rows;
+    }
+  // What follows may write, so the queries that it relies on are repeated first.
+  for (auto& query : std::exchange(queries_, {})) {
+    query.table = shape.table;
+    if (takes_turns()) result_.deferred.changes.emplace_back(std::move(query));
+  }
+  std::vector<SqlRow> rows;
+  if (is_plain && shape.kind == SqlShape::Kind::write && may_defer_) {
+    result_.deferred.changes.emplace_back(std::move(plain));
+    has_deferred_sql_ = true;
+  } else {
+    use([&](Transaction& transaction) { rows = send(transaction, statement, parameters); });
+  }
+  return rows;
+}
+
+std::vector<SqlRow> StepSession::send(Transaction& transaction, std::string_view statement,
+                                      std::span<const std::string> parameters) {
+  if (auto& turn = result_.own->turn; !turn && takes_turns() && shape_of(statement).reads_unlocked)
+    turn = environment_.sql_turns.take();
+  return transaction.step_sql(statement, parameters);
+}
+
+std::optional<std::vector<SqlRow>> StepSession::query_alone(const DeferredStatement& query) {
+  if (terms_.follows_sql) restart(Restart::without_following);
+  const auto place = await(environment_.sql_connections);
+  std::optional<std::vector<SqlRow>> rows;
+  try {
+    guarded([&] {
+      const auto transaction = environment_.store.begin();
+      transaction->limit_lock_waits(lock_timeout_);
+      rows = transaction->query_alone(query.text, query.parameters);
+    });
+  } catch (const Error& error) {
+    if (dynamic_cast<const SqlError*>(&error) == nullptr) result_.error = std::current_exception();
+    throw;
+  }
+  return rows;
+}
+
+void StepSession::end_sql() {
+  if (is_open_) return StepDatabase::end_sql();
+  if (has_deferred_sql_) result_.deferred.changes.emplace_back(Deferred::EndOfStep());
 }
 
 void StepSession::before_outside_call() {
-  std::unique_lock lock(mutex_);
-  usage_.called_outside = true;
-  if (mode_ != Mode::isolated) throw Restart();
-  if (!transaction_ || !only_sql_) return;
-  run_statement(lock, [this] { only_sql_ = transaction_->has_only_read(); });
-  lock.unlock();
-  if (only_sql_) end_reading();
+  result_.has_called = true;
+  if (!has_attempt_ || terms_.follows) restart(Restart::with_attempt);
+  catch_up();
+  guarded([this] {
+    if (result_.own) result_.own->turn.reset();
+  });
+  may_defer_ &= queries_.empty();        // a second run might read other rows, and then leave this call out
+  lock_timeout_ = longest_lock_timeout;  // from now on, giving up may mean calling again
 }
 
-StepSession::Watched StepSession::watch() const {
-  const std::scoped_lock lock(mutex_);
-  const auto elapsed = clock_.steady() - entered_;
-  return {job_, mode_, elapsed, elapsed - queued_ - usage_.database_time, follows_ || usage_.touched_database};
+void StepSession::check_attempt() {
+  constexpr std::chrono::milliseconds too_short_for_a_takeover{300};
+  const auto now = environment_.clock.now();
+  if (now < attempt_seen_at_ + too_short_for_a_takeover && environment_.leases.current()) return;
+  read([&, key = index_key(key_)](Transaction& transaction) {
+    if (transaction.key_locks().lock(std::span(&key, 1)).attempts[key].owner != environment_.leases.owner())
+      throw Contention("another instance has taken over the key of this step");
+  });
+  attempt_seen_at_ = now;
 }
 
-std::shared_ptr<StepSession::Revoked> StepSession::revoke(const JobPtr& job) {
+CallRecord StepSession::start_call(const CallStart& start) {
+  CallRecord stored;
+  check_attempt();
+  guarded([&] { stored = environment_.store.start_call(start); });
+  check_attempt();  // an instance that takes over after this finds the record
+  return stored;
+}
+
+std::optional<StepSession::Result> StepSession::finish() {
   const std::scoped_lock lock(mutex_);
-  if (job_ != job || in_statement_) return nullptr;
-  mode_ = mode_ != Mode::batch ? Mode::abandoned : follows_ || usage_.touched_database ? Mode::void_run : Mode::evicted;
-  return std::make_shared<Revoked>(Revoked{std::move(connection_), std::move(transaction_)});
+  if (std::exchange(phase_, Phase::over) == Phase::over) return std::nullopt;
+  auto result = std::move(result_);
+  if (crash_) std::rethrow_exception(crash_);
+  if (result.own) result.own->transaction->limit_lock_waits({});
+  return result;
+}
+
+std::shared_ptr<StepSession::OwnTransaction> StepSession::abandon() {
+  const std::scoped_lock lock(mutex_);
+  if (phase_ != Phase::in_step) return nullptr;
+  phase_ = Phase::over;
+  return result_.own ? std::move(result_.own) : std::make_shared<OwnTransaction>();
 }
 
 }  // namespace quadrille::runtime

@@ -1,99 +1,95 @@
 #pragma once
 
-#include "runtime/common/places.hpp"
-#include "runtime/engine/batch_resources.hpp"
-#include "runtime/engine/job.hpp"
+#include "runtime/engine/step_environment.hpp"
 #include "runtime/engine/step_profiles.hpp"
-#include "runtime/steps/step_database.hpp"
 
 #include <exception>
-#include <mutex>
 
 namespace quadrille::runtime {
 
-/// A thread's transaction, which the watchdog can take away while the thread is in a step.
+/// The database as one run of a job sees it. Plain writes and uses of counted resources are deferred, and a plain query
+/// before them borrows a connection. Anything else opens the run's own transaction, which first catches up.
 class StepSession final : public StepDatabase {
  public:
-  enum class Mode {
-    batch,      ///< steps share the transaction
-    isolated,   ///< one step, whose transaction begins at its first use
-    evicted,    ///< like isolated, but without a committed attempt: the batch went on without the step
-    void_run,   ///< evicted after the step came to depend on the batch; it has to run again
-    abandoned,  ///< timed out; the job no longer belongs to this thread
+  struct Terms {
+    bool follows = false;      ///< it builds on uncommitted decisions, so it can neither call nor have a transaction
+    bool follows_sql = false;  ///< those have statements, which a query would miss
+    StepProfiles::Habits habits;
   };
-  /// `connections` bounds the transactions of isolated steps.
-  StepSession(Store& store, const Clock& clock, Places& connections, Mode mode)
-      : store_(store), clock_(clock), connections_(connections), mode_(mode) {}
-
-  /// Between steps: the transaction, begun if necessary.
-  [[nodiscard]] Transaction& transaction();
-  /// Between steps: rolls back what is not committed.
-  void close();
-  /// Between steps: the steps of the batch use these until close(). They outlive that.
-  void use_resources(BatchResources& resources) { resources_ = &resources; }
-
-  /// A job's steps begin. `follows`: they see uncommitted results of an earlier job with their key.
-  void enter(JobPtr job, bool follows);
-  struct Exit {
-    Mode mode;
-    StepUsage usage;
-    std::exception_ptr busy;  ///< the step's Busy error, even if it has caught it
-  };
-  /// Throws StaleBalance if the step has met it, because that concerns the whole batch.
-  [[nodiscard]] Exit leave();
-  void use(const std::function<void(Transaction&)>& operation) override;
-  void use_for_sql(const std::function<void(Transaction&)>& operation) override;
-  void end_sql() override;
-  [[nodiscard]] Quantities& quantities(Transaction& transaction) override;
-  void read(const std::function<void(Transaction&)>& operation) override;
-  void before_outside_call() override;
-  [[nodiscard]] bool has_failed() const override { return usage_.database_failed; }
-  [[nodiscard]] CallRecord start_call(const CallStart& start) override;
-
-  /// The running step as the watchdog sees it.
-  struct Watched {
-    JobPtr job;  ///< null between steps
-    Mode mode = Mode::batch;
-    std::chrono::nanoseconds elapsed{};
-    std::chrono::nanoseconds own_time{};
-    bool depends_on_batch = false;
-  };
-  [[nodiscard]] Watched watch() const;
+  /// Ends a run that has to start again on other terms. It is no std::exception, so it passes a step's own handlers.
+  enum class Restart : std::uint8_t { no, with_attempt, without_following, without_deferring };
   /// Rolls back when destroyed.
-  struct Revoked {
-    Places::Place connection;
+  struct OwnTransaction {
+    Places::Place calling_place;
+    Places::Place place;
+    std::shared_ptr<void> for_calls;
+    std::shared_ptr<void> turn;
     std::unique_ptr<Transaction> transaction;
   };
-  /// Evicts the job from its batch, or abandons it if it is in none. Null if the job has ended or is in a statement.
-  [[nodiscard]] std::shared_ptr<Revoked> revoke(const JobPtr& job);
+  struct Result {
+    Deferred deferred;
+    std::shared_ptr<OwnTransaction> own;
+    Restart restart = Restart::no;
+    std::exception_ptr error;  ///< fails the run even if the step has caught it
+    bool has_called = false;
+    bool has_failed = false;
+    std::chrono::nanoseconds database_time{};
+  };
+
+  StepSession(StepEnvironment& environment, const Job& job, Terms terms);
+
+  void use(const std::function<void(Transaction&)>& operation) override;
+  std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override;
+  void end_sql() override;
+  std::int64_t change(ResourceUse resource) override;
+  void read(const std::function<void(Transaction&)>& operation) override;
+  void write(const std::function<void(Transaction&)>& operation) override {
+    result_.deferred.writes.push_back(operation);
+  }
+  void defer_nothing() override { may_defer_ = false; }
+  void before_outside_call() override;
+  [[nodiscard]] bool has_failed() const override { return result_.has_failed; }
+  [[nodiscard]] CallRecord start_call(const CallStart& start) override;
+
+  /// Carries out what is deferred, and restarts the run if that has other results than the steps have relied on.
+  void catch_up();
+  /// Nothing if the run was abandoned. Throws a crash that a test has simulated in the store.
+  [[nodiscard]] std::optional<Result> finish();
+  /// For another thread: takes the job and the transaction away. Null if the run has finished or is in a statement.
+  [[nodiscard]] std::shared_ptr<OwnTransaction> abandon();
 
  private:
-  /// Ends a run whose result the engine discards. It is no std::exception, so that it passes a step's own handlers.
-  struct Restart {};
-  /// Gives back the connection of an isolated step that has only read.
-  void end_reading();
-  void check_not_revoked() const;
-  /// Runs a database operation without the lock. The watchdog waits for it.
-  void run_statement(std::unique_lock<std::mutex>& lock, const std::function<void()>& operation);
+  [[noreturn]] void restart(Restart how);
+  [[nodiscard]] Places::Place await(Places& places);
+  /// Runs a database operation, for which abandon() waits.
+  void guarded(const std::function<void()>& operation);
+  void open();
+  /// Fails the run if another instance has taken its key over, as after a freeze.
+  void check_attempt();
+  [[nodiscard]] bool repeat_deferred(Transaction& transaction);
+  [[nodiscard]] std::optional<std::vector<SqlRow>> query_alone(const DeferredStatement& query);
+  /// Quick steps without calls see the tables as if they ran one after the other.
+  [[nodiscard]] bool takes_turns() const {
+    return !terms_.habits.calls && !terms_.habits.is_very_slow && !result_.has_called;
+  }
+  std::vector<SqlRow> send(Transaction& transaction, std::string_view statement,
+                           std::span<const std::string> parameters);
 
-  Store& store_;
-  const Clock& clock_;
-  Places& connections_;
-  mutable std::mutex mutex_;
-  Mode mode_;
-  Places::Place connection_;
-  std::unique_ptr<Transaction> transaction_;
-  JobPtr job_;
-  Instant entered_{};
-  std::chrono::nanoseconds queued_{};  ///< for a connection
-  bool follows_ = false;
-  bool in_statement_ = false;
-  bool only_sql_ = true;  ///< nothing but the step's own statements can have changed its transaction
-  StepUsage usage_;
-  BatchResources* resources_ = nullptr;
-  std::chrono::milliseconds lock_timeout_{};
-  std::exception_ptr busy_;
-  std::exception_ptr ends_transaction_;  ///< no failure of the step: StaleBalance, or a crash that a test simulates
+  StepEnvironment& environment_;
+  const Terms terms_;
+  const std::string& key_;
+  const bool has_attempt_;
+  TimePoint attempt_seen_at_;
+  bool may_defer_;
+  std::chrono::milliseconds lock_timeout_;
+  BatchResources resources_;
+  std::vector<DeferredStatement> queries_;  ///< made on borrowed connections
+  bool has_deferred_sql_ = false;
+  bool is_open_ = false;
+  Result result_;
+  std::exception_ptr crash_;
+  std::mutex mutex_;
+  enum class Phase : std::uint8_t { in_step, in_statement, over } phase_ = Phase::in_step;
 };
 
 }  // namespace quadrille::runtime

@@ -2,8 +2,8 @@
 
 #include "core/busy.hpp"
 #include "core/key.hpp"
-#include "runtime/engine/crash_witness.hpp"
 #include "runtime/engine/failed_attempt.hpp"
+#include "runtime/engine/step_profiles.hpp"
 #include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/step_recorder.hpp"
 
@@ -12,21 +12,8 @@
 namespace quadrille::runtime {
 namespace {
 
-/// From this many failed commits on, a job's writes are checked separately, to find the job at fault.
-constexpr std::uint32_t commits_before_blame = 2;
-
-/// A failure that others have caused only repeats the run, unless that happens again and again.
-void store_failure(Job::State& state, Failure failure, Instant now) {
-  constexpr std::uint32_t free_contentions = 5;
-  constexpr std::uint32_t free_busy_runs = 12;  // about half a minute
-  state.decision.reset();
-  if (failure.kind == Failure::Kind::contention && ++state.contentions <= free_contentions) return;
-  if (failure.kind == Failure::Kind::busy) {
-    state.not_before = now + lock_timeout_after(state.busy_runs);
-    if (++state.busy_runs <= free_busy_runs) return;
-    failure.kind = Failure::Kind::transient;
-  }
-  state.failure = std::move(failure);
+bool has_lost_basis(const Job& job, const std::set<DecisionMark>& uncommitted) {
+  return job.state.basis && !*job.state.basis && !uncommitted.contains(job.state.basis);
 }
 
 /// True if nothing will run the call's step again: an earlier release has committed it, or its timer was cancelled.
@@ -59,147 +46,92 @@ void end_lost_calls(const Part& part, const Job& job, std::span<const JobPtr> ba
 
 }  // namespace
 
-std::unique_lock<std::recursive_mutex> StepEnvironment::lock_service() {
-  const auto limit = step_limits.find(all_steps);
-  if (limit == step_limits.end() || limit->second.concurrency > 1) return {};
-  return std::unique_lock(service_mutex);
-}
-
-StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, const JobPtr& job,
-                            std::map<std::string, Folded>& aggregates, bool follows) {
-  using Mode = StepSession::Mode;
-  UnitOfWork unit(environment.part, session, environment.limits, environment.clock.now());
-  unit.know_newer(environment.handler.newer());
-  unit.restore(std::exchange(aggregates, {}));
-  auto& journal = unit.journal();
-  journal.calls = job->state.calls;
-  job->state.calls.records.clear();  // after a timeout, the stored records are the newest
-  std::optional<Failure> failure;
-  bool has_decided = false;
-  session.enter(job, follows);
-  try {
-    std::unique_lock<std::recursive_mutex> service;
-    if (!job->about.steps.empty()) service = environment.lock_service();
-    const CrashSite site(environment.part, job->about);
-    job->decide(unit);
-    has_decided = true;
-    journal.check_none_is_left(environment.part);
-  } catch (...) {
-    failure = current_failure(has_decided ? job->step_name() : unit.running_step());
-    failure->reason = unit.shown(std::move(failure->reason));
-  }
-  auto exit = session.leave();
-  if (exit.busy) try {
-      std::rethrow_exception(exit.busy);
-    } catch (const Busy&) {
-      failure = current_failure(failure ? failure->step : job->step_name());
-    }
-  exit.usage.failed = failure.has_value();
-  environment.observe(*job, exit.usage);
-  // It has lost its connection. Its step may be back in batches before its next turn, but this job stays isolated.
-  if (exit.mode == Mode::void_run || exit.usage.leaves_batch) ++job->state.busy_runs;
-  if (exit.mode == Mode::abandoned || exit.mode == Mode::void_run || exit.usage.leaves_batch ||
-      (exit.usage.called_outside && exit.mode != Mode::isolated))
-    return exit;
-  auto& state = job->state;
-  state.interruptions = 0;
-  state.blame = {};
-  state.calls.records = journal.calls.records;
-  if (failure) {
-    if (failure->kind != Failure::Kind::waiting)
-      failure->run = failed_run(unit.tally(), failure->step, job->shown(failure->reason));
-    if (job->source.traits.durable && (failure->kind != Failure::Kind::waiting || failure->is_postponed()))
-      failure->reason += journal.advice();
-    store_failure(state, std::move(*failure), environment.clock.steady());
-    return exit;
-  }
-  state.decision = unit.take_decision();
-  state.provisional = follows || exit.usage.touched_database;
-  if (exit.usage.database_failed) state.failed_commits = commits_before_blame;
-  aggregates = unit.take_aggregates();
-  return exit;
-}
-
-StepTransaction::Result StepTransaction::run() {
-  auto& transaction = session_.transaction();
+StepTransaction::Result StepTransaction::run(Transaction& transaction, const Workers& workers) {
   KeyGuard guard(transaction.key_locks(), environment_.orphans, jobs_, environment_.leases.owner(),
                  environment_.max_crashes);
-  std::vector<JobPtr> admitted;
-  std::vector<std::string> sagas;
-  bool blames = false;
-  for (const auto& job : jobs_) {
-    if (!guard.admit(*job, environment_.clock)) continue;
-    admitted.push_back(job);
-    if (job->stage() == Stage::batched) sagas.push_back(job->saga_id());
-    blames |= job->state.failed_commits >= commits_before_blame;
-  }
-  if (admitted.empty()) return {};
-  resources_ = std::make_unique<BatchResources>(transaction.quantities(), environment_.balances, std::move(sagas));
-  if (!blames) session_.use_resources(*resources_);
+  select(guard);
+  if (jobs_.empty()) return {};
+  const auto now = environment_.clock.now();
+  UnitOfWork unit(environment_.part, transaction, environment_.limits, now);
+  auto rows = read(transaction, unit, now);
   try {
-    run_admitted(admitted, guard);
+    carry_out(jobs_, rows, unit, guard);
+    if (workers && result_.outdated.empty()) carry_out(run_quick(workers, rows), rows, unit, guard);
+    if (result_.outdated.empty()) send_statements(transaction);
+    if (!result_.outdated.empty()) return std::move(result_);
+    guard.write();
+    commit(rows, unit);
   } catch (const StaleBalance&) {
     resources_->was_stale();
-    for (const auto& job : admitted) ++job->state.failed_commits;
+    for (const auto& job : jobs_) job->state.failed_commits += job->state.deferred.changes.empty() ? 0 : 1;
   } catch (const Busy& error) {
-    const auto [first, last] = resource_users_.equal_range(error.resource());
-    if (error.resource().empty() || first == last) throw;
-    for (auto user = first; user != last; ++user) {
-      const auto& job = user->second;
-      environment_.observe(*job, {.failed = true, .was_busy = true});
-      store_failure(job->state, current_failure(job->step_name()), environment_.clock.steady());
-    }
+    if (error.resource().empty()) throw;
+    for (const auto& [resource, job] : resource_users_)
+      if (resource == error.resource() && job->state.decision)
+        result_.outdated.emplace_back(job)->fail(current_failure(job->step_name()), environment_.clock.steady());
   }
   return std::move(result_);
 }
 
-void StepTransaction::run_admitted(std::span<const JobPtr> jobs, KeyGuard& guard) {
-  const auto now = environment_.clock.now();
-  UnitOfWork unit(environment_.part, session_.transaction(), environment_.limits, now);
-  auto rows = read(jobs, unit, now);
-  for (const auto& job : jobs)
-    if (!carry_out(job, rows, unit, guard)) return;
-  guard.write();
-  commit(rows, unit);
+void StepTransaction::select(KeyGuard& guard) {
+  std::set<DecisionMark> decisions;
+  std::set<std::string> stopped;  // the later jobs of these queues must not overtake
+  std::erase_if(jobs_, [&](const JobPtr& job) {
+    auto& state = job->state;
+    if (stopped.contains(job->about.key)) return true;
+    state.may_defer &= state.failed_commits < commits_before_blame || state.deferred.changes.empty();
+    if (has_lost_basis(*job, decisions) || (!state.may_defer && !state.deferred.changes.empty())) job->discard_result();
+    if ((job->stage == Stage::committing && job->needs_run() && !job->about.may_wait) ||
+        !guard.admit(*job, environment_.clock))
+      return stopped.insert(job->about.key).second;
+    if (state.mark) decisions.insert(state.mark);
+    return false;
+  });
 }
 
-JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, TimePoint now) {
+JobRows StepTransaction::read(Transaction& transaction, UnitOfWork& unit, TimePoint now) {
   RowRequest request;
   std::vector<Lease> leases;
   std::set<std::string> keys;
-  std::set<std::string> claiming;
+  std::vector<std::string_view> claiming;
   std::vector<std::string> call_keys;
-  for (const auto& job : jobs) {
+  std::vector<std::string> holders;
+  for (const auto& job : jobs_) {
+    auto& state = job->state;
     // A committed attempt fences its job, so a call in flight is recorded even after its partition has moved.
     if (const auto& name = job->about.lease;
-        !name.empty() && !job->state.has_attempt && std::ranges::find(leases, name, &Lease::name) == leases.end()) {
-      if (const auto lease = environment_.leases.held(name))
-        leases.push_back(*lease);
-      else
-        job->state.cancelled = true;
+        !name.empty() && !state.has_attempt && std::ranges::find(leases, name, &Lease::name) == leases.end()) {
+      const auto lease = environment_.leases.held(name);
+      state.cancelled |= !lease;
+      if (lease) leases.push_back(*lease);
     }
-    if (job->state.cancelled) continue;
+    if (state.cancelled) {
+      job->stage = Stage::committing;
+      continue;
+    }
     const auto claims = request.claims.size();
     job->request(request);
-    if (request.claims.size() > claims) claiming.insert(job->about.key);
+    if (request.claims.size() > claims) claiming.push_back(job->about.key);
     for (const auto& key : job->about.aggregates) call_keys.push_back(index_key(key));
-    // The worker of a job that may crash loads its aggregates itself, after the attempt has committed.
-    const bool loads_later =
-        job->stage() == Stage::deferring || (job->stage() == Stage::launching && job->runs_alone());
-    if (!job->state.failure && !loads_later) keys.insert(job->about.aggregates.begin(), job->about.aggregates.end());
+    if (job->stage == Stage::loading) keys.insert(job->about.aggregates.begin(), job->about.aggregates.end());
+    if (!job->about.steps.empty()) holders.push_back(job->saga_id());
+    if (state.decision)
+      for (const auto& [stream, version] : state.decision->based_on) versions_.emplace(stream, version);
   }
   std::unique_lock cache(environment_.cache_mutex);
-  const auto aggregates = unit.recall(keys, environment_.cache);
+  auto aggregates = unit.recall(keys, environment_.cache);
   cache.unlock();
+  for (const auto& rest : aggregates) to_load_.emplace(rest.stream.key, rest);
+  for (const auto& [stream, version] : versions_) aggregates.push_back({stream, version});
   const auto& part = environment_.part;
-  auto& transaction = session_.transaction();
   const std::vector<StreamName> streams(request.streams.begin(), request.streams.end());
   auto start =
       transaction.start_batch({leases, environment_.leases.owner(), part.name(), request.claims, streams, aggregates,
                                part.snapshot_shape(), environment_.handler.heard_types(), call_keys, request.commands});
   if (!start.leases_held) throw Error(Disposition::retry, "the lease of a partition has moved to another instance");
-  if (!claiming.empty()) fault_point(FaultPoint::claimed, [&](const auto& key) { return claiming.contains(key); });
-  unit.fold(aggregates, start.histories);
+  if (!claiming.empty())
+    fault_point(FaultPoint::claimed, [&](const auto& key) { return std::ranges::count(claiming, key) > 0; });
+  histories_ = std::move(start.histories);
   JobRows rows{transaction,
                {part.name(), part.fingerprint()},
                now,
@@ -210,53 +142,95 @@ JobRows StepTransaction::read(std::span<const JobPtr> jobs, UnitOfWork& unit, Ti
   if (!request.timers.empty())
     for (const auto& timer : transaction.deadlines().find(request.timers)) rows.timers[timer.id] = timer;
   if (!request.requests.empty()) rows.responses = transaction.idempotency().find(request.requests);
+  resources_ = std::make_unique<BatchResources>(
+      [&stored = transaction.quantities()](auto names, auto sagas) { return stored.read(names, sagas, false); },
+      environment_.balances, std::move(holders));
   return rows;
 }
 
-bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& unit, KeyGuard& guard) {
+void StepTransaction::carry_out(std::span<const JobPtr> jobs, JobRows& rows, UnitOfWork& unit, KeyGuard& guard) {
+  for (const auto& job : jobs) {
+    if (!result_.outdated.empty() && result_.outdated.back()->about.key == job->about.key) continue;
+    if (job->stage == Stage::committing) {
+      if (record(job, rows, unit, guard)) continue;
+      result_.outdated.push_back(job);
+      if (reached_commit_) break;  // the transaction may be aborted
+    } else if (job->stage == Stage::deferring) {
+      job->set_aside(rows);
+    } else {
+      load(*job, rows, unit, guard);
+    }
+  }
+}
+
+std::vector<JobPtr> StepTransaction::run_quick(const Workers& workers, JobRows& rows) {
+  auto loaded = jobs_;
+  std::erase_if(loaded, [](const JobPtr& job) { return job->stage != Stage::loading; });
+  auto chains = chains_of(loaded);
+  const auto is_quick = [](const JobPtr& job) { return job->needs_run() && !job->state.wants_attempt; };
+  std::erase_if(chains, [&](const auto& chain) { return !std::ranges::all_of(chain, is_quick); });
+  if (chains.empty()) return {};
+  for (const auto& chain : chains)
+    for (const auto& job : chain) job->stage = Stage::running;
+  const auto unfinished = workers(std::move(chains));
+
+  std::vector<JobPtr> decided;
+  RowRequest request;
+  std::erase_if(jobs_, [&](const JobPtr& job) {
+    if (unfinished.contains(job)) return true;
+    if (job->stage != Stage::running) return false;
+    job->stage = job->state.decision ? Stage::committing : Stage::queued;
+    if (!job->state.decision) return true;
+    for (const auto& [stream, version] : job->state.decision->based_on) versions_.emplace(stream, version);
+    const auto claims = request.claims.size();
+    decided.emplace_back(job)->request(request);
+    if (request.claims.size() > claims)
+      fault_point(FaultPoint::claimed, [&](const auto& key) { return key == job->about.key; });
+    return false;
+  });
+  rows.gate.drop_assumptions();
+  rows.claimed.assign(request.claims.size(), true);
+  last_claims_ = std::move(request.claims);
+  return decided;
+}
+
+bool StepTransaction::admit(Job& job, JobRows& rows) {
+  auto& state = job.state;
+  state.not_admitted = state.cancelled || !job.admit(rows);
+  if (state.not_admitted) return false;
+  job.load_calls(rows.calls, rows.now);
+  end_lost_calls(environment_.part, job, jobs_, rows);
+  const auto* call = call_in_the_way(environment_.part, rows.calls, job.call_job(), job.saga_id(), job.about.aggregates,
+                                     job.about.steps, rows.now);
+  // Without an attempt, nothing has kept other instances off the key since the decision.
+  if (call != nullptr && (job.needs_run() || (state.decision && !state.has_attempt)))
+    job.fail(to_failure(AwaitsCall(*call, rows.now), job.step_name()), environment_.clock.steady());
+  return true;
+}
+
+void StepTransaction::load(Job& job, JobRows& rows, UnitOfWork& unit, KeyGuard& guard) {
+  auto& state = job.state;
+  if (!admit(job, rows) || !job.needs_run()) return;  // the next transaction claims and records it
+  job.assume_done(rows);
+  state.loaded_at = rows.now;
+  state.aggregates = unit.lend(job.about.aggregates);  // unless an earlier job of its chain has them
+  state.streams.clear();
+  state.histories.clear();
+  for (const auto& [key, aggregate] : state.aggregates)
+    for (auto [rest, end] = to_load_.equal_range(key); rest != end; ++rest)
+      state.histories.insert(histories_.extract(state.streams.emplace_back(std::move(rest->second)).stream));
+  if (!state.wants_attempt) return;
+  job.prepare_calls(rows.now);
+  if (job.is_retried_by_operator()) rows.transaction.calls().put(dismiss_refused(state.calls.records, rows.now));
+  guard.begin_attempt(job, rows.now, timeout_of(job, environment_.step_limits));
+}
+
+bool StepTransaction::record(const JobPtr& job, JobRows& rows, UnitOfWork& unit, KeyGuard& guard) {
   auto& state = job->state;
-  if (job->stage() == Stage::deferring && !state.cancelled) {
-    job->set_aside(rows);
-    result_.moves[job.get()] = Move::store;
-    return true;
-  }
-  bool follows = false;
-  for (const auto key : job->keys()) follows |= !keys_.emplace(key).second;
-  const bool admitted = !state.cancelled && job->admit(rows);
-  state.not_admitted = !admitted;
-  if (!admitted && state.provisional) return false;  // the step's own writes are in this transaction
-  if (admitted) {
-    job->load_calls(rows.calls, rows.now);
-    end_lost_calls(environment_.part, *job, jobs_, rows);
-    const auto* call = call_in_the_way(environment_.part, rows.calls, job->call_job(), job->saga_id(),
-                                       job->about.aggregates, job->about.steps, rows.now);
-    // Without an attempt, nothing has kept other jobs off the key since the decision, as after a batch has rolled back.
-    if (call != nullptr && (job->needs_run() || (state.decision && !state.has_attempt))) {
-      state.decision.reset();
-      state.failure = to_failure(AwaitsCall(*call, rows.now), job->step_name());
-      if (state.provisional) return false;
-    }
-  }
-  if (job->stage() == Stage::launching && !state.cancelled) {
-    if (!job->needs_run()) return true;  // the next transaction claims and records it
-    job->prepare_calls(rows.now);
-    if (job->is_retried_by_operator()) rows.transaction.calls().put(dismiss_refused(state.calls.records, rows.now));
-    state.aggregates = unit.lend(job->about.aggregates);
-    guard.begin_attempt(*job, rows.now, timeout_of(*job, environment_.step_limits));
-    result_.moves[job.get()] = Move::call;
-    return true;
-  }
-  if (admitted && !state.failure) {
-    if (state.failed_commits >= commits_before_blame && job != jobs_.front()) {
-      reached_commit_ = true;
-      unit.flush();  // a fault in the writes of earlier jobs is not this job's
-    }
-    const bool runs = job->stage() == Stage::batched;
-    if ((runs && !run_inline(job, unit, follows)) || !adopt(*job, unit, runs)) return false;
-    if (state.decision)
-      for (const auto& change : state.decision->rows.timers.changes)  // a later job of this batch may be that timer
-        change.apply_to_all(rows.timers);
-  }
+  const bool admitted = admit(*job, rows);
+  if (admitted && has_lost_basis(*job, adopted_)) job->discard_result();
+  if ((is_own_ && (!admitted || !state.decision)) || (job->needs_run() && !job->about.may_wait)) return false;
+  if (admitted && state.decision && !adopt(job, *state.decision, rows, unit)) return false;
   if (admitted && state.failure && state.failure->kind != Failure::Kind::waiting) {
     auto& reason = state.failure->reason;
     if (state.failure->run)
@@ -269,77 +243,97 @@ bool StepTransaction::carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& un
   if (has_results) close_attempt(state.calls.records, false, rows.now);
   if (!state.cancelled) job->record(rows, admitted);
   if (has_results) rows.transaction.calls().put(state.calls.records);
-  if (admitted && state.failure && job->has_open_call())
-    guard.reserve(*job, rows.now);
-  else
-    guard.end_attempt(*job, admitted);
-  result_.moves[job.get()] = Move::finish;
+  guard.end_attempt(*job, admitted, rows.now);
   return true;
 }
 
-bool StepTransaction::run_inline(const JobPtr& job, UnitOfWork& unit, bool follows) {
-  // A step that has become slow leaves the batch, rather than running a hundred times in a row.
-  if (slow_time_ > 5 * StepProfiles::batch_patience && !job->about.steps.empty()) return false;
-  auto aggregates = unit.lend(job->about.aggregates);
-  const auto [mode, usage, busy] = run_steps(environment_, session_, job, aggregates, follows);
-  if (mode != StepSession::Mode::batch) {
-    result_.evicted = job;
-    result_.abandoned = mode == StepSession::Mode::abandoned;
+bool StepTransaction::is_current(Job& job, const Decision& decision, JobRows& rows) {
+  for (const auto& [stream, version] : decision.based_on) {
+    if (histories_.contains(stream) || versions_.at(stream) != version) return false;
+    if (rows.now - aggregate_lifetime > job.state.loaded_at &&
+        rows.transaction.events().was_erased_since(stream, job.state.loaded_at)) {
+      if (!job.state.has_attempt) return false;  // an erasure waits only for attempts
+      job.state.aggregates.clear();
+    }
+  }
+  return true;
+}
+
+bool StepTransaction::adopt(const JobPtr& job, const Decision& decision, JobRows& rows, UnitOfWork& unit) {
+  auto& state = job->state;
+  const auto holds = [&](const auto& change) {
+    if (const auto* statement = std::get_if<DeferredStatement>(&change)) {
+      statements_.push_back(statement);
+      authors_.push_back(job);
+    }
+    const auto* use = std::get_if<ResourceUse>(&change);
+    if (use == nullptr) return true;
+    if (resource_users_.empty()) resources_->lock_distrusted(rows.transaction.quantities());
+    resource_users_.emplace_back(use->resource, job);
+    return resources_->apply(*use) == use->result;
+  };
+  if (!is_current(*job, decision, rows) || !std::ranges::all_of(state.deferred.changes, holds)) {
+    state.may_defer &= state.contentions++ == 0;
+    job->discard_result();
     return false;
   }
-  if (busy) return false;
-  const auto used = resources_->take_used();
-  // A failure counts only if the balances that the step saw were right.
-  if (auto failure = std::exchange(job->state.failure, std::nullopt)) {
-    if (!used.empty() && !usage.database_failed) resources_->verify();
-    job->state.failure = std::move(failure);
-  }
-  for (const auto& resource : used) resource_users_.emplace(resource, job);
-  if (usage.slow())
-    slow_time_ +=
-        std::min<std::chrono::nanoseconds>(usage.own_time + usage.database_time, StepProfiles::batch_patience);
-  unit.restore(std::move(aggregates));
-  return true;
-}
-
-bool StepTransaction::adopt(Job& job, UnitOfWork& unit, bool applied) {
-  auto& state = job.state;
-  if (!state.decision) return false;
-  const auto& decision = *state.decision;
-  const bool blame = state.failed_commits >= commits_before_blame;
+  const bool blames = state.failed_commits >= commits_before_blame;
+  reached_commit_ |= blames;
+  if (blames && job != jobs_.front()) unit.flush();  // a fault in the writes of earlier jobs is not this job's
   try {
-    if (!applied && !unit.apply(decision)) throw VersionConflict(job.about.key);
+    for (const auto& write : state.deferred.writes) write(rows.transaction);
     unit.adopt(decision);
-    if (blame) unit.flush();
-    return true;
-  } catch (const VersionConflict&) {
-    state.decision.reset();
-    throw;
-  } catch (...) {
-    auto failure = current_failure(job.step_name());
-    failure.run = failed_run(decision.tally, failure.step, job.shown(failure.reason));
-    store_failure(state, std::move(failure), environment_.clock.steady());
+    unit.restore(std::exchange(state.aggregates, {}));
+    if (blames) unit.flush();
+  } catch (const std::exception&) {
+    reached_commit_ = true;
+    auto failure = current_failure(job->step_name());
+    failure.run = failed_run(decision.tally, failure.step, job->shown(failure.reason));
+    job->fail(std::move(failure), environment_.clock.steady());
     return false;
   }
+  adopted_.insert(state.mark);
+  for (const auto& event : decision.events) versions_[event.stream] = event.version;
+  return true;
+}
+
+void StepTransaction::send_statements(Transaction& transaction) {
+  if (statements_.empty()) return;
+  reached_commit_ = true;
+  turn_ = environment_.sql_turns.take();
+  auto [faults, failed, is_about_data] = transaction.send_deferred(statements_);
+  // A lock, a time limit or a missing privilege would stop the same statement of the other jobs too.
+  for (std::size_t i = 0; failed && i < statements_.size(); ++i)
+    if (i == *failed || (!is_about_data && statements_[i]->table == statements_[*failed]->table)) faults.push_back(i);
+  for (const auto index : faults)
+    if (std::exchange(authors_[index]->state.may_defer, false))
+      result_.outdated.emplace_back(authors_[index])->discard_result();
 }
 
 void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
-  reached_commit_ = true;
   auto& transaction = rows.transaction;
-  resources_->flush();
-  unit.flush_last();
-  store_step_records(transaction, unit.tally());
-  rows.gate.store();
-  if (!rows.new_pending.empty()) transaction.pending().put_waiting(environment_.part.name(), rows.new_pending);
-  if (!rows.new_responses.empty()) transaction.idempotency().put(rows.new_responses, response_retention);
-  if (!rows.executed_commands.empty())
-    transaction.idempotency().put(rows.executed_commands, executed_command_retention);
-  reach(&JobSource::Traits::before_commit);
-  result_.recorded = transaction.commit();
-  reach(&JobSource::Traits::after_commit);
-  result_.committed = true;
-  resources_->committed();
-  result_.tally = std::move(unit.tally());
+  const auto only_loads = [](const JobPtr& job) { return job->stage == Stage::loading && !job->state.wants_attempt; };
+  if (!std::ranges::all_of(jobs_, only_loads)) {
+    reached_commit_ = true;
+    if (!resources_->settlement().resources.empty()) transaction.quantities().write(resources_->settlement());
+    if (!last_claims_.empty()) transaction.inbox().claim_last(environment_.part.name(), last_claims_);
+    unit.flush_last();
+    store_step_records(transaction, unit.tally());
+    rows.gate.store();
+    if (!rows.new_pending.empty()) transaction.pending().put_waiting(environment_.part.name(), rows.new_pending);
+    if (!rows.new_responses.empty()) transaction.idempotency().put(rows.new_responses, response_retention);
+    if (!rows.executed_commands.empty())
+      transaction.idempotency().put(rows.executed_commands, executed_command_retention);
+    reach(&JobSource::Traits::before_commit);
+    result_.recorded = transaction.commit();
+    reach(&JobSource::Traits::after_commit);
+    result_.committed = true;
+    resources_->committed();
+    result_.tally = std::move(unit.tally());
+  }
+  for (const auto& mark : adopted_) *mark = true;
+  for (const auto& job : jobs_)
+    job->stage = job->stage != Stage::loading ? Stage::done : job->needs_run() ? Stage::running : Stage::queued;
   const std::scoped_lock cache(environment_.cache_mutex);
   for (auto& [key, aggregate] : unit.take_aggregates()) {
     const auto bytes = aggregate.facts.aggregate_bytes();
@@ -349,8 +343,7 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
 
 void StepTransaction::reach(FaultPoint JobSource::Traits::* point) const {
   for (const auto& job : jobs_)
-    if (const auto move = result_.moves.find(job.get());
-        move != result_.moves.end() && move->second != Move::call && !job->state.cancelled)
+    if (job->stage != Stage::loading && !job->state.cancelled)
       fault_point(job->source.traits.*point, [&](const auto& key) { return key == job->about.key; });
 }
 

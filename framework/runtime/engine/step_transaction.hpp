@@ -1,75 +1,61 @@
 #pragma once
 
-#include "runtime/engine/key_guard.hpp"
-#include "runtime/engine/step_session.hpp"
-#include "runtime/fencing/lease_keeper.hpp"
-#include "runtime/steps/event_handler.hpp"
+#include "runtime/engine/step_run.hpp"
 
 namespace quadrille::runtime {
 
-/// What the transactions of one instance share.
-struct StepEnvironment {
-  const Part& part;
-  const EventHandler& handler;
-  const LeaseKeeper& leases;
-  const Clock& clock;
-  const Limits limits;
-  const StepLimits step_limits;
-  const std::uint32_t max_crashes;
-  const std::function<void(const Job&, const StepUsage&)> observe;
-  Orphans orphans;
-  KnownBalances balances;
-  std::recursive_mutex service_mutex;
-  std::mutex cache_mutex;
-  KnownAggregates cache{2'000, 16U << 20U};
-
-  /// Held while steps run. Locks nothing unless the settings allow only one step at a time.
-  [[nodiscard]] std::unique_lock<std::recursive_mutex> lock_service();
-};
-
-/// Runs a job's steps on `aggregates`. Stores the decision or failure in the job, unless the run was revoked.
-StepSession::Exit run_steps(StepEnvironment& environment, StepSession& session, const JobPtr& job,
-                            std::map<std::string, Folded>& aggregates, bool follows);
-
-/// The one transaction in which deliveries, pending messages, timers and commands take effect: key locks, lease
-/// check, inbox claim, version check, steps, append and outbox.
+/// One transaction for a batch of jobs. It locks their keys and checks leases, duplicates and versions. Then it records
+/// the jobs that have a result, and loads the others for their runs. No step runs in it.
 class StepTransaction {
  public:
-  StepTransaction(StepEnvironment& environment, StepSession& session, std::span<const JobPtr> jobs)
-      : environment_(environment), session_(session), jobs_(jobs) {}
+  /// Removes the jobs that cannot take part from `jobs`. `is_own`: the transaction has the SQL of the only job.
+  StepTransaction(StepEnvironment& environment, std::vector<JobPtr>& jobs, bool is_own)
+      : environment_(environment), jobs_(jobs), is_own_(is_own) {}
 
   struct Result {
-    bool committed = false;  ///< false: the caller rolls back, and the jobs are planned again
-    /// What the commit means for a job. The others return to their queues.
-    std::map<const Job*, Move> moves;
+    bool committed = false;
+    /// Their results no longer hold. The caller rolls back, and tries the others again.
+    std::vector<JobPtr> outdated;
     std::vector<Outbox::Entry> recorded;
     Tally tally;
-    /// The watchdog took the transaction and all other jobs away while this job ran.
-    JobPtr evicted;
-    bool abandoned = false;  ///< it took that job too
   };
-  /// Throws what the store throws.
-  [[nodiscard]] Result run();
-  /// False if run() threw before the jobs had run, so that none of them can be the cause.
+  /// Gives chains to the workers, and takes back those that decide at once. Returns the jobs that stay there.
+  using Workers = std::function<std::set<JobPtr>(std::vector<std::vector<JobPtr>> chains)>;
+  /// Moves the jobs that have succeeded to the stage `running` or `done`. Throws what the store throws.
+  /// With `workers`, jobs that need no attempt can be loaded and recorded by the same transaction.
+  [[nodiscard]] Result run(Transaction& transaction, const Workers& workers);
+  /// False if run() threw before it sent what the jobs have decided, so that none of them can be the cause.
   [[nodiscard]] bool reached_commit() const { return reached_commit_; }
 
  private:
-  void run_admitted(std::span<const JobPtr> jobs, KeyGuard& guard);
-  [[nodiscard]] JobRows read(std::span<const JobPtr> jobs, UnitOfWork& unit, TimePoint now);
-  /// These return false if the transaction must not commit.
-  [[nodiscard]] bool carry_out(const JobPtr& job, JobRows& rows, UnitOfWork& unit, KeyGuard& guard);
-  [[nodiscard]] bool run_inline(const JobPtr& job, UnitOfWork& unit, bool follows);
-  [[nodiscard]] bool adopt(Job& job, UnitOfWork& unit, bool applied);
+  void select(KeyGuard& guard);
+  [[nodiscard]] JobRows read(Transaction& transaction, UnitOfWork& unit, TimePoint now);
+  void carry_out(std::span<const JobPtr> jobs, JobRows& rows, UnitOfWork& unit, KeyGuard& guard);
+  /// Returns the loaded jobs that can be recorded now.
+  [[nodiscard]] std::vector<JobPtr> run_quick(const Workers& workers, JobRows& rows);
+  [[nodiscard]] bool admit(Job& job, JobRows& rows);
+  void load(Job& job, JobRows& rows, UnitOfWork& unit, KeyGuard& guard);
+  /// These return false if the job's result no longer holds.
+  [[nodiscard]] bool record(const JobPtr& job, JobRows& rows, UnitOfWork& unit, KeyGuard& guard);
+  [[nodiscard]] bool adopt(const JobPtr& job, const Decision& decision, JobRows& rows, UnitOfWork& unit);
+  [[nodiscard]] bool is_current(Job& job, const Decision& decision, JobRows& rows);
+  void send_statements(Transaction& transaction);
   void commit(JobRows& rows, UnitOfWork& unit);
   void reach(FaultPoint JobSource::Traits::* point) const;
 
   StepEnvironment& environment_;
-  StepSession& session_;
-  std::span<const JobPtr> jobs_;
-  std::set<std::string> keys_;            ///< of the jobs so far
-  std::chrono::nanoseconds slow_time_{};  ///< spent in slow steps
+  std::vector<JobPtr>& jobs_;
+  const bool is_own_;
+  std::map<StreamName, std::uint64_t> versions_;  ///< of the decisions' aggregates, with the events so far
+  std::multimap<std::string, StreamRest> to_load_;
+  std::map<StreamName, History> histories_;
+  std::vector<Inbox::Key> last_claims_;  ///< of the jobs that it has loaded and recorded
+  std::set<DecisionMark> adopted_;
   std::unique_ptr<BatchResources> resources_;
-  std::multimap<std::string, JobPtr> resource_users_;
+  std::vector<std::pair<std::string, JobPtr>> resource_users_;
+  std::vector<const DeferredStatement*> statements_;
+  std::vector<JobPtr> authors_;  ///< of these
+  std::shared_ptr<void> turn_;
   bool reached_commit_ = false;
   Result result_;
 };

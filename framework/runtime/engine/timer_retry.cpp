@@ -16,6 +16,12 @@ void report_stuck(JobRows& rows, const Deadline& timer, const Failure& failure, 
 
 }  // namespace
 
+bool is_still_due(const Deadline& timer, const JobRows& rows) {
+  const auto row = rows.timers.find(timer.id);
+  return row != rows.timers.end() && row->second.step == timer.step && row->second.attempts == timer.attempts &&
+         row->second.due_at <= std::max(timer.due_at, rows.now);
+}
+
 void finish_timer(Transaction& transaction, const Speaker& speaker, const RetryPolicy& retry, const Deadline& timer,
                   TimePoint now) {
   transaction.deadlines().remove(timer.id);

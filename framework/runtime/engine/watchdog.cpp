@@ -11,9 +11,8 @@ std::string step_text(const Job& job) {
   return "step " + job.step_name() + (saga.empty() ? "" : " of saga " + saga);
 }
 
-std::string exclusive_text(const Job& job) {
-  return step_text(job) + " runs alone, to find out whether it crashed the process";
-}
+/// A step that runs longer than this is reported as hanging.
+constexpr std::chrono::seconds hanging_after{10};
 
 }  // namespace
 
@@ -25,17 +24,18 @@ void Engine::watch(const std::stop_token& stopping) {
   std::unique_lock lock(mutex_);
   while (!stopping.stop_requested()) {
     if (const auto* site = CrashWitness::crash()) {
-      JobPtr crashed;
+      JobPtr uncounted;
       for (const auto& task : tasks_)
-        if (auto job = task->session.watch().job; job && &job->about == &site->job) crashed = std::move(job);
+        if (task.run != nullptr && &task.run->job->about == &site->job && !task.is_abandoned &&
+            !task.run->job->state.has_attempt)
+          uncounted = task.run->job;
       lock.unlock();
-      return record_crash(*site, crashed);
+      return record_crash(*site, uncounted);
     }
     if (context_.clock.steady() >= next_round || phase_ != Phase::running) {
       next_round = context_.clock.steady() + round;
-      for (const auto& task : tasks_) watch_task(task);
+      for (auto& task : tasks_) watch_task(task);
       if (tasks_.size() > few_tasks) Recurring::reserve_threads();
-      if (scheduler_.crashes().is_paused()) environment_.orphans.restart_grace();
       sample();
       auto removed = remove_unwanted();
       lock.unlock();
@@ -48,84 +48,56 @@ void Engine::watch(const std::stop_token& stopping) {
   }
 }
 
-void Engine::watch_task(const TaskPtr& task) {
-  const auto seen = task->session.watch();
-  if (!seen.job || seen.mode == StepSession::Mode::abandoned) return;
-  const auto timeout = timeout_of(*seen.job, settings_.step_limits);
-  if (scheduler_.crashes().is_overdue(*seen.job, context_.clock.steady()) && !std::exchange(task->is_excused, true))
-    workers_->post([this, task] { excuse(task); });
-  const bool evict = seen.mode == StepSession::Mode::batch;
-  if (seen.own_time >= StepProfiles::batch_patience || seen.elapsed > 2 * longest_lock_timeout)
-    profiles_.end_trial(*seen.job);
-  // Evicting a step that depends on its batch repeats the step, so it gets more time.
-  const bool overdue = evict ? seen.own_time >= StepProfiles::batch_patience * (seen.depends_on_batch ? 10 : 1)
-                             : seen.elapsed >= timeout;
-  if (!overdue && phase_ != Phase::aborting) return;
-  auto revoked = task->session.revoke(seen.job);
-  if (!revoked) return;
-  profiles_.observe(*seen.job, {.own_time = seen.own_time});
-  std::vector<JobPtr> jobs{seen.job};
-  if (evict) {
-    jobs = task->jobs;
-    std::erase(jobs, seen.job);
-    batches_.remove(task);
-  } else {
-    abandoned_.insert(task);
-    const auto step = seen.job->step_name();
-    const auto reason = "step " + step +
-                        (overdue ? " exceeded its timeout of " + duration_text(timeout)
-                                 : " was still running when the instance stopped") +
-                        "; its outside call may have happened";
-    seen.job->state.failure = Failure{Failure::Kind::transient, reason, ReasonClass::overload, step};
-    context_.log.warn(reason, seen.job->about.log);
-    context_.instruments.metrics.add(telemetry::Counter::step_timeouts, {step});
+void Engine::watch_task(Task& task) {
+  constexpr std::chrono::milliseconds chain_patience{100};
+  if (task.run == nullptr || task.is_abandoned) return;
+  const auto job = task.run->job;
+  const auto elapsed = context_.clock.steady() - task.run->began;
+  const auto timeout = timeout_of(*job, settings_.step_limits);
+  if (elapsed < std::min(timeout, chain_patience) && phase_ != Phase::aborting) return;
+  if (elapsed > 2 * longest_lock_timeout) profiles_.end_busy(*job);
+  if (!std::exchange(task.is_slow, true)) {  // the other jobs of its chain go on without it
+    if (task.waiter) profiles_.observe(*job, StepProfiles::quick, false);
+    auto others = std::exchange(task.jobs, {job});
+    std::erase(others, job);
+    task.next = 0;
+    for (const auto& other : others) other->state.may_follow = false;
+    scheduler_.settle(others);
   }
-  workers_->post([this, revoked = std::move(revoked), jobs = std::move(jobs)]() mutable {
-    revoked.reset();  // the rollback waits for the server
-    settle(jobs);
+  auto own = elapsed >= timeout || phase_ == Phase::aborting ? task.run->session.abandon() : nullptr;
+  if (!own) return;
+  task.is_abandoned = true;
+  ++abandoned_;
+  const auto step = job->step_name();
+  const auto reason = "step " + step +
+                      (elapsed >= timeout ? " exceeded its timeout of " + duration_text(timeout)
+                                          : " was still running when the instance stopped") +
+                      "; its outside call may have happened";
+  job->state.failure = Failure{Failure::Kind::transient, reason, ReasonClass::overload, step};
+  job->state.has_timed_out = job->source.traits.durable;
+  if (job->state.has_timed_out) task.counting = counting_attempt(*job, context_.leases.owner());
+  context_.log.warn(reason, job->about.log);
+  context_.instruments.metrics.add(telemetry::Counter::step_timeouts, {step});
+  workers_->post([this, own = std::move(own), job]() mutable {
+    own.reset();  // the rollback waits for the server
+    settle(std::span(&job, 1));
   });
 }
 
-void Engine::record_crash(const CrashSite& site, const JobPtr& job) try {
+void Engine::record_crash(const CrashSite& site, const JobPtr& uncounted) {
   const bool is_ours = &site.part == &context_.part;
   if (is_ours)
     context_.log.error(
         (site.job.steps.empty() ? "an upcaster" : "step " + *site.job.steps.begin()) + " has crashed the process",
         site.job.log);
-  blame(is_ours ? site.job.id : "");
-  if (!job) return;
-  const auto transaction = context_.store.begin();
-  // Its timeouts have parked it, and an operator's retry starts with no count.
-  if (const auto row = transaction->pending().find_waiting(context_.part.name(), job->about.id);
-      row && row->state == Waiting::parked)
-    return;
-  KeyGuard guard(transaction->key_locks(), environment_.orphans, std::span(&job, 1), context_.leases.owner(),
-                 environment_.max_crashes);
-  guard.count_crash(*job, context_.clock.now());
-  guard.write();
-  transaction->commit();
-} catch (const std::exception& error) {
-  context_.log.warn(std::string("cannot count the crash: ") + error.what());
-}
-
-void Engine::blame(const std::string& job) const try {
-  const auto transaction = context_.store.begin();
-  transaction->key_locks().blame(context_.leases.owner(), job);
-  transaction->commit();
-} catch (const std::exception& error) {
-  context_.log.warn(std::string("cannot store why the running steps were interrupted: ") + error.what());
-}
-
-void Engine::excuse(const TaskPtr& task) try {
-  const auto& job = *task->jobs.front();
-  const auto transaction = context_.store.begin();
-  transaction->key_locks().excuse(context_.leases.owner(), job.about.id);
-  transaction->commit();
-  const std::scoped_lock lock(mutex_);
-  scheduler_.crashes().release(job);
-} catch (const std::exception&) {
-  const std::scoped_lock lock(mutex_);
-  task->is_excused = false;  // the watchdog tries again
+  change_attempts("count the crash", [&](KeyLocks& locks) {
+    if (uncounted) {
+      auto attempt = CrashCount().into(counting_attempt(*uncounted, context_.leases.owner()), context_.clock.now());
+      attempt.expires_at = attempt.restart_at;
+      locks.begin(std::span(&attempt, 1));
+    }
+    locks.blame(context_.leases.owner(), is_ours ? site.job.id : "");
+  });
 }
 
 std::vector<JobPtr> Engine::remove_unwanted() {
@@ -138,17 +110,17 @@ std::vector<JobPtr> Engine::remove_unwanted() {
     const bool late = now >= job.about.start_by && (job.needs_run() || state.not_before > now);
     state.cancelled |= give_up || moved || late || (stopping && job.needs_run());
     if (state.cancelled) job.cancelled();
+    leaves_attempts_ |= give_up && state.has_attempt;
     return give_up || (state.cancelled && !state.has_attempt);
   });
 }
 
-void Engine::report_search(const Job& job) {
+void Engine::report_restart_delay(const Job& job) {
   const auto& state = job.state;
-  if (state.interruptions == 0 || state.blame != KeyLocks::Blame::unknown) return;
-  if (job.stage() == Stage::calling && state.is_exclusive) return context_.log.warn(exclusive_text(job), job.about.log);
+  if (state.crashes.unknown < 2 || state.is_blocked || !job.needs_run()) return;
   const auto delay = std::chrono::floor<std::chrono::seconds>(state.not_before - context_.clock.steady());
-  if (state.interruptions < 2 || delay.count() <= 0 || job.stage() != Stage::queued) return;
-  const auto text = "the process ended " + std::to_string(state.interruptions) + " times while " + step_text(job) +
+  if (delay.count() <= 0) return;
+  const auto text = "the process ended " + std::to_string(state.crashes.total()) + " times while " + step_text(job) +
                     " ran; it is delayed by " + duration_text(delay) + " to find out whether it is the cause";
   context_.log.warn(text, job.about.log);
   longest_restart_delay_ = std::max(longest_restart_delay_, std::pair(state.not_before, text));
@@ -161,24 +133,27 @@ void Engine::sample() {
   };
   std::map<std::string, Count> counts;
   std::chrono::nanoseconds longest{};
-  hanging_ = context_.clock.steady() < longest_restart_delay_.first ? longest_restart_delay_.second : "";
-  for (const auto& task : tasks_) {
-    const auto seen = task->session.watch();
-    if (!seen.job) continue;
-    const auto step = seen.job->step_name();
+  const auto now = context_.clock.steady();
+  warnings_.flush(now);
+  hanging_ = now < longest_restart_delay_.first ? longest_restart_delay_.second : "";
+  for (auto& task : tasks_) {
+    if (task.run == nullptr) continue;
+    const auto& job = *task.run->job;
+    const auto elapsed = now - task.run->began;
+    const auto step = job.step_name();
     ++counts[step].running;
     // A step with its own timeout may use all of it.
-    const auto timeout = timeout_of(*seen.job, settings_.step_limits);
+    const auto timeout = timeout_of(job, settings_.step_limits);
     const bool has_own_timeout =
         settings_.step_limits.contains(step) && settings_.step_limits.at(step).timeout != StepLimit{}.timeout;
-    if (seen.elapsed < (has_own_timeout ? timeout : hanging_after)) continue;
+    if (elapsed < (has_own_timeout ? timeout : hanging_after)) continue;
     ++counts[step].hanging;
-    if (task->reported && seen.elapsed <= longest) continue;
+    if (task.is_reported && elapsed <= longest) continue;
     const auto text =
-        step_text(*seen.job) + " has not returned for " + std::to_string(seen.elapsed / std::chrono::seconds(1)) + " s";
-    if (!std::exchange(task->reported, true)) context_.log.warn(text, seen.job->about.log);
-    if (seen.elapsed > longest) hanging_ = text;
-    longest = std::max(longest, seen.elapsed);
+        step_text(job) + " has not returned for " + std::to_string(elapsed / std::chrono::seconds(1)) + " s";
+    if (!std::exchange(task.is_reported, true)) warnings_.warn(step, text, job.about.log, now);
+    if (elapsed > longest) hanging_ = text;
+    longest = std::max(longest, elapsed);
   }
   const auto& metrics = context_.instruments.metrics;
   for (const auto& step : context_.part.declared().steps) {
@@ -194,26 +169,26 @@ Engine::Health Engine::health() const {
   const auto now = context_.clock.steady();
   const std::scoped_lock lock(mutex_);
   auto failing = scheduler_.size() > 0 && now >= failing_since_ + failing_after ? last_error_ : "";
-  if (const auto* job = scheduler_.crashes().paused_for(now - hanging_after)) failing = exclusive_text(*job);
   return {.hanging = hanging_,
           .failing = std::move(failing),
-          .stalled = abandoned_.size() >= max_step_threads ||
-                     (!batches_.empty() && now >= batches_.front()->began + stalled_after),
-          .abandoned = abandoned_.size()};
+          .stalled = abandoned_ >= max_step_threads || (!batches_.empty() && now >= batches_.front() + stalled_after),
+          .abandoned = abandoned_};
 }
 
 void Engine::stop(std::chrono::milliseconds timeout) {
   if (!watchdog_.joinable()) return;
   std::unique_lock lock(mutex_);
-  const auto idle = [this] { return scheduler_.size() == 0 && tasks_.size() == abandoned_.size(); };
+  const auto idle = [this] { return scheduler_.size() == 0 && batches_.empty() && tasks_.size() == abandoned_; };
   phase_ = Phase::stopping;
   changed_.wait_for(lock, timeout, idle);
   phase_ = Phase::aborting;
   changed_.wait(lock, idle);
-  const bool interrupts = !abandoned_.empty();
+  const bool interrupts = abandoned_ > 0 || leaves_attempts_;
   lock.unlock();
   watchdog_ = std::jthread();
-  if (interrupts) blame("");
+  if (interrupts)
+    change_attempts("note that the stop was no crash",
+                    [this](KeyLocks& locks) { locks.blame(context_.leases.owner(), ""); });
 }
 
 }  // namespace quadrille::runtime

@@ -16,8 +16,9 @@ Gate::Gate(Transaction& transaction, std::string consumer, std::map<StreamName, 
       waiting_(std::move(waiting)) {}
 
 Gate::Verdict Gate::judge(const StreamName& stream, std::uint64_t version) const {
-  const auto applied = applied_.find(stream);
-  const std::uint64_t newest = applied == applied_.end() ? 0 : applied->second;
+  const auto& versions = assumed_.contains(stream) ? assumed_ : applied_;
+  const auto applied = versions.find(stream);
+  const std::uint64_t newest = applied == versions.end() ? 0 : applied->second;
   if (version <= newest) return Verdict::old;
   if (const auto oldest = waiting_.find(stream); oldest != waiting_.end() && oldest->second <= version)
     return Verdict::behind;

@@ -25,6 +25,9 @@ class Gate {
 
   [[nodiscard]] Verdict judge(const StreamName& stream, std::uint64_t version) const;
   void pass(const StreamName& stream, std::uint64_t version);
+  /// Judges later versions as if this one had passed, but stores nothing.
+  void assume_passed(const StreamName& stream, std::uint64_t version) { assumed_[stream] = version; }
+  void drop_assumptions() { assumed_.clear(); }
   /// A message of the stream waits from now on.
   void hold_back(const StreamName& stream, std::uint64_t version);
   /// A pending message is being judged itself. It stays behind an older one.
@@ -40,6 +43,7 @@ class Gate {
   std::string consumer_;
   std::map<StreamName, std::uint64_t> applied_;
   std::map<StreamName, std::uint64_t> waiting_;  ///< the lowest version of each
+  std::map<StreamName, std::uint64_t> assumed_;
   std::map<StreamName, std::uint64_t> moved_;
   std::map<StreamName, std::set<std::string>> items_;  ///< that are pending; read at the first need
 };

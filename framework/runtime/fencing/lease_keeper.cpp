@@ -41,6 +41,12 @@ std::optional<Lease> LeaseKeeper::held(const std::string& name) const {
   return Lease{lease->first, lease->second};
 }
 
+void LeaseKeeper::share(std::vector<std::string> names) {
+  const std::scoped_lock lock(mutex_);
+  next_shared_ = std::move(names);
+  wake_.notify_all();
+}
+
 bool LeaseKeeper::current() const {
   const std::scoped_lock lock(mutex_);
   return clock_.steady() < valid_until_;
@@ -55,7 +61,8 @@ void LeaseKeeper::renew_until_stopped(std::stop_token stopping) {
   while (!stopping.stop_requested()) {
     const auto pause = step();
     std::unique_lock lock(mutex_);
-    wake_.wait_for(lock, stopping, pause, [] { return false; });
+    wake_.wait_for(lock, stopping, pause, [this] { return !next_shared_.empty(); });
+    if (!next_shared_.empty()) names_.shared = std::exchange(next_shared_, {});
   }
 }
 
@@ -90,6 +97,7 @@ void LeaseKeeper::renew() {
       if (held_.contains(name) && !round.held.contains(name)) surplus.push_back(name);
     held_ = std::move(round.held);
     instances_ = round.instances;
+    crashed_ = round.crashed;
     valid_until_ = asked_at + time_to_live_;
   }
   if (surplus.empty()) return;

@@ -7,6 +7,7 @@
 #include "telemetry/instruments.hpp"
 #include "telemetry/log.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
@@ -34,11 +35,15 @@ class LeaseKeeper {
 
   /// Takes and renews once; how long it is good to wait before the next time.
   std::chrono::milliseconds step();
+  /// Replaces the shared names by a longer list, and asks for them at once.
+  void share(std::vector<std::string> names);
   [[nodiscard]] std::optional<Lease> held(const std::string& name) const;
   /// The database has answered in time: leases can be had, whoever has them.
   [[nodiscard]] bool current() const;
   /// How many instances of the participant lived when leases were renewed last, this one included; 0: not known.
   [[nodiscard]] std::size_t instances() const;
+  /// How many instances have ended without an orderly stop within Leases::crash_window.
+  [[nodiscard]] std::size_t recent_crashes() const { return crashed_; }
   [[nodiscard]] const std::string& owner() const { return owner_; }
 
  private:
@@ -49,13 +54,15 @@ class LeaseKeeper {
   Store& store_;
   const telemetry::Log& log_;
   const std::string owner_;
-  const LeaseNames names_;
+  LeaseNames names_;  ///< of the thread that renews
   const std::chrono::milliseconds time_to_live_;
   telemetry::Instruments* const instruments_;  ///< may be absent
   const Clock& clock_;
   mutable std::mutex mutex_;
   std::map<std::string, std::uint64_t> held_;
+  std::vector<std::string> next_shared_;
   std::size_t instances_ = 0;
+  std::atomic<std::size_t> crashed_ = 0;
   std::chrono::steady_clock::time_point valid_until_{};
   std::condition_variable_any wake_;
   std::jthread thread_;

@@ -25,7 +25,9 @@ LeaseRound renew_leases(Store& store, const LeaseNames& names, const std::string
   keep(leases.acquire(alone, owner, time_to_live));
   round.held.erase(sign_of_life);
   if (!names.shared.empty()) {
-    round.instances = std::max<std::size_t>(1, leases.held(of_instances));
+    const auto instances = leases.instances();
+    round.instances = std::max<std::size_t>(1, instances.alive);
+    round.crashed = instances.crashed;
     const auto part = (names.shared.size() + round.instances - 1) / round.instances;
     if (names.shared.size() > 1) keep(leases.acquire_some(names.shared, owner, time_to_live, part));
   }

@@ -21,6 +21,7 @@ struct LeaseNames {
 struct LeaseRound {
   std::map<std::string, std::uint64_t> held;  ///< epoch by name
   std::size_t instances = 1;                  ///< that live, this one included
+  std::size_t crashed = 0;                    ///< see Leases::Instances
 };
 
 /// Renews what the owner has and takes what is free, of the shared ones no more than their number divided by that of

@@ -5,6 +5,8 @@
 #include "runtime/steps/part.hpp"
 #include "telemetry/log.hpp"
 
+#include <atomic>
+
 namespace quadrille::runtime {
 
 /// The participant's consumers in the deployed layout, or in that of a new deployment.
@@ -29,6 +31,11 @@ class Beginning {
 
   /// Notes, once, where the durables began, before anything is received from them. Throws what the store throws.
   void note();
+  /// There are further consumers to note. Call it on the thread that notes.
+  void follow(std::uint32_t partitions) {
+    partitions_ = partitions;
+    noted_ = false;
+  }
   [[nodiscard]] std::string consumer_of(const Message& message) const {
     return quadrille::consumer_of(part_.name(), message.subject, partitions_);
   }
@@ -52,7 +59,7 @@ class Beginning {
   Store& store_;
   Broker& broker_;
   const telemetry::Log& log_;
-  const std::uint32_t partitions_;
+  std::atomic<std::uint32_t> partitions_;
   std::map<std::string, std::string> since_;  ///< by consumer
   bool noted_ = false;
 };

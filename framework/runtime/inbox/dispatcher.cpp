@@ -36,7 +36,7 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       retry_(retry),
       poll_(poll),
       layout_(layout),
-      ack_window_(broker.ack_window()),
+      broker_(broker),
       beginning_(part_, engine.context().store, broker, log_, layout.partitions),
       waiting_room_(engine, beginning_, retry),
       receiver_(broker.receiver()) {
@@ -110,12 +110,16 @@ void Dispatcher::receive() {
   if (!engine_.health().stalled) instruments_.heartbeats.beat(telemetry::Loop::dispatcher);
   constexpr std::chrono::minutes when_idle{1};
   if (!engine_.context().store.outlook().is_idle || clock_.steady() >= next_versions_ + when_idle) follow_versions();
+  if (const Layout layout = next_layout_; std::exchange(layout_, layout) != layout) {
+    beginning_.follow(layout.partitions);
+    lanes_.clear();
+    receiver_->listen({});  // a consumer may have moved to another stream
+  }
   beginning_.note();
   follow_leases();
   const bool has_room = engine_.await_room(*this, poll_);
   defer_held_up(has_room);
-  const auto reading = engine_.begin_reading();
-  if (!has_room || !reading) return;
+  if (!has_room) return;
   auto deliveries = receiver_->receive(engine_.settings().batch, poll_);
   pass_over_strays(deliveries);
   std::erase_if(deliveries, [this](const Delivery& delivery) {
@@ -244,7 +248,7 @@ void Dispatcher::defer_held_up(bool has_room) {
   constexpr std::chrono::milliseconds interval{200};
   if (clock_.steady() < next_deferral_) return;
   next_deferral_ = clock_.steady() + interval;
-  const auto half_window = ack_window_ / 2;
+  const auto half_window = broker_.ack_window() / 2;
   std::map<std::string, std::int64_t> crowded;
   {
     const std::scoped_lock lock(mutex_);
@@ -268,14 +272,10 @@ void Dispatcher::defer_held_up(bool has_room) {
       bytes = 0;
     }
   } catch (const std::exception&) {
-    for (const auto& job : jobs) {
-      job->state.cancelled = true;  // the broker delivers it again
-      job->advance(Move::finish);
-    }
+    for (const auto& job : jobs) job->state.cancelled = true;  // the broker delivers them again
     finished(jobs);
     throw;
   }
-  for (const auto& job : jobs) job->advance(Move::store);
   finished(jobs);
 }
 

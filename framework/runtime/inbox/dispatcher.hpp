@@ -31,6 +31,8 @@ class Dispatcher final : public JobSource {
     waiting_room_.polled().stop();
     receiver_->listen({});
   }
+  /// Reads the consumers of this layout from its next round on. Thread-safe.
+  void follow(Layout layout) { next_layout_ = layout; }
   void finished(std::span<const JobPtr> jobs) override;
   /// Why messages of an external service are not imported; empty if they are. Thread-safe.
   [[nodiscard]] std::string import_failure() const;
@@ -71,8 +73,9 @@ class Dispatcher final : public JobSource {
   telemetry::Instruments& instruments_;
   const RetryPolicy& retry_;
   const std::chrono::milliseconds poll_;
-  const Layout layout_;
-  const std::int64_t ack_window_;
+  Layout layout_;
+  std::atomic<Layout> next_layout_{layout_};
+  const Broker& broker_;
   Beginning beginning_;
   WaitingRoom waiting_room_;
   std::unique_ptr<Receiver> receiver_;

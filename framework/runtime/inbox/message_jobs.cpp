@@ -34,7 +34,7 @@ Job::Description with_event(Job::Description about, Engine& engine, const Messag
   about.item = std::move(targets.item);
   about.steps = std::move(targets.steps);
   // Only a delivery has a lease. A pending message holds up the rest of its stream, so it runs at once.
-  about.may_wait = !about.lease.empty() && about.steps.empty();
+  about.may_wait = !about.lease.empty() && !engine.handler().may_start_something(*event);
   about.aggregates = std::move(targets.keys);
   about.command_key = std::move(targets.command_key);
   about.log = {.saga = event->saga_id, .event = event->id, .type = event->type, .trace = trace_id(event->traceparent)};
@@ -149,7 +149,7 @@ DeliveryJob::DeliveryJob(JobSource& its_source, Engine& engine, const RetryPolic
                  {.id = inbox_id(delivery),
                   .lease = std::move(lease),
                   .bytes = 2 * delivery.message.payload.size(),
-                  .isolate = delivery.attempt > 1},  // it may have crashed a batch
+                  .isolate = delivery.attempt > 1},  // it may have ended a process
                  std::move(content)),
       delivery_(std::move(delivery)) {}
 
@@ -163,7 +163,7 @@ Delivery DeliveryJob::receipt() const {
 void DeliveryJob::request(RowRequest& rows) {
   if (content_.event) rows.streams.insert(event().stream);
   request_command(rows);
-  if (stage() == Stage::launching) return;  // the claim commits with the result; the version check finds duplicates
+  if (stage == Stage::loading) return;  // the claim commits with the result; the version check finds duplicates
   claim_ = rows.claims.size();
   rows.claims.push_back({about.id, content_.event ? event().recorded_at : TimePoint{}});
 }
@@ -173,7 +173,7 @@ bool DeliveryJob::admit(JobRows& rows) {
   replaces_copy_ = state.has_attempt && rows.gate.judge(stream(), version()) == Gate::Verdict::behind &&
                    rows.transaction.pending().find_waiting(rows.speaker.participant, about.id);
   if (replaces_copy_) rows.gate.release(stream(), version());
-  return (stage() == Stage::launching || is_claimed(rows)) && content_.event &&
+  return (stage == Stage::loading || is_claimed(rows)) && content_.event &&
          rows.gate.judge(event().stream, event().version) == Gate::Verdict::next && !engine_.handler().leaves(event());
 }
 
@@ -289,6 +289,8 @@ void PendingJob::request(RowRequest& rows) {
 
 bool PendingJob::is_unchanged(JobRows& rows) const {
   const auto row = rows.transaction.pending().find_waiting(rows.speaker.participant, about.id);
+  // A wait moves the due time without counting an attempt.
+  if (row && row->state == Waiting::retry && row->due_at > std::max(message_.due_at, rows.now)) return false;
   return row && row->state != Waiting::parked && row->attempts == message_.attempts && row->stuck == message_.stuck &&
          row->left_type == message_.left_type && row->item == message_.item && row->message == message_.message;
 }
@@ -315,6 +317,10 @@ bool PendingJob::admit(JobRows& rows) {
   finding_ =
       !state.failure && content_.event && engine_.handler().leaves(event()) ? Finding::for_newer_version : Finding::due;
   return finding_ == Finding::due;
+}
+
+void PendingJob::assume_done(JobRows& rows) const {
+  if (is_ordered(message_)) rows.gate.assume_passed(message_.stream, message_.version);
 }
 
 void PendingJob::decide(UnitOfWork& unit) const {

@@ -36,7 +36,7 @@ class MessageJob : public Job {
   [[nodiscard]] IdempotencyKeys::Name command_name() const;
   /// An item that has begun under its stream's key stays there, because its attempt is stored under that key too.
   [[nodiscard]] bool is_unstarted_item() const {
-    return !about.item.empty() && !state.has_attempt && state.interruptions == 0;
+    return !about.item.empty() && !state.has_attempt && !state.was_interrupted;
   }
   /// Makes the message a pending item and lets its stream pass it. False, and no change, if it has to stay in line.
   [[nodiscard]] bool make_item(JobRows& rows, WaitingMessage& message) const;
@@ -55,6 +55,7 @@ class DeliveryJob final : public MessageJob {
 
   void request(RowRequest& rows) override;
   [[nodiscard]] bool admit(JobRows& rows) override;
+  void assume_done(JobRows& rows) const override { rows.gate.assume_passed(stream(), version()); }
   void decide(UnitOfWork& unit) const override;
   void record(JobRows& rows, bool admitted) override;
   [[nodiscard]] bool may_be_set_aside() const override { return is_unstarted_item(); }
@@ -87,12 +88,13 @@ class DeliveryJob final : public MessageJob {
 class PendingJob final : public MessageJob {
  public:
   /// `despite_gap`: the wait for older versions is over. The stream begins here, or the job carries a failure.
-  /// `is_suspect`: the message may have failed or ended a process before, so it does not run in a batch.
+  /// `is_suspect`: the message may have failed or ended a process before, so it runs under an attempt.
   PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message, bool despite_gap,
              bool is_suspect);
 
   void request(RowRequest& rows) override;
   [[nodiscard]] bool admit(JobRows& rows) override;
+  void assume_done(JobRows& rows) const override;
   void decide(UnitOfWork& unit) const override;
   void record(JobRows& rows, bool admitted) override;
   [[nodiscard]] bool may_be_set_aside() const override {

@@ -25,14 +25,10 @@ std::optional<Failure> try_upcasters(Engine& engine, const Event& event) {
     return Failure{.kind = Failure::Kind::waiting,
                    .reason = "another instance is upcasting this message",
                    .delay = std::chrono::seconds(1)};
-  const auto crashes =
-      earlier.owner == attempt.owner || earlier.blame == KeyLocks::Blame::other ? earlier.starts - 1 : earlier.starts;
-  if (crashes >= engine.environment().max_crashes) {
-    return Failure{Failure::Kind::crashed, std::string(crash_reason) + std::to_string(crashes) +
-                                               " times while an upcaster of " + event.type +
-                                               " ran; fix the crash, then retry"};
-  }
-  attempt.starts = crashes + 1;
+  const auto crashes = CrashCount::of(earlier);
+  if (auto failure = crashes.failure(engine.environment().max_crashes, "an upcaster of " + event.type)) return failure;
+  if (crashes.total() > 0 && !earlier.owner_is_alive) transaction->key_locks().share_blame(earlier.owner);
+  attempt = crashes.into(attempt, context.clock.now());
   transaction->key_locks().begin(std::span(&attempt, 1));
   transaction->commit();
   {

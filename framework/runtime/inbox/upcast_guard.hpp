@@ -5,7 +5,7 @@
 namespace quadrille::runtime {
 
 /// Runs the upcasters of an event under a committed attempt. They run before the event has a job, because their result
-/// names its steps, so the engine cannot count their crashes. Returns a failure, without running them, once they have
+/// names its steps and keys. Returns a failure, without running them, once they have
 /// ended the process too often. Throws what the store throws.
 [[nodiscard]] std::optional<Failure> try_upcasters(Engine& engine, const Event& event);
 

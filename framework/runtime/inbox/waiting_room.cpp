@@ -10,8 +10,6 @@ namespace quadrille::runtime {
 bool WaitingRoom::poll() {
   const auto& context = engine_.context();
   if (context.store.outlook().next_pending > context.clock.now()) return false;
-  const auto reading = engine_.begin_reading();
-  if (!reading) return false;
   const auto& name = context.part.name();
   const auto running = polled_.snapshot();
   auto due = take_due(running);

@@ -305,7 +305,7 @@ std::size_t Relay::publish(std::vector<Outbox::Entry> entries, OutboxSource& sou
         continue;
       }
       messages.push_back(to_message(stream->second[wave]->event));
-      messages.back().subject = settings_.layout.route(messages.back().subject, stream->first.key);
+      messages.back().subject = layout_.load().route(messages.back().subject, stream->first.key);
       senders.push_back(stream++);
     }
     if (messages.empty()) break;

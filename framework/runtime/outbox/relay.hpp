@@ -11,6 +11,7 @@
 #include "runtime/fencing/lease_keeper.hpp"
 #include "telemetry/log.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -63,6 +64,8 @@ class Relay {
   std::optional<std::chrono::milliseconds> step();
   /// What a commit of this process has put into the outbox: for this relay, or the one of another process to find.
   void offer(std::vector<Outbox::Entry> recorded);
+  /// Later events are published for this layout.
+  void follow(Layout layout) { layout_ = layout; }
   /// The end of its work: publishes what is committed until the outbox is empty, at most this long. True when it is.
   bool drain(std::chrono::milliseconds longest);
 
@@ -98,6 +101,7 @@ class Relay {
   const telemetry::Log& log_;
   Stopper& stopper_;
   const Settings settings_;
+  std::atomic<Layout> layout_{settings_.layout};
   std::mutex mutex_;
   std::condition_variable_any bell_;
   bool rung_ = false;                   ///< the source has something that nobody has offered

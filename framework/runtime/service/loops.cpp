@@ -11,7 +11,7 @@ namespace {
 
 /// Unique to this process: a restarted instance of the same name must not share an epoch with a frozen one.
 std::string lease_owner(const std::string& instance) {
-  return instance + "/" + new_uuid().substr(0, 8) + keeps_call_records;
+  return instance + "/" + new_uuid().substr(0, 8) + Leases::reports_its_stop + keeps_call_records;
 }
 
 std::vector<std::string> lane_leases(const Layout& layout) {
@@ -51,6 +51,12 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
   dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll, settings_.layout);
   sweeper_.emplace(*engine_, settings_.retry, Sweeper::Settings{});
   housekeeper_.emplace(*engine_, source);
+}
+
+void Loops::follow(const Layout& layout) {
+  relay_->follow(layout);
+  dispatcher_->follow(layout);
+  leases_->share(lane_leases(layout));
 }
 
 Loops::~Loops() {

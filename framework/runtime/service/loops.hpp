@@ -57,6 +57,9 @@ class Loops {
         Stopper& stopper, const Settings& settings);
   ~Loops();
 
+  /// Goes on with more partitions or streams. Running steps are not affected.
+  void follow(const Layout& layout);
+
   [[nodiscard]] LeaseKeeper& leases() { return *leases_; }
   [[nodiscard]] Relay& relay() { return *relay_; }
   [[nodiscard]] Engine& engine() { return *engine_; }

@@ -54,9 +54,9 @@ class EventHandler {
     const std::scoped_lock lock(mutex_);
     return newer_ && newer_->contains(event.type) && !may_start_something(event);
   }
+  [[nodiscard]] bool may_start_something(const Event& event) const;
 
  private:
-  [[nodiscard]] bool may_start_something(const Event& event) const;
   void run(const PlannedStep& step, const google::protobuf::Message& message, const Event& event, std::uint32_t attempt,
            UnitOfWork& unit) const;
 

@@ -28,13 +28,11 @@ std::string slot_of(const contract::Step& step, const google::protobuf::Message&
 }
 
 /// Results under different keys would never meet, so the first event of a gather binds the fan-out to its aggregate.
-void bind_gather(const contract::Step& step, StepDatabase& database, const Cause& cause, const std::string& fan_out) {
+void bind_gather(const contract::Step& step, SagaRecords& sagas, const Cause& cause, const std::string& fan_out) {
   const auto name = "gather " + step.name;
   const auto value = sha256(cause.saga_id + "\n" + fan_out);
-  const auto bound = database.query([&](Transaction& transaction) {
-    if (transaction.sagas().correlate(name, value, cause.key)) return cause.key;
-    return transaction.sagas().correlated_key(name, value).value_or("");
-  });
+  const auto bound =
+      sagas.correlate(name, value, cause.key) ? cause.key : sagas.correlated_key(name, value).value_or("");
   if (bound != cause.key)
     throw Error(Disposition::park,
                 "step " + step.name + " gathers this fan-out under the key '" + bound + "', but this event has '" +
@@ -58,19 +56,23 @@ const google::protobuf::Message* Join::arrive(const google::protobuf::Message& t
                                      trigger.SerializeAsString()};
 
   bool complete = false;
-  bool first = false;
   std::vector<SagaRecords::Arrival> all;
   database_.read([&](Transaction& transaction) {
-    const auto others = transaction.sagas().count_others(id_, arrival.slot);
-    first = others == 0;
-    complete = others + 1 >= expected;
+    complete = transaction.sagas().count_others(id_, arrival.slot) + 1 >= expected;
     if (complete) all = transaction.sagas().arrivals(id_);
   });
-  if (!complete) {
-    if (gathers && first) bind_gather(step, database_, cause, joined);
-    database_.use([&](Transaction& transaction) { transaction.sagas().add_arrival(id_, arrival); });
-    return nullptr;
-  }
+  database_.write([&step, id = id_, arrival, cause, joined, expected, complete, all](Transaction& transaction) {
+    auto& sagas = transaction.sagas();
+    const auto others = sagas.count_others(id, arrival.slot);
+    const auto content = [](const SagaRecords::Arrival& one) { return std::tie(one.trace_context, one.trigger); };
+    if (complete != (others + 1 >= expected) ||
+        (complete && !std::ranges::equal(all, sagas.arrivals(id), {}, content, content)))
+      throw Contention("another event has arrived at join " + step.name);
+    if (complete) return sagas.remove_arrivals(id);
+    if (others == 0 && !step.gathers.empty()) bind_gather(step, sagas, cause, joined);
+    sagas.add_arrival(id, arrival);
+  });
+  if (!complete) return nullptr;
   all.insert(std::ranges::lower_bound(all, arrival.slot, {}, &SagaRecords::Arrival::slot), arrival);
   whole_.reset(trigger.New());
   for (const auto& one : all) {
@@ -83,10 +85,6 @@ const google::protobuf::Message* Join::arrive(const google::protobuf::Message& t
   }
   cause.traceparent = scope.into(cause.traceparent);
   return whole_.get();
-}
-
-void Join::finish() {
-  if (whole_) database_.use([this](Transaction& transaction) { transaction.sagas().remove_arrivals(id_); });
 }
 
 }  // namespace quadrille::runtime

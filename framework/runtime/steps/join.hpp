@@ -14,8 +14,6 @@ class Join {
   /// `trigger` has one event. If others are missing, stores it and returns null. Otherwise returns the step's whole
   /// input, and gives `cause` the scope after the join.
   [[nodiscard]] const google::protobuf::Message* arrive(const google::protobuf::Message& trigger, Cause& cause);
-  /// Removes the stored events after the step, so that no transaction is open while the step calls another system.
-  void finish();
   /// The step's input if it has several events, or else null.
   [[nodiscard]] MessagePtr take_whole() { return std::move(whole_); }
 

@@ -46,31 +46,31 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
                 "step " + step_.declared->name + " holds " + std::string(resource) +
                     " twice; a saga has one hold on a resource: hold the sum at once",
                 ReasonClass::technical);
-  std::int64_t before = 0;
-  const bool holds = database().query([&](Transaction& transaction) {
-    auto& quantities = database().quantities(transaction);
-    const auto [placed, existing] = quantities.place(resource, saga_id_, amount, hold_expiry());
-    before = existing;
-    if (existing == 0) return placed;
-    if (scope_.item_text().empty()) return Quantities::repeats(resource, existing, amount);
-    // Two items of a fan-out need the same resource.
-    if (amount <= std::numeric_limits<std::int64_t>::max() - existing &&
-        resize_hold(quantities, resource, existing + amount))
-      return true;
-    resize_hold(quantities, resource, existing);
-    return false;
-  });
+  const auto result = use_resource(Use::place, resource, amount);
+  const auto before = std::max<std::int64_t>(result, 0);
+  bool holds = result == ResourceUse::placed;
+  if (before > 0 && scope_.item_text().empty()) {
+    holds = Quantities::repeats(resource, before, amount);
+  } else if (before > 0) {  // two items of a fan-out need the same resource
+    holds = amount <= std::numeric_limits<std::int64_t>::max() - before && resize_hold(resource, before + amount);
+    if (!holds) resize_hold(resource, before);
+  }
   if (holds) held_.emplace(resource, before);
   return holds;
+}
+
+std::int64_t StepContext::use_resource(Use kind, std::string_view resource, std::int64_t amount) const {
+  return database().change({kind, std::string(resource), kind == Use::add ? "" : saga_id_, amount,
+                            kind == Use::place ? hold_expiry() : TimePoint{}});
 }
 
 TimePoint StepContext::hold_expiry() const {
   return now_ + std::ranges::max(step_.timers, {}, &PlannedTimer::after).after;
 }
 
-bool StepContext::resize_hold(Quantities& quantities, std::string_view resource, std::int64_t amount) const {
-  quantities.release(resource, saga_id_);
-  return amount == 0 || quantities.place(resource, saga_id_, amount, hold_expiry()).placed;
+bool StepContext::resize_hold(std::string_view resource, std::int64_t amount) const {
+  use_resource(Use::release, resource);
+  return amount == 0 || use_resource(Use::place, resource, amount) == ResourceUse::placed;
 }
 
 bool StepContext::is_refusal(const std::multiset<std::string>& events) const {
@@ -88,10 +88,7 @@ bool StepContext::is_refusal(const std::multiset<std::string>& events) const {
 
 bool StepContext::undo_if_refused(const std::multiset<std::string>& events) {
   if ((held_.empty() && changes_.empty()) || !is_refusal(events)) return false;
-  if (!held_.empty())
-    database().use([this](Transaction& transaction) {
-      for (const auto& [resource, before] : held_) resize_hold(database().quantities(transaction), resource, before);
-    });
+  for (const auto& [resource, before] : held_) resize_hold(resource, before);
   undo_exchanges();
   std::map<std::string, long double> added;
   for (const auto& change : changes_)
@@ -111,7 +108,7 @@ void StepContext::undo_exchanges() {
                   "step " + step_.declared->name + " refuses after a ROLLBACK that may have undone its change to " +
                       change->resource + "; call take() and give() before the first savepoint",
                   ReasonClass::technical);
-    if (!database().query([&](Transaction& transaction) { return database().quantities(transaction).add(change->resource, -change->delta); }))
+    if (use_resource(Use::add, change->resource, -change->delta) == 0)
       throw Error(Disposition::park, "step " + step_.declared->name + " refuses, but has used up what it gave to " + change->resource + "; use take() instead of add()", ReasonClass::technical);
     if (change->undone) change->undone();
   }
@@ -128,19 +125,16 @@ void StepContext::forget(std::string_view resource) {
 
 std::int64_t StepContext::release(std::string_view resource) {
   forget(resource);
-  return database().query(
-      [&](Transaction& transaction) { return database().quantities(transaction).release(resource, saga_id_); });
+  return use_resource(Use::release, resource);
 }
 
 std::int64_t StepContext::settle(std::string_view resource) {
   forget(resource);
-  return database().query(
-      [&](Transaction& transaction) { return database().quantities(transaction).settle(resource, saga_id_); });
+  return use_resource(Use::settle, resource);
 }
 
 bool StepContext::add(std::string_view resource, std::int64_t delta) {
-  const bool done = database().query(
-      [&](Transaction& transaction) { return database().quantities(transaction).add(resource, delta); });
+  const bool done = use_resource(Use::add, resource, delta) != 0;
   changes_.push_back({std::string(resource), delta, done});
   return done;
 }
@@ -173,9 +167,8 @@ void StepContext::set_timer(std::string_view timer_step, std::optional<std::chro
 }
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
-  std::vector<Row> rows;
   uses_sql_ = true;
-  database().use_for_sql([&](Transaction& transaction) { rows = transaction.step_sql(statement, parameters); });
+  auto rows = database().sql(statement, parameters);
   runner_.after_sql(statement, rows);
   if (statement == detail::undo_sql_statement) return rows;  // the store keeps the resources as they are
   if (const auto control = control_of(statement); control == SqlControl::begin || control == SqlControl::savepoint)

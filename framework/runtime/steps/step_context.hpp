@@ -64,7 +64,9 @@ class StepContext final : public Step {
 
   [[nodiscard]] TimePoint hold_expiry() const;
   /// Replaces the saga's hold. False, with no hold left, if the amount is not free.
-  bool resize_hold(Quantities& quantities, std::string_view resource, std::int64_t amount) const;
+  bool resize_hold(std::string_view resource, std::int64_t amount) const;
+  using Use = ResourceUse::Kind;
+  std::int64_t use_resource(Use kind, std::string_view resource, std::int64_t amount = 0) const;
 
   const Part& part_;
   const PlannedStep& step_;

@@ -1,27 +1,40 @@
 #pragma once
 
 #include "ports/store.hpp"
+#include "runtime/steps/resource_use.hpp"
 
 #include <functional>
 
 namespace quadrille::runtime {
 
-/// How a step reaches its transaction, which may begin only at the first use.
+/// How a step reaches the database. By default, everything happens at once in the transaction of use().
 class StepDatabase {
  public:
   virtual ~StepDatabase() = default;
+  /// Runs in the step's own transaction, which may begin only now.
   virtual void use(const std::function<void(Transaction&)>& operation) = 0;
-  /// For a statement that the step's author has written.
-  virtual void use_for_sql(const std::function<void(Transaction&)>& operation) { use(operation); }
+  /// A statement that the step's author has written.
+  virtual std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) {
+    std::vector<SqlRow> rows;
+    use([&](Transaction& transaction) { rows = transaction.step_sql(statement, parameters); });
+    return rows;
+  }
   /// A step that has used SQL has returned.
   virtual void end_sql() {
-    use_for_sql([](Transaction& transaction) { transaction.end_step_sql(); });
+    use([](Transaction& transaction) { transaction.end_step_sql(); });
   }
-  /// Within use(): the counted resources, which a batch keeps in memory until its commit.
-  [[nodiscard]] virtual Quantities& quantities(Transaction& transaction) { return transaction.quantities(); }
-  /// For rows that the key lock protects. Leaves no transaction open that was not open before.
+  virtual std::int64_t change(ResourceUse resource) {
+    use([&](Transaction& transaction) { resource.result = resource.apply_to(transaction.quantities()); });
+    return resource.result;
+  }
+  /// Reads rows of the framework. Leaves no transaction open that was not open before.
   virtual void read(const std::function<void(Transaction&)>& operation) { use(operation); }
-  /// The step is about to call another system. Throws if the step must leave its batch first.
+  /// Writes rows of the framework under the key lock, possibly after the step has returned and more than once. The
+  /// operation throws Contention if what the step has read no longer holds.
+  virtual void write(const std::function<void(Transaction&)>& operation) { use(operation); }
+  /// From now on the step does what a second run would not repeat exactly, so none of its changes is deferred.
+  virtual void defer_nothing() {}
+  /// The step is about to call another system. Throws if it has to start again under an attempt.
   virtual void before_outside_call() {}
   /// An operation of this step has thrown.
   [[nodiscard]] virtual bool has_failed() const { return false; }
@@ -30,13 +43,6 @@ class StepDatabase {
     CallRecord stored;
     use([&](Transaction& transaction) { stored = start.write(transaction.calls(), transaction.deadlines()); });
     return stored;
-  }
-
-  template <class Operation>
-  auto query(const Operation& operation) {
-    std::invoke_result_t<Operation, Transaction&> result{};
-    use([&](Transaction& transaction) { result = operation(transaction); });
-    return result;
   }
 };
 

@@ -121,6 +121,7 @@ void StepRunner::log(detail::LogLevel level, std::string_view text) const {
 void StepRunner::send(detail::OutsideCall& call) {
   if (call.older) return call.older(&older());
   calls_.prepare(call.answer_type);
+  if (call.is_read) run_.database.defer_nothing();
   if (older_ && !call.is_read) older_->before_sending();
   call.answer = call.is_read ? call.function("") : calls_.call(call.request.value_or(""), call.function);
 }
@@ -131,6 +132,7 @@ OlderRun& StepRunner::older_run() {
 }
 
 StepDatabase& StepRunner::database() {
+  if (calls_.is_within_call()) run_.database.defer_nothing();
   // Only the older signature runs although a rule forbids it.
   return older_ || admission_.is_forbidden() ? older_run().database() : run_.database;
 }

@@ -69,22 +69,6 @@ SideRows UnitOfWork::take_rows() {
   return std::exchange(rows_, {});
 }
 
-bool UnitOfWork::apply(const Decision& decision) {
-  for (const auto& [key, events] : decision.based_on)
-    if (event_count(loaded(key)) != events) return false;
-  for (const auto& event : decision.events) {
-    auto& target = loaded(event.stream.key);
-    const bool own = event.stream.category == part_.declared().aggregate;
-    if (own) {
-      const auto message = part_.parse(event.type, event.payload);
-      target.aggregate->apply(*message);
-      target.facts.add(part_, event, *message);
-    }
-    (own ? target.version : target.commanded[event.stream.category]) = event.version;
-  }
-  return true;
-}
-
 void UnitOfWork::adopt(const Decision& decision) {
   for (const auto& event : decision.events) events_[event.stream.key].push_back(event);
   rows_.add(decision.rows);
@@ -199,7 +183,8 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
                     " hops, more than any declared path: the choreography is in a cycle",
                 ReasonClass::contract);
   auto& aggregate = *loaded(cause.key).aggregate;
-  based_on_.emplace(cause.key, event_count(loaded(cause.key)));
+  if (std::ranges::none_of(based_on_, [&](const StreamRest& known) { return known.stream.key == cause.key; }))
+    std::ranges::move(rest_of(cause.key), std::back_inserter(based_on_));
   if (cause.saga_id.empty()) cause.saga_id = new_time_uuid(now_);
   StepResult result{cause.saga_id, {}};
   Join join(step, database_);
@@ -232,7 +217,6 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
       tally_.warnings.push_back({objection, {.saga = cause.saga_id, .step = running_step_, .event = cause.id}});
     }
     if (result.recorded.empty()) ++tally_.steps[{running_step_, objection.empty() ? "nothing" : "overruled"}];
-    join.finish();
   }
   recorder.finish(result, events_, rows_.timers.armed);
   running_step_.clear();

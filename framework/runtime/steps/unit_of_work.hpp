@@ -36,7 +36,7 @@ struct StepResult {
 
 /// What the steps of one unit returned, for another unit to record.
 struct Decision {
-  std::map<std::string, std::uint64_t> based_on;  ///< how many events each aggregate had before
+  std::vector<StreamRest> based_on;  ///< the versions of their aggregates before
   std::vector<Event> events;
   SideRows rows;
   Tally tally;
@@ -56,9 +56,7 @@ class UnitOfWork {
   void restore(std::map<std::string, Folded> aggregates) { loaded_.merge(aggregates); }
   /// Takes the results of the steps so far instead of flushing them.
   [[nodiscard]] Decision take_decision();
-  /// Applies a decision's events to the aggregates. False, and nothing done, if one has changed since the decision.
-  [[nodiscard]] bool apply(const Decision& decision);
-  /// Queues a decision for the next flush. The aggregates contain its events already.
+  /// Queues a decision for the next flush.
   void adopt(const Decision& decision);
   /// Takes what is known of the aggregates of these keys, and answers what else there is to load for fold().
   [[nodiscard]] std::vector<StreamRest> recall(const std::set<std::string>& keys, KnownAggregates& known);
@@ -122,7 +120,7 @@ class UnitOfWork {
   CallJournal journal_;
   std::string running_step_;
   MessagePtr failed_join_;  ///< the input of the step that has thrown
-  std::map<std::string, std::uint64_t> based_on_;
+  std::vector<StreamRest> based_on_;
   Tally tally_;
 };
 

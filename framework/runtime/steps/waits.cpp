@@ -90,9 +90,11 @@ void store_correlations(const Part& part, StepDatabase& database, const google::
     if (!is_correlation_value(value))
       throw Error(Disposition::park, what + " must have 1 to 1000 bytes of text, without spaces at its ends",
                   ReasonClass::contract);
-    if (!database.query([&](Transaction& transaction) { return transaction.sagas().correlate(field, value, key); }))
-      throw Error(Disposition::park, what + " has a value that another aggregate uses; make it unique",
-                  ReasonClass::contract);
+    database.write([=](Transaction& transaction) {
+      if (!transaction.sagas().correlate(field, value, key))
+        throw Error(Disposition::park, what + " has a value that another aggregate uses; make it unique",
+                    ReasonClass::contract);
+    });
   }
 }
 

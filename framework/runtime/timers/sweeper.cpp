@@ -37,8 +37,7 @@ Sweeper::Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings)
       log_(engine.context().log),
       instruments_(engine.context().instruments),
       retry_(retry),
-      settings_(settings),
-      started_at_(clock_.now()) {
+      settings_(settings) {
   if (engine.settings().drive == Drive::threads) polled_.start([this] { return step(); });
 }
 
@@ -95,9 +94,7 @@ std::size_t Sweeper::sweep() {
       if (auto job = CommandJob::resume(*this, engine_.context(), retry_, timer)) jobs.push_back(std::move(job));
       continue;
     }
-    // A timer that was due before this process started may have crashed its predecessor.
-    const bool isolate = timer.attempts > 0 || timer.due_at <= started_at_;
-    jobs.push_back(std::make_shared<TimerJob>(*this, engine_.context(), retry_, std::move(timer), isolate));
+    jobs.push_back(std::make_shared<TimerJob>(*this, engine_.context(), retry_, std::move(timer)));
   }
   polled_.add(jobs);
   engine_.submit(jobs);

@@ -34,7 +34,6 @@ class Sweeper final : public JobSource {
   telemetry::Instruments& instruments_;
   const RetryPolicy& retry_;
   const Settings settings_;
-  const TimePoint started_at_;
   PolledJobs polled_;
 };
 

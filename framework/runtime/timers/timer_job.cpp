@@ -3,12 +3,9 @@
 #include "core/trace_context.hpp"
 #include "runtime/engine/timer_retry.hpp"
 
-#include <algorithm>
-
 namespace quadrille::runtime {
 
-TimerJob::TimerJob(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry, Deadline timer,
-                   bool isolate)
+TimerJob::TimerJob(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry, Deadline timer)
     : Job(its_source, {.id = timer.id,
                        .key = timer.key,
                        .steps = {timer.step},
@@ -17,16 +14,12 @@ TimerJob::TimerJob(JobSource& its_source, const Engine::Context& context, const 
                                .step = timer.step,
                                .event = timer.causation_id,
                                .trace = trace_id(timer.traceparent)},
-                       .isolate = isolate}),
+                       .isolate = true}),  // every instance polls it, and only one should run it
       context_(context),
       retry_(retry),
       timer_(std::move(timer)) {}
 
-bool TimerJob::admit(JobRows& rows) {
-  const auto row = rows.timers.find(timer_.id);  // another instance may have run it since the poll
-  return row != rows.timers.end() && row->second.step == timer_.step && row->second.attempts == timer_.attempts &&
-         row->second.due_at <= std::max(timer_.due_at, rows.now);
-}
+bool TimerJob::admit(JobRows& rows) { return is_still_due(timer_, rows); }
 
 void TimerJob::decide(UnitOfWork& unit) const {
   const auto result = unit.run(

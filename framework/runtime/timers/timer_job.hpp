@@ -8,8 +8,7 @@ namespace quadrille::runtime {
 /// A timer that is due. A timer step that fails is retried for ever, and reported as stuck after max_attempts.
 class TimerJob final : public Job {
  public:
-  TimerJob(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry, Deadline timer,
-           bool isolate);
+  TimerJob(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry, Deadline timer);
 
   void request(RowRequest& rows) override { rows.timers.push_back(timer_.id); }
   [[nodiscard]] bool admit(JobRows& rows) override;

@@ -15,13 +15,10 @@ struct ResourceUse {
         holder(random() % 3),
         amount(static_cast<std::int64_t>(1 + random() % 6)) {}
 
-  std::int64_t on(Quantities& quantities, const std::string& prefix) const {
-    const auto name = prefix + std::to_string(resource);
-    const auto saga = prefix + std::to_string(holder);
-    if (kind < 2) return quantities.add(name, kind == 0 ? amount : -amount) ? 1 : 0;
-    if (kind > 2) return kind == 3 ? quantities.release(name, saga) : quantities.settle(name, saga);
-    const auto [placed, existing] = quantities.place(name, saga, amount, {});
-    return placed ? -1 : existing;
+  [[nodiscard]] runtime::ResourceUse of(const std::string& prefix) const {
+    using enum runtime::ResourceUse::Kind;
+    return {std::array{add, add, place, release, settle}.at(kind), prefix + std::to_string(resource),
+            prefix + std::to_string(holder), kind == 1 ? -amount : amount};
   }
 
   std::uint64_t kind;
@@ -54,18 +51,17 @@ TEST_P(StoreContract, BatchOfResourceChangesCommitsOnlyWithTheAnswersOfSingleOne
     auto& known = instances.at(random() % 2);
     std::vector<ResourceUse> uses;
     for (auto count = 1 + random() % 8; count > 0; --count) uses.emplace_back(random);
-    const auto flush_before = random() % 30;
     std::vector<std::int64_t> answers;
     const auto run = [&] {
       answers.clear();
       const auto transaction = store().begin();
-      runtime::BatchResources batch(transaction->quantities(), known, {"batch-0"});
+      auto& stored = transaction->quantities();
+      runtime::BatchResources batch([&](auto names, auto holders) { return stored.read(names, holders, false); }, known,
+                                    {"batch-0"});
       try {
-        for (const auto& use : uses) {
-          if (answers.size() == flush_before) batch.flush();
-          answers.push_back(use.on(batch, "batch-"));
-        }
-        batch.flush();
+        batch.lock_distrusted(stored);
+        for (const auto& use : uses) answers.push_back(batch.apply(use.of("batch-")));
+        stored.write(batch.settlement());
         transaction->commit();
         batch.committed();
         return true;
@@ -78,7 +74,8 @@ TEST_P(StoreContract, BatchOfResourceChangesCommitsOnlyWithTheAnswersOfSingleOne
     ASSERT_TRUE(run() || run() || run());
     commit([&](Transaction& transaction) {
       auto& quantities = transaction.quantities();
-      for (std::size_t i = 0; i < uses.size(); ++i) EXPECT_EQ(answers[i], uses[i].on(quantities, "single-")) << i;
+      for (std::size_t i = 0; i < uses.size(); ++i)
+        EXPECT_EQ(answers[i], uses[i].of("single-").apply_to(quantities)) << i;
       EXPECT_EQ(describe_resources(quantities, "batch-"), describe_resources(quantities, "single-"));
     });
     ASSERT_FALSE(HasFailure());

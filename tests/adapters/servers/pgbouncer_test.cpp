@@ -134,5 +134,22 @@ TEST_F(Pooler, RunningProcessKeepsItsIdleTransaction) {
   direct.get();
 }
 
+TEST_F(Pooler, CallStartsWhileStepsWantEveryServerConnection) {
+  const support::TemporaryDatabase database;
+  const PgBouncer pooler(port_, {database.service_url()}, "pool_mode = transaction\ndefault_pool_size = 2");
+  const auto store = postgres::connect({.url = pooled(database.service_url())});
+  const auto write_and_call = [&](const std::string& name) {
+    const auto prepared = store->prepare_for_calls();
+    const auto transaction = store->begin();
+    EXPECT_TRUE(transaction->quantities().add(name, 1));
+    std::this_thread::sleep_for(200ms);  // the others ask for their connections
+    EXPECT_EQ(store->start_call({.record = {.saga_id = "saga", .name = name, .identity = name}}).name, name);
+  };
+  std::vector<std::future<void>> steps;
+  for (const auto* name : {"a", "b", "c"}) steps.push_back(std::async(std::launch::async, write_and_call, name));
+  for (auto& step : steps) step.get();
+  EXPECT_EQ(store->begin()->calls().of_saga("saga", "", "").size(), 3U);
+}
+
 }  // namespace
 }  // namespace quadrille::servers

@@ -124,5 +124,26 @@ TEST_F(SharedResources, WaitingForTheServiceObjectIsNoFailedAttempt) {
   EXPECT_TRUE(charged(2));
 }
 
+TEST_F(SharedResources, LockedRowIsNamedOnceForManySteps) {
+  start();
+  sql("INSERT INTO quadrille.quantities (resource, total) VALUES ('stock', 1000)");
+  pqxx::connection other(system_->owner_url("till"));
+  pqxx::work blocker(other);
+  blocker.exec("UPDATE quadrille.quantities SET total = 999");
+  order(20, "Charge:take-stock Charge:call");
+  const auto lines = [&] {
+    int found = 0;
+    std::ifstream log(system_->log("till"));
+    for (std::string line; std::getline(log, line);)
+      found += line.find("too long for a lock") != std::string::npos ? 1 : 0;
+    return found;
+  };
+  ASSERT_TRUE(eventually([&] { return lines() > 0; }));
+  std::this_thread::sleep_for(std::chrono::seconds(2));  // the others give up too
+  blocker.commit();
+  ASSERT_TRUE(charged(20));
+  EXPECT_LT(lines(), 6);
+}
+
 }  // namespace
 }  // namespace quadrille

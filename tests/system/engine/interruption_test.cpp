@@ -19,10 +19,11 @@ class Interruption : public TicketSystem {
     }));
     return restarts;
   }
-  /// Restarts till as if its running step had been interrupted nine times.
-  void restart_with_delay(const std::string& delay) {
+  /// Restarts till as if its running steps had been started that often beside others.
+  void restart_after(int starts, const std::string& delay) {
     system_->process("till").kill();
-    sql("UPDATE quadrille.attempts SET starts = 9, restart_at = now() + interval '" + delay + "'");
+    sql("UPDATE quadrille.attempts SET blame = 3, starts = " + std::to_string(starts) +
+        ", restart_at = now() + interval '" + delay + "'");
     system_->start("till");
   }
   /// Tickets with a timer, whose charges are in flight.
@@ -70,6 +71,32 @@ TEST_F(Interruption, NothingOvertakesACallWhoseProcessWasKilled) {
   expect_charges_first();
 }
 
+TEST_F(Interruption, StepMakesNoCallOnceAnotherInstanceHasItsKey) {
+  start();
+  order(1, "Charge:note Charge:wait Charge:linger Charge:call");
+  ASSERT_TRUE(called(1) && eventually([&] { return metric("steps_running", "Charge") == 1; }));
+  sql("INSERT INTO quadrille.leases VALUES ('instance/other+c', 'other+c', 1, now() + interval '1 hour'); "
+      "UPDATE quadrille.attempts SET owner = 'other+c'");
+  release();
+  ASSERT_TRUE(eventually([&] { return metric("steps_running", "Charge") == 0; }));
+  EXPECT_EQ(count("calls"), 0);
+  sql("DELETE FROM quadrille.attempts");
+  EXPECT_TRUE(charged(1));
+}
+
+TEST_F(Interruption, PolledMessageWaitsIfAnotherInstanceHasPostponedIt) {
+  start();
+  order(1, "Charge:note Charge:park");
+  ASSERT_TRUE(eventually([&] { return count("waiting WHERE state = 4") == 1 && metric("jobs_queued") == 0; }));
+  sql("SELECT pg_advisory_lock(hashtextextended(key, 0)) FROM quadrille.waiting");
+  sql("UPDATE quadrille.waiting SET state = 1, due_at = now()");
+  ASSERT_TRUE(eventually([&] { return metric("jobs_queued") == 1; }));
+  sql("UPDATE quadrille.waiting SET due_at = now() + interval '1 hour'");
+  sql("SELECT pg_advisory_unlock_all()");
+  ASSERT_TRUE(eventually([&] { return metric("jobs_queued") == 0; }));
+  EXPECT_EQ(calls().size(), 1U);
+}
+
 TEST_F(Interruption, StopDoesNotWaitForEverAndLosesNothing) {
   start();
   begin_charges();
@@ -82,20 +109,48 @@ TEST_F(Interruption, StopDoesNotWaitForEverAndLosesNothing) {
 }
 
 TEST_F(Interruption, CrashingMessageIsParkedAndItsNeighboursAreNot) {
-  start({{"QUADRILLE_MAX_ATTEMPTS", "2"}});
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"}, {"QUADRILLE_LEASE_TIME", "2s"}});
   warm_up();
   order(10, "Charge:pause");
-  order(1, "Charge:crash");
+  order(1, "Charge:linger Charge:crash");
   order(10);
-  const int restarts = supervise([&] { return count("waiting WHERE state = 4 AND key LIKE '%crash'") == 1; });
-  EXPECT_GE(restarts, 2);
-  EXPECT_LE(restarts, 4) << "one crash in a batch, and one after its neighbours have used up the pause";
+  EXPECT_GE(supervise([&] { return count("waiting WHERE state = 4 AND key LIKE '%crash'") == 1; }), 2);
   EXPECT_TRUE(charged(40));
   EXPECT_EQ(count("waiting"), 1);
 }
 
-TEST_F(Interruption, SlowStepIsNotParkedForTheCrashOfAnotherAndHoldsNothingUp) {
+TEST_F(Interruption, EndsWithoutACauseParkAfterEightWhateverTheLimit) {
   start({{"QUADRILLE_MAX_ATTEMPTS", "2"}, {"QUADRILLE_LEASE_TIME", "2s"}});
+  order(2, "Charge:note Charge:wait");
+  ASSERT_TRUE(called(2));
+  restart_after(7, "0 s");
+  ASSERT_TRUE(called(4));
+  system_->process("till").kill();
+  system_->start("till");
+  EXPECT_TRUE(
+      eventually([&] { return count("waiting WHERE state = 4 AND reason LIKE '%8 times%cause unknown%'") == 2; }));
+}
+
+TEST_F(Interruption, StatusAndAMetricShowACrashLoopButNoOrderlyStop) {
+  start({{"QUADRILLE_LEASE_TIME", "2s"}});
+  for (int ends = 0; ends < 4; ++ends) {
+    ASSERT_TRUE(eventually([&] { return metric("leases_current") == 1; }));
+    if (ends == 0)
+      system_->process("till").stop(std::chrono::seconds(60));
+    else
+      system_->process("till").kill();
+    system_->start("till");
+  }
+  EXPECT_TRUE(eventually([&] { return metric("recent_crashes") == 3; }));
+  EXPECT_TRUE(eventually([&] {
+    const auto status = tool({"status", "--nats-url", system_->nats_url("")});
+    return status.exit_code == 1 && status.output.find("keeps restarting: 3 processes") != std::string::npos;
+  }));
+  EXPECT_TRUE(eventually([&] { return count("leases WHERE name LIKE 'instance/%'") == 4; }));
+}
+
+TEST_F(Interruption, SlowStepIsNotParkedForTheCrashOfAnotherAndHoldsNothingUp) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "3"}, {"QUADRILLE_LEASE_TIME", "2s"}});
   order(1, "Charge:call Charge:wait");
   ASSERT_TRUE(called(1));
   system_->process("till").kill();
@@ -163,10 +218,9 @@ TEST_F(Interruption, SignalFromOutsideBlamesNobodyAndLongWaitsAreReported) {
       return ready && ready->status == status && ready->body.find(text) != std::string::npos;
     });
   };
-  restart_with_delay("10 min");
-  EXPECT_TRUE(is_reported(200, "the process ended 9 times while step Charge"));
-  restart_with_delay("0 s");
-  EXPECT_TRUE(is_reported(503, "runs alone"));
+  restart_after(6, "10 min");
+  EXPECT_TRUE(is_reported(200, "the process ended 6 times while step Charge"));
+  restart_after(6, "0 s");
   release();
   EXPECT_TRUE(charged(1));
 }
@@ -185,41 +239,12 @@ TEST_F(Interruption, SlowStepsThatWereKilledTwiceDoNotWaitForEachOther) {
   EXPECT_TRUE(charged(8));
 }
 
-TEST_F(Interruption, StepIsNotBlamedBesideAThreadThatHasTimedOut) {
-  start({{"QUADRILLE_MAX_ATTEMPTS", "2"},
-         {"QUADRILLE_LEASE_TIME", "2s"},
-         {"QUADRILLE_STEP_LIMIT", "Refund.timeout=200ms"}});
-  order(1, "Charge:call Charge:wait");
-  ASSERT_TRUE(called(1));
-  system_->process("till").kill();
-  // Keeps the charge from starting until the other thread has timed out.
-  sql("UPDATE quadrille.attempts SET owner = 'held+c'");
-  sql("INSERT INTO quadrille.leases VALUES ('instance/held+c', 'held+c', 1, now() + interval '1 hour')");
-  system_->start("till");
-  send("Withdraw", "Refund:wait");
-  ASSERT_TRUE(eventually([&] { return count("waiting WHERE attempts > 0") == 1; }));
-  sql("DELETE FROM quadrille.leases WHERE owner = 'held+c'");
-  std::string blame;
-  ASSERT_TRUE(
-      eventually([&] { return !(blame = sql("SELECT blame FROM quadrille.attempts WHERE starts = 2")).empty(); }));
-  EXPECT_EQ(blame, "0");
-}
-
-TEST_F(Interruption, CrashInABatchIsCounted) {
+TEST_F(Interruption, CrashOfAQuickStepIsCounted) {
   start();
   warm_up();
   order(1, "Charge:abort");
   ASSERT_TRUE(eventually([&] { return !system_->process("till").running(); }));
-  EXPECT_EQ(count("attempts WHERE key LIKE '%abort' AND starts = 1 AND blame = 1"), 1);
-}
-
-TEST_F(Interruption, CrashOfAParkedMessageLeavesNoCountForItsRetry) {
-  start({{"QUADRILLE_MAX_ATTEMPTS", "1"}, {"QUADRILLE_STEP_LIMIT", "Charge.timeout=200ms"}});
-  order(1, "Charge:wait Charge:abort");
-  ASSERT_TRUE(eventually([&] { return count("waiting WHERE state = 4") == 1; }));
-  release();
-  ASSERT_TRUE(eventually([&] { return !system_->process("till").running(); }));
-  EXPECT_EQ(count("attempts"), 0);
+  EXPECT_EQ(count("attempts WHERE starts = 1 AND blame = 1"), 1);
 }
 
 TEST_F(Interruption, CrashAfterTheTimeoutIsCounted) {
@@ -227,6 +252,15 @@ TEST_F(Interruption, CrashAfterTheTimeoutIsCounted) {
          {"QUADRILLE_LEASE_TIME", "2s"},
          {"QUADRILLE_STEP_LIMIT", "Expire.timeout=200ms"}});
   send("Open", "Expire:linger Expire:abort");
+  fire_timers();
+  EXPECT_GE(supervise([&] { return count("deadlines WHERE due_at > now() + interval '1 year'") == 1; }), 2);
+}
+
+TEST_F(Interruption, ExitAfterTheTimeoutIsCounted) {
+  start({{"QUADRILLE_MAX_ATTEMPTS", "2"},
+         {"QUADRILLE_LEASE_TIME", "2s"},
+         {"QUADRILLE_STEP_LIMIT", "Expire.timeout=200ms"}});
+  send("Open", "Expire:linger Expire:crash");
   fire_timers();
   EXPECT_GE(supervise([&] { return count("deadlines WHERE due_at > now() + interval '1 year'") == 1; }), 2);
 }

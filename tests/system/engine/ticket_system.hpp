@@ -69,7 +69,7 @@ class TicketSystem : public ::testing::Test {
   void order(int count, const std::string& script = "plain") {
     for (int i = 0; i < count; ++i) send("Order", std::to_string(++ordered_) + " " + script);
   }
-  /// Afterwards Charge runs in batches, unless the machine is very busy.
+  /// Afterwards Charge runs without an attempt, unless the machine is very busy.
   void warm_up() {
     order(20);
     ASSERT_TRUE(charged(ordered_));

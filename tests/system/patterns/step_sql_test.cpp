@@ -1,4 +1,4 @@
-// The SQL of steps that share a transaction.
+// The SQL of steps in their own transactions.
 #include "core/sql_statement.hpp"
 #include "postgres/postgres_store.hpp"
 #include "support/patterns/make.hpp"
@@ -109,7 +109,6 @@ TEST_F(SqlOfSteps, LeavesNothingForTheNextStep) {
       "pg_settings), "
       "to_regclass('scratch'), (SELECT count(*) FROM pg_cursors WHERE name <> ''), "
       "(SELECT count(*) FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'advisory'))";
-  static_cast<void>(transaction_->start_batch({.consumer = "kiosk"}));
   in_step("LOCK changes");
   const auto before = in_step(state);
   for (const auto* statement :
@@ -121,8 +120,6 @@ TEST_F(SqlOfSteps, LeavesNothingForTheNextStep) {
     transaction_->end_step_sql();
     EXPECT_EQ(in_step(state), before) << statement;
   }
-  for (const auto* statement : {"/* a /* b */ */ -- c\n ;commit", "ROLLBACK WORK TO a", "SELECT 1 / 0"})
-    EXPECT_THROW(in_step(statement), NeedsOwnTransaction) << statement;
 }
 
 TEST_F(SqlOfSteps, IsNotUndoneAfterAnOwnRollbackOfAResource) {
@@ -137,19 +134,6 @@ TEST_F(SqlOfSteps, KeepsNoSessionLockAfterAFailure) {
   EXPECT_THROW(in_step("SELECT FROM missing"), Error);
   transaction_.reset();
   EXPECT_EQ(rows_of("pg_locks WHERE locktype = 'advisory' AND objid = 7"), "0");
-}
-
-TEST_F(SqlOfSteps, SharesNoTransactionThatCannotBeReset) {
-  const auto expect_alone = [this](Pooling pooling) {
-    const auto store = postgres::connect({.url = system_->service_url("kiosk"), .pooling = pooling});
-    const auto batch = store->begin();
-    static_cast<void>(batch->start_batch({.consumer = "kiosk"}));
-    EXPECT_THROW(batch->step_sql("SELECT", {}), NeedsOwnTransaction);
-  };
-  expect_alone(Pooling::transaction);
-  sql("kiosk",
-      "CREATE CONSTRAINT TRIGGER early AFTER INSERT ON changes DEFERRABLE FOR EACH ROW EXECUTE FUNCTION sign()");
-  expect_alone(Pooling::detect);
 }
 
 TEST_F(SqlOfSteps, IsPlannedAsInAnyClient) {

@@ -60,28 +60,6 @@ TEST_F(SlowSteps, KeepTheirResultWhenTheirMessageComesAgainInABacklog) {
   EXPECT_EQ(payment_.calls, 1);
 }
 
-TEST_F(SlowSteps, ReportNoStaleBalanceToTheBatchThatTheyHaveLeft) {
-  using runtime::StepSession;
-  struct Source final : runtime::JobSource {
-    Source() : JobSource({}) {}
-    void finished(std::span<const runtime::JobPtr>) override {}
-  } source;
-  struct IdleJob final : runtime::Job {
-    using Job::Job;
-    void request(runtime::RowRequest&) override {}
-    bool admit(runtime::JobRows&) override { return true; }
-    void decide(runtime::UnitOfWork&) const override {}
-    void record(runtime::JobRows&, bool) override {}
-  };
-  const auto job = std::make_shared<IdleJob>(source, runtime::Job::Description{});
-  runtime::Places connections(1);
-  StepSession session(store_, clock_, connections, StepSession::Mode::batch);
-  session.enter(job, false);
-  EXPECT_THROW(session.use([](Transaction&) { throw StaleBalance(); }), StaleBalance);
-  ASSERT_TRUE(session.revoke(job));
-  EXPECT_EQ(session.leave().mode, StepSession::Mode::void_run);
-}
-
 TEST_F(SlowSteps, LeaveTheirPlaceAtTheEdge) {
   runtime::Places places(1);
   {

@@ -179,6 +179,9 @@ TEST(RolledBackBatch, ItsTimerDoesNotOvertakeAPivotThatHasCalledMeanwhile) {
   world.clock().set(world.clock().now() + 2s);
   world.step(*world.instances()[0], World::Loop::sweeper);
   ASSERT_FALSE(fails);
+  const auto expiry = world.actor("fair").store.begin();  // the timer loses its attempt, as after a freeze
+  expiry->key_locks().end(std::vector{expiry->key_locks().lock(std::vector<std::string>{"a"}).attempts.at("a")});
+  expiry->commit();
   provider.inject([](const std::string&, const std::string&) { return FakeProvider::Fault::lose_answer; });
   const auto confirm = make<fair::ConfirmVisit>("id: 'a' comes: true");
   auto& commands = world.instances()[1]->loops->commands();

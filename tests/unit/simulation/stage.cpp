@@ -24,7 +24,8 @@ Stage::Stage(Cast& cast, Flaw flaw, std::uint32_t trial_runs) : World({.trial_ru
     ledgers_.push_back(std::make_unique<Ledger>(cast.roles[i].part.name(), history_));
     auto& ledger = *ledgers_.back();
     cast.roles[i].witness.on_run([this, &ledger](const StepRun& run) {
-      ledger.work.runs.push_back(run);
+      // Only its events tie a run to the transaction that commits it.
+      (run.said.empty() ? history_.runs : ledger.work.runs).push_back(run);
       ledger.runs[acting() ? owner() : ""].push_back(run);
     });
     add(cast.roles[i], instances_of_each);

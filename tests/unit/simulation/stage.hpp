@@ -22,7 +22,7 @@ namespace simulation {
 /// The World of one run: carries out decisions, and has a ledger on everything that is committed.
 class Stage final : public quadrille::testing::World {
  public:
-  /// The cast outlives it. Each step runs `trial_runs` times outside a batch.
+  /// The cast outlives it. Each step runs `trial_runs` times under an attempt.
   Stage(Cast& cast, Flaw flaw, std::uint32_t trial_runs = 0);
   ~Stage() override;
   Stage(const Stage&) = delete;

@@ -1,0 +1,58 @@
+#include "postgres/deferred_sql.hpp"
+
+namespace quadrille::postgres {
+namespace {
+
+constexpr Statement reserve_alone{"wait for the other steps that write a table",
+                                  "SELECT pg_advisory_xact_lock(hashtextextended($1, 1))"};
+constexpr Statement reserve_to_insert{"wait for the steps that change rows of a table",
+                                      "SELECT pg_advisory_xact_lock_shared(hashtextextended($1, 1))"};
+
+}  // namespace
+
+DeferredFaults send_deferred(Session& session, PlainStatements& plain,
+                             std::span<const DeferredStatement* const> statements) {
+  // Batches take turns on a table whose rows they change, because they lock those rows in no common order.
+  std::map<std::string, std::size_t> tables;  // with the statement that needs the strongest lock
+  for (std::size_t i = 0; i < statements.size(); ++i)
+    if (auto& index = tables.try_emplace(statements[i]->table, i).first->second; !statements[i]->only_inserts)
+      index = i;
+  std::vector<Command> commands{{.text = session.setup().before_deferred, .recurs = true}};
+  std::vector<std::size_t> origins{0};
+  for (const auto& [table, index] : tables) {
+    commands.push_back(
+        {.statement = statements[index]->only_inserts ? &reserve_to_insert : &reserve_alone, .parameters = {table}});
+    origins.push_back(index);
+  }
+  DeferredFaults faults;
+  // The statements go in growing parts, so that slow ones are noticed before they have held up the batch for long.
+  for (std::size_t begin = 0, end = 0; begin < statements.size() && !faults.failed; begin = end, origins.clear()) {
+    end = std::min(statements.size(), begin == 0 ? 4 : begin + 32);
+    const auto first = commands.size();
+    for (auto i = begin; i < end; ++i) {
+      const auto& parameters = statements[i]->parameters;
+      commands.push_back({.text = statements[i]->text, .parameters = {parameters.begin(), parameters.end()}});
+      origins.push_back(i);
+    }
+    if (end == statements.size()) commands.push_back({.text = session.setup().after_deferred, .recurs = true});
+    origins.resize(commands.size(), begin);
+    const auto sent = std::chrono::steady_clock::now();
+    try {
+      const auto answers = session.run_all(std::exchange(commands, {}));
+      for (auto i = begin; i < end; ++i)
+        if (answers[first + i - begin].to_sql_rows() != statements[i]->rows) faults.changed.push_back(i);
+    } catch (const Error& error) {
+      const auto undone = session.commands_not_done();
+      if (undone == 0 || undone > origins.size()) throw;
+      faults.failed = origins[origins.size() - undone];
+      faults.is_about_data = error.disposition() == Disposition::park;
+    }
+    const auto time = std::chrono::steady_clock::now() - sent;
+    if (time < std::chrono::milliseconds(190 + 10 * (end - begin))) continue;
+    for (auto i = begin; i < end; ++i) plain.suspend(statements[i]->table, 10 * time);
+    if (!faults.failed && end < statements.size()) faults.failed = begin;
+  }
+  return faults;
+}
+
+}  // namespace quadrille::postgres

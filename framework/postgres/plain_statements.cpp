@@ -1,0 +1,81 @@
+#include "postgres/plain_statements.hpp"
+
+#include "postgres/session.hpp"
+
+#include <algorithm>
+
+namespace quadrille::postgres {
+namespace {
+
+// Objects from oid 16384 on are not built in.
+constexpr const char* names_with_effects = R"(
+WITH RECURSIVE functions AS (
+  SELECT oid, proname FROM pg_catalog.pg_proc
+  WHERE prorettype NOT IN ('trigger'::regtype, 'tsm_handler'::regtype) AND pronamespace <> 'quadrille'::regnamespace
+    AND proname NOT IN ('clock_timestamp', 'random', 'gen_random_uuid', 'uuid_generate_v4', 'uuidv4', 'uuidv7')
+    AND (provolatile = 'v' OR (oid >= 16384 AND prosrc ~* 'set_config|advisory|notify|quadrille'))
+), uses (relation, used, by_queries) AS (
+  SELECT o.relation, d.refobjid, o.by_queries FROM (
+    SELECT tableoid, oid, ev_class, true FROM pg_catalog.pg_rewrite WHERE oid >= 16384
+    UNION ALL SELECT tableoid, oid, polrelid, true FROM pg_catalog.pg_policy
+    UNION ALL SELECT tableoid, oid, adrelid, false FROM pg_catalog.pg_attrdef
+    UNION ALL SELECT tableoid, oid, conrelid, false FROM pg_catalog.pg_constraint WHERE contype = 'c'
+  ) AS o (class, id, relation, by_queries) JOIN pg_catalog.pg_depend d ON d.classid = o.class AND d.objid = o.id
+  UNION ALL SELECT inhparent, inhrelid, false FROM pg_catalog.pg_inherits
+  UNION ALL SELECT confrelid, conrelid, false FROM pg_catalog.pg_constraint
+    WHERE confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd')
+), special (id, for_queries) AS (
+  SELECT oid, true FROM functions WHERE oid >= 16384
+  UNION SELECT oid, true FROM pg_catalog.pg_class
+    WHERE relkind = 'f' OR (relnamespace = 'quadrille'::regnamespace AND relname IN ('quantities', 'holds'))
+  UNION SELECT ev_class, false FROM pg_catalog.pg_rewrite WHERE ev_type <> '1'
+  -- A trigger that only assigns columns, such as the time of a change, has no effect on the session.
+  UNION SELECT tgrelid, false FROM pg_catalog.pg_trigger JOIN pg_catalog.pg_proc p ON p.oid = tgfoid
+    WHERE tgdeferrable OR NOT (tgisinternal OR
+      prosrc ~* '^\s*begin(\s*new\.\w+\s*:?=([\w\s.+]|\m(now|clock_timestamp)\(\))+;)+\s*return\s+new\s*;\s*end[\s;]*$')
+  UNION SELECT relation, for_queries AND by_queries FROM special JOIN uses ON used = id
+)
+SELECT proname, true FROM functions
+UNION ALL SELECT relname, for_queries FROM special JOIN pg_catalog.pg_class ON oid = id
+  WHERE relnamespace <> 'quadrille'::regnamespace OR pg_catalog.pg_table_is_visible(oid)
+UNION ALL SELECT 'quadrille', true)";
+
+}  // namespace
+
+bool PlainStatements::contains(const SqlShape& statement) {
+  if (statement.kind == SqlShape::Kind::other) return false;
+  refresh();
+  const std::scoped_lock lock(mutex_);
+  std::erase_if(suspended_, [](const auto& table) { return table.second <= std::chrono::steady_clock::now(); });
+  return names_ && !suspended_.contains(statement.table) &&
+         std::ranges::none_of(statement.words, [&, &names = *names_](const std::string& word) {
+           const auto name = names.find(word);
+           return name != names.end() && (name->second || statement.kind == SqlShape::Kind::write);
+         });
+}
+
+void PlainStatements::suspend(const std::string& table, std::chrono::nanoseconds time) {
+  const std::scoped_lock lock(mutex_);
+  suspended_[table] = std::chrono::steady_clock::now() + time;
+}
+
+void PlainStatements::refresh() {
+  constexpr std::chrono::seconds lifetime{5};
+  const std::scoped_lock alone(refreshing_);
+  if (std::chrono::steady_clock::now() < next_reading_) return;
+  std::optional<Names> found;
+  try {
+    const auto answers =
+        Session(pool_).run_all({{.text = "SET LOCAL enable_seqscan = on"}, {.text = names_with_effects}});
+    auto& names = found.emplace();
+    for (std::size_t i = 0; i < answers[1].size(); ++i)
+      for (const auto& word : sql_words(answers[1].view(i, 0))) names[word] |= answers[1].truth(i, 1);
+  } catch (const Error&) {
+    found.reset();  // a step's own transaction is right for every statement
+  }
+  next_reading_ = std::chrono::steady_clock::now() + lifetime;
+  const std::scoped_lock lock(mutex_);
+  names_ = std::move(found);
+}
+
+}  // namespace quadrille::postgres

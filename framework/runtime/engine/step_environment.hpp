@@ -1,0 +1,44 @@
+#pragma once
+
+#include "runtime/common/places.hpp"
+#include "runtime/common/step_limits.hpp"
+#include "runtime/common/turns.hpp"
+#include "runtime/engine/batch_resources.hpp"
+#include "runtime/engine/key_guard.hpp"
+#include "runtime/fencing/lease_keeper.hpp"
+#include "runtime/steps/event_handler.hpp"
+
+namespace quadrille::runtime {
+
+/// What the workers and the transactions of one instance share.
+struct StepEnvironment {
+  const Part& part;
+  const EventHandler& handler;
+  Store& store;
+  const LeaseKeeper& leases;
+  const Clock& clock;
+  const Limits limits;
+  const StepLimits step_limits;
+  const std::uint32_t max_crashes;
+  const int step_connections;
+  // The workers' shares of the connections. Slow calls leave one for other SQL, and slow SQL one for the framework.
+  Places calling_connections{step_connections};
+  Places sql_connections{step_connections + 1};
+  Places reading_connections{1};
+  /// For deferred statements, and for quick steps that read without a lock in their own transactions.
+  Turns sql_turns;
+  Orphans orphans;
+  KnownBalances balances;
+  std::recursive_mutex service_mutex;
+  std::mutex cache_mutex;
+  KnownAggregates cache{2'000, 16U << 20U};
+
+  /// Held while steps run. Locks nothing unless the settings allow only one step at a time.
+  [[nodiscard]] std::unique_lock<std::recursive_mutex> lock_service() {
+    const auto limit = step_limits.find(all_steps);
+    if (limit == step_limits.end() || limit->second.concurrency > 1) return {};
+    return std::unique_lock(service_mutex);
+  }
+};
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,111 @@
+// The part of Engine that runs loaded jobs.
+#include "core/recurring.hpp"
+#include "runtime/engine/engine.hpp"
+
+#include <system_error>
+
+namespace quadrille::runtime {
+
+void Engine::launch(std::vector<std::vector<JobPtr>> chains, const std::shared_ptr<Waiter>& waiter) {
+  for (auto& chain : chains) {
+    const bool may_be_slow = chain.front()->state.has_attempt;
+    std::unique_lock lock(mutex_);
+    const auto run = [this, task = tasks_.insert(tasks_.end(), {std::move(chain), waiter})] { run_chain(task); };
+    if (may_be_slow && tasks_.size() > few_tasks) Recurring::reserve_threads();
+    lock.unlock();
+    if (settings_.drive == Drive::steps) {
+      run();
+      continue;
+    }
+    try {
+      (may_be_slow ? step_workers_ : *workers_).post(run);
+    } catch (const std::system_error&) {
+      workers_->post(run);
+    }
+  }
+}
+
+std::set<JobPtr> Engine::run_briefly(std::vector<std::vector<JobPtr>> chains) {
+  const auto waiter = std::make_shared<Waiter>();
+  for (const auto& chain : chains) waiter->unfinished.insert(chain.begin(), chain.end());
+  launch(std::move(chains), waiter);
+  std::unique_lock lock(mutex_);
+  for (int round = 0; round < 5; ++round)
+    if (const auto runs = waiter->runs; waiter->finished.wait_for(lock, StepProfiles::quick, [&] {
+          return waiter->unfinished.empty();
+        }) || runs == waiter->runs)
+      break;
+  waiter->has_left = true;
+  return std::move(waiter->unfinished);
+}
+
+void Engine::run_chain(TaskRef task) {
+  Chain chain;
+  std::optional<StepSession::Result> result;
+  std::optional<StepRun> current;
+  JobPtr job;
+  std::unique_lock lock(mutex_);
+  do {
+    job = task->jobs[task->next];
+    auto& run = current.emplace(environment_, job, chain, profiles_.habits_of(*job));
+    task->run = &run;
+    lock.unlock();
+    result = run.run();
+    const auto now = context_.clock.steady();
+    lock.lock();
+    task->run = nullptr;
+    if (!result) break;
+    if (task->waiter) ++task->waiter->runs;
+    if (job->state.decision || result->has_called)
+      profiles_.observe(*job, now - run.began - result->database_time, result->has_called);
+    if (result->own) profiles_.restart_trial(*job);
+    if (result->error && job->needs_run()) try {
+        std::rethrow_exception(result->error);
+      } catch (const Error& error) {
+        const auto cause =
+            "step " + job->step_name() + " has waited too long for a lock or a connection, and runs again: ";
+        warnings_.warn(cause, cause + job->shown(error.what()), job->about.log, now);
+      }
+  } while (job->state.decision && !result->own && ++task->next < task->jobs.size());
+  auto jobs = std::exchange(task->jobs, {});
+  if (result && job->state.decision) job->state.aggregates = std::move(chain.aggregates);
+  if (result && (result->own || !job->state.may_follow))  // the rest of the chain is likely to need the same
+    for (const auto& other : jobs) other->state.may_follow = false;
+  if (const auto waiter = task->waiter; waiter && !waiter->has_left && !task->is_slow) {
+    for (const auto& finished : jobs) waiter->unfinished.erase(finished);
+    tasks_.erase(task);
+    const bool is_last = waiter->unfinished.empty();
+    lock.unlock();
+    if (is_last) waiter->finished.notify_one();
+    return;
+  }
+  lock.unlock();
+
+  if (!result) {
+    if (task->counting)
+      change_attempts("note that a step has returned after its timeout",
+                      [attempt = *task->counting](KeyLocks& locks) { locks.end(std::span(&attempt, 1)); });
+  } else {
+    store_answers(std::span(&job, 1));
+    if (result->own) {
+      std::erase(jobs, job);
+      job->stage = Stage::committing;
+      transact(std::span(&job, 1), std::move(result->own));
+    }
+    settle(jobs);
+  }
+  lock.lock();
+  abandoned_ -= task->is_abandoned ? 1 : 0;
+  tasks_.erase(task);
+  start_batch();
+}
+
+void Engine::change_attempts(const char* what, const std::function<void(KeyLocks&)>& change) const try {
+  const auto transaction = context_.store.begin();
+  change(transaction->key_locks());
+  transaction->commit();
+} catch (const std::exception& error) {
+  context_.log.warn(std::string("cannot ") + what + ": " + error.what());
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,230 @@
+// Steps whose SQL and counted resources are deferred to a shared transaction.
+#include "postgres/postgres_store.hpp"
+#include "support/patterns/make.hpp"
+#include "system/patterns/real_calls.hpp"
+
+#include <random>
+
+namespace patterns {
+namespace {
+
+class DeferredSql : public PatternSystem {
+ protected:
+  static constexpr int sales = 80;
+  /// Returns whether the sale is charged.
+  using Code = std::function<bool(Step&, int sale)>;
+
+  void SetUp() override {
+    prepare({"kiosk"});
+    create("CREATE TABLE sales (id int PRIMARY KEY); CREATE TABLE tally AS SELECT 0 AS n");
+  }
+  void create(const std::string& statements) {
+    sql("kiosk", statements + "; GRANT ALL ON ALL TABLES IN SCHEMA public TO PUBLIC");
+  }
+
+  /// Runs the code as step Charge for a few sales, and then for the others at once.
+  void sell(const Code& code) {
+    struct Scripted : kiosk::Kiosk {
+      ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
+        if (code(step, std::stoi(sale.id()))) return kiosk::Charged{};
+        return kiosk::Declined{};
+      }
+      ShipResult ship(const kiosk::Charged&, Step&) override { return kiosk::SoldOut{}; }
+      Code code;
+    } service;
+    service.code = code;
+    Runtime runtime(service,
+                    {{"nats-url", system_->nats_url("kiosk")}, {"database-url", system_->service_url("kiosk")}});
+    runtime.start();
+    for (const auto& [first, end] : {std::pair(0, 10), std::pair(10, sales)}) {
+      std::vector<std::jthread> clients;
+      for (int sale = first; sale < end; ++sale)
+        clients.emplace_back([&, id = std::to_string(sale)] {
+          EXPECT_TRUE(eventually([&] {
+            try {
+              return runtime.submit("Open", make<kiosk::OpenSale>("id: '" + id + "'"), id).key == id;
+            } catch (const CommandRefused&) {
+              return false;
+            }
+          }));
+        });
+      ASSERT_TRUE(records("kiosk", "Charged|Declined", end)) << runtime.failure();
+    }
+  }
+};
+
+TEST_F(DeferredSql, WritesAfterCallsHoldNoConnection) {
+  std::atomic<int> writes = 0;
+  sell([&](Step& step, int sale) {
+    step.call("charge", [](const auto&) {});
+    if (sale < 10) return true;
+    step.query("INSERT INTO sales VALUES ($1)", sale);
+    ++writes;
+    return eventually([&] { return writes >= sales - 10; });
+  });
+  EXPECT_EQ(events("kiosk", "Charged"), sales);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), sales - 10);
+}
+
+TEST_F(DeferredSql, ErrorArrivesAtItsStatementAndRepeatsNoCall) {
+  std::atomic<int> calls = 0;
+  sell([&](Step& step, int sale) {
+    step.call("charge", [&](const auto&) { ++calls; });
+    step.query("UPDATE tally SET n = n + 1");
+    try {
+      step.query("INSERT INTO sales VALUES ($1)", sale % 50);
+    } catch (const SqlError&) {
+      return false;
+    }
+    return true;
+  });
+  EXPECT_EQ(events("kiosk", "Charged"), 50);
+  EXPECT_EQ(sql("kiosk", "TABLE tally"), sales);
+  EXPECT_EQ(calls, sales);
+}
+
+TEST_F(DeferredSql, NeitherACallNorAFailureFollowsFromAWriteThatFails) {
+  sql("kiosk", "INSERT INTO sales VALUES (0)");
+  std::atomic<int> calls = 0;
+  sell([&](Step& step, int sale) {
+    try {
+      step.query("INSERT INTO sales VALUES (0)");
+    } catch (const SqlError&) {
+      return false;
+    }
+    if (sale % 2 == 0) throw Error(Disposition::park, "the row is new");
+    return step.call("charge", [&](const auto&) { return ++calls > 0; });
+  });
+  EXPECT_EQ(events("kiosk", "Declined"), sales);
+  EXPECT_EQ(calls, 0);
+}
+
+TEST_F(DeferredSql, QueryAndWriteOfOneRowLoseNoUpdate) {
+  create("CREATE VIEW total AS TABLE tally");
+  sell([](Step& step, int sale) {
+    if (sale % 4 == 0) step.query("BEGIN");
+    const auto before = std::stoi(step.sql("SELECT n FROM total", {}).at(0).at(0).value_or(""));
+    step.query(sale % 4 == 1 ? "UPDATE public.tally SET n = $1 RETURNING n" : "UPDATE tally SET n = $1", before + 1);
+    return true;
+  });
+  EXPECT_EQ(sql("kiosk", "TABLE tally"), sales);
+}
+
+TEST_F(DeferredSql, StepThatQueriesBeforeItsCallCatchesTheErrorOfItsWrite) {
+  std::atomic<int> calls = 0;
+  sell([&](Step& step, int sale) {
+    if (!step.query("SELECT id FROM sales").empty()) return false;
+    step.call("charge", [&](const auto&) { return ++calls > 1 || eventually([&] { return calls > 1; }); });
+    try {
+      return step.query("INSERT INTO sales VALUES (0)").empty();
+    } catch (const SqlError&) {
+      return step.call("reverse " + std::to_string(sale), [](const auto&) { return false; });
+    }
+  });
+  EXPECT_EQ(events("kiosk", "Charged"), 1);
+}
+
+TEST_F(DeferredSql, SlowWritesLeaveTheSharedTransaction) {
+  create("CREATE FUNCTION slow() RETURNS int LANGUAGE sql STABLE AS $$ SELECT 1 FROM pg_sleep(0.3) $$");
+  const auto store = postgres::connect({.url = system_->service_url("kiosk")});
+  const DeferredStatement write{"INSERT INTO tally VALUES (slow())", {}, "tally"};
+  EXPECT_TRUE(store->is_plain(shape_of(write.text)));
+  EXPECT_TRUE(store->begin()->send_deferred(std::vector(20, &write)).failed);
+  EXPECT_FALSE(store->is_plain(shape_of(write.text)));
+}
+
+TEST_F(DeferredSql, ScarceStockIsSoldExactlyAndAStepSeesItsOwnWrites) {
+  supply("kiosk", "('pens', 30)");
+  sell([](Step& step, int sale) {
+    if (!step.take("pens", 1)) return false;
+    step.query("INSERT INTO sales VALUES ($1)", sale);
+    return sale % 5 != 0 || step.query("SELECT id FROM sales WHERE id = $1", sale).size() == 1;
+  });
+  EXPECT_EQ(events("kiosk", "Charged"), 30);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), 30);
+  EXPECT_EQ(total("kiosk", "pens"), 0);
+}
+
+TEST_F(DeferredSql, StepsWithATriggerShareNoNotificationAndNoLock) {
+  create(R"(CREATE TABLE seen (transaction bigint);
+    CREATE FUNCTION announce() RETURNS trigger LANGUAGE plpgsql AS $$
+      BEGIN NOTIFY sold; INSERT INTO seen VALUES (txid_current()); RETURN NULL; END $$;
+    CREATE TRIGGER announce AFTER INSERT ON sales FOR EACH ROW EXECUTE FUNCTION announce())");
+  sell([](Step& step, int sale) { return step.query("INSERT INTO sales VALUES ($1)", sale).empty(); });
+  EXPECT_EQ(sql("kiosk", "SELECT count(DISTINCT transaction) FROM seen"), sales);
+}
+
+TEST_F(DeferredSql, RoleOfAStepDoesNotReachTheFramework) {
+  const auto user = postgres::connect({.url = system_->service_url("kiosk")})->begin()->sql("SELECT current_user", {});
+  sql("kiosk", "GRANT pg_read_all_settings TO \"" + user.at(0).at(0).value_or("") + "\"");
+  sell([](Step& step, int) {
+    step.query("SET LOCAL ROLE pg_read_all_settings");
+    step.give("pens", 1);
+    return step.sql("SELECT current_user", {}).at(0).at(0) == "pg_read_all_settings";
+  });
+  EXPECT_EQ(events("kiosk", "Charged"), sales);
+  EXPECT_EQ(total("kiosk", "pens"), sales);
+}
+
+TEST_F(DeferredSql, CatalogDecidesWhichStatementsArePlain) {
+  create(R"(
+    CREATE FUNCTION act() RETURNS text LANGUAGE sql STABLE AS $$ SELECT set_config('app.who', 'x', true) $$;
+    CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.at := now(); RETURN NEW; END; $$;
+    CREATE FUNCTION sign() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.id := act(); RETURN NEW; END $$;
+    CREATE TABLE stamped (id serial, at timestamptz, key uuid DEFAULT gen_random_uuid());
+    CREATE TRIGGER t BEFORE UPDATE ON stamped FOR EACH ROW EXECUTE FUNCTION stamp();
+    CREATE TABLE parents (id int PRIMARY KEY);
+    CREATE TABLE "Signed" (id int REFERENCES parents ON DELETE CASCADE, sale int REFERENCES sales);
+    CREATE TRIGGER t BEFORE DELETE ON "Signed" FOR EACH ROW EXECUTE FUNCTION sign();
+    CREATE TABLE late (id int UNIQUE DEFERRABLE);
+    CREATE TABLE acting (who text DEFAULT act());
+    CREATE VIEW free AS TABLE quadrille.quantities;
+    CREATE VIEW locking AS SELECT n FROM tally FOR UPDATE)");
+  const auto store = postgres::connect({.url = system_->service_url("kiosk")});
+  for (const auto* text : {"INSERT INTO sales VALUES (1) ON CONFLICT DO NOTHING", "/* a */ update stamped SET id = 1",
+                           "DELETE FROM tally", "WITH a AS (TABLE \"Signed\") SELECT now() FROM a, late, acting"})
+    EXPECT_TRUE(store->is_plain(shape_of(text))) << text;
+  for (const auto* text :
+       {"DELETE FROM \"Signed\"", "DELETE FROM parents", "INSERT INTO late VALUES (1)", "SELECT ACT()",
+        "INSERT INTO acting DEFAULT VALUES", "SELECT * FROM free", "SELECT pg_notify('a', '')",
+        "SELECT FROM quadrille.holds", "UPDATE tally SET n = pg_try_advisory_xact_lock(1)::int"})
+    EXPECT_FALSE(store->is_plain(shape_of(text))) << text;
+  EXPECT_FALSE(store->begin()->query_alone("SELECT * FROM locking", {}));
+}
+
+/// PostgreSQL is the oracle: a query neither writes nor locks, and a write returns no rows.
+TEST_F(DeferredSql, ShapeOfAStatementHoldsWhateverSeparatesItsWords) {
+  constexpr std::array texts{"SELECT n FROM tally",
+                             "SELECT n FROM tally FOR KEY SHARE",
+                             "SELECT 1 FROM tally FOR UPDATE",
+                             "UPDATE tally SET n = 1",
+                             "UPDATE tally SET n = (1) RETURNING *",
+                             "DELETE FROM \"tally\" RETURNING 1",
+                             "WITH a AS ( DELETE FROM tally ) SELECT 1",
+                             "WITH a AS ( INSERT INTO tally VALUES (1) ) SELECT 1"};
+  constexpr std::array gaps{" ", " ", "\n", "\t", "/**/", "-- '\n", "/* \xc3\xa9 /* */ */", "\f", ""};
+  const auto store = postgres::connect({.url = system_->service_url("kiosk")});
+  int plain = 0;
+  std::mt19937 random(82);
+  for (int i = 0; i < 600; ++i) {
+    std::string text;
+    for (const char c : " " + std::string(texts.at(random() % texts.size())))
+      text += c == ' ' ? gaps.at(random() % gaps.size())
+                       : std::string(1, random() % 2 == 0 ? c : static_cast<char>(std::tolower(c)));
+    const auto kind = shape_of(text).kind;
+    if (kind == SqlShape::Kind::other) continue;
+    try {
+      const auto transaction = store->begin();
+      EXPECT_TRUE(kind == SqlShape::Kind::query ? transaction->query_alone(text, {}).has_value()
+                                                : transaction->sql(text, {}).empty())
+          << text;
+      ++plain;
+    } catch (const Error&) {
+      continue;
+    }
+  }
+  EXPECT_GT(plain, 50);
+}
+
+}  // namespace
+}  // namespace patterns
