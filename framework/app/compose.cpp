@@ -109,19 +109,23 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
   std::atomic<bool> closed = false;
   nats.closed = [&closed] { closed = true; };
   const auto broker = jetstream::connect(nats);
-  recovery::Guard guard(part, *store, *broker, settings, log);
+  auto guard = std::make_unique<recovery::Guard>(part, *store, *broker, settings, log);
   connecting.reset();
   {
     runtime::Service service(part, edge, *store, *source, *broker, clock, log, instruments, host, settings);
-    const auto watching = guard.watch(service, host);
+    auto watching = guard->watch(service, host);
     const auto serving = host.serving(service);
     log.info("ready, " +
              (service.http_port() == 0 ? "" : "http on port " + std::to_string(service.http_port()) + ", ") +
              "metrics on port " + std::to_string(service.metrics_port()));
     failed_starts = 0;
     for (unsigned round = 1; !host.await_stop(std::chrono::milliseconds(100)); ++round) {
-      if (round % 30 == 0 && broker->layout_changed())
-        throw Error(Disposition::retry, "the number of partitions or streams has changed");
+      if (round % 30 == 0 && broker->layout_changed()) {
+        watching.reset();
+        guard = std::make_unique<recovery::Guard>(part, *store, *broker, settings, log);
+        service.follow_layout(*broker);
+        watching = guard->watch(service, host);
+      }
       if (closed)
         throw Error(Disposition::retry, "the connection to NATS was closed, and the server accepts a new one now");
     }

@@ -22,19 +22,21 @@ class JetStreamBroker final : public Broker {
         publisher_(relay_, settings.publish_timeout, settings.duplicate),
         hurried_(consume_, settings.publish_timeout, settings.duplicate) {}
 
-  void ensure(const Topology& topology) override {
-    topology_ = topology;
+  void ensure(const Topology& wanted) override {
+    auto completed = std::make_shared<Topology>(wanted);
     layout_watch_ = LayoutWatch(true);
-    ensure_topology(consume_, topology_);
+    ensure_topology(consume_, *completed);
+    const std::scoped_lock lock(mutex_);
+    current_ = std::move(completed);
   }
   [[nodiscard]] Layout layout() override { return layout_or({}); }
   [[nodiscard]] Layout layout_or(const Layout& otherwise) override {
-    return deployed_layout(consume_, topology_.stream, otherwise);
+    return deployed_layout(consume_, topology()->stream, otherwise);
   }
   [[nodiscard]] std::string filter_of(const std::string& consumer) override {
-    return deployed_filter(consume_, topology_.stream, consumer);
+    return deployed_filter(consume_, topology()->stream, consumer);
   }
-  [[nodiscard]] bool layout_changed() override { return connected() && layout_watch_.differs(consume_, topology_); }
+  [[nodiscard]] bool layout_changed() override { return connected() && layout_watch_.differs(consume_, *topology()); }
   [[nodiscard]] std::vector<Published> publish(std::span<const Message> messages) override {
     return messages.size() <= few ? hurried_.publish(messages) : publisher_.publish(messages);
   }
@@ -44,14 +46,15 @@ class JetStreamBroker final : public Broker {
   }
   [[nodiscard]] std::unique_ptr<Receiver> receiver() override {
     const auto restore = [this](const std::string& consumer) {
-      if (restore_consumer(consume_, topology_, consumer))
+      if (restore_consumer(consume_, *topology(), consumer))
         warn_("consumer " + consumer + " was deleted; recreating it at its original start position");
     };
-    return std::make_unique<PullReceiver>(consume_, relay_, topology_.stream, topology_.layout, restore, warn_);
+    return std::make_unique<PullReceiver>(consume_, relay_, topology()->stream,
+                                          [this] { return topology()->layout; }, restore, warn_);
   }
   [[nodiscard]] std::unique_ptr<Receiver> external_receiver(ConsumerSpec consumer) override {
-    return std::make_unique<PullReceiver>(consume_, relay_, ensure_external_consumer(consume_, consumer), Layout{},
-                                          nullptr, warn_);
+    return std::make_unique<PullReceiver>(consume_, relay_, ensure_external_consumer(consume_, consumer),
+                                          [] { return Layout{}; }, nullptr, warn_);
   }
 
   [[nodiscard]] std::unique_ptr<Serving> serve(const std::string& subject, const std::string& group,
@@ -64,10 +67,10 @@ class JetStreamBroker final : public Broker {
   }
   [[nodiscard]] std::vector<ConsumerProgress> progress(std::span<const std::string> consumers) override {
     // A tool has not called ensure(), and may not be allowed to look at the stream.
-    const bool look = topology_.consumers.empty() && !consumers.empty() && layout_changed();
-    return consumer_progress(consume_, topology_.stream, look ? layout() : topology_.layout, consumers);
+    const bool look = topology()->consumers.empty() && !consumers.empty() && layout_changed();
+    return consumer_progress(consume_, topology()->stream, look ? layout() : topology()->layout, consumers);
   }
-  [[nodiscard]] std::int64_t ack_window() const override { return topology_.ack_window; }
+  [[nodiscard]] std::int64_t ack_window() const override { return topology()->ack_window; }
   [[nodiscard]] std::size_t max_message_bytes() const override {
     return static_cast<std::size_t>(natsConnection_GetMaxPayload(relay_.get()));
   }
@@ -75,8 +78,15 @@ class JetStreamBroker final : public Broker {
   [[nodiscard]] Connection& requests() { return consume_; }
 
  private:
+  /// ensure() may replace it while other threads receive.
+  [[nodiscard]] std::shared_ptr<const Topology> topology() const {
+    const std::scoped_lock lock(mutex_);
+    return current_;
+  }
+
   const std::function<void(const std::string&)> warn_;
-  Topology topology_;
+  mutable std::mutex mutex_;
+  std::shared_ptr<const Topology> current_ = std::make_shared<Topology>();
   LayoutWatch layout_watch_{false};
   Connection relay_;
   Connection consume_;

@@ -34,13 +34,13 @@ std::string request_body(std::size_t messages) {
 
 }  // namespace
 
-PullReceiver::PullReceiver(Connection& connection, Connection& acknowledging, std::string stream, Layout layout,
-                           std::function<void(const std::string&)> restore,
+PullReceiver::PullReceiver(Connection& connection, Connection& acknowledging, std::string stream,
+                           std::function<Layout()> layout, std::function<void(const std::string&)> restore,
                            std::function<void(const std::string&)> warn)
     : connection_(connection),
       acknowledging_(acknowledging),
       stream_(std::move(stream)),
-      layout_(layout),
+      layout_(std::move(layout)),
       restore_(std::move(restore)),
       warn_(std::move(warn)),
       generation_(connection.generation()) {
@@ -73,7 +73,7 @@ void PullReceiver::end_requests() {
   try {
     Inquiry inquiry(connection_, longest);
     for (const auto& [consumer, pull] : pulls_)
-      inquiry.send({"$JS.API.CONSUMER.INFO." + layout_.stream_of_consumer(consumer, stream_) + "." + consumer, {}, ""});
+      inquiry.send({"$JS.API.CONSUMER.INFO." + layout_().stream_of_consumer(consumer, stream_) + "." + consumer, {}, ""});
     for (auto left = pulls_.size(); left > 0; --left)
       if (!inquiry.next()) throw Error(Disposition::retry, "NATS has not answered");
   } catch (const Error& error) {
@@ -191,7 +191,7 @@ void PullReceiver::request(const std::string& consumer, Pull& pull, Time now) {
   pull.expires = now + request_expires;
   const std::string reply = inbox_ + "." + std::to_string(pull.request);
   const std::string subject = connection_.in_domain("$JS.API.CONSUMER.MSG.NEXT." +
-                                                    layout_.stream_of_consumer(consumer, stream_) + "." + consumer);
+                                                    layout_().stream_of_consumer(consumer, stream_) + "." + consumer);
   const auto body = request_body(messages);
   if (natsConnection_PublishRequestString(connection_.get(), subject.c_str(), reply.c_str(), body.c_str()) != NATS_OK) {
     pull.outstanding = 0;
@@ -256,7 +256,7 @@ void PullReceiver::take_status(const std::string& subject, const std::string& st
   const bool ordinary = description.find("Leadership Change") != std::string::npos ||
                         description.find("Server Shutdown") != std::string::npos;
   if (ordinary) return;
-  warn_("consumer " + request->second + " of stream " + layout_.stream_of_consumer(request->second, stream_) +
+  warn_("consumer " + request->second + " of stream " + layout_().stream_of_consumer(request->second, stream_) +
         " answers " + status + " " + description);
   if (!pull.restore_at) pull.restore_at = now + before_restoring;
 }

@@ -28,7 +28,7 @@ class PullReceiver final : public Receiver {
   /// Asks and receives by `connection`, which sends at once, acknowledges many by `acknowledging`; both outlive it.
   /// `restore` is called for a durable that may have been deleted, and throws Error where it cannot be told or made
   /// again. Without `restore`, receive() throws Error for such a durable.
-  PullReceiver(Connection& connection, Connection& acknowledging, std::string stream, Layout layout,
+  PullReceiver(Connection& connection, Connection& acknowledging, std::string stream, std::function<Layout()> layout,
                std::function<void(const std::string&)> restore, std::function<void(const std::string&)> warn);
   ~PullReceiver() override;
 
@@ -66,7 +66,7 @@ class PullReceiver final : public Receiver {
   Connection& connection_;
   Connection& acknowledging_;
   const std::string stream_;
-  const Layout layout_;
+  const std::function<Layout()> layout_;
   const std::function<void(const std::string&)> restore_;
   const std::function<void(const std::string&)> warn_;
   std::string inbox_;

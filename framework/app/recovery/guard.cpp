@@ -135,7 +135,7 @@ std::string Guard::observe(std::vector<StreamRepair::Observation>& all) const {
   const auto published = published_position(store_);
   const auto root = admin_.stream(topology_, topology_.stream);
   if (!root) return "stream " + topology_.stream + " is missing";
-  if (root->repartitioning || root->layout != topology_.layout) return "";  // the instance restarts afterwards
+  if (root->repartitioning || root->layout != topology_.layout) return "";  // a new guard follows
   for (std::uint32_t shard = 0; shard < topology_.layout.streams; ++shard) {
     const auto name = topology_.layout.stream_of(shard);
     const auto stream = name == root->name ? root : admin_.stream(topology_, name);

@@ -149,7 +149,7 @@ control::v1::StatusReport Control::status(const control::v1::Status& asked) {
   report.set_framework(QUADRILLE_VERSION);
   *report.mutable_started_at() = to_timestamp(started_at_);
   *report.mutable_at() = to_timestamp(clock_.now());
-  for (std::uint32_t lane = 0; lane < instance_.layout.partitions; ++lane)
+  for (std::uint32_t lane = 0; lane < layout_.load().partitions; ++lane)
     if (leases_.held(lane_lease(lane))) report.add_lane(lane);
   report.set_relay(instance_.relay == RelayKind::polling ? control::v1::StatusReport::POLLING
                                                          : control::v1::StatusReport::LOG_TAILING);
@@ -164,7 +164,7 @@ control::v1::StatusReport Control::status(const control::v1::Status& asked) {
   if (looked.database) *report.mutable_database() = *looked.database;
   if (!asked.with_consumers()) return report;
   std::vector<std::string> names;
-  for (const auto& consumer : contract::topology_of(part_.declared(), instance_.layout).consumers)
+  for (const auto& consumer : contract::topology_of(part_.declared(), layout_.load()).consumers)
     names.push_back(consumer.name);
   for (const auto& progress : broker_.progress(names)) {
     auto& consumer = *report.add_consumer();

@@ -12,6 +12,7 @@
 #include "runtime/steps/part.hpp"
 #include "telemetry/log.hpp"
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -32,6 +33,8 @@ class Control {
   Control(const Part& part, Store& store, OutboxSource& source, Broker& broker, const LeaseKeeper& leases,
           const Vitals& vitals, const Clock& clock, const telemetry::Log& log, Instance instance);
 
+  void follow(Layout layout) { layout_ = layout; }
+
  private:
   enum class Asked { participant, instances, to_act };
   void serve(const std::string& subject, const std::string& group, Asked how);
@@ -50,6 +53,7 @@ class Control {
   const Clock& clock_;
   const telemetry::Log& log_;
   const Instance instance_;
+  std::atomic<Layout> layout_{instance_.layout};
   const TimePoint started_at_;
   const Desk desk_;
   DatabaseProbe database_;

@@ -35,6 +35,20 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
   open_servers();
 }
 
+void Service::follow_layout(Broker& broker) {
+  const auto& context = loops_->engine().context();
+  auto topology = deployed_topology(context.part, context.store, broker);
+  if (topology.own_layout().partitions < topology_.own_layout().partitions ||
+      topology.layout.streams < topology_.layout.streams)
+    throw Error(Disposition::retry, "the number of partitions or streams has fallen");
+  topology.replicas = settings_.replicas;
+  subscribe_durably(context.store, broker, topology);
+  topology_ = std::move(topology);
+  loops_->follow(topology_.own_layout());
+  control_->follow(topology_.own_layout());
+  context.log.info("continues with " + topology_.own_layout().text());
+}
+
 void Service::open_servers() {
   if (!settings_.http.empty()) {
     http_.emplace(http::Tls{},

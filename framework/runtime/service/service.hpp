@@ -31,6 +31,10 @@ class Service {
           const telemetry::Log& log, telemetry::Instruments& instruments, Stopper& stopper, const Settings& settings);
   ~Service();
 
+  /// Adopts the deployed number of partitions and streams while it goes on serving. Throws Error(retry) if one has
+  /// fallen, as after the loss of the stream.
+  void follow_layout(Broker& broker);
+
   [[nodiscard]] Loops& loops() { return *loops_; }
   [[nodiscard]] const Topology& topology() const { return topology_; }
   /// Where the edge listens; 0 where there is none.

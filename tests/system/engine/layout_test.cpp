@@ -80,6 +80,24 @@ TEST_F(Scaling, NewDeploymentHasOnePartitionAndIsRaisedUnderLoad) {
   EXPECT_EQ(on_nats({"status", "--format=table"}).output.find("more instances"), std::string::npos);
 }
 
+TEST_F(Scaling, InstanceServesAndCallsThroughoutTheChange) {
+  start();
+  order(1, "Charge:call Charge:wait");  // outlasts stop-timeout
+  ASSERT_TRUE(called(1));
+  std::jthread client([&](const std::stop_token& stopping) {
+    for (int ticket = 0; !stopping.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(50)))
+      ASSERT_EQ(post("Open", std::to_string(++ticket)).status, 201);
+  });
+  const auto answer = deploy("16", "1");
+  ASSERT_EQ(answer.exit_code, 0) << answer.output;
+  EXPECT_TRUE(metric("lanes_held") == 16 || answer.output.find("no instance reads") != std::string::npos);
+  order(20);
+  ASSERT_TRUE(charged(20));
+  release();
+  EXPECT_TRUE(charged(21));
+  EXPECT_EQ(calls().size(), 1U);
+}
+
 TEST_F(Scaling, DivisionKeepsTheBacklogOfAStoppedParticipant) {
   start();
   warm_up();

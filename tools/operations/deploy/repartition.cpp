@@ -42,6 +42,14 @@ class Repartition : StreamRequests {
   void run() {
     if (config_of(wanted_.stream).is_null()) return;  // a first deployment
     const auto turn = await_turn();
+    std::set<std::string> running;
+    for (const auto& name : consumers_being_read()) running.insert(name.substr(0, name.rfind('-') + 1));
+    change();
+    await_readers(running);
+  }
+
+ private:
+  void change() {
     if (to_ != initial_layout) divide_single_partition();
     const auto root = config_of(wanted_.stream);
     auto description = root.value("description", "");
@@ -71,7 +79,30 @@ class Repartition : StreamRequests {
     update(wanted_.stream, {{"description", to_.text()}});
   }
 
- private:
+  [[nodiscard]] std::set<std::string> consumers_being_read() const {
+    const auto layout = Layout::from_text(config_of(wanted_.stream).value("description", ""));
+    std::set<std::string> names;
+    for (std::uint32_t i = 0; i < layout.streams; ++i)
+      for (const auto& info : consumers_of(layout.stream_of(i)))
+        if (info.value("num_waiting", 0) + info.value("num_ack_pending", 0) > 0) names.insert(info.value("name", ""));
+    return names;
+  }
+
+  /// Waits until every partition is read of the consumers whose names begin with these prefixes.
+  void await_readers(const std::set<std::string>& prefixes) const {
+    std::set<std::string> unread;
+    for (const auto& prefix : prefixes)
+      for (std::uint32_t i = 0; i < to_.partitions; ++i) unread.insert(prefix + std::to_string(i));
+    for (const auto deadline = std::chrono::steady_clock::now() + patience_; !command_was_interrupted();) {
+      for (const auto& name : consumers_being_read()) unread.erase(name);
+      if (unread.empty()) return;
+      if (std::chrono::steady_clock::now() >= deadline)
+        return progress_("the change is complete, but no instance reads " + *unread.begin() +
+                         " yet; run `quadrille status`");
+      std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    }
+  }
+
   /// The worker of a killed command may still run. It responds on this subject until it ends.
   [[nodiscard]] std::unique_ptr<Serving> await_turn() const {
     const std::string subject = "quadrille.repartitioning";
@@ -122,7 +153,7 @@ class Repartition : StreamRequests {
       }
     if (to_ == Layout{}) return;
     progress_("the deployment now has 16 partitions; the change to " + to_.text() + " follows, and may be refused");
-    // Instances do not restart once the next change has begun, so they first have to read the new consumers.
+    // Instances do not follow once the next change has begun, so they first have to read the new consumers.
     // A participant that is just starting looks like a stopped one, so this waits for both.
     const auto deadline = std::chrono::steady_clock::now() + patience_;
     for (const auto& info : undivided) {
