@@ -82,9 +82,9 @@ void Engine::run_chain(TaskRef task) {
   lock.unlock();
 
   if (!result) {
-    if (task->counting)
+    if (const auto counting = task->counting)
       change_attempts("note that a step has returned after its timeout",
-                      [attempt = *task->counting](KeyLocks& locks) { locks.end(std::span(&attempt, 1)); });
+                      [attempt = *counting](KeyLocks& locks) { locks.end(std::span(&attempt, 1)); });
   } else {
     store_answers(std::span(&job, 1));
     if (result->own) {
