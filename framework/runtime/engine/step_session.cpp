@@ -6,6 +6,15 @@
 #include "quadrille/sql.hpp"
 
 namespace quadrille::runtime {
+namespace {
+
+/// A write that ends in RETURNING 1 only tells whether it has found its row, as take() does.
+bool only_confirms(const SqlShape& shape) {
+  const auto& words = shape.words;
+  return !shape.table.empty() && words.size() > 2 && words.back() == "1" && words[words.size() - 2] == "returning";
+}
+
+}  // namespace
 
 StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms terms)
     : environment_(environment),
@@ -131,9 +140,16 @@ std::int64_t StepSession::change(ResourceUse resource) {
 
 std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const std::string> parameters) {
   const auto has_nul = [](const std::string& text) { return text.find('\0') != std::string::npos && text != sql_null; };
-  const auto shape = shape_of(statement);
+  auto shape = shape_of(statement);
   DeferredStatement plain{
       std::string(statement), {parameters.begin(), parameters.end()}, shape.table, shape.only_inserts};
+  // Code for the older base classes may act on a result at once. The limit ends a loop that waits for an empty one.
+  constexpr std::size_t most_assumptions = 200;
+  if (only_confirms(shape) && environment_.part.steps_obey_rules() &&
+      result_.deferred.changes.size() < most_assumptions) {
+    shape.kind = SqlShape::Kind::write;
+    plain.rows = {SqlRow{"1"}};
+  }
   bool is_plain = !is_open_ && std::ranges::none_of(parameters, has_nul);
   if (is_plain) guarded([&] { is_plain = environment_.store.is_plain(shape); });
   if (is_plain && shape.kind == SqlShape::Kind::query && !has_deferred_sql_ && (may_defer_ || !takes_turns()))
@@ -148,6 +164,7 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
   }
   std::vector<SqlRow> rows;
   if (is_plain && shape.kind == SqlShape::Kind::write && may_defer_) {
+    rows = plain.rows;
     result_.deferred.changes.emplace_back(std::move(plain));
     has_deferred_sql_ = true;
   } else {

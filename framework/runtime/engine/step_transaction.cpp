@@ -287,6 +287,11 @@ bool StepTransaction::adopt(const JobPtr& job, const Decision& decision, JobRows
     if (blames) unit.flush();
   } catch (const std::exception&) {
     reached_commit_ = true;
+    if (!state.deferred.changes.empty()) {  // the decision may rest on results that are not checked yet
+      state.may_defer = false;
+      job->discard_result();
+      return false;
+    }
     auto failure = current_failure(job->step_name());
     failure.run = failed_run(decision.tally, failure.step, job->shown(failure.reason));
     job->fail(std::move(failure), environment_.clock.steady());

@@ -1,4 +1,5 @@
 // Steps whose SQL and counted resources are deferred to a shared transaction.
+#include "kiosk/kiosk.steps.hpp"
 #include "postgres/postgres_store.hpp"
 #include "support/patterns/make.hpp"
 #include "system/patterns/real_calls.hpp"
@@ -23,13 +24,18 @@ class DeferredSql : public PatternSystem {
   }
 
   /// Runs the code as step Charge for a few sales, and then for the others at once.
+  template <class Base = kiosk::steps::Kiosk>
   void sell(const Code& code) {
-    struct Scripted : kiosk::Kiosk {
-      ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
+    struct Scripted : Base {
+      kiosk::Opened open(const kiosk::OpenSale&, Step&) override { return {}; }
+      kiosk::Refunded refund(const kiosk::SoldOut&, Step&) override { return {}; }
+      kiosk::Mailed mail(const kiosk::Shipped&, Step&) override { return {}; }
+      kiosk::Returned take_back(const kiosk::ReturnItem&, Step&) override { return {}; }
+      typename Base::ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
         if (code(step, std::stoi(sale.id()))) return kiosk::Charged{};
         return kiosk::Declined{};
       }
-      ShipResult ship(const kiosk::Charged&, Step&) override { return kiosk::SoldOut{}; }
+      typename Base::ShipResult ship(const kiosk::Charged&, Step&) override { return kiosk::SoldOut{}; }
       Code code;
     } service;
     service.code = code;
@@ -143,6 +149,34 @@ TEST_F(DeferredSql, ScarceStockIsSoldExactlyAndAStepSeesItsOwnWrites) {
   EXPECT_EQ(events("kiosk", "Charged"), 30);
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), 30);
   EXPECT_EQ(total("kiosk", "pens"), 0);
+}
+
+TEST_F(DeferredSql, ConditionalWritesHoldNoConnectionAndSellExactly) {
+  std::atomic<int> runs = 0;
+  sell([&](Step& step, int sale) {
+    step.query("INSERT INTO sales VALUES ($1)", sale);
+    if (step.query("UPDATE tally SET n = n + 1 WHERE n < 30 RETURNING 1").empty()) return step.undo_sql(), false;
+    return sale < 10 || ++runs >= 20 || eventually([&] { return runs >= 20; });
+  });
+  EXPECT_EQ(events("kiosk", "Charged"), 30);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), 30);
+}
+
+TEST_F(DeferredSql, NoCallAndNoEndlessLoopFollowsFromAnAssumedRow) {
+  std::atomic<int> calls = 0;
+  sell([&](Step& step, int sale) {
+    while (!step.query("DELETE FROM sales RETURNING 1").empty())
+      if (sale % 20 != 0) step.call("mail", [&](const auto&) { ++calls; });
+    return true;
+  });
+  EXPECT_EQ(calls, 0);
+}
+
+TEST_F(DeferredSql, AnOlderBaseClassGetsNoAssumedRow) {
+  std::atomic<std::size_t> rows = 0;
+  sell<kiosk::Kiosk>(
+      [&](Step& step, int) { return (rows += step.query("DELETE FROM sales RETURNING 1").size()) == 0; });
+  EXPECT_EQ(rows, 0U);
 }
 
 TEST_F(DeferredSql, StepsWithATriggerShareNoNotificationAndNoLock) {
