@@ -1,6 +1,7 @@
 #include "contract/expand.hpp"
 
 #include "contract/declared.hpp"
+#include "contract/open_events.hpp"
 
 #include <algorithm>
 #include <map>
@@ -60,9 +61,13 @@ void write_defaults(const ServiceDescriptor& service, FileDescriptorProto& file)
   proto.set_name(long_name(service));
   proto.mutable_options()->ClearExtension(v1::service_participant);
   proto.mutable_options()->ClearExtension(v1::service_stream);
-  for (int m = 0; m < service.method_count(); ++m)
-    if (const auto option = step_option(*service.method(m)); option.ByteSizeLong() > 0)
-      *proto.mutable_method(m)->mutable_options()->MutableExtension(v1::step) = option;
+  const auto open = implied_open_events(*service.file());
+  for (int m = 0; m < service.method_count(); ++m) {
+    auto option = step_option(*service.method(m));
+    for (const auto& [step, event] : open)
+      if (step == participant_option(service).name() + "." + proto.method(m).name()) option.add_leaves_open(event);
+    if (option.ByteSizeLong() > 0) *proto.mutable_method(m)->mutable_options()->MutableExtension(v1::step) = option;
+  }
   *file.mutable_options()->MutableExtension(v1::participant) = participant_option(service);
   for (const auto& saga : saga_options(service)) *file.mutable_options()->AddExtension(v1::saga) = saga;
   if (service.index() > 0) return;

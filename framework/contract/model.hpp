@@ -131,8 +131,9 @@ struct Step {
   std::vector<std::string> gathers{};    ///< the triggers in repeated fields
   bool passes_on = false;                ///< it has no code
   std::string copies{};                  ///< of such a timer step: the arming event whose fields it takes
-  std::vector<std::string> open_events{};  ///< short names, from the option leaves_open
+  std::vector<std::string> open_events{};  ///< short names, from the option leaves_open or implied
   std::optional<std::chrono::milliseconds> resend_within{};  ///< negative: no limit
+  bool is_commanded = false;  ///< it takes a command of an orchestrator
 
   /// The field of a trigger that names this step's aggregate.
   [[nodiscard]] const std::string& key_in(const EventType& trigger) const;
@@ -164,6 +165,8 @@ struct OrchestratedStep {
   std::chrono::milliseconds timeout{0};
   std::chrono::milliseconds patience{0};
   Location location;
+  /// Its participant can refuse after a wait, when the compensatable step that opened the wait has succeeded.
+  bool refuses_after_effect = false;
 };
 
 /// A saga that is conducted from one place, as its service declares it.

@@ -39,8 +39,8 @@ class Ways {
     if (group > pivot_) return {};
     std::vector<std::string> said;
     for (const auto* other : groups_[group])
-      if (other != &step) add_undo(*other, said);
-    undo_before(group, said);
+      if (other != &step || step.refuses_after_effect) add_undo(*other, said);
+    if (!step.refuses_after_effect || said.empty()) undo_before(group, said);
     return said;
   }
   /// What may be said once the clock has run out for a step before the pivot: whether it was done is not known.
@@ -250,9 +250,10 @@ std::vector<BrokenLaw> broken_laws(const Orchestration& saga, const Location& pl
       else
         pivot = &step;
     }
-  if (pivot == nullptr)
-    broken.push_back({"QDR135", place, "", "the saga has no pivot",
-                      "set kind: PIVOT on the step that commits the saga to completion"});
+  if (const auto lasting = std::ranges::find(saga.steps, v1::RETRIABLE, &OrchestratedStep::kind);
+      pivot == nullptr && lasting != saga.steps.end())
+    broken.push_back({"QDR135", place, "", "the saga has no pivot, but " + lasting->name + " cannot be undone",
+                      "set kind: PIVOT on " + lasting->name + ", or on the last step before it"});
   bool past = false;
   for (const auto& step : saga.steps) {
     past = past || &step == pivot;

@@ -50,7 +50,7 @@ struct BrokenLaw {
   std::string what;
   std::string repair;
 };
-/// QDR135 to QDR138: exactly one pivot, nothing undone after it, everything before it can be undone, and each reply
+/// QDR135 to QDR138: at most one pivot, nothing undone after it, everything before it can be undone, and each reply
 /// belongs to one step.
 [[nodiscard]] std::vector<BrokenLaw> broken_laws(const Orchestration& saga, const Location& place);
 

@@ -5,6 +5,8 @@
 #include "contract/identity.hpp"
 #include "contract/key_field.hpp"
 #include "contract/model.hpp"
+#include "contract/open_events.hpp"
+#include "contract/slips.hpp"
 #include "contract/orchestration.hpp"
 #include "contract/read_step.hpp"
 #include "contract/references.hpp"
@@ -273,8 +275,11 @@ Reading read_declarations(std::span<const FileDescriptor* const> files) {
 
 Reading read(std::span<const FileDescriptor* const> files) {
   auto reading = read_declarations(files);
-  for (const auto* file : files)
+  for (const auto* file : files) {
     for (auto& fault : timeout_faults(*file)) reading.faults.push_back(std::move(fault));
+    reduce_to_slip(*file, reading.faults);
+    add_implied_open_events(*file, reading.model);
+  }
   return reading;
 }
 

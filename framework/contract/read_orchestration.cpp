@@ -35,6 +35,18 @@ bool has_field(const Descriptor& message, const std::function<bool(const FieldDe
   return false;
 }
 
+/// The step that takes the command is compensatable, and leaves one of the failure replies to a later step.
+bool refuses_after_effect(const FileDescriptor& file, const OrchestratedStep& step) {
+  for (int s = 0; s < file.service_count(); ++s)
+    for (int m = 0; m < file.service(s)->method_count(); ++m) {
+      const auto& rpc = *file.service(s)->method(m);
+      if (rpc.input_type()->full_name() != step.command || step_option(rpc).kind() != v1::COMPENSATABLE) continue;
+      for (const auto& reply : step.no)
+        if (field_of_type(*rpc.output_type(), reply) == nullptr) return true;
+    }
+  return false;
+}
+
 class SagaReader {
  public:
   SagaReader(const ServiceDescriptor& service, const OrchestrationReader& reader)
@@ -132,6 +144,9 @@ class SagaReader {
     step.location = reader_.locate(method);
     reader_.event(command);
     replies(*method.output_type(), step);
+    step.refuses_after_effect = refuses_after_effect(*method.file(), step);
+    for (int i = 0; i < method.file()->dependency_count(); ++i)
+      step.refuses_after_effect |= refuses_after_effect(*method.file()->dependency(i), step);
     if (step.kind == v1::STEP_KIND_UNSPECIFIED || step.kind == v1::OBSERVER)
       fault(step.location, "step " + step.name + " does not declare its kind",
             "add `option (quadrille.v1.step) = { kind: ... };` with COMPENSATABLE, PIVOT, RETRIABLE, QUERY or "

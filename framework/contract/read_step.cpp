@@ -138,6 +138,9 @@ struct StepReader {
     event(message);
     step.triggers.push_back(std::string(message.full_name()));
     step.trigger_fields.push_back(field);
+    step.is_commanded |= !event_option(message).command_to().empty();
+    // After a timeout, an orchestrator compensates a step without knowing whether it has run.
+    step.null_safe |= step.is_commanded && step.kind == v1::COMPENSATION;
   }
 
   void output(const Descriptor& message, Step& step) {

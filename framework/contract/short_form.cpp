@@ -39,6 +39,8 @@ void check_event(const Descriptor& message, std::vector<Fault>& faults) {
   if (key_field(message) == nullptr) faults.push_back({place, title + " has no key field", key_repair(message)});
 }
 
+}  // namespace
+
 bool same_field_type(const FieldDescriptor& one, const FieldDescriptor& other) {
   if (one.is_map() && other.is_map())
     return same_field_type(*one.message_type()->field(0), *other.message_type()->field(0)) &&
@@ -46,8 +48,6 @@ bool same_field_type(const FieldDescriptor& one, const FieldDescriptor& other) {
   return one.type() == other.type() && one.is_repeated() == other.is_repeated() &&
          one.message_type() == other.message_type() && one.enum_type() == other.enum_type();
 }
-
-}  // namespace
 
 std::string key_repair(const Descriptor& message) {
   const std::string mark = "mark the one string field that names the aggregate with [(quadrille.v1.field).key = true]";

@@ -12,6 +12,9 @@ namespace quadrille::contract {
 /// How to give an event or a command its key field.
 [[nodiscard]] std::string key_repair(const google::protobuf::Descriptor& message);
 
+[[nodiscard]] bool same_field_type(const google::protobuf::FieldDescriptor& one,
+                                   const google::protobuf::FieldDescriptor& other);
+
 /// The first field of `target` that copying by name from `source` cannot fill; nullptr if there is none. The framework
 /// fills the key and the command key. A source that is a choice of events needs the field in each of them.
 [[nodiscard]] const google::protobuf::FieldDescriptor* uncopied_field(const google::protobuf::Descriptor& source,

@@ -67,6 +67,7 @@ Rules::Rules(const contract::Model& model, const contract::Participant& particip
     plan.loop = contract::undo_loop(whole_file == nullptr ? model : *whole_file, step);
     relevant.insert(plan.decisions.begin(), plan.decisions.end());
     for (const auto& [decision, events] : plan.reopened_by) relevant.insert(events.begin(), events.end());
+    if (step.is_commanded) with_payload_.insert(plan.decisions.begin(), plan.decisions.end());
     if (!step.copies.empty()) with_payload_.insert(&model.events.at(step.copies));
     plan.compensation = participant.find_step(step.compensated_by);
     if (plan.compensation == nullptr) continue;
@@ -101,6 +102,10 @@ void Rules::plan_rivals(const contract::Step& step, Plan& plan) const {
   bool decides_once = false;
   for (const auto& rival : participant_.steps) {
     if (!rival.is_rival_of(step) || (step.timeout && step.timeout->armed_by == rival.name)) continue;
+    // An orchestrator's compensation ends a wait, but is still due if the wait was answered first.
+    if (step.is_commanded && step.kind == v1::COMPENSATION &&
+        ((rival.kind == v1::QUERY && rival.releases.empty()) || rival.compensated_by == step.name))
+      continue;
     decides_once |= !step.timeout && (step.kind == v1::PIVOT || rival.kind == v1::PIVOT || step.wait_is_inferred);
     const auto* arming = rival.timeout ? participant_.find_step(rival.timeout->armed_by) : nullptr;
     for (const auto& name : rival.emits()) {
@@ -184,6 +189,11 @@ Ruling Rules::judge(const contract::Step& step, const Scope& scope, std::span<co
         !scope.excludes(fact.scope) && !has_led_to(fact, scope))
       undone = &fact;
   }
+  const auto has_undone_it = [](const Fact* fact) {
+    return fact->step != nullptr && (fact->step->kind == v1::COMPENSATION || fact->step->kind == v1::QUERY);
+  };
+  if (step.is_commanded && !plan.undoes.empty() && std::ranges::any_of(decided, has_undone_it))
+    return {.nothing_to_undo = true};
   if (!decided.empty()) return {Rule::first_wins, decided.back(), end};
   if (undone != nullptr)
     return {.forbids = Rule::not_after_compensation,
@@ -238,9 +248,7 @@ Ruling Rules::judge_compensation(const contract::Step& step, const Scope& scope,
   if (earlier != nullptr) {
     // Without null_safe, `check` has shown that no two branches ask for it, so each trigger belongs to another run.
     if (!step.null_safe && unanswered_runs > 0) return ruling;
-    const auto is_command = [&](const std::string& name) { return !model_.events.at(name).command_to.empty(); };
-    if (std::ranges::any_of(step.triggers, is_command))
-      return {.nothing_to_undo = true};  // an orchestrator needs a reply
+    if (step.is_commanded) return {.nothing_to_undo = true};  // an orchestrator needs a reply
     return {Rule::undoes_once, earlier};
   }
   if (!open.empty()) {  // the items of a second fan-out take those of the first in turn

@@ -67,6 +67,7 @@ struct Inspection {
                                    : instance.happened[static_cast<std::size_t>(one->cause)];
           const auto ruling = rules.judge(step, Scope::of(source.trace_context), std::span(facts).first(before_run));
           if (ruling.because != nullptr && ruling.because->mark > 0 && ruling.forbids != Rule::ends_once &&
+              !(step.is_commanded && event.failure && ruling.because->type == &event) &&
               !rules.ends_loop(step, ruling, graph.event(source.event).name))
             add("QDR214", rules.contradicts(step, ruling, event) ? Weight::breaks : Weight::warning,
                 graph.label(one->step) + " emitted " + event.short_name + " although " + ruling.reason(),

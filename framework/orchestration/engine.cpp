@@ -189,6 +189,7 @@ class Advance {
       if (planned->undo.empty()) continue;
       auto* entry = entry_of(planned->name, Entry::DONE);
       if (entry == nullptr) entry = entry_of(planned->name, Entry::TIMED_OUT);
+      if (entry == nullptr && planned->refuses_after_effect) entry = entry_of(planned->name, Entry::REFUSED);
       if (entry == nullptr) continue;
       entry->set_status(Entry::UNDOING);
       begin(*entry, *planned);
@@ -275,9 +276,10 @@ const PlannedStep* Plan::find(std::string_view step) const {
 Plan plan_of(const contract::Orchestration& saga) {
   Plan plan;
   const auto groups = contract::groups_of(saga);
+  plan.pivot = groups.size();
   for (std::size_t group = 0; group < groups.size(); ++group)
     for (const auto* step : groups[group]) {
-      PlannedStep planned{step->name, step->compensated_by, group, step->timeout, step->patience, {}, {}};
+      PlannedStep planned{step->name, step->compensated_by, group, step->timeout, step->patience, {}, {}, step->refuses_after_effect};
       if (const auto* undo = saga.find_step(step->compensated_by)) {
         planned.undo_timeout = undo->timeout;
         planned.undo_patience = undo->patience;

@@ -23,11 +23,12 @@ struct PlannedStep {
   std::chrono::milliseconds patience{0};
   std::chrono::milliseconds undo_timeout{0};
   std::chrono::milliseconds undo_patience{0};
+  bool refuses_after_effect = false;  ///< so a refusal is compensated too
 };
 
 struct Plan {
   std::vector<PlannedStep> steps;  ///< in their order, without compensations
-  std::size_t pivot = 0;           ///< its group
+  std::size_t pivot = 0;           ///< its group; without a pivot, the number of groups
 
   [[nodiscard]] const PlannedStep* find(std::string_view step) const;
 };

@@ -12,7 +12,7 @@ namespace quadrille::checker {
 [[nodiscard]] std::vector<Finding> check(const contract::Reading& reading);
 
 class Contracts;
-/// The same, with the rule that needs the fields of nested messages (QDR184).
+/// The same, with the rules that need the descriptors.
 [[nodiscard]] std::vector<Finding> check(const Contracts& contracts);
 
 /// The same for what has been read without a fault and made a graph of.

@@ -106,8 +106,8 @@ const std::vector<RuleText>& rule_book() {
        "A retriable step is retried until it succeeds, and the other system cannot distinguish a retry from a new "
        "request.",
        "Set idempotency_key to the field that the other system uses to detect duplicates."},
-      {"QDR135", "not exactly one pivot in an orchestrated saga",
-       "Without a pivot there is no point of no return. With two, the second may fail after the first has succeeded.",
+      {"QDR135", "a missing or second pivot in an orchestrated saga",
+       "A step that cannot be undone needs a pivot before it. With two pivots, the second may fail after the first has succeeded.",
        "Set kind: PIVOT on the one step that commits the saga to completion."},
       {"QDR136", "a compensation after the pivot of an orchestrated saga",
        "From the pivot on nothing is undone, so the compensation is never commanded.",
@@ -221,6 +221,9 @@ const std::vector<RuleText>& rule_book() {
        "The command is kept only as long as its step record. Afterwards `quadrille erase` cannot tell whose personal "
        "data the saga's events hold.",
        "Copy the reference into the event that the command records, and mark it INDIRECT."},
+      {"QDR185", "a field of an orchestrator's data that copying gets wrong",
+       "A command carries an empty or outdated value, so a step charges or refunds the wrong amount.",
+       "Name the field like its source, mark it optional in a reply that changes it, and let a compensation take the results of its step from the event that it undoes."},
       {"QDR190", "a short duplicate window",
        "The relay republishes unacknowledged events. After the window, the broker stores them twice.",
        "Set duplicate_window to two minutes or more."},

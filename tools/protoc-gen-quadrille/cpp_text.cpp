@@ -64,4 +64,9 @@ void write_program_members(google::protobuf::io::Printer& out, const ServiceDesc
   out.Print("  }\n");
 }
 
+std::string fault_literal(const contract::Fault& fault) {
+  return contract::cpp_literal(fault.location.file + ":" + std::to_string(fault.location.line) + ": " + fault.what +
+                               "; " + fault.repair);
+}
+
 }  // namespace quadrille

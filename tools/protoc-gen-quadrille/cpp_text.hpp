@@ -23,4 +23,7 @@ namespace quadrille {
 void write_program_members(google::protobuf::io::Printer& out, const google::protobuf::ServiceDescriptor& service,
                            const contract::Participant& participant);
 
+/// The message of a static_assert.
+[[nodiscard]] std::string fault_literal(const contract::Fault& fault);
+
 }  // namespace quadrille

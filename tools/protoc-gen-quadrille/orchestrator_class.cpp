@@ -3,14 +3,30 @@
 #include "contract/cpp_names.hpp"
 #include "contract/declared.hpp"
 #include "contract/fingerprint.hpp"
+#include "contract/saga_data.hpp"
 #include "contract/short_form.hpp"
 #include "cpp_text.hpp"
 
 namespace quadrille {
 
+std::string data_checks(const google::protobuf::ServiceDescriptor& service, const contract::Orchestration& saga,
+                        const std::string& name) {
+  std::string text =
+      "\n  bool takes_only_set_fields() const final { return true; }\n  template <class Service>\n  static constexpr "
+      "void RequireStepsOf() {\n";
+  for (const auto& hazard : contract::data_hazards(service, saga)) {
+    text += "    static_assert(!requires {\n      typename Service::Context;\n";
+    for (const auto& function : hazard.functions)
+      text += "      requires std::is_same_v<decltype(&Service::" + function + "), decltype(&" + name +
+              "::" + function + ")>;\n";
+    text += "    }, " + fault_literal(hazard.fault) + ");\n";
+  }
+  return text + "  }\n";
+}
+
 void write_orchestrator(google::protobuf::io::Printer& out, const google::protobuf::ServiceDescriptor& service,
                         const contract::Participant& participant, const contract::Orchestration& saga,
-                        const std::string& name, const std::string& attribute) {
+                        const std::string& name, const std::string& more_members, const std::string& attribute) {
   const auto& pool = *service.file()->pool();
   const auto type = [&](const std::string& message) { return cpp_type(*pool.FindMessageTypeByName(message)); };
   const auto context = type(saga.context);
@@ -35,10 +51,10 @@ void write_orchestrator(google::protobuf::io::Printer& out, const google::protob
         "\n  virtual $command$ command_$name$(const Context& context) const $build$\n"
         "  virtual void fold_$name$(const $reply$& reply, Context& context) const $body$\n",
         "command", type(step.command), "name", contract::snake_case(step.name), "reply", type(step.reply), "body",
-        short_code ? "{ ::quadrille::copy_fields(reply, context); }"
-                   : "{ static_cast<void>(reply), static_cast<void>(context); }",
+        short_code ? "{ copy_reply(reply, context); }" : "{ static_cast<void>(reply), static_cast<void>(context); }",
         "build", can_copy ? "{ return ::quadrille::from<" + type(step.command) + ">(context); }" : "= 0;");
   }
+  out.PrintRaw(more_members);
   if (short_code) write_program_members(out, service, participant);
   out.Print(
       "\n  const ::google::protobuf::ServiceDescriptor& contract() const final {\n"

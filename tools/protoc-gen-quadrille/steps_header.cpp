@@ -1,5 +1,6 @@
 #include "steps_header.hpp"
 
+#include "checker/unsound.hpp"
 #include "contract/cpp_names.hpp"
 #include "contract/declared.hpp"
 #include "contract/fingerprint.hpp"
@@ -30,11 +31,15 @@ class ClassWriter {
       for (const auto* ending : {"", "With"}) hidden_.insert(plain_class_name(*service.file()->service(i)) + ending);
   }
 
-  void write() {
+  void write(const std::vector<checker::Finding>& unsound) {
     const auto name = plain_class_name(service_);
     const auto events = type_list(recorded_events(participant_, *service_.file()));
     line("template <class OwnState>");
     line("struct " + name + "With : ::quadrille::detail::StepsBase {");
+    for (const auto& finding : unsound)
+      if (finding.about.front().starts_with(participant_.name + "."))
+        line("  static_assert(sizeof(OwnState) == 0,\t" +
+             fault_literal({finding.location, finding.message, finding.hint}) + ");");
     line("  using State = OwnState;");
     line("  using Folded = ::quadrille::AggregateOf<State" + (events.empty() ? "" : ", " + events) + ">;");
     for (const auto& step : steps_) {
@@ -251,14 +256,16 @@ void write_steps_header(google::protobuf::io::Printer& out, const google::protob
       "#pragma GCC diagnostic push\n#pragma GCC diagnostic ignored \"-Woverloaded-virtual\"\n"
       "namespace $scope$ {\n\n",
       "scope", scope);
+  const auto unsound = checker::unsound_designs(model);
   for (int i = 0; i < file.service_count(); ++i)
     for (const auto& participant : model.participants) {
       const auto& service = *file.service(i);
       if (participant.service != service.full_name()) continue;
       if (participant.orchestration)
-        write_orchestrator(out, service, participant, *participant.orchestration, plain_class_name(service));
+        write_orchestrator(out, service, participant, *participant.orchestration, plain_class_name(service),
+                           data_checks(service, *participant.orchestration, plain_class_name(service)));
       else
-        ClassWriter(out, service, source, model, participant).write();
+        ClassWriter(out, service, source, model, participant).write(unsound);
     }
   out.Print("}  // namespace $scope$\n#pragma GCC diagnostic pop\n", "scope", scope);
 }

@@ -6,6 +6,7 @@
 #include <google/protobuf/message.h>
 
 #include <memory>
+#include <set>
 #include <string>
 
 /// What generated code of orchestrated sagas stands on. An author derives from the generated class, which asks for pure
@@ -24,9 +25,12 @@ class SagaInstance : public Aggregate {
 
   [[nodiscard]] const v1::SagaProgress& progress() const { return progress_; }
   [[nodiscard]] const google::protobuf::Message& remembered() const { return *context_; }
+  /// Whether the saga has handled a successful reply to this step.
+  [[nodiscard]] bool has_succeeded(const std::string& step) const { return succeeded_.contains(step); }
 
  private:
   v1::SagaProgress progress_;
+  std::set<std::string> succeeded_;
   std::unique_ptr<google::protobuf::Message> context_;
 };
 
@@ -60,6 +64,10 @@ class Orchestrator : public Participant {
   [[nodiscard]] virtual std::unique_ptr<google::protobuf::Message> command_of(
       int rpc, const google::protobuf::Message& context) const = 0;
   virtual void fold_of(int rpc, const google::protobuf::Message& reply, google::protobuf::Message& context) const = 0;
+  /// False in the older base classes, in which a zero is a value unless the runtime may have replied for the step.
+  [[nodiscard]] virtual bool takes_only_set_fields() const { return false; }
+  /// Copies the fields of a reply that have a value to those of the same name in the context.
+  void copy_reply(const google::protobuf::Message& reply, google::protobuf::Message& context) const;
 
  private:
   struct Conduct;

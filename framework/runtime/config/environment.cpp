@@ -1,13 +1,13 @@
 #include "runtime/config/environment.hpp"
 
 #include "core/lower_case.hpp"
+#include "core/nearest_names.hpp"
 
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <cstdlib>
 #include <iostream>
-#include <numeric>
 #include <unistd.h>
 #include <utility>
 #include <vector>
@@ -25,17 +25,6 @@ std::set<std::string> declared_variables(const CLI::App& app) {
   return names;
 }
 
-std::size_t edit_distance(std::string_view one, std::string_view other) {
-  std::vector<std::size_t> row(other.size() + 1);
-  std::iota(row.begin(), row.end(), 0);
-  for (const char c : one) {
-    auto diagonal = row[0]++;
-    for (std::size_t i = 1; i < row.size(); ++i)
-      diagonal = std::exchange(row[i], std::min({row[i] + 1, row[i - 1] + 1, diagonal + (c == other[i - 1] ? 0 : 1)}));
-  }
-  return row.back();
-}
-
 /// The closest name that differs by at most two characters, or that `variable` abbreviates (DB_URL). Empty if none.
 std::string intended_variable(const std::string& variable, const std::set<std::string>& declared) {
   const auto typed = lower_case(variable.substr(variable_prefix.size()));
@@ -44,7 +33,7 @@ std::string intended_variable(const std::string& variable, const std::set<std::s
   auto best_distance = std::string::npos;
   for (const auto& candidate : declared) {
     const auto name = lower_case(candidate.substr(variable_prefix.size()));
-    const auto distance = edit_distance(typed, name);
+    const auto distance = edits_between(typed, name);
     const bool abbreviated = last_word != std::string::npos && name.ends_with(typed.substr(last_word)) &&
                              name[0] == typed[0] && typed.size() + distance == name.size();
     if (distance >= best_distance || (distance > 2 && !abbreviated)) continue;

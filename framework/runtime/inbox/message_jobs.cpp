@@ -6,6 +6,7 @@
 #include "core/utf8.hpp"
 #include "runtime/common/item_name.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
+#include "runtime/inbox/superseded.hpp"
 #include "runtime/inbox/upcast_guard.hpp"
 #include "runtime/steps/edited_retry.hpp"
 
@@ -122,12 +123,12 @@ void MessageJob::request_command(RowRequest& rows) const {
 }
 
 void MessageJob::check_command(const JobRows& rows) {
-  executed_before_ = !about.command_key.empty() &&
-                     (rows.responses.contains(command_name()) || rows.executed_commands.contains(command_name()));
+  skips_command_ = !about.command_key.empty() &&
+                   (rows.responses.contains(command_name()) || rows.executed_commands.contains(command_name()));
 }
 
 void MessageJob::record_command(JobRows& rows) const {
-  if (about.command_key.empty() || executed_before_ || !state.decision || state.decision->events.empty()) return;
+  if (about.command_key.empty() || skips_command_ || !state.decision || state.decision->events.empty()) return;
   const auto refuses = [this](const Event& reply) { return engine_.context().part.event_type(reply.type).failure; };
   if (std::ranges::none_of(state.decision->events, refuses))
     rows.executed_commands[command_name()] = {event().id, 200, ""};
@@ -178,7 +179,7 @@ bool DeliveryJob::admit(JobRows& rows) {
 }
 
 void DeliveryJob::decide(UnitOfWork& unit) const {
-  if (!executed_before_) engine_.handler().handle(event(), unit, delivery_.attempt);
+  if (!skips_command_) engine_.handler().handle(event(), unit, delivery_.attempt);
 }
 
 WaitingMessage DeliveryJob::as_pending(TimePoint now) {
@@ -316,6 +317,9 @@ bool PendingJob::admit(JobRows& rows) {
   }
   finding_ =
       !state.failure && content_.event && engine_.handler().leaves(event()) ? Finding::for_newer_version : Finding::due;
+  if (finding_ == Finding::due && needs_run() && !about.command_key.empty() &&
+      !superseding_command(engine_.context().part, rows.transaction, message_).empty())
+    skips_command_ = true;
   return finding_ == Finding::due;
 }
 
@@ -327,7 +331,7 @@ void PendingJob::decide(UnitOfWork& unit) const {
   const auto& part = engine_.context().part;
   if (!is_ordered(message_) && !part.knows(event().type))
     static_cast<void>(part.parse(event().type, event().payload));  // throws the reason
-  if (!executed_before_) engine_.handler().handle(event(), unit, message_.attempts + 1);
+  if (!skips_command_) engine_.handler().handle(event(), unit, message_.attempts + 1);
 }
 
 void PendingJob::join_items_or_wait(JobRows& rows) const {

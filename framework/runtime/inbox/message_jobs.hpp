@@ -44,7 +44,7 @@ class MessageJob : public Job {
   Engine& engine_;
   const RetryPolicy& retry_;
   const Content content_;
-  std::atomic<bool> executed_before_ = false;
+  std::atomic<bool> skips_command_ = false;  ///< it has succeeded before, or is superseded
 };
 
 /// A message from the broker. It is claimed in the inbox, then handled or stored as pending.

@@ -7,25 +7,70 @@
 #include <algorithm>
 
 namespace quadrille::runtime {
+namespace {
 
-void SupersededMessages::release() {
+bool has_standing_call(Transaction& transaction, const std::string& saga_id, const WaitingMessage& message) {
+  return std::ranges::any_of(transaction.calls().of_saga(saga_id, "", ""), [&](const auto& call) {
+    return call.job == message.message_id && call.is_pending() && call.stands();
+  });
+}
+
+/// Empty for an unreadable message.
+Event event_of(const WaitingMessage& message) try { return to_event(message.message); } catch (const Error&) {
+  return {};
+}
+
+}  // namespace
+
+std::string superseding_command(const Part& part, Transaction& transaction, const WaitingMessage& message) {
+  constexpr std::size_t most_commands = 1000;
+  if (message.attempts == 0 && !message.stuck) return {};
+  const auto command = event_of(message);
+  const auto& steps = part.started_by(command.type);
+  const auto may_be_skipped = [&](const PlannedStep* step) {
+    // A compensation on another aggregate waits for the outcome of its step.
+    const auto* undo = part.declared().find_step(step->declared->compensated_by);
+    if (undo != nullptr && !part.rules().distant_steps(*undo).empty()) return false;
+    return step->declared->is_commanded && !step->is_compensation() &&
+           (part.steps_obey_rules() || step->has_asked_rules);
+  };
+  if (steps.empty() || !std::ranges::all_of(steps, may_be_skipped) ||
+      part.event_type(command.type).command_to != part.name())
+    return {};
+  std::string newest;
+  for (const auto& later :
+       transaction.pending().following(part.name(), {{message.stream, message.version}}, most_commands))
+    if (const auto event = event_of(later);
+        event.saga_id == command.saga_id &&
+        std::ranges::any_of(part.started_by(event.type), &PlannedStep::is_compensation))
+      newest = later.message_id;
+  return newest.empty() || has_standing_call(transaction, command.saga_id, message) ? "" : newest;
+}
+
+void SupersededMessages::release(bool some_are_stuck, bool some_wait_behind) {
   constexpr std::size_t page = 100;
   const auto& context = engine_.context();
   const auto& name = context.part.name();
-  const auto stuck = context.store.begin()->pending().look(name, {.stuck = true, .after = after_}, page);
-  if (stuck.empty() && !std::exchange(after_, {}).second.empty()) return release();  // from the beginning
-  if (!stuck.empty()) after_ = {stuck.back().first_failed_at, stuck.back().message_id};
-  for (const auto& seen : stuck) {
-    if (released_.find(seen.message_id) != nullptr) continue;
+  const bool may_block_commands =
+      some_wait_behind && std::ranges::any_of(context.part.declared().steps, &contract::Step::is_commanded);
+  if (!some_are_stuck && !may_block_commands) return;
+  const auto pending =
+      context.store.begin()->pending().look(name, {.stuck = !may_block_commands, .after = after_}, page);
+  if (pending.empty() && !std::exchange(after_, {}).second.empty()) return release(some_are_stuck, some_wait_behind);
+  if (!pending.empty()) after_ = {pending.back().first_failed_at, pending.back().message_id};
+  for (const auto& seen : pending) {
+    if (seen.attempts == 0 && !seen.stuck) continue;
     const auto transaction = context.store.begin();
-    if (!is_superseded(*transaction, seen)) continue;
+    const auto compensation = superseding_command(context.part, *transaction, seen);
+    if (released_.find(seen.message_id + compensation) != nullptr) continue;
+    if (compensation.empty() && (!seen.stuck || !is_superseded(*transaction, seen))) continue;
     auto message = transaction->pending().find_waiting(name, seen.message_id);
     if (!message || message->attempts != seen.attempts || message->reason != seen.reason) continue;
     message->state = Waiting::retry;
     message->due_at = TimePoint{};
     transaction->pending().put_waiting(name, std::span(&*message, 1));
     transaction->commit();
-    released_.put(seen.message_id, true);
+    released_.put(seen.message_id + compensation, true);
   }
 }
 
@@ -49,9 +94,7 @@ bool SupersededMessages::is_superseded(Transaction& transaction, const WaitingMe
       if (!StepAdmission({part, *step->declared, cause, database, journal}, facts).is_forbidden()) return false;
       has_step = true;
     }
-  return has_step && std::ranges::none_of(transaction.calls().of_saga(event.saga_id, "", ""), [&](const auto& call) {
-           return call.job == message.message_id && call.is_pending() && call.stands();
-         });
+  return has_step && !has_standing_call(transaction, event.saga_id, message);
 } catch (...) {
   return false;  // an upcaster may throw anything, and the message then needs its operator
 }

@@ -5,14 +5,20 @@
 
 namespace quadrille::runtime {
 
-/// Finds stuck messages whose steps a rule has come to forbid, as after their saga's timeout. An operator has nothing
-/// to repair there, so each is made due once more. Its steps are then skipped, and its saga is no longer STUCK.
+/// An orchestrator compensates only when it awaits no other reply. So a compensation behind a failed command of its
+/// saga supersedes that command, unless a call of it stands. Returns the id of the newest such compensation, or
+/// nothing.
+[[nodiscard]] std::string superseding_command(const Part& part, Transaction& transaction,
+                                              const WaitingMessage& message);
+
+/// Finds such commands, and stuck messages whose steps a rule has come to forbid, as after their saga's timeout. An
+/// operator has nothing to repair there, so each is made due once more. Its steps are then skipped.
 class SupersededMessages {
  public:
   explicit SupersededMessages(Engine& engine) : engine_(engine) {}
 
-  /// Examines the next page of stuck messages. One thread calls it. Throws what the store throws.
-  void release();
+  /// Examines the next page of pending messages. One thread calls it. Throws what the store throws.
+  void release(bool some_are_stuck, bool some_wait_behind);
 
  private:
   [[nodiscard]] bool is_superseded(Transaction& transaction, const WaitingMessage& message) const;

@@ -28,7 +28,7 @@ bool Housekeeper::step() {
   const auto look_at_store = [this] {
     context_.store.rest_what_is_behind();
     sample();
-    if (superseded_ && has_stuck_messages_) superseded_->release();
+    if (superseded_) superseded_->release(has_stuck_messages_, has_blocked_messages_);
   };
   return run_if_due(next_sample_, std::chrono::seconds(2), look_at_store) &&
          run_if_due(next_report_, {}, [this] { unclaimed_.report(); }) &&
@@ -70,6 +70,7 @@ void Housekeeper::sample() {
       waiting[name_of(count.state)] += count.messages;
       if (count.stuck) stuck[count.reason_class] += count.messages;
     }
+  has_blocked_messages_ = waiting.at("behind") > 0;
   has_stuck_messages_ = std::ranges::any_of(stuck, [](const auto& count) { return count.second > 0; });
   for (const auto& [state, count] : waiting)
     metrics.set(telemetry::Gauge::waiting_messages, static_cast<double>(count), {state});

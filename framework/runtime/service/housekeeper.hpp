@@ -29,6 +29,7 @@ class Housekeeper {
   const std::chrono::milliseconds prune_interval_;
   UnclaimedWork unclaimed_;
   std::optional<SupersededMessages> superseded_;  ///< empty in the test kit, where a parked message is a finding
+  bool has_blocked_messages_ = false;
   bool has_stuck_messages_ = false;
   TimePoint reported_until_{};  ///< holds that expired until then have been logged
   SteadyTime next_sample_;

@@ -2,6 +2,7 @@
 
 #include "contract/fingerprint.hpp"
 #include "contract/identity.hpp"
+#include "contract/open_events.hpp"
 #include "contract/orchestration.hpp"
 #include "contract/origin.hpp"
 #include "contract/timers.hpp"
@@ -71,14 +72,15 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
     dynamic_ = factory;
   }
   check_laws(declared());
+  const auto aggregate = participant.new_aggregate();
+  steps_obey_rules_ = aggregate->steps_obey_rules;
+  contract::add_implied_open_events(*participant.contract().file(), model_, steps_obey_rules_);
   contract::Model whole_file;
   if (std::ranges::any_of(declared().steps, contract::may_end_a_loop))
     whole_file = contract::read(std::vector{participant.contract().file()}).model;
   rules_ = std::make_unique<history::Rules>(model_, declared(), &whole_file);
   participant.upcasters(upcasters_);
-  const auto aggregate = participant.new_aggregate();
   if (const auto shape = aggregate->shape(); !shape.empty()) snapshot_shape_ = sha256(fingerprint_ + shape);
-  steps_obey_rules_ = aggregate->steps_obey_rules;
   plan(timeouts);
 }
 

@@ -1,12 +1,29 @@
 #include "runtime/steps/step_runner.hpp"
 
 #include "contract/declared.hpp"
+#include "contract/orchestration.hpp"
 #include "core/trace_context.hpp"
 
 #include <algorithm>
 #include <array>
 
 namespace quadrille::runtime {
+namespace {
+
+/// An orchestrator ignores a refusal that precedes its command. A step that has lost to one therefore repeats it.
+MessagePtr repeated_refusal(const contract::Step& step, const history::Ruling& ruling, const detail::StepEntry& entry) {
+  if (!step.is_commanded || step.outcomes.size() != 1 || ruling.forbids != history::Rule::first_wins ||
+      ruling.because->step == &step || !ruling.because->type->failure)
+    return nullptr;
+  const auto* field = contract::field_of_type(*entry.outcome->GetDescriptor(), ruling.because->type->name);
+  if (field == nullptr) return nullptr;
+  MessagePtr outcome(entry.outcome->New());
+  static_cast<void>(
+      outcome->GetReflection()->MutableMessage(outcome.get(), field)->ParseFromString(ruling.because->payload));
+  return outcome;
+}
+
+}  // namespace
 
 MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                            const detail::StepCode& code) {
@@ -31,7 +48,10 @@ MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigge
   if (!run_.part.steps_obey_rules() && &declared == &run_.step) run_.part.step(declared.name).has_asked_rules = true;
   admission_.note_trigger(trigger);
   const auto verdict = admission_.verdict();
-  if (verdict == StepAdmission::Verdict::forbidden) return skip();
+  if (verdict == StepAdmission::Verdict::forbidden) {
+    auto refusal = repeated_refusal(declared, admission_.ruling(), entry);
+    return refusal ? std::move(refusal) : skip();
+  }
   if (!code.call) return admission_.is_out_of_turn() ? skip() : pass_on(entry, trigger);
   if (declared.kind == v1::COMPENSATION && verdict == StepAdmission::Verdict::nothing_to_undo) {
     if (code.early_run) code.early_run();

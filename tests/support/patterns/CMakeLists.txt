@@ -1,4 +1,5 @@
 quadrille_contract(patterns_contract PROTOS
+  claim/claim.proto
   credit/orders_events.proto
   credit/customers.proto
   credit/orders.proto

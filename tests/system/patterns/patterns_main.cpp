@@ -1,4 +1,5 @@
 #include "support/patterns/basket/steps.hpp"
+#include "support/patterns/claim/steps.hpp"
 #include "support/patterns/credit/steps.hpp"
 #include "support/patterns/dunning/steps.hpp"
 #include "support/patterns/fair/steps.hpp"
@@ -70,6 +71,9 @@ int main(int argc, char** argv) {
   const auto name = std::filesystem::path(argv[0]).filename();
   if (name == "orders") return run<credit::Orders>(argc, argv, route<credit::OpenOrder>("Open"));
   if (name == "customers") return run<credit::Customers>(argc, argv, route<credit::EnrolCustomer>("Enrol"));
+  if (name == "claim") return run<claim::Claim>(argc, argv);
+  if (name == "cashier") return run<claim::Cashier>(argc, argv);
+  if (name == "manager") return run<claim::Manager>(argc, argv);
   if (name == "hall") return run<seats::Hall>(argc, argv, route<seats::BookSeats>("Hold"));
   if (name == "checkout") return run<seats::Checkout>(argc, argv, provider_route("test secret"));
   if (name == "baskets") return run<basket::Baskets>(argc, argv, route<basket::PlaceBasket>("Place"));

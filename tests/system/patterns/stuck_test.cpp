@@ -121,5 +121,31 @@ TEST_F(StuckSaga, DoesNotBeginWithARefusedCommand) {
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM quadrille.events"), 0);
 }
 
+using SupersededCommand = PatternSystem;
+
+TEST_F(SupersededCommand, LetsItsCompensationPassUnlessItsCallStands) {
+  prepare({"claim", "cashier", "manager"}, true);
+  start({"claim", "cashier", "manager", "tracker"});
+  const auto token = folder_.path() / "system" / "tracker-token";
+  std::vector<std::string> sagas;
+  for (const auto* id : {"calls", "parks", "postpones"})
+    sagas.push_back(json::parse(post("claim", "/start", {{"id", id}, {"cents", 100}}).body).at("saga_id"));
+  ASSERT_TRUE(
+      eventually([&] { return sql("manager", "SELECT count(*) FROM quadrille.waiting WHERE attempts > 0") == 3; }));
+  for (const auto& saga : sagas) {
+    quadrille::Answer answer;
+    ASSERT_TRUE(eventually([&] {
+      answer = tool({"saga", "cancel", saga, "--why", "a test", "--who", "ada", "--tracker",
+                     "http://" + system_->http("tracker"), "--token-file", token.string()});
+      return answer.exit_code == 0;
+    })) << answer.output;
+  }
+  ASSERT_TRUE(records("claim", "ClaimCancelled", 2));
+  EXPECT_EQ(total("cashier", "recovered"), 200);
+  EXPECT_EQ(total("manager", "released"), 0);
+  EXPECT_EQ(sql("manager", "SELECT count(*) FROM quadrille.waiting WHERE key <> 'calls'"), 0);
+  EXPECT_EQ(sql("manager", "SELECT count(*) FROM quadrille.waiting WHERE state = 4 AND reason ~ 'no manager'"), 1);
+}
+
 }  // namespace
 }  // namespace patterns

@@ -46,6 +46,19 @@ compile_with(older_forms_warn_on_request older_forms
   "replaced by steps::Shipping in purchase.steps.hpp.*replaced by step.call" -DQUADRILLE_WARN_DEPRECATED)
 compile_with(older_forms_are_silent older_forms "" -Werror=deprecated-declarations)
 
+set(unsound ${PROJECT_SOURCE_DIR}/tests/unit/short/unsound)
+file(GLOB designs ${unsound}/*.proto)
+quadrille_contract(unsound_contract PROTOS ${designs} IMPORT_DIR ${unsound})
+add_library(older_classes_accept_unsound_designs OBJECT unsound_designs.cpp)
+target_link_libraries(older_classes_accept_unsound_designs PRIVATE quadrille::api unsound_contract)
+target_link_libraries(compile_fail_short_steps PRIVATE unsound_contract)
+add_dependencies(quick-tests older_classes_accept_unsound_designs)
+compile_with(ledger_of_refunds unsound_designs "refunds.proto:14: .*remove passes_on" -DUNSOUND=topup)
+compile_with(refund_fans_out unsound_designs "fan out in a step of its own" -DUNSOUND=fan)
+compile_with(relayed_amount unsound_designs "remove or rename that field of Refunded" -DUNSOUND=relay)
+compile_with(voucher_first unsound_designs "make Refunded the first" -DUNSOUND=opt)
+compile_with(unfilled_data unsound_designs "nothing fills Basket.cents.*rename Buy.amount to cents" -DUNFILLED)
+
 # Each public header compiles alone, with nothing but what services may see.
 foreach(header edge error from generated history orchestrator outside participant quadrille rerun result routes run step step_hooks testing)
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/alone_${header}.cpp CONTENT "#include \"quadrille/${header}.hpp\"\n")

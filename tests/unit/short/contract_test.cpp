@@ -29,7 +29,7 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
     std::string before, after, complaint;
   } mistakes[]{
       {"OrderCompleted { string order_id = 1; }", "OrderCompleted {}", "add `string order_id = 1;`"},
-      {"started_by: \"OrderPlaced\"", "started_by: \"Placed\"", "names 'Placed', which no step of this file emits"},
+      {"started_by: \"OrderPlaced\"", "started_by: \"Placed\"", "names 'Placed', which is not a message"},
       {"returns (OrderCompleted)", "returns (ShipmentRefused)", "is emitted by Order and Shipping"},
       {"OrderCompleted { ", "OrderCompleted { string note = 2; ", "cannot fill the field note of OrderCompleted"},
       {"ShipmentRefused { ", "ShipmentRefused { int32 left = 3; ", "OrderPlaced cannot fill the field left"},
@@ -57,10 +57,7 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
 
 TEST(Hints, NameDesignsThatTheRulesCannotKeep) {
   for (const auto& [design, hint] :
-       std::map<std::string, std::string>{{"overdue_timer", "leaves_open: \"Overdue\""},
-                                          {"reminder_arms_expiry", "leaves_open: \"Reminded\""},
-                                          {"fallback_pivot", "leaves_open: \"Busy\""},
-                                          {"bounded_pivot", "leaves_open: \"Busy\""},
+       std::map<std::string, std::string>{{"endless_refund", "a first alternative that leaves the loop"},
                                           {"ledger_of_refunds", "Unbook gets the full amount"},
                                           {"relayed_amount", "Release gets no n"},
                                           {"refund_fans_out", "Restock gets no item"},

@@ -1,6 +1,6 @@
 #include "checker/asyncapi/known_keys.hpp"
 
-#include "checker/nearest_names.hpp"
+#include "core/nearest_names.hpp"
 
 #include <algorithm>
 #include <array>
@@ -34,7 +34,7 @@ const KnownKeys& known_keys(ObjectKind kind) {
 }
 
 std::string hint_for_key(const std::string& key, const std::vector<std::string>& valid) {
-  if (const auto nearest = checker::nearest_names(key, valid, 1); !nearest.empty())
+  if (const auto nearest = nearest_names(key, valid, 1); !nearest.empty())
     return "did you mean `" + nearest.front() + "`?";
   std::string names;
   for (const auto& name : valid) names += (names.empty() ? "" : ", ") + name;

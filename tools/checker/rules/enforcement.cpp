@@ -1,5 +1,6 @@
 // Designs in which the runtime's four rules would not do what their author means.
 #include "checker/rules.hpp"
+#include "checker/unsound.hpp"
 #include "contract/identity.hpp"
 #include "contract/undo_loops.hpp"
 
@@ -100,7 +101,9 @@ void result_without_the_step(const Context& context, const SagaFlow& saga, Graph
         const auto rejoins = [&](Graph::Node later) { return saga.reaches(next, later) && !saga.reaches(later, next); };
         if (std::ranges::count(others, other) == 0 && !graph.event(other).failure &&
             std::ranges::any_of(graph.next(other), rejoins))
-          warn(next, " runs", "make " + graph.label(other) + " the first of the alternatives");
+          warn(next, " runs",
+               "make " + graph.label(other) +
+                   " the first of the alternatives, or add a first one that causes no effect");
       }
       const auto is_amount = [&](const contract::Field& field) {
         return !field.text && std::ranges::any_of(graph.next(done), [&](Graph::Node event) {
@@ -115,6 +118,22 @@ void result_without_the_step(const Context& context, const SagaFlow& saga, Graph
              "remove passes_on, and let " + step.name + " take the event that it undoes");
     }
   }
+}
+
+/// Whether `from` leads to `to` within the saga and without the step `avoided`.
+bool leads_to(const SagaFlow& saga, const std::vector<Graph::Node>& from, Graph::Node to, Graph::Node avoided = -1) {
+  return !saga.way_without(from, to, [&](Graph::Node node) { return node == avoided; }).empty();
+}
+
+/// The compensation's first event begins another round, although a step beside the loop can trigger it.
+bool cannot_leave_its_loop(const SagaFlow& saga, Graph::Node done, Graph::Node undo) {
+  const auto& graph = saga.graph();
+  const auto events = graph.step(undo).emits();
+  return !events.empty() && leads_to(saga, {graph.event_node(events.front())}, done, undo) &&
+         std::ranges::any_of(saga.steps(), [&](Graph::Node step) {
+           return !saga.reaches(undo, step) && saga.reaches(step, undo) && !leads_to(saga, {step}, done, undo) &&
+                  saga.beside(step, done);
+         });
 }
 
 /// QDR126: what null_safe cannot make safe.
@@ -134,6 +153,13 @@ void overtaking_compensation(const Context& context, const SagaFlow& saga, Graph
             " when it is triggered from outside their loop, because its program does not see that loop",
         "declare the participants of the loop and of that trigger in one file, or arm the timeout in each round", {},
         saga.saga().name);
+  if (saga.reaches(undo, done) && cannot_leave_its_loop(saga, done, undo))
+    context.add(
+        "QDR126", Severity::warning, {undo, done},
+        graph.label(undo) + " cannot stop the next round of " + graph.label(done) +
+            " when it is triggered from outside their loop",
+        "give " + graph.step(undo).name + " a first alternative that leaves the loop, or arm the timeout in each round",
+        {}, saga.saga().name);
   if (!contract::have_same_key(graph.model(), graph.step(done), graph.step(undo)))
     context.add("QDR126", Severity::warning, {undo, done},
                 graph.label(undo) + " may run before " + graph.label(done) +
@@ -159,14 +185,18 @@ void decision_that_leads_nowhere(const Context& context, const SagaFlow& saga, G
     context.add("QDR110", Severity::warning, {winner, node},
                 graph.label(winner) + " wins against " + graph.label(loser) + " with " + event.short_name +
                     ", and nothing follows",
-                "if that event decides nothing, add leaves_open: \"" + event.short_name + "\" to " + step.name, {},
-                saga.saga().name);
+                "if that event decides nothing, add leaves_open: \"" + event.short_name + "\" to " + step.name +
+                    "; otherwise let a step carry the saga on from it",
+                {}, saga.saga().name);
   }
 }
 
-/// Whether `from` leads to `to` within the saga and without the step `avoided`.
-bool leads_to(const SagaFlow& saga, const std::vector<Graph::Node>& from, Graph::Node to, Graph::Node avoided = -1) {
-  return !saga.way_without(from, to, [&](Graph::Node node) { return node == avoided; }).empty();
+/// The saga has both kinds of end in this model, and cannot complete without the step.
+bool is_needed(const SagaFlow& saga, Graph::Node step) {
+  const auto& view = saga.saga();
+  return !view.done.empty() && !view.undone.empty() && std::ranges::all_of(view.done, [&](Graph::Node end) {
+    return saga.way_without(view.roots, end, [&](Graph::Node node) { return node == step; }).empty();
+  });
 }
 
 /// QDR126: the rules know a new round by its cause. If one event leads both to a compensation and, past it, to the next
@@ -238,31 +268,73 @@ void rivals_on_two_aggregates(const Context& context, const SagaFlow& saga, Grap
       "give both steps the same option `key`, and add that field to their triggers", {}, saga.saga().name);
 }
 
-}  // namespace
+/// QDR139: an orchestrator waits for the reply of a step that a timer or a client's command has ruled out.
+void command_without_a_reply(const Context& context, const SagaFlow& saga, Graph::Node commanded, Graph::Node rival) {
+  const auto& graph = context.graph;
+  const auto& step = graph.step(commanded);
+  const auto& other = graph.step(rival);
+  const bool undoes = step.kind == v1::COMPENSATION;
+  if (other.is_commanded || other.kind == v1::OBSERVER ||
+      (undoes ? other.kind != v1::RETRIABLE : step.kind != v1::PIVOT && step.kind != v1::RETRIABLE))
+    return;
+  for (const auto& name : other.emits())
+    if (const auto& event = graph.model().events.at(name);
+        !other.leaves_open(event) && (!event.failure || std::ranges::count(step.emits(), name) == 0))
+      return context.add("QDR139", Severity::warning, {commanded, rival},
+                         graph.label(commanded) + " gives its orchestrator no reply after " + graph.label(rival) +
+                             " has won with " + event.short_name,
+                         "make " + other.name + " an OBSERVER if it only reminds, or " +
+                             (undoes ? "a COMPENSATION if it undoes the step" : "let it return a failure of the pivot"),
+                         {}, saga.saga().name);
+}
 
-void check_enforcement(const Context& context) {
+/// `only_certain` leaves out an event that wins against a step without which the saga can do.
+void find_unenforced(const Context& context, bool only_certain) {
   compensation_of_another_saga(context);
   for (const auto& saga : context.sagas) {
+    const auto judge_race = [&](Graph::Node winner, Graph::Node loser) {
+      if (context.graph.step(loser).is_commanded) return;
+      if (!only_certain || is_needed(saga, loser)) decision_that_leads_nowhere(context, saga, winner, loser);
+    };
     for (const auto step : saga.steps_of(v1::COMPENSATABLE)) {
       overtaking_compensation(context, saga, step);
       compensation_beside_its_loop(context, saga, step);
     }
+    for (const auto step : saga.steps())
+      if (context.graph.step(step).is_commanded)
+        for (const auto rival : saga.steps())
+          if (saga.settle_each_other(step, rival)) command_without_a_reply(context, saga, step, rival);
     for (const auto timer : saga.steps())
       if (const auto& step = context.graph.step(timer); step.timeout && step.kind != v1::PIVOT)
         for (const auto rival : saga.steps())
           if (rival != timer && context.graph.step(rival).kind != v1::PIVOT && saga.settle_each_other(timer, rival) &&
               std::ranges::any_of(saga.events(),
                                   [&](Graph::Node end) { return saga.saga().is_end(end) && saga.reaches(rival, end); }))
-            decision_that_leads_nowhere(context, saga, timer, rival);
+            judge_race(timer, rival);
     for (const auto pivot : saga.steps_of(v1::PIVOT))
       for (const auto rival : saga.steps()) {
         if (rival == pivot || !saga.settle_each_other(pivot, rival)) continue;
-        decision_that_leads_nowhere(context, saga, pivot, rival);
-        decision_that_leads_nowhere(context, saga, rival, pivot);
+        judge_race(pivot, rival);
+        judge_race(rival, pivot);
         rival_of_a_repeated_pivot(context, saga, pivot, rival);
         rivals_on_two_aggregates(context, saga, pivot, rival);
       }
   }
+}
+
+}  // namespace
+
+void check_enforcement(const Context& context) { find_unenforced(context, false); }
+
+std::vector<Finding> unsound_designs(const contract::Model& model) {
+  const Graph graph(model);
+  const auto views = sagas(graph);
+  std::vector<SagaFlow> flows;
+  for (const auto& view : views)
+    if (view.nodes.size() <= SagaFlow::largest) flows.emplace_back(graph, view);
+  std::vector<Finding> findings;
+  find_unenforced({graph, flows, findings}, true);
+  return findings;
 }
 
 }  // namespace quadrille::checker

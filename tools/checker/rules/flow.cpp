@@ -83,7 +83,7 @@ void unreachable_from_any_start(const Context& context) {
   }
   for (const auto node : graph.all_events())
     if (!alive.contains(node) && graph.before(node).empty() && graph.next(node).empty() &&
-        !graph.event(node).deprecated)
+        !graph.event(node).deprecated && std::ranges::none_of(graph.model().participants, [&](const auto& one) { return one.orchestration && one.orchestration->cancelled == graph.event(node).name; }))
       context.add("QDR111", Severity::error, {node}, graph.event(node).name + " is neither emitted nor consumed",
                   "use it; set option deprecated = true where some are stored; or remove it");
 }

@@ -1,16 +1,19 @@
 #include "contract/orchestration.hpp"
 
 #include "checker/rules.hpp"
+#include "contract/paths.hpp"
+#include "contract/saga_data.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace quadrille::checker {
 namespace {
 
 void add(const Context& context, const std::string& code, const contract::Location& place, std::string what,
-         std::string repair, const std::string& participant, const std::string& step) {
+         std::string repair, const std::string& participant, const std::string& step, Severity severity = Severity::error) {
   context.findings.push_back({code,
-                              Severity::error,
+                              severity,
                               place,
                               participant + ": " + what,
                               std::move(repair),
@@ -23,6 +26,39 @@ void add(const Context& context, const std::string& code, const contract::Locati
 void laws(const Context& context, const contract::Participant& conductor) {
   for (const auto& law : contract::broken_laws(*conductor.orchestration, conductor.location))
     add(context, law.code, law.location, law.what, law.repair, conductor.name, law.step);
+}
+
+/// The step that takes the command and, if it leaves replies to later steps of its participant, the steps up to those.
+std::vector<const contract::Step*> handlers_of(const contract::Model& model, const contract::Step& taker, const std::vector<std::string>& replies) {
+  if (std::ranges::all_of(replies, [&](const auto& reply) { return std::ranges::count(taker.emits(), reply) > 0; })) return {&taker};
+  const contract::Paths own(model, [&](const contract::Step& step) { return step.service == taker.service; });
+  const auto replying = own.before(replies);
+  auto steps = own.steps_after({contract::Paths::node_of(taker)});
+  std::erase_if(steps, [&](const auto* step) { return step != &taker && !replying.contains(contract::Paths::node_of(*step)); });
+  return steps;
+}
+
+/// QDR139: a wait needs time, and a compensation ends it.
+void reply_after_a_wait(const Context& context, const contract::Participant& conductor, const contract::OrchestratedStep& step, const contract::Step& waiting) {
+  const auto warn = [&](const contract::Location& place, const std::string& what, const std::string& repair) {
+    add(context, "QDR139", place, what, repair, conductor.name, step.name, Severity::warning);
+  };
+  if (waiting.start == contract::Start::command && step.timeout == std::chrono::minutes(1) && (step.kind == v1::QUERY || step.kind == v1::COMPENSATABLE))
+    warn(step.location, step.name + " waits only one minute for the command " + waiting.full_name(), "add timeout: { after: { seconds: 3600 } } to " + step.name + ", or another time");
+  const auto* undo = conductor.orchestration->find_step(step.compensated_by);
+  for (const auto& other : context.graph.model().find_participant(step.participant)->steps)
+    if (undo != nullptr && std::ranges::count(other.triggers, undo->command) > 0 && !other.is_rival_of(waiting))
+      warn(other.location, waiting.full_name() + " still waits after " + other.name + " has cancelled its step", "add settles: \"" + waiting.name + "\" to " + other.name);
+}
+
+/// QDR139: the saga would go on after a refusal that lacks its mark.
+void unmarked_refusal(const Context& context, const contract::Participant& conductor, const contract::OrchestratedStep& step) {
+  if (step.ok.size() < 2 || !step.no.empty() || step.kind == v1::RETRIABLE || step.kind == v1::COMPENSATION) return;
+  for (const auto& reply : step.ok)
+    for (const auto* ending : {"Declined", "Denied", "Failed", "Refused", "Rejected"})
+      if (const auto& event = context.graph.model().events.at(reply); reply.ends_with(ending))
+        add(context, "QDR139", event.location, "the saga goes on after " + event.short_name + " as after a success",
+            "if it is a refusal, add `option (quadrille.v1.event).failure = true;` to " + event.short_name, conductor.name, step.name, Severity::warning);
 }
 
 /// QDR139: the participant takes the command, for what the saga takes it, and with the answers that it waits for.
@@ -40,18 +76,31 @@ void answered_otherwise(const Context& context, const contract::Participant& con
     return add(context, "QDR139", step.location,
                step.participant + " is commanded by " + step.name + " and has no step that takes " + step.command,
                "add one to " + commanded->service, conductor.name, step.name);
-  if (taker->kind != step.kind)
-    return add(context, "QDR139", step.location,
-               step.name + " is " + v1::StepKind_Name(step.kind) + " here and " + v1::StepKind_Name(taker->kind) +
-                   " at " + taker->full_name(),
-               "declare the same kind in both: it determines how a failure is handled", conductor.name, step.name);
-  const auto said = taker->emits();
-  for (const auto& replies : {step.ok, step.no})
-    for (const auto& reply : replies)
-      if (std::ranges::find(said, reply) == said.end())
-        add(context, "QDR139", step.location,
-            step.name + " waits for " + reply + ", which " + taker->full_name() + " never emits",
-            "let the rpc return what the step of " + step.participant + " returns", conductor.name, step.name);
+  auto replies = step.ok;
+  replies.insert(replies.end(), step.no.begin(), step.no.end());
+  const auto handlers = handlers_of(context.graph.model(), *taker, replies);
+  const bool has_kind = std::ranges::count(handlers, step.kind, &contract::Step::kind) > 0;
+  const bool follows_pivot = std::ranges::any_of(conductor.orchestration->steps, [&](const auto& other) { return other.kind == v1::PIVOT && &other < &step; });
+  if (handlers.size() > 1 && follows_pivot && !step.no.empty())
+    add(context, "QDR139", step.location, step.name + " can be refused after a wait, but comes after the pivot", "move it before the pivot, or remove its failure", conductor.name, step.name);
+  std::set<std::string> emitted;
+  for (const auto* handler : handlers) {
+    if (handler->kind != step.kind && (!has_kind || handler->kind != v1::QUERY))
+      return add(context, "QDR139", step.location,
+                 step.name + " is " + v1::StepKind_Name(step.kind) + " here and " + v1::StepKind_Name(handler->kind) + " at " + handler->full_name(),
+                 (step.kind == v1::COMPENSATABLE ? "set compensated_by" : "set kind: " + v1::StepKind_Name(step.kind)) + " on " + handler->name + ", or change " + step.name + ": the kind determines how a failure is handled", conductor.name, step.name);
+    for (auto& event : handler->emits()) emitted.insert(std::move(event));
+    if (!handler->continues.empty() || handler->timeout) reply_after_a_wait(context, conductor, step, *handler);
+  }
+  for (const auto& reply : replies)
+    if (emitted.erase(reply) == 0)
+      add(context, "QDR139", step.location, step.name + " waits for " + reply + ", which " + taker->full_name() + " never emits",
+          "let the rpc return what the step of " + step.participant + " returns", conductor.name, step.name);
+  for (const auto& name : emitted)
+    if (const auto& event = context.graph.model().events.at(name); event.failure && context.graph.next(context.graph.event_node(name)).empty())
+      add(context, "QDR139", step.location, step.name + " does not take " + event.short_name + " as a reply, and would wait for its timeout",
+          "add or_fails: \"" + event.short_name + "\" to " + step.name, conductor.name, step.name, Severity::warning);
+  unmarked_refusal(context, conductor, step);
 }
 
 }  // namespace
@@ -61,6 +110,19 @@ void check_orchestration(const Context& context) {
     if (!participant.orchestration) continue;
     laws(context, participant);
     for (const auto& step : participant.orchestration->steps) answered_otherwise(context, participant, step);
+  }
+}
+
+void check_saga_data(const Context& context, const google::protobuf::DescriptorPool& types) {
+  for (const auto& participant : context.graph.model().participants) {
+    const auto* service = types.FindServiceByName(participant.service);
+    if (!participant.orchestration || service == nullptr) continue;
+    for (auto& [field, fault, functions, expects_code] : contract::data_hazards(*service, *participant.orchestration)) {
+      // The model names files as the caller does.
+      if (const auto& path = participant.location.file; path.ends_with(service->file()->name()))
+        fault.location.file.insert(0, path, 0, path.size() - service->file()->name().size());
+      context.findings.push_back({"QDR185", expects_code ? Severity::note : Severity::warning, fault.location, fault.what, fault.repair, {}, {field}, ""});
+    }
   }
 }
 

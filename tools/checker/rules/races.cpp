@@ -223,7 +223,7 @@ void order_decides_the_state(const Context& context, const SagaFlow& saga) {
       const auto& other = graph.step(steps[k]);
       if (!writes(other) || !saga.beside(steps[i], steps[k]) || saga.reaches(steps[i], steps[k]) ||
           saga.reaches(steps[k], steps[i]) || saga.settle_each_other(steps[i], steps[k]) ||
-          (one.write == v1::DELTA && other.write == v1::DELTA))
+          (one.write == v1::DELTA && other.write == v1::DELTA) || (one.is_commanded && other.is_commanded))  // commands keep their order
         continue;
       context.add(
           "QDR165", Severity::warning, {steps[i], steps[k]},

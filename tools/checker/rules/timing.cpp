@@ -88,7 +88,8 @@ void limits_that_contradict(const Context& context, const SagaFlow& saga) {
     if (!gives_up(saga, timer)) continue;
     for (const auto& inner : timers) {
       // A limit on a hold has to outlast the decision; any other has to end before the limit around it.
-      if (inner.node == timer.node || inner.armed_by == timer.armed_by || saga.outside(inner.armed_by) ||
+      // The limit of an orchestrator differs from step to step.
+      if (graph.conducts(timer.node) || inner.node == timer.node || inner.armed_by == timer.armed_by || saga.outside(inner.armed_by) ||
           saga.outside(timer.armed_by) || !still_runs_at(saga, timer, inner.armed_by) ||
           (past_pivot(inner.armed_by) && !past_pivot(timer.armed_by)))
         continue;

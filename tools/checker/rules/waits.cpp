@@ -156,4 +156,25 @@ void check_waits(const Context& context) {
     }
 }
 
+void check_reminders(const Context& context, const google::protobuf::DescriptorPool& types) {
+  const auto& graph = context.graph;
+  for (const auto timer : graph.all_steps()) {
+    const auto& step = graph.step(timer);
+    if (!step.timeout || step.kind == v1::PIVOT || step.open_events.empty()) continue;
+    const auto* rpc = types.FindMethodByName(step.service + "." + step.rpc);
+    if (rpc == nullptr || rpc->options().GetExtension(v1::step).leaves_open_size() == std::ssize(step.open_events))
+      continue;
+    for (const auto event : graph.next(timer)) {
+      if (graph.is_step(event) || !step.leaves_open(graph.event(event))) continue;
+      const bool is_acted_on = std::ranges::any_of(
+          graph.next(event), [&](Graph::Node next) { return graph.step(next).kind != v1::OBSERVER; });
+      context.add(
+          "QDR110", is_acted_on ? Severity::warning : Severity::note, {timer, event},
+          graph.label(event) + " counts as a reminder, so the rivals of " + graph.label(timer) + " still run after it",
+          "if it decides, mark it as a failure; otherwise an older base class needs leaves_open: \"" +
+              graph.label(event) + "\" on " + step.name);
+    }
+  }
+}
+
 }  // namespace quadrille::checker

@@ -1,6 +1,6 @@
 #include "cli/commands/view_names.hpp"
 
-#include "checker/nearest_names.hpp"
+#include "core/nearest_names.hpp"
 
 #include <algorithm>
 #include <stdexcept>
@@ -23,7 +23,7 @@ std::string advice_for_miss(const std::vector<ViewName>& names, const std::strin
     spellings.push_back(one.name);
     spellings.insert(spellings.end(), one.aliases.begin(), one.aliases.end());
   }
-  if (const auto nearest = checker::nearest_names(typed, spellings, 3); !nearest.empty())
+  if (const auto nearest = nearest_names(typed, spellings, 3); !nearest.empty())
     return "; did you mean " + quoted_choices(nearest) + "?";
   return listed.empty() ? "" : "; choose one of " + quoted_choices(listed);
 }

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace quadrille::checker {
+namespace quadrille {
 
 /// The number of bytes to insert, remove or replace to turn one text into the other.
 [[nodiscard]] inline std::size_t edits_between(const std::string& one, const std::string& other) {
@@ -44,4 +44,4 @@ namespace quadrille::checker {
   return nearest;
 }
 
-}  // namespace quadrille::checker
+}  // namespace quadrille

@@ -1,0 +1,120 @@
+#include "contract/open_events.hpp"
+
+#include "contract/completion.hpp"
+#include "contract/declared.hpp"
+#include "contract/paths.hpp"
+
+#include <algorithm>
+
+namespace quadrille::contract {
+namespace {
+
+bool declares_a_race(const google::protobuf::FileDescriptor& file) {
+  for (int s = 0; s < file.service_count(); ++s)
+    for (int m = 0; m < file.service(s)->method_count(); ++m)
+      if (file.service(s)->method(m)->options().GetExtension(v1::step).settles_size() > 0) return true;
+  return false;
+}
+
+/// One step and those that compete with it.
+class Race {
+ public:
+  Race(const Model& model, const Participant& participant, const Step& step) : model_(model), step_(step) {
+    for (const auto& other : participant.steps)
+      if (other.is_rival_of(step) && other.kind != v1::OBSERVER) rivals_.push_back(&other);
+  }
+
+  [[nodiscard]] bool is_left_open_by(const EventType& event) const {
+    if (rivals_.empty() || step_.outcomes.size() != 1 || step_.leaves_open(event) || !event.roles.empty()) return false;
+    return step_.kind == v1::PIVOT ? leads_to_another_try(event) : only_reminds(event);
+  }
+
+ private:
+  [[nodiscard]] bool competes_with_all_rivals(const Step& other) const {
+    return std::ranges::all_of(rivals_, [&](const Step* rival) { return rival->is_rival_of(other); });
+  }
+
+  [[nodiscard]] bool leads_to(const Paths& paths, std::vector<std::string> starts, v1::SagaRole::Role role) const {
+    return std::ranges::any_of(paths.after(std::move(starts)), [&](const std::string& node) {
+      const auto* event = model_.find_event(node);
+      return event != nullptr && event->has_role(role);
+    });
+  }
+
+  /// Nothing acts on the timer's event, and without its rivals the saga neither completes nor times out elsewhere.
+  [[nodiscard]] bool only_reminds(const EventType& event) const {
+    if (!step_.timeout || step_.bound || (step_.kind != v1::QUERY && step_.kind != v1::RETRIABLE) ||
+        !step_.releases.empty() || event.failure)
+      return false;
+    const Paths all(model_, [](const Step&) { return true; });
+    const Paths others(model_, [this](const Step& other) {
+      return std::ranges::count(rivals_, &other) == 0 && !(other.timeout && competes_with_all_rivals(other));
+    });
+    std::vector<std::string> commands;
+    std::vector<std::string> timers;
+    for (const auto* other : others.steps())
+      if (other->triggers.empty() && other->continues.empty())
+        (other->timeout ? timers : commands).push_back(Paths::node_of(*other));
+    const auto observes = [](const Step* other) { return other->kind == v1::OBSERVER; };
+    return std::ranges::all_of(all.steps_after({event.name}), observes) &&
+           std::ranges::all_of(others.steps_after({Paths::node_of(step_)}), observes) &&
+           leads_to(all, commands, v1::SagaRole::END_DONE) && leads_to(all, commands, v1::SagaRole::END_UNDONE) &&
+           !leads_to(others, commands, v1::SagaRole::END_DONE) && !leads_to(others, timers, v1::SagaRole::END_UNDONE);
+  }
+
+  /// The event leads to a pivot with the same rivals, with no effect on the way, and the rivals stand for all tries.
+  [[nodiscard]] bool leads_to_another_try(const EventType& event) const {
+    if ((step_.bound ? step_.emits().size() <= 2 : !event.failure) ||
+        std::ranges::count(step_.continues, event.name) > 0)
+      return false;
+    const auto tries_again = [this](const Step* other) {
+      return other->kind == v1::PIVOT && competes_with_all_rivals(*other);
+    };
+    const Paths all(model_, [](const Step&) { return true; });
+    const Paths between(model_, [&](const Step& other) { return !tries_again(&other); });
+    const auto later = all.steps_after({event.name});
+    const auto is_of_one_try = [&](const Step* rival) {
+      auto decisions = rival->emits();
+      std::erase_if(decisions, [&](const auto& name) { return rival->leaves_open(model_.events.at(name)); });
+      return std::ranges::count(later, rival) > 0 || std::ranges::any_of(all.steps_after(decisions), tries_again);
+    };
+    const auto has_no_effect = [](const Step* other) {
+      return other->kind == v1::QUERY || other->kind == v1::OBSERVER;
+    };
+    return std::ranges::any_of(later, tries_again) && std::ranges::none_of(rivals_, is_of_one_try) &&
+           std::ranges::all_of(between.steps_after({event.name}), has_no_effect) &&
+           !leads_to(between, {event.name}, v1::SagaRole::END_DONE);
+  }
+
+  const Model& model_;
+  const Step& step_;
+  std::vector<const Step*> rivals_;
+};
+
+}  // namespace
+
+std::multimap<std::string, std::string> implied_open_events(const google::protobuf::FileDescriptor& file) {
+  if (!is_short_form(file) || !declares_a_race(file)) return {};
+  const auto reading = read_declarations(std::vector{&file});
+  const auto& model = reading.model;
+  const auto is_own = [&](const auto& event) { return event.second.location.file == file.name(); };
+  if (!reading.faults.empty() || !std::ranges::all_of(model.events, is_own)) return {};
+  std::multimap<std::string, std::string> open;
+  for (const auto& participant : model.participants)
+    for (const auto& step : participant.steps) {
+      const Race race(model, participant, step);
+      for (const auto& name : step.emits())
+        if (const auto& event = model.events.at(name); race.is_left_open_by(event))
+          open.emplace(step.full_name(), event.short_name);
+    }
+  return open;
+}
+
+void add_implied_open_events(const google::protobuf::FileDescriptor& file, Model& model, bool with_reminders) {
+  for (const auto& [name, event] : implied_open_events(file))
+    for (auto& participant : model.participants)
+      for (auto& step : participant.steps)
+        if (step.full_name() == name && (with_reminders || step.kind == v1::PIVOT)) step.open_events.push_back(event);
+}
+
+}  // namespace quadrille::contract

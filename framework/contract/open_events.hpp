@@ -1,0 +1,18 @@
+#pragma once
+
+#include "contract/model.hpp"
+
+#include <google/protobuf/descriptor.h>
+
+namespace quadrille::contract {
+
+/// The events that win no race although no `leaves_open` names them, because their saga could not go on if they did:
+/// reminders, and results of a pivot that lead to another try. Maps a step's full name to short names of events.
+/// It looks at this file alone, so that every program and tool finds the same, and only if that holds the whole flow.
+[[nodiscard]] std::multimap<std::string, std::string> implied_open_events(const google::protobuf::FileDescriptor& file);
+
+/// Adds them to those steps that the model has. A released program may rely on another file to act on a timer's event,
+/// so the older base classes run without implied reminders.
+void add_implied_open_events(const google::protobuf::FileDescriptor& file, Model& model, bool with_reminders = true);
+
+}  // namespace quadrille::contract

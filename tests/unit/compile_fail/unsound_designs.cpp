@@ -1,0 +1,25 @@
+// Without a macro this compiles: the older base classes accept every design, and code may fill a saga's data.
+#include "ledger_of_refunds.steps.hpp"
+#include "refund_fans_out.steps.hpp"
+#include "relayed_amount.quadrille.hpp"
+#include "relayed_amount.steps.hpp"
+#include "unfilled_data.quadrille.hpp"
+#include "unfilled_data.steps.hpp"
+#include "voucher_first.steps.hpp"
+
+#ifdef UNSOUND
+struct Payment : UNSOUND::steps::Payment {};
+#endif
+struct OlderPayment : relay::PaymentSteps<>::WithRules {};
+
+struct Sale : unfilled::steps::Sale {
+#ifndef UNFILLED
+  unfilled::Basket begin(const unfilled::Buy& command) const override {
+    unfilled::Basket basket;
+    basket.set_cents(command.amount());
+    return basket;
+  }
+#endif
+};
+
+int main(int argc, char** argv) { return quadrille::run<Sale, unfilled::SaleSteps>(argc, argv); }

@@ -1,0 +1,78 @@
+// Each slip changes a few words of a sound contract, and a hint gives the words that restore it.
+#include "local_servers/embedded/child_process.hpp"
+#include "support/program.hpp"
+
+#include <gmock/gmock.h>
+
+#include <fstream>
+
+namespace quadrille {
+namespace {
+
+struct Slip {
+  std::string right, wrong, hint;
+};
+
+void expect_hints(const std::string& contract, const std::vector<Slip>& slips) {
+  const embedded::TemporaryFolder folder;
+  const auto check = [&](const std::string& text) {
+    std::ofstream(folder.path() / "saga.proto") << text;
+    return tool({"check", "--strict", folder.path()});
+  };
+  EXPECT_EQ(check(contract).exit_code, 0);
+  for (const auto& [right, wrong, hint] : slips) {
+    const auto answer = check(std::string(contract).replace(contract.find(right), right.size(), wrong));
+    EXPECT_NE(answer.exit_code, 0) << right;
+    EXPECT_THAT(answer.output, ::testing::HasSubstr("hint: " + hint));
+  }
+}
+
+TEST(Slips, InAChoreographyGetTheirWord) {
+  expect_hints(content(root() / "services/purchase/purchase.proto"),
+               {{", kind: PIVOT", "", "add kind: PIVOT to Ship"},
+                {R"(, compensated_by: "Refund")", "", R"(add compensated_by: "Refund" to Charge)"},
+                {R"("Refund")", R"("PaymentRefunded")", R"(write "Refund")"},
+                {R"("PaymentDeclined")", R"("PaymentDecline")", R"(write "PaymentDeclined")"},
+                {R"(or_fails: "ShipmentRefused", )", "", R"(add or_fails: "ShipmentRefused" to Ship)"},
+                {R"(or_fails: "PaymentDeclined", )", "", R"(add or_fails: "PaymentDeclined" to Charge)"},
+                {R"("OrderCancelled")", R"("OrderCanceled")", R"(write "OrderCancelled")"},
+                {R"(cancelled_by: "OrderCancelled")", "", R"(add cancelled_by: "OrderCancelled" to the saga)"},
+                {R"(started_by: "OrderPlaced",)", "", R"(add started_by: "OrderPlaced" to the saga)"},
+                {R"("order_id")", R"("orderId")", R"(write "order_id")"}});
+}
+
+TEST(Slips, InAnOrchestrationGetTheirWord) {
+  auto guide = content(root() / "framework/docs/guides/orchestration.md");
+  guide.erase(0, guide.find("syntax ="));
+  expect_hints(
+      guide.substr(0, guide.find("\nEND\n")),
+      {{"option (quadrille.v1.orchestration) = {};", "", "add `option (quadrille.v1.orchestration) = {};` to Order"},
+       {R"(or_fails: "PaymentDeclined", )", "", R"(add or_fails: "PaymentDeclined" to Pay)"},
+       {R"(or_fails: "PaymentDeclined", compensated_by: "Refund")", R"(compensated_by: "Refund")",
+        R"(add or_fails: "PaymentDeclined" to Charge)"},
+       {R"(, compensated_by: "Repay")", "", R"(add compensated_by: "Repay" to Pay)"},
+       {R"(, compensated_by: "Refund")", "", R"(add compensated_by: "Refund" to Charge)"},
+       {R"("Repay")", R"("Refund")", R"(write "Repay")"},
+       {", kind: PIVOT", "", "add kind: PIVOT to Send"},
+       {"PIVOT }; }\n}", "QUERY }; }\n}", "set kind: PIVOT on Ship"},
+       {"uint32 cents = 4", "uint32 price = 4", "rename PlaceOrder.price to cents"},
+       {"uint32 cents = 3", "uint64 cents = 3", "give both the type uint32"},
+       {"message ShipmentRefused {", "message ShipmentRefused { optional uint32 cents = 9;",
+        "rename ShipmentRefused.cents"}});
+  expect_hints(
+      content(root() / "tests/support/patterns/claim/claim.proto"),
+      {{"optional ", "", "mark it optional"},
+       {"message RecoverAdvance {", "message RecoverAdvance { uint32 cents = 3;", "remove RecoverAdvance.cents"},
+       {R"(option (quadrille.v1.step).settles = "Decide";)", "", R"(add settles: "Decide" to Withdraw)"},
+       {", timeout: { after: { seconds: 3600 } }", "", "add timeout: { after: { seconds: 3600 } } to Approve"}});
+}
+
+TEST(Slips, ThatWouldStallASagaOrLoseARefundAreReported) {
+  expect_hints(content(root() / "tests/unit/short/seating.proto"),
+               {{"Timer) returns (Gone)", "Timer) returns (Freed)",
+                 "make Expire an OBSERVER if it only reminds, or let it return a failure"},
+                {"message FreeSeat {", "message FreeSeat { uint32 score = 3;", "remove it from the command"}});
+}
+
+}  // namespace
+}  // namespace quadrille
