@@ -42,6 +42,11 @@ bool service_emits(const ServiceDescriptor& service, const Descriptor& message) 
   return false;
 }
 
+bool has_retired(const ServiceDescriptor& service, const Descriptor& message) {
+  const auto& retired = service.options().GetExtension(v1::service_stream).retired();
+  return std::find(retired.begin(), retired.end(), std::string(message.name())) != retired.end();
+}
+
 const MethodDescriptor* rpc_taking(const ServiceDescriptor& service, const Descriptor& message) {
   for (int m = 0; m < service.method_count(); ++m)
     if (service.method(m)->input_type() == &message) return service.method(m);
@@ -155,7 +160,7 @@ bool is_event(const Descriptor& message) {
   const auto& file = *message.file();
   if (!is_short_form(file) || is_wrapper(message)) return false;
   for (int i = 0; i < file.service_count(); ++i)
-    if (service_emits(*file.service(i), message)) return true;
+    if (service_emits(*file.service(i), message) || has_retired(*file.service(i), message)) return true;
   return false;
 }
 
@@ -185,9 +190,7 @@ v1::Stream stream_option(const Descriptor& message) {
   const auto senders = emitters(message);
   const auto* owner = senders.empty() ? nullptr : senders.front();
   for (int i = 0; i < file.service_count() && owner == nullptr; ++i)
-    if (const auto& retired = file.service(i)->options().GetExtension(v1::service_stream).retired();
-        std::find(retired.begin(), retired.end(), std::string(message.name())) != retired.end())
-      owner = file.service(i);
+    if (has_retired(*file.service(i), message)) owner = file.service(i);
   if (owner == nullptr) return {};
   auto option = owner->options().GetExtension(v1::service_stream);
   option.clear_retired();
