@@ -12,6 +12,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <regex>
 #include <sstream>
 
 namespace quadrille::evolution {
@@ -241,6 +242,38 @@ TEST(Merge, PutsTheCandidateInThePlaceOfItsNamesakes) {
   EXPECT_EQ(merged.find_participant("a")->owner, "old");
   EXPECT_EQ(merged.find_participant("b")->owner, "new");
   EXPECT_EQ(merged.find_participant("c")->owner, "new");
+}
+
+class RenamedEvent : public Shop {
+ protected:
+  RenamedEvent() : Shop("../services/purchase") {}
+  void rename(const std::string& service, const std::string& event) {
+    const auto text = content(root() / "services/purchase/purchase.proto");
+    std::smatch old;
+    ASSERT_TRUE(std::regex_search(text, old, std::regex("(message " + event + " \\{)(.*)")));
+    std::ofstream(copy() / "purchase.proto")
+        << std::regex_replace(text, std::regex(event), "Renamed") << old[1] << "option deprecated = true;" << old[2];
+    const auto head = "service " + service + " {";
+    replace("purchase.proto", head, head + "option (quadrille.v1.service_stream).retired = '" + event + "';");
+  }
+};
+
+TEST_F(RenamedEvent, NeedsOnlyUpcasters) {
+  for (const auto& [service, event] : {std::pair{"Payment", "PaymentCharged"}, {"Payment", "PaymentDeclined"},
+                                       {"Payment", "PaymentRefunded"}, {"Shipping", "ShipmentRefused"}}) {
+    rename(service, event);
+    EXPECT_THAT(verdict(), ::testing::HasSubstr("payment needs an upcaster"));
+    EXPECT_THAT(verdict(), ::testing::Not(::testing::ContainsRegex("error|stops consuming")));
+  }
+}
+
+TEST_F(RenamedEvent, KeepsItsRoleAndIsDeprecated) {
+  rename("Order", "OrderPlaced");
+  EXPECT_THAT(verdict(), ::testing::HasSubstr("no longer has role START"));
+  replace("purchase.proto", "started_by:", "started_by: 'OrderPlaced', started_by:");
+  EXPECT_THAT(verdict(), ::testing::Not(::testing::HasSubstr("error")));
+  replace("purchase.proto", "option deprecated = true;", "");
+  EXPECT_THAT(verdict(), ::testing::HasSubstr("error: payment.Charge no longer consumes"));
 }
 
 }  // namespace

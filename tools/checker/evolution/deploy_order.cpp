@@ -50,6 +50,11 @@ std::vector<Constraint> constraints(const contract::Model& before, const contrac
     const auto old_heard = old == nullptr ? Events{} : heard(*old);
     changes[now.name] = {added(old_said, said(now)), added(old_heard, heard(now)), added(heard(now), old_heard),
                          added(said(now), old_said)};
+    for (const auto& step : now.steps)
+      if (const auto* same = old == nullptr ? nullptr : old->find_step(step.name))
+        for (const auto& event : same->triggers)  // its upcaster still reads a renamed event
+          if (!replacement(before, after, event, same->triggers, step.triggers).empty())
+            changes[now.name].no_longer_heard.erase(event);
   }
   std::vector<Constraint> list;
   for (const auto& [emitter, change] : changes)

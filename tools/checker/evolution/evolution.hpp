@@ -35,6 +35,15 @@ struct Version {
 /// moved (errors); time limits shortened, new triggers, events no longer said (warnings).
 [[nodiscard]] std::vector<checker::Finding> flow_changes(const contract::Model& before, const contract::Model& after);
 
+/// The event is deprecated, and no step emits it.
+[[nodiscard]] bool is_retired(const contract::Model& model, const std::string& event);
+
+/// The event in `now`, and not in `old`, into which `event` was renamed or split; empty if there is none. The lists
+/// are one step's triggers, awaited events or emitted events.
+[[nodiscard]] std::string replacement(const contract::Model& before, const contract::Model& after,
+                                      const std::string& event, const std::vector<std::string>& old,
+                                      const std::vector<std::string>& now);
+
 /// QDR175: events that are new from their emitter and new to their consumer.
 [[nodiscard]] std::vector<checker::Finding> order_findings(const contract::Model& before, const contract::Model& after);
 

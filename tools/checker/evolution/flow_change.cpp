@@ -30,7 +30,7 @@ class Changes {
       for (const auto& step : old.steps) {
         const auto* same = now->find_step(step.name);
         if (same != nullptr)
-          steps(step, *same, before);
+          steps(step, *same, before, after);
         else
           add(step.kind == v1::OBSERVER ? Severity::warning : Severity::error, now->location, {step.full_name()},
               step.full_name() + " was removed" +
@@ -85,7 +85,7 @@ class Changes {
                   name + " has the role " + v1::SagaRole::Role_Name(role.role()) + " in saga " + role.saga() +
                       " now: sagas that began before are evaluated by it, too",
                   "check that the role is correct for sagas in flight");
-      if (old.failure != now->failure)
+      if (old.failure != now->failure && !is_retired(after, name))
         error(now->location, {name},
               name + (now->failure ? " is a failure now" : " is no longer a failure") +
                   ": the compensations that follow it were declared for the other",
@@ -105,11 +105,22 @@ class Changes {
     add(Severity::warning, location, std::move(about), std::move(message), std::move(hint));
   }
 
-  void steps(const contract::Step& old, const contract::Step& now, const contract::Model& before) {
+  /// A contract does not show the upcasters of a program, so this can only be a warning.
+  void needs_upcaster(const contract::Step& step, const std::string& event, const contract::EventType& successor) {
+    warning(step.location, {step.full_name(), event},
+            step.full_name() + " replaces " + event + " by " + successor.short_name + ", so " + step.participant +
+                " needs an upcaster for the sagas in flight",
+            "check that its upcasters() has all.renamed<" + successor.short_name + ">(\"" + event + "\"), or a split");
+  }
+
+  void steps(const contract::Step& old, const contract::Step& now, const contract::Model& before,
+             const contract::Model& after) {
     const auto name = old.full_name();
     kinds(old, now);
     for (const auto& trigger : old.triggers)
-      if (!has(now.triggers, trigger))
+      if (const auto next = replacement(before, after, trigger, old.triggers, now.triggers); !next.empty())
+        needs_upcaster(now, trigger, after.events.at(next));
+      else if (!has(now.triggers, trigger))
         add(old.kind == v1::OBSERVER ? Severity::warning : Severity::error, now.location, {name, trigger},
             name + " no longer consumes " + trigger +
                 (old.kind == v1::OBSERVER ? "" : ": sagas that have emitted it hang"),
@@ -120,7 +131,9 @@ class Changes {
                 name + " consumes " + trigger + " now: a redelivered old event triggers it",
                 "check that this is safe: it runs for events published after the deployment");
     for (const auto& emitted : old.emits())
-      if (!has(now.emits(), emitted))
+      if (const auto next = replacement(before, after, emitted, old.emits(), now.emits()); !next.empty())
+        needs_upcaster(now, emitted, after.events.at(next));
+      else if (!has(now.emits(), emitted))
         warning(now.location, {name, emitted},
                 name + " no longer emits " + emitted + ": its consumers are no longer triggered",
                 "remove the event's consumers in a later deployment");
@@ -132,11 +145,12 @@ class Changes {
             "let the new compensation understand what the old step did, and drain or pin the old sagas");
     promises(old, now);
     times(old, now);
-    identities(old, now, before);
+    identities(old, now, before, after);
   }
 
   /// Stored joins and waits were made for the old contract.
-  void identities(const contract::Step& old, const contract::Step& now, const contract::Model& before) {
+  void identities(const contract::Step& old, const contract::Step& now, const contract::Model& before,
+                  const contract::Model& after) {
     const auto report = [&](const std::string& option, const std::string& what) {
       error(now.location, {old.full_name(), option}, old.full_name() + what,
             "let the running sagas end first, or add a new step for new sagas");
@@ -150,7 +164,8 @@ class Changes {
         (old.start != now.start || old.triggers != now.triggers || old.gathers != now.gathers))
       report("join", " joins other events, so the partial joins of running sagas may never complete");
     if (!old.wait_is_inferred && std::ranges::any_of(old.continues, [&](const auto& name) {
-          return !has(now.continues, name) || old.input_key != now.input_key;
+          return (!has(now.continues, name) && replacement(before, after, name, old.continues, now.continues).empty()) ||
+                 old.input_key != now.input_key;
         }))
       report("continues", " no longer finds the sagas that wait for it");
   }

@@ -152,7 +152,8 @@ std::vector<Finding> wire_changes(const Version& before, const Version& after) {
                           Severity::error,
                           event.location,
                           name + " was removed, but events of that type are stored forever",
-                          "keep the message, set option deprecated = true, and stop emitting it",
+                          "keep the message, set option deprecated = true, and stop emitting it; in the short form, "
+                          "also list it in its service's (quadrille.v1.service_stream).retired",
                           {},
                           {name},
                           ""});

@@ -125,9 +125,17 @@ std::string stranded(const DiffOptions& options, const contract::Model& deployed
     for (const auto& name : finding.about) {
       const auto found = waiting.find(name);
       if (found == waiting.end()) continue;
-      count += found->second.size();
-      for (const auto* instance : found->second)
+      // A step that loses one of its alternative triggers still serves the sagas that came by another.
+      const auto* step = find_step(deployed, name);
+      const bool is_about_trigger =
+          step->start == contract::Start::any_of && std::ranges::count(step->triggers, finding.about.back()) > 0;
+      for (const auto* instance : found->second) {
+        if (is_about_trigger && std::ranges::count(instance->happened, declared.event_of(finding.about.back()),
+                                                   &history::Happening::event) == 0)
+          continue;
+        ++count;
         if (oldest == nullptr || instance->started < oldest->started) oldest = instance;
+      }
     }
     finding.message += count == 0 ? "; no saga in flight waits there now"
                                   : "; " + std::to_string(count) + " sagas in flight wait there, the oldest, " +
