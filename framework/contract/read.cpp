@@ -241,12 +241,17 @@ class Reader {
   }
 
   std::vector<std::string> heard_contexts(const Participant& participant) const {
+    const auto& events = reading_.model.events;
+    // An external service with consumers or subjects of its own reads the copies of `publish_to`.
+    bool reads_copies = std::ranges::any_of(participant.consumers, [](const auto& one) { return one.stream != "EVT"; });
+    for (const auto& step : participant.steps)
+      for (const auto& name : step.emits()) reads_copies |= !events.at(name).subject.empty();
     std::set<std::string> contexts;
     for (const auto& step : participant.steps)
       for (const auto& trigger : step.triggers) {
-        const auto& type = reading_.model.events.at(trigger);
-        contexts.insert(type.subject.empty() || participant.external ? type.context
-                                                                     : type.import_context(participant.name));
+        const auto& type = events.at(trigger);
+        if (participant.external && (!type.subject.empty() || (reads_copies && !type.publish_to.empty()))) continue;
+        contexts.insert(type.subject.empty() ? type.context : type.import_context(participant.name));
       }
     return {contexts.begin(), contexts.end()};
   }

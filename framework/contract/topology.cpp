@@ -24,6 +24,7 @@ Topology topology_of(const Participant& participant, Layout layout) {
 
 Topology topology_of(const Participant& participant, Layout layout, const FilterOf& filter_of, Layout if_new) {
   if (layout != initial_layout) return topology_of(participant, layout);
+  if (participant.external) if_new = {};
   bool exists = false;
   bool is_partitioned = false;
   for (const auto& context : participant.hears) {

@@ -17,7 +17,8 @@ inline constexpr std::chrono::milliseconds usual_ack_wait{10'000};
 using FilterOf = std::function<std::string(const std::string& consumer)>;
 
 /// Where the deployment has one partition, a participant that has consumers for 16 keeps them: programs of earlier
-/// releases and in other languages expect these. One that has no consumers yet gets the partitions of `if_new`.
+/// releases and in other languages expect these. One that has no consumers yet gets the partitions of `if_new`,
+/// or 16 if it is external.
 [[nodiscard]] Topology topology_of(const Participant& participant, Layout layout, const FilterOf& filter_of,
                                    Layout if_new = initial_layout);
 

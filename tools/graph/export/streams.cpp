@@ -40,7 +40,7 @@ std::string streams(const contract::Model& model, const Layout& layout) {
                                {"ack_policy", "explicit"},
                                {"ack_wait", nanoseconds(consumer.ack_wait)},
                                {"max_deliver", consumer.max_deliver == 0 ? -1 : std::int64_t{consumer.max_deliver}}}}});
-      continue;
+      if (participant.hears.empty() || !participant.consumers.empty()) continue;
     }
     const auto topology = contract::topology_of(participant, layout);
     for (std::uint32_t i = 0; !ours && layout.streams > 1 && i < layout.streams; ++i)

@@ -35,14 +35,11 @@ class Judge {
   void participants() {
     std::set<std::string> asked_for;
     for (const auto& participant : graph_.model().participants) {
-      if (participant.external) {
-        for (const auto& consumer : participant.consumers) asked_for.insert(consumer.stream + "/" + consumer.name);
-        continue;
-      }
+      for (const auto& consumer : participant.consumers) asked_for.insert(consumer.stream + "/" + consumer.name);
       const auto topology = contract::topology_of(participant, layout_, std::bind_front(filter_of, std::cref(facts_)));
       for (const auto& consumer : topology.consumers) {
         asked_for.insert(layout_.stream_of_consumer(consumer.name) + "/" + consumer.name);
-        one_consumer(layout_.stream_of_consumer(consumer.name), consumer, participant);
+        if (!participant.external) one_consumer(layout_.stream_of_consumer(consumer.name), consumer, participant);
       }
       for (const auto& consumer : contract::external_consumers(graph_.model(), participant))
         asked_for.insert(external_consumer(consumer, participant) + "/" + consumer.name);
