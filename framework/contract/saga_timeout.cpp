@@ -45,6 +45,7 @@ class SagaTimeout {
     fault_ = find_steps();
     if (!fault_) fault_ = find_refusal();
     if (!fault_) fault_ = check_aggregates();
+    if (!fault_) fault_ = check_subject();
   }
   [[nodiscard]] const std::optional<Fault>& fault() const { return fault_; }
 
@@ -123,12 +124,14 @@ class SagaTimeout {
           "let one participant emit all events of cancelled_by");
     std::set<const Step*> pivots;
     for (const auto& name : starter_->emits()) pivots.merge(steps_after(model_, saga_.name(), name));
-    std::erase_if(pivots, [&](const Step* step) {
-      return step->kind != v1::PIVOT || model_.find_participant(step->participant)->external;
-    });
+    std::erase_if(pivots, [](const Step* step) { return step->kind != v1::PIVOT; });
+    const auto is_external = [&](const Step* step) { return model_.find_participant(step->participant)->external; };
+    if (!std::ranges::all_of(pivots, is_external)) std::erase_if(pivots, is_external);
     if (pivots.size() != 1)
-      return refuse("its start leads to " + std::to_string(pivots.size()) + " pivots in this file",
-                    "give kind: PIVOT to the one step that cannot be undone, or " + by_hand);
+      return refuse(
+          "its start leads to " + std::to_string(pivots.size()) + " pivots in this file",
+          "give kind: PIVOT to the one step that cannot be undone, and declare its service in this file, or " +
+              by_hand);
     pivot_ = *pivots.begin();
     return std::nullopt;
   }
@@ -190,15 +193,41 @@ class SagaTimeout {
                             ", and let it trigger the compensations");
   }
 
+  /// An external service that reads a copy of the pivot's trigger gets the timer's event beside it.
+  [[nodiscard]] std::string expiry_subject() const {
+    const auto& owner = *model_.find_participant(pivot_->participant);
+    for (const auto& name : pivot_->triggers)
+      if (const auto& trigger = model_.events.at(name);
+          owner.external && !trigger.publish_to.empty() && std::ranges::count(owner.hears, trigger.context) == 0)
+        return trigger.publish_to + (trigger.publish_to.find("{Event}") == std::string::npos ? ".{Event}" : "");
+    return {};
+  }
+
+  [[nodiscard]] std::optional<Fault> check_subject() const {
+    const auto subject = expiry_subject();
+    if (subject.empty() && !refusal_->subject.empty() && model_.find_participant(pivot_->participant)->hears.empty())
+      return refuse("no subject leads to the external service " + pivot_->participant,
+                    "let an event with publish_to trigger " + pivot_->name);
+    for (const auto& trigger : pivot_->triggers)
+      for (const auto& field : model_.events.at(trigger).fields)
+        if (subject.find("{" + field.name + "}") != std::string::npos && start_->find_field(field.name) == nullptr)
+          return refuse(start_->short_name + " cannot fill the subject " + subject + ", on which " +
+                            pivot_->participant + " gets the timeout",
+                        "add the field " + field.name + " to " + start_->short_name);
+    return std::nullopt;
+  }
+
   /// The timer's event carries what the refusal needs from the START event, under the same field numbers.
   [[nodiscard]] std::string add_expiry(FileEditor& editor) const {
     const bool is_first_saga = index_ == 0;
     auto& expiry =
         editor.add_message(camel_case(starter_->participant) + (is_first_saga ? "" : starter_->name) + "Expired");
+    const auto subject = expiry_subject();
+    if (!subject.empty()) expiry.mutable_options()->MutableExtension(v1::event)->set_publish_to(subject);
     const auto& start = message(start_->name);
     for (int i = 0; i < start.field_count(); ++i) {
       const std::string name(start.field(i)->name());
-      if (name != start_->key_field &&
+      if (name != start_->key_field && subject.find("{" + name + "}") == std::string::npos &&
           (refusal_->find_field(name) == nullptr || (name == "reason" && has_reason(*refusal_))))
         continue;
       auto& field = *expiry.add_field();

@@ -16,6 +16,31 @@
 namespace quadrille::runtime {
 namespace {
 
+/// A compensation's trigger also comes for a step that has refused or is still pending, so that no wait has begun.
+std::optional<Cause> saga_to_compensate(const Part& part, Transaction& transaction, const contract::Step& undo,
+                                        const std::string& key) {
+  std::optional<Cause> cause;
+  const auto follow = [&](const Event& event) {
+    cause = {key, event.saga_id, event.id, event.hops, event.traceparent};
+  };
+  for (const auto& step : part.declared().steps) {
+    if (step.compensated_by != undo.name) continue;
+    transaction.events().for_each(part.stream_of(key), [&](const Event& event) {
+      if (std::ranges::count(step.emits(), event.type) + std::ranges::count(undo.emits(), event.type) > 0)
+        follow(event);
+    });
+    for (const auto& name : step.triggers) {
+      const auto& type = part.event_type(name);
+      if (type.shared || step.key_in(type) != type.key_field) continue;
+      const StreamName stream{type.subject.empty() ? type.aggregate : type.import_context(part.name()), key};
+      if (const auto oldest = transaction.pending().oldest_waiting(part.name(), stream))
+        for (const auto& pending : transaction.pending().following(part.name(), {{stream, *oldest - 1}}, 1))
+          follow(to_event(pending.message));
+    }
+  }
+  return cause;
+}
+
 /// The wait that a reply belongs to; nothing if no step takes the event as a reply.
 std::optional<Cause> awaited_by(const Part& part, Transaction& transaction, const google::protobuf::Message& event) {
   const auto& type = part.event_type(std::string(event.GetTypeName()));
@@ -26,6 +51,8 @@ std::optional<Cause> awaited_by(const Part& part, Transaction& transaction, cons
     if (const auto key = waiting_aggregate(*step, transaction, value))
       if (auto wait = find_wait(part, *step, transaction, *key, value); wait.state != Wait::State::unknown)
         return std::move(wait.cause);
+    if (step->declared->null_safe && step->correlation.empty() && is_key(value))
+      if (auto cause = saga_to_compensate(part, transaction, *step->declared, value)) return cause;
     throw NotYet("no saga waits for " + type.short_name + " with " + field + " '" + value + "'");
   }
   return std::nullopt;
