@@ -13,6 +13,21 @@ void add_end(const Graph& graph, Instance& instance, Graph::Node end) {
   if (graph.event(end).is_end() || instance.ends.empty()) instance.ends.push_back(end);
 }
 
+/// An external service's message names no cause, so an imported copy has the importer's own event as its cause. The
+/// real one is the latest trigger of a step that emits it.
+void attribute_import(const Declared& declared, const Instance& instance, const Event& event, Happening& import) {
+  const auto& type = declared.graph().event(import.event);
+  if (type.subject.empty() || !event.stream.category.starts_with(type.import_context("")) || import.cause < 0) return;
+  for (auto place = instance.happened.size(); import.step < 0 && place-- > 0;) {
+    if (const auto cause = instance.happened[place].event; cause >= 0)
+      import.step = declared.step_between(event.source, cause, import.event);
+    if (import.step >= 0) import.cause = static_cast<std::int32_t>(place);
+  }
+  import.is_copy = std::ranges::any_of(instance.happened, [&](const Happening& earlier) {
+    return earlier.event == import.event && earlier.cause == import.cause;
+  });
+}
+
 }  // namespace
 
 Instances::Added Instances::take(const Event& event) {
@@ -70,6 +85,7 @@ Instances::Place Instances::add(const Event& event, std::uint32_t place, std::in
     if (!lacks_cause || declared_.is_complete())
       happening.step = declared_.step_between(event.source, cause, happening.event);
     if (happening.step < 0 && lacks_cause) happening.step = declared_.only_emitter(event.source, happening.event);
+    attribute_import(declared_, instance, event, happening);
     for (const auto& role : declared_.graph().event(happening.event).roles) {
       const auto saga = declared_.saga_of(role.saga());
       // A participant may end a saga whose START it does not know.

@@ -20,6 +20,7 @@ struct Happening {
   std::uint32_t number = 0;  ///< which of all events taken, from 0; repeated ones not counted
   std::uint64_t version = 0;
   std::string trace_context{};  ///< empty if it has no tracestate
+  bool is_copy = false;         ///< an external service's reply that was imported before
 };
 
 /// One run of a saga.

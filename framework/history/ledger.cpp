@@ -24,7 +24,7 @@ std::vector<Debt> compensation_ledger(const Graph& graph, const Instance& instan
   std::vector<Debt> debts;
   std::map<Graph::Node, std::vector<std::size_t>> proofs;
   for (std::size_t i = 0; i < happened.size(); ++i) {
-    if (happened[i].step < 0 || graph.event(happened[i].event).failure) continue;
+    if (happened[i].step < 0 || happened[i].is_copy || graph.event(happened[i].event).failure) continue;
     const auto compensation = compensation_of(graph, graph.step(happened[i].step));
     if (compensation < 0) continue;
     debts.push_back({i, compensation, std::nullopt});

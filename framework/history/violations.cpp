@@ -131,7 +131,7 @@ struct Inspection {
     });
     bool failed = false;
     for (const auto& happening : instance.happened) {
-      if (happening.step < 0) continue;
+      if (happening.step < 0 || happening.is_copy) continue;
       const auto& step = graph.step(happening.step);
       failed = failed || graph.event(happening.event).failure;
       if (step.kind == v1::COMPENSATION && passed != TimePoint::max() && !before_a_new_try(happening))
@@ -171,7 +171,7 @@ struct Inspection {
   void judge_repetition() {
     std::map<std::array<Graph::Node, 3>, std::uint32_t> said;  // by cause, step and the first event of the group
     for (const auto& happening : instance.happened) {
-      if (happening.step < 0 || happening.cause < 0 || happening.event < 0) continue;
+      if (happening.step < 0 || happening.cause < 0 || happening.event < 0 || happening.is_copy) continue;
       const auto& groups = graph.step(happening.step).outcomes;
       const auto group = std::ranges::find_if(groups, [&](const contract::OutcomeGroup& one) {
         return std::ranges::find(one.events, graph.event(happening.event).name) != one.events.end();

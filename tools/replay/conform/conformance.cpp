@@ -74,7 +74,8 @@ void Conformance::take(const Event& event) {
 
 void Conformance::judge_event(const Event& event, const history::Instances::Added& added) {
   const auto& happening = added.instance->happened[added.place];
-  if (!fingerprints_.empty() && !fingerprints_.contains(event.contract))
+  const auto* source = graph_.model().find_participant(event.source);
+  if ((source == nullptr || !source->external) && !fingerprints_.empty() && !fingerprints_.contains(event.contract))
     tally("QDR210", Severity::warning,
           event.source + " runs a different contract version (fingerprint " + event.contract.substr(0, 12) + ")",
           "check its traffic against the contracts it was built with", {}, event.saga_id);
