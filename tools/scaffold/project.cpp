@@ -134,7 +134,8 @@ std::vector<std::string> Project::participants() const {
   if (form_ == Form::long_form) return folders_in(root_ / "services");
   Edits files(root_);
   std::vector<std::string> names;
-  for (const auto& service : declared_services(files, root_)) names.push_back(service.participant);
+  for (const auto& service : declared_services(files, root_))
+    if (!service.is_external) names.push_back(service.participant);
   return names;
 }
 

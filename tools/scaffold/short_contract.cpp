@@ -41,7 +41,7 @@ std::vector<DeclaredService> declared_services(Edits& edits, const std::filesyst
       };
       auto name = option(R"re(name\s*[:=]\s*"(\w+)")re");
       if (name.empty() && is_short) name = contract::snake_case(first_match(block.name, "^(.+?)(Steps)?$"));
-      if (!name.empty() && option(R"(external\s*[:=]\s*(true))").empty()) services.push_back({file, name, block});
+      if (!name.empty()) services.push_back({file, name, block, !option(R"(external\s*[:=]\s*(true))").empty()});
     }
   }
   return services;

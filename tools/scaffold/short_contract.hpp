@@ -11,9 +11,10 @@ struct DeclaredService {
   std::filesystem::path file;
   std::string participant;
   Block block;
+  bool is_external = false;
 };
 
-/// The participants that run on the framework. It reads the text, so it also works for contracts with errors.
+/// All participants. It reads the text, so it also works for contracts with errors.
 [[nodiscard]] std::vector<DeclaredService> declared_services(Edits& edits, const std::filesystem::path& root);
 
 /// One file of the short form, as the text that its author keeps editing.

@@ -82,7 +82,9 @@ class StepWriter {
   void declare_input() {
     for (const auto& text : step_.on) {
       const auto dot = text.find('.');
-      if (dot != std::string::npos) project_.need_participant(text.substr(0, dot));
+      if (dot != std::string::npos && std::ranges::count(declared_services(edits_, project_.root()),
+                                                         text.substr(0, dot), &DeclaredService::participant) == 0)
+        project_.need_participant(text.substr(0, dot));
       triggers_.push_back(dot == std::string::npos ? text : text.substr(dot + 1));
       if (!contract_.has_message(triggers_.back()))
         throw std::runtime_error("--on: " + contract_.file().string() + " declares no event " + triggers_.back() +

@@ -113,7 +113,7 @@ void add_behaviour(CLI::App& app, Settings& settings) {
              throw CLI::ValidationError("--external-contracts", error.what());
            }
          },
-         "Contracts folder or descriptor set that describes the external services, which register no contract")
+         "Contracts folder or descriptor set with external services that quadrille deploy has not registered")
       ->envname("QUADRILLE_EXTERNAL_CONTRACTS")
       ->type_name("PATH");
   app.add_option("--dev-services", settings.dev_services,

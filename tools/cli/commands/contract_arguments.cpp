@@ -64,7 +64,7 @@ std::vector<v1::Registration> read_running(const ContractArguments& arguments, c
 
 checker::Contracts newest(const std::vector<v1::Registration>& registrations, const std::string& url) {
   for (const auto& registration : registrations)
-    std::cerr << terminal::printable("running: " + registration.participant() + " " +
+    std::cerr << terminal::printable(deploy::is_external(registration) ? "external: " + registration.participant() : "running: " + registration.participant() + " " +
                                      registration.fingerprint().substr(0, 12) + " (" + registration.instance() +
                                      ", framework " + registration.framework() + ")")
               << "\n";

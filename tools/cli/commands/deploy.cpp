@@ -8,8 +8,10 @@
 #include "contract/external.hpp"
 #include "contract/topology.hpp"
 #include "jetstream/jetstream_broker.hpp"
+#include "operations/deploy/external_contracts.hpp"
 #include "operations/deploy/repartition.hpp"
 #include "operations/deploy/worker_process.hpp"
+#include "quadrille/error.hpp"
 #include "support/deployment/durables.hpp"
 
 #include <algorithm>
@@ -44,7 +46,7 @@ int run(const DeployOptions& options) {
   if (sets_layout) deploy::continue_in_worker_process();  // before a connection starts threads
   const auto broker = jetstream::connect(options.nats);
   Topology all{.replicas = options.replicas, .from_message = options.from_message, .begin_with_young_stream = true};
-  // Contracts do not tell which participants are in other languages. Those may count on 16 consumers.
+  // A participant in another language may lack `external: true`, and count on 16 consumers.
   const auto if_new = options.is_project || options.layout.partitions == 1 ? initial_layout : Layout{};
   all.layout = sets_layout ? deploy::layout_of(jetstream::ServerApi(options.nats)) : broker->layout_or(if_new);
   if (options.layout.partitions > 0) all.layout.partitions = options.layout.partitions;
@@ -63,6 +65,9 @@ int run(const DeployOptions& options) {
     auto consumers =
         contract::topology_of(participant, all.layout, std::bind_front(&Broker::filter_of, broker.get()), if_new)
             .consumers;
+    if (participant.external && !consumers.empty() && consumers.front().reads_all_lanes())
+      std::cerr << "warning: " << participant.name
+                << " keeps its consumers for one partition; if its program opens 16, add --partitions 16\n";
     done << participant.name << ": stream " << all.stream << ", " << consumers.size()
          << " consumers match its contract\n";
     std::ranges::move(consumers, std::back_inserter(all.consumers));
@@ -76,6 +81,12 @@ int run(const DeployOptions& options) {
     deploy::repartition(jetstream::ServerApi(options.nats), *broker, all, std::chrono::seconds(20),
                         [](const std::string& text) { std::cerr << text << "\n"; });
   broker->ensure(all);
+  try {
+    deploy::register_external(options.nats, contracts, options.participant);
+  } catch (const Error& error) {  // the sagas run without it
+    std::cerr << "warning: the external participants are not registered, so `status` and the tracker do not know them: "
+              << error.what() << "\n";
+  }
   for (const auto& consumer : external) static_cast<void>(broker->external_receiver(consumer));
   if (all.layout != Layout{}) std::cout << all.layout.text() << "\n";
   std::cout << done.view();

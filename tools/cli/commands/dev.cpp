@@ -1,11 +1,13 @@
 #include "checker/load.hpp"
 #include "cli/commands/commands.hpp"
+#include "contract/topology.hpp"
 #include "local_servers/dev/exports.hpp"
 #include "local_servers/dev/saved_settings.hpp"
 #include "local_servers/dev/shop_opening.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/private_file.hpp"
 #include "local_servers/embedded/probe.hpp"
+#include "operations/deploy/external_contracts.hpp"
 #include "scaffold/project.hpp"
 #include "scaffold/words.hpp"
 
@@ -163,6 +165,26 @@ void wait_for_stop(const sigset_t& signals, dev::System& system) {
   std::cout << "\nstopping\n" << std::flush;
 }
 
+/// Other participants create their consumers and register their contracts themselves.
+void deploy_external(const DevOptions& options, const dev::System& system) try {
+  const checker::Contracts contracts(std::vector{options.project / "contracts"}, {});
+  const auto& [model, faults] = contracts.reading();
+  if (!faults.empty() || std::ranges::none_of(model.participants, &contract::Participant::external)) return;
+  const jetstream::JetStreamSettings nats{.url = system.nats_url("deployer"), .client_name = "deployer"};
+  const auto broker = jetstream::connect(nats);
+  for (const auto& participant : model.participants) {
+    if (!participant.external) continue;
+    auto topology = contract::topology_of(participant, broker->layout_or(initial_layout),
+                                          std::bind_front(&Broker::filter_of, broker.get()));
+    topology.replicas = options.cluster ? cluster_servers : 1;
+    topology.begin_with_young_stream = true;
+    broker->ensure(topology);
+  }
+  deploy::register_external(nats, contracts);
+} catch (const std::exception& error) {  // contracts in the middle of an edit must not stop the built programs
+  std::cerr << "warning: the external participants are not deployed: " << error.what() << "\n";
+}
+
 void run(const DevOptions& options, bool start_services) {
   const auto signals = block_stop_signals();  // from the first server on: a Ctrl-C while starting is obeyed right after
   const std::optional<embedded::TemporaryFolder> temporary =
@@ -179,10 +201,6 @@ void run(const DevOptions& options, bool start_services) {
   const bool tracker = start_services && !options.no_tracker;
   if (tracker) services.push_back(dev::tracker_service(binaries, folder));
   if (tracker) services.back().environment["QUADRILLE_DEV_SERVICES"] = folder / "services.json";
-  // Contracts in the middle of an edit must not keep the built programs from running.
-  if (const auto contracts = options.project / "contracts";
-      tracker && !options.project.empty() && checker::Contracts(std::vector{contracts}, {}).reading().faults.empty())
-    services.back().environment["QUADRILLE_EXTERNAL_CONTRACTS"] = contracts;
   for (const auto& text : options.settings) apply_setting(text, services);
   if (start_services) require_programs(services);
   const auto providers = parse_providers(start_services ? options.providers : std::vector<std::string>(), services);
@@ -201,6 +219,7 @@ void run(const DevOptions& options, bool start_services) {
     system.await_all_ready();
     if (tracker) embedded::write_private(folder / "services.json", dev::services_json(system));
   }
+  if (!options.project.empty()) deploy_external(options, system);
   print_urls(system);
   if (start_services)
     for (const auto& service : services)

@@ -81,7 +81,10 @@ void migrate_project(const MigrateOptions& options, bool has_folder) {
     if (databases[name].empty()) throw std::runtime_error("add database-url to " + production.file_of(name).string());
   };
   for (const auto& participant : contracts.reading().model.participants)
-    if (!participant.external) select(participant.name);
+    if (!participant.external || (is_directory(production.root() / "migrations" / participant.name) &&
+                                  exists(production.file_of(participant.name)) &&
+                                  production.settings_of(participant.name).contains("database-url")))
+      select(participant.name);
   select("tracker");
   if (databases.empty()) throw std::runtime_error("--participant " + options.participant + ": no contract declares it");
   for (const auto& [name, url] : databases) {

@@ -4,6 +4,7 @@
 #include "postgres/postgres_store.hpp"
 #include "runtime/control/desk.hpp"
 #include "support/deployment/asker.hpp"
+#include "support/deployment/registry.hpp"
 
 #include <iostream>
 
@@ -26,12 +27,22 @@ std::vector<std::string> ParticipantArguments::participants() const {
   if (!participant.empty()) return {participant};
   if (!database_url.empty()) throw CLI::RequiredError("--participant, with --database-url,");
   std::vector<std::string> names;
-  for (const auto& member : admin::members(nats.settings())) names.push_back(member.participant);
+  for (const auto& member : admin::members(nats.settings()))
+    if (!member.is_external) names.push_back(member.participant);
   return names;
 }
 
 control::v1::Answer ParticipantArguments::ask(const control::v1::Ask& question) const {
-  if (database_url.empty()) return asking::Asker(*jetstream::connect(nats.settings())).ask(participant, question);
+  if (database_url.empty()) try {
+      return asking::Asker(*jetstream::connect(nats.settings())).ask(participant, question);
+    } catch (const asking::Silent&) {
+      for (const auto& external : deploy::read_external_registry(nats.settings()))
+        if (external.participant() == participant)
+          throw Error(Disposition::stop, participant +
+                                             " is external, so Quadrille has no record of its messages or calls; look "
+                                             "in the service's own database or log");
+      throw;
+    }
   const SystemClock clock;
   const auto store = postgres::connect({.url = database_url,
                                         .application_name = "quadrille-parked",

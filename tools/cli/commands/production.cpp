@@ -115,7 +115,7 @@ std::string Production::new_settings(const std::string& user, const contract::Mo
   const auto* participant = model.find_participant(user);
   const bool is_service = participant != nullptr && !participant->external;
   if (is_service || user == "deployer") text += setting_line("replicas", std::to_string(servers.replicas));
-  if (is_service || user == "tracker")
+  if (is_service || user == "tracker" || (participant != nullptr && is_directory(root_ / "migrations" / user)))
     text += setting_line("database-url", new_database_url(servers, name_ + "_" + user));
   if (is_service) text += setting_line("participant", user) + setting_line("http", unused_address(model));
   if (user == "tracker")

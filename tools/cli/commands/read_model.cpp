@@ -94,7 +94,7 @@ int follow_read_model(const NatsArguments& nats, const std::string& participant)
   progress.reset();
   std::cout << participant << " has caught up, the last " << first << " messages in "
             << terminal::age_text(std::chrono::duration_cast<std::chrono::microseconds>(Steady::now() - start)) << "\n";
-  const auto all = admin::survey(*broker, {member});
+  const auto all = admin::survey(*broker, nats.settings(), {member});
   const auto health = std::ranges::find(all, participant, &admin::Health::participant);
   const auto missing = missing_history(nats, broker->layout());
   if (missing)

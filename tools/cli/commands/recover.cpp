@@ -2,6 +2,9 @@
 
 #include "cli/commands/commands.hpp"
 #include "cli/commands/deployment_arguments.hpp"
+#include "operations/deploy/external_contracts.hpp"
+#include "quadrille/error.hpp"
+#include "support/deployment/registry.hpp"
 
 #include <iostream>
 
@@ -22,7 +25,14 @@ int run(const RecoverOptions& options) {
     deployment.options.programs[program.substr(0, separator)] = program.substr(separator + 1);
   }
   return deployment.run([](const checker::Contracts& contracts, const recover::Options& recovery) {
-    return recover::run(contracts.reading().model, recovery, std::cout);
+    const bool is_complete = recover::run(contracts.reading().model, recovery, std::cout);
+    try {
+      if (recovery.apply && deploy::read_external_registry(recovery.nats).empty())
+        deploy::register_external(recovery.nats, contracts);
+    } catch (const Error& error) {
+      std::cerr << "warning: run `quadrille deploy` to register the external participants: " << error.what() << "\n";
+    }
+    return is_complete;
   });
 }
 

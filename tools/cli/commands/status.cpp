@@ -22,8 +22,8 @@ int run(const StatusOptions& options) {
   return terminal::show(options.watch, [&]() -> terminal::Look {
     const auto now = SystemClock().now();
     auto [has_jetstream, problems] = admin::broker_health(options.nats.settings());
-    const auto all =
-        admin::survey(*broker, has_jetstream ? admin::members(options.nats.settings()) : std::vector<admin::Member>());
+    const auto all = admin::survey(*broker, options.nats.settings(),
+                                   has_jetstream ? admin::members(options.nats.settings()) : std::vector<admin::Member>());
     if (has_jetstream || !all.empty())  // otherwise it is unknown who is registered
       for (auto& problem : admin::problems(all, options.limits, now)) problems.push_back(std::move(problem));
     return {terminal::as_table(options.format) ? admin::as_table(all, problems, now)

@@ -13,6 +13,8 @@ namespace quadrille::admin {
 struct Member {
   std::string participant;
   std::vector<ConsumerSpec> consumers;  ///< name and filter, as the broker has them
+  bool is_external = false;             ///< it serves no control API
+  std::vector<std::string> declared_consumers{};  ///< `STREAM.NAME`, from the contract of an external participant
 };
 
 /// By name. Throws Error where the registry cannot be read.

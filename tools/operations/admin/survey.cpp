@@ -69,12 +69,13 @@ std::optional<control::v1::Answer> tracker(const asking::Asker& asker) {
 
 }  // namespace
 
-std::vector<Health> survey(Broker& broker, const std::vector<Member>& members) {
+std::vector<Health> survey(Broker& broker, const jetstream::JetStreamSettings& settings,
+                           const std::vector<Member>& members) {
   std::map<std::string, Health> by_name;
   std::vector<std::string> expected;
   for (const auto& member : members) {
     by_name[member.participant].participant = member.participant;
-    expected.push_back(member.participant);
+    if (!member.is_external) expected.push_back(member.participant);
   }
   const asking::Asker asker(broker);
   auto answers = asker.instances(expected, true);
@@ -86,7 +87,11 @@ std::vector<Health> survey(Broker& broker, const std::vector<Member>& members) {
   }
   std::vector<Health> all;
   for (auto& [name, health] : by_name) {
-    add_consumers(health, broker, members);
+    const auto member = std::ranges::find(members, name, &Member::participant);
+    if (health.instances.empty() && member->is_external)
+      health = external_health(settings, *member);
+    else
+      add_consumers(health, broker, members);
     add_database(health);
     all.push_back(std::move(health));
   }
@@ -98,7 +103,9 @@ std::vector<std::string> problems(const std::vector<Health>& all, const Limits& 
   if (all.empty()) found.emplace_back("no participant is registered or responding");
   for (const auto& health : all) {
     const auto add = [&](const std::string& text) { found.push_back(health.participant + " " + text); };
-    if (health.instances.empty())
+    if (health.is_silent() && health.is_external)
+      add("is SILENT: messages wait for this external participant, and it does not read them. Check that it runs");
+    else if (health.is_silent())
       add("is SILENT: no instance responds. Read the end of its log; usual causes are a stopped process, no connection "
           "to NATS, a restored database or a revoked grant");
     for (const auto& instance : health.instances) {

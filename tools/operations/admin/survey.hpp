@@ -16,17 +16,25 @@ namespace quadrille::admin {
 /// How one participant is, as its instances and the broker tell.
 struct Health {
   std::string participant;
-  std::vector<control::v1::Answer> instances;  ///< none: it is SILENT
+  std::vector<control::v1::Answer> instances;
   std::vector<ConsumerProgress> consumers;
   std::uint64_t pending = 0;  ///< of all its consumers
   std::uint64_t unacknowledged = 0;
   std::uint64_t stuck = 0;
   control::v1::Database database;  ///< of an instance that could ask it
   bool has_database = false;
+  bool is_external = false;
+  bool is_reading = false;  ///< an external participant uses its consumers
+
+  [[nodiscard]] bool is_silent() const { return is_external ? pending + unacknowledged > 0 && !is_reading : instances.empty(); }
 };
 
+/// An external participant sends no report, so its consumers show its health.
+[[nodiscard]] Health external_health(const jetstream::JetStreamSettings& settings, const Member& member);
+
 /// How everybody is who is registered or answers, by name; the tracker too, where one runs.
-[[nodiscard]] std::vector<Health> survey(Broker& broker, const std::vector<Member>& members);
+[[nodiscard]] std::vector<Health> survey(Broker& broker, const jetstream::JetStreamSettings& settings,
+                                         const std::vector<Member>& members);
 
 /// From where on something is wrong.
 struct Limits {

@@ -55,7 +55,8 @@ nlohmann::ordered_json instance_json(const control::v1::Answer& answer) {
 }
 
 nlohmann::ordered_json health_json(const Health& health, TimePoint now) {
-  nlohmann::ordered_json shown{{"participant", health.participant}, {"silent", health.instances.empty()}};
+  nlohmann::ordered_json shown{{"participant", health.participant}, {"silent", health.is_silent()}};
+  if (health.is_external) shown["external"] = true;
   if (health.has_database) {
     const auto& database = health.database;
     shown["stuck"] = health.stuck;
@@ -80,6 +81,7 @@ nlohmann::ordered_json health_json(const Health& health, TimePoint now) {
 std::vector<std::string> hints_of(const std::vector<Health>& all) {
   std::vector<std::string> hints;
   for (const auto& health : all) {
+    if (health.is_external) continue;
     std::size_t partitions = 0;
     for (const auto& consumer : health.consumers)
       partitions = std::max<std::size_t>(partitions, partition_of_consumer(consumer.name) + 1);
@@ -103,7 +105,8 @@ std::string as_table(const std::vector<Health>& all, const std::vector<std::stri
       row.insert(row.end(), rest.begin(), rest.end());
       rows.push_back(std::move(row));
     };
-    if (health.instances.empty()) add({health.participant, "-", "SILENT", "-", "-", "-", "-", "-"});
+    if (health.instances.empty())
+      add({health.participant, health.is_external ? "external" : "-", health.is_silent() ? "SILENT" : "-", "-", "-", "-", "-", "-"});
     for (const auto& answer : health.instances) {
       const auto& status = answer.status();
       add({health.participant, answer.instance(), status.ready() && status.live() ? "yes" : "NO", status.framework(),

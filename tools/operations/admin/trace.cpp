@@ -111,7 +111,8 @@ Trace trace(Broker& broker, const jetstream::JetStreamSettings& settings, const 
   Trace trace;
   trace.id = id;
   const asking::Asker asker(broker);
-  for (const auto& member : members) trace.said.push_back(locate(asker, member.participant, id));
+  for (const auto& member : members)
+    if (!member.is_external) trace.said.push_back(locate(asker, member.participant, id));
   trace.saga = saga(asker, id);
   if (!trace.found() && saga_of_key)
     if (const auto saga_id = saga_of_key(); saga_id != id) return admin::trace(broker, settings, members, saga_id);

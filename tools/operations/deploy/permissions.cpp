@@ -4,9 +4,11 @@
 #include "contract/external.hpp"
 #include "contract/topology.hpp"
 #include "core/subject.hpp"
+#include "support/deployment/registry.hpp"
 
 #include <algorithm>
 #include <cctype>
+#include <regex>
 #include <set>
 #include <vector>
 
@@ -45,7 +47,8 @@ void let_use_streams(User& user, const Lines& subjects) {
   // stands in its place.
   user.imports.push_back("{ service: { account: \"" + std::string(owner) +
                          "\", subject: \"quadrille.nothing.>\" }, to: \"$JS.API.>\" }");
-  for (const auto& subject : subjects) {
+  for (std::set<std::string> seen; const auto& subject : subjects) {
+    if (!seen.insert(subject).second) continue;
     user.publish.push_back(subject);
     user.imports.push_back(service(owner, subject));
   }
@@ -57,16 +60,32 @@ void let_answer(User& user, const std::string& asker, const Lines& subjects) {
   for (const auto& subject : subjects) user.imports.push_back(stream(asker, subject));
 }
 
-/// The subjects of `publish_to`.
+/// False for a pattern that could match the subjects of NATS or of the framework, or break the configuration.
+bool is_service_subject(const std::string& pattern) {
+  const auto first = pattern.substr(0, pattern.find('.'));
+  return !first.empty() && first != "evt" && first != "quadrille" && first.front() != '_' &&
+         first.find_first_of("*>$") == std::string::npos && pattern.find_first_of(" \t\r\n\"\\") == std::string::npos;
+}
+
+/// The subjects of `publish_to`, and an external participant's own.
 std::set<std::string> exported_subjects(const contract::Model& model, const contract::Participant& participant) {
+  static const std::regex token_with_field("[^.]*[*][^.]*");
   std::set<std::string> subjects;
   for (const auto& step : participant.steps)
-    for (const auto& name : step.emits())
-      if (auto event = model.events.at(name); !event.publish_to.empty()) {
-        event.subject = event.publish_to;
-        subjects.insert(event.subject_pattern());
-      }
+    for (const auto& name : step.emits()) {
+      auto event = model.events.at(name);
+      if (participant.external && is_service_subject(event.subject_pattern()))
+        subjects.insert(std::regex_replace(event.subject_pattern(), token_with_field, "*"));
+      event.subject = event.publish_to;
+      if (!event.subject.empty()) subjects.insert(event.subject_pattern());
+    }
   return subjects;
+}
+
+/// `durable` is `STREAM.NAME`. The second form of an acknowledgement has a domain and an account.
+Lines reading(const std::string& durable) {
+  return {"$JS.API.CONSUMER.INFO." + durable, "$JS.API.CONSUMER.MSG.NEXT." + durable, "$JS.ACK." + durable + ".>",
+          "$JS.ACK.*.*." + durable + ".>"};
 }
 
 /// For the participant's own consumers on the declared streams of external services.
@@ -77,10 +96,8 @@ Lines importing(const contract::Model& model, const contract::Participant& parti
       if (std::ranges::none_of(stream.subjects,
                                [&](const auto& subject) { return checker::overlap(subject, consumer.filter); }))
         continue;
-      const auto durable = stream.name + "." + consumer.name;
-      subjects.insert({"$JS.API.STREAM.NAMES", "$JS.API.STREAM.INFO." + stream.name, "$JS.API.CONSUMER.INFO." + durable,
-                       "$JS.API.CONSUMER.MSG.NEXT." + durable, "$JS.ACK." + durable + ".>",
-                       "$JS.ACK.*.*." + durable + ".>"});
+      subjects.insert({"$JS.API.STREAM.NAMES", "$JS.API.STREAM.INFO." + stream.name});
+      for (const auto& subject : reading(stream.name + "." + consumer.name)) subjects.insert(subject);
     }
   return {subjects.begin(), subjects.end()};
 }
@@ -89,7 +106,8 @@ Lines importing(const contract::Model& model, const contract::Participant& parti
 Lines says(const contract::Model& model, const contract::Participant& participant, const Layout& layout) {
   std::set<std::string> contexts;
   for (const auto& step : participant.steps)
-    for (const auto& event : step.emits()) contexts.insert(model.events.at(event).context);
+    for (const auto& event : step.emits())
+      if (model.events.at(event).subject.empty()) contexts.insert(model.events.at(event).context);
   for (const auto& [name, event] : model.events)
     if (const auto context = event.import_context(participant.name);
         !event.subject.empty() && std::ranges::count(participant.hears, context) > 0)
@@ -97,34 +115,35 @@ Lines says(const contract::Model& model, const contract::Participant& participan
   auto subjects = importing(model, participant);
   std::ranges::copy(exported_subjects(model, participant), std::back_inserter(subjects));
   for (const auto& context : contexts) subjects.push_back("evt.*." + context + ".>");
+  for (const auto& consumer : participant.consumers)
+    if (participant.external && can_be_granted(consumer.stream, consumer.name))
+      std::ranges::copy(reading(consumer.stream + "." + consumer.name), std::back_inserter(subjects));
+  if (participant.external && contexts.empty() && participant.hears.empty()) return subjects;
   subjects.push_back("evt.*.supervision." + participant.name + ".>");  // that a step of its own is stuck
   // Reading back its own last events lets a participant notice a restored database or a shortened stream.
-  for (const auto& own : Lines(subjects)) subjects.push_back("$JS.API.DIRECT.GET.*." + own);
+  for (const auto& own : participant.external ? Lines() : subjects) subjects.push_back("$JS.API.DIRECT.GET.*." + own);
   // A single partition can be divided into 16 without new permissions.
   const auto topology = contract::topology_of(participant, {std::max(layout.partitions, lane_count), layout.streams});
   subjects.push_back("$JS.API.STREAM.INFO." + topology.stream);
-  subjects.push_back("$JS.API.STREAM.INFO.KV_" + topology.registry);
-  subjects.push_back(bucket_subject(topology.registry, participant.name + ".*"));
+  if (!participant.external) {
+    subjects.push_back("$JS.API.STREAM.INFO.KV_" + topology.registry);
+    subjects.push_back(bucket_subject(topology.registry, participant.name + ".*"));
+  }
   // With several streams the rights name none, so they hold before, during and after a change of the layout.
   const bool sharded = layout.streams > 1;
   for (std::uint32_t i = 0; sharded && i < layout.streams; ++i)
     subjects.push_back("$JS.API.STREAM.INFO." + layout.stream_of(i));
-  for (const auto& consumer : topology.consumers) {
-    const auto durable = (sharded ? "*" : topology.stream) + "." + consumer.name;
-    subjects.push_back("$JS.API.CONSUMER.INFO." + durable);
-    subjects.push_back("$JS.API.CONSUMER.MSG.NEXT." + durable);
-    subjects.push_back("$JS.ACK." + durable + ".>");
-    subjects.push_back("$JS.ACK.*.*." + durable + ".>");  // the newer form, with domain and account
-  }
+  for (const auto& consumer : topology.consumers)
+    std::ranges::copy(reading((sharded ? "*" : topology.stream) + "." + consumer.name), std::back_inserter(subjects));
   return subjects;
 }
 
 /// What reading everything takes. It is meant for consumers without a name, which vanish by themselves; but nats-server
 /// lets whoever may make those change a durable by naming it there (threat-model.md).
-Lines reads(const Layout& layout) {
+Lines reads(const contract::Model& model, const Layout& layout) {
   const Topology topology;
   Lines subjects{"$JS.FC.>"};  // flow control of a push consumer
-  for (const auto& stream : {topology.stream, "KV_" + topology.registry}) {
+  for (const auto& stream : {topology.stream, "KV_" + topology.registry, std::string("KV_") + external_registry}) {
     for (const auto* call :
          {"STREAM.INFO.", "STREAM.MSG.GET.", "DIRECT.GET.", "CONSUMER.CREATE.", "CONSUMER.NAMES.", "CONSUMER.LIST."})
       subjects.push_back(std::string("$JS.API.") + call + stream);
@@ -135,13 +154,18 @@ Lines reads(const Layout& layout) {
     subjects.push_back("$JS.API.CONSUMER.NAMES." + layout.stream_of(i));
     subjects.push_back("$JS.API.CONSUMER.INFO." + layout.stream_of(i) + ".*");
   }
+  for (const auto& participant : model.participants)
+    for (const auto& consumer : participant.consumers)
+      if (const auto info = "$JS.API.CONSUMER.INFO." + consumer.stream + ".";
+          can_be_granted(consumer.stream, consumer.name) && std::ranges::count(subjects, info + "*") == 0)
+        subjects.push_back(info + consumer.name);
   return subjects;
 }
 
 /// Who reads everything and asks everybody, at the subjects given.
-User asker(const std::string& name, const Lines& asks, const Layout& layout) {
+User asker(const std::string& name, const Lines& asks, const Lines& stream_requests) {
   User user{.name = name, .publish = asks, .subscribe = {inbox(name)}};
-  let_use_streams(user, reads(layout));
+  let_use_streams(user, stream_requests);
   user.imports.push_back(stream(owner, inbox(name)));  // where its consumers deliver
   user.exports.push_back("{ service: \"" + inbox(name) + "\" }");
   for (const auto& subject : asks) user.exports.push_back("{ stream: \"" + subject + "\" }");
@@ -152,6 +176,11 @@ User participant_user(const contract::Model& model, const contract::Participant&
   const auto& name = participant.name;
   User user{.name = name, .subscribe = {inbox(name), control_subject(name), act_subject(name), instances_subject}};
   let_use_streams(user, says(model, participant, layout));
+  if (participant.external) {
+    user.subscribe = {inbox(name), "_INBOX.>"};  // the default of NATS clients; no other user shares the account
+    if (user.publish.empty()) user.publish = {inbox(name)};  // an empty list would allow everything
+    return user;
+  }
   let_answer(user, "operator", {control_subject(name), instances_subject, act_subject(name)});
   let_answer(user, "tracker", {control_subject(name), instances_subject});
   return user;
@@ -199,6 +228,10 @@ std::string owners_account(const contract::Model& model) {
 
 }  // namespace
 
+bool can_be_granted(const std::string& stream, const std::string& consumer) {
+  return !stream.empty() && !consumer.empty() && (stream + consumer).find_first_of(" \t\r\n.*>\"\\") == std::string::npos;
+}
+
 std::string password_variable(const std::string& user) {
   std::string name = user + "_PASSWORD";
   std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
@@ -206,13 +239,14 @@ std::string password_variable(const std::string& user) {
 }
 
 std::string nats_permissions(const contract::Model& model, const Layout& layout) {
-  auto tracker = asker("tracker", {"quadrille.control.>"}, layout);
+  auto tracker = asker("tracker", {"quadrille.control.>"}, reads(model, layout));
   tracker.subscribe.push_back(control_subject("tracker"));
   tracker.publish.push_back(inbox("tracker"));  // who asks it as the same user
   let_answer(tracker, "operator", {control_subject("tracker")});
   std::string text = "# Derived from the contracts by `quadrille export`; do not edit.\naccounts {\n" +
                      owners_account(model) +
-                     account(asker("operator", {"quadrille.control.>", "quadrille.act.>"}, layout)) + account(tracker);
+                     account(asker("operator", {"quadrille.control.>", "quadrille.act.>"}, reads(model, layout))) +
+                     account(tracker);
   for (const auto& participant : model.participants) text += account(participant_user(model, participant, layout));
   return text + "}\n";
 }

@@ -18,4 +18,7 @@ namespace quadrille::deploy {
 /// PAYMENT_PASSWORD
 [[nodiscard]] std::string password_variable(const std::string& user);
 
+/// False if the names of a declared consumer would match other consumers too, or break the configuration.
+[[nodiscard]] bool can_be_granted(const std::string& stream, const std::string& consumer);
+
 }  // namespace quadrille::deploy

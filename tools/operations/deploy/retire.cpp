@@ -1,5 +1,6 @@
 #include "operations/deploy/retire.hpp"
 
+#include "operations/deploy/external_contracts.hpp"
 #include "quadrille/error.hpp"
 #include "support/deployment/durables.hpp"
 #include "support/deployment/registry.hpp"
@@ -58,6 +59,7 @@ Retired retire(const jetstream::JetStreamSettings& settings, const std::string& 
     api.remove(participant + "." + registration.fingerprint());
     retired.registered = true;
   }
+  unregister_external(settings, participant);
   api.remove(participant + std::string(mark));
   return retired;
 }

@@ -50,7 +50,8 @@ void HistoryClient::connect_to_participants(const jetstream::JetStreamSettings& 
   }
   emitters_.erase("supervision");
   try {
-    for (const auto& registration : deploy::read_registry(settings)) emitters_.insert(registration.participant());
+    for (const auto& registration : deploy::read_registry(settings))
+      if (!deploy::is_external(registration)) emitters_.insert(registration.participant());
   } catch (const Error&) {
     if (emitters_.empty()) return;  // a stream without a deployment
   }

@@ -1,5 +1,6 @@
 #include "replay/cases/program.hpp"
 
+#include "checker/load.hpp"
 #include "local_servers/embedded/child_process.hpp"
 #include "replay/casefile/case_file.hpp"
 #include "replay/casefile/report_text.hpp"
@@ -42,6 +43,17 @@ bool takes_part(const casefile::v1::Case& one, const std::string& participant) {
                              [&](const auto& record) { return record.participant() == participant; });
 }
 
+namespace {
+
+/// A program may still hold a class for an external participant, but that class has not run the saga.
+bool is_external_in(const casefile::v1::Case& one, const std::string& name) {
+  const checker::Contracts contracts(one.header().descriptors(), "the case");
+  const auto* participant = contracts.reading().model.find_participant(name);
+  return participant != nullptr && participant->external;
+}
+
+}  // namespace
+
 std::vector<Program> programs_in(const std::string& path, const casefile::v1::Case& one) {
   const embedded::TemporaryFolder folder;
   embedded::ChildProcess child({.arguments = {path, "case", "run", "--help"}, .output = folder.path() / "help"});
@@ -54,7 +66,7 @@ std::vector<Program> programs_in(const std::string& path, const casefile::v1::Ca
     std::istringstream names(line.substr(heading.size()));
     for (std::string name; names >> name;) {
       name.pop_back();  // a comma or the full stop
-      if (takes_part(one, name)) programs.push_back({.participant = name, .path = path});
+      if (takes_part(one, name) && !is_external_in(one, name)) programs.push_back({.participant = name, .path = path});
     }
     if (programs.empty()) throw std::runtime_error(path + " has no step in this saga; pass another --program");
     return programs;

@@ -163,15 +163,20 @@ Response Acts::about_saga(const std::string& name, const ActBody& body, Ask ask)
   const auto outcome = body.needed("outcome");
   if (outcome != "COMPLETED" && outcome != "CANCELLED")
     throw Error(Disposition::park, "outcome: '" + outcome + "' is not COMPLETED or CANCELLED");
-  const auto begun =
-      std::ranges::find_if(saga->at("timeline"), [](const Json& event) { return !event["supervision"]; });
-  if (begun == saga->at("timeline").end())
+  // An external participant cannot record the action, so the next one in the saga does, or any other.
+  const auto able = view_.participants();
+  std::vector<std::string> recorders;
+  for (const auto& event : saga->at("timeline"))
+    if (!event["supervision"]) recorders.push_back(event.at("participant"));
+  if (recorders.empty())
     return refuse("the participant that started the saga is unknown, so the action cannot be recorded");
+  const auto first_able = std::ranges::find_first_of(recorders, able);
+  const auto recorder = first_able != recorders.end() ? *first_able : (able.empty() ? recorders : able).front();
   auto timers = timers_of(saga->at("parts").back());
   std::erase_if(timers,
                 [&](const auto& timer) { return unknown_participant(view_, timer.first).has_value(); });  // retired
   // A saga that loses a timer and is then not resolved would never time out.
-  std::set<std::string> needed{begun->at("participant").get<std::string>()};
+  std::set<std::string> needed{recorder};
   for (const auto& timer : timers) needed.insert(timer.first);
   Ask probe;
   probe.mutable_locate()->set_saga_id(id);
@@ -189,7 +194,7 @@ Response Acts::about_saga(const std::string& name, const ActBody& body, Ask ask)
   }
   ask.mutable_note()->set_saga_id(id);
   ask.mutable_note()->set_act("resolve:" + outcome);
-  return told(begun->at("participant"), control_.act(begun->at("participant"), ask), About::saga);
+  return told(recorder, control_.act(recorder, ask), About::saga);
 }
 
 Response Acts::retry_all(const std::string& participant, const ActBody& body, Ask ask) {

@@ -67,6 +67,7 @@ bool ContractWatch::follow_registry() {
     const auto state = follower_->look();
     if (!state) return false;
     if (state->created != created_ || state->last < read_up_to_ || follower_->diverged()) {
+      unread_ = deploy::read_external_registry(settings_);
       follower_->start_at(1);
       created_ = state->created;
       read_up_to_ = 0;
@@ -81,27 +82,28 @@ bool ContractWatch::follow_registry() {
 bool ContractWatch::look(bool checks_registry) {
   if ((checks_registry || created_.empty()) && !follow_registry()) return false;
   bool changed = false;
+  for (; !unread_.empty(); unread_.pop_back()) changed = learn(unread_.back()) || changed;
   for (const auto& delivery : follower_->receive(100, std::chrono::milliseconds(1))) {
     read_up_to_ = delivery.sequence;
     if (const auto participant = deploy::retired_in(delivery)) {
       changed = retire(*participant) || changed;
       continue;
     }
-    const auto registration = deploy::registration_in(delivery);
-    if (!registration) continue;
-    bool learned = false;
-    try {
-      learned = choreographies_.learn(*registration);
-    } catch (const std::exception& error) {
-      log_.warn("skipping contract " + registration->fingerprint().substr(0, 12) + " of " +
-                registration->participant() +
-                ", which cannot be combined with the other deployed contracts: " + error.what());
-    }
-    if (!learned) continue;
-    keep(*registration);
-    changed = true;
+    if (const auto registration = deploy::registration_in(delivery)) changed = learn(*registration) || changed;
   }
   return changed;
+}
+
+bool ContractWatch::learn(const v1::Registration& registration) {
+  bool learned = false;
+  try {
+    learned = choreographies_.learn(registration);
+  } catch (const std::exception& error) {
+    log_.warn("skipping contract " + registration.fingerprint().substr(0, 12) + " of " + registration.participant() +
+              ", which cannot be combined with the other deployed contracts: " + error.what());
+  }
+  if (learned) keep(registration);
+  return learned;
 }
 
 bool ContractWatch::retire(const std::string& participant) {

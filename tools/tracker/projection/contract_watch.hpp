@@ -28,6 +28,7 @@ class ContractWatch {
  private:
   [[nodiscard]] bool follow_registry();
   bool retire(const std::string& participant);
+  [[nodiscard]] bool learn(const v1::Registration& registration);
   void keep(const v1::Registration& registration);
 
   const jetstream::JetStreamSettings settings_;
@@ -35,6 +36,7 @@ class ContractWatch {
   Choreographies& choreographies_;
   const telemetry::Log& log_;
   std::unique_ptr<jetstream::StreamFollower> follower_;
+  std::vector<v1::Registration> unread_;  ///< external contracts, whose copies in the registry may have expired
   std::string created_;  ///< of the registry that is being read
   std::uint64_t read_up_to_ = 0;
 };

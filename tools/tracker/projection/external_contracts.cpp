@@ -1,7 +1,7 @@
 #include "tracker/projection/external_contracts.hpp"
 
 #include "checker/load.hpp"
-#include "replay/cases/descriptors.hpp"
+#include "operations/deploy/external_contracts.hpp"
 
 namespace quadrille::tracker {
 
@@ -9,15 +9,7 @@ std::vector<quadrille::v1::Registration> external_contracts(const std::filesyste
   const checker::Contracts contracts(std::vector{path}, {});
   if (const auto& faults = contracts.reading().faults; !faults.empty())
     throw std::runtime_error(faults.front().location.file + ": " + faults.front().what + "; run `quadrille check`");
-  std::vector<quadrille::v1::Registration> registrations;
-  for (const auto& participant : contracts.reading().model.participants) {
-    if (!participant.external) continue;
-    auto& registration = registrations.emplace_back();
-    registration.set_participant(participant.name);
-    *registration.mutable_contract() =
-        cases::descriptors_of(*contracts.pool().FindServiceByName(participant.service)->file());
-  }
-  return registrations;
+  return deploy::external_contracts(contracts);
 }
 
 }  // namespace quadrille::tracker

@@ -7,7 +7,7 @@
 
 namespace quadrille::tracker {
 
-/// External services register no contract, so the tracker reads theirs from a folder or a descriptor set.
+/// Reads the contracts of external services from a folder or a descriptor set.
 /// Throws std::runtime_error if the contracts are invalid.
 [[nodiscard]] std::vector<quadrille::v1::Registration> external_contracts(const std::filesystem::path& path);
 

@@ -4,12 +4,29 @@
 #include "quadrille/error.hpp"
 #include "support/deployment/registry.hpp"
 
+#include <algorithm>
 #include <optional>
+#include <set>
 
 namespace quadrille::tracker {
+namespace {
+
+std::vector<std::string> triggers_in(const v1::Registration& version, const contract::Step& step) try {
+  const checker::Contracts contracts(version.contract(), version.participant());
+  const auto* participant = contracts.reading().model.find_participant(step.participant);
+  const auto* same = participant == nullptr ? nullptr : participant->find_step(step.name);
+  return same == nullptr ? std::vector<std::string>() : same->triggers;
+} catch (const std::exception&) {
+  return {};
+}
+
+}  // namespace
 
 Choreography::Choreography(checker::Contracts joined)
     : contracts(std::move(joined)), declared(contracts.reading().model) {}
+
+Choreography::Choreography(checker::Contracts joined, contract::Model upcast)
+    : contracts(std::move(joined)), upcast_model(std::move(upcast)), declared(upcast_model) {}
 
 bool Choreographies::learn(const v1::Registration& registration) {
   const auto& participant = registration.participant();
@@ -85,12 +102,14 @@ std::shared_ptr<const Choreography> Choreographies::of(const Fingerprints& spoke
 
 std::shared_ptr<const Choreography> Choreographies::join(const Fingerprints& chosen) const {
   std::vector<v1::Registration> registrations;
-  for (const auto& [participant, fingerprint] : chosen) registrations.push_back(known_.at(participant).at(fingerprint));
+  auto externals = external_;
+  std::erase_if(externals, [&](const auto& external) { return chosen.contains(external.participant()); });
+  for (const auto& [participant, fingerprint] : chosen)
+    (fingerprint == deploy::external_version ? externals : registrations).push_back(known_.at(participant).at(fingerprint));
   checker::Contracts contracts(deploy::newest_contracts(registrations), "the registry of contracts");
   if (const auto& faults = contracts.reading().faults; !faults.empty())
     throw Error(Disposition::park, faults.front().location.file + ": " + faults.front().what);
-  for (const auto& external : external_) {
-    if (chosen.contains(external.participant())) continue;
+  for (const auto& external : externals) {
     registrations.insert(registrations.begin(), external);
     try {
       checker::Contracts completed(deploy::newest_contracts(registrations), "the registry of contracts");
@@ -100,9 +119,32 @@ std::shared_ptr<const Choreography> Choreographies::join(const Fingerprints& cho
       registrations.erase(registrations.begin());
     }
   }
-  auto choreography = std::make_shared<Choreography>(std::move(contracts));
+  auto model = contracts.reading().model;
+  restore_old_triggers(model);
+  auto choreography = std::make_shared<Choreography>(std::move(contracts), std::move(model));
   choreography->fingerprints = chosen;
   return choreography;
+}
+
+void Choreographies::restore_old_triggers(contract::Model& model) const {
+  std::set<std::string> emitted;
+  for (const auto& participant : model.participants)
+    for (const auto& step : participant.steps)
+      for (const auto& name : step.emits()) emitted.insert(name);
+  const auto old_trigger = [&](const contract::Step& step, const contract::EventType& trigger) {
+    for (const auto& [fingerprint, version] : known_.at(step.participant))
+      for (const auto& old : triggers_in(version, step))
+        if (emitted.contains(old) && model.events.at(old).context == trigger.context &&
+            std::ranges::count(step.triggers, old) == 0)
+          return old;
+    return trigger.name;
+  };
+  for (auto& participant : model.participants) {
+    if (!known_.contains(participant.name) || known_.at(participant.name).size() < 2) continue;
+    for (auto& step : participant.steps)
+      for (auto& trigger : step.triggers)
+        if (!emitted.contains(trigger)) trigger = old_trigger(step, model.events.at(trigger));
+  }
 }
 
 }  // namespace quadrille::tracker

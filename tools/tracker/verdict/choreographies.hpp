@@ -19,9 +19,11 @@ using checker::Graph;
 /// time.
 struct Choreography {
   explicit Choreography(checker::Contracts joined);
+  Choreography(checker::Contracts joined, contract::Model upcast);
   Choreography(const Choreography&) = delete;
 
   const checker::Contracts contracts;
+  const contract::Model upcast_model;  ///< empty if the model of `contracts` is used
   const history::Declared declared;
   const Graph& graph = declared.graph();
   const std::vector<checker::SagaView>& sagas = declared.sagas();
@@ -57,6 +59,9 @@ class Choreographies {
  private:
   using Fingerprints = std::map<std::string, std::string>;  ///< by participant
   [[nodiscard]] std::shared_ptr<const Choreography> join(const Fingerprints& chosen) const;
+  /// A subscriber of a renamed event still handles the old one from an older publisher, through its upcaster. Its step
+  /// then gets the trigger that it had in an earlier version.
+  void restore_old_triggers(contract::Model& model) const;
   /// What runs now, from here on. Throws, and changes nothing, where it cannot be joined.
   void run(Fingerprints chosen);
 

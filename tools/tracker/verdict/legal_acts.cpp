@@ -64,6 +64,7 @@ void add_cancel(const Standing& standing, const Choreography* choreography, std:
       const auto node = step_called(*choreography, view, timer.step);
       if (node < 0 || !asks_to_give_up(*choreography, view, node)) continue;
       const auto& graph = choreography->graph;
+      if (graph.model().find_participant(graph.step(node).participant)->external) continue;  // it has no control API
       const auto in_loop = graph.path(
           graph.next(node), [&](Graph::Node other) { return other == node; },
           [&](Graph::Node other) { return !view.nodes.contains(other); });
