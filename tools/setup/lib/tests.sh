@@ -6,7 +6,8 @@
 
 install_for_all_tests() {
   install_missing "${test_packages[@]:?}" && alone provide_cluster_nats &&
-    tools/setup/install-node-packages tests/support/validators tests/system/interop tests/system/debugging/collector
+    tools/setup/install-node-packages tests/support/validators tests/system/interop tests/system/debugging/collector \
+      services/javascript
 }
 
 # Test servers write much and keep nothing, so their files go to memory if it has room and allows programs.

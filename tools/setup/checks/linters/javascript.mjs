@@ -3,10 +3,13 @@ import {passes, run} from './process.mjs';
 
 const configuration = 'tools/setup/checks/linters';
 const modules = `build/node/${configuration}/node_modules`;
+// tsc finds the packages of this example only beside its installed copy.
+const example = 'services/javascript';
 
-async function install() {
-  const {ok, output} = await run(['tools/setup/install-node-packages', configuration]);
-  if (!ok) throw new Error(`npm could not install the linters:\n${output}`);
+/** @param {string} folder */
+async function install(folder) {
+  const {ok, output} = await run(['tools/setup/install-node-packages', folder]);
+  if (!ok) throw new Error(`npm could not install the packages of ${folder}:\n${output}`);
 }
 
 /** @param {string[]} files */
@@ -32,10 +35,11 @@ async function checkTypes(files) {
  */
 export async function lintJavaScript(files) {
   if (files.length === 0) return true;
-  await install();
+  await install(configuration);
+  if (files.some(file => file.startsWith(example))) await install(example);
   const results = await Promise.all([
     passes([`${modules}/.bin/eslint`, '--max-warnings=0', '--config', `${configuration}/eslint.config.mjs`, ...files]),
-    checkTypes(files.filter(file => !file.startsWith('tests/'))),
+    checkTypes(files.filter(file => !file.startsWith('tests/')).map(file => file.startsWith(example) ? `build/node/${file}` : file)),
   ]);
   return results.every(Boolean);
 }
