@@ -25,7 +25,7 @@ class DeploymentGuide : public ::testing::Test {
     copy_file(binaries() / "purchase", project_ / "build/bin/webshop");
     for (const auto& block : blocks())
       if (block.is("production")) page_.push_back(block);
-    ASSERT_EQ(page_.size(), 7U);
+    ASSERT_EQ(page_.size(), 8U);
   }
 
   /// Starts PostgreSQL without any of Quadrille's roles, and configures NATS.
@@ -52,7 +52,7 @@ class DeploymentGuide : public ::testing::Test {
         << " }\ninclude nats-accounts.conf\n";
   }
 
-  /// The commands of the page's steps with these numbers. Number 7 places the order.
+  /// The commands of the page's steps with these numbers. Number 7 places the order, and 8 prepares for JavaScript.
   [[nodiscard]] std::string steps(std::initializer_list<std::size_t> numbers) const {
     std::string script;
     for (const auto number : numbers) {
@@ -122,6 +122,24 @@ TEST_F(DeploymentGuide, CompletesAnOrderAfterEightCommands) {
          R"sh(
     refuses 'keeps its password' quadrille migrate --project . --database-url user=admin
     psql -X "$running" -c '')sh");
+}
+
+TEST_F(DeploymentGuide, JavaScriptShipsOnceThroughKillsAndTimeouts) {
+  prepare_servers();
+  follow(". $SOURCE/tests/system/interop/scenarios.sh; copy_javascript\n" + steps({8}) + "prepare_project\n" +
+         steps({1, 2, 3, 4, 5, 6, 7}) + "javascript_has_least_privilege; javascript_survives_kills");
+}
+
+TEST_F(DeploymentGuide, EveryCommandWorksBesideTheWireProtocol) {
+  prepare_servers();
+  follow(". $SOURCE/tests/system/interop/scenarios.sh; copy_javascript\n" + steps({8}) + "prepare_project\n" +
+         steps({1, 2, 3, 4, 5, 6, 7}) + "timeouts_end_sagas; try_every_command");
+}
+
+TEST_F(DeploymentGuide, EveryCommandWorksBesideJsonSubjects) {
+  prepare_servers();
+  follow(". $SOURCE/tests/system/interop/scenarios.sh; copy_json_service; prepare_project\n" + steps({1, 2, 3}) +
+         "create_json_stream\n" + steps({4, 5, 6, 7}) + "timeouts_end_sagas; try_every_command");
 }
 
 TEST_F(DeploymentGuide, NeedsOnlyTheOwnerOfTheDatabases) {

@@ -4,7 +4,7 @@
 # shellcheck source=tools/setup/lib/example.sh
 . "$SOURCE/tools/setup/lib/example.sh"
 read -ra ports <<<"${PORTS:?}"
-started=()
+declare -A started=()
 PATH=$PATH:/usr/sbin
 mkdir -p "$WORK/root/etc"
 
@@ -18,22 +18,33 @@ trap 'echo "failed: $BASH_COMMAND"' ERR
 
 # start NAME COMMAND...: runs a server or service until it is ready. It does not get the administrator's password.
 start() {
+  rm -f "$WORK/$1.log"
   setpriv --pdeathsig KILL env -u PGPASSWORD -u QUADRILLE_NATS_URL "${@:2}" >"$WORK/$1.log" 2>&1 &
-  started+=($!)
-  until grep -qsE 'Server is ready|ready, http' "$WORK/$1.log"; do
+  started[$1]=$!
+  until grep -qsE '(Server|shipping) is ready|ready, http' "$WORK/$1.log"; do
     kill -0 $!
     sleep 0.1
   done
 }
 
+# stop NAME [SIGNAL]
+stop() {
+  kill "-${2:-TERM}" "${started[$1]}"
+  wait "${started[$1]}" || true
+  unset "started[$1]"
+}
+
 # start_service NAME SETTINGS_FILE COMMAND...
 start_service() {
-  start "$1" "QUADRILLE_HTTP=127.0.0.1:${ports[$(grep -oP '^http = "127.0.0.1:808\K.' "$2")]}" "${@:3}"
+  start "$1" "QUADRILLE_HTTP=127.0.0.1:${ports[$(grep -oP '^http = "127.0.0.1:808\K.' "$2" || echo 3)]}" "${@:3}"
 }
 
 curl() { command curl -sS --noproxy '*' --connect-to ":8080::${ports[0]}" --connect-to ":8081::${ports[1]}" "$@"; }
 
 sudo() { DESTDIR=$WORK/root "$@"; }
+
+# The set-up of the tests has installed the example's packages.
+npm() { ln -s "$SOURCE/build/node/services/javascript/node_modules" "$3"; }
 
 ssh() {
   local remote=${*:2}
@@ -44,7 +55,7 @@ ssh() {
 # Runs the unit's last ExecStart with the files of its LoadCredential lines.
 start_unit() {
   local units=$WORK/root/etc/systemd/system CREDENTIALS_DIRECTORY=$WORK/credentials/$1 unit name file
-  unit=$(shopt -s nullglob; sed -E "s/%i/${1#*@}/g; s#([=:])/(etc|opt)/#\1$WORK/root/\2/#" "$units/${1%@*}@.service" "$units/$1.service.d"/*.conf)
+  unit=$(shopt -s nullglob; sed -E "s/%i/${1#*@}/g; s#([=: ])/(etc|opt)/#\1$WORK/root/\2/#" "$units/${1%@*}@.service" "$units/$1.service.d"/*.conf)
   mkdir -p "$CREDENTIALS_DIRECTORY"
   while IFS=: read -r name file; do cp "$file" "$CREDENTIALS_DIRECTORY/$name"; done < <(sed -n 's/^LoadCredential=//p' <<<"$unit")
   eval "start_service $1 $CREDENTIALS_DIRECTORY/settings env -C / $(sed -n 's/^ExecStart=//p' <<<"$unit" | tail -n 1)"

@@ -1,7 +1,6 @@
 #!/usr/bin/env node
 // Takes the place of the shipping service: hears PaymentCaptured, says ShipmentBooked. Inbox, effect and outbox are one
 // transaction; what is in the outbox is published with the id it has there, and only then is the delivery acknowledged.
-// framework/docs/reference/messages.md goes through it.
 import { createServer } from 'node:http';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { connect, headers as natsHeaders } from 'nats';

@@ -32,3 +32,34 @@ set_tests_properties(ShortForm.RunsAloneAndAgainstTheLongForm PROPERTIES LABELS 
 add_test(NAME ReadmeSaga.SurvivesAKillAndIsDrawnAndReplayed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/readme_saga ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 set_tests_properties(ReadmeSaga.SurvivesAKillAndIsDrawnAndReplayed PROPERTIES LABELS readme TIMEOUT 900 COST 100
   ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
+
+# purchase_variant(NAME DIFF...): builds the example, changed by these diffs, as the program purchase-NAME.
+function(purchase_variant name)
+  set(folder ${CMAKE_CURRENT_BINARY_DIR}/${name})
+  set(files purchase.proto steps.hpp main.cpp)
+  list(TRANSFORM files PREPEND ${short}/ OUTPUT_VARIABLE sources)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources} ${ARGN})
+  file(REMOVE_RECURSE ${folder}/edited)
+  file(COPY ${sources} DESTINATION ${folder}/edited)
+  execute_process(COMMAND cat ${ARGN} COMMAND ${PROJECT_SOURCE_DIR}/tests/install/docs/apply_diff
+    WORKING_DIRECTORY ${folder}/edited COMMAND_ERROR_IS_FATAL ANY)
+  foreach(file ${files})
+    file(COPY_FILE ${folder}/edited/${file} ${folder}/${file} ONLY_IF_DIFFERENT)
+  endforeach()
+  set(CMAKE_CURRENT_BINARY_DIR ${folder})  # each variant generates headers of the same names
+  quadrille_contract(purchase_${name}_contract PROTOS ${folder}/purchase.proto IMPORT_DIR ${folder})
+  add_executable(purchase-${name} ${folder}/main.cpp)
+  target_compile_options(purchase-${name} PRIVATE -Wno-deprecated-declarations)  # the steps still read retired events
+  target_link_libraries(purchase-${name} PRIVATE purchase_${name}_contract quadrille::framework)
+  add_dependencies(system_test purchase-${name})
+endfunction()
+
+file(GLOB second CONFIGURE_DEPENDS changes/2*.diff)
+file(GLOB third CONFIGURE_DEPENDS changes/3*.diff)
+purchase_variant(2 ${second})
+purchase_variant(3 ${second} ${third})
+purchase_variant(json ${PROJECT_SOURCE_DIR}/tests/system/interop/json_subjects.diff)
+
+add_test(NAME ChangeGuide.EachProcedureKeepsSagasInFlight COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/changes/run ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(ChangeGuide.EachProcedureKeepsSagasInFlight PROPERTIES LABELS integration TIMEOUT 900 PROCESSORS 2 COST 170
+  ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
