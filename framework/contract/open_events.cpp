@@ -62,9 +62,9 @@ class Race {
            !leads_to(others, commands, v1::SagaRole::END_DONE) && !leads_to(others, timers, v1::SagaRole::END_UNDONE);
   }
 
-  /// The event leads to a pivot with the same rivals, with no effect on the way, and the rivals stand for all tries.
+  /// The failure leads to a pivot with the same rivals, with no effect on the way, and the rivals stand for all tries.
   [[nodiscard]] bool leads_to_another_try(const EventType& event) const {
-    if ((step_.bound ? step_.emits().size() <= 2 : !event.failure) ||
+    if (!event.failure || (step_.bound && step_.emits().size() <= 2) ||
         std::ranges::count(step_.continues, event.name) > 0)
       return false;
     const auto tries_again = [this](const Step* other) {

@@ -7,7 +7,7 @@
 namespace quadrille::contract {
 
 /// The events that win no race although no `leaves_open` names them, because their saga could not go on if they did:
-/// reminders, and results of a pivot that lead to another try. Maps a step's full name to short names of events.
+/// reminders, and failures of a pivot that lead to another try. Maps a step's full name to short names of events.
 /// It looks at this file alone, so that every program and tool finds the same, and only if that holds the whole flow.
 [[nodiscard]] std::multimap<std::string, std::string> implied_open_events(const google::protobuf::FileDescriptor& file);
 

@@ -38,6 +38,9 @@ struct OrchestrationReader {
 /// A pivot that can refuse runs before the others of its group, because they could not be undone after a refusal.
 [[nodiscard]] std::vector<std::vector<const OrchestratedStep*>> groups_of(const Orchestration& saga);
 
+/// Of a step that declares none.
+inline constexpr std::chrono::milliseconds usual_timeout{60'000};
+
 /// The names of the steps that the clock and a person run.
 inline constexpr const char* time_out_step = "TimeOut";
 inline constexpr const char* continue_step = "Continue";

@@ -242,10 +242,8 @@ class Reader {
 
   std::vector<std::string> heard_contexts(const Participant& participant) const {
     const auto& events = reading_.model.events;
-    // An external service with consumers or subjects of its own reads the copies of `publish_to`.
-    bool reads_copies = std::ranges::any_of(participant.consumers, [](const auto& one) { return one.stream != "EVT"; });
-    for (const auto& step : participant.steps)
-      for (const auto& name : step.emits()) reads_copies |= !events.at(name).subject.empty();
+    // An external service that declares consumers, and none on the event streams, reads the copies of `publish_to`.
+    const bool reads_copies = !participant.consumers.empty() && std::ranges::none_of(participant.consumers, [](const auto& one) { return one.stream == "EVT" || one.stream.starts_with("EVT_"); });
     std::set<std::string> contexts;
     for (const auto& step : participant.steps)
       for (const auto& trigger : step.triggers) {

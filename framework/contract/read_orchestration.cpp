@@ -18,7 +18,6 @@ using google::protobuf::ServiceDescriptor;
 using std::chrono::milliseconds;
 
 constexpr std::size_t usual_context_limit = 4096;
-constexpr milliseconds usual_timeout{60'000};
 constexpr milliseconds usual_patience{3'600'000};
 
 bool is_command(const Descriptor& message) { return !event_option(message).command_to().empty(); }
@@ -35,15 +34,25 @@ bool has_field(const Descriptor& message, const std::function<bool(const FieldDe
   return false;
 }
 
-/// The step that takes the command is compensatable, and leaves one of the failure replies to a later step.
+/// The step that takes the command is compensatable, and a later step of its participant can emit a failure reply.
 bool refuses_after_effect(const FileDescriptor& file, const OrchestratedStep& step) {
-  for (int s = 0; s < file.service_count(); ++s)
+  for (int s = 0; s < file.service_count(); ++s) {
+    bool has_effect = false;
+    bool refuses_later = false;
     for (int m = 0; m < file.service(s)->method_count(); ++m) {
       const auto& rpc = *file.service(s)->method(m);
-      if (rpc.input_type()->full_name() != step.command || step_option(rpc).kind() != v1::COMPENSATABLE) continue;
-      for (const auto& reply : step.no)
-        if (field_of_type(*rpc.output_type(), reply) == nullptr) return true;
+      const auto emits = [&](const std::string& reply) {
+        return rpc.output_type()->full_name() == reply || field_of_type(*rpc.output_type(), reply) != nullptr;
+      };
+      if (rpc.input_type()->full_name() == step.command) {
+        has_effect = step_option(rpc).kind() == v1::COMPENSATABLE;
+        refuses_later |= !std::ranges::all_of(step.no, emits);
+      } else {
+        refuses_later |= rpc.options().GetExtension(v1::step).continues_size() > 0 && std::ranges::any_of(step.no, emits);
+      }
     }
+    if (has_effect && refuses_later) return true;
+  }
   return false;
 }
 

@@ -205,9 +205,10 @@ class SagaTimeout {
 
   [[nodiscard]] std::optional<Fault> check_subject() const {
     const auto subject = expiry_subject();
-    if (subject.empty() && !refusal_->subject.empty() && model_.find_participant(pivot_->participant)->hears.empty())
-      return refuse("no subject leads to the external service " + pivot_->participant,
-                    "let an event with publish_to trigger " + pivot_->name);
+    if (subject.empty() && !refusal_->subject.empty())
+      return refuse(
+          "no subject leads to the external service " + pivot_->participant,
+          "let an event with publish_to trigger " + pivot_->name + ", and declare the consumer that reads it");
     for (const auto& trigger : pivot_->triggers)
       for (const auto& field : model_.events.at(trigger).fields)
         if (subject.find("{" + field.name + "}") != std::string::npos && start_->find_field(field.name) == nullptr)

@@ -144,6 +144,9 @@ class SlipSearch {
     if (twin == nullptr && is_orchestrated(rpc)) return;
     if (const auto* undo = unclaimed_compensation(rpc))
       add("compensated_by: " + in_quotes(undo), "");
+    else if (known == v1::QUERY && twin->options().GetExtension(v1::step).kind() != known)
+      add("kind: RETRIABLE", " and " + name(twin->service()) + "." + name(twin) +
+                                 " if it follows the pivot, or kind: QUERY if it changes nothing");
     else if (known == v1::PIVOT || known == v1::RETRIABLE || known == v1::QUERY)
       add("kind: " + v1::StepKind_Name(known), ", as in " + name(twin->service()) + "." + name(twin));
     else if (std::ranges::any_of(members(rpc.output_type()), is_refusal) &&

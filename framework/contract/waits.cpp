@@ -39,13 +39,15 @@ bool others_may_reopen(const Model& model, const Participant& participant, const
 /// The only step that opens the wait runs once in a saga, and the event is its failure or its compensation's.
 bool forecloses(const Model& model, const Participant& participant, const Step& step, const Step& emitter,
                 const EventType& event) {
+  if (outlasts_wait(emitter, step) && emitter.is_rival_of(step)) return true;
   const auto opens = [&](const Step& other) { return opens_wait(other, step); };
   if (std::ranges::count_if(participant.steps, opens) != 1) return false;
   const auto& opener = *std::ranges::find_if(participant.steps, opens);
   const auto starts = [&](const std::string& name) { return model.events.at(name).has_role(v1::SagaRole::START); };
   const bool runs_once = !opener.timeout && opener.continues.empty() && std::ranges::all_of(opener.triggers, starts) &&
                          (opener.triggers.size() < 2 || opener.start == Start::all_of);
-  return runs_once && (&emitter == &opener ? event.failure : emitter.name == opener.compensated_by) &&
+  return (runs_once || (opener.is_commanded && opener.kind != v1::RETRIABLE)) &&
+         (&emitter == &opener ? event.failure : emitter.name == opener.compensated_by) &&
          !leads_to_wait(model, participant, step, event.name);
 }
 

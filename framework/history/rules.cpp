@@ -102,10 +102,7 @@ void Rules::plan_rivals(const contract::Step& step, Plan& plan) const {
   bool decides_once = false;
   for (const auto& rival : participant_.steps) {
     if (!rival.is_rival_of(step) || (step.timeout && step.timeout->armed_by == rival.name)) continue;
-    // An orchestrator's compensation ends a wait, but is still due if the wait was answered first.
-    if (step.is_commanded && step.kind == v1::COMPENSATION &&
-        ((rival.kind == v1::QUERY && rival.releases.empty()) || rival.compensated_by == step.name))
-      continue;
+    if (contract::outlasts_wait(step, rival)) continue;
     decides_once |= !step.timeout && (step.kind == v1::PIVOT || rival.kind == v1::PIVOT || step.wait_is_inferred);
     const auto* arming = rival.timeout ? participant_.find_step(rival.timeout->armed_by) : nullptr;
     for (const auto& name : rival.emits()) {
@@ -189,11 +186,6 @@ Ruling Rules::judge(const contract::Step& step, const Scope& scope, std::span<co
         !scope.excludes(fact.scope) && !has_led_to(fact, scope))
       undone = &fact;
   }
-  const auto has_undone_it = [](const Fact* fact) {
-    return fact->step != nullptr && (fact->step->kind == v1::COMPENSATION || fact->step->kind == v1::QUERY);
-  };
-  if (step.is_commanded && !plan.undoes.empty() && std::ranges::any_of(decided, has_undone_it))
-    return {.nothing_to_undo = true};
   if (!decided.empty()) return {Rule::first_wins, decided.back(), end};
   if (undone != nullptr)
     return {.forbids = Rule::not_after_compensation,

@@ -73,7 +73,7 @@ void SagaInstance::apply(const google::protobuf::Message& event) {
             ", which has neither the saga's state nor its context: was this program built with an older contract?",
         ReasonClass::contract);
   progress_ = move->progress();
-  if (move->cause() == v1::SagaMove::OK) succeeded_.insert(move->step());
+  if (move->cause() == v1::SagaMove::OK || move->cause() == v1::SagaMove::NO) replied_.insert(move->step());
   context_->CopyFrom(event.GetReflection()->GetMessage(event, remembered));
 }
 
@@ -123,7 +123,7 @@ struct Orchestrator::Conduct {
   /// An older base class takes the zeros of a compensation that had something to undo. Where that can change the data,
   /// the saga records that a step has succeeded after its timeout.
   [[nodiscard]] std::optional<orchestrator::Transition> note_late_success(const SagaInstance& instance, const orchestrator::Heard& reply) const {
-    if (reply.cause != v1::SagaMove::OK || instance.progress().state() != v1::SagaProgress::COMPENSATING || instance.has_succeeded(reply.rpc)) return std::nullopt;
+    if (reply.cause != v1::SagaMove::OK || instance.progress().state() != v1::SagaProgress::COMPENSATING || instance.has_replied(reply.rpc)) return std::nullopt;
     const auto* undo = saga.find_step(saga.find_step(reply.rpc)->compensated_by);
     const auto& data = *instance.remembered().GetDescriptor();
     for (int i = 0; undo != nullptr && i < data.field_count(); ++i)
@@ -195,10 +195,10 @@ std::unique_ptr<google::protobuf::Message> Orchestrator::handle(int step_index,
   context->CopyFrom(saga.remembered());
   if (begins) begin_with(trigger, *context);
   // The runtime replies for a compensation that has nothing to undo, with values that no step has set.
-  const bool may_be_empty = heard.cause == v1::SagaMove::UNDONE && !saga.has_succeeded(next->move.step());
+  const bool may_be_empty = heard.cause == v1::SagaMove::UNDONE && !saga.has_replied(next->move.step());
   if (own.saga.find_step(rpc) != nullptr && !is_late && !(may_be_empty && takes_only_set_fields()))
     fold_of(step_index, trigger, *context);
-  if (may_be_empty) restore_erased(trigger, saga.remembered(), *context);
+  if (may_be_empty || (heard.cause == v1::SagaMove::UNDONE && !takes_only_set_fields() && own.plan.find(next->move.step())->refuses_after_effect)) restore_erased(trigger, saga.remembered(), *context);
   own.check_size(*context, next->move);
   for (const auto& command : next->commands) {
     auto message = command_of(contract().FindMethodByName(command.rpc)->index(), *context);

@@ -23,9 +23,9 @@ const std::vector<RuleText>& rule_book() {
        "Give each participant an event of its own."},
       {"QDR104", "one subject for two events", "A consumer of one event also receives the other and cannot parse it.",
        "Give each type of event subjects of its own: another name, aggregate or template."},
-      {"QDR105", "a filter that matches undeclared events",
-       "The consumer receives messages that no step handles. They add load and may be misinterpreted.",
-       "Narrow the filter to the events the steps name, or declare the step."},
+      {"QDR105", "a filter that does not fit its steps",
+       "The consumer receives messages that no step handles, or misses one that a step needs.",
+       "Let the filters match exactly the events that the steps name, or declare the step."},
       {"QDR106", "stored by no stream, or by two",
        "Without a stream, a message is lost when no subscriber is connected. The broker rejects two streams with the "
        "same subject.",

@@ -25,12 +25,12 @@ class SagaInstance : public Aggregate {
 
   [[nodiscard]] const v1::SagaProgress& progress() const { return progress_; }
   [[nodiscard]] const google::protobuf::Message& remembered() const { return *context_; }
-  /// Whether the saga has handled a successful reply to this step.
-  [[nodiscard]] bool has_succeeded(const std::string& step) const { return succeeded_.contains(step); }
+  /// Whether the saga has handled a reply to this step.
+  [[nodiscard]] bool has_replied(const std::string& step) const { return replied_.contains(step); }
 
  private:
   v1::SagaProgress progress_;
-  std::set<std::string> succeeded_;
+  std::set<std::string> replied_;
   std::unique_ptr<google::protobuf::Message> context_;
 };
 

@@ -1,5 +1,6 @@
 #include "runtime/inbox/external_event.hpp"
 
+#include "contract/declared.hpp"
 #include "contract/external.hpp"
 #include "contract/identity.hpp"
 #include "core/envelope.hpp"
@@ -16,6 +17,17 @@
 namespace quadrille::runtime {
 namespace {
 
+/// A starting step without code refuses a key that it knows. One with code may begin another saga on it.
+bool has_one_saga_per_key(const google::protobuf::FileDescriptor& file) {
+  const auto& sagas = file.options().GetRepeatedExtension(v1::saga);
+  if (sagas.size() != 1 || sagas[0].started_by_size() != 1) return false;
+  for (int s = 0; s < file.service_count(); ++s)
+    for (int m = 0; m < file.service(s)->method_count(); ++m)
+      if (const auto& rpc = *file.service(s)->method(m); rpc.output_type()->name() == sagas[0].started_by(0))
+        return contract::step_option(rpc).passes_on() && !contract::stream_option(*rpc.output_type()).shared();
+  return false;
+}
+
 /// A compensation's trigger also comes for a step that has refused or is still pending, so that no wait has begun.
 std::optional<Cause> saga_to_compensate(const Part& part, Transaction& transaction, const contract::Step& undo,
                                         const std::string& key) {
@@ -25,10 +37,12 @@ std::optional<Cause> saga_to_compensate(const Part& part, Transaction& transacti
   };
   for (const auto& step : part.declared().steps) {
     if (step.compensated_by != undo.name) continue;
-    transaction.events().for_each(part.stream_of(key), [&](const Event& event) {
-      if (std::ranges::count(step.emits(), event.type) + std::ranges::count(undo.emits(), event.type) > 0)
-        follow(event);
-    });
+    // Otherwise the reply may be for a later saga, whose trigger is still on its way.
+    if (has_one_saga_per_key(*part.participant().contract().file()))
+      transaction.events().for_each(part.stream_of(key), [&](const Event& event) {
+        if (std::ranges::count(step.emits(), event.type) + std::ranges::count(undo.emits(), event.type) > 0)
+          follow(event);
+      });
     for (const auto& name : step.triggers) {
       const auto& type = part.event_type(name);
       if (type.shared || step.key_in(type) != type.key_field) continue;

@@ -318,7 +318,7 @@ bool PendingJob::admit(JobRows& rows) {
   finding_ =
       !state.failure && content_.event && engine_.handler().leaves(event()) ? Finding::for_newer_version : Finding::due;
   if (finding_ == Finding::due && needs_run() && !about.command_key.empty() &&
-      !superseding_command(engine_.context().part, rows.transaction, message_).empty())
+      !superseding_command(engine_.context().part, rows.transaction, message_, rows.now).empty())
     skips_command_ = true;
   return finding_ == Finding::due;
 }

@@ -1,5 +1,7 @@
 #include "runtime/inbox/superseded.hpp"
 
+#include "contract/durations.hpp"
+#include "contract/orchestration.hpp"
 #include "core/envelope.hpp"
 #include "runtime/common/import_headers.hpp"
 #include "runtime/steps/step_admission.hpp"
@@ -20,9 +22,27 @@ Event event_of(const WaitingMessage& message) try { return to_event(message.mess
   return {};
 }
 
+/// The command is a query before the pivot, and its time is over. False if the participant's file lacks the
+/// orchestrator.
+bool has_timed_out(const Part& part, const Event& command, TimePoint now) {
+  const auto& file = *part.participant().contract().file();
+  for (int s = 0; s < file.service_count(); ++s) {
+    const auto& service = *file.service(s);
+    for (int m = 0; service.options().HasExtension(v1::orchestration) && m < service.method_count(); ++m) {
+      const auto& option = service.method(m)->options().GetExtension(v1::step);
+      if (option.kind() == v1::PIVOT) break;
+      const auto timeout = contract::to_milliseconds(option.timeout().after());
+      if (option.kind() == v1::QUERY && service.method(m)->input_type()->full_name() == command.type)
+        return now > command.recorded_at + (timeout.count() > 0 ? timeout : contract::usual_timeout);
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
-std::string superseding_command(const Part& part, Transaction& transaction, const WaitingMessage& message) {
+std::string superseding_command(const Part& part, Transaction& transaction, const WaitingMessage& message,
+                                TimePoint now) {
   constexpr std::size_t most_commands = 1000;
   if (message.attempts == 0 && !message.stuck) return {};
   const auto command = event_of(message);
@@ -37,7 +57,7 @@ std::string superseding_command(const Part& part, Transaction& transaction, cons
   if (steps.empty() || !std::ranges::all_of(steps, may_be_skipped) ||
       part.event_type(command.type).command_to != part.name())
     return {};
-  std::string newest;
+  auto newest = has_timed_out(part, command, now) ? message.message_id : "";
   for (const auto& later :
        transaction.pending().following(part.name(), {{message.stream, message.version}}, most_commands))
     if (const auto event = event_of(later);
@@ -61,7 +81,7 @@ void SupersededMessages::release(bool some_are_stuck, bool some_wait_behind) {
   for (const auto& seen : pending) {
     if (seen.attempts == 0 && !seen.stuck) continue;
     const auto transaction = context.store.begin();
-    const auto compensation = superseding_command(context.part, *transaction, seen);
+    const auto compensation = superseding_command(context.part, *transaction, seen, context.clock.now());
     if (released_.find(seen.message_id + compensation) != nullptr) continue;
     if (compensation.empty() && (!seen.stuck || !is_superseded(*transaction, seen))) continue;
     auto message = transaction->pending().find_waiting(name, seen.message_id);

@@ -5,11 +5,11 @@
 
 namespace quadrille::runtime {
 
-/// An orchestrator compensates only when it awaits no other reply. So a compensation behind a failed command of its
-/// saga supersedes that command, unless a call of it stands. Returns the id of the newest such compensation, or
-/// nothing.
-[[nodiscard]] std::string superseding_command(const Part& part, Transaction& transaction,
-                                              const WaitingMessage& message);
+/// A failed command is superseded once its orchestrator no longer awaits the reply, unless a call of it stands. A
+/// compensation behind it shows that, and so does the timeout of a query, which has no compensation. Returns the id of
+/// the newest such compensation or of that query, and otherwise nothing.
+[[nodiscard]] std::string superseding_command(const Part& part, Transaction& transaction, const WaitingMessage& message,
+                                              TimePoint now);
 
 /// Finds such commands, and stuck messages whose steps a rule has come to forbid, as after their saga's timeout. An
 /// operator has nothing to repair there, so each is made due once more. Its steps are then skipped.

@@ -1,4 +1,5 @@
 // Without a macro this compiles: the older base classes accept every design, and code may fill a saga's data.
+#include "bounded_pivot.steps.hpp"
 #include "ledger_of_refunds.steps.hpp"
 #include "refund_fans_out.steps.hpp"
 #include "relayed_amount.quadrille.hpp"
@@ -8,7 +9,7 @@
 #include "voucher_first.steps.hpp"
 
 #ifdef UNSOUND
-struct Payment : UNSOUND::steps::Payment {};
+struct Unsound : UNSOUND {};
 #endif
 struct OlderPayment : relay::PaymentSteps<>::WithRules {};
 

@@ -65,5 +65,12 @@ TEST_F(OrchestratedWait, IsUndoneIfItsAnswerCrossesTheTimeout) {
   expect_undone(saga);
 }
 
+TEST_F(OrchestratedWait, ThatNeverOpenedRefusesAnAnswerForGood) {
+  const auto saga = file("postpones");
+  system_.advance(2h).expect_state(saga, SagaState::cancelled);
+  EXPECT_THAT([&] { system_.when(message<Decision>("id: 'postpones'")); },
+              ::testing::ThrowsMessage<std::runtime_error>(::testing::HasSubstr("410")));
+}
+
 }  // namespace
 }  // namespace claim

@@ -1,6 +1,6 @@
 set(short ${PROJECT_SOURCE_DIR}/services/purchase)
 quadrille_contract(errand_contract PROTOS decimal.proto deposit.proto errand.proto fallback.proto intake.proto lease.proto recharge.proto
-  bounded_pivot.proto fallback_pivot.proto overdue_timer.proto reminder_arms_expiry.proto rematch.proto replan.proto seating.proto voucher.proto withdrawal.proto)
+  fallback_pivot.proto overdue_timer.proto reminder_arms_expiry.proto rematch.proto replan.proto seating.proto voucher.proto withdrawal.proto)
 # The example's contract with the id of a charge in PaymentCharged.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${short}/purchase.proto)
 file(READ ${short}/purchase.proto card)

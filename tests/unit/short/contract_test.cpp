@@ -58,6 +58,7 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
 TEST(Hints, NameDesignsThatTheRulesCannotKeep) {
   for (const auto& [design, hint] :
        std::map<std::string, std::string>{{"endless_refund", "a first alternative that leaves the loop"},
+                                          {"bounded_pivot", "leaves_open: \"Busy\""},
                                           {"ledger_of_refunds", "Unbook gets the full amount"},
                                           {"relayed_amount", "Release gets no n"},
                                           {"refund_fans_out", "Restock gets no item"},

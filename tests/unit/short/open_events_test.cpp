@@ -1,5 +1,4 @@
 // Reminders and fallbacks win no race, although their contracts have no leaves_open.
-#include "bounded_pivot.steps.hpp"
 #include "contract/expand.hpp"
 #include "fallback_pivot.steps.hpp"
 #include "local_servers/embedded/child_process.hpp"
@@ -58,36 +57,20 @@ TEST(ImpliedOpenEvents, APaymentCountsAfterTheReminderButNotAfterTheExpiry) {
   }
 }
 
-template <class Order, class Shipping, class Planner, class Buy, class No>
-void expect_withdrawal_between_tries_to_win() {
-  Choreography system;
-  system.add<Order>().template add<Shipping>().template add<Planner>().away("planner");
-  const auto kept = system.when(message<Buy>("id: '1'"));
-  const auto withdrawn = system.when(message<Buy>("id: '2'"));
-  system.when(message<No>("id: '2'"));
-  system.back("planner").advance(1min).expect_state(kept, SagaState::completed);
-  system.expect_state(withdrawn, SagaState::cancelled);
-  EXPECT_THAT(system.said(withdrawn), ::testing::Not(::testing::Contains("shipping.Shipped")));
-}
-
 TEST(ImpliedOpenEvents, AWithdrawalStopsTheFallback) {
   using namespace fall;
   struct Carrier : steps::Shipping {
     ShipResult ship(const Placed&, Step&) override { return Busy{}; }
     PostResult post(const Planned&, Step&) override { return Shipped{}; }
   };
-  expect_withdrawal_between_tries_to_win<steps::Order, Carrier, steps::Planner, Buy, No>();
-}
-
-TEST(ImpliedOpenEvents, AWithdrawalStopsTheNextRound) {
-  using namespace polls;
-  struct Carrier : steps::Shipping {
-    ShipResult ship(const Due& due, Step&) override {
-      if (due.has_placed()) return Busy{};
-      return Shipped{};
-    }
-  };
-  expect_withdrawal_between_tries_to_win<steps::Order, Carrier, steps::Planner, Buy, No>();
+  Choreography system;
+  system.add<steps::Order>().add<Carrier>().add<steps::Planner>().away("planner");
+  const auto kept = system.when(message<Buy>("id: '1'"));
+  const auto withdrawn = system.when(message<Buy>("id: '2'"));
+  system.when(message<No>("id: '2'"));
+  system.back("planner").advance(1min).expect_state(kept, SagaState::completed);
+  system.expect_state(withdrawn, SagaState::cancelled);
+  EXPECT_THAT(system.said(withdrawn), ::testing::Not(::testing::Contains("shipping.Shipped")));
 }
 
 TEST(ImpliedOpenEvents, AreWrittenIntoTheLongForm) {

@@ -42,5 +42,17 @@ TEST(OrchestratedHold, ThatExpiresBeforeItsPivotCancelsTheSaga) {
   }
 }
 
+TEST(OrchestratedQuery, ThatKeepsFailingIsSupersededByItsTimeout) {
+  using namespace quadrille::testing;
+  struct Unreachable : steps::Risk {
+    Checked check(const CheckBuyer&, Step&) override { throw quadrille::RetryAfter(std::chrono::minutes(7), "closed"); }
+  };
+  Choreography system;
+  system.add<steps::Sale>().add<Hall>().add<Unreachable>().resource("hall", "seat", 1);
+  const auto saga = system.when(message<Buy>("id: '1'"));
+  system.advance(std::chrono::hours(3)).expect_state(saga, SagaState::cancelled);
+  EXPECT_TRUE(system.stuck("risk").empty());
+}
+
 }  // namespace
 }  // namespace seating

@@ -71,7 +71,25 @@ TEST(Slips, ThatWouldStallASagaOrLoseARefundAreReported) {
   expect_hints(content(root() / "tests/unit/short/seating.proto"),
                {{"Timer) returns (Gone)", "Timer) returns (Freed)",
                  "make Expire an OBSERVER if it only reminds, or let it return a failure"},
+                {R"({ releases: "seat" })", R"({ releases: "seat", settles: "Expire" })", "remove the settles"},
                 {"message FreeSeat {", "message FreeSeat { uint32 score = 3;", "remove it from the command"}});
+}
+
+TEST(Slips, ThatKeepATimeoutFromAnExternalPivotAreReported) {
+  auto contract = content(root() / "services/purchase/purchase.proto") +
+                  R"(option (quadrille.v1.broker_stream) = { name: "S", subject: "s.>" };)";
+  const auto add = [&](const std::string& place, const std::string& text) {
+    contract.insert(contract.find(place) + place.size(), text);
+  };
+  const std::string consumer = R"(, consumer: { name: "s", stream: "S", filter: "s.in.>" })";
+  add("service Shipping {",
+      R"(option (quadrille.v1.service_stream).subject = "s.{Event}"; option (quadrille.v1.service_participant) = { external: true)" +
+          consumer + " };");
+  add("message PaymentCharged {", R"(option (quadrille.v1.event).publish_to = "s.in.{Event}";)");
+  add("returns (OrderCompleted)", R"({ option (quadrille.v1.step).continues = "OrderPlaced"; })");
+  add("returns (PaymentRefunded)", R"({ option (quadrille.v1.step).continues = "PaymentCharged"; })");
+  expect_hints(contract, {{"s.in.>", "s.in.PaymentCharged", R"(add the filter "s.in.OrderExpired")"},
+                          {consumer, "", "let an event with publish_to trigger Ship, and declare the consumer"}});
 }
 
 }  // namespace

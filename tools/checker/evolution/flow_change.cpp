@@ -118,7 +118,7 @@ class Changes {
     const auto name = old.full_name();
     kinds(old, now);
     for (const auto& trigger : old.triggers)
-      if (const auto next = replacement(before, after, trigger, old.triggers, now.triggers); !next.empty())
+      if (const auto next = replacement(before, after, trigger, old.triggers, now.triggers); !next.empty() && !after.find_participant(now.participant)->external)
         needs_upcaster(now, trigger, after.events.at(next));
       else if (!has(now.triggers, trigger))
         add(old.kind == v1::OBSERVER ? Severity::warning : Severity::error, now.location, {name, trigger},

@@ -3,6 +3,7 @@
 #include "checker/unsound.hpp"
 #include "contract/identity.hpp"
 #include "contract/undo_loops.hpp"
+#include "contract/waits.hpp"
 
 #include <algorithm>
 
@@ -249,8 +250,9 @@ void rival_of_a_repeated_pivot(const Context& context, const SagaFlow& saga, Gra
       context.add("QDR110", Severity::warning, {pivot, node},
                   graph.label(pivot) + " wins against " + graph.label(rival) + " with " + event.short_name +
                       ", although the two compete again",
-                  "if that event decides nothing, add leaves_open: \"" + event.short_name + "\" to " + step.name, {},
-                  saga.saga().name);
+                  "if that event decides nothing, add leaves_open: \"" + event.short_name + "\" to " + step.name +
+                      "; otherwise let a RETRIABLE step follow it",
+                  {}, saga.saga().name);
   }
 }
 
@@ -275,17 +277,18 @@ void command_without_a_reply(const Context& context, const SagaFlow& saga, Graph
   const auto& other = graph.step(rival);
   const bool undoes = step.kind == v1::COMPENSATION;
   if (other.is_commanded || other.kind == v1::OBSERVER ||
-      (undoes ? other.kind != v1::RETRIABLE : step.kind != v1::PIVOT && step.kind != v1::RETRIABLE))
+      (undoes ? contract::outlasts_wait(step, other) : step.kind != v1::PIVOT && step.kind != v1::RETRIABLE))
     return;
   for (const auto& name : other.emits())
     if (const auto& event = graph.model().events.at(name);
         !other.leaves_open(event) && (!event.failure || std::ranges::count(step.emits(), name) == 0))
-      return context.add("QDR139", Severity::warning, {commanded, rival},
-                         graph.label(commanded) + " gives its orchestrator no reply after " + graph.label(rival) +
-                             " has won with " + event.short_name,
-                         "make " + other.name + " an OBSERVER if it only reminds, or " +
-                             (undoes ? "a COMPENSATION if it undoes the step" : "let it return a failure of the pivot"),
-                         {}, saga.saga().name);
+      return context.add(
+          "QDR139", Severity::warning, {commanded, rival},
+          graph.label(commanded) + " gives its orchestrator no reply after " + graph.label(rival) + " has won with " +
+              event.short_name,
+          undoes ? "remove the settles between the two, and let " + other.name + " undo nothing but holds"
+                 : "make " + other.name + " an OBSERVER if it only reminds, or let it return a failure of the pivot",
+          {}, saga.saga().name);
 }
 
 /// `only_certain` leaves out an event that wins against a step without which the saga can do.

@@ -43,7 +43,7 @@ void reply_after_a_wait(const Context& context, const contract::Participant& con
   const auto warn = [&](const contract::Location& place, const std::string& what, const std::string& repair) {
     add(context, "QDR139", place, what, repair, conductor.name, step.name, Severity::warning);
   };
-  if (waiting.start == contract::Start::command && step.timeout == std::chrono::minutes(1) && (step.kind == v1::QUERY || step.kind == v1::COMPENSATABLE))
+  if (waiting.start == contract::Start::command && step.timeout == contract::usual_timeout && (step.kind == v1::QUERY || step.kind == v1::COMPENSATABLE))
     warn(step.location, step.name + " waits only one minute for the command " + waiting.full_name(), "add timeout: { after: { seconds: 3600 } } to " + step.name + ", or another time");
   const auto* undo = conductor.orchestration->find_step(step.compensated_by);
   for (const auto& other : context.graph.model().find_participant(step.participant)->steps)
@@ -90,7 +90,7 @@ void answered_otherwise(const Context& context, const contract::Participant& con
                  step.name + " is " + v1::StepKind_Name(step.kind) + " here and " + v1::StepKind_Name(handler->kind) + " at " + handler->full_name(),
                  (step.kind == v1::COMPENSATABLE ? "set compensated_by" : "set kind: " + v1::StepKind_Name(step.kind)) + " on " + handler->name + ", or change " + step.name + ": the kind determines how a failure is handled", conductor.name, step.name);
     for (auto& event : handler->emits()) emitted.insert(std::move(event));
-    if (!handler->continues.empty() || handler->timeout) reply_after_a_wait(context, conductor, step, *handler);
+    if (!handler->continues.empty()) reply_after_a_wait(context, conductor, step, *handler);
   }
   for (const auto& reply : replies)
     if (emitted.erase(reply) == 0)

@@ -151,6 +151,26 @@ void filter_that_hears_more(const Context& context, const SubjectIndex& index) {
   }
 }
 
+/// QDR105: an external service never gets a copy that one of its steps takes. Without its timeout, a saga stays open.
+void filters_that_miss_a_copy(const Context& context) {
+  const auto& graph = context.graph;
+  for (const auto node : graph.all_events()) {
+    if (graph.event(node).publish_to.empty()) continue;
+    auto copy = graph.event(node);
+    copy.subject = copy.publish_to;
+    const auto subject = copy.subject_pattern();
+    const auto reads_it = [&](const contract::Consumer& consumer) {
+      return consumer.filters.empty() || std::ranges::any_of(consumer.filters, [&](const auto& filter) { return overlap(filter, subject); });
+    };
+    const bool is_timeout = std::ranges::any_of(graph.before(node), [&](auto step) { return graph.step(step).timeout.has_value(); });
+    for (const auto step : graph.next(node))
+      if (const auto& reader = *graph.model().find_participant(graph.step(step).participant);
+          reader.external && std::ranges::count(reader.hears, copy.context) == 0 && std::ranges::none_of(reader.consumers, reads_it))
+        context.add("QDR105", is_timeout ? Severity::error : Severity::warning, {step, node},
+                    "no consumer of " + reader.name + " gets " + copy.short_name, "add the filter \"" + subject + "\"");
+  }
+}
+
 /// QDR107: what the broker refuses (errors 10136; 10099 and 10100 on a work queue).
 void filters_that_overlap(const Context& context) {
   const auto& model = context.graph.model();
@@ -184,6 +204,7 @@ void check_subjects(const Context& context) {
   placeholder_that_breaks_the_subject(context);
   kept_by_no_stream_or_by_two(context);
   filter_that_hears_more(context, index);
+  filters_that_miss_a_copy(context);
   filters_that_overlap(context);
 }
 
