@@ -19,11 +19,19 @@
 #include <thread>
 #include <unistd.h>
 
+#if __has_include(<jemalloc/jemalloc.h>)
+#include <jemalloc/jemalloc.h>
+#endif
+
 /// jemalloc reads it, where it is linked; the environment's MALLOC_CONF goes before. A participant's few threads need
 /// few arenas, and what a burst has taken goes back within a second: a quarter less memory at the peak.
-/// Each of the HTTP server's many threads has a cache, which is limited to small blocks.
+/// Each of the many HTTP and worker threads has a cache, which is limited to a few small blocks.
 extern "C" {
+#if defined(JEMALLOC_VERSION_MAJOR) && JEMALLOC_VERSION_MAJOR * 100 + JEMALLOC_VERSION_MINOR >= 503
+const char* malloc_conf = "narenas:2,dirty_decay_ms:1000,muzzy_decay_ms:0,lg_tcache_max:10,tcache_nslots_small_max:20";
+#else
 const char* malloc_conf = "narenas:2,dirty_decay_ms:1000,muzzy_decay_ms:0,lg_tcache_max:10";
+#endif
 }
 
 namespace quadrille {
