@@ -154,9 +154,10 @@ TEST_F(DeferredSql, ScarceStockIsSoldExactlyAndAStepSeesItsOwnWrites) {
 TEST_F(DeferredSql, ConditionalWritesHoldNoConnectionAndSellExactly) {
   std::atomic<int> runs = 0;
   sell([&](Step& step, int sale) {
+    if (sale < 10) return false;
     step.query("INSERT INTO sales VALUES ($1)", sale);
     if (step.query("UPDATE tally SET n = n + 1 WHERE n < 30 RETURNING 1").empty()) return step.undo_sql(), false;
-    return sale < 10 || ++runs >= 20 || eventually([&] { return runs >= 20; });
+    return ++runs >= 20 || eventually([&] { return runs >= 20; });
   });
   EXPECT_EQ(events("kiosk", "Charged"), 30);
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), 30);
