@@ -92,5 +92,25 @@ TEST(Slips, ThatKeepATimeoutFromAnExternalPivotAreReported) {
                           {consumer, "", "let an event with publish_to trigger Ship, and declare the consumer"}});
 }
 
+TEST(Slips, AStepAndItsWaitMayShareAFailure) {
+  auto contract = content(root() / "tests/support/patterns/claim/claim.proto");
+  const std::string option = R"(.compensated_by = "Withdraw")";
+  expect_hints(contract.replace(contract.find(option), option.size(),
+                                R"( = { compensated_by: "Withdraw", or_fails: "Denied" })"),
+               {});
+}
+
+TEST(Slips, AKindThatBothSidesOmitIsNotTakenForAQuery) {
+  auto contract = content(root() / "tests/unit/short/seating.proto");
+  const auto add = [&](const std::string& place, const std::string& text) {
+    contract.insert(contract.find(place), text);
+  };
+  const std::string kind = "{ option (quadrille.v1.step).kind = QUERY; }";
+  add("rpc Free(", "rpc Mail(SendMail) returns (Mailed)" + kind);
+  add("rpc Expire(", "rpc Mail(SendMail) returns (Mailed);");
+  contract += "message SendMail { string id = 1; string command_key = 2; } message Mailed { string id = 1; }";
+  expect_hints(contract, {{kind, ";", "add kind: RETRIABLE to Mail and Hall.Mail"}});
+}
+
 }  // namespace
 }  // namespace quadrille
