@@ -16,7 +16,7 @@ set(quadrille_library_headers
 # Our own headers that most units include. An edit of one rebuilds everything.
 set(quadrille_common_headers
   contract/model.hpp history/graph.hpp ports/store.hpp quadrille/participant.hpp
-  quadrille/casefile/v1/case.pb.h quadrille/casefile/v1/report.pb.h quadrille/control/v1/control.pb.h
+  quadrille/control/v1/control.pb.h
   quadrille/v1/orchestration.pb.h quadrille/v1/registration.pb.h quadrille/v1/supervision_events.pb.h)
 
 # quadrille_profile(NAME FLAGS ... [HEADERS ...] [INSTANCES ...] [DEPS ...]): compiler flags and a header precompiled with them.
