@@ -37,11 +37,13 @@ class StepAnswers::AnsweredStep final : public runtime::EffectStep {
                                "'; add .outside(ANSWER) to the step's answers");
   }
 
-  std::vector<Row> sql(std::string_view statement, std::span<const std::string> /*parameters*/) override {
+  std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override {
     if (const auto call = take(std::string(statement))) return call->rows;
+    if (answers_.runs_sql_) return EffectStep::sql(statement, parameters);
     if (!asks_for_rows(statement)) return {};
-    throw std::runtime_error("the test has no rows for `" + std::string(statement) +
-                             "`; add .sql(STATEMENT, ROWS) to the step's answers");
+    throw std::runtime_error(
+        "the test has no rows for `" + std::string(statement) +
+        "`; add .sql(STATEMENT, ROWS) to the step's answers, or write the test with --store postgres");
   }
 
  private:
@@ -124,6 +126,11 @@ StepAnswers& StepAnswers::in_trace(std::string context) {
 
 StepAnswers& StepAnswers::sql(std::string statement, std::vector<Step::Row> rows) {
   calls_.push_back({std::move(statement), std::move(rows), {}, {}});
+  return *this;
+}
+
+StepAnswers& StepAnswers::runs_sql() {
+  runs_sql_ = true;
   return *this;
 }
 

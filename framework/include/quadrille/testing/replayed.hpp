@@ -19,7 +19,9 @@ class StepAnswers {
   StepAnswers& in_trace(std::string context);
   /// The rows of this statement, whatever its parameters. A statement that only writes needs no answer.
   StepAnswers& sql(std::string statement, std::vector<Step::Row> rows = {});
-  /// The statement throws instead.
+  /// A statement without a given answer runs on the Scenario's Database.
+  StepAnswers& runs_sql();
+  /// This statement throws.
   StepAnswers& sql_throws(std::string statement, const std::exception_ptr& error);
   /// The answer of the next outside call: a string, a number as text, or a serialized message.
   StepAnswers& outside(std::string answer);
@@ -61,6 +63,7 @@ class StepAnswers {
   std::vector<Call> calls_;
   Effects expected_;
   Effects performed_;
+  bool runs_sql_ = false;
   bool allows_more_ = true;
   std::string saga_id_;
   std::string trace_;
@@ -80,7 +83,7 @@ class ReplayedBase : public Participant {
   std::map<std::string, StepAnswers> answers_;
 };
 
-/// A service whose SQL and outside calls are answered by the test and never executed. A call without an answer throws.
+/// A service whose SQL and outside calls are answered by the test. No call is sent, and one without an answer throws.
 /// `quadrille case to-test` generates tests with it:
 ///
 ///   Scenario<Replayed<PaymentService>> scenario;
