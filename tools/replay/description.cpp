@@ -261,12 +261,12 @@ class SagaDescriber {
     const auto recorded = rerun->recorded_error().empty() ? types(rerun->recorded()) : "an error";
     const auto now = rerun->error().empty() ? types(rerun->said()) : "an error";
     const bool has_lines = reveals_ && !rerun->difference().empty() && rerun->recorded_error().empty();
-    // A rerun that lacks an answer is stopped by an exception, which says nothing about the step.
-    const bool stopped = !rerun->asked().empty() && rerun->error().ends_with(*rerun->asked().rbegin());
+    const bool stopped = rerun->stopped();
     const bool has_outcome = !stopped && rerun->verdict() != casefile::v1::NOT_RECORDED;
     auto differences = Json::array();
     if (has_outcome && recorded != now && !has_lines) differences = Json::array({"- " + recorded, "+ " + now});
     auto notes = Json::array();
+    if (rerun->dropped()) notes.push_back("It does not run, because " + rerun->note());
     if (reveals_) {
       for (const auto& line : rerun->difference()) differences.push_back(line);
       if (!rerun->error().empty() && !stopped) notes.push_back("The rerun throws: " + rerun->error());

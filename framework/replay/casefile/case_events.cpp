@@ -53,4 +53,10 @@ std::vector<Event> events_of(const v1::Case& one) {
   return events;
 }
 
+std::string business_key(const v1::Case& one) {
+  for (const auto& event : one.event())
+    if (event.saga_id() == one.header().saga_id() && !event.key().empty()) return event.key();
+  return one.header().saga_id();
+}
+
 }  // namespace quadrille::casefile

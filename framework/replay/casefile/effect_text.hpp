@@ -6,5 +6,7 @@ namespace quadrille::casefile {
 
 /// The call without its result, such as `hold(account/ada, 1900)`. Valid UTF-8.
 [[nodiscard]] std::string call_text(const control::v1::Effect& effect);
+/// The call without its values: a statement's text, a provider's method and path, or a request's first word.
+[[nodiscard]] std::string call_kind(const control::v1::Effect& effect);
 
 }  // namespace quadrille::casefile

@@ -30,22 +30,23 @@ std::string cause_text(const v1::Run& run) {
   }
 }
 
-std::string outcome_text(const std::string& error, const google::protobuf::RepeatedPtrField<v1::Said>& said) {
-  return error.empty() ? said_text(said) : "error: " + error;
+/// A variation has one verdict for all its runs.
+v1::Verdict shown_verdict(const v1::Run& run) {
+  return run.stopped() && run.verdict() == v1::VARIED ? v1::NOT_RECORDED : run.verdict();
 }
 
 std::string run_text(const v1::Run& run) {
-  std::string verdict = name_of(run.verdict());
+  std::string verdict = label_of(shown_verdict(run));
   verdict.resize(std::max<std::size_t>(verdict.size(), 12), ' ');
   std::string text = "  " + verdict + "  " + to_rfc3339(to_time(run.at())).substr(11, 15) + "  ";
   if (run.verdict() == v1::NOT_RUN) return text + said_text(run.recorded()) + ": " + run.note() + "\n";
   text += run.step() + " on " + cause_text(run);
-  const bool stopped = run.verdict() == v1::NOT_RECORDED && run.said().empty();
-  const auto now = stopped ? "could not be checked" : outcome_text(run.error(), run.said());
+  const auto now = run.stopped() || run.error().empty() ? current_result(run) : "error: " + run.error();
+  const auto before = run.recorded_error().empty() ? recorded_result(run) : "error: " + run.recorded_error();
   if (run.verdict() == v1::SAME || run.verdict() == v1::VARIED)
     text += " -> " + now + "\n";
   else
-    text += "\n    recorded: " + outcome_text(run.recorded_error(), run.recorded()) + "\n    now:      " + now + "\n";
+    text += "\n    recorded: " + before + "\n    now:      " + now + "\n";
   for (const auto& line : run.difference()) text += "      " + line + "\n";
   for (const auto& asked : run.asked()) text += "    requested unrecorded data: " + asked + "\n";
   if (!run.note().empty()) text += "    " + run.note() + "\n";
@@ -55,10 +56,10 @@ std::string run_text(const v1::Run& run) {
 std::string counts_text(const v1::Report& report) {
   std::map<v1::Verdict, int> counts;
   for (const auto& run : report.run())
-    if (!run.other_saga()) ++counts[run.verdict()];
+    if (!run.other_saga()) ++counts[shown_verdict(run)];
   std::string text;
   for (const auto& [verdict, count] : counts)
-    text += (text.empty() ? "" : ", ") + std::to_string(count) + " " + name_of(verdict);
+    text += (text.empty() ? "" : ", ") + std::to_string(count) + " " + label_of(verdict);
   if (!is_fully_checked(report)) text += " (partly checked)";
   return text.empty() ? "no step was run" : text;
 }
@@ -72,14 +73,28 @@ std::string unchecked_text(const v1::Report& report) {
   return text;
 }
 
+/// What a sum of the steps' effects is worth.
+std::string sum_caveat(const v1::Report& report) {
+  std::string missing;
+  for (const auto& run : report.run())
+    if (run.stopped() || run.verdict() == v1::NEW_ERROR || (run.verdict() == v1::NOT_RUN && !run.other_saga()))
+      missing += (missing.empty() ? "" : ", ") + (run.step().empty() ? recorded_result(run) : run.step());
+  if (!missing.empty()) return "  (incomplete: without " + missing + ")";
+  return is_fully_checked(report) ? "" : "  (partly checked)";
+}
+
 std::string fuzz_text(const v1::Fuzz& fuzz) {
-  std::string text =
-      "  fuzzed " + std::to_string(fuzz.tried()) + " times from seed " + std::to_string(fuzz.seed()) + ": " +
-      (fuzz.diverged() == 0 ? "always the same outcome" : std::to_string(fuzz.diverged()) + " diverge") + "\n";
-  if (fuzz.diverged() == 0) return text;
+  std::string found;
+  for (const auto& [count, what] : {std::pair{fuzz.diverged(), " diverge"},
+                                    {fuzz.not_checked(), " not checked"},
+                                    {fuzz.legal(), " end in another outcome that the contract allows"}})
+    if (count > 0) found += (found.empty() ? "" : ", ") + std::to_string(count) + what;
+  auto text = "  fuzzed " + std::to_string(fuzz.tried()) + " times from seed " + std::to_string(fuzz.seed()) + ": " +
+              (found.empty() ? "always the same outcome" : found) + "\n";
+  if (found.empty()) return text;
   text += "  smallest set of faults:\n";
   for (const auto& one : fuzz.disturbance()) text += "    " + one + "\n";
-  text += "  differences from the run without faults:\n";
+  if (!fuzz.divergence().empty()) text += "  differences from the run without faults:\n";
   for (const auto& line : fuzz.divergence()) text += "    " + line + "\n";
   return text;
 }
@@ -87,8 +102,30 @@ std::string fuzz_text(const v1::Fuzz& fuzz) {
 }  // namespace
 
 bool is_fully_checked(const v1::Report& report) {
-  return std::ranges::all_of(report.run(), [](const v1::Run& run) { return run.unchecked().empty(); });
+  return report.fuzz().not_checked() == 0 && std::ranges::all_of(report.run(), [](const v1::Run& run) {
+           return run.verdict() == v1::IN_FLIGHT || (run.unchecked().empty() && !run.stopped());
+         });
 }
+
+int exit_code_of(const v1::Report& report) {
+  const bool checked_none = report.has_fuzz() && report.fuzz().not_checked() == report.fuzz().tried();
+  return !report.could_not().empty() || checked_none ? 2 : has_findings(report) ? 1 : 0;
+}
+
+std::string saga_name(const std::string& key, const std::string& saga_id) {
+  return key.empty() || key == saga_id ? "saga " + saga_id : key + " (saga " + saga_id + ")";
+}
+
+std::string recorded_result(const v1::Run& run) {
+  return run.recorded_error().empty() ? said_text(run.recorded()) : "an error";
+}
+
+std::string current_result(const v1::Run& run) {
+  if (run.dropped()) return "does not run";
+  return run.stopped() ? "could not be checked" : run.error().empty() ? said_text(run.said()) : "an error";
+}
+
+const char* label_of(v1::Verdict verdict) { return verdict == v1::NOT_RECORDED ? "not checked" : name_of(verdict); }
 
 bool has_findings(const v1::Report& report) {
   if (report.fuzz().diverged() > 0) return true;
@@ -119,14 +156,14 @@ const char* name_of(v1::Verdict verdict) {
 }
 
 std::string as_text(const v1::Report& report) {
-  std::string text = "saga " + report.saga_id() + ", " + report.participant() +
+  std::string text = saga_name(report.key(), report.saga_id()) + ", " + report.participant() +
                      (report.variation().empty() ? "" : ", " + report.variation()) + ": ";
   if (!report.could_not().empty()) return text + "cannot be run: " + report.could_not() + "\n";
   if (report.has_fuzz()) {
     text.pop_back();
     text += "\n" + fuzz_text(report.fuzz());
   }
-  if (report.fuzz().tried() > 0 && report.fuzz().diverged() == 0) return text;
+  if (report.fuzz().tried() > 0 && !report.fuzz().has_smallest()) return text;
   text += (report.has_fuzz() ? "  steps with these faults: " : "") + counts_text(report) + "\n";
   if (const auto earlier = std::ranges::count_if(report.run(), &v1::Run::other_saga); earlier > 0)
     text += "  state         includes " + std::to_string(earlier) + (earlier == 1 ? " event" : " events") +
@@ -139,7 +176,7 @@ std::string as_text(const v1::Report& report) {
             short_name(standing.last().type()) + " " + standing.last().json() + "\n";
   for (const auto& resource : report.resource())
     text += "  at the end    " + resource.name() + "  held " + std::to_string(resource.held()) + ", taken " +
-            std::to_string(resource.taken()) + ", added " + std::to_string(resource.added()) + "\n";
+            std::to_string(resource.taken()) + ", added " + std::to_string(resource.added()) + sum_caveat(report) + "\n";
   return text;
 }
 
@@ -153,7 +190,9 @@ std::string to_json(const v1::Report& report) {
 
 v1::Report from_json(const std::string& line) {
   v1::Report report;
-  const auto status = google::protobuf::util::JsonStringToMessage(line, &report);
+  google::protobuf::util::JsonParseOptions options;
+  options.ignore_unknown_fields = true;  // the program may be newer than the tool
+  const auto status = google::protobuf::util::JsonStringToMessage(line, &report, options);
   if (!status.ok()) throw std::runtime_error("invalid case report: " + std::string(status.message()));
   return report;
 }

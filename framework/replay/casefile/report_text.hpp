@@ -9,6 +9,15 @@ namespace quadrille::casefile {
 /// Whether the program of today does otherwise than the one that was recorded, or throws.
 [[nodiscard]] bool has_findings(const v1::Report& report);
 
+/// 0 for no finding, 1 for a finding, 2 if nothing could be run or checked.
+[[nodiscard]] int exit_code_of(const v1::Report& report);
+/// `order-42 (saga 7f3c...)`
+[[nodiscard]] std::string saga_name(const std::string& key, const std::string& saga_id);
+/// The run's recorded result, and its result now: event types, `nothing` or `an error`.
+[[nodiscard]] std::string recorded_result(const v1::Run& run);
+[[nodiscard]] std::string current_result(const v1::Run& run);
+/// name_of() for people.
+[[nodiscard]] const char* label_of(v1::Verdict verdict);
 /// same, different, new error, not recorded, in flight, varied, not run
 [[nodiscard]] const char* name_of(v1::Verdict verdict);
 

@@ -2,7 +2,9 @@
 
 #include "core/short_name.hpp"
 #include "core/timestamp.hpp"
+#include "core/utf8.hpp"
 #include "replay/rerun/bench.hpp"
+#include "replay/rerun/carried_events.hpp"
 #include "replay/rerun/compare.hpp"
 
 #include <algorithm>
@@ -18,8 +20,12 @@ using casefile::v1::Run;
 
 casefile::v1::Verdict judge(const Did& did, const Run& run) {
   const bool differs = !run.difference().empty();
-  if (did.watch.unanswerable)
-    return differs && did.watch.effects ? casefile::v1::DIFFERENT : casefile::v1::NOT_RECORDED;
+  if (did.watch.unanswerable) {
+    // Another text of a query may well mean the same.
+    const auto added = std::ranges::count_if(run.difference(), [](const auto& line) { return line.starts_with('+'); });
+    return differs && (added > 1 || !did.watch.stopped_at_new_query) ? casefile::v1::DIFFERENT
+                                                                     : casefile::v1::NOT_RECORDED;
+  }
   if (!did.error.empty() && run.recorded_error().empty()) return casefile::v1::NEW_ERROR;
   if (!did.error.empty()) return differs ? casefile::v1::DIFFERENT : casefile::v1::SAME;
   const bool same = !differs && run.recorded_error().empty();
@@ -29,10 +35,15 @@ casefile::v1::Verdict judge(const Did& did, const Run& run) {
 
 class AsRecorded {
  public:
-  AsRecorded(const runtime::Part& part, WatchedParticipant& participant, Plan plan)
-      : part_(part), bench_(part, participant), plan_(std::move(plan)) {
-    for (auto& item : plan_.items) queue_.push_back(std::move(item));
-  }
+  AsRecorded(const runtime::Part& part, WatchedParticipant& participant, const Plan& plan,
+             const casefile::v1::Case& one)
+      : part_(part),
+        tables_(participant.tables()),
+        bench_(part, participant),
+        plan_(plan),
+        queue_(plan.items.begin(), plan.items.end()),
+        keeps_events_(one.header().keeps_events()),
+        carried_(one, report_) {}
 
   Report go() {
     while (!queue_.empty()) {
@@ -75,26 +86,67 @@ class AsRecorded {
 
   void take(Item item) {
     if (!item.run) {
-      bench_.append(item.recorded, item.at);
       tell_not_run(item);
-      return look_again(item.recorded.back());
+      return append(std::move(item.recorded), item.at);
     }
     auto& run = *item.run;
+    if (carried_.is_dropped(run.cause.id)) return drop(item, "its trigger no longer happens");
     decide_what_was_before(run);
     const auto line = begin_line(run, item.recorded);
     if (!run.missing.empty()) {
       line->set_verdict(casefile::v1::NOT_RECORDED);
+      line->set_stopped(true);
       line->add_asked(run.missing);
-      if (!item.recorded.empty()) bench_.append(item.recorded, item.at);
-    } else if (item.recorded.empty()) {
-      return take_silent(std::move(run), line);
-    } else {
-      const auto did = bench_.run(run, item.recorded, run.at, Bench::Keep::recorded);
-      end_line(line, item.recorded, did);
-      expect_timers(run, item.recorded, did);
-      forget_changed_timers(did);
+      return append(std::move(item.recorded), item.at);
     }
-    if (!item.recorded.empty()) look_again(item.recorded.back());
+    const bool has_outcome = run.record != nullptr || run.is_new || !run.recorded_error.empty();
+    if (item.recorded.empty() && !has_outcome) return take_silent(std::move(run), line);
+    const auto at = !item.recorded.empty()  ? run.at
+                    : run.record != nullptr ? TimePoint(std::chrono::microseconds(run.record->time_us()))
+                                            : now_;
+    const auto did = attempt(run, item.recorded, at, keeps_events_ && item.recorded.empty());
+    if (run.is_new && did.later && waited_.insert(run.cause.id + line->step()).second) {
+      lines_.erase(line);  // it may wait for another event
+      return queue_.push_back(std::move(item));
+    }
+    *line->mutable_at() = to_timestamp(at);
+    end_line(line, item.recorded, did);
+    const bool changes = !keeps_events_ && did.error.empty() && line->verdict() == casefile::v1::DIFFERENT;
+    has_diverged_ |= changes;
+    auto events = item.recorded;
+    // A step that kept failing would have succeeded at its first attempt.
+    if (changes) events = carried_.replace(part_, events, did.said, now_ + std::chrono::microseconds(1));
+    if (!events.empty()) expect_timers(run, events, did);
+    forget_changed_timers(did, changes);
+    append(std::move(events), item.at);
+  }
+
+  Did attempt(const PlannedRun& run, const std::vector<Event>& recorded, TimePoint at, bool only_if_silent) {
+    auto watch = watch_for(part_, plan_, run, recorded);
+    watch.has_diverged = has_diverged_;
+    return bench_.run(run, std::move(watch), at, only_if_silent);
+  }
+
+  void append(std::vector<Event> events, TimePoint at) {
+    if (events.empty()) return;
+    for (auto& event : events) event.version = ++appended_[event.stream];
+    for (const auto& event : events) appended_ids_.insert(event.id);
+    bench_.append(events, at);
+    look_again(events.back());
+  }
+
+  void drop(const Item& item, const std::string& why) {
+    const auto& run = *item.run;
+    if (item.recorded.empty() && run.recorded_error.empty() && (run.record == nullptr || run.record->effect().empty()))
+      return;
+    has_diverged_ = true;
+    auto& line = *begin_line(run, item.recorded);
+    line.set_verdict(casefile::v1::DIFFERENT);
+    line.set_dropped(true);
+    line.set_note(why);
+    if (run.record == nullptr) return;
+    tables_.note_changed(*run.record);
+    for (auto& text : EffectComparison(*run.record).differences(true)) line.add_difference(std::move(text));
   }
 
   void tell_not_run(const Item& item) {
@@ -108,25 +160,21 @@ class AsRecorded {
   }
 
   void take_silent(PlannedRun run, Line line) {
-    auto did = bench_.run(run, {}, now_, Bench::Keep::silent);
+    auto did = attempt(run, {}, now_, true);
     *line->mutable_at() = to_timestamp(now_);
     if (run.pending) {
       end_line(line, {}, did);
       line->clear_unchecked();
       return line->set_verdict(casefile::v1::IN_FLIGHT);
     }
-    if (run.record != nullptr) {
-      *line->mutable_at() = to_timestamp(TimePoint(std::chrono::microseconds(run.record->time_us())));
-      return end_line(line, {}, did);
-    }
-    if (!run.recorded_error.empty() || (did.error.empty() && did.said.empty())) return end_line(line, {}, did);
+    if (did.error.empty() && did.said.empty()) return end_line(line, {}, did);
     undecided_.push_back({std::move(run), line, std::move(did)});
   }
 
   /// The record does not say when a step ran that recorded nothing. It may have been later than at once: after this.
   void look_again(const Event& newest) {
     std::erase_if(undecided_, [&](const Undecided& undecided) {
-      const auto did = bench_.run(undecided.run, {}, now_, Bench::Keep::silent);
+      const auto did = attempt(undecided.run, {}, now_, true);
       if (!did.error.empty() || !did.said.empty()) return false;
       end_line(undecided.line, {}, did);
       *undecided.line->mutable_at() = to_timestamp(now_);
@@ -165,7 +213,11 @@ class AsRecorded {
     *line.mutable_at() = to_timestamp(run.at);
     line.set_recorded_error(run.recorded_error);
     line.set_note(run.note);
-    if (run.record != nullptr) line.set_step_record(run.record_index);
+    if (run.record != nullptr) {
+      line.set_step_record(run.record_index);
+      for (const auto& effect : run.record->effect())
+        if (tables_.is_unlike(&effect)) line.add_unlike_scratch(to_text(effect.argument(0)));
+    }
     if (run.start == Run::EVENT) *line.mutable_trigger() = to_said(part_, run.heard);
     if (run.start == Run::COMMAND && run.trigger) *line.mutable_trigger() = to_said(*run.trigger);
     for (const auto& event : recorded) *line.add_recorded() = to_said(part_, event);
@@ -177,26 +229,30 @@ class AsRecorded {
     line.set_error(did.error);
     if (did.watch.used_outcome && did.watch.recorded) *line.mutable_outcome() = to_said(*did.watch.recorded);
     for (const auto& event : did.said) *line.add_said() = to_said(part_, event);
-    for (const auto& asked : did.watch.asked) line.add_asked(asked);
     line.mutable_wanted()->Assign(did.watch.wanted.begin(), did.watch.wanted.end());
     if (did.error.empty())
       for (auto& text : difference(part_, recorded, did.said)) line.add_difference(std::move(text));
-    if (const auto& effects = did.watch.effects) {
-      for (auto& text : effects->differences(!did.watch.unanswerable)) line.add_difference(std::move(text));
-      for (const auto& text : effects->unchecked()) line.add_unchecked(text);
-      line.mutable_effect()->Assign(effects->calls().begin(), effects->calls().end());
-    } else {
+    describe_effects(did.watch, line);
+    if (!did.watch.compares_effects)
       line.add_unchecked("holds, timers, SQL and outside calls, because the recording has no step record");
-    }
     line.set_verdict(judge(did, line));
   }
 
   /// A timer that was moved or cancelled did not run at the time for which it was armed.
-  void forget_changed_timers(const Did& did) {
+  void forget_changed_timers(const Did& did, bool is_changed_run) {
     for (const auto& change : did.timer_changes)
       std::erase_if(queue_, [&](const Item& item) {
-        return item.run && item.run->start == Run::TIMER && item.run->record == nullptr && item.recorded.empty() &&
-               item.run->step->declared->name == change.step && item.run->cause.key == change.key;
+        if (!item.run || item.run->start != Run::TIMER || item.run->step->declared->name != change.step ||
+            item.run->cause.key != change.key)
+          return false;
+        if (item.run->record == nullptr && item.recorded.empty()) return true;
+        if (!is_changed_run || change.due_at || !appended_ids_.contains(item.run->heard.id) ||
+            item.run->cause.traceparent.find(change.item) == std::string::npos)
+          return false;
+        for (const auto& event : item.recorded) ++versions_[event.stream.key];
+        carried_.replace(part_, item.recorded, {}, now_);
+        drop(item, "its timer is now cancelled");
+        return true;
       });
   }
 
@@ -213,12 +269,7 @@ class AsRecorded {
       });
       const auto due = armed_by.recorded_at + (chosen == did.watch.chosen.end() ? timer.after : chosen->second);
       if (has_said || due > plan_.end) continue;
-      PlannedRun silent;
-      silent.step = &part_.step(timer.step);
-      silent.start = Run::TIMER;
-      silent.heard = armed_by;
-      silent.trigger = std::make_unique<v1::Timer>();
-      silent.cause = {armed_by.stream.key, armed_by.saga_id, armed_by.id, armed_by.hops, armed_by.traceparent, {}};
+      auto silent = timer_run(part_.step(timer.step), armed_by);
       silent.at = due;
       const auto place = std::ranges::find_if(queue_, [&](const Item& item) { return item.at > due; });
       queue_.insert(place, Item{std::move(silent), {}, due});
@@ -226,20 +277,28 @@ class AsRecorded {
   }
 
   const runtime::Part& part_;
+  OwnTables& tables_;
   Bench bench_;
-  Plan plan_;
+  const Plan& plan_;
   std::list<Item> queue_;
   std::list<Run> lines_;
-  std::map<std::string, std::uint64_t> versions_;  ///< number of events so far, by key
+  std::map<std::string, std::uint64_t> versions_;  ///< number of recorded events so far, by key
+  std::map<StreamName, std::uint64_t> appended_;
+  std::set<std::string> appended_ids_;
+  std::set<std::string> waited_;
   std::vector<Undecided> undecided_;
   TimePoint now_{};
+  const bool keeps_events_;
+  bool has_diverged_ = false;
   Report report_;
+  CarriedEvents carried_;
 };
 
 }  // namespace
 
-Report run_as_recorded(const runtime::Part& part, WatchedParticipant& participant, Plan plan) {
-  return AsRecorded(part, participant, std::move(plan)).go();
+Report run_as_recorded(const runtime::Part& part, WatchedParticipant& participant, const Plan& plan,
+                       const casefile::v1::Case& one) {
+  return AsRecorded(part, participant, plan, one).go();
 }
 
 }  // namespace quadrille::rerun

@@ -5,9 +5,9 @@
 
 namespace quadrille::rerun {
 
-/// Runs each step on the state that its participant had recorded by then, whatever the steps before it say today: one
-/// wrong decision shows once, and not again in everything that follows from it.
+/// Runs the steps in their recorded order, and compares each with the recording. The following steps build on what it
+/// returns now. If it throws or cannot be checked, they build on its recorded events.
 [[nodiscard]] casefile::v1::Report run_as_recorded(const runtime::Part& part, WatchedParticipant& participant,
-                                                   Plan plan);
+                                                   const Plan& plan, const casefile::v1::Case& one);
 
 }  // namespace quadrille::rerun

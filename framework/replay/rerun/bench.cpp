@@ -19,32 +19,56 @@ bool is_failure(const runtime::Part& part, const Event& recorded) {
 
 }  // namespace
 
-Watch watch_for(const runtime::Part& part, const PlannedRun& planned, const std::vector<Event>& recorded) {
+Watch watch_for(const runtime::Part& part, const Plan& plan, const PlannedRun& planned,
+                const std::vector<Event>& recorded) {
   Watch watch;
-  watch.outcome_recorded = !recorded.empty() || planned.record != nullptr;
+  watch.record = planned.record;
+  watch.compares_effects = planned.record != nullptr || planned.is_new;
+  watch.outcome_recorded = !recorded.empty() || watch.compares_effects;
   watch.run =
       planned.step->declared->name + ":" + (planned.start == casefile::v1::Run::COMMAND ? "" : planned.heard.id);
-  if (planned.record != nullptr) watch.effects.emplace(*planned.record);
+  if (planned.record != nullptr) watch.effects = EffectComparison(*planned.record);
+  // Another trigger of the step may win now, and make the calls that the recorded winner made.
+  if (!watch.effects.has_effects())
+    for (const auto& item : plan.items)
+      if (item.run && item.run->record != nullptr && item.run->step->index == planned.step->index)
+        for (const auto& effect : item.run->record->effect())
+          if (effect.function() == "outside") watch.other_calls.push_back(&effect);
   watch.said_no = std::ranges::any_of(recorded, [&](const Event& event) { return is_failure(part, event); });
   watch.recorded = recorded_outcome(part, *planned.step, recorded);
   return watch;
 }
 
-Did Bench::run(const PlannedRun& planned, const std::vector<Event>& recorded, TimePoint at, Keep keep) {
+void describe_effects(const Watch& watch, casefile::v1::Run& line) {
+  line.set_stopped(watch.unanswerable);
+  for (const auto& asked : watch.asked) line.add_asked(asked);
+  for (const auto& text : watch.effects.unchecked()) line.add_unchecked(text);
+  line.mutable_effect()->Assign(watch.performed.begin(), watch.performed.end());
+  if (watch.compares_effects)
+    for (auto& text : watch.effects.differences(!watch.unanswerable)) line.add_difference(std::move(text));
+}
+
+Bench::Bench(const runtime::Part& part, WatchedParticipant& participant, Store* store)
+    : part_(part), participant_(participant), store_(store != nullptr ? store : &own_store_) {
+  participant.ledger().clear();
+  participant.tables().restart();
+}
+
+Did Bench::run(const PlannedRun& planned, Watch watch, TimePoint at, bool only_if_silent) {
   Did did;
-  did.watch = watch_for(part_, planned, recorded);
+  did.watch = std::move(watch);
   const auto step_time =
       planned.record != nullptr ? TimePoint(std::chrono::microseconds(planned.record->time_us())) : at;
   participant_.watch(did.watch);
-  const auto ledger = participant_.ledger();
   clock_.set(at);
   auto transaction = store_->begin();
   try {
     runtime::UnitOfWork unit(part_, *transaction, {}, step_time);
     unit.run(*planned.step, *planned.trigger, planned.cause);
     for (const auto& [key, events] : unit.said()) did.said.insert(did.said.end(), events.begin(), events.end());
-    if (did.watch.effects && !did.said.empty())
-      for (const auto& timer : runtime::timer_effects(part_, *planned.step)) did.watch.effects->match(timer);
+    if (!did.said.empty())
+      for (const auto& timer : runtime::timer_effects(part_, *planned.step))
+        did.watch.effects.match(did.watch.performed.emplace_back(timer));
     did.timer_changes = unit.timers().changes;
   } catch (const Error& error) {
     did.error = error.what();
@@ -53,16 +77,9 @@ Did Bench::run(const PlannedRun& planned, const std::vector<Event>& recorded, Ti
     did.error = error.what();
     did.later = true;
   }
-  const bool failed = !did.error.empty();
-  if (failed || (keep == Keep::silent && !did.said.empty())) {
-    participant_.ledger() = ledger;
-    transaction.reset();  // what it did before it threw is void
-    if (keep == Keep::recorded) append(recorded, at);
-    return did;
-  }
-  if (keep == Keep::recorded) transaction->events().append(recorded);
-  transaction->commit();
-  keys_.insert(planned.cause.key);
+  const bool keeps = did.error.empty() && (!only_if_silent || did.said.empty());
+  participant_.end_run(keeps);
+  if (keeps) transaction->commit();
   return did;
 }
 

@@ -33,24 +33,19 @@ struct Did {
 };
 
 /// What the record says about a run.
-[[nodiscard]] Watch watch_for(const runtime::Part& part, const PlannedRun& planned, const std::vector<Event>& recorded);
+[[nodiscard]] Watch watch_for(const runtime::Part& part, const Plan& plan, const PlannedRun& planned,
+                              const std::vector<Event>& recorded);
+/// Adds to the line of a run what its step has asked for and done, and what could not be checked.
+void describe_effects(const Watch& watch, casefile::v1::Run& line);
 
 /// The participant's steps over a store. Used by one thread.
 class Bench {
  public:
-  Bench(const runtime::Part& part, WatchedParticipant& participant)
-      : part_(part), participant_(participant), own_store_(participant.empty_store(clock_)), store_(own_store_.get()) {}
-  /// The store outlives it.
-  Bench(const runtime::Part& part, WatchedParticipant& participant, Store& store)
-      : part_(part), participant_(participant), store_(&store) {}
+  /// Starts a saga. Without a store, which must outlive it, the bench has its own.
+  Bench(const runtime::Part& part, WatchedParticipant& participant, Store* store = nullptr);
 
-  /// What becomes of what a run did.
-  enum class Keep {
-    silent,    ///< its holds where it said nothing; else it is as if it had not run
-    recorded,  ///< its holds, and instead of what it said the events of the record
-  };
-  /// `recorded`: what the record says the step said; empty where it says nothing.
-  Did run(const PlannedRun& planned, const std::vector<Event>& recorded, TimePoint at, Keep keep);
+  /// Keeps the run's effects, unless it fails or `only_if_silent` and it returns events. The caller appends those.
+  Did run(const PlannedRun& planned, Watch watch, TimePoint at, bool only_if_silent);
   void append(const std::vector<Event>& events, TimePoint at);
   /// Whether the first of the events is the next version of its stream.
   [[nodiscard]] bool continues(const std::vector<Event>& events);
@@ -64,7 +59,7 @@ class Bench {
   const runtime::Part& part_;
   WatchedParticipant& participant_;
   RecordedClock clock_;
-  const std::unique_ptr<Store> own_store_;
+  memory::MemoryStore own_store_{clock_};
   Store* const store_;
   std::set<std::string> keys_;
 };

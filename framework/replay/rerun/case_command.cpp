@@ -44,7 +44,7 @@ int run_file(const Options& options, const std::string& file, const Participant&
   casefile::Reader reader(input, file);
   int exit_code = 0;
   while (const auto one = reader.next()) {
-    auto report = options.fuzz.tries == 0 ? rerunner.run(*one) : rerunner.fuzz(*one, options.fuzz);
+    auto report = rerunner.run(*one, options.fuzz);
     if (one->header().for_test())
       report.set_service_class(class_of(participant));
     else
@@ -53,7 +53,7 @@ int run_file(const Options& options, const std::string& file, const Participant&
       output << casefile::to_json(report) << std::endl;
     else
       output << casefile::as_text(report);
-    exit_code = std::max(exit_code, !report.could_not().empty() ? 2 : casefile::has_findings(report) ? 1 : 0);
+    exit_code = std::max(exit_code, casefile::exit_code_of(report));
   }
   return exit_code;
 }
@@ -111,18 +111,16 @@ int case_command(int argc, char** argv, Participant& participant, const std::str
                   "Delay of a timer step in the recorded system, if it differed from the contract, such as Expire=3s")
       ->delimiter(',')
       ->type_name("STEP=TIME");
-  auto* database =
-      run->add_option("--scratch-database", options.scratch_database,
-                      "Run in PostgreSQL instead of memory, including writes to the steps' own tables. This migrated "
-                      "database is copied for each saga; it must have no open connections, and its role needs CREATEDB")
-          ->envname("QUADRILLE_SCRATCH_DATABASE");
+  run->add_option("--scratch-database", options.scratch_database,
+                  "Run the steps' SQL in a copy of this migrated database. It must have no open connections, and its "
+                  "role needs CREATEDB")
+      ->envname("QUADRILLE_SCRATCH_DATABASE");
   run->add_option("--report-file", options.report_file,
                   "Write the reports to this file, apart from the steps' own output")
       ->envname("QUADRILLE_REPORT_FILE");
   run->add_option("--break-at", options.break_at, "Raise SIGTRAP before this step, as `quadrille debug --gdb` needs")
       ->type_name("STEP:CAUSE-ID");
   add_fuzz(*run, options);
-  run->get_option("--fuzz")->excludes(database);
   try {
     app.parse(argc, argv);
     const auto latest = duration_from(options.latest);

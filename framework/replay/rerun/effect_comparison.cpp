@@ -1,5 +1,6 @@
 #include "replay/rerun/effect_comparison.hpp"
 
+#include "core/sql_statement.hpp"
 #include "replay/casefile/effect_text.hpp"
 
 #include <algorithm>
@@ -29,7 +30,6 @@ EffectComparison::EffectComparison(const control::v1::StepRecord& record) : reco
 }
 
 const control::v1::Effect* EffectComparison::match(const Effect& call) {
-  calls_.push_back(call);
   const auto found =
       std::ranges::find_if(unused_, [&](const Effect* recorded) { return is_same_call(*recorded, call); });
   if (found == unused_.end()) {
@@ -41,6 +41,16 @@ const control::v1::Effect* EffectComparison::match(const Effect& call) {
   const auto* recorded = *found;
   unused_.erase(found);
   return recorded;
+}
+
+const control::v1::Effect* EffectComparison::counterpart(const Effect& changed) {
+  for (const auto* recorded : unused_) {
+    if (recorded->function() != changed.function() || recorded->argument().empty()) continue;
+    const bool fits = changed.function() == "sql" ? asks_for_rows(recorded->argument(0))
+                                                  : casefile::call_kind(*recorded) == casefile::call_kind(changed);
+    if (fits && replaced_.insert(recorded).second) return recorded;
+  }
+  return nullptr;
 }
 
 void EffectComparison::note_derived_answer() {

@@ -18,6 +18,11 @@ class EffectComparison {
   /// The first unused recorded effect with the same function and arguments. Null, and a difference, if there is none.
   const Effect* match(const Effect& call);
 
+  /// The recorded call or query that a changed one replaces: the next unused one of its kind. May be null.
+  const Effect* counterpart(const Effect& changed);
+  /// The recorded effects that the step has not repeated so far, in their order.
+  [[nodiscard]] const std::vector<const Effect*>& unused() const { return unused_; }
+  void note_unchecked(std::string what) { unchecked_.insert(std::move(what)); }
   /// The step derived an answer from its recorded outcome, so it does not ask for the key as the original run did.
   void note_derived_answer();
 
@@ -27,9 +32,6 @@ class EffectComparison {
   /// `ran_to_end`: replay did not stop the step, so recorded effects that it did not repeat count too.
   [[nodiscard]] std::vector<std::string> differences(bool ran_to_end) const;
   [[nodiscard]] const std::set<std::string>& unchecked() const { return unchecked_; }
-  /// All that match() has been asked for.
-  [[nodiscard]] const std::vector<Effect>& calls() const { return calls_; }
-
   /// Whether the original step's code has done anything.
   [[nodiscard]] bool has_effects() const {
     return record_->effect_size() > 0 && record_->effect(0).function() != "timer";
@@ -41,7 +43,7 @@ class EffectComparison {
  private:
   const control::v1::StepRecord* record_;
   std::vector<const Effect*> unused_;
-  std::vector<Effect> calls_;
+  std::set<const Effect*> replaced_;
   std::vector<std::string> added_;
   std::string reordered_;
   std::set<std::string> unchecked_;

@@ -1,6 +1,7 @@
 #include "replay/rerun/ending.hpp"
 
 #include "core/short_name.hpp"
+#include "replay/casefile/effect_text.hpp"
 
 #include <google/protobuf/message.h>
 #include <google/protobuf/timestamp.pb.h>
@@ -65,6 +66,9 @@ Ending ending_of(const Report& report, const std::set<std::string>& tolerated) {
       ending.said[run.key()][type].push_back(content(said));
       ending.last[run.key()] = type;
     }
+    if (std::ranges::none_of(run.said(), [&](const Said& one) { return tolerated.contains(short_name(one.type())); }))
+      for (const auto& effect : run.effect())
+        if (effect.function() == "outside") ending.said[run.key()][casefile::call_kind(effect)].emplace_back();
     if (!run.error().empty()) ending.waits[run.step() + " on " + short_name(run.cause_type())] = run.error();
   }
   for (auto& [key, types] : ending.said)
@@ -101,7 +105,47 @@ typename Map::mapped_type at(const Map& map, const std::string& key) {
   return found == map.end() ? typename Map::mapped_type{} : found->second;
 }
 
+using Facts = std::map<std::string, std::vector<history::Fact>>;  // by key
+
+void add_facts(const runtime::Part& part, const casefile::v1::Run& run, Facts& facts) {
+  for (const auto& event : run.event())
+    if (auto fact = part.rules().fact_of(event.type(), event.traceparent())) {
+      fact->cause_id = run.cause_id();
+      facts[run.key()].push_back(std::move(*fact));
+    }
+}
+
+/// Whether a run with events in `one` has none in `other`, because its timer did not fire or a rule forbids it there.
+bool has_lost_race(const runtime::Part& part, const Report& one, const Report& other) {
+  Facts facts;
+  for (const auto& run : other.run()) add_facts(part, run, facts);
+  return std::ranges::any_of(one.run(), [&](const casefile::v1::Run& run) {
+    const auto is_same = [&](const casefile::v1::Run& another) {
+      return another.step() == run.step() && another.cause_id() == run.cause_id() && !another.event().empty();
+    };
+    if (run.event().empty() || std::ranges::count_if(one.run(), is_same) <= std::ranges::count_if(other.run(), is_same))
+      return false;
+    const auto scope = Scope::of(run.event(0).traceparent());
+    return run.start() == casefile::v1::Run::TIMER ||
+           part.rules().judge(*part.step(run.step()).declared, scope, facts[run.key()]).because != nullptr;
+  });
+}
+
 }  // namespace
+
+bool is_legal(const runtime::Part& part, const Report& undisturbed, const Report& disturbed,
+              const std::set<std::string>& tolerated) {
+  const auto before = ending_of(undisturbed, tolerated);
+  const auto now = ending_of(disturbed, tolerated);
+  for (const auto& run : disturbed.run())
+    if (!run.error().empty() && run.start() != casefile::v1::Run::COMMAND &&
+        !before.waits.contains(run.step() + " on " + short_name(run.cause_type())))
+      return false;
+  if (before.last == now.last && !std::ranges::includes(before.resources, now.resources)) return false;
+  return part.orchestrates() || has_lost_race(part, undisturbed, disturbed) ||
+         has_lost_race(part, disturbed, undisturbed) ||
+         (before.said == now.said && before.resources == now.resources && before.waits == now.waits);
+}
 
 std::vector<std::string> divergence(const Report& undisturbed, const Report& disturbed,
                                     const std::set<std::string>& tolerated) {
@@ -131,18 +175,14 @@ std::vector<std::string> divergence(const Report& undisturbed, const Report& dis
 }
 
 std::string broken_rule(const runtime::Part& part, const Report& report) {
-  std::map<std::string, std::vector<history::Fact>> facts;  // by key
+  Facts facts;
   for (const auto& run : report.run()) {
     const auto* step = part.declared().find_step(run.step());
     if (step == nullptr || run.event().empty()) continue;
     const auto ruling = part.rules().judge(*step, Scope::of(run.event(0).traceparent()), facts[run.key()]);
     if (ruling.because != nullptr)
       return "broken rule: " + run.step() + " emits " + short_name(run.event(0).type()) + " although " + ruling.reason();
-    for (const auto& event : run.event())
-      if (auto fact = part.rules().fact_of(event.type(), event.traceparent())) {
-        fact->cause_id = run.cause_id();
-        facts[run.key()].push_back(std::move(*fact));
-      }
+    add_facts(part, run, facts);
   }
   return {};
 }

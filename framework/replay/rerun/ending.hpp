@@ -16,6 +16,11 @@ namespace quadrille::rerun {
                                                   const casefile::v1::Report& disturbed,
                                                   const std::set<std::string>& tolerated);
 
+/// Whether the contract explains the divergence: a timer or a rule has let another step win, or independent steps have
+/// changed places. It never explains a step that keeps failing, or the same end with another amount left over.
+[[nodiscard]] bool is_legal(const runtime::Part& part, const casefile::v1::Report& undisturbed,
+                            const casefile::v1::Report& disturbed, const std::set<std::string>& tolerated);
+
 /// Describes the first event of a varied run that one of the four rules forbids. Empty if there is none.
 [[nodiscard]] std::string broken_rule(const runtime::Part& part, const casefile::v1::Report& report);
 

@@ -39,37 +39,39 @@ class Fuzzer {
     }
     undisturbed_ = run({});
     std::vector<Disturbance> smallest;
-    auto& fuzz = *report.mutable_fuzz();
+    casefile::v1::Fuzz fuzz;
+    fuzz.set_seed(options_.seed);
+    fuzz.set_tried(options_.tries);
     for (std::uint32_t i = 0; i < options_.tries; ++i) {
       std::mt19937_64 random(options_.seed + i);
       auto all = draw(deliveries_, options_.latest, random);
-      if (!diverges(all)) continue;
-      fuzz.set_diverged(fuzz.diverged() + 1);
-      const bool breaks = !broken_rule(role_.part, run(all)).empty();
-      if (only_broken_ && !breaks) continue;
-      if (breaks && !std::exchange(only_broken_, true)) smallest.clear();
+      const auto found = judge(all);
+      if (found == Finding::not_checked) fuzz.set_not_checked(fuzz.not_checked() + 1);
+      if (found == Finding::legal) fuzz.set_legal(fuzz.legal() + 1);
+      if (found >= Finding::diverged) fuzz.set_diverged(fuzz.diverged() + 1);
+      if (found == Finding::same || found < worst_) continue;
+      if (found > std::exchange(worst_, found)) smallest.clear();
+      if (found < Finding::diverged && !smallest.empty()) continue;  // one example is enough
       all = shrink(std::move(all));
       if (smallest.empty() || size(all) < size(smallest)) smallest = std::move(all);
     }
     if (!smallest.empty()) {
-      auto runs = run(smallest);
-      for (const auto& line : divergence(undisturbed_, runs, options_.tolerated)) fuzz.add_divergence(line);
-      const auto broken = broken_rule(role_.part, runs);
-      fuzz.add_divergence(broken.empty() ? "none of the four rules is broken, so this outcome may also be valid"
-                                         : broken);
+      report = run(smallest);
+      if (worst_ != Finding::not_checked)
+        for (const auto& line : divergence(undisturbed_, report, options_.tolerated)) fuzz.add_divergence(line);
+      if (worst_ == Finding::broken) fuzz.add_divergence(broken_rule(role_.part, report));
       for (const auto& one : smallest) fuzz.add_disturbance(text(one, deliveries_));
       *fuzz.mutable_smallest() = case_.header().variation();
-      const auto found = std::move(*report.mutable_fuzz());
-      report = std::move(runs);
-      *report.mutable_fuzz() = found;
       report.set_variation(case_.header().variation().name());
     }
-    report.mutable_fuzz()->set_seed(options_.seed);
-    report.mutable_fuzz()->set_tried(options_.tries);
+    *report.mutable_fuzz() = std::move(fuzz);
     return report;
   }
 
  private:
+  /// In ascending order of importance.
+  enum class Finding { same, legal, not_checked, diverged, broken };
+
   /// In the order of the record, or of the variation; of streams alone that start a step.
   void find_deliveries() {
     std::set<StreamName> heard;
@@ -106,17 +108,19 @@ class Fuzzer {
       hearing.set_event_id(delivered.event_id);
       *hearing.mutable_at() = to_timestamp(delivered.at);
     }
-    participant_.ledger().clear();
     return run_varied(role_, participant_, plan_, case_);
   }
 
-  bool diverges(const std::vector<Disturbance>& all) {
-    return !divergence(undisturbed_, run(all), options_.tolerated).empty();
+  Finding judge(const std::vector<Disturbance>& all) {
+    const auto report = run(all);
+    const auto stopped = [](const Report& one) { return std::ranges::any_of(one.run(), &casefile::v1::Run::stopped); };
+    if (stopped(undisturbed_) || stopped(report)) return Finding::not_checked;
+    if (divergence(undisturbed_, report, options_.tolerated).empty()) return Finding::same;
+    if (!broken_rule(role_.part, report).empty()) return Finding::broken;
+    return is_legal(role_.part, undisturbed_, report, options_.tolerated) ? Finding::legal : Finding::diverged;
   }
 
-  bool is_wanted(const std::vector<Disturbance>& all) {
-    return diverges(all) && (!only_broken_ || !broken_rule(role_.part, run(all)).empty());
-  }
+  bool is_wanted(const std::vector<Disturbance>& all) { return judge(all) == worst_; }
 
   static std::pair<std::size_t, std::int64_t> size(const std::vector<Disturbance>& all) {
     std::int64_t amount = 0;
@@ -161,7 +165,7 @@ class Fuzzer {
   std::string base_;  ///< name of the variation that is disturbed further
   std::vector<Delivered> deliveries_;
   Report undisturbed_;
-  bool only_broken_ = false;  ///< a run has broken a rule, which a smaller legal one must not hide
+  Finding worst_ = Finding::same;
 };
 
 }  // namespace

@@ -38,6 +38,7 @@ class Planner {
   Planner(const runtime::Part& part, const casefile::v1::Case& one)
       : part_(part), case_(one), declared_(part.model(), history::Declared::Knowledge::one_participant) {
     if (!one.header().has_variation()) edits_ = edited_payloads(one, part.name());
+    for (const auto& event : one.header().carried_event()) carried_.emplace(event.id(), casefile::to_event(event));
     for (const auto& recorded : one.event()) {
       if (!events_.emplace(recorded.id(), casefile::to_event(recorded)).second) continue;  // came twice
       order_.push_back(recorded.id());
@@ -59,13 +60,17 @@ class Planner {
     for (const auto& id : order_) {
       const auto& event = events_.at(id);
       if (event.saga_id != case_.header().saga_id()) continue;  // brought along for its stream's sake
-      auto delivered = event;
+      auto delivered = carried_.contains(id) ? carried_.at(id) : event;
       if (const auto edit = edits_.find(id); edit != edits_.end())
         delivered.payload = edit->second.value_or(event.payload);
       add_heard(plan, delivered);
     }
     for (const auto& id : order_)
       if (unexplained_.contains(id)) explain(plan, events_.at(id));
+    const auto recorded_items = plan.items.size();
+    for (const auto& [id, event] : carried_)
+      if (events_.emplace(id, event).second) add_heard(plan, event);
+    for (auto i = recorded_items; i < plan.items.size(); ++i) plan.items[i].run->is_new = true;
     plan.items = in_order(std::move(plan.items), events_);
     return plan;
   }
@@ -135,6 +140,7 @@ class Planner {
     if (const auto error = errors_.find({event.id, step.declared->name}); error != errors_.end())
       run.recorded_error = error->second;
     run.cause = {"", event.saga_id, event.id, event.hops, event.traceparent, event.recorded_at};
+    if (carried_.contains(event.id)) run.note = "its trigger comes from this rerun, not from the recording";
     if (const auto edit = edits_.find(event.id); edit != edits_.end()) {
       run.note = "an operator edited this message before retrying it";
       if (!edit->second) run.missing = "the edited payload, which is only in the participant's step records";
@@ -215,16 +221,6 @@ class Planner {
     plan.items.push_back({std::nullopt, {event}, event.recorded_at});
   }
 
-  static PlannedRun timer_run(const runtime::PlannedStep& step, const Event& armed_by) {
-    PlannedRun run;
-    run.step = &step;
-    run.start = Run::TIMER;
-    run.heard = armed_by;
-    run.trigger = std::make_unique<v1::Timer>();
-    run.cause = {armed_by.stream.key, armed_by.saga_id, armed_by.id, armed_by.hops, armed_by.traceparent, {}};
-    return run;
-  }
-
   static void take_same_fields(const google::protobuf::Message& from, google::protobuf::Message& to) {
     std::string json;
     static_cast<void>(google::protobuf::util::MessageToJsonString(from, &json));
@@ -269,6 +265,7 @@ class Planner {
   const casefile::v1::Case& case_;
   const history::Declared declared_;
   std::map<std::string, Event> events_;
+  std::map<std::string, Event> carried_;
   std::map<std::string, const runtime::PlannedStep*> steps_;  ///< by the id of an own event
   std::vector<std::string> order_;
   std::set<std::string> left_out_;
@@ -278,6 +275,16 @@ class Planner {
 };
 
 }  // namespace
+
+PlannedRun timer_run(const runtime::PlannedStep& step, const Event& armed_by) {
+  PlannedRun run;
+  run.step = &step;
+  run.start = Run::TIMER;
+  run.heard = armed_by;
+  run.trigger = std::make_unique<v1::Timer>();
+  run.cause = {armed_by.stream.key, armed_by.saga_id, armed_by.id, armed_by.hops, armed_by.traceparent, {}};
+  return run;
+}
 
 Plan plan(const runtime::Part& part, const casefile::v1::Case& one) { return Planner(part, one).make(); }
 

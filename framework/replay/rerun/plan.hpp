@@ -16,7 +16,7 @@ namespace quadrille::rerun {
 struct PlannedRun {
   const runtime::PlannedStep* step = nullptr;
   casefile::v1::Run::Start start = casefile::v1::Run::EVENT;
-  runtime::MessagePtr trigger;
+  std::shared_ptr<google::protobuf::Message> trigger;
   runtime::Cause cause;
   Event heard;     ///< what started it; of a timer the event that armed it; of a command what it recorded first
   TimePoint at{};  ///< of what it recorded; where that is nothing, the earliest it can have run
@@ -26,6 +26,7 @@ struct PlannedRun {
   const control::v1::StepRecord* record = nullptr;  ///< null if the case has none for this run
   int record_index = 0;                             ///< of `record` in the case
   bool pending = false;                             ///< the participant has not attempted it yet
+  bool is_new = false;                              ///< its trigger exists only in the rerun
 };
 
 /// One transaction of the participant: a run with what it recorded, or events whose run the record does not explain.
@@ -44,6 +45,7 @@ struct Plan {
   std::string could_not;  ///< why it cannot be run; empty when it can
 };
 
+[[nodiscard]] PlannedRun timer_run(const runtime::PlannedStep& step, const Event& armed_by);
 [[nodiscard]] Plan plan(const runtime::Part& part, const casefile::v1::Case& one);
 
 }  // namespace quadrille::rerun

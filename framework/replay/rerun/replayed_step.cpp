@@ -22,30 +22,114 @@ namespace {
 
 }  // namespace
 
-const google::protobuf::Message* ReplayedStep::recorded_outcome() const {
-  const auto* outcome = EffectStep::recorded_outcome();
-  if (outcome != nullptr) comparison_.note_derived_answer();
-  return outcome;
+std::chrono::system_clock::time_point ReplayedStep::now() const {
+  const auto scheduled = EffectStep::now();
+  if (watch_.record == nullptr) return scheduled;
+  // A variation knows when the trigger was recorded, which is a moment off the time that the step saw.
+  const std::chrono::system_clock::time_point recorded(std::chrono::microseconds(watch_.record->time_us()));
+  return scheduled < recorded + std::chrono::seconds(1) ? recorded : scheduled;
 }
 
-void ReplayedStep::perform(Effect& effect, const std::function<void()>& execute) const {
-  const auto* recorded = comparison_.match(effect);
+const google::protobuf::Message* ReplayedStep::recorded_outcome() const {
+  watch_.used_outcome = true;
+  if (watch_.recorded && watch_.record != nullptr) watch_.effects.note_derived_answer();
+  return watch_.recorded.get();
+}
+
+bool ReplayedStep::has_result(const Effect* recorded) const {
   // The step may have caught the exception by a type that replay cannot throw.
-  const bool usable = recorded != nullptr && !recorded->redacted_result() &&
-                      (recorded->exception() != Effect::OTHER || comparison_.ended_step(*recorded));
-  if (!usable) {
-    if (effect.function() == "hold" || (effect.function() == "add" && effect.argument(1).starts_with('-')))
-      watch_.said_no = comparison_.assume_refusal(effect, watch_.said_no);
-    execute();
-    return;
+  return recorded != nullptr && !recorded->redacted_result() &&
+         (recorded->exception() != Effect::OTHER || watch_.effects.ended_step(*recorded));
+}
+
+const ReplayedStep::Effect* ReplayedStep::answer_call(const Effect& call, const Effect* recorded,
+                                                      const Execute& execute) const {
+  if (recorded == nullptr && call.function() == "outside") {
+    for (const auto* other : watch_.other_calls)
+      if (std::ranges::equal(other->argument(), call.argument()) && has_result(other)) return other;
+    // An error is no answer: the change may be its repair.
+    recorded = watch_.effects.counterpart(call);
+    if (has_result(recorded) && recorded->exception() == Effect::NONE)
+      watch_.assume("the answer to a changed request", "the recorded request's answer is used");
+    else
+      recorded = nullptr;
   }
-  if (recorded->exception() != Effect::NONE) throw_recorded(*recorded);
+  if (has_result(recorded) && call.function() != "idempotency_key") return recorded;
+  execute();
+  return nullptr;
+}
+
+void ReplayedStep::run_changed_query(const Effect& query, const Effect* recorded, const Execute& execute) const {
+  const auto rows = "the rows of `" + to_text(query.argument(0)) + "`";
+  const auto* replaced = recorded != nullptr ? recorded : watch_.effects.counterpart(query);
+  if (!tables_.can_run() || tables_.is_unlike(replaced)) {
+    watch_.effects.note_unchecked(
+        tables_.has_scratch()
+            ? "a query, because the scratch database lacks rows that the recorded statements saw; add them to a copy "
+              "of the migrations, and pass it with --migrations"
+            : "a query without recorded rows; --store postgres runs it on a scratch database");
+    watch_.stopped_at_new_query =
+        recorded == nullptr && (replaced == nullptr || replaced->argument(0) != query.argument(0));
+    watch_.stop(rows);
+  }
+  execute();
+  if (!watch_.compares_effects) watch_.asked.push_back(rows + " (answered by the scratch database)");
+  if (replaced == nullptr) watch_.assume(rows, "those of the scratch database are used");
+}
+
+const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Effect* recorded,
+                                                     const Execute& execute) const {
+  const auto& statement = sql.argument(0);
+  const bool is_query = asks_for_rows(statement) || (recorded != nullptr && !recorded->row().empty());
+  if (recorded != nullptr)
+    for (const auto& earlier : watch_.record->effect()) {
+      if (&earlier == recorded) break;
+      if (std::ranges::count(watch_.effects.unused(), &earlier) > 0) tables_.note_changed(earlier);
+    }
+  const bool stands = has_result(recorded) && !(is_query && tables_.names_changed_table(statement)) &&
+                      !(tables_.can_run() && is_schema_error(recorded->sqlstate()));  // a migration may repair it
+  if (!stands) tables_.note_changed(sql);
+  try {
+    if (!stands && is_query)
+      run_changed_query(sql, recorded, execute);
+    else if (tables_.can_run() && (!stands || recorded->exception() == Effect::NONE))
+      execute();
+  } catch (const SqlError& error) {
+    if (!stands && error.sqlstate() == "23503") watch_.stop("a row that `" + to_text(statement) + "` refers to");
+    if (!stands || (!is_query && is_schema_error(error.sqlstate()))) throw;
+    tables_.abandon();
+  }
+  return stands ? recorded : nullptr;
+}
+
+const ReplayedStep::Effect* ReplayedStep::answer_resource(const Effect& use, const Effect* recorded,
+                                                          const Execute& execute) const {
+  if (!has_result(recorded)) recorded = nullptr;
+  if (recorded != nullptr && recorded->exception() != Effect::NONE) return recorded;
+  const bool takes = use.function() == "hold" || (use.function() == "add" && use.argument(1).starts_with('-'));
+  if (takes && watch_.compares_effects)
+    watch_.said_no = recorded != nullptr ? recorded->number() == 0 : watch_.effects.assume_refusal(use, watch_.said_no);
+  execute();  // for the report's balances
+  return watch_.has_diverged ? nullptr : recorded;
+}
+
+void ReplayedStep::perform(Effect& effect, const Execute& execute) const {
+  watch_.throw_if_stopped();
   const auto& function = effect.function();
-  if (function == "hold" || function == "add") watch_.said_no = recorded->number() == 0;
-  // Local effects still run, for the report's balances and for a scratch database.
-  if (function != "outside" && function != "calls" && (function != "sql" || !asks_for_rows(effect.argument(0))))
-    execute();
-  effect = *recorded;
+  const auto* recorded = watch_.effects.match(effect);
+  auto& performed = watch_.performed.emplace_back(effect);
+  const bool is_call = function == "outside" || function == "calls" || function == "idempotency_key";
+  const auto* answer = is_call             ? answer_call(effect, recorded, execute)
+                       : function == "sql" ? answer_sql(effect, recorded, execute)
+                                           : answer_resource(effect, recorded, execute);
+  if (answer != nullptr) {
+    effect = *answer;
+    *effect.mutable_argument() = performed.argument();
+    effect.clear_redacted_argument();
+  }
+  performed = effect;
+  performed.set_redacted_result(is_call && answer == nullptr);  // the step derives it from its recorded outcome
+  if (effect.exception() != Effect::NONE) throw_recorded(effect);
 }
 
 }  // namespace quadrille::rerun

@@ -5,20 +5,28 @@
 
 namespace quadrille::rerun {
 
-/// Answers a step's calls from its step record. Calls without a recorded answer go to `inner`, which must not reach
-/// any real system.
+/// Answers a step's calls and statements from the recording or a scratch database, or stops the step. `inner` must not
+/// reach any real system.
 class ReplayedStep final : public runtime::EffectStep {
  public:
-  ReplayedStep(Step& inner, Watch& watch, EffectComparison& comparison)
-      : EffectStep(inner), watch_(watch), comparison_(comparison) {}
+  ReplayedStep(Step& inner, Watch& watch, OwnTables& tables) : EffectStep(inner), watch_(watch), tables_(tables) {}
 
+  [[nodiscard]] std::chrono::system_clock::time_point now() const override;
+  [[nodiscard]] bool undoes_calls() override { return !watch_.has_diverged && watch_.effects.has_effects(); }
   [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override;
 
  private:
-  void perform(Effect& effect, const std::function<void()>& execute) const override;
+  using Execute = std::function<void()>;
+  void perform(Effect& effect, const Execute& execute) const override;
+  /// Each of these returns the recorded effect whose result the step gets, or null after `execute` has given one.
+  const Effect* answer_call(const Effect& call, const Effect* recorded, const Execute& execute) const;
+  const Effect* answer_sql(const Effect& sql, const Effect* recorded, const Execute& execute) const;
+  const Effect* answer_resource(const Effect& use, const Effect* recorded, const Execute& execute) const;
+  void run_changed_query(const Effect& query, const Effect* recorded, const Execute& execute) const;
+  [[nodiscard]] bool has_result(const Effect* recorded) const;
 
   Watch& watch_;
-  EffectComparison& comparison_;
+  OwnTables& tables_;
 };
 
 }  // namespace quadrille::rerun

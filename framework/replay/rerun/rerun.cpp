@@ -23,36 +23,23 @@ testing::Role& Rerunner::role() {
   return *role_;
 }
 
-casefile::v1::Report Rerunner::run(const casefile::v1::Case& one) {
-  watched_.ledger().clear();
+casefile::v1::Report Rerunner::run(const casefile::v1::Case& one, const FuzzOptions& options) {
   casefile::v1::Report report;
   auto planned = plan(part_, one);
-  if (!one.header().has_variation()) attach_step_records(part_, one, planned);
+  attach_step_records(part_, one, planned);
+  watched_.tables().calibrate(planned);
   if (!planned.could_not.empty())
     report.set_could_not(planned.could_not);
+  else if (options.tries > 0)
+    report = fuzz(role(), watched_, planned, one, options);
   else if (one.header().has_variation())
     report = run_varied(role(), watched_, planned, one);
   else
-    report = run_as_recorded(part_, watched_, std::move(planned));
+    report = run_as_recorded(part_, watched_, planned, one);
   for (const auto& query : one.header().state_query())
     if (query.participant() == part_.name())
       report.mutable_state()->MergeFrom(runtime::read_states(part_, casefile::events_of(one), query).state());
-  sign(report, one);
-  return report;
-}
-
-casefile::v1::Report Rerunner::fuzz(const casefile::v1::Case& one, const FuzzOptions& options) {
-  casefile::v1::Report report;
-  const auto planned = plan(part_, one);
-  if (planned.could_not.empty())
-    report = rerun::fuzz(role(), watched_, planned, one, options);
-  else
-    report.set_could_not(planned.could_not);
-  sign(report, one);
-  return report;
-}
-
-void Rerunner::sign(casefile::v1::Report& report, const casefile::v1::Case& one) const {
+  report.set_key(casefile::business_key(one));
   report.set_saga_id(one.header().saga_id());
   report.set_participant(part_.name());
   report.set_reads_step_records(true);
@@ -60,6 +47,7 @@ void Rerunner::sign(casefile::v1::Report& report, const casefile::v1::Case& one)
   for (const auto& step : part_.declared().steps) report.add_declared_step(step.name);
   report.set_fingerprint(part_.fingerprint());
   if (report.variation().empty()) report.set_variation(one.header().variation().name());
+  return report;
 }
 
 }  // namespace quadrille::rerun

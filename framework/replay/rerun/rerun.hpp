@@ -18,7 +18,7 @@ namespace quadrille::rerun {
 class Rerunner {
  public:
   /// `timeouts`: of timer steps, where they were not those of the contract. Throws Error(stop) as runtime::Part does.
-  /// `scratch`: where they run; default: in memory.
+  /// `scratch`: where their SQL runs, if anywhere.
   explicit Rerunner(Participant& participant, const std::map<std::string, std::chrono::milliseconds>& timeouts = {},
                     Scratch scratch = {});
   ~Rerunner();
@@ -28,13 +28,11 @@ class Rerunner {
   /// See WatchedParticipant::break_at().
   void break_at(std::string run) { watched_.break_at(std::move(run)); }
   /// Never throws for what a step does or a case lacks: the report says so.
-  [[nodiscard]] casefile::v1::Report run(const casefile::v1::Case& one);
-  /// The same saga with its deliveries disturbed in many ways; a variation of the case is disturbed further.
-  [[nodiscard]] casefile::v1::Report fuzz(const casefile::v1::Case& one, const FuzzOptions& options);
+  /// With `options.tries`, its deliveries are disturbed in many ways; a variation of the case is disturbed further.
+  [[nodiscard]] casefile::v1::Report run(const casefile::v1::Case& one, const FuzzOptions& options = {});
 
  private:
   testing::Role& role();
-  void sign(casefile::v1::Report& report, const casefile::v1::Case& one) const;
 
   WatchedParticipant watched_;
   runtime::Part part_;

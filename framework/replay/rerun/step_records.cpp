@@ -11,11 +11,14 @@ namespace {
 
 using control::v1::StepRecord;
 
-bool is_record_of(const StepRecord& record, const Item& item) {
+/// In a variation, a run can have other events than its record has.
+bool is_record_of(const StepRecord& record, const Item& item, bool is_varied) {
   if (!item.run || item.run->step->declared->name != record.step()) return false;
   const auto& ids = record.event_id();
+  const bool same_trigger = record.cause_id() == item.run->cause.id && record.key() == item.run->cause.key;
+  if (is_varied && item.run->start != casefile::v1::Run::COMMAND) return same_trigger;
   if (!item.recorded.empty()) return std::find(ids.begin(), ids.end(), item.recorded.front().id) != ids.end();
-  return ids.empty() && record.cause_id() == item.run->cause.id && record.key() == item.run->cause.key;
+  return ids.empty() && same_trigger;
 }
 
 /// Whether the run has a place in the plan. A failed attempt shares that of the attempt that succeeded.
@@ -34,16 +37,8 @@ void add_eventless_run(const runtime::Part& part, const StepRecord& record, Plan
   for (auto item = plan.items.begin(); item != plan.items.end(); ++item) {
     const auto armed_by = std::ranges::find(item->recorded, record.cause_id(), &Event::id);
     if (armed_by == item->recorded.end()) continue;
-    PlannedRun run;
-    run.step = &part.step(record.step());
-    run.start = casefile::v1::Run::TIMER;
-    run.trigger = std::make_unique<v1::Timer>();
-    run.cause = {.key = record.key(),
-                 .saga_id = record.saga_id(),
-                 .id = armed_by->id,
-                 .hops = armed_by->hops,
-                 .traceparent = armed_by->traceparent};
-    run.heard = *armed_by;
+    auto run = timer_run(part.step(record.step()), *armed_by);
+    run.cause.key = record.key();
     run.at = item->at;
     plan.items.insert(std::next(item), Item{std::move(run), {}, item->at});
     return;
@@ -70,7 +65,7 @@ void mark_pending(Plan& plan) {
     if (item.run && item.run->record != nullptr && item.run->start == casefile::v1::Run::EVENT)
       attempted[item.run->heard.stream] = std::max(attempted[item.run->heard.stream], item.run->heard.version);
   for (auto& item : plan.items)
-    if (item.run && item.run->record == nullptr)
+    if (item.run && item.run->record == nullptr && !item.run->is_new)
       item.run->pending = item.run->heard.version >= attempted[item.run->heard.stream];
 }
 
@@ -96,7 +91,8 @@ void attach_step_records(const runtime::Part& part, const casefile::v1::Case& on
     if (record.participant() != part.name() || record.step().empty()) continue;
     if (record.event_id().empty() && !is_planned(record, plan)) add_eventless_run(part, record, plan);
     for (auto& item : plan.items)
-      if (item.run && is_record_of(record, item)) attach_record(record, index, *item.run);  // the last attempt wins
+      if (item.run && is_record_of(record, item, one.header().has_variation()))
+        attach_record(record, index, *item.run);  // the last attempt wins
   }
   if (!one.header().step_record().empty()) mark_pending(plan);
 }

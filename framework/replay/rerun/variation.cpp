@@ -1,5 +1,6 @@
 #include "replay/rerun/variation.hpp"
 
+#include "core/scope.hpp"
 #include "core/timestamp.hpp"
 #include "runtime/steps/waits.hpp"
 
@@ -26,6 +27,27 @@ void correlate(const runtime::Part& part, const runtime::PlannedStep& step, Tran
     for (const auto& message : part.read(event.type, event.payload))
       if (std::ranges::count(step.declared->continues, message->GetTypeName()) > 0)
         part.set_key(command, runtime::string_field(*message, step.correlation));
+}
+
+const Item* answering_item(const Plan& plan, const Item* item) {
+  if (item == nullptr || !item->run) return item;
+  const auto& run = *item->run;
+  if (run.step->declared->start != contract::Start::all_of && run.step->declared->gathers.empty()) return item;
+  for (const auto& later : std::span(item, plan.items.data() + plan.items.size()))
+    if (later.run && later.run->step == run.step && later.run->cause.key == run.cause.key && !later.recorded.empty())
+      return &later;
+  return item;
+}
+
+void note_other_order(const Plan& plan, const Item* item, const std::set<const Item*>& done, OwnTables& tables) {
+  for (const auto& other : plan.items)
+    if (item != nullptr && other.run && other.run->record != nullptr && other.run->record->error().empty() &&
+        done.contains(&other) != (&other < item))
+      tables.note_changed(*other.run->record);
+}
+
+std::string scope_only(const std::string& trace_context) {
+  return Scope::of(trace_context).into("00-" + std::string(32, '1') + "-" + std::string(16, '1') + "-00");
 }
 
 }  // namespace quadrille::rerun

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "replay/rerun/plan.hpp"
+#include "replay/rerun/own_tables.hpp"
 #include "testing/world.hpp"
 
 /// Adapts a recorded case to the world in which its variation runs.
@@ -15,5 +15,15 @@ inline constexpr std::chrono::days horizon{50 * 365};
 /// value may be lost, or the step that chose it may have chosen another one now.
 void correlate(const runtime::Part& part, const runtime::PlannedStep& step, Transaction& transaction,
                const std::string& key, google::protobuf::Message& command);
+
+/// The recorded run whose answers a run on the trigger of `item` gets. For a join, that is the arrival that completed
+/// it.
+[[nodiscard]] const Item* answering_item(const Plan& plan, const Item* item);
+
+/// Marks the tables that `item` does not find as it did in the recording, because other runs are `done` before it.
+void note_other_order(const Plan& plan, const Item* item, const std::set<const Item*>& done, OwnTables& tables);
+
+/// A trace context with the same rounds and items, and without random ids.
+[[nodiscard]] std::string scope_only(const std::string& trace_context);
 
 }  // namespace quadrille::rerun

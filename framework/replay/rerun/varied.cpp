@@ -11,6 +11,7 @@
 #include "replay/rerun/bench.hpp"
 #include "replay/rerun/compare.hpp"
 #include "replay/rerun/variation.hpp"
+#include "runtime/steps/effect_step.hpp"
 #include "testing/world.hpp"
 
 #include <nlohmann/json.hpp>
@@ -43,10 +44,9 @@ class Varied {
         participant_(participant),
         plan_(plan),
         variation_(one.header().variation()),
-        world_(variation_settings(plan, variation_)),
-        tables_(participant.empty_tables()) {
+        world_(variation_settings(plan, variation_)) {
     world_.add(role);
-    bench_.emplace(part_, participant, store());
+    bench_.emplace(part_, participant, &store());
     for (const auto& event : one.event()) events_.emplace(event.id(), casefile::to_event(event));
     participant.around([this](int index, const auto& trigger, const Step& step, const auto& run) {
       return call_step(part_.participant().contract().method(index)->name(), trigger, step, run);
@@ -86,8 +86,7 @@ class Varied {
   struct Call {
     const Item* item = nullptr;  ///< null if the case has no such run
     PlannedRun run;
-    std::vector<std::string> asked;
-    std::string note;
+    Watch watch;
     std::string error;
     bool emits = false;
   };
@@ -214,7 +213,8 @@ class Varied {
     };
     if (trigger.GetDescriptor() == v1::Timer::descriptor()) {
       call.run.start = Run::TIMER;
-      const auto item = std::ranges::find_if(plan_.items, fits);
+      auto item = std::ranges::find_if(plan_.items, [&](const Item& one) { return fits(one) && !done_.contains(&one); });
+      if (item == plan_.items.end()) item = std::ranges::find_if(plan_.items, fits);
       return item == plan_.items.end() || part_.orchestrates() ? nullptr : &*item;
     }
     const Item* last = nullptr;  // the input of a join equals none of its events
@@ -236,26 +236,26 @@ class Varied {
       call.run.start = call.item->run->start;
       call.run.heard = call.item->run->heard;
     }
-    watch_ = watch_for(part_, call.run, call.item != nullptr ? call.item->recorded : std::vector<Event>());
-    const auto tables = tables_ ? tables_->begin() : nullptr;
-    watch_.tables = tables.get();
-    participant_.watch(watch_);
-    const auto ledger = participant_.ledger();
+    const auto* source = answering_item(plan_, call.item);
+    if (source != nullptr) call.run.record = source->run->record;
+    note_other_order(plan_, source, done_, participant_.tables());
+    auto& watch = call.watch = watch_for(part_, plan_, call.run, source != nullptr ? source->recorded : std::vector<Event>());
+    watch.has_diverged = true;
+    participant_.watch(watch);
     WatchedParticipant::Outcome outcome;
     try {
       outcome = run();
-      call.asked = watch_.asked;
+      participant_.end_run(true);
     } catch (const std::exception& error) {
-      if (!watch_.unanswerable || !watch_.recorded) {
-        participant_.ledger() = ledger;
+      participant_.end_run(false);
+      if (!watch.unanswerable || !watch.recorded) {
         call.error = error.what();
         throw;
       }
-      call.note = "the recorded outcome is used, because the step requested " + watch_.asked.back();
-      outcome.reset(watch_.recorded->New());
-      outcome->CopyFrom(*watch_.recorded);
+      outcome.reset(watch.recorded->New());
+      outcome->CopyFrom(*watch.recorded);
     }
-    if (tables) tables->commit();
+    done_.insert(source);
     const auto open = [&](const Published& one) { return one.item == call.item && !one.handled; };
     if (const auto one = std::ranges::find_if(published_, open); one != published_.end()) one->handled = true;
     return outcome;
@@ -287,17 +287,21 @@ class Varied {
   void report_calls() {
     if (calls_.empty()) return;
     auto events = new_events();
-    for (const auto& call : std::exchange(calls_, {})) {
+    for (auto& call : std::exchange(calls_, {})) {
       const auto own = take_events(call, events);
       const auto id = call.run.step->declared->name + "\n" + call.run.cause.key + "\n" + call.run.heard.id;
       const bool failed = !call.error.empty();
-      if (failed && (!first_errors_.emplace(id, call.error).second || call.run.start == Run::EVENT)) continue;
+      if (failed && call.watch.unanswerable) stopped_.insert(call.item);
+      const bool waits = call.run.start == Run::EVENT && !call.watch.unanswerable;
+      if (failed && (!first_errors_.emplace(id, call.error).second || waits)) continue;
       if (!failed && call.emits && own.empty()) continue;  // its transaction was rolled back
       bench_->note_key(call.run.cause.key);
       auto& line = add_events(add_line(call.run), own);
       line.set_error(call.error);
-      line.set_note(!failed && first_errors_.contains(id) ? "had waited: " + first_errors_.at(id) : call.note);
-      for (const auto& asked : call.asked) line.add_asked(asked);
+      if (!failed && first_errors_.contains(id)) line.set_note("had waited: " + first_errors_.at(id));
+      if (!own.empty() && !call.watch.unanswerable)
+        for (const auto& timer : runtime::timer_effects(part_, *call.run.step)) call.watch.effects.match(timer);
+      describe_effects(call.watch, line);
       std::vector<std::string> types;
       for (const auto& event : own) types.push_back(event.type);
       const bool repeats = part_.orchestrates() && call.run.start == Run::TIMER && types == last_types_;
@@ -310,12 +314,14 @@ class Varied {
     const auto add = [&](const PlannedRun& run, const std::string& why) {
       auto& line = add_line(run);
       line.set_error(why);
+      line.set_stopped(!run.missing.empty());
+      if (line.stopped()) line.add_asked(run.missing);
       line.set_note("still pending when the run ends");
     };
     for (const auto& [id, item, handled] : published_)
       if (!item->run->missing.empty())
         add(*item->run, "the recording does not contain " + item->run->missing);
-      else if (const auto message = store().begin()->pending().find_waiting(part_.name(), id))
+      else if (const auto message = store().begin()->pending().find_waiting(part_.name(), id); message && !stopped_.contains(item))
         add(*item->run, message->step.empty() ? "an older message of its stream waits" : message->reason);
     for (const auto* command : commands_) add(*command->run, "no saga waits for this command");
   }
@@ -341,7 +347,7 @@ class Varied {
       if (!events_.contains(event.id)) ids_[event.id] = recorded.id();
       if (const auto cause = ids_.find(event.causation_id); cause != ids_.end())
         recorded.set_causation_id(cause->second);
-      recorded.clear_traceparent();
+      recorded.set_traceparent(scope_only(event.traceparent));
     }
     return line;
   }
@@ -353,7 +359,6 @@ class Varied {
   const casefile::v1::Variation& variation_;
   SeededRandom random_{0x9E37'79B9'7F4A'7C15};  ///< not the seed of a test, whose ids may be in the case
   testing::World world_;
-  const std::unique_ptr<Store> tables_;
   std::optional<Bench> bench_;
   std::map<std::string, Event> events_;  ///< of the case
   std::list<const Item*> commands_;      ///< not accepted yet
@@ -364,7 +369,8 @@ class Varied {
   std::map<std::string, std::string> ids_;                               ///< in the report, by those of this run
   std::map<std::pair<std::string, StreamName>, std::ptrdiff_t> counts_;  ///< of own events, by type and stream
   EventLog::Position read_;
-  Watch watch_;
+  std::set<const Item*> done_;
+  std::set<const Item*> stopped_;  ///< parked because the recording lacks an answer
   std::vector<Call> calls_;
   std::map<std::string, std::string> first_errors_;
   int repetitions_ = 0;

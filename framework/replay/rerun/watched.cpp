@@ -1,7 +1,5 @@
 #include "replay/rerun/watched.hpp"
 
-#include "core/sql_statement.hpp"
-#include "memory/memory_store.hpp"
 #include "replay/rerun/replayed_step.hpp"
 
 #include <csignal>
@@ -13,28 +11,18 @@ namespace quadrille::rerun {
 
 namespace {
 
-class WatchedStep final : public Step {
+/// Carries out what ReplayedStep lets through, on counted resources in memory and on the scratch database.
+class WatchedStep final : public runtime::EffectStep {
  public:
-  WatchedStep(Step& inner, Watch& watch, Ledger& ledger, bool has_tables)
-      : inner_(inner), watch_(watch), ledger_(ledger), has_tables_(has_tables) {}
+  WatchedStep(Step& inner, Watch& watch, Ledger& ledger, OwnTables& tables)
+      : EffectStep(inner), inner_(inner), watch_(watch), ledger_(ledger), tables_(tables) {}
 
-  [[nodiscard]] const std::string& saga_id() const override { return inner_.saga_id(); }
-  [[nodiscard]] const std::string& key() const override { return inner_.key(); }
-  [[nodiscard]] std::chrono::system_clock::time_point now() const override { return inner_.now(); }
-  [[nodiscard]] AlreadyRecorded already_recorded() override { return inner_.already_recorded(); }
-  [[nodiscard]] detail::Runner* step_runner() const override { return runtime_of(inner_).step_runner(); }
-  [[nodiscard]] bool undoes_calls() override { return watch_.effects && watch_.effects->has_effects(); }
   void note_exchange(std::function<void()> /*undone*/) override { inner_.note_exchange(std::exchange(undo_, {})); }
 
   /// A rerun must not charge a card again.
   void run_call(detail::OutsideCall& call) const override {
-    if (call.effect == "calls") refuse("the outside calls of step " + std::string(call.request.value_or("")));
-    if (!call.is_optional()) refuse("the answer to an outside call");
-  }
-
-  [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override {
-    watch_.used_outcome = true;
-    return watch_.recorded.get();
+    if (call.effect == "calls") watch_.stop("the outside calls of step " + std::string(call.request.value_or("")));
+    if (!call.is_optional()) watch_.stop("the answer to an outside call");
   }
 
   [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override {
@@ -81,18 +69,13 @@ class WatchedStep final : public Step {
     watch_.chosen[std::string(timer_step)] = after;
   }
 
-  [[nodiscard]] Round round() const override { return inner_.round(); }
-  void set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override {
-    runtime_of(inner_).set_timer(timer_step, after);
-  }
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override {
-    if (asks_for_rows(statement)) refuse("the rows of `" + std::string(statement) + "`");
-    if (watch_.tables != nullptr) return watch_.tables->step_sql(statement, parameters);
-    if (has_tables_) return inner_.sql(statement, parameters);
-    return {};  // what a statement that only writes answers with
+    return tables_.transaction().step_sql(statement, parameters);
   }
 
  private:
+  void perform(Effect& /*effect*/, const std::function<void()>& execute) const override { execute(); }
+
   casefile::v1::Resource& at(std::string_view resource) {
     auto& entry = ledger_[std::string(resource)];
     entry.set_name(std::string(resource));
@@ -108,37 +91,67 @@ class WatchedStep final : public Step {
   void answer_from_outcome(const std::string& question) {
     if (!watch_.outcome_recorded) watch_.asked.push_back(question + " (answered: yes)");
   }
-  [[noreturn]] void refuse(const std::string& what) const {
-    watch_.asked.push_back(what);
-    watch_.unanswerable = true;
-    throw Error(Disposition::park, "the recording does not contain " + what, ReasonClass::contract);
-  }
-
   Step& inner_;
   Watch& watch_;
   Ledger& ledger_;
-  const bool has_tables_;
+  OwnTables& tables_;
   std::function<void()> undo_;  ///< of the last add() in the ledger
 };
 
 }  // namespace
 
-std::unique_ptr<Store> WatchedParticipant::empty_store(const Clock& clock) const {
-  return scratch_ ? scratch_() : std::make_unique<memory::MemoryStore>(clock);
+void Watch::stop(const std::string& what) {
+  asked.push_back(what);
+  unanswerable = true;
+  throw_if_stopped();
+}
+
+void Watch::throw_if_stopped() const {
+  if (unanswerable)
+    throw Error(Disposition::park, "the recording does not contain " + asked.back(), ReasonClass::contract);
+}
+
+void Watch::assume(const std::string& what, const std::string& how) {
+  assumed = what;
+  effects.note_unchecked(what + "; " + how);
+}
+
+void WatchedParticipant::watch(Watch& watch) {
+  watch_ = &watch;
+  ledger_before_ = ledger_;
+}
+
+void WatchedParticipant::end_run(bool keeps) {
+  if (!keeps) ledger_ = ledger_before_;
+  tables_.end_step(keeps);
+  if (watch_->record == nullptr) return;
+  const bool was_kept = watch_->record->error().empty();
+  if (was_kept && watch_->unanswerable) tables_.abandon();  // the recorded result stands in, but its writes are missing
+  if (!keeps) return;
+  for (const auto* omitted : watch_->effects.unused()) tables_.note_changed(*omitted);
+  if (!was_kept) tables_.note_changed(*watch_->record);
 }
 
 std::unique_ptr<google::protobuf::Message> WatchedParticipant::handle(int step_index,
                                                                       const google::protobuf::Message& trigger,
                                                                       const Aggregate& aggregate, Step& step) {
   const auto run = [&]() -> Outcome {
-    WatchedStep watched(step, *watch_, ledger_, scratch_ != nullptr);
+    WatchedStep watched(step, *watch_, ledger_, tables_);
     if (!break_at_.empty() && break_at_ == watch_->run) {
       break_at_.clear();
       std::raise(SIGTRAP);
     }
-    if (!watch_->effects) return inner_.handle(step_index, trigger, aggregate, watched);
-    ReplayedStep replayed(watched, *watch_, *watch_->effects);
-    return inner_.handle(step_index, trigger, aggregate, replayed);
+    ReplayedStep replayed(watched, *watch_, tables_);
+    Outcome outcome;
+    try {
+      outcome = inner_.handle(step_index, trigger, aggregate, replayed);
+    } catch (const std::exception& error) {
+      watch_->throw_if_stopped();
+      if (watch_->assumed.empty() || dynamic_cast<const SqlError*>(&error) != nullptr) throw;
+      watch_->stop(watch_->assumed + "; with a guess, the step throws: " + error.what());
+    }
+    watch_->throw_if_stopped();
+    return outcome;
   };
   return around_ ? around_(step_index, trigger, step, run) : run();
 }

@@ -4,6 +4,7 @@
 #include "quadrille/casefile/v1/report.pb.h"
 #include "quadrille/participant.hpp"
 #include "replay/rerun/effect_comparison.hpp"
+#include "replay/rerun/own_tables.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -28,38 +29,42 @@ struct Watch {
   bool unanswerable = false;       ///< one of them ended the step
   std::vector<casefile::v1::Wanted> wanted;
   std::map<std::string, std::chrono::milliseconds> chosen;  ///< deadlines, by timer step
-  std::optional<EffectComparison> effects;                  ///< set if the run has a step record
-  Transaction* tables = nullptr;  ///< takes the step's SQL if its own transaction is in memory
-  std::string run;                ///< STEP:CAUSE-ID
+  std::string run;                                          ///< STEP:CAUSE-ID
+
+  const control::v1::StepRecord* record = nullptr;
+  bool compares_effects = false;  ///< the run has a record, or is known not to have happened
+  bool has_diverged = false;      ///< the steps before it may have done something else than was recorded
+  EffectComparison effects{control::v1::StepRecord::default_instance()};
+  std::vector<const control::v1::Effect*> other_calls;  ///< answered in other runs of this step
+  std::vector<control::v1::Effect> performed;           ///< with their results
+  std::string assumed;                                  ///< the last answer that is only a guess
+  bool stopped_at_new_query = false;
+
+  /// Ends the step, which needs `what`. Its result no longer counts, even if it catches the exception.
+  void stop(const std::string& what);
+  void throw_if_stopped() const;
+  void assume(const std::string& what, const std::string& how);
 };
 
 /// Holds and sums of counted resources, by name.
 using Ledger = std::map<std::string, casefile::v1::Resource>;
 
-/// Opens an empty store with the participant's own tables, for one run; the one before is gone by then.
-using Scratch = std::function<std::unique_ptr<Store>()>;
-
 /// Stands between the runtime and the steps of a participant in a rerun: answers from the record what a step would ask
 /// the world, and notes what it asked. Used by one thread; the participant outlives it.
 class WatchedParticipant final : public Participant {
  public:
-  /// Without `scratch` runs are in memory, where statements of the service's own are not carried out.
-  explicit WatchedParticipant(Participant& inner, Scratch scratch = {}) : inner_(inner), scratch_(std::move(scratch)) {}
+  explicit WatchedParticipant(Participant& inner, Scratch scratch = {}) : inner_(inner), tables_(std::move(scratch)) {}
 
-  /// What a run has before it begins. The clock outlives it.
-  [[nodiscard]] std::unique_ptr<Store> empty_store(const Clock& clock) const;
-
-  /// Empty tables of the participant's own; null without `scratch`.
-  [[nodiscard]] std::unique_ptr<Store> empty_tables() const { return scratch_ ? scratch_() : nullptr; }
-
+  [[nodiscard]] OwnTables& tables() { return tables_; }
   /// Stands around each call of a step, if the runtime decides when steps run. It has to call watch() before `run`.
   using Outcome = std::unique_ptr<google::protobuf::Message>;
   using Around = std::function<Outcome(int step_index, const google::protobuf::Message& trigger, const Step& step,
                                        const std::function<Outcome()>& run)>;
   void around(Around call) { around_ = std::move(call); }
 
-  /// For the runs that follow.
-  void watch(Watch& watch) { watch_ = &watch; }
+  /// Begins a run, which end_run() keeps or undoes.
+  void watch(Watch& watch);
+  void end_run(bool keeps);
   /// Raises SIGTRAP, for a debugger, just before the step of this run (STEP:CAUSE-ID) is called.
   void break_at(std::string run) { break_at_ = std::move(run); }
   [[nodiscard]] Ledger& ledger() { return ledger_; }
@@ -74,10 +79,11 @@ class WatchedParticipant final : public Participant {
 
  private:
   Participant& inner_;
-  const Scratch scratch_;
+  OwnTables tables_;
   Around around_;
   Watch* watch_ = nullptr;
   Ledger ledger_;
+  Ledger ledger_before_;
   std::string break_at_;
 };
 

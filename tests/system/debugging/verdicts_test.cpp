@@ -69,12 +69,12 @@ TEST_F(Verdicts, AnswerSqlAndOutsideCallsFromBoundedPrivateRecords) {
   expect_answer(cli({"case", "export", "--saga", "risk", "-o", at("risk.case")}), 0);
   EXPECT_THAT(content(at("risk.case")), Not(HasSubstr("private-")));
   expect_answer(cli({"case", "run", at("risk.case"), "--participant", payment}), 1,
-                {"not recorded", "--with-personal-data"});
+                {"1 not checked", "--with-personal-data"});
 
   order("risk-large");
   await_finished(2);
   EXPECT_LT(std::stoi(sql("payment", "SELECT max(length(record)) FROM quadrille.step_records")), 66'000);
-  expect_answer(cli({"debug", "risk-large", "--program", program("mutant")}), 1, {"not recorded", "size limit"});
+  expect_answer(cli({"debug", "risk-large", "--program", program("mutant")}), 1, {"1 not checked", "size limit"});
 
   order("risk-timeout");
   await_rows("payment", "waiting", 1);
@@ -100,7 +100,7 @@ TEST_F(Verdicts, NameUnexercisedStepsMessagesInFlightAndCrashes) {
   const auto unchanged = cli(what_if);
   expect_answer(unchanged, 0, {"2 the same, 0 different\n", "1 in flight", "no recording ran Lapse"});
   EXPECT_THAT(unchanged.output, Not(HasSubstr("ran Authorize")));
-  expect_answer(cli(what_if, {{"MUTATION", "crash"}}), 2, {"crashed in saga " + second, "--gdb"});
+  expect_answer(cli(what_if, {{"MUTATION", "crash"}}), 2, {"crashed in second (saga " + second, "--gdb"});
 }
 
 TEST_F(Verdicts, NameWhatAnExpiredRecordLeavesUnchecked) {

@@ -133,6 +133,7 @@ TEST(Stepper, DoesNotBlameAStepForAnAnswerThatTheRecordingLacks) {
   run.set_verdict(casefile::v1::NOT_RECORDED);
   run.add_recorded()->set_type("OrderRejected");
   run.add_asked("the rows");
+  run.set_stopped(true);
   for (const auto* error : {"the recording does not contain the rows", ""}) {
     run.set_error(error);
     const auto saga = describe_saga(one, *google::protobuf::DescriptorPool::generated_pool(), {},

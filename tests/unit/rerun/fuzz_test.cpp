@@ -55,28 +55,28 @@ FuzzOptions with_long_delays() {
 
 TEST(Fuzz, WhatTheFrameworkToleratesNeverDiverges) {
   shop::payment::PaymentService payment;
-  const auto report = Rerunner(payment).fuzz(captured_order(), tries(200));
+  const auto report = Rerunner(payment).run(captured_order(), tries(200));
   EXPECT_EQ(report.fuzz().tried(), 200U);
   EXPECT_EQ(report.fuzz().diverged(), 0U) << casefile::as_text(report);
   EXPECT_FALSE(casefile::has_findings(report));
   EXPECT_NE(casefile::as_text(report).find("fuzzed 200 times from seed 1: always the same outcome"), std::string::npos);
   shop::order::OrderService order;
-  EXPECT_EQ(Rerunner(order).fuzz(captured_order(), tries(200)).fuzz().diverged(), 0U);
+  EXPECT_EQ(Rerunner(order).run(captured_order(), tries(200)).fuzz().diverged(), 0U);
 }
 
 TEST(Fuzz, TheSmallestCaseIsTheLeastDelayThatLetsTheHoldLapse) {
   shop::payment::PaymentService payment;
   Rerunner rerunner(payment);
   const auto one = captured_order();
-  const auto report = rerunner.fuzz(one, with_long_delays());
-  ASSERT_GT(report.fuzz().diverged(), 0U);
+  const auto report = rerunner.run(one, with_long_delays());
+  ASSERT_GT(report.fuzz().legal(), 0U);
   ASSERT_EQ(report.fuzz().disturbance_size(), 1) << casefile::as_text(report);
   // The hold is for an hour from the authorization, which is 4 ms before the reservation was recorded.
   EXPECT_TRUE(report.fuzz().disturbance(0).starts_with("StockReserved comes 3599")) << report.fuzz().disturbance(0);
   const auto& lines = report.fuzz().divergence();
   EXPECT_NE(std::ranges::find(lines, "AuthorizationLapsed of o-0 is recorded 1 times instead of 0"), lines.end())
       << casefile::as_text(report);
-  EXPECT_TRUE(casefile::has_findings(report));
+  EXPECT_FALSE(casefile::has_findings(report)) << "the contract declares the timer";
   // The smallest one alone, as `case run` has it from a file.
   auto smallest = one;
   *smallest.mutable_header()->mutable_variation() = report.fuzz().smallest();
@@ -89,11 +89,11 @@ TEST(Fuzz, TheSameSeedGivesTheSameReport) {
   Rerunner rerunner(payment);
   const auto one = captured_order();
   const auto options = with_long_delays();
-  EXPECT_EQ(casefile::to_json(rerunner.fuzz(one, options)), casefile::to_json(rerunner.fuzz(one, options)));
+  EXPECT_EQ(casefile::to_json(rerunner.run(one, options)), casefile::to_json(rerunner.run(one, options)));
   auto other = options;
   other.seed = 1;
   other.tries = 500;
-  EXPECT_NE(rerunner.fuzz(one, other).fuzz().diverged(), 0U);
+  EXPECT_NE(rerunner.run(one, other).fuzz().legal(), 0U);
 }
 
 /// Charges twice where the customer hears of a capture before his order is known: a decision by what came first.
@@ -126,17 +126,17 @@ class Hasty final : public shop::payment::v1::PaymentSteps<shop::payment::Paymen
 TEST(Fuzz, ToleratesWhatItIsToldTo) {
   Hasty hasty;
   auto options = tries(5);
-  EXPECT_EQ(Rerunner(hasty).fuzz(captured_order(), options).fuzz().diverged(), 5U);
+  EXPECT_EQ(Rerunner(hasty).run(captured_order(), options).fuzz().diverged(), 5U);
   options.tolerated = {"PaymentVoided"};
-  EXPECT_EQ(Rerunner(hasty).fuzz(captured_order(), options).fuzz().diverged(), 0U);
+  EXPECT_EQ(Rerunner(hasty).run(captured_order(), options).fuzz().diverged(), 0U);
 }
 
 TEST(Fuzz, AVariationIsDisturbedFurther) {
   shop::payment::PaymentService payment;
   const auto varied =
       cases::vary(captured_order(), "payment", {{cases::Change::Kind::delay, "OrderPlaced", std::chrono::seconds(1)}});
-  const auto report = Rerunner(payment).fuzz(varied, with_long_delays());
-  EXPECT_GT(report.fuzz().diverged(), 0U);
+  const auto report = Rerunner(payment).run(varied, with_long_delays());
+  EXPECT_GT(report.fuzz().legal(), 0U);
   EXPECT_TRUE(report.variation().starts_with("later OrderPlaced, ")) << report.variation();
 }
 
@@ -144,7 +144,7 @@ TEST(Fuzz, ASagaInWhichNothingIsHeardIsNotDisturbed) {
   shop::payment::PaymentService payment;
   auto one = paid_order(payment);
   one.clear_event();
-  EXPECT_NE(Rerunner(payment).fuzz(one, tries(1)).could_not().find("consumes no event"), std::string::npos);
+  EXPECT_NE(Rerunner(payment).run(one, tries(1)).could_not().find("consumes no event"), std::string::npos);
 }
 
 TEST(Disturb, MovesRepeatsAndDelays) {

@@ -1,6 +1,7 @@
 #include "cli/commands/case_program.hpp"
 
 #include "cli/commands/project_defaults.hpp"
+#include "migrate/migrate.hpp"
 #include "replay/casefile/case_file.hpp"
 #include "support/temporary/output_file.hpp"
 
@@ -9,6 +10,33 @@
 namespace quadrille::tool {
 
 using casefile::v1::Case;
+
+void ScratchOptions::add_to(CLI::App& command) {
+  command.add_option("--store", store, "memory, or postgres to run the steps' SQL on a temporary server")
+      ->check(CLI::IsMember({"memory", "postgres"}))
+      ->capture_default_str();
+  command
+      .add_option("--migrations", given_migrations,
+                  "Folder with one subfolder per participant, for --store postgres; default: the project's")
+      ->envname("QUADRILLE_MIGRATIONS");
+}
+
+std::filesystem::path ScratchOptions::migrations() const {
+  if (!given_migrations.empty()) return given_migrations;
+  const auto services = project_test_folder();
+  const auto own = (services / ".." / "migrations").lexically_normal();
+  return !services.empty() && is_directory(own) ? own : migrate::default_folder();
+}
+
+void ScratchOptions::provide(std::vector<cases::Program>& programs) const {
+  if (store != "postgres") return;
+  if (!is_directory(migrations())) throw CLI::ValidationError("--migrations", migrations().string() + " is no folder");
+  if (!server) server = std::make_shared<cases::ScratchServer>(migrations());
+  for (auto& program : programs) {
+    if (program.participant.empty()) program.participant = cases::run(program, {Case()}).front().participant();
+    program.environment["QUADRILLE_SCRATCH_DATABASE"] = server->new_database(program.participant);
+  }
+}
 
 void ProgramOptions::add_to(CLI::App& command) {
   command
@@ -23,6 +51,7 @@ void ProgramOptions::add_to(CLI::App& command) {
                   "With several programs, add the participant: order.Expire=3s")
       ->delimiter(',')
       ->type_name("STEP=TIME");
+  scratch.add_to(command);
 }
 
 namespace {
@@ -59,16 +88,19 @@ std::vector<cases::Program> ProgramOptions::programs() const {
   }
   if (all.empty()) throw CLI::RequiredError("Outside of a project that is built, --participant");
   for (auto& program : all) program.timeouts = timeouts_of(program.participant, timeouts);
+  scratch.provide(all);
   return all;
 }
 
 std::vector<cases::Program> ProgramOptions::programs_for(const std::vector<Case>& sagas) const {
   auto all = programs();
   if (!participants.empty()) return all;
-  std::erase_if(all, [&](const cases::Program& program) {
-    return std::ranges::none_of(sagas, [&](const Case& one) { return cases::takes_part(one, program.participant); });
-  });
-  if (all.empty()) throw std::runtime_error("no participant of this project has run in the saga; name one with --participant");
+  bool is_involved = false;
+  for (auto& program : all) {
+    program.only_if_involved = true;
+    for (const auto& one : sagas) is_involved |= cases::takes_part(one, program.participant);
+  }
+  if (!is_involved) throw std::runtime_error("no participant of this project has run in the saga; name one with --participant");
   return all;
 }
 
@@ -103,19 +135,13 @@ std::vector<std::string> FuzzArguments::options() const {
   return options;
 }
 
-bool FuzzArguments::save_smallest(const std::vector<Case>& all, const std::vector<casefile::v1::Report>& reports,
+void FuzzArguments::save_smallest(Case one, const casefile::v1::Report& report,
                                   const std::vector<std::filesystem::path>& files) const {
-  if (save.empty()) return false;
-  for (std::size_t i = 0; i < reports.size(); ++i) {
-    if (reports[i].fuzz().diverged() == 0) continue;
-    auto one = all[i];
-    *one.mutable_header()->mutable_variation() = reports[i].fuzz().smallest();
-    OutputFile output(save, files, Readers::owner);
-    casefile::write(one, output.stream());
-    output.finish();
-    return true;
-  }
-  return false;
+  if (save.empty()) return;
+  *one.mutable_header()->mutable_variation() = report.fuzz().smallest();
+  OutputFile output(save, files, Readers::owner);
+  casefile::write(one, output.stream());
+  output.finish();
 }
 
 }  // namespace quadrille::tool

@@ -4,7 +4,6 @@
 #include "cli/commands/source_arguments.hpp"
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
-#include "migrate/migrate.hpp"
 #include "replay/casefile/case_file.hpp"
 #include "replay/casefile/report_text.hpp"
 #include "replay/cases/collect.hpp"
@@ -12,7 +11,6 @@
 #include "replay/cases/course_text.hpp"
 #include "replay/cases/descriptors.hpp"
 #include "replay/cases/program.hpp"
-#include "replay/cases/scratch_server.hpp"
 #include "replay/cases/tally.hpp"
 #include "replay/cases/vary.hpp"
 #include "support/terminal/progress.hpp"
@@ -57,35 +55,51 @@ bool began_in(const archive::Window& window, const Case& one) {
   return false;
 }
 
-/// Hands cases to a program in batches, so that no more of them are in memory than one takes.
-class Batches {
- public:
-  Batches(cases::Program program, cases::Tally& tally) : program_(std::move(program)), tally_(tally) {}
-  void add(const Case& one) {
-    constexpr std::size_t most = 1'000;
-    waiting_.push_back(one);
-    if (waiting_.size() == most) flush();
-  }
-  void flush() {
-    if (waiting_.empty()) return;
-    auto reports = cases::run(program_, waiting_);
-    for (std::size_t i = 0; i < reports.size(); ++i) {
-      if (reports[i].could_not().empty()) reports[i].set_could_not(cases::why_incomplete(waiting_.at(i), reports[i]));
-      tally_.add(reports[i]);
-    }
-    waiting_.clear();
-  }
-
- private:
-  const cases::Program program_;
-  cases::Tally& tally_;
-  std::vector<Case> waiting_;
-};
-
 constexpr const char* strict_help = "Exit with 2 if the recording is not sufficient to compare every effect";
 
-int exit_code_of(const casefile::v1::Report& report) {
-  return !report.could_not().empty() ? 2 : casefile::has_findings(report) ? 1 : 0;
+/// A variation is compared with the same programs' undisturbed run, which hides what they have changed themselves.
+void note_changed_steps(const std::vector<cases::Program>& programs, std::vector<Case> all) {
+  for (const auto& rerun : cases::rerun(programs, std::move(all)))
+    for (const auto& [program, report] : rerun.reports)
+      for (const auto& run : report.run())
+        if (run.verdict() == casefile::v1::DIFFERENT || run.verdict() == casefile::v1::NEW_ERROR)
+          std::cerr << terminal::printable("note: in " + report.key() + ", " + report.participant() + "." + run.step() +
+                                           " differs from the recording even with the recorded deliveries")
+                    << "\n";
+}
+
+/// Prints the reports, program by program, and returns the exit code.
+int print_reruns(std::vector<cases::Program> programs, const std::vector<Case>& all, const FuzzArguments& fuzz,
+                 const std::vector<std::filesystem::path>& files, bool as_json, bool strict) {
+  for (auto& program : programs) program.options = fuzz.options();
+  const auto reruns = cases::rerun(programs, all);
+  int exit_code = 0;
+  int saved = 0;
+  for (std::size_t i = 0; i < programs.size(); ++i) {
+    std::optional<bool> has_compared;
+    for (const auto& rerun : reruns) {
+      if (!rerun.reports.contains(i)) continue;
+      const auto& report = rerun.reports.at(i);
+      std::cout << (as_json ? casefile::to_json(report) + "\n" : terminal::printable_lines(casefile::as_text(report)));
+      exit_code = std::max(exit_code, strict && !casefile::is_fully_checked(report) ? 2 : casefile::exit_code_of(report));
+      const int found = report.fuzz().diverged() > 0 ? 2 : report.fuzz().has_smallest() ? 1 : 0;
+      if (found > saved) fuzz.save_smallest(rerun.saga, report, files);
+      saved = std::max(saved, found);
+      has_compared = has_compared == true || report.has_fuzz() || std::ranges::any_of(report.run(), [](const auto& run) {
+                       return !run.other_saga() && run.verdict() != casefile::v1::IN_FLIGHT;
+                     });
+      if (const auto why = cases::why_incomplete(rerun.saga, report); !why.empty()) {
+        std::cerr << terminal::printable("quadrille: " + casefile::saga_name(report.key(), report.saga_id()) + ": " + why)
+                  << "\n";
+        exit_code = 2;
+      }
+    }
+    if (strict && has_compared == false) {
+      std::cerr << "quadrille: --strict: no step of " << programs[i].participant << " was compared\n";
+      exit_code = 2;
+    }
+  }
+  return exit_code;
 }
 
 /// Where the saga as a whole goes, by these programs.
@@ -109,90 +123,40 @@ std::string course_of(const Case& one, const std::vector<cases::Program>& progra
   return text;
 }
 
-/// What a program makes of many cases.
-struct Compared {
-  Compared(cases::Program program, std::size_t show)
-      : tally(program.participant, show), batches(std::move(program), tally) {}
-  cases::Tally tally;
-  Batches batches;
-};
-
 void add_run(CLI::App& cases, int& exit_code) {
   struct Options {
     ProgramOptions program;
     FuzzArguments fuzz;
     traffic::Source source;
     std::vector<std::filesystem::path> files;
-    std::string store = "memory";
     bool strict = false;
-    std::filesystem::path migrations = migrate::default_folder();
     std::string format = "text";
   };
   auto options = std::make_shared<Options>();
   auto* command = cases.add_subcommand(
       "run",
-      "Rerun a recorded saga through a participant's current program.\n\n"
-      "Reports each step as identical, different (field by field), newly failing, or requesting unrecorded\n"
-      "data. Holds, timers, SQL and outside calls are compared with the recording and answered from it. --store\n"
-      "postgres starts a server and also executes writes to the steps' own tables.\n\n"
+      "Rerun a recorded saga through the current programs.\n\n"
+      "Reports each step as same, different, newly failing or not checked. A changed event is carried on to the\n"
+      "next steps. Calls and SQL are answered from the recording; a changed query needs --store postgres.\n\n"
       "  quadrille case run order-42\n"
       "  quadrille case run double.case --participant payment=build/bin/webshop\n"
       "  quadrille case run double.case --participant payment=build/bin/webshop --fuzz 1000\n\n"
-      "Exit code: 0 identical, 1 different, 2 the case could not be run.");
+      "Exit code: 0 identical, 1 different or not checked, 2 the case could not be run.");
   command->add_option("sagas", options->files, case_reference_help)->required();
   add_source(*command, options->source);
   options->program.add_to(*command);
   command->add_flag("--strict", options->strict, strict_help);
-  command->add_option("--store", options->store, "Store to run on: memory or postgres")
-      ->check(CLI::IsMember({"memory", "postgres"}))
-      ->capture_default_str();
-  command
-      ->add_option("--migrations", options->migrations,
-                   "Folder with one subfolder per participant, for --store postgres; a framework/ subfolder overrides "
-                   "the installed one")
-      ->envname("QUADRILLE_MIGRATIONS")
-      ->capture_default_str()
-      ->check(CLI::ExistingDirectory);
   command->add_option("--format", options->format, "text, or json: one report per line")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   options->fuzz.add_to(*command);
   command->callback([options, &exit_code] {
-    const bool in_postgres = options->store == "postgres";
-    if (in_postgres && options->fuzz.tries > 0)
-      throw CLI::ValidationError("--fuzz", "runs in memory only, because each run would need its own database");
     std::vector<Case> all;
     for (const auto& file : options->files)
       std::ranges::move(cases_of(file, options->source, false), std::back_inserter(all));
-    std::optional<cases::ScratchServer> server;
-    if (in_postgres) server.emplace(options->migrations);
-    bool saved = false;
-    for (auto& program : options->program.programs_for(all)) {
-      program.options = options->fuzz.options();
-      if (server) program.environment["QUADRILLE_SCRATCH_DATABASE"] = server->new_database(program.participant);
-      const auto reports = cases::run(program, all);
-      saved = saved || options->fuzz.save_smallest(all, reports, options->files);
-      for (const auto& report : reports) {
-        std::cout << (options->format == "json" ? casefile::to_json(report) + "\n"
-                                                : terminal::printable_lines(casefile::as_text(report)));
-        exit_code = std::max(exit_code, exit_code_of(report));
-        if (options->strict && !casefile::is_fully_checked(report)) exit_code = 2;
-      }
-      const auto only_in_flight = [](const casefile::v1::Report& report) {
-        return std::ranges::all_of(report.run(), [](const auto& step) {
-          return step.other_saga() || step.verdict() == casefile::v1::IN_FLIGHT;
-        });
-      };
-      if (options->strict && options->fuzz.tries == 0 && std::ranges::all_of(reports, only_in_flight)) {
-        std::cerr << "quadrille: --strict: no step of " << program.participant << " was compared\n";
-        exit_code = 2;
-      }
-      for (std::size_t i = 0; i < reports.size(); ++i)
-        if (const auto why = cases::why_incomplete(all.at(i), reports[i]); !why.empty()) {
-          std::cerr << terminal::printable("quadrille: saga " + reports[i].saga_id() + ": " + why) << "\n";
-          exit_code = 2;
-        }
-    }
+    const auto programs = options->program.programs_for(all);
+    if (options->fuzz.tries > 0) note_changed_steps(programs, all);
+    exit_code = print_reruns(programs, all, options->fuzz, options->files, options->format == "json", options->strict);
   });
 }
 
@@ -243,20 +207,11 @@ void add_vary(CLI::App& cases, int& exit_code) {
     }
     for (const auto& set : options->set) changes.push_back(cases::Change::parse_set(set));
     const auto all = cases_of(options->file, options->source, false);
-    auto programs = options->program.programs();
-    bool saved = false;
-    for (auto& program : programs) {
-      program.options = options->fuzz.options();
-      std::vector<Case> varied;
-      for (const auto& one : all) varied.push_back(cases::vary(one, program.participant, changes));
-      const auto reports = cases::run(program, varied);
-      saved = saved || options->fuzz.save_smallest(varied, reports, {options->file});
-      for (const auto& report : reports) {
-        std::cout << terminal::printable_lines(casefile::as_text(report));
-        exit_code = std::max(exit_code, exit_code_of(report));
-      }
-      program.options.clear();
-    }
+    const auto programs = options->program.programs();
+    std::vector<Case> varied;
+    for (const auto& one : all) varied.push_back(cases::vary(one, "", changes));
+    note_changed_steps(programs, all);
+    exit_code = print_reruns(programs, varied, options->fuzz, {options->file}, false, false);
     if (options->fuzz.tries > 0) return;
     if (!options->twice.empty()) std::cout << "The runs above bypass the inbox. In the whole saga, it drops the duplicate.\n";
     for (const auto& one : all) std::cout << terminal::printable_lines(course_of(one, programs, changes));
@@ -298,16 +253,26 @@ void add_what_if(CLI::App& cases, int& exit_code) {
     if (options->source.is_set() != options->files.empty())
       throw CLI::ValidationError("case what-if",
                                  "needs case files, or one of --nats-url, --database-url, --archive and --file");
-    std::vector<std::unique_ptr<Compared>> all;
-    for (auto& program : options->program.programs())
-      all.push_back(std::make_unique<Compared>(std::move(program), options->show));
-    const auto add = [&](const Case& one) {
-      for (const auto& compared : all) compared->batches.add(one);
+    const auto programs = options->program.programs();
+    std::vector<cases::Tally> tallies;
+    for (const auto& program : programs) tallies.emplace_back(program.participant, options->show);
+    std::vector<Case> batch;
+    const auto flush = [&] {
+      for (auto& rerun : cases::rerun(programs, std::exchange(batch, {})))
+        for (auto& [program, report] : rerun.reports) {
+          if (report.could_not().empty()) report.set_could_not(cases::why_incomplete(rerun.saga, report));
+          tallies[program].add(report);
+        }
     };
+    const auto add = [&](const Case& one) {
+      batch.push_back(one);
+      if (batch.size() == cases::sagas_per_rerun) flush();
+    };
+    std::uint64_t unread = 0;
     std::uint64_t done = 0;
     if (options->source.is_set()) {
       std::optional<terminal::Progress> progress;
-      cases::collect_all(options->source, options->began, [&](const Case& one, std::uint64_t sagas) {
+      unread = cases::collect_all(options->source, options->began, [&](const Case& one, std::uint64_t sagas) {
         if (!progress) progress.emplace("sagas", options->began.is_open() ? sagas : 0);
         add(one);
         progress->at(++done);
@@ -316,16 +281,15 @@ void add_what_if(CLI::App& cases, int& exit_code) {
     read_cases(options->files, options->source, [&](const Case& one) {
       if (options->began.is_open() || began_in(options->began, one)) add(one);
     });
-    for (const auto& compared : all) {
-      compared->batches.flush();
-      const auto& tally = compared->tally;
+    flush();
+    for (const auto& tally : tallies) {
       if (tally.sagas() == 0)
         throw std::runtime_error("case what-if: no saga " +
                                  std::string(options->began.is_open() ? "was found" : "started in that time") +
                                  ", so nothing was compared");
       std::cout << (options->format == "json" ? tally.as_json() : terminal::printable_lines(tally.as_text()));
       exit_code = std::max(exit_code, tally.is_partial() ? 2 : tally.has_findings() ? 1 : 0);
-      if (options->strict && !tally.is_fully_checked()) exit_code = 2;
+      if (options->strict && (unread > 0 || !tally.is_fully_checked())) exit_code = 2;
     }
   });
 }

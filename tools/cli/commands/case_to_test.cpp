@@ -38,8 +38,7 @@ std::string name_in_project(const ToTestOptions& options) {
 }
 
 cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case& one, const cases::Program& program,
-                          int& changes) {
-  const auto report = cases::run(program, {one}).front();
+                          const casefile::v1::Report& report, int& changes) {
   if (options.accepts && report.service_class().empty())
     throw std::runtime_error("--accept needs a program of this release; rebuild " + program.path);
   auto names = cases::usual_names(one, program.participant, report.contract_package());
@@ -55,11 +54,20 @@ cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case
   take(names.header, options.names.header);
   take(names.suite, options.names.suite);
   take(names.test, options.names.test);
+  if (const auto& scratch = options.program.scratch; scratch.server) {
+    const auto folder = scratch.migrations() / program.participant;
+    // A project runs its tests in its own folder.
+    const auto base = project_test_folder().empty() ? "." : project_test_folder() / "..";
+    if (is_directory(folder)) names.migrations = proximate(folder, base);
+  }
   auto test = cases::test_source(one, report, names, options.accepts);
   for (const auto& step : report.run())
     for (const auto& missing : step.asked())
       std::cerr << terminal::printable("warning: the test may fail in " + step.step() + " until you add " + missing)
                 << "\n";
+  if (std::ranges::any_of(report.run(), [](const auto& step) { return !step.unlike_scratch().empty(); }))
+    std::cerr << "warning: the migrations of " << program.participant
+              << " lack rows that the saga saw; the test marks where to add them\n";
   return test;
 }
 
@@ -76,16 +84,18 @@ void write_tests(const ToTestOptions& options) {
     throw std::runtime_error(options.saga + " holds " + std::to_string(all.size()) +
                              " cases; export the one that is to be a test");
   all.front().mutable_header()->set_for_test(true);
+  all.front().mutable_header()->set_keeps_events(!options.accepts);
   const auto programs = options.program.programs_for(all);
-  if (programs.size() > 1 && !(options.names.service + options.names.suite).empty())
+  const auto rerun = cases::rerun(programs, all).front();
+  if (rerun.reports.size() > 1 && !(options.names.service + options.names.suite).empty())
     throw CLI::ValidationError("--service and --suite", "are for one participant; name it with --participant");
   int changes = 0;
   std::vector<cases::TestSource> tests;
-  for (const auto& program : programs) try {
-      tests.push_back(test_of(options, all.front(), program, changes));
+  for (const auto& [index, report] : rerun.reports) try {
+      tests.push_back(test_of(options, rerun.saga, programs[index], report, changes));
     } catch (const cases::NothingToTest& error) {
-      if (!options.program.participants.empty() || (tests.empty() && &program == &programs.back())) throw;
-      std::cerr << terminal::printable("note: no test for " + program.participant + ": " + error.what()) << "\n";
+      if (!options.program.participants.empty() || (tests.empty() && index == rerun.reports.rbegin()->first)) throw;
+      std::cerr << terminal::printable("note: no test for " + report.participant() + ": " + error.what()) << "\n";
     }
   const bool chooses_file = options.output.empty() && options.is_for_project();
   const auto file = chooses_file ? file_in_project(options) : options.output;
@@ -108,7 +118,7 @@ void add_case_to_test(CLI::App& cases, int& exit_code) {
       "Turn a recorded saga into a GoogleTest for each participant.\n\n"
       "The test expects the recorded events, amounts, timers, SQL and outside calls, and answers the last two\n"
       "from the recording. To pin a bug, correct the expectation in the file, or fix the step, rebuild, and add\n"
-      "--accept. A step that failed in the recording also fails in the test.\n\n"
+      "--accept. With --store postgres, the test runs its SQL on the migrated tables.\n\n"
       "  quadrille case to-test order-42\n"
       "  quadrille case to-test order-42 --accept\n"
       "  quadrille case to-test double.case --participant payment=build/bin/webshop -o double_test.cpp");

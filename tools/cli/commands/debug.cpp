@@ -1,9 +1,11 @@
 #include "cli/commands/case_options.hpp"
+#include "cli/commands/case_program.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/project_defaults.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
+#include "core/timestamp.hpp"
 #include "core/trace_context.hpp"
 #include "history/standing.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
@@ -18,6 +20,7 @@
 #include "support/terminal/table.hpp"
 
 #include <iostream>
+#include <numeric>
 #include <utility>
 
 namespace quadrille::tool {
@@ -30,6 +33,9 @@ struct DebugOptions {
   std::string program;
   std::string step;
   bool gdb = false;
+  std::string stream;
+  archive::Window began;
+  ScratchOptions scratch;
 };
 
 casefile::v1::Case case_to_debug(DebugOptions options) {
@@ -98,82 +104,152 @@ void print_history(const casefile::v1::Case& one) {
   auto events = casefile::events_of(one);
   std::erase_if(events, [&](const Event& event) { return event.saga_id != one.header().saga_id(); });
   const auto trace = trace_id(events.at(0).traceparent);
-  std::cout << terminal::printable_lines("saga " + one.header().saga_id() + (trace.empty() ? "" : ", trace " + trace) +
-                                         "\n" + replay::as_text(replay::timeline(events)) + "\n" +
-                                         incidents_text(one, events))
+  std::cout << terminal::printable_lines(casefile::saga_name(casefile::business_key(one), one.header().saga_id()) +
+                                         (trace.empty() ? "" : ", trace " + trace) + "\n" +
+                                         replay::as_text(replay::timeline(events)) + "\n" + incidents_text(one, events))
             << std::flush;
 }
 
 bool needs_attention(const casefile::v1::Run& step) {
-  return !step.error().empty() || step.verdict() == casefile::v1::DIFFERENT;
+  return !step.error().empty() || step.stopped() || step.verdict() == casefile::v1::DIFFERENT;
 }
 
-casefile::v1::Report rerun_for_debugging(const DebugOptions& options, const cases::Program& program,
-                                         const casefile::v1::Case& one) {
-  try {
-    auto report = cases::run(program, {one}).front();
-    report.clear_standing();  // payloads may hold personal data
-    std::cout << "\n" << terminal::printable_lines(casefile::as_text(report)) << std::flush;
-    return report;
-  } catch (const std::runtime_error& error) {
-    if (!options.gdb) throw;
-    std::cerr << terminal::printable(error.what()) << "\n";
-    cases::exec_gdb(program, one, nullptr);  // gdb stops at the crash
-  }
+std::vector<cases::Program> programs_to_debug(const DebugOptions& options, const casefile::v1::Case& described) {
+  auto programs = options.program.empty() ? project_programs() : cases::programs_in(options.program, described);
+  for (auto& program : programs) program.only_if_involved |= options.program.empty();
+  if (programs.empty() && (options.gdb || options.id.empty()))
+    throw std::runtime_error(std::string(options.gdb ? "--gdb" : "a rerun") +
+                             " requires --program outside of a project that is built");
+  options.scratch.provide(programs);
+  return programs;
 }
 
-int debug_with(const DebugOptions& options, const std::vector<cases::Program>& programs,
-               const casefile::v1::Case& one) {
+/// Prints a saga's reports, or with `only_findings` those that need attention. Returns its exit code.
+int print_rerun(const cases::SagaRerun& rerun, bool only_findings) {
   int exit_code = 0;
-  std::string steps;
-  for (const auto& program : programs) {
-    const auto report = rerun_for_debugging(options, program, one);
-    if (!report.could_not().empty()) return 2;
-    if (report.run().empty() && programs.size() == 1)
-      throw std::runtime_error(report.participant() + " has no step in this saga; pass another --program");
-    if (const auto why = cases::why_incomplete(one, report); !why.empty()) throw std::runtime_error(why);
-    if (casefile::has_findings(report) || std::ranges::any_of(report.run(), needs_attention)) exit_code = 1;
-    for (const auto& step : report.run()) {
-      if (options.gdb && (options.step.empty() ? needs_attention(step) : step.step() == options.step))
-        cases::exec_gdb(program, one, &step);
-      steps += " " + step.step();
-    }
+  for (auto [program, report] : rerun.reports) {
+    report.clear_standing();  // payloads may hold personal data
+    const auto why = cases::why_incomplete(rerun.saga, report);
+    const int own = std::max({casefile::exit_code_of(report), why.empty() ? 0 : 2,
+                              std::ranges::any_of(report.run(), needs_attention) ? 1 : 0});
+    auto text = casefile::as_text(report) + (why.empty() ? "" : "  " + why + "\n");
+    if (only_findings && own == 0) text.resize(text.find('\n') + 1);
+    std::cout << (only_findings ? "" : "\n") << terminal::printable_lines(text) << std::flush;
+    exit_code = std::max(exit_code, own);
   }
-  if (!options.gdb) return exit_code;
-  throw std::runtime_error((options.step.empty() ? "no step fails or differs" : options.step + " did not run") +
-                           "; choose where to stop with --step, one of:" + steps);
+  return exit_code;
+}
+
+/// Starts gdb at the earliest step that is wanted, with that saga and the following ones.
+int stop_in_gdb(const DebugOptions& options, const std::vector<cases::Program>& programs,
+                std::span<const cases::SagaRerun> reruns) {
+  std::set<std::string> steps;
+  for (; !reruns.empty(); reruns = reruns.subspan(1)) {
+    std::multimap<TimePoint, std::pair<std::size_t, const casefile::v1::Run*>> wanted;
+    for (const auto& [program, report] : reruns.front().reports)
+      for (const auto& step : report.run()) {
+        if (step.dropped()) continue;
+        if (options.step.empty() ? needs_attention(step) : step.step() == options.step)
+          wanted.insert({to_time(step.at()), {program, &step}});
+        steps.insert(" " + step.step());
+      }
+    if (wanted.empty()) continue;
+    std::vector<casefile::v1::Case> sagas;
+    for (const auto& rerun : reruns) sagas.push_back(rerun.saga);
+    const auto [program, step] = wanted.begin()->second;
+    return cases::run_gdb(programs[program], sagas, step);
+  }
+  throw std::runtime_error(
+      (options.step.empty() ? "no step fails or differs" : options.step + " did not run") +
+      "; choose where to stop with --step, one of:" + std::accumulate(steps.begin(), steps.end(), std::string()));
+}
+
+/// Empty if no program has a step in the sagas.
+std::optional<int> debug_with(const DebugOptions& options, const std::vector<cases::Program>& programs,
+                              std::vector<casefile::v1::Case> sagas) try {
+  const auto reruns = cases::rerun(programs, std::move(sagas));
+  std::optional<int> exit_code;
+  const auto has_steps = [](const auto& one) { return !one.second.run().empty() || !one.second.could_not().empty(); };
+  for (const auto& rerun : reruns) {
+    if (std::ranges::any_of(rerun.reports, has_steps))
+      exit_code = std::max(exit_code.value_or(0), print_rerun(rerun, options.id.empty()));
+    else if (!programs.empty())
+      std::cerr << terminal::printable(
+                       (rerun.reports.empty() ? programs.front().path : rerun.reports.begin()->second.participant()) +
+                       " has no step in " + casefile::business_key(rerun.saga) + "; pass another --program")
+                << "\n";
+  }
+  return options.gdb && exit_code ? stop_in_gdb(options, programs, reruns) : exit_code;
+} catch (const cases::ProgramFailed& failure) {
+  if (!options.gdb) throw;
+  std::cerr << terminal::printable(failure.what()) << "\n";
+  return cases::run_gdb(failure.program, {failure.saga}, nullptr);  // gdb stops at the crash
 }
 
 /// Scripts call `debug ID` for the timeline, so a rerun that nobody has asked for does not change the exit code.
-int debug_in_project(const DebugOptions& options, const casefile::v1::Case& one) {
+int debug_saga(const DebugOptions& options) {
+  const auto one = case_to_debug(options);
+  if (one.event().empty())
+    throw std::runtime_error("no saga has the business key, saga id or event id '" + options.id +
+                             "'; check the id and the event source");
+  print_history(one);
+  const bool is_asked = options.gdb || !options.program.empty();
   try {
-    auto programs = project_programs();
-    std::erase_if(programs, [&](const auto& program) { return !cases::takes_part(one, program.participant); });
-    if (options.gdb && programs.empty())
-      throw std::runtime_error("--gdb requires --program outside of a project that is built");
-    const int exit_code = debug_with(options, programs, one);
-    return options.gdb ? exit_code : 0;
+    const auto exit_code = debug_with(options, programs_to_debug(options, one), {one});
+    return is_asked ? exit_code.value_or(2) : 0;
   } catch (const std::runtime_error& error) {
-    if (options.gdb) throw;
+    if (is_asked) throw;
     std::cerr << "quadrille: " << terminal::printable(error.what()) << "\n";
     return 0;
   }
+}
+
+/// The sagas of a time range or of one aggregate, oldest first.
+int debug_sagas(DebugOptions options) {
+  need_source(options.source);
+  casefile::v1::Case described;
+  if (!options.program.empty() && !options.source.nats.url.empty())
+    *described.mutable_header()->mutable_descriptors() = cases::descriptors_of(contracts_for({}, options.source));
+  const auto programs = programs_to_debug(options, described);
+  std::vector<casefile::v1::Case> batch;
+  std::optional<int> exit_code;
+  const auto flush = [&] { exit_code = std::max(exit_code, debug_with(options, programs, std::exchange(batch, {}))); };
+  const auto add = [&](const casefile::v1::Case& one, std::uint64_t /*sagas*/ = 0) {
+    batch.push_back(one);
+    if (batch.size() == cases::sagas_per_rerun && !options.gdb) flush();
+  };
+  if (options.stream.empty()) {
+    cases::collect_all(options.source, options.began, add);
+  } else {
+    cases::SagaFinder finder(options.source);
+    std::set<std::string> seen;
+    for (const auto& event : finder.stream(StreamName::parse(options.stream)))
+      if (seen.insert(event.saga_id).second && options.began.has(event.recorded_at))
+        add(cases::collect(finder, event.saga_id));
+  }
+  flush();
+  if (!exit_code) throw std::runtime_error("no step was rerun; check the time range, the stream's name and the source");
+  return *exit_code;
 }
 
 }  // namespace
 
 void add_debug(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<DebugOptions>();
-  auto* command = app.add_subcommand(
-      "debug",
-      "Find a saga, show its timeline and errors, and rerun it.\n\n"
-      "The rerun answers holds, SQL and outside calls from the recording, and changes nothing.\n\n"
-      "  quadrille debug order-42\n"
-      "  quadrille debug order-42 --program build/bin/webshop\n"
-      "  quadrille debug order-42 --program build/bin/webshop --gdb\n\n"
-      "Exit code: 1 a step of --program fails or differs, 2 the saga was not found or not run, otherwise 0.\n"
-      "Without --program or --gdb, the rerun does not affect it.");
-  command->add_option("id", options->id, std::string(saga_reference_help) + ", or a case file")->required();
+  auto* command =
+      app.add_subcommand("debug",
+                         "Find a saga, show its timeline and errors, and rerun it.\n\n"
+                         "The rerun answers holds, SQL and outside calls from the recording, and changes nothing.\n\n"
+                         "  quadrille debug order-42\n"
+                         "  quadrille debug order-42 --program build/bin/webshop --gdb\n"
+                         "  quadrille debug --from 10m --gdb --step Ship\n"
+                         "  quadrille debug --stream account-ada\n\n"
+                         "Exit code: 1 a step fails or differs, 2 the saga was not found or not run, otherwise 0.\n"
+                         "For one saga without --program or --gdb, the rerun does not affect it.");
+  command->add_option("id", options->id, std::string(saga_reference_help) + ", or a case file");
+  command->add_option("--stream", options->stream, "Rerun the sagas of this stream, <aggregate>-<key>");
+  add_window(*command, options->began, "Rerun the sagas started");
+  options->scratch.add_to(*command);
   command->add_option("--program", options->program, "Program to rerun the saga with; default: the project's")
       ->type_name("PATH");
   auto* gdb = command->add_flag("--gdb", options->gdb, "Stop in gdb at the first step that fails or differs");
@@ -181,13 +257,10 @@ void add_debug(CLI::App& app, int& exit_code) {
   command->add_option("--case", options->case_file, "Read the saga from this case file")->check(CLI::ExistingFile);
   add_source(*command, options->source);
   command->callback([options, &exit_code] {
-    const auto one = case_to_debug(*options);
-    if (one.event().empty())
-      throw std::runtime_error("no saga has the business key, saga id or event id '" + options->id +
-                               "'; check the id and the event source");
-    print_history(one);
-    exit_code = options->program.empty() ? debug_in_project(*options, one)
-                                         : debug_with(*options, cases::programs_in(options->program, one), one);
+    const bool is_range = !options->stream.empty() || !options->began.is_open();
+    if (is_range ? !(options->id + options->case_file).empty() : options->id.empty())
+      throw CLI::ValidationError("debug", "needs either one saga's id, or --stream, --from or --to");
+    exit_code = is_range ? debug_sagas(*options) : debug_saga(*options);
   });
 }
 

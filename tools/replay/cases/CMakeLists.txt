@@ -1,13 +1,14 @@
 # Finds a saga, collects it and reruns it. `quadrille replay` needs only this part.
 quadrille_library(lookup
-  SOURCES collect.cpp descriptors.cpp frame_cache.cpp history_client.cpp program.cpp saga_finder.cpp stream_windows.cpp
+  SOURCES collect.cpp descriptors.cpp frame_cache.cpp history_client.cpp program.cpp saga_finder.cpp saga_rerun.cpp
+          scratch_server.cpp stream_windows.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::casefile quadrille::checker quadrille::traffic
   PRIVATE quadrille::asking quadrille::embedded quadrille::postgres quadrille::replay quadrille::runtime
-          quadrille::terminal)
+          quadrille::migrate quadrille::terminal QuadrilleDep::pqxx)
 
 quadrille_library(cases
-  SOURCES course.cpp course_text.cpp debugger.cpp redact.cpp scratch_server.cpp set_field.cpp
+  SOURCES course.cpp course_text.cpp debugger.cpp redact.cpp set_field.cpp
           show.cpp tally.cpp test_answers.cpp test_text.cpp vary.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::embedded quadrille::lookup

@@ -66,15 +66,16 @@ Case collect(const traffic::Source& source, const std::string& saga_id) {
   return collect(finder, saga_id);
 }
 
-void collect_all(traffic::Source source, const archive::Window& began,
+std::uint64_t collect_all(traffic::Source source, const archive::Window& began,
                  const std::function<void(const Case&, std::uint64_t sagas)>& take) {
   const embedded::TemporaryFolder folder;
   SagaFinder finder(source);
+  std::uint64_t unread = 0;
   if (source.archive.empty()) {
     const auto file = folder.path() / "sagas.qarc";
     source.any_order = true;  // a case has its own
     archive::Writer writer(file, {});
-    traffic::read(source, [&](const Event& event) { writer.add(event); });
+    unread = traffic::read(source, [&](const Event& event) { writer.add(event); });
     writer.finish();
     source = {};
     source.archive = file.string();
@@ -101,6 +102,7 @@ void collect_all(traffic::Source source, const archive::Window& began,
     }
   }
   flush();
+  return unread;
 }
 
 }  // namespace quadrille::cases

@@ -18,7 +18,8 @@ namespace quadrille::cases {
 /// The same of every saga that a source holds and that began in the window, in the order of their beginnings, with how
 /// many sagas the source holds. What is no archive is made one first, in the temporary folder, so that memory does not
 /// grow with the sagas.
-void collect_all(traffic::Source source, const archive::Window& began,
+/// Returns the number of messages that could not be read as events.
+std::uint64_t collect_all(traffic::Source source, const archive::Window& began,
                  const std::function<void(const casefile::v1::Case&, std::uint64_t sagas)>& take);
 
 }  // namespace quadrille::cases

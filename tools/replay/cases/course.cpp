@@ -94,7 +94,10 @@ class Play {
       std::map<std::string, std::string> ids;
       for (const auto& run : report.run()) {
         for (const auto& event : run.event()) *next.saga.add_event() = placed(event, run, ids);
-        if (!run.error().empty()) next.waits.push_back(player.participant + ": " + run.step() + ": " + run.error());
+        if (run.stopped())
+          next.unchecked.push_back(player.participant + ": " + run.step() + " needs " + *run.asked().rbegin());
+        else if (!run.error().empty())
+          next.waits.push_back(player.participant + ": " + run.step() + ": " + run.error());
       }
     }
     drop_what_has_no_cause(next.saga);

@@ -20,6 +20,7 @@ struct Player {
 struct Course {
   casefile::v1::Case saga;
   std::vector<std::string> waits;  ///< steps that fail to the end, with their errors
+  std::vector<std::string> unchecked{};  ///< steps that the recording cannot answer, with what they need
 };
 
 /// Lets the saga take another course: each player runs its steps on what the others say, round after round, until

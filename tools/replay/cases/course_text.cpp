@@ -53,6 +53,7 @@ class Teller {
     for (const auto& event : course.saga.event())
       if (counts(event)) events.push_back(casefile::to_event(event));
     const history::Declared declared(model_);
+    if (!course.unchecked.empty()) return "  no verdict  this outcome rests on a step that is not checked\n";
     if (events.empty() || !declared.is_complete()) return {};
     const auto parts = history::standings(&declared, std::move(events), TimePoint{});
     std::string text;
@@ -140,6 +141,7 @@ std::string as_text(const Case& recorded, const Course& unchanged, const Course&
     std::string text;
     for (const auto& line : teller.difference(one.saga)) text += "    " + line + "\n";
     for (const auto& wait : one.waits) text += "    waits       " + wait + "\n";
+    for (const auto& step : one.unchecked) text += "    not checked " + step + "\n";
     return text;
   };
   auto text = "the saga as a whole\n  recorded    " + teller.end(recorded) + "\n";

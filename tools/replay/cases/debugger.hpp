@@ -5,8 +5,8 @@
 
 namespace quadrille::cases {
 
-/// Replaces this process with gdb, which reruns the case and stops at the start of `step` if one is given. Throws
-/// std::runtime_error if gdb cannot be started.
-[[noreturn]] void exec_gdb(const Program& program, const casefile::v1::Case& one, const casefile::v1::Run* step);
+/// Reruns the cases under gdb, which stops at the start of `step` if one is given. That is a run of the first case;
+/// with several cases, gdb also stops at the step's later runs. Returns gdb's exit code, or throws std::runtime_error.
+int run_gdb(const Program& program, const std::vector<casefile::v1::Case>& cases, const casefile::v1::Run* step);
 
 }  // namespace quadrille::cases

@@ -2,6 +2,7 @@
 
 #include "checker/load.hpp"
 #include "local_servers/embedded/child_process.hpp"
+#include "replay/casefile/case_events.hpp"
 #include "replay/casefile/case_file.hpp"
 #include "replay/casefile/report_text.hpp"
 #include "support/terminal/table.hpp"
@@ -66,9 +67,8 @@ std::vector<Program> programs_in(const std::string& path, const casefile::v1::Ca
     std::istringstream names(line.substr(heading.size()));
     for (std::string name; names >> name;) {
       name.pop_back();  // a comma or the full stop
-      if (takes_part(one, name) && !is_external_in(one, name)) programs.push_back({.participant = name, .path = path});
+      if (!is_external_in(one, name)) programs.push_back({.participant = name, .path = path, .only_if_involved = true});
     }
-    if (programs.empty()) throw std::runtime_error(path + " has no step in this saga; pass another --program");
     return programs;
   }
   return {{.path = path}};
@@ -106,19 +106,23 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
       std::cerr << terminal::printable_lines(line + "\n");
   }
   for (auto& report : reports)
-    for (auto& step : *report.mutable_run())
+    for (auto& step : *report.mutable_run()) {
+      // Earlier releases report a stopped step as one that throws.
+      if (!step.asked().empty() && step.error().ends_with(*step.asked().rbegin())) step.set_stopped(true);
       if (!report.reads_step_records())
         step.add_unchecked("holds, timers, SQL and outside calls; rebuild the program with this release");
-  if (constexpr int signal_base = 128; reports.size() < cases.size() && exit_code && *exit_code > signal_base) {
-    const auto& saga = cases[reports.size()].header().saga_id();
-    throw std::runtime_error(program.path + " crashed in saga " + saga + " (" + strsignal(*exit_code - signal_base) +
-                             "); find the line with `quadrille debug " + saga + " --program " + program.path +
-                             " --gdb`, adding --case FILE or the same event source");
+    }
+  if (reports.size() != cases.size()) {
+    const auto& saga = cases.at(reports.size());
+    const auto& id = saga.header().saga_id();
+    auto what = " reported on " + std::to_string(reports.size()) + " of " + std::to_string(cases.size()) + " cases" +
+                (exit_code ? ", exit code " + std::to_string(*exit_code) : ", and did not end");
+    if (constexpr int signal_base = 128; exit_code && *exit_code > signal_base)
+      what = " crashed in " + casefile::saga_name(casefile::business_key(saga), id) + ": " +
+             strsignal(*exit_code - signal_base) + "; find the line with `quadrille debug " + id + " --program " +
+             program.path + " --gdb`, adding --case FILE or the same event source";
+    throw ProgramFailed(program.path + what, program, saga);
   }
-  if (reports.size() != cases.size())
-    throw std::runtime_error(program.path + " reported on " + std::to_string(reports.size()) + " of " +
-                             std::to_string(cases.size()) + " cases" +
-                             (exit_code ? ", exit code " + std::to_string(*exit_code) : ", and did not end"));
   for (const auto& report : reports)
     if (!program.participant.empty() && report.participant() != program.participant)
       throw std::runtime_error("--participant " + program.participant + "=" + program.path +

@@ -16,16 +16,25 @@ struct Program {
   std::vector<std::string> timeouts;  ///< STEP=TIME, where the recorded system had others than its contract
   std::vector<std::string> options;   ///< further ones of `PROGRAM case run`
   std::map<std::string, std::string> environment = {};  ///< and its variables
+  bool only_if_involved = false;  ///< nobody has named it, so a saga without its steps gets no report from it
 
   /// `payment=build/dev/bin/shop-payment`. Throws std::runtime_error for something else.
   static Program parse(const std::string& text);
 };
 
+/// A program has ended, or hangs, in this saga.
+struct ProgramFailed : std::runtime_error {
+  ProgramFailed(const std::string& what, Program its_program, casefile::v1::Case its_saga)
+      : runtime_error(what), program(std::move(its_program)), saga(std::move(its_saga)) {}
+  Program program;
+  casefile::v1::Case saga;
+};
+
 /// The participant has recorded an event or a step in the case.
 [[nodiscard]] bool takes_part(const casefile::v1::Case& one, const std::string& participant);
 
-/// The participants of a program from `quadrille::run<A, B, C>` that take part in the case. Any other program is
-/// returned alone and without a name.
+/// The participants of a program from `quadrille::run<A, B, C>` that are not external in the case. Any other program
+/// is returned alone and without a name.
 [[nodiscard]] std::vector<Program> programs_in(const std::string& path, const casefile::v1::Case& one);
 
 /// Hands the cases to the program, all in one go; a report each, in their order. Copies the program's own output to

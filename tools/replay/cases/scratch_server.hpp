@@ -14,7 +14,7 @@ class ScratchServer {
   /// `migrations`: a folder with one folder a participant. Throws std::runtime_error when the server does not start.
   explicit ScratchServer(std::filesystem::path migrations);
 
-  /// Makes a database with the framework's tables and the participant's own, and says where it is.
+  /// Makes a database with the framework's tables and the participant's own, and returns a service's login for it.
   [[nodiscard]] std::string new_database(const std::string& participant);
 
  private:

@@ -2,6 +2,7 @@
 
 #include "core/short_name.hpp"
 #include "replay/casefile/case_events.hpp"
+#include "replay/casefile/report_text.hpp"
 #include "replay/casefile/effect_text.hpp"
 #include "replay/cases/descriptors.hpp"
 #include "replay/decode.hpp"
@@ -58,7 +59,8 @@ std::string step_records_text(const Case& one, const google::protobuf::Descripto
 
 std::string as_text(const Case& one) {
   const auto& header = one.header();
-  std::string text = "saga " + header.saga_id() + (header.ended() ? ", ended" : ", not ended") + "\n";
+  std::string text = casefile::saga_name(casefile::business_key(one), header.saga_id()) +
+                     (header.ended() ? ", ended" : ", not ended") + "\n";
   text += "  exported by    " + header.exported_by() + "\n";
   text += "  from           " + header.source() + "\n";
   text += "  contracts      " + contracts_text(one) + "\n";

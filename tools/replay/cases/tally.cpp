@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <regex>
 #include <set>
 
 namespace quadrille::cases {
@@ -15,20 +16,29 @@ namespace {
 using casefile::v1::Report;
 using casefile::v1::Run;
 
-std::string names(const google::protobuf::RepeatedPtrField<casefile::v1::Said>& said) {
-  std::string text;
-  for (const auto& one : said) text += (text.empty() ? "" : ", ") + short_name(one.type());
-  return text.empty() ? "nothing" : text;
+/// A line of a difference without its values: a field's name, an event's type, or the first words of an effect.
+std::string without_values(const std::string& line) {
+  static const std::regex kind(R"(^\w+ \w+: [\w.]+|^. sql\([^,]*|^. \w+(\((\S+ [A-Z]+ /)?[A-Za-z_]*)?)");
+  const auto start = line.substr(0, 200);
+  std::smatch found;
+  return std::regex_search(start, found, kind) ? found.str() : "";
 }
 
 /// Without what is different in every saga, so that the same change is counted as one.
 std::string change_of(const Run& run) {
-  const auto before = run.recorded_error().empty() ? names(run.recorded()) : "an error";
-  const auto now = !run.error().empty() ? "an error" : names(run.said());
+  const auto before = casefile::recorded_result(run);
+  const auto now = casefile::current_result(run);
   const auto trigger = run.start() == Run::TIMER ? std::string("a timer") : short_name(run.cause_type());
-  return run.step() + " on " + trigger + ": " + before + " -> " + now +
-         (before == now ? " with other content or effects" : "") + " (" + casefile::name_of(run.verdict()) + ")";
+  auto text = run.step() + " on " + trigger + ": " + before + " -> " + now +
+              (before == now ? " with other content or effects" : "") + " (" + casefile::name_of(run.verdict()) + ")";
+  std::set<std::string> kinds;
+  for (const auto& line : run.difference())
+    if (before == now) kinds.insert(without_values(line));
+  for (const auto& kind : kinds) text += "\n" + kind;
+  return text;
 }
+
+std::string first_line(const std::string& text) { return text.substr(0, text.find('\n')); }
 
 bool is_finding(const Run& run) {
   return run.verdict() == casefile::v1::DIFFERENT || run.verdict() == casefile::v1::NEW_ERROR;
@@ -50,7 +60,7 @@ std::string why_incomplete(const casefile::v1::Case& one, const Report& report) 
     for (const auto& event : one.event())
       if (event.saga_id() == one.header().saga_id() && event.source() == report.participant() &&
           to_time(event.recorded_at()) == to_time(run.at()))
-        return "no step was run for " + names(run.recorded()) +
+        return "no step was run for " + casefile::recorded_result(run) +
                ": the recording lacks its trigger (use --nats-url or an archive of the stream), or the program lacks "
                "the step";
   }
@@ -59,8 +69,9 @@ std::string why_incomplete(const casefile::v1::Case& one, const Report& report) 
 
 void Tally::add(const Report& report) {
   ++sagas_;
-  const auto count = [&](Change& change) {
-    if (change.sagas++ == 0) change.first = report.saga_id();
+  const auto count = [&](Change& change, const Run& run = Run::default_instance()) {
+    if (change.sagas++ == 0)
+      change = {1, report.saga_id(), report.key(), {run.difference().begin(), run.difference().end()}};
   };
   if (!report.could_not().empty()) {
     ++could_not_;
@@ -72,12 +83,11 @@ void Tally::add(const Report& report) {
   for (const auto& run : report.run()) {
     if (run.other_saga()) continue;
     ++runs_[run.verdict()];
-    if (run.verdict() != casefile::v1::IN_FLIGHT) exercised_[run.step()] = true;
+    if (run.verdict() != casefile::v1::IN_FLIGHT && !run.dropped()) exercised_[run.step()] = true;
     if (run.verdict() == casefile::v1::NOT_RECORDED) missing.insert(missing_data(run));
     for (const auto& reason : run.unchecked()) ++unchecked_[reason];
-    if (is_finding(run)) changes.insert(change_of(run));
+    if (is_finding(run) && changes.insert(change_of(run)).second) count(changes_[change_of(run)], run);
   }
-  for (const auto& change : changes) count(changes_[change]);
   for (const auto& data : missing) count(missing_[data]);
   if (!changes.empty() || report.fuzz().diverged() > 0) {
     if (differ_++ < most_) differing_.push_back(report);
@@ -106,21 +116,22 @@ std::string Tally::as_text() const {
   text += runs_.empty() ? "steps: none" : "steps:";
   for (const auto& [verdict, runs] : runs_)
     text += std::string(runs == runs_.begin()->second && verdict == runs_.begin()->first ? " " : ", ") +
-            std::to_string(runs) + " " + casefile::name_of(verdict);
+            std::to_string(runs) + " " + casefile::label_of(verdict);
   text += "\n";
   for (const auto& step : unexercised())
     text += "not exercised: no recording ran " + step + ", so changes to it are not detected\n";
   for (const auto& [reason, steps] : unchecked_)
     text += "not checked in " + std::to_string(steps) + " steps: " + reason + "\n";
-  if (!changes_.empty()) text += "\nwhat changes:\n";
-  for (const auto& [what, change] : changes_)
-    text += "  " + std::to_string(change.sagas) + " x  " + what + ", first in saga " + change.first + "\n";
-  if (!missing_.empty()) text += "\ncould not be checked (step records are missing, redacted or incomplete):\n";
-  for (const auto& [what, change] : missing_)
-    text += "  " + std::to_string(change.sagas) + " x  " + what + ", first in saga " + change.first + "\n";
-  if (!reasons_.empty()) text += "\ncould not be run:\n";
-  for (const auto& [why, change] : reasons_)
-    text += "  " + std::to_string(change.sagas) + " x  " + why + ", first saga " + change.first + "\n";
+  for (const auto& [title, groups] : {std::pair{"\nwhat changes:\n", &changes_},
+                                      {"\ncould not be checked:\n", &missing_},
+                                      {"\ncould not be run:\n", &reasons_}}) {
+    if (!groups->empty()) text += title;
+    for (const auto& [what, change] : *groups) {
+      text += "  " + std::to_string(change.sagas) + " x  " + (groups == &changes_ ? first_line(what) : what) +
+              ", first in " + casefile::saga_name(change.key, change.first) + "\n";
+      for (const auto& line : change.difference) text += "         " + line + "\n";
+    }
+  }
   for (const auto& report : differing_) text += "\n" + casefile::as_text(report);
   if (differing_.size() < differ_)
     text += "\nand " + std::to_string(differ_ - differing_.size()) + " more; --show N prints more\n";
@@ -136,12 +147,13 @@ std::string Tally::as_json() const {
   json["could_not_check"] = inconclusive_;
   json["missing_data"] = nlohmann::ordered_json::array();
   for (const auto& [what, change] : missing_)
-    json["missing_data"].push_back({{"what", what}, {"sagas", change.sagas}, {"first", change.first}});
+    json["missing_data"].push_back({{"what", what}, {"sagas", change.sagas}, {"first", change.first}, {"key", change.key}});
   json["not_exercised"] = unexercised();
   json["unchecked"] = unchecked_;
   json["changes"] = nlohmann::ordered_json::array();
   for (const auto& [what, change] : changes_)
-    json["changes"].push_back({{"what", what}, {"sagas", change.sagas}, {"first", change.first}});
+    json["changes"].push_back(
+        {{"what", first_line(what)}, {"sagas", change.sagas}, {"first", change.first}, {"key", change.key}});
   json["reports"] = nlohmann::ordered_json::array();
   for (const auto& report : differing_)
     json["reports"].push_back(nlohmann::ordered_json::parse(casefile::to_json(report)));

@@ -36,6 +36,8 @@ class Tally {
   struct Change {
     std::size_t sagas = 0;
     std::string first;  ///< saga
+    std::string key;
+    std::vector<std::string> difference;  ///< in that saga
   };
   [[nodiscard]] std::size_t same() const { return sagas_ - differ_ - could_not_ - not_compared_ - inconclusive_; }
   [[nodiscard]] std::vector<std::string> unexercised() const;
@@ -50,7 +52,7 @@ class Tally {
   std::map<std::string, bool> exercised_;  ///< by step of the program
   std::map<std::string, Change> missing_;  ///< by step and the data that it needs
   std::map<casefile::v1::Verdict, std::size_t> runs_;
-  std::map<std::string, Change> changes_;
+  std::map<std::string, Change> changes_;  ///< by their description, and in further lines what differs
   std::map<std::string, Change> reasons_;         ///< why not
   std::map<std::string, std::size_t> unchecked_;  ///< number of steps, by reason
   std::vector<casefile::v1::Report> differing_;

@@ -1,6 +1,7 @@
 #include "replay/cases/test_answers.hpp"
 
 #include "contract/cpp_names.hpp"
+#include "core/sql_statement.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -56,23 +57,25 @@ std::string call_source(const Effect& effect) {
 
 }  // namespace
 
-std::string answer_calls(const control::v1::StepRecord& record) {
-  std::string source;
+std::string answer_calls(const control::v1::StepRecord& record, bool runs_sql) {
+  std::string source = runs_sql ? ".runs_sql()" : "";
   for (const auto& effect : record.effect())
-    if ((effect.function() == "sql" || effect.function() == "outside" || effect.function() == "calls") &&
+    if (((effect.function() == "sql" && !runs_sql) || effect.function() == "outside" || effect.function() == "calls") &&
         !effect.argument().empty() && !effect.redacted_result())
       source += "\n      " + call_source(effect);
   return source;
 }
 
-std::string effect_calls(const google::protobuf::RepeatedPtrField<Effect>& effects) {
+std::string effect_calls(const google::protobuf::RepeatedPtrField<Effect>& effects, bool any_query) {
   std::string source;
   for (const auto& effect : effects) {
     if (effect.function() == "idempotency_key") continue;
     source += "\n      .expects(" + bytes_source(effect.function()) + ", {";
     const auto& redacted = effect.redacted_argument();
     for (int i = 0; i < effect.argument_size(); ++i) {
-      const bool is_known = std::count(redacted.begin(), redacted.end(), static_cast<std::uint32_t>(i)) == 0;
+      const bool is_open = any_query && i == 0 && effect.function() == "sql" && asks_for_rows(effect.argument(0));
+      const bool is_known =
+          !is_open && std::count(redacted.begin(), redacted.end(), static_cast<std::uint32_t>(i)) == 0;
       source.append(i == 0 ? "" : ", ").append(is_known ? bytes_source(effect.argument(i)) : "std::nullopt");
     }
     source += "})";

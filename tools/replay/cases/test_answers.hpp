@@ -5,9 +5,10 @@
 namespace quadrille::cases {
 
 /// C++ source: the chained testing::StepAnswers calls that repeat the record's SQL results and outside answers.
-[[nodiscard]] std::string answer_calls(const control::v1::StepRecord& record);
+[[nodiscard]] std::string answer_calls(const control::v1::StepRecord& record, bool runs_sql);
 
-/// C++ source: the chained calls that expect exactly these effects.
-[[nodiscard]] std::string effect_calls(const google::protobuf::RepeatedPtrField<control::v1::Effect>& effects);
+/// C++ source: the chained calls that expect exactly these effects. With `any_query`, a query may have any text.
+[[nodiscard]] std::string effect_calls(const google::protobuf::RepeatedPtrField<control::v1::Effect>& effects,
+                                       bool any_query);
 
 }  // namespace quadrille::cases

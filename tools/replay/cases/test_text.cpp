@@ -39,6 +39,7 @@ bool belongs_to(const Run& run, const JointRuns& runs) {
 std::vector<JointRuns> joint_runs_in(const casefile::v1::Report& report) {
   std::vector<JointRuns> all;
   for (const auto& run : report.run()) {
+    if (run.dropped()) continue;
     JointRuns runs;
     const auto earlier = std::ranges::find_if(all, [&](const JointRuns& known) { return belongs_to(run, known); });
     if (earlier != all.end()) {
@@ -67,16 +68,18 @@ class TestWriter {
 
   void add(const JointRuns& runs) {
     const auto& first = *runs.front();
-    if (changed_keys_.contains(first.key())) {
-      if (!first.step().empty()) body_ += "  // " + first.step() + " is left out, because it ran on the earlier result.\n";
-      return;
-    }
     if (first.verdict() == casefile::v1::NOT_RUN) {
       for (const auto& said : first.recorded()) body_ += "  scenario.given(" + message(said) + ");\n";
       return;
     }
     bool unfinished = false;
     for (const auto* run : runs) {
+      if (run->stopped() && run->has_step_record() &&
+          std::ranges::any_of(case_.header().step_record().at(run->step_record()).effect(),
+                              &control::v1::Effect::redacted_result))
+        throw std::runtime_error("step " + run->step() +
+                                 " needs SQL rows or outside answers that were redacted from the case; add "
+                                 "--with-personal-data to the command that reads the saga");
       if (accepts_) {
         accept(*run);
         continue;
@@ -110,20 +113,21 @@ class TestWriter {
     if (runs_ == 0) throw NothingToTest("saga " + saga_id + " started no step of this participant that could be tested");
     auto headers = names_.header_has_messages ? std::set<std::string>() : headers_;
     headers.insert(names_.header);
-    return {headers, "TEST(" + names_.suite + ", " + names_.test +
-                         ") {\n  quadrille::testing::Scenario<quadrille::testing::Replayed<" + names_.service +
-                         ">> scenario;\n" + body_ + "}\n"};
+    auto text = "TEST(" + names_.suite + ", " + names_.test + ") {\n";
+    if (has_database_) {
+      headers.insert("quadrille/testing/database.hpp");
+      text += "  quadrille::testing::Database database(" + contract::cpp_literal(names_.migrations) + ");\n";
+    }
+    return {headers, text + "  quadrille::testing::Scenario<quadrille::testing::Replayed<" + names_.service +
+                         ">> scenario" + (has_database_ ? "(database.store())" : "") + ";\n" + body_ + "}\n"};
   }
 
  private:
-  void accept(const Run& run) {
+  static void accept(const Run& run) {
     if (!run.error().empty())
       throw std::runtime_error("--accept: step " + run.step() + " has no result: " + run.error() +
-                               "; write the test without --accept, and correct its expectation in the file");
-    const auto same = [](const Said& one, const Said& other) {
-      return one.type() == other.type() && one.json() == other.json();
-    };
-    if (!std::ranges::equal(run.said(), run.recorded(), same)) changed_keys_.insert(run.key());
+                               (run.unchecked().empty() ? "" : " (not checked: " + run.unchecked(0) + ")") +
+                               "; otherwise write the test without --accept, and correct its expectation in the file");
   }
 
   void prepare(const Run& run, bool is_finished) {
@@ -139,22 +143,22 @@ class TestWriter {
     control::v1::StepRecord record;
     record.set_time_us(to_time(run.at()).time_since_epoch() / std::chrono::microseconds(1));
     if (run.has_step_record()) record = case_.header().step_record().at(run.step_record());
-    if (run.verdict() == casefile::v1::NOT_RECORDED &&
-        std::ranges::any_of(record.effect(), &control::v1::Effect::redacted_result))
-      throw std::runtime_error("step " + run.step() +
-                               " needs SQL rows or outside answers that were redacted from the case; export it again "
-                               "with --with-personal-data");
+    if (accepts_) *record.mutable_effect() = run.effect();
+    for (const auto& statement : run.unlike_scratch())
+      body_ += "  // Prepare the rows with database.sql(): the migrations alone give another result for " +
+               contract::cpp_literal(statement) + "\n";
     for (const auto& missing : run.asked())
       body_ += "  // The recording lacks " + contract::cpp_literal(missing) + "\n";
     body_ += "  scenario.service().answers(" + contract::cpp_literal(run.step()) + ").in_saga(" +
              contract::cpp_literal(case_.header().saga_id()) + ", " + std::to_string(record.time_us()) + ")" +
-             answer_calls(record);
-    for (const auto& event : case_.event())
-      if (event.id() == run.cause_id() && !Scope::of(event.traceparent()).empty())
-        body_ += "\n      .in_trace(" + contract::cpp_literal(event.traceparent()) + ")";
+             answer_calls(record, has_database_);
+    for (const auto* events : {&case_.event(), &case_.header().carried_event()})
+      for (const auto& event : *events)
+        if (event.id() == run.cause_id() && !Scope::of(event.traceparent()).empty())
+          body_ += "\n      .in_trace(" + contract::cpp_literal(event.traceparent()) + ")";
     if (run.has_outcome()) body_ += "\n      .outcome(" + message(run.outcome()) + ")";
-    const bool has_effects = run.has_step_record() && (accepts_ || !record.truncated());
-    if (has_effects && is_finished) body_ += effect_calls(accepts_ ? run.effect() : record.effect());
+    const bool has_effects = accepts_ || (run.has_step_record() && !record.truncated());
+    if (has_effects && is_finished) body_ += effect_calls(record.effect(), has_database_ && !accepts_);
     body_ += has_effects ? ";\n" : ";  // without a complete step record, only events are compared\n";
   }
 
@@ -190,7 +194,7 @@ class TestWriter {
   std::unique_ptr<google::protobuf::DescriptorPool> pool_;
   const TestNames& names_;
   const bool accepts_;
-  std::set<std::string> changed_keys_;  ///< aggregates whose recorded history no longer holds
+  const bool has_database_ = !names_.migrations.empty();
   std::set<std::string> headers_;
   std::string body_;
   int runs_ = 0;

@@ -17,6 +17,7 @@ struct TestNames {
   std::string suite;
   std::string test;
   bool header_has_messages = false;  ///< the files of an expanded contract have no headers
+  std::string migrations{};          ///< if set, the steps run their SQL on a database with these migrations
 };
 
 /// As services/ name them: shop::payment::PaymentService in payment/payment_service.hpp for a contract of package

@@ -92,8 +92,12 @@ casefile::v1::Variation hearing(const casefile::v1::Case& one, const std::vector
 void set_fields(casefile::v1::Case& one, const std::vector<Change>& changes) {
   for (const auto& change : changes)
     for (auto& event : *one.mutable_event())
-      if (change.kind == Change::Kind::set && is_meant(change, one, event))
+      if (change.kind == Change::Kind::set && is_meant(change, one, event)) {
         event.set_payload(with_field(one, event, change.field, change.value));
+        // Without its recorded payload, a command is rebuilt from the changed event.
+        for (auto& record : *one.mutable_header()->mutable_step_record())
+          if (std::ranges::count(record.event_id(), event.id()) > 0) record.clear_command();
+      }
 }
 
 casefile::v1::Case vary(casefile::v1::Case one, const std::string& participant, const std::vector<Change>& changes) {

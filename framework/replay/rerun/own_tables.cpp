@@ -1,0 +1,104 @@
+#include "replay/rerun/own_tables.hpp"
+
+#include "core/sql_statement.hpp"
+
+namespace quadrille::rerun {
+namespace {
+
+/// The words of a statement in capitals. Of a qualified name, only the last part is kept.
+std::vector<std::string> sql_names(std::string_view statement) {
+  std::vector<std::string> names;
+  while (!statement.empty()) {
+    auto word = take_sql_word(statement);
+    if (word.empty())
+      statement.remove_prefix(statement.empty() ? 0 : 1);
+    else if (word != "ONLY" && !statement.starts_with('.') && !statement.starts_with("\"."))
+      names.push_back(std::move(word));
+  }
+  return names;
+}
+
+}  // namespace
+
+bool OwnTables::contradicts(const control::v1::Effect& recorded) try {
+  if (recorded.redacted_result() || !recorded.redacted_argument().empty()) return true;
+  const std::vector<std::string> parameters(recorded.argument().begin() + 1, recorded.argument().end());
+  const auto rows = transaction().step_sql(recorded.argument(0), parameters);
+  if (recorded.exception() != control::v1::Effect::NONE) return !is_schema_error(recorded.sqlstate());
+  std::multiset<SqlRow> expected;
+  for (const auto& row : recorded.row()) {
+    SqlRow cells;
+    for (const auto& cell : row.cell()) cells.push_back(cell.has_value() ? std::optional(cell.value()) : std::nullopt);
+    expected.insert(std::move(cells));
+  }
+  return expected != std::multiset<SqlRow>(rows.begin(), rows.end());
+} catch (const SqlError& error) {
+  end_step(false);
+  return error.sqlstate() != recorded.sqlstate() && !is_schema_error(error.sqlstate());
+} catch (const Error&) {
+  end_step(false);
+  return recorded.exception() == control::v1::Effect::NONE;
+}
+
+void OwnTables::calibrate(const Plan& plan) {
+  restart();
+  unlike_.clear();
+  if (!can_run()) return;
+  // The statements come from a file, and a superuser's can run programs on the server.
+  const bool is_superuser = transaction().sql("SELECT current_setting('is_superuser')", {}).at(0).at(0) != "off";
+  for (const auto& item : plan.items) {
+    if (!item.run || item.run->record == nullptr) continue;
+    for (const auto& effect : item.run->record->effect())
+      if (effect.function() == "sql" && !effect.argument().empty() &&
+          (is_superuser || !can_run() || contradicts(effect)))
+        unlike_.insert(&effect);
+    end_step(item.run->record->error().empty());
+  }
+}
+
+void OwnTables::restart() {
+  abandon();
+  changed_.clear();
+  if (database_) saga_.emplace(clock_).use_tables_of(*database_);
+}
+
+Transaction& OwnTables::transaction() {
+  if (!step_ && saga_) step_ = saga_->begin();
+  return *step_;
+}
+
+void OwnTables::end_step(bool keeps) try {
+  const auto step = std::move(step_);
+  if (!step || !keeps) return;
+  step->end_step_sql();
+  step->commit();
+} catch (const Error&) {
+  abandon();
+}
+
+void OwnTables::abandon() {
+  step_.reset();
+  saga_.reset();
+}
+
+void OwnTables::note_changed(const control::v1::Effect& effect) {
+  if (effect.function() != "sql" || effect.argument().empty()) return;
+  const auto names = sql_names(effect.argument(0));
+  for (std::size_t i = 1; i < names.size(); ++i) {
+    const auto& verb = names[i - 1];
+    const auto before = i > 1 ? names[i - 2] : "";
+    if (verb == "INTO" || before == "DELETE" || (verb == "UPDATE" && before != "DO" && before != "FOR"))
+      changed_.insert(names[i]);
+  }
+}
+
+void OwnTables::note_changed(const control::v1::StepRecord& record) {
+  for (const auto& effect : record.effect()) note_changed(effect);
+}
+
+bool OwnTables::names_changed_table(std::string_view statement) const {
+  return !changed_.empty() &&
+         std::ranges::any_of(sql_names(statement), [&](const std::string& name) { return changed_.contains(name); });
+}
+
+}  // namespace quadrille::rerun

@@ -1,0 +1,112 @@
+#include "replay/cases/saga_rerun.hpp"
+
+#include "core/short_name.hpp"
+#include "replay/casefile/case_events.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace quadrille::cases {
+namespace {
+
+using casefile::v1::RecordedEvent;
+
+/// Puts the changes of the reports into the saga. False if it has them already.
+bool carry_changes(SagaRerun& rerun) {
+  casefile::v1::Header next;
+  for (const auto& [program, report] : rerun.reports) {
+    next.mutable_carried_event()->MergeFrom(report.carried_event());
+    next.mutable_dropped_event()->MergeFrom(report.dropped_event());
+  }
+  auto& header = *rerun.saga.mutable_header();
+  const auto same = [](const auto& one, const auto& other) {
+    return one.id() == other.id() && one.payload() == other.payload();
+  };
+  if (std::ranges::equal(next.carried_event(), header.carried_event(), same) &&
+      std::ranges::equal(next.dropped_event(), header.dropped_event()))
+    return false;
+  *header.mutable_carried_event() = next.carried_event();
+  *header.mutable_dropped_event() = next.dropped_event();
+  return true;
+}
+
+/// By event id: why the recorded event may not be what its step would return now.
+std::map<std::string, std::string> doubtful_events(const SagaRerun& rerun) {
+  std::set<std::string> carriers;
+  std::set<std::pair<std::string, std::string>> without_result;  // participant and cause
+  for (const auto& [program, report] : rerun.reports) {
+    if (!report.key().empty() && report.could_not().empty()) carriers.insert(report.participant());
+    for (const auto& run : report.run())
+      if (run.stopped() || run.verdict() == casefile::v1::NEW_ERROR ||
+          (report.key().empty() && run.verdict() == casefile::v1::DIFFERENT))
+        without_result.emplace(report.participant(), run.cause_id());
+  }
+  std::map<std::string, std::string> doubts;
+  const auto& carried = rerun.saga.header().carried_event();
+  for (const auto* events : {&rerun.saga.event(), &carried})
+    for (const auto& event : *events) {
+      const auto& cause = event.causation_id();
+      const auto what = "its trigger, which rests on the recorded " + short_name(event.type());
+      if (doubts.contains(cause))
+        doubts[event.id()] = doubts.at(cause);
+      else if (without_result.contains({event.source(), cause}))
+        doubts[event.id()] = what + ", whose step gave no result to carry on";
+      else if (!carriers.contains(event.source()) && std::ranges::count(carried, cause, &RecordedEvent::id) > 0)
+        doubts[event.id()] = what + "; pass a current program of " + event.source() + " too";
+    }
+  return doubts;
+}
+
+void note_doubts(SagaRerun& rerun, bool has_settled) {
+  const auto doubts = doubtful_events(rerun);
+  const auto& header = rerun.saga.header();
+  const bool has_changes = header.carried_event_size() + header.dropped_event_size() > 0;
+  for (auto& [program, report] : rerun.reports) {
+    for (auto& run : *report.mutable_run()) {
+      if (run.step().empty() || run.dropped()) continue;
+      if (doubts.contains(run.cause_id())) run.add_unchecked(doubts.at(run.cause_id()));
+      if (!has_settled) run.add_unchecked("its trigger, because a step returns other events in every rerun");
+      if (report.key().empty() && (has_changes || run.verdict() == casefile::v1::DIFFERENT))
+        run.add_unchecked("what follows from changed events; rebuild the program with this release");
+    }
+    report.set_key(casefile::business_key(rerun.saga));
+  }
+}
+
+void run_round(const Program& program, std::size_t index, std::vector<SagaRerun*> open) {
+  const auto is_wanted = [&](const SagaRerun* one) {
+    return !program.only_if_involved || takes_part(one->saga, program.participant);
+  };
+  for (auto* one : open) one->reports.erase(index);
+  std::erase_if(open, [&](auto* one) { return !is_wanted(one) && one->saga.header().carried_event().empty(); });
+  if (open.empty()) return;
+  std::vector<casefile::v1::Case> sagas;
+  sagas.reserve(open.size());
+  for (const auto* one : open) sagas.push_back(one->saga);
+  auto reports = run(program, sagas);
+  for (std::size_t i = 0; i < open.size(); ++i)
+    if (is_wanted(open[i]) || !reports[i].run().empty()) open[i]->reports[index] = std::move(reports[i]);
+}
+
+}  // namespace
+
+std::vector<SagaRerun> rerun(const std::vector<Program>& programs, std::vector<casefile::v1::Case> sagas) {
+  constexpr int most_new_events = 200;
+  std::vector<SagaRerun> all(sagas.size());
+  std::vector<SagaRerun*> open;
+  for (std::size_t i = 0; i < all.size(); ++i) open.emplace_back(&all[i])->saga = std::move(sagas[i]);
+  for (int round = 0; !open.empty(); ++round) {
+    for (std::size_t i = 0; i < programs.size(); ++i) run_round(programs[i], i, open);
+    std::erase_if(open, [&](SagaRerun* one) {
+      const bool has_settled = !carry_changes(*one);
+      // Each round settles at least one more event, unless a step is random or loops.
+      const auto events = one->saga.event_size() + std::min(one->saga.header().carried_event_size(), most_new_events);
+      if (!has_settled && round <= events) return false;
+      note_doubts(*one, has_settled);
+      return true;
+    });
+  }
+  return all;
+}
+
+}  // namespace quadrille::cases
