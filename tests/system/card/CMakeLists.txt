@@ -2,12 +2,17 @@
 # unit_test has another contract with the package `card`.
 set(card ${PROJECT_SOURCE_DIR}/services/card)
 quadrille_program(card_test SOURCES ${card}/steps_test.cpp DEPS card_contracts quadrille::provider quadrille::testing_postgres GTest::gtest_main)
+quadrille_program(buggy-card SOURCES buggy_card.cpp DEPS card_contracts quadrille::provider quadrille::framework)
+target_include_directories(buggy-card PRIVATE ${PROJECT_SOURCE_DIR}/services)
 add_dependencies(quick-tests card card_test local-bank quadrille-tracker)
-add_dependencies(system_test card local-bank)
+add_dependencies(system_test buggy-card card local-bank)
 
 add_test(NAME CardExample.PassesItsOwnTests COMMAND card_test WORKING_DIRECTORY ${card})
 add_test(NAME CardExample.IsShort COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/is_short)
 add_test(NAME CardExample.RunsAsAProjectAndLosesNoRefund COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/card_saga ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-set_tests_properties(CardExample.PassesItsOwnTests CardExample.IsShort CardExample.RunsAsAProjectAndLosesNoRefund
+add_test(NAME Reruns.AgreeWithLiveSagasInEveryMode COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/reruns ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(Reruns.AgreeWithLiveSagasInEveryMode
+  CardExample.PassesItsOwnTests CardExample.IsShort CardExample.RunsAsAProjectAndLosesNoRefund
   PROPERTIES LABELS readme TIMEOUT 900 COST 100
   ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
+set_tests_properties(Reruns.AgreeWithLiveSagasInEveryMode PROPERTIES LABELS integration)
