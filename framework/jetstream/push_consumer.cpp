@@ -41,6 +41,7 @@ PushConsumer::PushConsumer(const Connection& connection, const std::string& stre
       nullptr, false);
   if (answer.contains("error"))
     throw Error(Disposition::retry, "stream " + stream + ": " + answer["error"].value("description", "unknown error"));
+  if (answer.contains("name")) name_ = answer.value("name", "");
   heard_at_ = std::chrono::steady_clock::now();
 }
 

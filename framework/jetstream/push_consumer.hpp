@@ -35,6 +35,7 @@ class PushConsumer {
   /// Waits up to `longest` for the next message. Returns nothing after a control message too.
   [[nodiscard]] std::optional<Received> next(std::chrono::milliseconds longest);
 
+  [[nodiscard]] const std::string& name() const { return name_; }
   /// True after a reconnect or a lost message. Nothing more is delivered.
   [[nodiscard]] bool broken() const { return broken_ || generation_ != connection_.generation(); }
   /// How long the last call of next() found the server silent. A server does not announce that it has lost a consumer.
@@ -48,6 +49,7 @@ class PushConsumer {
   const Connection& connection_;
   const std::uint64_t generation_;
   Mailbox mailbox_;
+  std::string name_;
   std::uint64_t delivered_ = 0;  ///< the consumer sequence of the last message
   std::chrono::steady_clock::time_point heard_at_;
   std::chrono::steady_clock::duration silence_{};

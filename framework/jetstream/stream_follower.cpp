@@ -1,8 +1,10 @@
 #include "jetstream/stream_follower.hpp"
 
+#include "core/base64.hpp"
 #include "core/time_text.hpp"
 #include "jetstream/ack_subject.hpp"
 #include "jetstream/connection.hpp"
+#include "jetstream/header_block.hpp"
 #include "jetstream/push_consumer.hpp"
 #include "jetstream/wire.hpp"
 
@@ -14,6 +16,7 @@
 namespace quadrille::jetstream {
 namespace {
 
+constexpr int no_such_stream = 10059;
 constexpr std::chrono::milliseconds info_patience{5'000};
 constexpr std::chrono::milliseconds between_attempts{100};
 constexpr std::chrono::milliseconds read_slice{250};
@@ -75,6 +78,24 @@ struct StreamFollower::Parts {
     return !diverged;
   }
 
+  /// Users have not chosen the names of Quadrille's streams, so the absence of one is reported by its meaning.
+  [[nodiscard]] std::string explain(const nlohmann::json& error) const {
+    const auto text = "stream " + stream + ": " + error.value("description", "unknown error");
+    const Topology own;
+    if (error.value("err_code", 0) != no_such_stream) return text;
+    if (stream != own.stream && stream != "KV_" + own.registry) return text + "; check its name and the NATS account";
+    const auto other = stream == own.stream ? "KV_" + own.registry : own.stream;
+    try {
+      const auto info = connection->request("$JS.API.STREAM.INFO." + other, "", info_patience);
+      if (!nlohmann::json::parse(info, nullptr, false).contains("config")) return no_system_text;
+    } catch (const Error&) {
+      return text;
+    }
+    return stream == own.stream ? text + "; it holds Quadrille's events, and `quadrille recover` restores it"
+                                : "no Quadrille contracts are registered on this NATS server; run `quadrille deploy` "
+                                  "and start the participants";
+  }
+
   /// Nothing where the server does not answer, or only in part; Error(stop) where it says no.
   [[nodiscard]] std::optional<nlohmann::json> stream_info(const std::string& question) const {
     nlohmann::json answer;
@@ -84,27 +105,45 @@ struct StreamFollower::Parts {
     } catch (const Error&) {
       return std::nullopt;
     }
-    if (answer.contains("error"))
-      throw Error(Disposition::stop, "stream " + stream + ": " + answer["error"].value("description", "unknown error"));
+    if (answer.contains("error")) throw Error(Disposition::stop, explain(answer["error"]));
     if (!answer.contains("state")) return std::nullopt;
     // Without a leader, any replica answers with its own state.
     if (is_replicated(answer) && answer.value("/cluster/leader"_json_pointer, "").empty()) return std::nullopt;
     return answer;
   }
 
-  /// True if the stream's leader confirms that it has no unread matching message up to `last`.
-  [[nodiscard]] bool leader_has_no_more(std::uint64_t last) const {
+  [[nodiscard]] std::optional<Delivery> fetch(std::uint64_t sequence) const {
     constexpr int no_message_found = 10037;
     const auto subject = "$JS.API.STREAM.MSG.GET." + stream;
+    const nlohmann::json question{{"seq", sequence}, {"next_by_subj", filter.empty() ? ">" : filter}};
+    nlohmann::json answer;
     try {
-      const nlohmann::json question{{"seq", next}, {"next_by_subj", filter}};
-      auto answer = nlohmann::json::parse(connection->request(subject, question.dump(), info_patience), nullptr, false);
-      return answer.is_object() && (answer["error"]["err_code"] == no_message_found ||
-                                    answer.value("/message/seq"_json_pointer, std::uint64_t{0}) > last);
+      answer = nlohmann::json::parse(connection->request(subject, question.dump(), info_patience), nullptr, false);
     } catch (const Error&) {
-      if (!connection->is_refused(subject)) return false;
+      if (!connection->is_refused(subject)) throw;
       throw Error(Disposition::stop, "cannot confirm that stream " + stream +
                                          " was read completely; allow this NATS user to publish to " + subject);
+    }
+    if (!answer.contains("message")) {
+      const auto error = answer.contains("error") ? answer["error"] : nlohmann::json::object();
+      if (error.value("err_code", 0) == no_message_found) return std::nullopt;
+      throw Error(error.value("err_code", 0) == no_such_stream ? Disposition::stop : Disposition::retry, explain(error));
+    }
+    const auto& stored = answer["message"];
+    const auto bytes = [&](const char* name) { return from_base64(stored.value(name, "")).value_or(""); };
+    return Delivery{.message = {stored.value("subject", ""), parse_header_block(bytes("hdrs")), bytes("data")},
+                    .sequence = stored.value("seq", std::uint64_t{0}),
+                    .published_at = from_rfc3339(stored.value("time", "")).value_or(TimePoint{})};
+  }
+
+  /// True if the stream's leader confirms that it has no unread matching message up to `last`.
+  [[nodiscard]] bool leader_has_no_more(std::uint64_t last) const {
+    try {
+      const auto found = fetch(next);
+      return !found || found->sequence > last;
+    } catch (const Error&) {
+      if (connection->is_refused("$JS.API.STREAM.MSG.GET." + stream)) throw;
+      return false;
     }
   }
 
@@ -122,6 +161,7 @@ struct StreamFollower::Parts {
   bool drained = false;
   std::uint64_t handed_out = 0;
   std::uint64_t left_out = 0;
+  std::string first_left_out;
 };
 
 StreamFollower::StreamFollower(const JetStreamSettings& settings, std::string stream, std::string filter)
@@ -135,8 +175,11 @@ std::optional<StreamFollower::State> StreamFollower::look() const {
   const auto& state = (*info)["state"];
   std::uint64_t uncopied = 0;
   for (const auto& source : info->value("sources", nlohmann::json())) uncopied += source.value("lag", 0ULL);
+  const auto limit = info->value("/config/max_consumers"_json_pointer, -1);
+  const bool has_room = limit <= 0 || limit - state.value("consumer_count", 0) >= 10;
   return State{info->value("created", ""), state.value("first_seq", std::uint64_t{0}),
-               state.value("last_seq", std::uint64_t{0}), uncopied, is_replicated(*info)};
+               state.value("last_seq", std::uint64_t{0}), uncopied, is_replicated(*info),
+               info->value("/config/retention"_json_pointer, "limits") == "limits" && has_room};
 }
 
 std::optional<std::uint64_t> StreamFollower::count_matching() const {
@@ -218,6 +261,29 @@ std::vector<Delivery> StreamFollower::receive(std::size_t most, std::chrono::mil
   return received;
 }
 
+std::optional<Delivery> StreamFollower::receive_exact(std::chrono::milliseconds longest) {
+  std::optional<Delivery> received;
+  each(1, longest, [&](natsMsg* message, const AckSubject& place) {
+    received = Delivery{.message = from_nats(message), .sequence = place.sequence, .published_at = time_of(place)};
+    if (!may_have_lost_headers(message, received->message)) return;
+    if (auto stored = fetch(place.sequence); stored && stored->sequence == place.sequence) received = std::move(stored);
+  });
+  return received;
+}
+
+std::optional<Delivery> StreamFollower::fetch(std::uint64_t sequence) const { return parts_->fetch(sequence); }
+
+void StreamFollower::delete_consumer() {
+  if (!parts_->consumer) return;
+  const auto subject = "$JS.API.CONSUMER.DELETE." + parts_->stream + "." + parts_->consumer->name();
+  parts_->consumer.reset();
+  try {
+    static_cast<void>(parts_->connection->request(subject, "", std::chrono::seconds(2)));
+  } catch (const Error&) {
+    return;  // it expires
+  }
+}
+
 std::optional<std::uint64_t> StreamFollower::read(
     std::size_t most, std::chrono::milliseconds longest,
     const std::function<void(std::uint64_t sequence, const Event& event)>& take) {
@@ -227,9 +293,10 @@ std::optional<std::uint64_t> StreamFollower::read(
     last = place.sequence;
     try {
       event_from_nats(message, event);
-    } catch (const Error&) {
-      ++parts_->left_out;  // its consumers have parked it
-      return;
+    } catch (const Error& error) {
+      if (parts_->left_out++ == 0)
+        parts_->first_left_out = "message " + std::to_string(place.sequence) + ": " + error.what();
+      return;  // its consumers have parked it
     }
     event.published_at = time_of(place);
     take(place.sequence, event);
@@ -284,6 +351,8 @@ void StreamFollower::read_all(const Range& range,
 }
 
 std::uint64_t StreamFollower::left_out() const { return parts_->left_out; }
+
+const std::string& StreamFollower::first_left_out() const { return parts_->first_left_out; }
 
 bool StreamFollower::drained() const { return parts_->drained; }
 

@@ -15,6 +15,10 @@
 
 namespace quadrille::jetstream {
 
+inline constexpr const char* no_system_text =
+    "this NATS server has no Quadrille system; check the URL and the account, or run `quadrille deploy` (`quadrille "
+    "recover` after a loss of data). `quadrille replay` and `quadrille graph` also read the streams of other software";
+
 /// Reads a stream in its order from any place on, and goes on as it grows, without a durable: nothing stays on the
 /// server, and who reads remembers how far. For tools and projections. Used by one thread.
 class StreamFollower {
@@ -31,6 +35,7 @@ class StreamFollower {
     std::uint64_t last = 0;  ///< sequence of the newest message, 0 for an empty stream
     std::uint64_t uncopied = 0;  ///< messages of its source streams that it does not have yet
     bool replicated = false;
+    bool tolerates_readers = true;  ///< one more consumer neither removes messages nor takes a limited place
   };
   /// What the server says of the stream; nothing when it does not answer. Throws Error(stop) where there is no such
   /// stream.
@@ -51,13 +56,22 @@ class StreamFollower {
   /// Up to `most`, waiting up to `longest` for the first. Empty also while the server is away. After a reconnect, a
   /// lost message or a lost consumer it goes on behind the last one handed out.
   [[nodiscard]] std::vector<Delivery> receive(std::size_t most, std::chrono::milliseconds longest);
-  /// The same as events, one after the other without keeping any, which is quicker; messages that are no events are
+  /// One message of any publisher, whose headers may have empty values. Throws as fetch() does.
+  [[nodiscard]] std::optional<Delivery> receive_exact(std::chrono::milliseconds longest);
+  /// Like receive(), as events, one after the other without keeping any; messages that are no events are
   /// left out, and counted. The sequence of the last message, whatever it was; nothing where there was none.
   [[nodiscard]] std::optional<std::uint64_t> read(
       std::size_t most, std::chrono::milliseconds longest,
       const std::function<void(std::uint64_t sequence, const Event& event)>& take);
   /// How many messages read() has left out so far.
   [[nodiscard]] std::uint64_t left_out() const;
+  /// The sequence and the fault of the first of them.
+  [[nodiscard]] const std::string& first_left_out() const;
+  /// The leader's first matching message at or after `sequence`, without a consumer. Throws Error(retry) if the server
+  /// does not answer, and Error(stop) if it refuses.
+  [[nodiscard]] std::optional<Delivery> fetch(std::uint64_t sequence) const;
+  /// Deletes the consumer now if the server allows it. Otherwise it expires a few seconds after the follower's end.
+  void delete_consumer();
   /// The replica that serves this follower had nothing more. The stream may have, so only the functions below can tell
   /// that a read is complete.
   [[nodiscard]] bool drained() const;

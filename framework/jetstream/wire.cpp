@@ -51,6 +51,15 @@ Message from_nats(natsMsg* message) {
   return copy;
 }
 
+bool may_have_lost_headers(natsMsg* message, const Message& copy) {
+  if (const char* value = nullptr; copy.headers.empty())
+    return natsMsgHeader_Get(message, "Status", &value) != NATS_NOT_FOUND;
+  return std::ranges::any_of(copy.headers, [](const auto& header) {
+    const std::string_view value = header.second;
+    return value.empty() || value.substr(0, value.find(' ')).ends_with(':');
+  });
+}
+
 void event_from_nats(natsMsg* message, Event& event) {
   const std::string_view payload(natsMsg_GetData(message), static_cast<std::size_t>(natsMsg_GetDataLength(message)));
   bool swallowed = false;
