@@ -115,7 +115,9 @@ TEST_F(TlsToNats, IsReachedByEveryCommandWithWhatTheEnvironmentSays) {
                                                     {"QUADRILLE_TLS_CERTIFICATE", client_.certificate.string()},
                                                     {"QUADRILLE_TLS_KEY", client_.key.string()}},
                                     .output = output});
-    EXPECT_LT(process.wait(std::chrono::seconds(30)).value_or(2), 2) << command[0] << ": " << embedded::tail(output);
+    const auto exit_code = process.wait(std::chrono::seconds(30)).value_or(2);
+    const auto said = content(output);
+    EXPECT_TRUE(exit_code < 2 || said.find("no event was read") != std::string::npos) << command[0] << ": " << said;
   }
 }
 

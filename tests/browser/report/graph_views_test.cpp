@@ -216,7 +216,7 @@ TEST_F(GraphViews, CyclesAreMarkedAndOtherEdgesAreNot) {
 
 TEST_F(GraphViews, OnlyLoopsThatCheckReportsAreMarked) {
   const auto marked = [&](const std::string& contracts) {
-    expect_answer(tool({"conform", contracts, "--file", write("none.ndjson", ""), "--graph", at("traffic.svg")}), 0);
+    expect_answer(tool({"conform", contracts, "--file", write("none.ndjson", ""), "--graph", at("traffic.svg")}), 2);
     return occurrences(content(at("traffic.svg")), "loop\" data-from");
   };
   EXPECT_EQ(marked("tests/unit/checker/retry"), 0);

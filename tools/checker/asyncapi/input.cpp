@@ -104,6 +104,7 @@ class InputReader {
                             "because the catalog has newer pages");
     account.leave_out_files(count_of(found_.empty_catalogs.size(), "catalog"), found_.empty_catalogs,
                             "because no pages were found");
+    account.unread += found_.empty_catalogs.size();
     auto others = found_.others;
     std::erase_if(others, [&](const auto& file) { return documents_.is_referenced(file) || catalog_.contains(file); });
     account.leave_out_files(count_of(others.size(), "other file"), others,
@@ -115,7 +116,7 @@ class InputReader {
     if (catalog_.services() > 0) parts.push_back("an EventCatalog with " + count_of(catalog_.services(), "service"));
     if (!sources_.empty()) parts.push_back(count_of(sources_.size(), "AsyncAPI document"));
     const auto read = some_of(parts, SIZE_MAX);
-    auto& [caption, notes] = input_.account;
+    auto& [caption, notes, unread] = input_.account;
     caption.insert(caption.begin(), "Read: " + read + ".");
     notes.insert(notes.begin(), "read " + read);
   }

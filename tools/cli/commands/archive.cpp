@@ -56,6 +56,7 @@ struct CreateOptions {
   std::vector<std::filesystem::path> contracts;
   std::filesystem::path file;
   std::string format = "text";
+  bool strict = false;
 };
 
 int create(const CreateOptions& options) {
@@ -66,27 +67,17 @@ int create(const CreateOptions& options) {
     *header.mutable_descriptors() = cases::descriptors_of(contracts);
   }
   archive::Writer writer(options.file, std::move(header));
-  terminal::Progress progress("events", traffic::expected(options.source));
-  std::uint64_t done = 0;
-  const auto left_out = traffic::read(options.source, [&](const Event& event) {
-    writer.add(event);
-    progress.at(++done);
-  });
-  if (left_out > 0)
-    std::cerr << left_out
-              << (left_out == 1 ? " message of the stream is not an event, and is"
-                                : " messages of the stream are not events, and are")
-              << " not in the archive\n";
+  const auto count = read_counted(options.source, [&](const Event& event) { writer.add(event); });
   const auto written = writer.finish();
   if (options.format == "json") {
     auto json = as_json(written);
     json["file"] = options.file.string();
-    json["left_out"] = left_out;
+    json["left_out"] = count.unreadable;
     std::cout << json.dump(2) << "\n";
   } else {
     std::cout << options.file.string() << ": " << as_text(written) << "\n";
   }
-  return 0;
+  return count.suffices(options.strict) ? 0 : 2;
 }
 
 void add_format(CLI::App& command, std::string& format) {
@@ -102,7 +93,8 @@ void add_create(CLI::App& archives, int& exit_code) {
       "by saga, stream and time. `zstd -d` unpacks it and `zstd -t` tests it.\n\n"
       "  quadrille archive create november.qarc --nats-url nats://127.0.0.1:4222 --to 2026-12-01T00:00:00Z\n"
       "  quadrille archive create payment.qarc --database-url postgresql://... --contracts contracts\n\n"
-      "Nothing is redacted, so protect the file like the system that it came from.");
+      "Nothing is redacted, so protect the file like the system that it came from.\n\n"
+      "Exit code: 0 written, 2 the command failed or found no event.");
   command->add_option("output", options->file, "File to write")->required();
   add_source(*command, options->source);
   add_rate(*command, options->source.rate);
@@ -113,6 +105,7 @@ void add_create(CLI::App& archives, int& exit_code) {
                    "set or nats://HOST; default: those deployed at --nats-url")
       ->envname("QUADRILLE_CONTRACTS");
   add_format(*command, options->format);
+  command->add_flag("--strict", options->strict, strict_read_help);
   command->callback([options, &exit_code] {
     need_source(options->source);
     exit_code = create(*options);

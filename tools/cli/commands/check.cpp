@@ -145,6 +145,8 @@ std::string report(const CheckOptions& options, const contract::Model& model, bo
 }
 
 int run(const CheckOptions& options) {
+  if (options.server.empty() && (!options.as.empty() || options.replicas > 0))
+    throw std::runtime_error("--as and --replicas are checked against a NATS server; add --server");
   const auto input = options.contracts.load_asyncapi();
   // Without one of the documents, the findings about all its peers would be wrong.
   if (!input.damage.empty()) throw std::runtime_error(input.damage);
@@ -171,7 +173,9 @@ int run(const CheckOptions& options) {
     return 0;
   }
   const bool failed = count(findings, checker::Severity::error) > 0 ||
-                      (options.strict && count(findings, checker::Severity::warning) > 0);
+                      (options.strict && (count(findings, checker::Severity::warning) > 0 || input.account.unread > 0));
+  if (input.account.unread > 0)
+    std::cerr << "warning: " << graph::counted(input.account.unread, "part") << " of the input could not be checked\n";
   inputs.push_back(options.baseline);
   write_output(options.output, report(options, reading.model, design.has_value(), findings, failed), inputs);
   return failed ? 1 : 0;
@@ -206,7 +210,7 @@ void add_check(CLI::App& app, int& exit_code) {
   command->add_option(
       "-o,--output", options->output,
       "File to write, whose extension selects the format unless --format is given; default: standard output");
-  command->add_flag("--strict", options->strict, "Fail on warnings too");
+  command->add_flag("--strict", options->strict, "Fail on warnings and on unread input too");
   command->add_flag("--metrics", options->metrics, "Also print the metrics of each saga; json always includes them");
   command->add_option("--cache")->description("Has no effect; accepted for existing scripts")->type_name("TEXT");
   command

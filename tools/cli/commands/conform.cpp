@@ -7,7 +7,6 @@
 #include "replay/conform/overlay.hpp"
 #include "replay/traffic/ndjson.hpp"
 #include "support/temporary/output_file.hpp"
-#include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>
@@ -25,6 +24,7 @@ struct ConformOptions {
   std::filesystem::path graph;
   std::filesystem::path save;
   std::string saga;
+  bool strict = false;
 };
 
 std::set<std::string> fingerprints(const checker::Contracts& contracts) {
@@ -64,30 +64,27 @@ int run(const ConformOptions& options) {
   const auto read = inputs(options.traffic, options.contracts.paths);
   std::optional<OutputFile> save;
   if (!options.save.empty()) save.emplace(options.save, read, Readers::owner);
-  {
-    terminal::Progress progress("events", traffic::expected(options.traffic));
-    std::uint64_t done = 0;
-    traffic::read(options.traffic, [&](const Event& event) {
-      if (save) save->stream() << traffic::to_ndjson(event) << "\n";
-      conformance.take(event);
-      progress.at(++done);
-    });
-  }
+  const auto count = read_counted(options.traffic, [&](const Event& event) {
+    if (save) save->stream() << traffic::to_ndjson(event) << "\n";
+    conformance.take(event);
+  });
   if (save) save->finish();
-  const auto report =
-      conformance.finish(std::chrono::time_point_cast<TimePoint::duration>(std::chrono::system_clock::now()));
+  auto report = conformance.finish(SystemClock().now(), options.format == "text");
+  report.unreadable = count.unreadable;
   if (!options.graph.empty()) draw(options, graph, sagas, report);
   if (options.format == "json")
     std::cout << conform::as_json(report, graph);
   else if (options.format == "sarif")
     std::cout << checker::as_sarif(report.findings, QUADRILLE_VERSION);
-  else
+  else if (report.events > 0)
     std::cout << terminal::printable_lines(conform::as_text(report, graph))
               << checker::as_text(report.findings, colour_on_output());
-  return std::ranges::any_of(report.findings,
-                             [](const auto& finding) { return finding.severity == checker::Severity::error; })
-             ? 1
-             : 0;
+  if (std::ranges::count(report.findings, checker::Severity::error, &checker::Finding::severity) > 0) return 1;
+  if (report.events == 0) throw std::runtime_error("nothing was checked, because the source has no event of a saga");
+  if (options.strict && report.unreadable + report.unrecorded_causes > 0)
+    throw std::runtime_error("--strict: not checked: " + std::to_string(report.unreadable) + " unreadable, " +
+                             std::to_string(report.unrecorded_causes) + " with a cause outside the input");
+  return 0;
 }
 
 }  // namespace
@@ -103,7 +100,7 @@ void add_conform(CLI::App& app, int& exit_code) {
       "  quadrille conform contracts --nats-url nats://127.0.0.1:4222\n"
       "  quadrille conform contracts --nats-url ... --save traffic.ndjson --graph purchase.svg\n"
       "  quadrille conform contracts --file traffic.ndjson --format json\n\n"
-      "Exit code: 0 conforms, 1 does not conform, 2 the check could not run.");
+      "Exit code: 0 conforms, 1 does not conform, 2 the check could not run or found no event.");
   options->contracts.add_to(*command);
   add_source(*command, options->traffic);
   add_rate(*command, options->traffic.rate);
@@ -113,6 +110,7 @@ void add_conform(CLI::App& app, int& exit_code) {
   command->add_option("--graph", options->graph, "Also draw a saga with counts and times (.svg, .dot or .mmd)");
   command->add_option("--saga", options->saga, "The saga to draw; default: the first");
   command->add_option("--save", options->save, "Also write the events to this NDJSON file");
+  command->add_flag("--strict", options->strict, "Exit with 2 if a message is unreadable or its cause is not recorded");
   command->callback([options, &exit_code] {
     need_source(options->traffic);
     exit_code = run(*options);

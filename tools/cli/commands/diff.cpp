@@ -27,6 +27,7 @@ struct DiffOptions {
   std::vector<std::filesystem::path> import_roots;
   std::string format = "text";
   traffic::Source traffic;
+  bool strict = false;
 };
 
 Contracts load(const DiffOptions& options, const std::filesystem::path& path) {
@@ -110,7 +111,10 @@ std::string stranded(const DiffOptions& options, const contract::Model& deployed
   const history::Declared declared(deployed);
   const auto& graph = declared.graph();
   history::Instances instances(declared);
-  traffic::read(options.traffic, [&](const Event& event) { static_cast<void>(instances.take(event)); });
+  const auto read = read_counted(options.traffic, [&](const Event& event) { instances.take(event); });
+  if (options.strict && !read.suffices(true)) throw std::runtime_error("--strict: the sagas in flight are not known");
+  // An empty stream shows that no saga runs. An empty file shows nothing.
+  const bool blind = read.events == 0 && (read.unreadable > 0 || options.traffic.nats.url.empty());
   std::size_t running = 0;
   std::map<std::string, std::vector<const history::Instance*>> waiting;
   for (const auto& instance : instances.all()) {
@@ -137,18 +141,19 @@ std::string stranded(const DiffOptions& options, const contract::Model& deployed
         if (oldest == nullptr || instance->started < oldest->started) oldest = instance;
       }
     }
-    finding.message += count == 0 ? "; no saga in flight waits there now"
-                                  : "; " + std::to_string(count) + " sagas in flight wait there, the oldest, " +
-                                        oldest->saga_id + ", since " + to_rfc3339(oldest->started);
+    finding.message += blind        ? ""
+                       : count == 0 ? "; no saga in flight waits there now"
+                                    : "; " + std::to_string(count) + " sagas in flight wait there, the oldest, " +
+                                          oldest->saga_id + ", since " + to_rfc3339(oldest->started);
     if (count > 0 || !harms_only_who_waits(finding, deployed, next)) continue;
     if (const auto trigger = abandoned_trigger(finding, deployed, next); trigger.empty())
-      finding.severity = checker::Severity::warning;
+      finding.severity = blind ? finding.severity : checker::Severity::warning;
     else
       finding.hint = trigger +
                      " is still emitted, so sagas can get there during the roll-out; keep the trigger, and remove " +
                      "it in a later deployment when its emitter has changed to a new event";
   }
-  return std::to_string(running) + " sagas in flight\n";
+  return blind ? "sagas in flight were not checked\n" : std::to_string(running) + " sagas in flight\n";
 }
 
 int print(const DiffOptions& options, const std::vector<Finding>& findings, const std::string& closing) {
@@ -235,6 +240,7 @@ int run_can_deploy(const DiffOptions& options) {
   add(evolution::order_findings(old_model, together));
   std::string closing;
   const auto& traffic = options.traffic;
+  if (options.strict && !traffic.is_set()) throw CLI::RequiredError("With --strict, a source such as --nats-url");
   if (traffic.is_set()) closing += stranded(options, old_model, together, findings);
   add(evolution::command_changes(version_of(deployed), version_of(candidate)));
   add(evolution::deployment_conflicts(version_of(deployed), version_of(candidate)));
@@ -290,6 +296,7 @@ void add_can_deploy(CLI::App& app, int& exit_code) {
   common(*command, *options);
   add_source(*command, options->traffic);
   add_rate(*command, options->traffic.rate);
+  command->add_flag("--strict", options->strict, strict_read_help);
   command->callback([options, &exit_code] {
     // A comparison of files stays offline unless a source is given.
     if (auto source = options->traffic; find_source(source) && options->before == source.nats.url)

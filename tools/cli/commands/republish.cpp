@@ -8,7 +8,6 @@
 #include "jetstream/tool_settings.hpp"
 #include "quadrille/error.hpp"
 #include "replay/republish/republisher.hpp"
-#include "support/terminal/progress.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -29,6 +28,7 @@ struct RepublishOptions {
   jetstream::JetStreamSettings target;
   std::string prefix;
   bool live = false;
+  bool strict = false;
   std::string pace = "recorded";
   std::string ids = "keep";
   std::string format = "text";
@@ -102,32 +102,26 @@ int republish_events(const RepublishOptions& options, const republish::Pace& pac
                                      {options.live ? std::string() : options.prefix,
                                       options.ids == "renew" ? std::optional(new_uuid()) : std::nullopt, pace});
   const auto start = std::chrono::steady_clock::now();
-  std::uint64_t read = 0;
-  std::uint64_t published = 0;
-  {
-    terminal::Progress progress("events", traffic::expected(options.source));
-    traffic::read(options.source, [&](const Event& event) {
-      republisher.add(event);
-      progress.at(++read);
-    });
-    published = republisher.finish();
-  }
+  const auto count = read_counted(options.source, [&](const Event& event) { republisher.add(event); });
+  const auto published = republisher.finish();
+  const int exit_code = count.suffices(options.strict) ? 0 : 2;
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
   if (options.format == "json") {
     std::cout << nlohmann::ordered_json{{"published", published},
                                         {"there_already", there_already.load()},
+                                        {"left_out", count.unreadable},
                                         {"seconds", seconds},
                                         {"stream", stream},
                                         {"subjects", options.live ? "evt.>" : options.prefix + ".evt.>"}}
                      .dump(2)
               << "\n";
-    return 0;
+    return exit_code;
   }
   std::cout << published << " events published to " << (options.live ? "evt.>" : options.prefix + ".evt.>")
             << " (stream " << stream << ") of " << without_password(options.target.url) << "\n";
   if (there_already > 0)
     std::cout << there_already << " of them were duplicates by id; --ids renew publishes them again\n";
-  return 0;
+  return exit_code;
 }
 
 }  // namespace
@@ -143,7 +137,8 @@ void add_republish(CLI::App& app, int& exit_code) {
       "  quadrille republish --archive november.qarc --target nats://127.0.0.1:4222 --prefix friday --pace x10\n"
       "  quadrille republish --nats-url nats://prod:4222 --target nats://127.0.0.1:4333 --prefix copy --pace max\n\n"
       "--live publishes to the original subjects, so participants handle the events. You must confirm it by\n"
-      "typing the server's address.");
+      "typing the server's address.\n\n"
+      "Exit code: 0 published, 2 the command failed or found no event.");
   add_source(*command, options->source);
   add_window(*command, options->source.window, "Only events recorded");
   command
@@ -166,6 +161,7 @@ void add_republish(CLI::App& app, int& exit_code) {
   command->add_option("--format", options->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
+  command->add_flag("--strict", options->strict, strict_read_help);
   command->callback([options, &exit_code] {
     need_source(options->source);
     if (options->live == !options->prefix.empty())

@@ -2,6 +2,7 @@
 #include "cli/commands/person.hpp"
 #include "cli/commands/project_defaults.hpp"
 #include "cli/commands/saga_reference.hpp"
+#include "cli/commands/source_arguments.hpp"
 #include "core/time_text.hpp"
 #include "operations/saga/act.hpp"
 #include "operations/saga/show.hpp"
@@ -140,8 +141,9 @@ void add_list(CLI::App& saga, const std::shared_ptr<SagaOptions>& options, int& 
              "Only STUCK sagas with this error class: technical, business, contract, configuration, overload");
   add_filter(*command, *options, "--error", "error", "Only STUCK sagas whose error contains this text");
   add_filter(*command, *options, "--older-than", "older_than", "Minimum age: 30s, 15m, 2h");
-  add_filter(*command, *options, "--from", "from", "Only sagas started at or after this time, RFC 3339");
+  add_filter(*command, *options, "--from", "from", "Only sagas started at or after this time: RFC 3339, or an age");
   add_filter(*command, *options, "--to", "to", "Only sagas started before this time");
+  for (const auto* flag : {"--from", "--to"}) command->get_option(flag)->transform(absolute_time);
   add_filter(*command, *options, "--limit", "limit", "Maximum number of rows, up to 1000; default 50");
   add_filter(*command, *options, "--after", "after", "Continue from the previous page's cursor");
   command->add_flag("--newest", options->newest, "List the newest first");

@@ -3,8 +3,11 @@
 #include "cli/commands/nats_arguments.hpp"
 #include "cli/commands/project_defaults.hpp"
 #include "core/time_text.hpp"
+#include "support/terminal/progress.hpp"
+#include "support/terminal/table.hpp"
 
 #include <cstdlib>
+#include <iostream>
 #include <memory>
 
 namespace quadrille::tool {
@@ -20,7 +23,7 @@ void add_source(CLI::App& command, traffic::Source& source) {
   group->add_option("--archive", source.archive, "Archive from `quadrille archive create`")->check(CLI::ExistingFile);
   group->require_option(0, 1);
   runtime::add_nats_login(command, flags_of(source.nats));
-  command.add_option("--from-sequence", source.first_sequence, "First sequence to read from the stream EVT")
+  command.add_option("--from-sequence", source.first_sequence, "First sequence to read from the JetStream stream")
       ->capture_default_str();
 }
 
@@ -46,21 +49,48 @@ std::vector<std::filesystem::path> inputs(const traffic::Source& source, std::ve
   return contracts;
 }
 
-void add_window(CLI::App& command, archive::Window& window, const std::string& what) {
-  const auto parse = [](const std::string& option, std::optional<TimePoint>& time) {
-    return [option, &time](const std::string& text) {
-      time = from_rfc3339(text);
-      if (!time)
-        throw CLI::ValidationError(
-            option, "'" + text + "' is not an RFC 3339 time with Z or an offset, such as 2026-12-01T10:48:11Z");
+ReadCount read_counted(const traffic::Source& source, const std::function<void(const Event&)>& take) {
+  ReadCount count;
+  std::string why;
+  {
+    terminal::Progress progress("events", traffic::expected(source));
+    const auto counted = [&](const Event& event) {
+      take(event);
+      progress.at(++count.events);
     };
+    count.unreadable = traffic::read(source, counted, &why);
+  }
+  if (count.unreadable > 0)
+    std::cerr << "warning: skipped " << count.unreadable << " unreadable message" << (count.unreadable == 1 ? "" : "s")
+              << " (" << terminal::printable(why) << "); correct the publisher, or start later with --from-sequence\n";
+  if (count.events == 0)
+    std::cerr << "warning: no event was read from " << source.text() << "; check the source and the range\n";
+  return count;
+}
+
+std::string absolute_time(const std::string& text) {
+  if (text.empty() || from_rfc3339(text)) return text;
+  const bool days = text.ends_with('d') && text.size() <= 5;
+  const auto age = duration_from(days ? text.substr(0, text.size() - 1) + "h" : text);
+  if (!age)
+    throw CLI::ValidationError("'" + text + "' is not an RFC 3339 time with Z or an offset, such as " +
+                               "2026-12-01T10:48:11Z, or an age, such as 30s, 10m, 2h or 7d");
+  static const auto now = SystemClock().now();
+  return to_rfc3339(std::max<TimePoint>(now - *age * (days ? 24 : 1), TimePoint{}));
+}
+
+void add_window(CLI::App& command, archive::Window& window, const std::string& what) {
+  const auto add = [&](const char* flag, std::optional<TimePoint>& time, const std::string& help) {
+    const auto set = [flag, &time, &window](const std::string& text) {
+      time = from_rfc3339(text);
+      if (!time) throw CLI::ValidationError(flag, "the time is empty");
+      if (window.from && window.to && *window.from > *window.to)
+        throw CLI::ValidationError("--from", "is later than --to; ages count back from now, as in --from 2h --to 1h");
+    };
+    command.add_option_function<std::string>(flag, set, what + help)->transform(absolute_time)->type_name("TIME");
   };
-  command
-      .add_option_function<std::string>("--from", parse("--from", window.from),
-                                        what + " at or after this time, RFC 3339 with Z or an offset")
-      ->type_name("TIME");
-  command.add_option_function<std::string>("--to", parse("--to", window.to), what + " before this time")
-      ->type_name("TIME");
+  add("--from", window.from, " at or after this time: RFC 3339, or an age such as 10m");
+  add("--to", window.to, " before this time");
 }
 
 }  // namespace quadrille::tool

@@ -24,6 +24,20 @@ void need_source(traffic::Source& source);
 [[nodiscard]] std::vector<std::filesystem::path> inputs(const traffic::Source& source,
                                                         std::vector<std::filesystem::path> contracts);
 
+/// How much of a source a command has seen.
+struct ReadCount {
+  std::uint64_t events = 0;
+  std::uint64_t unreadable = 0;
+
+  [[nodiscard]] bool suffices(bool strict) const { return events > 0 && !(strict && unreadable > 0); }
+};
+/// Reads the source with a progress display. Warns on standard error of unreadable messages and of an empty source.
+[[nodiscard]] ReadCount read_counted(const traffic::Source& source, const std::function<void(const Event&)>& take);
+inline constexpr const char* strict_read_help = "Exit with 2 if a message of the source is not a readable event";
+
+/// For Option::transform(): accepts an RFC 3339 time, and replaces an age such as 10m with one.
+[[nodiscard]] std::string absolute_time(const std::string& text);
+
 /// `--from` and `--to`; `what` was recorded, or began. The window outlives the command.
 void add_window(CLI::App& command, archive::Window& window, const std::string& what);
 

@@ -58,6 +58,7 @@ void Conformance::take(const Event& event) {
     return;
   }
   ++events_;
+  if (auto& key = keys_[event.saga_id]; key.empty()) key = event.stream.key;
   const auto added = instances_.take(event);
   const auto bytes = std::hash<std::string>{}(event.payload);
   if (added.repeated) {
@@ -223,7 +224,7 @@ void Conformance::never_seen(Report& report) {
   }
 }
 
-Report Conformance::finish(TimePoint now) {
+Report Conformance::finish(TimePoint now, bool with_keys) {
   Report report;
   report.events = events_;
   report.unrecorded_causes = unrecorded_;
@@ -248,11 +249,11 @@ Report Conformance::finish(TimePoint now) {
   const auto share = [](std::uint64_t bad, std::uint64_t all) {
     return all == 0 ? (bad == 0 ? 1.0 : 0.0) : 1.0 - static_cast<double>(std::min(bad, all)) / static_cast<double>(all);
   };
-  report.fitness = 0.5 * share(missing_, consumed_ + missing_) + 0.5 * share(remaining_, produced_);
+  report.fitness = events_ == 0 ? 0 : 0.5 * share(missing_, consumed_ + missing_) + 0.5 * share(remaining_, produced_);
   for (const auto& [key, entry] : tallies_) {
     auto message = entry.what;
-    if (!entry.example.empty())
-      message += " (" + std::to_string(entry.count) + " times, such as saga " + entry.example + ")";
+    const auto example = with_keys ? keys_[entry.example] + " (saga " + entry.example + ")" : "saga " + entry.example;
+    if (!entry.example.empty()) message += " (" + std::to_string(entry.count) + " times, such as " + example + ")";
     report.findings.push_back({key.substr(0, key.find('\n')),
                                entry.severity,
                                entry.location,

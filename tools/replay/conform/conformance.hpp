@@ -41,6 +41,7 @@ struct Report {
   std::uint64_t cancelled = 0;
   std::uint64_t running = 0;
   std::uint64_t unrecorded_causes = 0;  ///< events of whose cause the source knows nothing: not judged by it
+  std::uint64_t unreadable = 0;         ///< messages of the source that are not events; set by the reader
   double fitness = 1.0;                 ///< share of tokens that neither were missing nor remained, 0 to 1
   /// By (cause event, step, event said); the cause is -1 for timers and commands. Declared edges never seen have count
   /// 0.
@@ -58,10 +59,8 @@ class Conformance {
   Conformance(const Graph& graph, const std::vector<checker::SagaView>& sagas, std::set<std::string> fingerprints);
 
   void take(const Event& event);
-  /// `now`: for what is past its deadline.
-  [[nodiscard]] Report finish(TimePoint now);
-
-  [[nodiscard]] const history::Instances& instances() const { return instances_; }
+  /// `now`: for what is past its deadline. `with_keys`: findings name a saga by its business key first.
+  [[nodiscard]] Report finish(TimePoint now, bool with_keys = false);
 
  private:
   /// The same fault in many instances is one finding with a number and an example.
@@ -89,6 +88,7 @@ class Conformance {
   std::vector<std::uint64_t> hop_limits_;  ///< by saga
   std::set<std::string> fingerprints_;
   std::map<std::string, history::State> resolved_;  ///< sagas that an operator has ended
+  std::unordered_map<std::string, std::string> keys_;  ///< by saga id
   const history::Declared declared_;
   history::Instances instances_;
   std::uint64_t events_ = 0;

@@ -91,6 +91,7 @@ std::string as_json(const Report& report, const Graph& graph) {
                       {"running", report.running},
                       {"fitness", report.fitness},
                       {"unrecorded_causes", report.unrecorded_causes},
+                      {"unreadable", report.unreadable},
                       {"edges", edges},
                       {"undeclared", report.undeclared},
                       {"variants", variants},

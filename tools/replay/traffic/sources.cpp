@@ -38,10 +38,11 @@ std::uint64_t last_after_copying(const jetstream::StreamFollower& follower) {
   }
 }
 
-std::uint64_t read_jetstream(const Source& source, const std::function<void(const Event&)>& take) {
+std::uint64_t read_jetstream(const Source& source, const std::function<void(const Event&)>& take, std::string* why) {
   auto follower = follow(source);
   follower.read_all({std::max<std::uint64_t>(source.first_sequence, 1), last_after_copying(follower)},
                     [&](std::uint64_t, const Event& event) { take(event); });
+  if (why != nullptr) *why = follower.first_left_out();
   return follower.left_out();
 }
 
@@ -88,13 +89,13 @@ std::uint64_t expected(const Source& source) {
   return state && state->last >= first ? state->last - first + 1 : 0;
 }
 
-std::uint64_t read(const Source& source, const std::function<void(const Event&)>& take) {
+std::uint64_t read(const Source& source, const std::function<void(const Event&)>& take, std::string* why) {
   Throttle throttle(source.rate);
   const auto in_window = [&](const Event& event) {
     throttle.pace(1);
     if (source.window.has(event.recorded_at)) take(event);
   };
-  if (!source.nats.url.empty()) return read_jetstream(source, in_window);
+  if (!source.nats.url.empty()) return read_jetstream(source, in_window, why);
   if (!source.archive.empty())
     archive::Archive(source.archive).read(source.window, in_window);
   else if (!source.database_url.empty())

@@ -81,6 +81,7 @@ asyncapi::Account account_of(const Facts& facts, const std::map<std::string, Ser
                     "because $JS.API.CONSUMER.LIST.* was refused or not answered");
   account.leave_out("the messages of " + count_of(facts.unsampled.size(), "stream"), facts.unsampled,
                     "because $JS.API.STREAM.MSG.GET.* was refused or not answered");
+  account.unread = facts.unlisted.size() + facts.unsampled.size();
   return account;
 }
 
