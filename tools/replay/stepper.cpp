@@ -71,8 +71,9 @@ Stepper::Stepper(nlohmann::ordered_json saga, const std::vector<Event>& events,
   for (const auto& entry : as_json(timeline(events))) timeline_.emplace(plain_text(entry["id"]), entry);
   for (const auto& event : events) timeline_[event.id]["content"] = content_of(event, pool, personal);
   const auto text = [&](const char* name) { return saga.value(name, ""); };
+  heading_ = saga.value("title", saga_label(text("key"), text("saga_id")) + " ");
   for (const auto& name : saga["sagas"]) heading_ += name.get<std::string>() + " ";
-  heading_ += text("key") + " " + text("state") + ", saga " + text("saga_id");
+  heading_ += text("state");
   if (!text("trace_id").empty()) heading_ += ", trace " + text("trace_id");
   if (!text("trace_url").empty()) heading_ += " " + text("trace_url");
 }

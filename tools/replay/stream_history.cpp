@@ -6,6 +6,7 @@
 #include "support/terminal/table.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace quadrille::replay {
@@ -58,6 +59,32 @@ std::string standing(const std::vector<Event>& events, const google::protobuf::D
   for (const auto& [stream, version] : newest)
     rows.push_back({stream.text(), std::to_string(version.event.version), version.state.dump()});
   return terminal::table(rows);
+}
+
+nlohmann::ordered_json describe_stream(const std::vector<Event>& events,
+                                       const std::function<nlohmann::ordered_json(const std::string&)>& describe) {
+  constexpr std::size_t max_sagas = 200;
+  std::set<std::string> sagas, notes;
+  std::multimap<std::uint64_t, nlohmann::ordered_json> steps;  // by version, because clocks can differ
+  for (auto event = events.rbegin(); event != events.rend(); ++event) {
+    if (!sagas.insert(event->saga_id).second || sagas.size() > max_sagas) continue;
+    const auto saga = describe(event->saga_id);
+    notes.merge(saga["notes"].get<std::set<std::string>>());
+    for (const auto& step : saga["steps"]) {
+      if (step["participant"] != event->source || step["key"] != event->stream.key) continue;
+      const auto at = from_rfc3339(step["at"].get<std::string>());
+      std::uint64_t place = 0;
+      for (const auto& other : events)
+        if (other.recorded_at <= at) place = std::max(place, 2 * other.version + 1);
+      for (const auto& own : step["events"])
+        if (own["stream"] == event->stream.text()) place = 2 * own["version"].get<std::uint64_t>();
+      steps.emplace(place, step);
+    }
+  }
+  if (sagas.size() > max_sagas) notes.insert("The steps of the newest 200 sagas are shown; --as-of shows older ones.");
+  nlohmann::ordered_json stream{{"title", "stream " + events.front().stream.text()}, {"notes", notes}};
+  for (auto& [place, step] : steps) stream["steps"].push_back(std::move(step));
+  return stream;
 }
 
 std::string as_text(const std::vector<Version>& versions) {

@@ -5,6 +5,7 @@
 #include <google/protobuf/descriptor.h>
 #include <nlohmann/json.hpp>
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -30,6 +31,10 @@ struct Version {
 /// What is known of each stream after the last of these events: a table.
 [[nodiscard]] std::string standing(const std::vector<Event>& events, const google::protobuf::DescriptorPool& pool,
                                    bool personal);
+
+/// The steps on one aggregate, for the Stepper. `events` are its stream, and `describe` is describe_saga() by saga id.
+[[nodiscard]] nlohmann::ordered_json describe_stream(
+    const std::vector<Event>& events, const std::function<nlohmann::ordered_json(const std::string&)>& describe);
 
 [[nodiscard]] std::string as_text(const std::vector<Version>& versions);
 [[nodiscard]] nlohmann::ordered_json as_json(const std::vector<Version>& versions);

@@ -43,24 +43,17 @@ Row heading(bool with_broker) {
   return row;
 }
 
-/// A row of a table of which the others are not known yet.
-std::string in_line(const Row& row) {
-  constexpr std::array<std::size_t, 8> widths{15, 10, 11, 20, 48, 7, 9, 9};
-  std::string line;
-  for (std::size_t i = 0; i < row.size(); ++i) {
-    line += row[i];
-    if (i < widths.size()) line.append(widths[i] > row[i].size() ? widths[i] - row[i].size() + 2 : 2, ' ');
-  }
-  auto safe = terminal::table({{line}});
-  if (safe.ends_with('\n')) safe.pop_back();
-  return safe;
-}
+std::string in_line(const Row& row) { return terminal::fixed_row(row, {15, 10, 11, 20, 48, 7, 9, 9}); }
 
 nlohmann::ordered_json json_of(const std::optional<std::chrono::microseconds>& span) {
   return span ? nlohmann::ordered_json(span->count()) : nlohmann::ordered_json();
 }
 
 }  // namespace
+
+std::string saga_label(const std::string& key, const std::string& id) {
+  return key.empty() ? "saga " + id : key + " (saga " + id + ")";
+}
 
 std::string span_text(std::chrono::microseconds span) {
   std::array<char, 32> text{};

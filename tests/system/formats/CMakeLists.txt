@@ -4,7 +4,7 @@ quadrille_tests(reader_tests IN system_test
   DEPS quadrille::checker quadrille::memory quadrille::runtime quadrille::shop_order quadrille::validators QuadrilleDep::httplib
        nlohmann_json::nlohmann_json)
 quadrille_tests(observed_tests IN system_test
-  SOURCES observed_system_test.cpp
+  SOURCES message_list_test.cpp observed_system_test.cpp unread_input_test.cpp
   DEPS quadrille::embedded quadrille::jetstream quadrille::validators nlohmann_json::nlohmann_json)
 
 add_subdirectory(plugin)

@@ -123,6 +123,7 @@ void Replay::looks_at_a_saga_with_the_contracts_that_run_there() {
   const auto told = run({"replay", "--saga", saga(3), "--nats-url", recorded_->nats()});
   EXPECT_EQ(told.exit_code, 0) << told.output;
   EXPECT_TRUE(has(told.output, "PUBLISHED")) << told.output;
+  EXPECT_TRUE(has(told.output, "o-3 (saga " + saga(3) + ")\n")) << told.output;
   const auto stepped = run({"replay", "--saga", saga(3), "--nats-url", recorded_->nats(), "--step", "--personal",
                             "--participant", payment()},
                            "break PaymentCaptured\ncontinue\nstate\nback\nevent");
@@ -139,6 +140,13 @@ void Replay::looks_at_a_saga_with_the_contracts_that_run_there() {
   EXPECT_FALSE(has(then.output, "StockReserved")) << then.output;
   const auto stream = run({"replay", "--stream", "payment-o-3", "--nats-url", recorded_->nats()});
   EXPECT_TRUE(has(stream.output, "~ stage: \"PaymentAuthorized\" -> \"PaymentCaptured\"")) << stream.output;
+  const auto steps = run({"replay", "--stream", "payment-o-3", "--nats-url", recorded_->nats(), "--step", "--personal",
+                          "--participant", payment()},
+                         "next");
+  EXPECT_TRUE(has(steps.output, "2/2") && has(steps.output, "~ stage: authorized -> captured")) << steps.output;
+  const auto list = run({"replay", "--key", "o-3", "--participant", "order", "--nats-url", recorded_->nats()});
+  EXPECT_TRUE(has(list.output, "o-3 (saga " + saga(3) + ")  {") && has(list.output, "(personal)")) << list.output;
+  EXPECT_EQ(std::ranges::count(list.output, '\n'), 3) << list.output;
 }
 
 void Replay::exports_a_saga_from_nats_by_the_registry_and_runs_it() {
@@ -219,7 +227,7 @@ void Replay::an_archive_of_a_stream_is_what_the_stream_was() {
   const auto told = run({"replay", "--saga", saga(0), "--archive", "all.qarc"});
   EXPECT_TRUE(has(told.output, "PaymentVoided")) << told.output;
   const auto live = run({"replay", "--saga", saga(0), "--nats-url", recorded_->nats()}).output;
-  EXPECT_EQ(told.output, live.substr(live.find("saga "))) << "after the note that no participant runs";
+  EXPECT_EQ(told.output, live.substr(live.find("o-0 (saga "))) << "after the note that no participant runs";
   const auto what_if = run({"case", "what-if", "--archive", "all.qarc", "--participant", payment()});
   EXPECT_TRUE(has(what_if.output, "50 sagas: 50 the same")) << what_if.output;
 

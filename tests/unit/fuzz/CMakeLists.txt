@@ -26,7 +26,7 @@ quadrille_fuzz(contract quadrille::checker quadrille::export quadrille::graph qu
 quadrille_fuzz(edge quadrille::memory quadrille::runtime quadrille::shop_order)
 quadrille_fuzz(envelope quadrille::core)
 quadrille_fuzz(event quadrille::memory quadrille::replay quadrille::runtime quadrille::shop_payment)
-quadrille_fuzz(foreign quadrille::observe)
+quadrille_fuzz(foreign quadrille::observe nlohmann_json::nlohmann_json)
 quadrille_fuzz(pgoutput quadrille::postgres)
 quadrille_fuzz(provider quadrille::provider quadrille::core)
 quadrille_fuzz(traffic quadrille::traffic)

@@ -2,8 +2,11 @@
 #include "checker/asyncapi/observe/describe.hpp"
 #include "checker/asyncapi/syntax_tree.hpp"
 #include "core/utf8.hpp"
+#include "jetstream/header_block.hpp"
 #include "unit/fuzz/memory_file.hpp"
 #include "unit/fuzz/promise.hpp"
+
+#include <nlohmann/json.hpp>
 
 #include <cstdint>
 #include <sstream>
@@ -38,8 +41,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto filter = next_subject(lines);
   std::string rest;
   std::getline(lines, rest, '\0');
-  const auto sample = observe::read_sample(subject, rest, rest);
-  for (const auto* text : {&sample.type, &sample.source, &sample.id, &sample.cause})
+  const auto headers = jetstream::parse_header_block(rest);
+  const auto sample = observe::read_sample({subject, headers, rest});
+  const auto value = observe::read_value(headers, rest, filter.substr(2));
+  fuzz::expect(is_text(observe::read_content(rest).dump()), "content can be printed");
+  for (const auto* text :
+       {&sample.type, &sample.source, &sample.id, &sample.cause, &sample.key, &sample.correlation, &value})
     fuzz::expect(is_text(*text), "an attribute is text");
   observe::Facts facts;
   facts.streams.push_back({"S", {"s.>"}, {"s.>"}, {{"reader", "", {filter}}}, {sample}});

@@ -57,7 +57,7 @@ std::string say(const std::string& commands, bool understood = true,
 
 TEST(Stepper, GoesForwardAndBack) {
   const auto said = say("next\nnext\nback\n");
-  EXPECT_LT(said.find(", saga "), said.find('\n'));
+  EXPECT_LT(said.find(" (saga "), said.find('\n'));
   EXPECT_EQ(said.find("1/2"), said.find('\n') + 1);
   EXPECT_NE(said.find("2/2"), std::string::npos);
   EXPECT_NE(said.find("emitted OrderRejected {"), std::string::npos) << said;

@@ -1,9 +1,11 @@
+#include "checker/asyncapi/observe/server.hpp"
 #include "checker/load.hpp"
 #include "cli/commands/case_options.hpp"
 #include "cli/commands/case_program.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/project_defaults.hpp"
+#include "cli/commands/replay_list.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "core/short_name.hpp"
@@ -11,6 +13,7 @@
 #include "core/timestamp.hpp"
 #include "history/order.hpp"
 #include "history/standing.hpp"
+#include "history/supervision.hpp"
 #include "jetstream/stream_follower.hpp"
 #include "jetstream/tool_settings.hpp"
 #include "replay/archive/archive.hpp"
@@ -28,8 +31,6 @@
 #include "support/terminal/table.hpp"
 #include "tracker/offline/page.hpp"
 
-#include <cstdlib>
-#include <functional>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -53,6 +54,7 @@ struct ReplayOptions {
   bool personal = false;
   ProgramOptions programs;
   std::string trace_url;
+  ListOptions list;
 
   [[nodiscard]] bool shows_steps() const { return step || format == "html"; }
 };
@@ -87,17 +89,7 @@ casefile::v1::Case read_case(const ReplayOptions& options, std::optional<checker
   return found;
 }
 
-TimePoint time_limit(const std::string& time) {
-  const auto until = time.empty() ? TimePoint::max() : from_rfc3339(time);
-  if (!until)
-    throw std::runtime_error("--as-of '" + time +
-                             "' is not an RFC 3339 time with Z or an offset, such as 2026-12-01T10:48:11.000123Z");
-  return *until;
-}
-
-void keep_as_of(const std::string& time, std::vector<Event>& events) {
-  std::erase_if(events, [until = time_limit(time)](const Event& event) { return event.recorded_at > until; });
-}
+TimePoint time_limit(const std::string& time) { return from_rfc3339(time).value_or(TimePoint::max()); }
 
 void keep_as_of(const std::string& time, casefile::v1::Case& one) {
   const auto until = time_limit(time);
@@ -109,9 +101,8 @@ void keep_as_of(const std::string& time, casefile::v1::Case& one) {
         [&](const auto& record) { return record.time_us() > until.time_since_epoch().count(); });
 }
 
-/// Opens the debugger in the terminal, or writes its page.
-int show_steps(const ReplayOptions& options, casefile::v1::Case one,
-               const std::optional<checker::Contracts>& contracts) {
+nlohmann::ordered_json describe_steps(const ReplayOptions& options, casefile::v1::Case one,
+                                      const std::optional<checker::Contracts>& contracts) {
   const contract::Model no_model;
   const google::protobuf::DescriptorPool no_types;
   const auto& model = contracts ? contracts->reading().model : no_model;
@@ -120,14 +111,18 @@ int show_steps(const ReplayOptions& options, casefile::v1::Case one,
     for (auto& query : replay::state_queries(one, model)) *one.mutable_header()->add_state_query() = std::move(query);
   if (!options.programs.participants.empty())
     for (const auto& program : options.programs.programs()) shown.reruns.push_back(cases::run(program, {one}).front());
-  const auto& pool = contracts ? contracts->pool() : no_types;
-  auto saga = replay::describe_saga(one, pool, model, shown);
+  return replay::describe_saga(one, contracts ? contracts->pool() : no_types, model, shown);
+}
+
+/// Opens the debugger in the terminal, or writes its page.
+int show_steps(const ReplayOptions& options, nlohmann::ordered_json steps, const std::vector<Event>& events,
+               const std::optional<checker::Contracts>& contracts) {
   if (!options.step) {
-    std::cout << tracker::offline_page(saga, model);
+    std::cout << tracker::offline_page(steps, contracts ? contracts->reading().model : contract::Model());
     return 0;
   }
   const bool person = isatty(STDIN_FILENO) != 0;
-  replay::Stepper stepper(std::move(saga), casefile::events_of(one), pool, options.personal);
+  replay::Stepper stepper(std::move(steps), events, contracts.value().pool(), options.personal);
   return stepper.run(std::cin, std::cout, person) || person ? 0 : 2;
 }
 
@@ -157,17 +152,17 @@ int tell_saga(const ReplayOptions& options, const std::string& saga, const std::
   } else if (options.format == "mermaid") {
     std::cout << replay::as_mermaid(entries);
   } else {
-    std::cout << terminal::printable_lines("saga " + saga + "\n") << replay::as_text(entries);
+    const auto first = std::ranges::find_if(entries, [&](const replay::Entry& entry) {
+      return entry.event.saga_id == saga && !history::is_supervision(entry.event);
+    });
+    const auto key = first == entries.end() ? "" : first->event.stream.key;
+    std::cout << terminal::printable(replay::saga_label(key, saga)) << "\n" << replay::as_text(entries);
     if (contracts && !options.as_of.empty()) std::cout << standing(options, events, *contracts);
   }
   return 0;
 }
 
-/// What events hold, where it is needed or can be told. A timeline alone needs no contracts.
 std::optional<checker::Contracts> find_contracts(const ReplayOptions& options) {
-  const bool timeline_alone = !options.step && options.as_of.empty() &&
-                              (options.format == "text" || options.format == "mermaid") && !options.follow;
-  if (timeline_alone) return std::nullopt;
   try {
     return contracts_for(options.contracts, options.source);
   } catch (const std::exception& error) {
@@ -178,9 +173,8 @@ std::optional<checker::Contracts> find_contracts(const ReplayOptions& options) {
 }
 
 /// With step records and state only where they are shown, and with other sagas' events only for a rerun.
-casefile::v1::Case find_case(ReplayOptions& options, const std::optional<checker::Contracts>& contracts) {
-  cases::SagaFinder finder(options.source);
-  options.saga = resolve_saga(finder, options.saga);
+casefile::v1::Case find_case(const ReplayOptions& options, cases::SagaFinder& finder,
+                             const std::optional<checker::Contracts>& contracts) {
   casefile::v1::Case one;
   if (options.programs.participants.empty()) {
     one.mutable_header()->set_saga_id(options.saga);
@@ -198,8 +192,10 @@ int replay_saga(ReplayOptions options) {
   std::optional<checker::Contracts> contracts;
   casefile::v1::Case one;
   if (options.case_file.empty()) {
-    contracts = find_contracts(options);
-    one = find_case(options, contracts);
+    if (options.shows_steps() || !options.as_of.empty() || options.format == "json") contracts = find_contracts(options);
+    cases::SagaFinder finder(options.source);
+    options.saga = resolve_saga(finder, options.saga);
+    one = find_case(options, finder, contracts);
   } else {
     if (!options.contracts.empty()) contracts = contracts_for(options.contracts, {});
     one = read_case(options, contracts);
@@ -217,8 +213,8 @@ int replay_saga(ReplayOptions options) {
                                         : " by " + options.as_of + "\n");
     return 1;
   }
-  if (options.shows_steps()) return show_steps(options, std::move(one), contracts);
-  return tell_saga(options, options.saga.empty() ? events.front().saga_id : options.saga, events, contracts);
+  if (options.shows_steps()) return show_steps(options, describe_steps(options, one, contracts), events, contracts);
+  return tell_saga(options, one.header().saga_id(), events, contracts);
 }
 
 /// From its beginning on, as its events come, until one of them ends it.
@@ -252,19 +248,27 @@ int follow_saga(const ReplayOptions& options) {
   return 0;
 }
 
-int replay_stream(const ReplayOptions& options) {
+int replay_stream(ReplayOptions options) {
   const auto name = StreamName::parse(options.stream);
-  if (options.step || options.format == "mermaid" || options.format == "html")
-    throw std::runtime_error("--stream supports text and json; --step, mermaid and html need a saga");
-  const auto contracts = contracts_for(options.contracts, options.source);
-  auto events = cases::SagaFinder(options.source).stream(name);
-  keep_as_of(options.as_of, events);
+  const std::optional contracts = contracts_for(options.contracts, options.source);
+  cases::SagaFinder finder(options.source);
+  auto events = finder.stream(name);
+  std::erase_if(events, [until = time_limit(options.as_of)](const Event& event) { return event.recorded_at > until; });
   if (events.empty()) {
     std::cerr << "quadrille: no event of stream " << options.stream << " at " << options.source.text()
               << "; stream names are <aggregate>-<key>\n";
     return 1;
   }
-  const auto versions = replay::history(events, contracts.pool(), options.personal);
+  std::erase_if(options.programs.participants,
+                [&](const std::string& one) { return one.substr(0, one.find('=')) != events.front().source; });
+  const auto describe = [&](const std::string& saga) {
+    options.saga = saga;
+    auto one = find_case(options, finder, contracts);
+    keep_as_of(options.as_of, one);
+    return describe_steps(options, std::move(one), contracts);
+  };
+  if (options.step) return show_steps(options, replay::describe_stream(events, describe), events, contracts);
+  const auto versions = replay::history(events, contracts->pool(), options.personal);
   if (options.format == "json")
     std::cout << terminal::printable_json(replay::as_json(versions).dump(2)) << "\n";
   else
@@ -274,25 +278,73 @@ int replay_stream(const ReplayOptions& options) {
   return 0;
 }
 
+int replay_list(ReplayOptions options, bool has_sequence) {
+  auto& list = options.list;
+  auto& source = options.source;
+  if (options.shows_steps() || options.format == "mermaid" || !options.case_file.empty() || !options.stream.empty())
+    throw std::runtime_error("a list is text or json, and takes no --step, --case or --stream; filter it with --key");
+  if (!options.as_of.empty()) source.window.to = time_limit(options.as_of) + TimePoint::duration(1);
+  if (options.follow && !source.window.from && !has_sequence && options.saga.empty()) source.first_sequence = UINT64_MAX;
+  if (!options.saga.empty()) list.keys.push_back(options.saga);
+  list.participants = options.programs.participants;
+  list.follow = options.follow;
+  list.json = options.format == "json";
+  list.personal = options.personal;
+  return list_messages(source, list, [&] { return find_contracts(options); });
+}
+
+int run_replay(ReplayOptions options, bool lists, bool has_sequence) {
+  if (names_case_file(options.saga)) options.case_file = std::exchange(options.saga, {});
+  const bool has_saga = !options.saga.empty() || !options.case_file.empty();
+  auto& participants = options.programs.participants;
+  auto& jetstreams = options.list.jetstreams;
+  if (!options.shows_steps() && std::ranges::any_of(participants, [](auto& one) { return one.find('=') != one.npos; }))
+    throw CLI::ValidationError("--participant", "needs --step or --format html to run a program");
+  lists = lists || (!options.shows_steps() && !participants.empty()) ||
+          (!has_saga && (options.follow || (has_sequence && options.stream.empty())));
+  if (options.case_file.empty() && !find_source(options.source)) options.source.nats.url = "nats://127.0.0.1:4222";
+  const bool online = options.case_file.empty() && !options.source.nats.url.empty();
+  if (!online && (options.follow || !jetstreams.empty()))
+    throw std::runtime_error("--follow and --jetstream read a NATS server; give --nats-url as the source");
+  if (online && jetstreams.empty())
+    if (auto found = observe::foreign_streams(jetstream::ServerApi(jetstream::settings_of_tool(options.source.nats)))) {
+      if (found->empty() || options.shows_steps()) throw std::runtime_error(jetstream::no_system_text);
+      jetstreams = options.stream.empty() ? *found : std::vector{std::exchange(options.stream, {})};
+      std::cerr << "note: this server has no Quadrille system; reading "
+                << terminal::printable(asyncapi::some_of(jetstreams, 200)) << "\n";
+    }
+  if (lists || !jetstreams.empty()) return replay_list(options, has_sequence);
+  if (options.follow) return follow_saga(options);
+  if (has_saga != options.stream.empty())
+    throw CLI::ValidationError("replay", "needs one of --saga, --case and --stream, or --follow or --from for a list");
+  if (!has_saga && (options.format == "mermaid" || options.format == "html"))
+    throw std::runtime_error("--stream supports text, json and --step; mermaid and html need a saga");
+  // A rerun adds places where `continue` stops, which a script does not expect.
+  if (participants.empty() && (options.step ? isatty(STDIN_FILENO) != 0 : options.format == "html"))
+    for (const auto& program : project_programs()) participants.push_back(program.participant);
+  return has_saga ? replay_saga(options) : replay_stream(options);
+}
+
 }  // namespace
 
 void add_replay(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<ReplayOptions>();
   auto* command = app.add_subcommand(
       "replay",
-      "Show the recorded history of a saga or stream.\n\n"
+      "Show the recorded history of a saga or stream, or list messages.\n\n"
       "For a saga, lists time, delta, participant, event, version and cause. For a stream, shows the merged\n"
       "payloads and their changes after each version. The command is read-only.\n\n"
       "--step and --format html open the debugger, in the terminal or as one HTML file. It shows each step's\n"
       "trigger, events, effects and failed attempts, and the service's own state before and after.\n\n"
-      "Events from NATS, or from an archive of NATS, also show the delay from commit to publication, the\n"
-      "delay from their cause's publication to its handling, and repeated attempts or publications.\n\n"
+      "--follow without an id, a time range or a filter lists the messages of any JetStream stream, also\n"
+      "without contracts. --participant NAME is then a filter.\n\n"
       "  quadrille replay 7f3c... --nats-url nats://127.0.0.1:4222\n"
       "  quadrille replay --stream payment-42 --contracts contracts --as-of 2026-12-01T10:48:11Z\n"
       "  quadrille replay --case double.case --step\n"
       "  quadrille replay --case double.case --participant payment=build/bin/webshop --format html > saga.html\n"
       "  quadrille replay --saga 7f3c... --archive november.qarc\n"
-      "  quadrille replay --saga 7f3c... --follow\n\n"
+      "  quadrille replay --follow --from 10m --participant payment\n"
+      "  quadrille replay --jetstream LOANS --correlate loan.id --group\n\n"
       "The default source is QUADRILLE_NATS_URL, the project's `quadrille dev`, or nats://127.0.0.1:4222.\n"
       "--step reads commands from the terminal or from a script on standard input; `help` lists them.");
   auto* saga = command->add_option("--saga", options->saga, saga_reference_help);
@@ -302,10 +354,11 @@ void add_replay(CLI::App& app, int& exit_code) {
       ->check(CLI::ExistingFile)
       ->excludes(saga)
       ->excludes(id);
-  command->add_option("--as-of", options->as_of, "Only events recorded up to this time, RFC 3339 with Z or an offset");
+  command->add_option("--as-of", options->as_of, "Only events recorded up to this time: RFC 3339, or an age such as 10m")
+      ->transform(absolute_time);
   command->add_flag("--follow", options->follow,
-                    "Print events as they arrive until the saga ends; with --format json, one object per line");
-  command->add_flag("--step", options->step, "Step through the saga in the terminal");
+                    "Print events as they arrive, for a saga until it ends; with --format json, one object per line");
+  command->add_flag("--step", options->step, "Step through the saga or stream in the terminal");
   command->add_flag("--personal", options->personal, "Show personal data, including state and step records");
   options->programs.add_to(*command);
   command->add_option("--trace-url", options->trace_url, replay::trace_url_help)
@@ -321,25 +374,11 @@ void add_replay(CLI::App& app, int& exit_code) {
       ->check(CLI::IsMember({"text", "json", "mermaid", "html"}))
       ->capture_default_str();
   add_source(*command, options->source);
-  command->callback([options, &exit_code] {
-    const bool saga_told = !options->saga.empty() || !options->case_file.empty();
-    if (names_case_file(options->saga)) options->case_file = std::exchange(options->saga, {});
-    // A rerun adds places where `continue` stops, which a script does not expect.
-    if (options->programs.participants.empty() &&
-        (options->step ? isatty(STDIN_FILENO) != 0 : options->format == "html"))
-      for (const auto& program : project_programs()) options->programs.participants.push_back(program.participant);
-    if (options->case_file.empty() && !find_source(options->source)) options->source.nats.url = "nats://127.0.0.1:4222";
-    if (!options->programs.participants.empty() && !options->shows_steps())
-      throw CLI::ValidationError("--participant", "needs --step or --format html");
-    if (options->follow) {
-      if (options->saga.empty() || options->source.nats.url.empty() || options->step || !options->as_of.empty())
-        throw CLI::ValidationError("--follow", "follows one --saga at --nats-url, without --step and --as-of");
-      exit_code = follow_saga(*options);
-      return;
-    }
-    if (saga_told != options->stream.empty())
-      throw CLI::ValidationError("replay", "needs one of --saga, --case and --stream");
-    exit_code = saga_told ? replay_saga(*options) : replay_stream(*options);
+  const auto* list = options->list.add_to(*command, options->source.window);
+  for (const auto* other : {"--step", "--as-of", "--to", "--group"})
+    command->get_option("--follow")->excludes(command->get_option(other));
+  command->callback([options, command, list, &exit_code] {
+    exit_code = run_replay(*options, list->count_all() > 0, command->count("--from-sequence") > 0);
   });
 }
 

@@ -71,13 +71,17 @@ std::string table(std::vector<std::vector<std::string>> rows) {
     }
   }
   std::string text;
-  for (const auto& row : rows) {
-    std::string line;
-    for (std::size_t c = 0; c < row.size(); ++c)
-      line += (c == 0 ? "" : "  ") + row[c] + std::string(widths[c] - width(row[c]), ' ');
-    text += line.substr(0, line.find_last_not_of(' ') + 1) + "\n";
-  }
+  for (const auto& row : rows) text += fixed_row(row, widths) + "\n";
   return text;
+}
+
+std::string fixed_row(const std::vector<std::string>& cells, const std::vector<std::size_t>& widths) {
+  std::string line;
+  for (std::size_t c = 0; c < cells.size(); ++c) {
+    line += cells[c];
+    if (c < widths.size()) line.append(widths[c] - std::min(widths[c], width(cells[c])) + 2, ' ');
+  }
+  return printable(line.substr(0, line.find_last_not_of(' ') + 1));
 }
 
 std::string age_text(std::chrono::microseconds age) {

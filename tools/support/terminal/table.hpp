@@ -18,6 +18,9 @@ namespace quadrille::terminal {
 /// printable().
 [[nodiscard]] std::string table(std::vector<std::vector<std::string>> rows);
 
+/// One row of a table whose other rows are not known yet, without a line end. `widths` has all columns but the last.
+[[nodiscard]] std::string fixed_row(const std::vector<std::string>& cells, const std::vector<std::size_t>& widths);
+
 /// 42 s, 5 min, 3 h, 2 d
 [[nodiscard]] std::string age_text(std::chrono::microseconds age);
 

@@ -1,5 +1,9 @@
 #pragma once
 
+#include "core/message.hpp"
+
+#include <nlohmann/json_fwd.hpp>
+
 #include <string>
 #include <string_view>
 
@@ -12,9 +16,19 @@ struct Sample {
   std::string source = {};
   std::string id = {};
   std::string cause = {};  ///< the id of the message that caused it
+  std::string key = {};    ///< the subject of a CloudEvent
+  std::string correlation = {};
 };
 
-/// `headers` is the raw header block. The payload counts only if it is a CloudEvent in JSON, and is not kept.
-[[nodiscard]] Sample read_sample(std::string subject, std::string_view headers, std::string_view payload);
+/// The payload counts only if it is a CloudEvent in JSON, and is not kept.
+[[nodiscard]] Sample read_sample(const Message& message);
+
+/// The JSON in a payload; for a CloudEvent, its data. A discarded value if the payload is not JSON.
+[[nodiscard]] nlohmann::json read_content(std::string_view payload);
+
+/// The text of the header `name`, or else of the member with that dotted path or JSON pointer in the payload or in its
+/// CloudEvent's data. Empty if there is none.
+[[nodiscard]] std::string read_value(const std::map<std::string, std::string>& headers, std::string_view payload,
+                                     const std::string& name);
 
 }  // namespace quadrille::observe

@@ -1,6 +1,7 @@
 #include "checker/asyncapi/observe/server.hpp"
 
 #include "core/base64.hpp"
+#include "jetstream/header_block.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -112,7 +113,8 @@ class Sampler {
     const auto payload = from_base64(field<std::string>(message, "data")).value_or("");
     bytes_ += headers.size() + payload.size();
     if (sequences_.insert(field<std::uint64_t>(message, "seq")).second)
-      stream_.samples.push_back(read_sample(field<std::string>(message, "subject"), headers, payload));
+      stream_.samples.push_back(
+          read_sample({field<std::string>(message, "subject"), jetstream::parse_header_block(headers), payload}));
   }
 
   const jetstream::ServerApi& api_;
@@ -124,12 +126,16 @@ class Sampler {
   std::set<std::uint64_t> sequences_;
 };
 
+std::vector<json> origins_of(const json& config) {
+  auto origins = field<std::vector<json>>(config, "sources");
+  if (config.contains("mirror")) origins.push_back(config["mirror"]);
+  return origins;
+}
+
 /// A mirror or an aggregate has the subjects of its origins. Those in other accounts or domains are unknown.
 std::vector<std::string> stored_subjects(const json& config, const std::map<std::string, json>& infos) {
   auto subjects = field<std::vector<std::string>>(config, "subjects");
-  auto origins = field<std::vector<json>>(config, "sources");
-  if (config.contains("mirror")) origins.push_back(config["mirror"]);
-  for (const auto& origin : origins) {
+  for (const auto& origin : origins_of(config)) {
     const auto known = infos.find(field<std::string>(origin, "name"));
     std::vector<std::string> copied;
     if (known != infos.end() && !origin.contains("external"))
@@ -141,31 +147,52 @@ std::vector<std::string> stored_subjects(const json& config, const std::map<std:
   return subjects;
 }
 
-}  // namespace
-
-bool lacks_contracts(const jetstream::ServerApi& api) {
+bool lacks_stream(const jetstream::ServerApi& api, const std::string& name) {
   constexpr int stream_not_found = 10059;
-  const auto answer = ask(api, "STREAM.INFO.KV_" + Topology{}.registry, json::object());
-  return field<int>(field<json>(answer, "error"), "err_code") == stream_not_found;
+  return field<int>(field<json>(ask(api, "STREAM.INFO." + name, json::object()), "error"), "err_code") ==
+         stream_not_found;
 }
 
-Facts read_server(const jetstream::ServerApi& api) {
+std::map<std::string, json> message_streams(const jetstream::ServerApi& api, std::vector<std::string>& buckets) {
   const auto listed = list_all(api, "STREAM.LIST", "streams");
   if (!listed)
     throw std::runtime_error(
         "the server has no contracts, and does not list its streams; allow this NATS user to publish to "
         "$JS.API.STREAM.LIST");
-  Facts facts;
   std::map<std::string, json> infos;
   for (const auto& info : *listed) {
     const auto name = field<std::string>(info["config"], "name");
     const auto subjects = field<std::vector<std::string>>(info["config"], "subjects");
     const bool reserved = subjects.empty() || subjects.front().starts_with('$');
     if (reserved && (name.starts_with("KV_") || name.starts_with("OBJ_")))
-      facts.buckets.push_back(name);
+      buckets.push_back(name);
     else
       infos[name] = info;
   }
+  return infos;
+}
+
+}  // namespace
+
+bool lacks_contracts(const jetstream::ServerApi& api) { return lacks_stream(api, "KV_" + Topology{}.registry); }
+
+std::optional<std::vector<std::string>> foreign_streams(const jetstream::ServerApi& api) {
+  if (!lacks_contracts(api) || !lacks_stream(api, Topology{}.stream)) return std::nullopt;
+  std::vector<std::string> buckets;
+  const auto infos = message_streams(api, buckets);
+  const auto is_listed = [&](const json& origin) {
+    return !origin.contains("external") && infos.contains(field<std::string>(origin, "name"));
+  };
+  std::vector<std::string> names;
+  for (const auto& [name, info] : infos)
+    if (info["config"].contains("subjects") || !std::ranges::all_of(origins_of(info["config"]), is_listed))
+      names.push_back(name);
+  return names;
+}
+
+Facts read_server(const jetstream::ServerApi& api) {
+  Facts facts;
+  const auto infos = message_streams(api, facts.buckets);
   for (const auto& [name, info] : infos) {
     const auto& config = info["config"];
     Stream stream{name, field<std::vector<std::string>>(config, "subjects"), stored_subjects(config, infos)};
