@@ -2,6 +2,7 @@
 #include "app/compose.hpp"
 
 #include "app/recovery/guard.hpp"
+#include "core/time_text.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "postgres/postgres_store.hpp"
 #include "postgres/replication/tailing_source.hpp"
@@ -94,6 +95,17 @@ std::unique_ptr<Store> connect_store(const postgres::PostgresSettings& database,
   }
 }
 
+/// A further signal does not shorten the delay, because a process group and its supervisor both send one.
+void serve_during_stop_delay(runtime::Service& service, std::chrono::milliseconds delay, const telemetry::Log& log,
+                             app::Host& host) {
+  service.drain();
+  if (delay.count() == 0 || host.has_failed()) return;
+  log.info("stopping in " + duration_text(delay) + "; /ready answers 503");
+  const auto end = std::chrono::steady_clock::now() + delay;
+  while (!host.has_failed() && std::chrono::steady_clock::now() < end)
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+}
+
 void serve_once(Participant& participant, const Edge& edge, const runtime::Settings& settings,
                 const telemetry::Log& log, app::Host& host, int& failed_starts, bool& has_connected) {
   const runtime::Part part(participant, settings.timeouts, &log);
@@ -129,6 +141,7 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
       if (closed)
         throw Error(Disposition::retry, "the connection to NATS was closed, and the server accepts a new one now");
     }
+    serve_during_stop_delay(service, settings.stop_delay, log, host);
     log.info("stopping: finishing work in progress");
   }
   log.info("stopped");

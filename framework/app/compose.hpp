@@ -12,6 +12,8 @@ class Host : public runtime::Stopper {
   /// The result lives while the service may be used.
   [[nodiscard]] virtual std::shared_ptr<void> serving(runtime::Service& /*service*/) { return nullptr; }
   [[nodiscard]] virtual bool await_stop(std::chrono::milliseconds timeout) = 0;
+  /// True after stop_because().
+  [[nodiscard]] virtual bool has_failed() = 0;
 };
 
 /// `edge` with the routes that a participant in the short C++ form adds itself.

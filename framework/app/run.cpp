@@ -76,7 +76,7 @@ class ProcessHost final : public app::Host {
     // During unwinding the instance was about to restart, so its supervisor has to do that.
     std::_Exit(fatal_ ? set_up_is_wrong : std::uncaught_exceptions() > 0 ? 1 : 0);
   }
-  [[nodiscard]] bool fatal() const { return fatal_; }
+  [[nodiscard]] bool has_failed() override { return fatal_; }
 
  private:
   const StopSignals& signals_;
@@ -133,7 +133,7 @@ int app::run_participant(int argc, char** argv, Participant& participant, const 
   ProcessHost host(signals, log);
   try {
     app::serve(participant, app::with_routes(participant, edge), settings, log, host);
-    return host.fatal() ? set_up_is_wrong : 0;
+    return host.has_failed() ? set_up_is_wrong : 0;
   } catch (const std::exception& error) {
     log.error(error.what());
     return exit_code_of(error);

@@ -70,6 +70,11 @@ struct Runtime::Impl final : app::Host {
     });
   }
 
+  [[nodiscard]] bool has_failed() override {
+    const std::scoped_lock lock(mutex);
+    return !failure.empty();
+  }
+
   [[nodiscard]] bool await_stop(std::chrono::milliseconds timeout) override {
     std::unique_lock lock(mutex);
     return changed.wait_for(lock, timeout, [this] { return stopping; });

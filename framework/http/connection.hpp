@@ -208,7 +208,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     for (const auto& [name, value] : site_.always) head.set(name, value);
     for (const auto& [name, value] : headers) head.set(name, value);
     head.set(Field::content_type, content_type);
-    last_ = last_ || site_.stopping;
+    last_ = last_ || site_.draining || site_.stopping;
     head.keep_alive(!last_);
   }
 

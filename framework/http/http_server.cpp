@@ -161,6 +161,10 @@ int HttpServer::start(const std::string& address, const std::string& setting) {
   return acceptor.local_endpoint().port();
 }
 
+void HttpServer::drain() { impl_->site.draining = true; }
+
+bool HttpServer::is_draining() const { return impl_->site.draining; }
+
 void HttpServer::stop() {
   if (!impl_->thread.joinable()) return;
   impl_->site.stopping = true;

@@ -53,6 +53,9 @@ class HttpServer {
   /// Listens on `address` (host:port; port 0 takes a free one) and serves in threads of its own. Returns the port.
   /// Throws Error(stop) that names `setting` when the address cannot be had.
   int start(const std::string& address, const std::string& setting);
+  /// Keeps serving, but closes each connection after its next response, so that clients move to another instance.
+  void drain();
+  [[nodiscard]] bool is_draining() const;
   /// Takes no more connections and waits for the requests being served.
   void stop();
 

@@ -24,6 +24,7 @@ struct Site {
   Routes routes;
   std::function<std::optional<Response>(const Request&)> guard;
   std::map<std::string, std::string> always;  ///< headers of every answer
+  std::atomic<bool> draining{false};
   std::atomic<bool> stopping{false};
   std::size_t streams = 0;  ///< of the thread that reads and writes, as the crowd
   Rate rate;                ///< likewise

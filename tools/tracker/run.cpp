@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <mutex>
+#include <thread>
 
 namespace quadrille::tracker {
 namespace {
@@ -43,6 +44,8 @@ bool serve(Settings settings, const telemetry::Log& log, const StopSignals& sign
   bool asked = false;
   while (!asked && !closed) asked = signals.came(std::chrono::milliseconds(100));
   log.info(asked ? "stopping" : "starting again: NATS had closed a connection and accepts a new one now");
+  server.drain();
+  if (asked) std::this_thread::sleep_for(settings.stop_delay);
   server.stop();
   return asked;
 }

@@ -124,6 +124,7 @@ void add_behaviour(CLI::App& app, Settings& settings) {
       ->envname("QUADRILLE_TRACE_URL")
       ->type_name("URL")
       ->check(replay::check_trace_url);
+  runtime::add_stop_delay(app, settings.stop_delay);
   runtime::add_log_options(app, settings.log_level, settings.log_format);
 }
 

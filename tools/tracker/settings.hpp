@@ -23,6 +23,7 @@ struct Settings {
   std::string proxy_user_header = "X-Forwarded-User";
   std::string trace_url;
   std::string dev_services;
+  std::chrono::milliseconds stop_delay{0};
   telemetry::Level log_level = telemetry::Level::info;
   telemetry::Format log_format = telemetry::Format::text;
 };

@@ -1,5 +1,7 @@
 #include "runtime/config/common_options.hpp"
 
+#include "core/time_text.hpp"
+
 #include <cstdlib>
 
 namespace quadrille::runtime {
@@ -88,6 +90,20 @@ void add_pooling_option(CLI::App& app, Pooling& mode) {
              "mode if it detects a pooler")
       ->envname("QUADRILLE_DATABASE_POOLING")
       ->type_name("MODE");
+}
+
+void add_stop_delay(CLI::App& app, std::chrono::milliseconds& delay) {
+  app.add_option_function<std::string>(
+         "--stop-delay",
+         [&delay](const std::string& text) {
+           const auto time = text == "0" || text == "0s" ? std::chrono::milliseconds(0) : duration_from(text);
+           if (!time) throw CLI::ValidationError("--stop-delay", "'" + text + "' is not a time such as 0s or 5s");
+           delay = *time;
+         },
+         "How long to keep serving after SIGTERM, while /ready answers 503")
+      ->envname("QUADRILLE_STOP_DELAY")
+      ->type_name("TIME")
+      ->default_str("0s");
 }
 
 void add_log_options(CLI::App& app, telemetry::Level& level, telemetry::Format& format) {

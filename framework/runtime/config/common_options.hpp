@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include <chrono>
 #include <map>
 #include <string>
 
@@ -53,6 +54,9 @@ void check_environment(CLI::App& app);
 
 /// Adds --database-pooling.
 void add_pooling_option(CLI::App& app, Pooling& mode);
+
+/// Adds --stop-delay.
+void add_stop_delay(CLI::App& app, std::chrono::milliseconds& delay);
 
 void add_log_options(CLI::App& app, telemetry::Level& level, telemetry::Format& format);
 

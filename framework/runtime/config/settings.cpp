@@ -170,6 +170,7 @@ void add_behaviour(CLI::App& app, Settings& settings) {
                "Time until another instance takes over from a failed one");
   add_duration(app, "--start-timeout", "QUADRILLE_START_TIMEOUT", settings.start_timeout,
                "How long to wait for NATS and PostgreSQL at startup");
+  add_stop_delay(app, settings.stop_delay);
   add_duration(app, "--stop-timeout", "QUADRILLE_STOP_TIMEOUT", settings.stop_timeout,
                "How long to wait at shutdown for running steps, and then for the outbox to be published");
   add_timeouts(app, settings.timeouts);

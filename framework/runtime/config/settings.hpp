@@ -48,6 +48,7 @@ struct Settings {
   telemetry::Level log_level = telemetry::Level::info;
   telemetry::Format log_format = telemetry::Format::text;
   std::chrono::milliseconds start_timeout{30'000};
+  std::chrono::milliseconds stop_delay{0};
   std::chrono::milliseconds stop_timeout{20'000};
   std::chrono::milliseconds lease_time{5000};
   std::uint32_t batch = 100;

@@ -38,7 +38,10 @@ std::string database_state(Store& store) {
 
 void Vitals::serve(http::HttpServer& server) {
   server.get("/live", [this](const Request&) { return answer(live(), "live"); });
-  server.get("/ready", [this](const Request&) { return answer(ready(database_state(store_)), "ready"); });
+  server.get("/ready", [this, &server](const Request&) {
+    if (server.is_draining()) return answer({false, {{"shutdown", "the instance is stopping"}}}, "ready");
+    return answer(ready(database_state(store_)), "ready");
+  });
   server.get("/metrics", [this](const Request&) { return metrics(); });
 }
 

@@ -64,6 +64,11 @@ void Service::open_servers() {
   metrics_port_ = metrics_->start(address, "metrics-listen");
 }
 
+void Service::drain() {
+  if (http_) http_->drain();
+  if (metrics_) metrics_->drain();
+}
+
 Service::~Service() {
   edge_->stop();
   http_.reset();

@@ -35,6 +35,9 @@ class Service {
   /// fallen, as after the loss of the stream.
   void follow_layout(Broker& broker);
 
+  /// Makes /ready answer 503. All work continues.
+  void drain();
+
   [[nodiscard]] Loops& loops() { return *loops_; }
   [[nodiscard]] const Topology& topology() const { return topology_; }
   /// Where the edge listens; 0 where there is none.

@@ -194,6 +194,7 @@ View::Json Server::instances_if_asked() {
 void Server::route_health() {
   http_.get("/live", [](const Request&) { return Response{.body = R"({"live": "yes"})"}; });
   http_.get("/ready", answered({}, [this](const Request&) {
+              if (http_.is_draining()) return http::problem(503, "Not ready", "the tracker is stopping");
               const auto progress = engine_.progress();
               if (progress.broker && progress.database) return Response{.body = R"({"ready": "yes"})"};
               if (progress.database && !progress.failure.empty())

@@ -47,6 +47,8 @@ class Server {
 
   /// Returns the port.
   int start() { return http_.start(address_, "--http"); }
+  /// Makes /ready answer 503.
+  void drain() { http_.drain(); }
   void stop() { http_.stop(); }
 
  private:
