@@ -1,5 +1,6 @@
 #include "app/supervisor.hpp"
 
+#include "core/stop_signals.hpp"
 #include "quadrille/exit_code.hpp"
 
 #include <algorithm>
@@ -45,16 +46,12 @@ class Supervisor {
   }
 
   int run() {
-    sigset_t signals;
-    sigemptyset(&signals);
-    for (const int number : {SIGINT, SIGTERM, SIGCHLD}) sigaddset(&signals, number);
-    pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+    const StopSignals signals;
     std::signal(SIGCHLD, SIG_DFL);
     while (!stopping_ || std::ranges::any_of(children_, &Child::runs)) {
       for (auto& child : children_)
         if (!stopping_ && !child.runs() && std::chrono::steady_clock::now() >= child.next_start) start(child);
-      const timespec interval{1, 0};  // another thread of the program may take SIGCHLD
-      if (const int number = sigtimedwait(&signals, nullptr, &interval); number == SIGINT || number == SIGTERM) stop();
+      if (signals.came(std::chrono::milliseconds(100))) stop();
       for (auto& child : children_)
         if (int status = 0; child.runs() && ::waitpid(child.pid, &status, WNOHANG) != 0) ended(child, status);
     }
@@ -83,6 +80,7 @@ class Supervisor {
       child.pid = ::fork();
     }
     if (child.pid == 0) {
+      for (const int number : {SIGINT, SIGTERM}) std::signal(number, SIG_DFL);
       sigset_t none;
       sigemptyset(&none);
       sigprocmask(SIG_SETMASK, &none, nullptr);

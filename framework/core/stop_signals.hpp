@@ -6,7 +6,7 @@
 namespace quadrille {
 
 /// SIGTERM and SIGINT, by which a service is asked to end. From here on they are blocked in this thread and those it
-/// begins, and taken here alone; SIGPIPE is ignored.
+/// begins. An older thread, such as that of a client library, only notes them for came(). SIGPIPE is ignored.
 class StopSignals {
  public:
   StopSignals();
