@@ -39,10 +39,10 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     if constexpr (has_tls) {
       wait_at_most(site_.limits.longest_wait);
       stream_.async_handshake(boost::asio::ssl::stream_base::server, [self = self()](const Code& error) {
-        if (!error) self->read_head();
+        if (!error) self->await_request(self->site_.limits.longest_wait);
       });
     } else {
-      read_head();
+      await_request(site_.limits.longest_wait);
     }
   }
 
@@ -60,6 +60,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
 
  private:
   static constexpr bool has_tls = !std::is_same_v<Stream, boost::asio::ip::tcp::socket>;
+  static constexpr std::size_t small_head = 1024;  ///< part of the fixed cost of a connection
   using Parser = boost::beast::http::request_parser<boost::beast::http::string_body>;
   using Field = boost::beast::http::field;
 
@@ -79,21 +80,34 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     });
   }
 
-  void read_head() {
+  void await_request(std::chrono::milliseconds timeout) {
     if (site_.stopping) return;
+    parser_.reset();
     buffer_.shrink_to_fit();
+    if (buffer_.size() > 0) return read_head();
+    site_.crowd.wait_for(*this, 0);
+    wait_at_most(timeout);
+    stream_.async_read_some(buffer_.prepare(small_head), [self = self()](const Code& error, std::size_t size) {
+      self->buffer_.commit(size);
+      if (!error) self->read_head();
+    });
+  }
+
+  void read_head() {
     parser_.emplace();
     parser_->header_limit(site_.limits.largest_head);
     parser_->body_limit(site_.limits.largest_body);
-    site_.crowd.wait_for(*this, 0);
+    const std::string_view received(static_cast<const char*>(buffer_.data().data()), buffer_.size());
+    site_.crowd.wait_for(*this, received.find("\r\n\r\n") == std::string_view::npos ? site_.limits.largest_head : 0);
     wait_at_most(site_.limits.longest_wait);
-    boost::beast::http::async_read_header(stream_, buffer_, *parser_, [self = self()](const Code& error, std::size_t) {
+    boost::beast::http::async_read_header(stream_, buffer_, *parser_, [self = self()](const Code& error, std::size_t size) {
       if (error) return self->not_read(error);
       if (self->hides_its_end())
         return self->refuse(
             problem(400, "Transfer-Encoding not supported", "Only Transfer-Encoding: chunked is supported."));
-      self->site_.crowd.wait_for(*self, self->parser_->content_length().value_or(
-                                            self->parser_->chunked() ? self->site_.limits.largest_body : 0));
+      const auto body =
+          self->parser_->content_length().value_or(self->parser_->chunked() ? self->site_.limits.largest_body : 0);
+      self->site_.crowd.wait_for(*self, body + (size > small_head ? size : 0));
       if (boost::beast::iequals(self->parser_->get()[Field::expect], "100-continue")) return self->ask_for_body();
       self->read_body();
     });
@@ -223,7 +237,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
       self->answer_.reset();
       if (error) return;
       if (self->last_) return self->part();
-      self->read_head();
+      self->await_request(self->site_.limits.idle_timeout);
     });
   }
 

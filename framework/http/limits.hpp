@@ -8,16 +8,18 @@ namespace quadrille::http {
 
 /// What one client may take, and all of them together; framework/docs/reference/http-api.md has the table for people.
 struct Limits {
-  std::size_t largest_head = 16U << 10U;  ///< request line and headers
+  std::size_t largest_head = 64U << 10U;  ///< request line and headers; load balancers pass on this much
   std::size_t largest_body = 1U << 20U;
   /// For a request to be here as a whole, and for an answer to be taken. A connection without a request ends as late.
   std::chrono::milliseconds longest_wait{30'000};
+  /// Between two requests. A load balancer must be the first to close, or it may send into a closing connection.
+  std::chrono::milliseconds idle_timeout = std::chrono::minutes(65);
 
-  /// A connection takes 4 kB, with TLS 75 kB, and up to 20 kB more for a head that is not whole. Never more than half
+  /// A connection takes 4 kB, with TLS 75 kB, apart from what most_bytes counts. Never more than half
   /// of the descriptors that the process may have.
   std::size_t most_connections = 16'384;
   std::size_t most_tls_connections = 1'024;
-  /// Bodies of requests and answers that are held for clients, all together.
+  /// Requests and answers that are held for clients, all together.
   std::size_t most_bytes = 128U << 20U;
 
   std::uint32_t requests_per_second = 0;  ///< of one client, by its address; 0: as many as it likes

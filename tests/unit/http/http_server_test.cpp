@@ -38,6 +38,7 @@ class Echo {
     made.set_read_timeout(60);
     return made;
   }
+  void drain() { server_.drain(); }
   void stop() { server_.stop(); }
 
  private:
@@ -105,8 +106,8 @@ TEST(HttpServer, SaysWhichLimitWasMet) {
     EXPECT_THAT(more->body, HasSubstr("The body is limited to 1048576 bytes"));
   }
   RawClient endless(echo.port());
-  ASSERT_TRUE(endless.say("GET /hello HTTP/1.1\r\nX: " + std::string(20'000, 'x')));
-  EXPECT_THAT(endless.hear(), AllOf(StartsWith("HTTP/1.1 431 "), HasSubstr("are limited to 16384 bytes")));
+  ASSERT_TRUE(endless.say("GET /hello HTTP/1.1\r\nX: " + std::string(70'000, 'x')));
+  EXPECT_THAT(endless.hear(), AllOf(StartsWith("HTTP/1.1 431 "), HasSubstr("are limited to 65536 bytes")));
   RawClient other(echo.port());
   ASSERT_TRUE(other.say("SSH-2.0-OpenSSH_9.2\r\n\r\n"));
   EXPECT_THAT(other.hear(), AllOf(StartsWith("HTTP/1.1 400 "), HasSubstr("This is not HTTP/1.1")));
@@ -123,6 +124,33 @@ TEST(HttpServer, TellsWhoAsksTooOftenWhenToAskAgain) {
   EXPECT_EQ(refused->status, 429);
   EXPECT_EQ(refused->get_header_value("Retry-After"), "1");
   EXPECT_THAT(refused->body, HasSubstr("One address may make 1 a second"));
+}
+
+TEST(HttpServer, TakesTheLargeHeadersThatLoadBalancersPassOn) {
+  const Echo echo;
+  const auto answer = [&](std::size_t size) {
+    RawClient client(echo.port());
+    client.say("GET /hello HTTP/1.0\r\nX:" + std::string(size, 'x') + "\r\n\r\n");
+    return client.hear();
+  };
+  EXPECT_THAT(answer(60U << 10U), HasSubstr(" 200 "));
+  // Beast throws for a field of about this size.
+  for (std::size_t size = 65'525; size < 65'540; ++size) EXPECT_THAT(answer(size), StartsWith("HTTP/1.")) << size;
+}
+
+TEST(HttpServer, KeepsAnIdleConnectionUntilItDrains) {
+  Echo echo({.longest_wait = milliseconds(500)});
+  const std::string request = "GET /hello HTTP/1.1\r\n\r\n";
+  std::unique_ptr<RawClient> pooled;
+  const auto is_served = [&] {
+    pooled = std::make_unique<RawClient>(echo.port());
+    return pooled->say(request) && pooled->hear("hello").ends_with("hello");
+  };
+  ASSERT_TRUE(embedded::await(is_served, std::chrono::seconds(20)));
+  EXPECT_EQ(RawClient(echo.port()).hear(), "") << "a later connection has reached the limit for a request";
+  echo.drain();
+  ASSERT_TRUE(pooled->say(request));
+  EXPECT_THAT(pooled->hear(), AllOf(HasSubstr("Connection: close"), HasSubstr("hello")));
 }
 
 TEST(HttpServer, SaysWhatIsNotServed) {
