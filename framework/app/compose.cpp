@@ -14,7 +14,6 @@
 #include "runtime/service/service.hpp"
 #include "runtime/service/store_clock.hpp"
 
-#include <atomic>
 #include <csignal>
 #include <cstdlib>
 #include <memory>
@@ -32,6 +31,7 @@ jetstream::JetStreamSettings broker_settings(const runtime::Settings& settings, 
                                              const telemetry::Log& log, const telemetry::Metrics& metrics) {
   jetstream::JetStreamSettings broker;
   broker.url = settings.nats_url;
+  broker.current_url = settings.current_nats_url;
   broker.client_name = participant;
   broker.credentials_file = settings.nats_credentials;
   broker.nkey = settings.nats_nkey;
@@ -54,6 +54,7 @@ postgres::PostgresSettings store_settings(const runtime::Settings& settings, con
                                           const telemetry::Log& log, const telemetry::Metrics& metrics) {
   postgres::PostgresSettings store;
   store.url = settings.database_url;
+  store.current_url = settings.current_database_url;
   store.application_name = participant;
   store.connections = settings.database_connections;
   store.connect_timeout = settings.start_timeout;
@@ -117,10 +118,7 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
   const auto store = connect_store(database, has_connected);
   const runtime::StoreClock clock(*store);
   const auto source = outbox_source(settings, *store, database, log, instruments.metrics);
-  auto nats = broker_settings(settings, part.name(), log, instruments.metrics);
-  std::atomic<bool> closed = false;
-  nats.closed = [&closed] { closed = true; };
-  const auto broker = jetstream::connect(nats);
+  const auto broker = jetstream::connect(broker_settings(settings, part.name(), log, instruments.metrics));
   auto guard = std::make_unique<recovery::Guard>(part, *store, *broker, settings, log);
   connecting.reset();
   {
@@ -138,8 +136,6 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
         service.follow_layout(*broker);
         watching = guard->watch(service, host);
       }
-      if (closed)
-        throw Error(Disposition::retry, "the connection to NATS was closed, and the server accepts a new one now");
     }
     serve_during_stop_delay(service, settings.stop_delay, log, host);
     log.info("stopping: finishing work in progress");

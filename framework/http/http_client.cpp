@@ -68,12 +68,12 @@ struct PostClient::Tls {
 /// Runs asynchronous operations one after another, so that each can be given up.
 class PostClient::Connection {
  public:
-  Connection(const Url& url, Tls* tls, const Expired& expired) {
+  Connection(const Url& url, const TlsFiles& files, const Expired& expired) {
     asio::async_connect(socket_, tcp::resolver(context_).resolve(url.host, url.port), Handler{error_});
     wait(expired);
     socket_.set_option(tcp::no_delay(true));
-    if (tls == nullptr) return;
-    auto& stream = tls_.emplace(socket_, tls->context);
+    if (!url.tls) return;
+    auto& stream = tls_.emplace(socket_, credentials_.emplace(files).context);
     SSL_set_tlsext_host_name(stream.native_handle(), url.host.c_str());
     stream.set_verify_callback(asio::ssl::host_name_verification(url.host));
     stream.async_handshake(asio::ssl::stream_base::client, Handler{error_});
@@ -125,6 +125,7 @@ class PostClient::Connection {
     if (error_ && error_ != tolerated) throw std::runtime_error(error_.message());
   }
 
+  std::optional<Tls> credentials_;
   asio::io_context context_;
   tcp::socket socket_{context_};
   std::optional<asio::ssl::stream<tcp::socket&>> tls_;
@@ -159,8 +160,9 @@ std::optional<Url> Url::parse(const std::string& text) {
   return url;
 }
 
-PostClient::PostClient(Url url, const TlsFiles& files)
-    : url_(std::move(url)), tls_(url_.tls ? std::make_unique<Tls>(files) : nullptr) {}
+PostClient::PostClient(Url url, const TlsFiles& files) : url_(std::move(url)), files_(files) {
+  if (url_.tls) static_cast<void>(Tls(files));
+}
 
 PostClient::~PostClient() = default;
 
@@ -181,7 +183,7 @@ PostClient::Reply PostClient::post(const std::map<std::string, std::string>& hea
   } catch (const std::runtime_error&) {
     if (expired()) throw;  // otherwise the server has probably closed the idle connection
   }
-  return exchange_on(std::make_unique<Connection>(url_, tls_.get(), expired));
+  return exchange_on(std::make_unique<Connection>(url_, files_, expired));
 }
 
 // Beast's deflate keeps zlib out of the libraries that a participant links.

@@ -52,7 +52,7 @@ class PostClient {
   struct Tls;
 
   Url url_;
-  std::unique_ptr<Tls> tls_;
+  TlsFiles files_;  ///< read for each connection
   std::unique_ptr<Connection> connection_;
 };
 

@@ -1,5 +1,6 @@
 #include "http/http_server.hpp"
 
+#include "core/reloaded.hpp"
 #include "http/connection.hpp"
 #include "quadrille/error.hpp"
 
@@ -31,12 +32,12 @@ bool prepare(SSL_CTX& context, const Tls& tls, std::string& complaint) {
   else
     return true;
   const char* reason = ERR_reason_error_string(ERR_get_error());
+  ERR_clear_error();
   complaint += std::string(" cannot be used: ") + (reason == nullptr ? "no reason given" : reason);
   return false;
 }
 
-std::optional<asio::ssl::context> context_of(const Tls& tls) {
-  if (!tls.wanted()) return std::nullopt;
+asio::ssl::context context_of(const Tls& tls) {
   asio::ssl::context context(asio::ssl::context::tls_server);
   std::string complaint;
   if (!prepare(*context.native_handle(), tls, complaint)) throw Error(Disposition::stop, "TLS: " + complaint);
@@ -59,7 +60,10 @@ std::size_t most_clients(const Limits& limits, const Tls& tls) {
 }  // namespace
 
 struct HttpServer::Impl {
-  Impl(const Tls& tls, const Limits& limits) : context(context_of(tls)), site(limits, most_clients(limits, tls)) {}
+  Impl(const Tls& tls, const Limits& limits) : site(limits, most_clients(limits, tls)) {
+    if (tls.wanted())
+      context.emplace(std::vector{tls.certificate_file, tls.key_file}, [tls] { return context_of(tls); }, tls.warn);
+  }
 
   void accept() {
     acceptor.async_accept([this](const Code& error, tcp::socket socket) {
@@ -86,13 +90,13 @@ struct HttpServer::Impl {
     const auto name = peer.address().to_string();
     if (context)
       std::make_shared<Connection<asio::ssl::stream<tcp::socket>>>(
-          site, asio::ssl::stream<tcp::socket>(std::move(socket), *context), name)
+          site, asio::ssl::stream<tcp::socket>(std::move(socket), *context->get()), name)
           ->start();
     else
       std::make_shared<Connection<tcp::socket>>(site, std::move(socket), name)->start();
   }
 
-  std::optional<asio::ssl::context> context;
+  std::optional<Reloaded<asio::ssl::context>> context;
   Site site;
   tcp::acceptor acceptor{site.io};
   asio::steady_timer pause{site.io};

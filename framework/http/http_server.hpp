@@ -15,6 +15,8 @@ namespace quadrille::http {
 struct Tls {
   std::string certificate_file;
   std::string key_file;
+  /// The files are read for each connection. This reports a change that has made them unusable.
+  std::function<void(const std::string&)> warn = {};
   [[nodiscard]] bool wanted() const { return !certificate_file.empty() || !key_file.empty(); }
 };
 

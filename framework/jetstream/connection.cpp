@@ -9,11 +9,15 @@
 #include "jetstream/mailbox.hpp"
 #include "jetstream/translate.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <thread>
+#include <utility>
 
 namespace quadrille::jetstream {
 namespace {
+
+constexpr std::chrono::milliseconds between_rounds{500};
 
 /// `Permissions Violation for Publish to "evt.1.order..."` -> the subject
 std::string refused_subject(const std::string& complaint) {
@@ -30,31 +34,82 @@ Connection::Connection(const JetStreamSettings& settings, const std::string& rol
     : settings_(settings),
       shown_url_(without_password(settings.url)),
       inbox_prefix_(settings.inbox_prefix.empty() ? "_INBOX_" + settings.client_name : settings.inbox_prefix),
+      name_(settings.client_name + "-" + role),
       collects_(!send_asap),
-      logins_(login_options(settings_)) {
-  const auto logins = login_options(settings_);
-  for (const auto& options : logins) configure(options.get(), role, send_asap);
-  handle_ = connect_with_retries(logins, shown_url_, settings.connect_timeout);
-  silence_watch_.emplace(get(), [this] {
-    settings_.warn("NATS at " + shown_url_ + " does not answer pings");
-    natsConnection_Close(get());  // on_closed has the owner replace the connection
-  });
+      login_hash_(login_hash(settings_)) {
+  restoring_.start([this] { return restore(); }, Recurring::until_woken);
+  adopt(connect_with_retries([this] { return configured_logins(); }, shown_url_, settings.connect_timeout));
+  if (!connected()) restoring_.wake();
 }
 
 Connection::~Connection() {
   close();
+  restoring_.stop();
   // The callbacks about it run later, on a thread of nats.c; "closed" is the last of them, and this object has to live
   // until then.
   std::unique_lock lock(mutex_);
-  closed_.wait_for(lock, std::chrono::seconds(10), [this] { return is_closed_; });
+  closed_.wait_for(lock, std::chrono::seconds(10), [this] { return open_links_ == 0; });
 }
 
 void Connection::close() {
-  if (!closing_.exchange(true)) natsConnection_Close(handle_.get());
+  if (!closing_.exchange(true)) natsConnection_Close(get());
 }
 
-void Connection::configure(natsOptions* options, const std::string& role, bool send_asap) {
-  check(natsOptions_SetName(options, (settings_.client_name + "-" + role).c_str()), "set the name");
+BorrowedLink Connection::get() const {
+  const std::scoped_lock lock(mutex_);
+  return {link_};
+}
+
+bool Connection::is_current(natsConnection* connection) const {
+  const std::scoped_lock lock(mutex_);
+  return !closing_ && link_ && link_->handle.get() == connection;
+}
+
+void Connection::adopt(ConnectionHandle handle) {
+  auto link = std::make_shared<Link>(std::move(handle), [this] { settings_.warn("NATS at " + shown_url_ + " does not answer pings"); });
+  {
+    const std::scoped_lock lock(mutex_);
+    ++open_links_;
+    if (!closing_) link_.swap(link);
+  }
+  if (link) natsConnection_Close(link->handle.get());
+}
+
+Recurring::Pause Connection::restore() try {
+  if (closing_) return Recurring::until_woken;
+  const auto hash = login_hash(settings_);
+  const bool replaces = hash != login_hash_ || natsConnection_IsClosed(get());
+  if (!replaces && connected()) {
+    attempts_ = 0;
+    last_failure_.clear();
+    return Recurring::until_woken;
+  }
+  // nats.c does not tell why its own attempts fail, so an occasional probe finds that out.
+  constexpr std::uint32_t rounds_per_probe = 20;
+  if (++attempts_ % rounds_per_probe != 4 && !replaces) return between_rounds;
+  ConnectionHandle handle;
+  if (const auto status = try_to_connect(replaces ? configured_logins() : login_options(settings_), handle); status != NATS_OK)
+    throw Error(Disposition::retry, connect_failure(status));
+  if (replaces) {
+    adopt(std::move(handle));
+    login_hash_ = hash;
+    on_reconnected(get(), this);
+  }
+  return between_rounds;
+} catch (const std::exception& error) {
+  if (std::exchange(last_failure_, error.what()) != error.what())
+    settings_.warn("cannot reconnect to NATS at " + shown_url_ + ": " + last_failure_);
+  return Backoff{between_rounds, std::chrono::seconds(2)}.delay(std::max(attempts_, 1U));
+}
+
+std::vector<Options> Connection::configured_logins() {
+  auto logins = login_options(settings_);
+  for (const auto& options : logins) configure(options.get());
+  return logins;
+}
+
+void Connection::configure(natsOptions* options) {
+  check(natsOptions_SetName(options, name_.c_str()), "set the name");
   // A blocked write holds the connection's lock, so not even missed pings would end it.
   check(natsOptions_SetWriteDeadline(options, 5'000), "set the write deadline");
   check(natsOptions_SetCustomInboxPrefix(options, inbox_prefix_.c_str()), "set the inbox prefix");
@@ -62,7 +117,7 @@ void Connection::configure(natsOptions* options, const std::string& role, bool s
   check(natsOptions_SetCustomReconnectDelay(options, wait_to_reconnect, this), "configure reconnects");
   check(natsOptions_SetPingInterval(options, 10'000), "configure pings");
   check(natsOptions_SetMaxPingsOut(options, 2), "configure pings");
-  check(natsOptions_SetSendAsap(options, send_asap), "configure sending");
+  check(natsOptions_SetSendAsap(options, !collects_), "configure sending");
   // Otherwise each subscription, and so each request, starts a thread.
   check(natsOptions_UseGlobalMessageDelivery(options, true), "share the delivery thread");
   check(natsOptions_SetErrorHandler(options, on_error, this), "set a handler");
@@ -72,7 +127,7 @@ void Connection::configure(natsOptions* options, const std::string& role, bool s
 }
 
 void Connection::push() const {
-  if (collects_ && connected() && silence_watch_) silence_watch_->flush();
+  if (collects_ && connected()) get().link->silence_watch.flush();
 }
 
 bool Connection::is_refused(const std::string& subject) const {
@@ -102,10 +157,11 @@ std::string Connection::in_domain(const std::string& subject) const {
 
 SafeSubscription Connection::subscribe(const std::string& subject, natsMsgHandler handler, void* closure,
                                        const std::string& group) const {
-  return reaper_->create(get(), [&](natsSubscription** created) {
+  const auto current = get();
+  return current.link->reaper->create(current, [&](natsSubscription** created) {
     return group.empty()
-               ? natsConnection_Subscribe(created, get(), subject.c_str(), handler, closure)
-               : natsConnection_QueueSubscribe(created, get(), subject.c_str(), group.c_str(), handler, closure);
+               ? natsConnection_Subscribe(created, current, subject.c_str(), handler, closure)
+               : natsConnection_QueueSubscribe(created, current, subject.c_str(), group.c_str(), handler, closure);
   });
 }
 
@@ -156,31 +212,26 @@ void Connection::on_reconnected(natsConnection*, void* self) {
   us.settings_.warn("NATS at " + us.shown_url_ + " is back");
 }
 
-void Connection::on_disconnected(natsConnection*, void* self) {
+void Connection::on_disconnected(natsConnection* connection, void* self) {
   auto& us = *static_cast<Connection*>(self);
-  if (!us.closing_) us.settings_.warn("NATS at " + us.shown_url_ + " is unreachable, reconnecting");
+  if (!us.is_current(connection)) return;
+  us.settings_.warn("NATS at " + us.shown_url_ + " is unreachable, reconnecting");
+  us.restoring_.wake();
 }
 
 void Connection::on_closed(natsConnection* connection, void* self) {
   auto& us = *static_cast<Connection*>(self);
-  if (!us.closing_) {
+  if (us.is_current(connection)) {
     const char* last = nullptr;
     natsConnection_GetLastError(connection, &last);
     const std::string cause = last == nullptr || *last == '\0' ? "" : std::string(" (") + last + ")";
-    us.settings_.warn("the connection to NATS at " + us.shown_url_ + " is closed permanently" + cause +
+    us.settings_.warn("the connection to NATS at " + us.shown_url_ + " is closed" + cause +
                       ", waiting until the server accepts a new one");
+    us.restoring_.wake();
   }
   const std::scoped_lock lock(us.mutex_);
-  if (!us.closing_) us.knocking_.start([&us, attempt = 0U]() mutable { return us.knock(++attempt); });
-  us.is_closed_ = true;
+  --us.open_links_;
   us.closed_.notify_all();
-}
-
-std::optional<Recurring::Pause> Connection::knock(std::uint32_t attempt) const {
-  if (ConnectionHandle probe; try_to_connect(logins_, probe) != NATS_OK)
-    return Backoff{std::chrono::milliseconds(250), std::chrono::seconds(2)}.delay(attempt);
-  settings_.closed();
-  return std::nullopt;
 }
 
 }  // namespace quadrille::jetstream

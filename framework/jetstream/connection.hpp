@@ -2,8 +2,7 @@
 
 #include "jetstream/handles.hpp"
 #include "jetstream/jetstream_broker.hpp"
-#include "jetstream/silence_watch.hpp"
-#include "jetstream/subscription_reaper.hpp"
+#include "jetstream/link.hpp"
 #include "quadrille/error.hpp"
 
 #include <atomic>
@@ -29,7 +28,8 @@ class NobodyServes final : public Error {
 /// So many messages may each be a write of their own; more go over a connection that collects.
 inline constexpr std::size_t few = 8;
 
-/// One connection to the servers, which reconnects until one of them closes it for good: JetStreamSettings::closed.
+/// One connection to the servers, which always comes back. If nats.c gives up, or the login has changed when it
+/// reconnects, its Link is replaced. That ends all subscriptions, so a lasting one must be made again.
 /// Thread-safe. The callbacks of nats.c come on its threads.
 class Connection {
  public:
@@ -40,9 +40,9 @@ class Connection {
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  [[nodiscard]] natsConnection* get() const { return handle_.get(); }
+  [[nodiscard]] BorrowedLink get() const;
   [[nodiscard]] const JetStreamSettings& settings() const { return settings_; }
-  [[nodiscard]] bool connected() const { return natsConnection_Status(handle_.get()) == NATS_CONN_STATUS_CONNECTED; }
+  [[nodiscard]] bool connected() const { return natsConnection_Status(get()) == NATS_CONN_STATUS_CONNECTED; }
   /// Writes what was collected. nats.c would a millisecond later, but that by the wall clock: where this is set back by
   /// an hour meanwhile, an hour later.
   void push() const;
@@ -68,8 +68,13 @@ class Connection {
                                     std::chrono::milliseconds timeout) const;
 
  private:
-  void configure(natsOptions* options, const std::string& role, bool send_asap);
-  [[nodiscard]] std::optional<Recurring::Pause> knock(std::uint32_t attempt) const;
+  void configure(natsOptions* options);
+  [[nodiscard]] std::vector<Options> configured_logins();
+  /// Makes it the current link, and closes the previous one.
+  void adopt(ConnectionHandle handle);
+  /// Runs in the background from a disconnect until the connection is back with the current login.
+  [[nodiscard]] Recurring::Pause restore();
+  [[nodiscard]] bool is_current(natsConnection* connection) const;
   static void on_error(natsConnection* connection, natsSubscription* subscription, natsStatus status, void* self);
   static std::int64_t wait_to_reconnect(natsConnection* connection, int attempts, void* self);
   static void on_reconnected(natsConnection* connection, void* self);
@@ -79,18 +84,20 @@ class Connection {
   const JetStreamSettings settings_;
   const std::string shown_url_;
   const std::string inbox_prefix_;
+  const std::string name_;
   const bool collects_;
   std::atomic<std::uint64_t> generation_{0};
   std::atomic<bool> closing_{false};
   mutable std::mutex mutex_;
   std::condition_variable closed_;
-  bool is_closed_ = false;
+  int open_links_ = 0;  ///< whose last callback has yet to run
   mutable std::set<std::string> refused_;  ///< what we know of the server, no state of ours
-  std::vector<Options> logins_;            ///< for connections that say nothing to us
-  ConnectionHandle handle_;
-  const std::shared_ptr<SubscriptionReaper> reaper_ = std::make_shared<SubscriptionReaper>();
-  Recurring knocking_;  ///< where the server has closed the connection
-  std::optional<SilenceWatch> silence_watch_;
+  std::shared_ptr<Link> link_;
+  // After the constructor, only restore() uses these.
+  std::size_t login_hash_ = 0;
+  std::uint32_t attempts_ = 0;
+  std::string last_failure_;
+  Recurring restoring_;
 };
 
 /// The connection on which a broker from connect() sends its requests.

@@ -1,6 +1,7 @@
 #include "jetstream/handshake.hpp"
 
 #include "core/backoff.hpp"
+#include "core/redact.hpp"
 #include "core/time_text.hpp"
 #include "jetstream/translate.hpp"
 
@@ -60,20 +61,31 @@ natsStatus try_to_connect(const std::vector<Options>& logins, ConnectionHandle& 
   return status;
 }
 
-ConnectionHandle connect_with_retries(const std::vector<Options>& logins, const std::string& shown_url,
+std::string connect_failure(natsStatus status) {
+  const std::string summary = natsStatus_GetText(status);
+  const char* const last = nats_GetLastError(nullptr);
+  std::string detail = last == nullptr ? "" : last;
+  if (const auto end = detail.find("): "); end != std::string::npos) detail.erase(0, end + 3);  // a source line
+  const bool adds_nothing =
+      detail.empty() || detail.find(summary) != std::string::npos || detail.find('@') != std::string::npos;
+  const bool rejects_certificate = detail.find("alert") != std::string::npos;
+  return summary + (adds_nothing ? "" : " (" + without_password(detail) + ")") +
+         (rejects_certificate ? "; check the issuer and expiry date of --tls-certificate" : refusal_advice(status));
+}
+
+ConnectionHandle connect_with_retries(const std::function<std::vector<Options>()>& logins, const std::string& shown_url,
                                       std::chrono::milliseconds timeout) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   const Backoff backoff{std::chrono::milliseconds(100), std::chrono::seconds(2)};
   int refusals = 0;
   for (std::uint32_t attempt = 1;; ++attempt) {
     ConnectionHandle connection;
-    const auto status = try_to_connect(logins, connection);
+    const auto status = try_to_connect(logins(), connection);
     if (status == NATS_OK) return connection;
-    const std::string why = natsStatus_GetText(status);
+    const auto why = connect_failure(status);
     refusals = disposition_of(status) == Disposition::stop ? refusals + 1 : 0;
     if (refusals == max_refusals)
-      throw Error(Disposition::stop, "NATS at " + shown_url + " (setting nats-url) refuses the connection: " + why +
-                                         refusal_advice(status));
+      throw Error(Disposition::stop, "NATS at " + shown_url + " (setting nats-url) refuses the connection: " + why);
     if (refusals == 0 && std::chrono::steady_clock::now() >= deadline)
       throw Error(Disposition::stop,
                   "cannot reach NATS at " + shown_url + " (setting nats-url) within " + duration_text(timeout) +

@@ -27,10 +27,9 @@ struct JetStreamSettings {
   std::chrono::milliseconds publish_timeout{5'000};   ///< an answer later than that is unknown
   std::function<void(const std::string&)> warn = [](const std::string&) {};
   std::function<void()> reconnected = [] {};  ///< a connection is back
-  /// A server had closed a connection for good, as nats.c has it do after a login refused twice or an error it does not
-  /// know, and takes new ones by now: who has this broker has to make another.
-  std::function<void()> closed = [] {};
   std::function<void()> duplicate = [] {};  ///< the server had what was published and dropped it
+  /// If set, each new connection uses this URL, provided that it differs from `url` only in its logins.
+  std::function<std::string()> current_url = {};
 };
 
 /// The Broker over NATS JetStream, from nats-server 2.9 on. Two connections: one sends at once, and the other

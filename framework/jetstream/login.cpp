@@ -1,6 +1,7 @@
 #include "jetstream/login.hpp"
 
 #include "core/percent_encoding.hpp"
+#include "core/reloaded.hpp"
 #include "core/secret_file.hpp"
 #include "jetstream/server_url.hpp"
 #include "jetstream/translate.hpp"
@@ -123,13 +124,28 @@ Options options_for(const std::string& list, const JetStreamSettings& settings) 
   return options;
 }
 
+std::string url_with_current_login(const JetStreamSettings& settings) {
+  if (!settings.current_url) return settings.url;
+  const auto current = settings.current_url();
+  const auto is_same_server = [](const ServerUrl& one, const ServerUrl& other) {
+    return one.address == other.address && one.tls == other.tls;
+  };
+  return std::ranges::equal(parse_server_urls(current), parse_server_urls(settings.url), is_same_server) ? current
+                                                                                                         : settings.url;
+}
+
 }  // namespace
+
+std::size_t login_hash(const JetStreamSettings& settings) {
+  return std::hash<std::string>()(url_with_current_login(settings)) ^
+         content_hash({settings.password_file, settings.tls_ca, settings.tls_certificate, settings.tls_key});
+}
 
 std::vector<Options> login_options(const JetStreamSettings& settings) {
   std::vector<Options> logins;
-  logins.push_back(options_for(settings.url, settings));
-  if (const auto literal = with_literal_logins(settings.url);
-      parse_server_urls(literal) != parse_server_urls(settings.url))
+  const auto url = url_with_current_login(settings);
+  logins.push_back(options_for(url, settings));
+  if (const auto literal = with_literal_logins(url); parse_server_urls(literal) != parse_server_urls(url))
     logins.push_back(options_for(literal, settings));
   return logins;
 }

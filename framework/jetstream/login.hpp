@@ -12,4 +12,7 @@ namespace quadrille::jetstream {
 /// A second set follows if release 0.1.0 read another login from the URLs.
 [[nodiscard]] std::vector<Options> login_options(const JetStreamSettings& settings);
 
+/// Changes when login_options() would return other passwords or certificates.
+[[nodiscard]] std::size_t login_hash(const JetStreamSettings& settings);
+
 }  // namespace quadrille::jetstream

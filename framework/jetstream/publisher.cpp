@@ -17,15 +17,22 @@ std::string id_of(natsMsg* message) {
 }  // namespace
 
 Publisher::Publisher(Connection& connection, std::chrono::milliseconds timeout, std::function<void()> duplicate)
-    : connection_(connection), timeout_(timeout), duplicate_(std::move(duplicate)) {
+    : connection_(connection), timeout_(timeout), duplicate_(std::move(duplicate)) {}
+
+std::shared_ptr<jsCtx> Publisher::context() {
+  const std::scoped_lock lock(context_mutex_);
+  const auto link = connection_.get();
+  if (link == link_of_context_) return context_;
   jsOptions options;
   check(jsOptions_Init(&options), "make JetStream options");
-  options.Wait = timeout.count();
+  options.Wait = timeout_.count();
   options.PublishAsync.AckHandler = on_answer;
   options.PublishAsync.AckHandlerClosure = this;
   jsCtx* raw = nullptr;
-  check(natsConnection_JetStream(&raw, connection.get(), &options), "use JetStream");
-  context_.reset(raw);
+  check(natsConnection_JetStream(&raw, link, &options), "use JetStream");
+  context_ = JetStreamContext(raw);
+  link_of_context_ = link;
+  return context_;
 }
 
 Publisher::~Publisher() {
@@ -33,7 +40,7 @@ Publisher::~Publisher() {
   jsPubOptions options;
   jsPubOptions_Init(&options);
   options.MaxWait = timeout_.count();
-  js_PublishAsyncComplete(context_.get(), &options);
+  if (context_) js_PublishAsyncComplete(context_.get(), &options);
   // The context frees its reply subscription, which is unsafe while late replies arrive: see SubscriptionReaper.
   connection_.close();
 }
@@ -72,6 +79,7 @@ std::vector<Published> Publisher::publish(std::span<const Message> messages) {
 }
 
 bool Publisher::send(std::vector<Published>& answers, std::size_t index, const Message& message) {
+  const auto current = context();
   connection_.forget_refusal(message.subject);  // the permission may have been granted since
   const auto subject = connection_.in_domain(message.subject);
   auto prepared = subject == message.subject ? to_nats(message) : to_nats({subject, message.headers, message.payload});
@@ -87,7 +95,7 @@ bool Publisher::send(std::vector<Published>& answers, std::size_t index, const M
   options.MaxWait = timeout_.count();  // without it a lost answer would never be reported
   natsMsg* const handed_over = prepared.release();
   natsMsg* raw = handed_over;
-  const auto status = js_PublishMsgAsync(context_.get(), &raw, &options);
+  const auto status = js_PublishMsgAsync(current.get(), &raw, &options);
   const Msg not_taken(raw);  // nullptr where nats.c has taken it over
   {
     const std::scoped_lock lock(mutex_);

@@ -31,6 +31,8 @@ class Publisher {
   /// Where the answer to a message goes, by message id.
   using Waiting = std::multimap<std::string, std::pair<std::vector<Published>*, std::size_t>>;
 
+  /// The context of the connection's current link.
+  [[nodiscard]] std::shared_ptr<jsCtx> context();
   /// Returns false if the connection accepts no more data.
   [[nodiscard]] bool send(std::vector<Published>& answers, std::size_t index, const Message& message);
   void answered(const std::string& id, Published meaning, const char* reason);
@@ -46,7 +48,9 @@ class Publisher {
   Recent<std::string, std::string> reasons_{1000};                   ///< by message id
   /// nats.c starts a message's timeout before it writes the message. One that times out first is kept here until then.
   std::map<const natsMsg*, Msg> being_written_;
-  JetStreamContext context_;
+  std::mutex context_mutex_;
+  std::shared_ptr<jsCtx> context_;
+  const natsConnection* link_of_context_ = nullptr;  ///< the context keeps it allocated
 };
 
 }  // namespace quadrille::jetstream

@@ -55,6 +55,7 @@ void PullReceiver::subscribe() {
   const std::scoped_lock lock(mutex_);
   check(natsSubscription_SetOnCompleteCB(raw, on_complete, this), "set a handler");
   ++open_subscriptions_;
+  for (auto& [consumer, pull] : pulls_) pull.outstanding = 0;
   subscription_ = std::move(subscription);
 }
 
@@ -107,7 +108,8 @@ void PullReceiver::listen(std::vector<std::string> consumers) {
 
 std::vector<Delivery> PullReceiver::receive(std::size_t most, std::chrono::milliseconds longest) {
   restore_what_is_gone();
-  if (!subscription_ && !pulls_.empty()) subscribe();
+  if (subscription_ && !natsSubscription_IsValid(subscription_.get())) subscription_.reset();  // its link is closed
+  if (!subscription_ && !pulls_.empty() && connection_.connected()) subscribe();
   std::unique_lock lock(mutex_);
   pull_where_needed();
   const auto deadline = std::chrono::steady_clock::now() + longest;
@@ -160,7 +162,7 @@ void PullReceiver::restore_what_is_gone() {
 }
 
 void PullReceiver::pull_where_needed() {
-  if (!connection_.connected()) return;
+  if (!subscription_ || !connection_.connected()) return;
   const auto now = std::chrono::steady_clock::now();
   if (const auto generation = connection_.generation(); generation != generation_) {
     generation_ = generation;

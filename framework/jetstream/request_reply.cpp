@@ -19,10 +19,8 @@ constexpr std::size_t most_queued = 1'000;  // questions: whoever asks more than
 class NatsServing final : public Serving {
  public:
   NatsServing(Connection& connection, const std::string& subject, const std::string& group, Answerer answer)
-      : connection_(connection), answer_(std::move(answer)) {
-    auto share = std::make_unique<std::shared_ptr<Questions>>(questions_);
-    subscription_ = connection.subscribe(subject, on_message, share.get(), group);
-    check(natsSubscription_SetOnCompleteCB(subscription_.get(), on_complete, share.release()), "set a handler");
+      : connection_(connection), subject_(subject), group_(group), answer_(std::move(answer)) {
+    subscribe();
     // So that what is asked from now on is heard. A connection that is down tells the server when it is back.
     static_cast<void>(natsConnection_FlushTimeout(connection.get(), flush_ms));
     const std::scoped_lock lock(questions_->mutex);
@@ -30,6 +28,7 @@ class NatsServing final : public Serving {
     questions_->task = &task_;
   }
   ~NatsServing() override {
+    task_.stop();
     const std::scoped_lock lock(questions_->mutex);
     questions_->task = nullptr;
   }
@@ -50,9 +49,25 @@ class NatsServing final : public Serving {
     if (questions.all.size() < most_queued) questions.all.push_back(std::move(question));
     if (questions.task != nullptr) questions.task->wake();
   }
-  static void on_complete(void* share) { delete static_cast<std::shared_ptr<Questions>*>(share); }
+  static void on_complete(void* share) {
+    const std::unique_ptr<std::shared_ptr<Questions>> owned(static_cast<std::shared_ptr<Questions>*>(share));
+    auto& questions = **owned;
+    const std::scoped_lock lock(questions.mutex);
+    if (questions.task != nullptr) questions.task->wake();
+  }
+
+  void subscribe() {
+    auto share = std::make_unique<std::shared_ptr<Questions>>(questions_);
+    subscription_ = connection_.subscribe(subject_, on_message, share.get(), group_);
+    check(natsSubscription_SetOnCompleteCB(subscription_.get(), on_complete, share.release()), "set a handler");
+  }
 
   Recurring::Pause answer_next() {
+    try {
+      if (!natsSubscription_IsValid(subscription_.get())) subscribe();
+    } catch (const Error&) {
+      return std::chrono::milliseconds(100);  // the closed link has not been replaced yet
+    }
     std::unique_lock lock(questions_->mutex);
     if (questions_->all.empty()) return Recurring::until_woken;
     const auto question = std::move(questions_->all.front());
@@ -70,6 +85,8 @@ class NatsServing final : public Serving {
   }
 
   Connection& connection_;
+  const std::string subject_;
+  const std::string group_;
   const Answerer answer_;
   const std::shared_ptr<Questions> questions_ = std::make_shared<Questions>();
   Recurring task_;

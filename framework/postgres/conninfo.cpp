@@ -37,6 +37,23 @@ Keywords resolved(Keywords keywords) {
   return all;
 }
 
+/// Another server or database needs a restart, because the open connections would stay with the previous one.
+Keywords with_current_login(const PostgresSettings& settings) {
+  auto keywords = keywords_of(settings.url);
+  if (!settings.current_url) return keywords;
+  const auto place_of = [](Keywords of) {
+    return std::vector{of["service"], of["host"], of["hostaddr"], of["port"],
+                       of[of.contains("dbname") ? "dbname" : "user"]};
+  };
+  auto current = keywords_of(settings.current_url());
+  if (place_of(current) != place_of(keywords)) return keywords;
+  for (const auto* name : {"user", "password", "sslpassword"}) {
+    keywords.erase(name);
+    keywords.insert(current.extract(name));
+  }
+  return keywords;
+}
+
 }  // namespace
 
 Keywords keywords_of(const std::string& url) {
@@ -55,7 +72,7 @@ std::string text_of(const Keywords& keywords) {
 }
 
 std::string connection_string(const PostgresSettings& settings) {
-  auto keywords = keywords_of(settings.url);
+  auto keywords = with_current_login(settings);
   auto effective = resolved(keywords);
   // libpq would quote the port, which may be part of a password: postgresql://user:pass/1@host has the port "pass".
   if (effective["port"].find_first_not_of("0123456789, ") != std::string::npos)

@@ -31,6 +31,8 @@ struct PostgresSettings {
   std::chrono::milliseconds step_record_retention = std::chrono::days(7);
   /// A connection is given up when an answer takes this long, unless the server is still working on it.
   std::chrono::milliseconds silence_timeout{35'000};
+  /// If set, each new connection takes its login from this URL, provided that it names the same server and database.
+  std::function<std::string()> current_url = {};
 };
 
 /// The Store over one participant's database. Waits for the server up to connect_timeout, then throws Error(stop) that

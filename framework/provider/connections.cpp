@@ -85,10 +85,14 @@ void set_target(CURL* handle, const Target& target, const Request& request) {
   // A proxy from the environment only tunnels TLS, so it never sees a token.
   if (!target.url.has_tls || target.url.is_loopback) set_option(handle, CURLOPT_PROXY, "");
   if (!target.tls_ca.empty()) {
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+    curl_easy_setopt(handle, CURLOPT_CA_CACHE_TIMEOUT, 0L);  // otherwise a renewed file is read only after a day
+#endif
     set_option(handle, CURLOPT_CAINFO, target.tls_ca.c_str());
     curl_easy_setopt(handle, CURLOPT_CAPATH, nullptr);  // fails for a TLS library that has no such folder
   }
   if (!target.tls_certificate.empty()) {
+    set_option(handle, CURLOPT_SSL_SESSIONID_CACHE, 0L);  // a resumed session would keep the previous certificate
     set_option(handle, CURLOPT_SSLCERT, target.tls_certificate.c_str());
     set_option(handle, CURLOPT_KEYPASSWD, "");  // never asks on the terminal
   }

@@ -155,7 +155,11 @@ ParsedSettings parse_settings(int argc, char** argv) {
   configuration.together("operator-nats-user", "operator-nats-password-file");
   configuration.together("http-certificate", "http-key");
   parsed.exit_code = configuration.read(argc, argv);
+  if (parsed.exit_code) return parsed;
+  settings.engine.nats.current_url = configuration.follow("nats-url");
+  settings.engine.database.current_url = configuration.follow("database-url");
   settings.acting = acting.settings(settings.engine.nats);
+  if (settings.acting && !acting.url.empty()) settings.acting->current_url = configuration.follow("operator-nats-url");
   return parsed;
 }
 

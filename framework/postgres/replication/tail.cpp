@@ -136,7 +136,7 @@ void Tail::ready_slot(const std::string& name) {
 }
 
 void Tail::read(const std::string& slot, const std::stop_token& stopping) {
-  ReplicationConnection connection(settings_.keywords);
+  ReplicationConnection connection(settings_.keywords());
   connection.start(slot, publication_name, settings_.from);
   begin_session();
   settings_.info("relay reads the write-ahead log through slot " + slot);

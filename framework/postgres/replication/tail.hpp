@@ -23,7 +23,7 @@ class ReplicationConnection;
 class Tail {
  public:
   struct Settings {
-    std::string keywords;  ///< of the connection, as libpq takes them
+    std::function<std::string()> keywords;  ///< of the connection, as libpq takes them
     Lsn from = 0;          ///< what committed before it is of no use; 0: where the slot is
     LogQueue::Limits limits;
     std::function<void(const std::string&)> warn;

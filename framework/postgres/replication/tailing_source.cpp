@@ -28,7 +28,7 @@ constexpr const char* find_visible = "SELECT position FROM quadrille.events WHER
 class TailingSource final : public OutboxSource {
  public:
   TailingSource(Store& store, const PostgresSettings& database, TailingSettings settings)
-      : store_(store), settings_(std::move(settings)), slot_(store), keywords_(connection_string(database)) {}
+      : store_(store), settings_(std::move(settings)), slot_(store), database_(database) {}
 
   void on_more(std::function<void()> more) override { more_ = std::move(more); }
 
@@ -38,7 +38,7 @@ class TailingSource final : public OutboxSource {
       auto entries = poll(limit, no_session);
       // What an outage has left stands in the log too. Nobody has to read it a second time, nor meanwhile.
       if (Outbox::is_full(entries, limit)) return entries;
-      tail_.emplace(slot_, Tail::Settings{keywords_, end_of_log, {}, settings_.warn, settings_.info}, more_);
+      tail_.emplace(slot_, Tail::Settings{[database = database_] { return connection_string(database); }, end_of_log, {}, settings_.warn, settings_.info}, more_);
     }
     tail_->start();
     watch_lag();
@@ -151,7 +151,7 @@ class TailingSource final : public OutboxSource {
   Store& store_;
   const TailingSettings settings_;
   Slot slot_;
-  const std::string keywords_;
+  const PostgresSettings database_;
   std::function<void()> more_ = [] {};
   std::optional<Tail> tail_;
   std::uint64_t session_ = 0;            ///< of the tail, that is gone by; 0: polling

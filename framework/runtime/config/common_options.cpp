@@ -96,7 +96,7 @@ void add_stop_delay(CLI::App& app, std::chrono::milliseconds& delay) {
   app.add_option_function<std::string>(
          "--stop-delay",
          [&delay](const std::string& text) {
-           const auto time = text == "0" || text == "0s" ? std::chrono::milliseconds(0) : duration_from(text);
+           const auto time = text == "0" ? std::chrono::milliseconds(0) : duration_from(text);
            if (!time) throw CLI::ValidationError("--stop-delay", "'" + text + "' is not a time such as 0s or 5s");
            delay = *time;
          },

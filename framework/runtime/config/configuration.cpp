@@ -1,6 +1,7 @@
 #include "runtime/config/configuration.hpp"
 
 #include "core/redact.hpp"
+#include "core/reloaded.hpp"
 #include "core/version.hpp"
 #include "quadrille/exit_code.hpp"
 #include "runtime/config/common_options.hpp"
@@ -148,6 +149,7 @@ void Configuration::accept_foreign_flags(int argc, char** argv) {
 }
 
 void Configuration::apply_file() {
+  hash_ = content_hash({file_});
   for (const auto& entry : entries_for(app_.get_name(), participants_, file_, entries_in_file(file_, app_))) {
     const auto place = file_ + ":" + std::to_string(entry.line) + ": ";
     const auto error = [&](const std::string& message) { return CLI::ConfigError("--config " + place + message); };
@@ -173,6 +175,26 @@ void Configuration::apply_file() {
     if (const auto entry = in_file_.find(option);
         entry != in_file_.end() && entry->second.applies && option->count() > 0)
       option->run_callback();
+}
+
+std::function<std::string()> Configuration::follow(const std::string& name) const {
+  const auto* option = app_.get_option("--" + name);
+  const auto entry = in_file_.find(option);
+  if (entry == in_file_.end() || !entry->second.applies || !std::filesystem::is_regular_file(file_)) return {};
+  std::map<std::string, SettingForm> forms;
+  for (const auto* setting : settings_of(app_)) forms[name_of(*setting)] = form_of_setting(setting);
+  const auto file = std::filesystem::absolute(file_).string();
+  const auto load = [=, own = app_.get_name(), several = participants_, hash = hash_,
+                     first = option->results().front()]() mutable {
+    if (content_hash({file}) == hash) return first;  // without repeating the file's warnings
+    const auto entries = read_settings_file(file, [&](const std::string& setting) { return forms[setting]; });
+    for (const auto& found : entries_for(own, several, file, entries))
+      if (found.name == name && found.values.size() == 1) return found.values.front();
+    throw std::runtime_error(file + " no longer sets " + name);
+  };
+  const auto value = std::make_shared<Reloaded<std::string>>(
+      std::vector{file}, load, [](const std::string& text) { std::cerr << "warning: " + text + "\n"; });
+  return [value] { return *value->get(); };
 }
 
 void Configuration::check() const {

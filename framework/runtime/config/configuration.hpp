@@ -33,6 +33,10 @@ class Configuration {
   /// an error, which it has printed with setting, value, where that came from and what the setting takes.
   [[nodiscard]] std::optional<int> read(int argc, char** argv);
 
+  /// After read(), a function that returns what the file says of this text setting at the time of each call. It is
+  /// empty if the value has another source, and may outlive this object.
+  [[nodiscard]] std::function<std::string()> follow(const std::string& name) const;
+
   /// Every setting as the file would have it, passwords left out, and where each value came from.
   [[nodiscard]] std::string text() const;
 
@@ -53,6 +57,7 @@ class Configuration {
 
   CLI::App& app_;
   std::string file_;
+  std::size_t hash_ = 0;  ///< of the file when it was applied
   std::string manual_;
   std::vector<std::string> participants_;  ///< of a program that has several
   bool print_ = false;

@@ -11,6 +11,7 @@ struct TraceSettings {
   bool disabled = false;  ///< no export, even with an endpoint
   std::optional<http::Url> endpoint;
   std::map<std::string, std::string> headers;  ///< by name in lower case
+  std::string headers_file;                    ///< overrides them, and is read again for each request
   http::TlsFiles tls;
   bool gzip = false;
   telemetry::Sampler sampler;

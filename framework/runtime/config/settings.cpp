@@ -199,6 +199,9 @@ ParsedSettings parse_settings(int argc, char** argv, const std::string& particip
   configuration.together("tls-certificate", "tls-key");
   const OwnSettings own(app, configuration, scope);
   parsed.exit_code = configuration.read(argc, argv);
+  if (parsed.exit_code) return parsed;
+  parsed.settings.current_nats_url = configuration.follow("nats-url");
+  parsed.settings.current_database_url = configuration.follow("database-url");
   return parsed;
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/config/tracing.hpp"
 
 #include "core/lower_case.hpp"
+#include "core/reloaded.hpp"
 #include "core/text_file.hpp"
 #include "core/version.hpp"
 #include "quadrille/error.hpp"
@@ -34,6 +35,7 @@ http::Url otlp_endpoint_setting(const std::string& text) {
 
 std::map<std::string, std::string> otlp_request_headers(const TraceSettings& settings) {
   auto headers = settings.headers;
+  if (std::filesystem::is_regular_file(settings.headers_file)) read_otlp_headers(settings.headers_file, headers);
   headers.try_emplace("user-agent", "Quadrille-OTLP-Exporter-Cpp/" + std::string(version()));
   for (const auto* of_body : {"accept-encoding", "content-encoding", "content-length", "transfer-encoding"})
     headers.erase(of_body);
@@ -53,6 +55,7 @@ TraceSettings trace_settings(const Settings& settings, const std::string& partic
   if (!settings.otlp_endpoint.empty()) tracing.endpoint = otlp_endpoint_setting(settings.otlp_endpoint);
   if (tracing.endpoint && !settings.otlp_headers_file.empty())
     read_otlp_headers(settings.otlp_headers_file, tracing.headers);
+  tracing.headers_file = settings.otlp_headers_file;
   return tracing;
 }
 
@@ -68,9 +71,11 @@ std::shared_ptr<telemetry::SpanExporter> make_span_exporter(const TraceSettings&
          "; check OTEL_EXPORTER_OTLP_CERTIFICATE, _CLIENT_CERTIFICATE and _CLIENT_KEY");
     return nullptr;
   }
-  const auto send = [client, headers = otlp_request_headers(settings), gzip = settings.gzip](
-                        const std::string& request, const std::function<bool()>& expired) {
-    auto reply = client->post(headers, gzip ? http::gzip(request) : request, expired);
+  const auto headers = std::make_shared<Reloaded<std::map<std::string, std::string>>>(
+      std::vector{settings.headers_file}, [settings] { return otlp_request_headers(settings); }, warn);
+  const auto send = [client, headers, gzip = settings.gzip](const std::string& request,
+                                                            const std::function<bool()>& expired) {
+    auto reply = client->post(*headers->get(), gzip ? http::gzip(request) : request, expired);
     return telemetry::SpanExporter::Reply{reply.status, reply.retry_after, std::move(reply.body)};
   };
   return std::make_shared<telemetry::SpanExporter>(settings.exporter, send, warn);

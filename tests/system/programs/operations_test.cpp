@@ -302,9 +302,9 @@ TEST(NatsClosedAllConnections, AndEverybodyIsBackOnceItTakesOthers) {
     });
   };
   reload("max_connections: 1");
-  ASSERT_TRUE(embedded::await([&] { return all_say("is closed permanently"); }, std::chrono::seconds(60)));
+  ASSERT_TRUE(embedded::await([&] { return all_say("accepts a new one"); }, std::chrono::seconds(60)));
   reload("");
-  ASSERT_TRUE(embedded::await([&] { return all_say("starting again"); }, std::chrono::seconds(60)));
+  ASSERT_TRUE(embedded::await([&] { return all_say("is back"); }, std::chrono::seconds(60)));
   system.await_all_ready();
   shop::Load load(system, opening, 5);
   load.place(3);

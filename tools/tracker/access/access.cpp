@@ -29,15 +29,19 @@ bool comes_from_elsewhere(const http::Request& request) {
 }  // namespace
 
 Access::Access(Tokens tokens, const std::string& address, const http::Tls& tls)
+    : Access(address, tls, [fixed = std::make_shared<const Tokens>(std::move(tokens))] { return fixed; }) {}
+
+Access::Access(const std::string& address, const http::Tls& tls, CurrentTokens tokens)
     : tokens_(std::move(tokens)), address_(address), loopback_(http::is_loopback(address)), tls_(tls.wanted()) {}
 
 void Access::check_start() const {
-  if (!tokens_.acting.empty() && tokens_.acting == tokens_.reading)
+  const auto tokens = tokens_();
+  if (!tokens->acting.empty() && tokens->acting == tokens->reading)
     throw Error(Disposition::stop,
                 "settings token-file and read-token-file hold the same token: readers could run operator actions; "
                 "create a second token");
-  for (const auto& entry : tokens_.operators)
-    if (!entry.token.empty() && (entry.token == tokens_.acting || entry.token == tokens_.reading))
+  for (const auto& entry : tokens->operators)
+    if (!entry.token.empty() && (entry.token == tokens->acting || entry.token == tokens->reading))
       throw Error(Disposition::stop, "setting operators-file: " + entry.name + " has a shared token; create a new one");
   if (loopback_ || (tls_ && has_tokens())) return;
   throw Error(Disposition::stop, "setting http: " + address_ + " can be reached from other machines; set " +
@@ -58,10 +62,11 @@ std::optional<http::Response> Access::refused(const http::Request& request) cons
 }
 
 Identity Access::proxy_user(const http::Request& request) const {
-  Identity user{request.header(lower_case(tokens_.proxy_user_header))};
+  const auto tokens = tokens_();
+  Identity user{request.header(lower_case(tokens->proxy_user_header))};
   // A comma means that the proxy appended to a header from the client.
   if (user.name.empty() || user.name.find(',') != std::string::npos) return {};
-  for (const auto& entry : tokens_.operators) {
+  for (const auto& entry : tokens->operators) {
     if (!entry.token.empty()) continue;
     if (entry.name == user.name) return {user.name, entry.role};
     if (entry.name == "*") user.role = entry.role;
@@ -70,13 +75,14 @@ Identity Access::proxy_user(const http::Request& request) const {
 }
 
 Identity Access::identify(const http::Request& request) const {
+  const auto tokens = tokens_();
   const auto carries = [&](const std::string& token) {
     return !token.empty() && same_secret(request.header("authorization"), bearer + token);
   };
-  for (const auto& entry : tokens_.operators)
+  for (const auto& entry : tokens->operators)
     if (carries(entry.token)) return entry.role == Role::proxy ? proxy_user(request) : Identity{entry.name, entry.role};
-  if (carries(tokens_.acting)) return {"", Role::act};
-  return {"", carries(tokens_.reading) ? Role::read : Role::none};
+  if (carries(tokens->acting)) return {"", Role::act};
+  return {"", carries(tokens->reading) ? Role::read : Role::none};
 }
 
 std::optional<http::Response> Access::refused_without_token(const http::Request& request,

@@ -3,6 +3,8 @@
 #include "http/http_server.hpp"
 #include "tracker/access/operators.hpp"
 
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -16,6 +18,9 @@ struct Tokens {
   std::string proxy_user_header = "X-Forwarded-User";
 };
 
+/// Returns the tokens that are valid now.
+using CurrentTokens = std::function<std::shared_ptr<const Tokens>()>;
+
 struct Identity {
   std::string name;  ///< empty for a shared token
   Role role = Role::none;
@@ -26,11 +31,12 @@ struct Identity {
 /// Authorization, which no browser adds by itself: a foreign page can read nothing and do nothing.
 ///
 /// Nobody is locked out for wrong tokens. Behind a proxy all have one address, and one who guesses would lock out those
-/// who are right; what makes guessing hopeless is the token's length: read_token(). Immutable; thread-safe.
+/// who are right; what makes guessing hopeless is the token's length: read_token(). Thread-safe.
 class Access {
  public:
   /// `address`: what is listened on.
   Access(Tokens tokens, const std::string& address, const http::Tls& tls);
+  Access(const std::string& address, const http::Tls& tls, CurrentTokens tokens);
 
   /// Throws Error(stop) where others than this machine could listen in or ask without a token.
   void check_start() const;
@@ -41,13 +47,13 @@ class Access {
                                                                     const std::string& wish) const;
 
   [[nodiscard]] Identity identify(const http::Request& request) const;
-  [[nodiscard]] bool has_named_operators() const { return !tokens_.operators.empty(); }
+  [[nodiscard]] bool has_named_operators() const { return !tokens_()->operators.empty(); }
 
  private:
   [[nodiscard]] Identity proxy_user(const http::Request& request) const;
-  [[nodiscard]] bool has_tokens() const { return !tokens_.acting.empty() || has_named_operators(); }
+  [[nodiscard]] bool has_tokens() const { return !tokens_()->acting.empty() || has_named_operators(); }
 
-  const Tokens tokens_;
+  const CurrentTokens tokens_;
   const std::string address_;
   const bool loopback_;
   const bool tls_;

@@ -52,7 +52,7 @@ Server::Server(Engine& engine, View& view, Inquiries& inquiries, Acts& acts, con
       clock_(clock),
       address_(settings.address),
       is_dev_(!settings.dev_services.empty() && http::is_loopback(address_)),
-      access_(settings.tokens, settings.address, settings.tls),
+      access_(settings.address, settings.tls, settings.tokens),
       http_(settings.tls) {
   access_.check_start();
   http_.guard([this](const Request& request) { return access_.refused(request); });

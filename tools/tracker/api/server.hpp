@@ -11,7 +11,7 @@ namespace quadrille::tracker {
 
 struct ServerSettings {
   std::string address;
-  Tokens tokens;
+  CurrentTokens tokens;
   http::Tls tls;
   std::string dev_services{};  ///< the file of dev_routes.hpp; empty outside of `quadrille dev`
 };
