@@ -85,11 +85,10 @@ std::unique_ptr<OutboxSource> outbox_source(const runtime::Settings& settings, S
 }
 
 /// An instance that has run before outlasts a refused login, also when it starts again.
-std::unique_ptr<Store> connect_store(const postgres::PostgresSettings& database, bool& has_connected) {
+template <class Connect>
+auto log_in(bool has_connected, const Connect& connect) {
   try {
-    auto store = postgres::connect(database);
-    has_connected = true;
-    return store;
+    return connect();
   } catch (const Error& error) {
     if (has_connected) throw Error(Disposition::retry, error.what());
     throw;
@@ -115,10 +114,12 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
   instruments.spans = runtime::start_tracing(settings, part.name(), log);
   auto connecting = host.connecting();
   const auto database = store_settings(settings, part.name(), log, instruments.metrics);
-  const auto store = connect_store(database, has_connected);
+  const auto store = log_in(has_connected, [&] { return postgres::connect(database); });
   const runtime::StoreClock clock(*store);
   const auto source = outbox_source(settings, *store, database, log, instruments.metrics);
-  const auto broker = jetstream::connect(broker_settings(settings, part.name(), log, instruments.metrics));
+  const auto nats = broker_settings(settings, part.name(), log, instruments.metrics);
+  const auto broker = log_in(has_connected, [&] { return jetstream::connect(nats); });
+  has_connected = true;
   auto guard = std::make_unique<recovery::Guard>(part, *store, *broker, settings, log);
   connecting.reset();
   {

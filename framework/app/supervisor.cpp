@@ -87,7 +87,7 @@ class Supervisor {
       ::fcntl(link[1], F_SETFD, 0);
       ::prctl(PR_SET_PDEATHSIG, SIGTERM);
       if (::getppid() == parent) ::execv("/proc/self/exe", argv.data());
-      ::_exit(set_up_is_wrong);
+      ::_exit(server_is_away);
     }
     if (!child.runs()) fail(child, "cannot start: " + std::generic_category().message(errno), server_is_away);
     ::close(link[1]);

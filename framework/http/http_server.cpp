@@ -157,7 +157,8 @@ int HttpServer::start(const std::string& address, const std::string& setting) {
     throw Error(Disposition::stop,
                 "setting " + setting + ": cannot listen on " + address + " (" + error.code().message() +
                     "); is the port taken?",
-                error.code() == asio::error::address_in_use ? ReasonClass::technical : ReasonClass::configuration);
+                // An address or its name may appear later, as while the network starts.
+                error.code() == asio::error::access_denied ? ReasonClass::configuration : ReasonClass::technical);
   }
   impl_->site.pool.emplace(impl_->site.limits.workers + impl_->site.limits.most_streams);
   impl_->accept();

@@ -1,7 +1,6 @@
 #include "jetstream/handshake.hpp"
 
 #include "core/backoff.hpp"
-#include "core/redact.hpp"
 #include "core/time_text.hpp"
 #include "jetstream/translate.hpp"
 
@@ -62,14 +61,9 @@ natsStatus try_to_connect(const std::vector<Options>& logins, ConnectionHandle& 
 }
 
 std::string connect_failure(natsStatus status) {
-  const std::string summary = natsStatus_GetText(status);
-  const char* const last = nats_GetLastError(nullptr);
-  std::string detail = last == nullptr ? "" : last;
-  if (const auto end = detail.find("): "); end != std::string::npos) detail.erase(0, end + 3);  // a source line
-  const bool adds_nothing =
-      detail.empty() || detail.find(summary) != std::string::npos || detail.find('@') != std::string::npos;
-  const bool rejects_certificate = detail.find("alert") != std::string::npos;
-  return summary + (adds_nothing ? "" : " (" + without_password(detail) + ")") +
+  const auto cause = failure_text(status);
+  const bool rejects_certificate = cause.find("alert") != std::string::npos;
+  return cause +
          (rejects_certificate ? "; check the issuer and expiry date of --tls-certificate" : refusal_advice(status));
 }
 
@@ -85,7 +79,9 @@ ConnectionHandle connect_with_retries(const std::function<std::vector<Options>()
     const auto why = connect_failure(status);
     refusals = disposition_of(status) == Disposition::stop ? refusals + 1 : 0;
     if (refusals == max_refusals)
-      throw Error(Disposition::stop, "NATS at " + shown_url + " (setting nats-url) refuses the connection: " + why);
+      throw Error(Disposition::stop, "NATS at " + shown_url + " (setting nats-url) refuses the connection: " + why,
+                  // A certificate may be renewed, or become valid.
+                  status == NATS_SSL_ERROR ? ReasonClass::technical : ReasonClass::configuration);
     if (refusals == 0 && std::chrono::steady_clock::now() >= deadline)
       throw Error(Disposition::stop,
                   "cannot reach NATS at " + shown_url + " (setting nats-url) within " + duration_text(timeout) +

@@ -99,17 +99,26 @@ void set_servers(natsOptions* options, const std::vector<ServerUrl>& urls, const
         "set the login");
 }
 
+/// A certificate and its key do not match while only one of them is renewed.
+void check_tls_file(natsStatus status, const std::string& doing) {
+  if (status == NATS_OK) return;
+  const auto cause = failure_text(status);
+  throw Error(Disposition::stop, "NATS: failed to " + doing + ": " + cause,
+              cause.find("mismatch") == std::string::npos ? ReasonClass::configuration : ReasonClass::technical);
+}
+
 void set_tls(natsOptions* options, const std::vector<ServerUrl>& urls, const JetStreamSettings& settings) {
   const bool has_certificate = !settings.tls_certificate.empty() || !settings.tls_key.empty();
   // Otherwise nats.c falls back to plain text if the server offers no TLS.
   if (has_certificate || !settings.tls_ca.empty() || std::ranges::any_of(urls, &ServerUrl::tls))
     check(natsOptions_SetSecure(options, true), "require TLS");
   if (!settings.tls_ca.empty())
-    check(natsOptions_LoadCATrustedCertificates(options, settings.tls_ca.c_str()),
-          "use the setting tls-ca '" + settings.tls_ca + "'");
+    check_tls_file(natsOptions_LoadCATrustedCertificates(options, settings.tls_ca.c_str()),
+                   "use the setting tls-ca '" + settings.tls_ca + "'");
   if (has_certificate)
-    check(natsOptions_LoadCertificatesChain(options, settings.tls_certificate.c_str(), settings.tls_key.c_str()),
-          "use the settings tls-certificate '" + settings.tls_certificate + "' and tls_key");
+    check_tls_file(
+        natsOptions_LoadCertificatesChain(options, settings.tls_certificate.c_str(), settings.tls_key.c_str()),
+        "use the settings tls-certificate '" + settings.tls_certificate + "' and tls-key");
 }
 
 Options options_for(const std::string& list, const JetStreamSettings& settings) {

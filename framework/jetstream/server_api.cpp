@@ -33,7 +33,8 @@ std::string ServerApi::answer(const Message& question) const {
               refused(question.subject)
                   ? "this NATS user may not send requests to " + question.subject +
                         ": log in as a user with that permission, such as the streams' owner (deployer)"
-                  : question.subject + " got no response: is JetStream enabled on the server?");
+                  : question.subject + " got no response: is JetStream enabled on the server?",
+              refused(question.subject) ? ReasonClass::configuration : ReasonClass::technical);
 }
 
 bool ServerApi::refused(const std::string& subject) const { return parts_->connection.is_refused(subject); }

@@ -60,7 +60,9 @@ bool may_pass(const json& answer) {
       Disposition::stop,
       "NATS does not let this user publish to $JS.API." + subject +
           ": run `quadrille deploy` first as a user that may create streams and consumers, or grant this user the "
-          "permission (`quadrille export --format nats-permissions`), with the deployed --partitions and --streams");
+          "permission (`quadrille export --format nats-permissions`), with the deployed --partitions and --streams",
+      // `quadrille deploy` may be about to create it.
+      subject.find(".CREATE.") == std::string::npos ? ReasonClass::configuration : ReasonClass::technical);
 }
 
 /// A consumer that is just being deleted has an answer with neither an error nor anything of itself.

@@ -24,9 +24,19 @@ Disposition disposition_of(natsStatus status) {
   }
 }
 
+std::string failure_text(natsStatus status) {
+  const std::string summary = natsStatus_GetText(status);
+  const char* const last = nats_GetLastError(nullptr);
+  std::string detail = last == nullptr ? "" : last;
+  if (const auto end = detail.find("): "); end != std::string::npos) detail.erase(0, end + 3);  // a source line
+  const bool may_have_login = detail.find('@') != std::string::npos;
+  return detail.empty() || detail == summary || may_have_login ? summary : summary + " (" + detail + ")";
+}
+
 void check(natsStatus status, const std::string& doing) {
   if (status == NATS_OK) return;
-  throw Error(disposition_of(status), "NATS: failed to " + doing + ": " + natsStatus_GetText(status));
+  // On an open connection, a TLS error only means that the server has gone.
+  throw Error(status == NATS_SSL_ERROR ? Disposition::retry : disposition_of(status), "NATS: failed to " + doing + ": " + natsStatus_GetText(status));
 }
 
 Published meaning_of(natsStatus status, int error_code, bool duplicate, std::uint64_t sequence) {

@@ -20,4 +20,7 @@ void check(natsStatus status, const std::string& doing);
 /// positive answer's.
 [[nodiscard]] Published meaning_of(natsStatus status, int error_code, bool duplicate, std::uint64_t sequence);
 
+/// The status of the call that has just failed on this thread, with the details that nats.c has noted.
+[[nodiscard]] std::string failure_text(natsStatus status);
+
 }  // namespace quadrille::jetstream

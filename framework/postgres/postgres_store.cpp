@@ -184,9 +184,13 @@ class PostgresStore final : public Store {
   void check_schema() {
     Session session(pool_);
     is_behind_pooler_ = session.setup().shared;
-    if (session.run(find_migration, {std::string(needed_migration)}).count(0, 0) == 0)
-      throw Error(Disposition::stop, std::string("the database lacks migration ") + needed_migration +
-                                         ", which this program needs: run `quadrille migrate` on it first");
+    try {
+      if (session.run(find_migration, {std::string(needed_migration)}).count(0, 0) == 0)
+        throw Error(Disposition::stop, std::string("the database lacks migration ") + needed_migration +
+                                           ", which this program needs: run `quadrille migrate` on it first");
+    } catch (const Error& error) {
+      throw Error(error.disposition(), error.what(), ReasonClass::technical);  // that command may be running
+    }
   }
 
  private:

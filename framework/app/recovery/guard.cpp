@@ -2,6 +2,7 @@
 
 #include "app/recovery/query.hpp"
 #include "contract/topology.hpp"
+#include "quadrille/exit_code.hpp"
 #include "runtime/inbox/beginning.hpp"
 
 #include <utility>
@@ -51,7 +52,7 @@ std::string Guard::renew_claim(const std::function<void()>& check) {
     check();
     next_claim_ = now + topology_.registry_age / 6;
   } catch (const Error& error) {
-    if (error.disposition() != Disposition::stop) throw;
+    if (error.disposition() != Disposition::stop || exit_code_of(error) == server_is_away) throw;
     return error.what();
   }
   // Another database may have started before this instance read from its consumers.
