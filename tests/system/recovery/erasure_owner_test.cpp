@@ -277,6 +277,31 @@ TEST_F(ErasureOwner, KeepsAskingAboutAPossibleCopyAfterItsOriginalIsErased) {
   EXPECT_THAT(places_of(bystander), ::testing::IsSupersetOf({"front quadrille.events", "depot quadrille.events"}));
 }
 
+TEST_F(ErasureOwner, RepetitionRecognizesACopyFromTheTimeOfAnInterruptedCommand) {
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_EQ(command("Order", order_of("other", "c-2", bystander)), 201);
+  ASSERT_TRUE(thanked(2));
+  edit_contracts(R"(context: "depot")", R"(context: "depot", shared: true)", "depot.proto");
+  sql("UPDATE quadrille.events SET version = version + 10 WHERE key = 'own'", "depot");
+  // The command ends between the two databases.
+  sql("ALTER TABLE quadrille.events ADD CONSTRAINT interrupts CHECK (false) NOT VALID", "front");
+  output_of(2, erasing());
+  sql("ALTER TABLE quadrille.events DROP CONSTRAINT interrupts", "front");
+  ASSERT_FALSE(places_of(planted).contains("depot quadrille.events"));
+  EXPECT_THAT(output_of(1, on_deployment({"recover"}, {})), HasSubstr("an erasure is unfinished"));
+
+  const auto text = "to " + std::string(planted);
+  sql("INSERT INTO quadrille.events (id, type, source, subject, category, key, version, saga_id, causation_id, hops, "
+      "contract, traceparent, payload) SELECT gen_random_uuid(), type, source, subject, category, key, 13, '" +
+          saga_of("other") + "', '', 5, contract, '', payload || '" +
+          postgres::to_bytea(std::string{'\x12', static_cast<char>(text.size())} + text) +
+          "'::bytea FROM quadrille.events WHERE type = 'post.Packed' AND key = 'own'",
+      "depot");
+  EXPECT_THAT(output_of(1, erasing()), HasSubstr(saga_of("other")));
+  output_of(0, erasing_with({"--saga", saga_of("other")}));
+  EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
+}
+
 TEST_F(ErasureOwner, ErasesACallWithAValueFromTheStateOfASharedAggregate) {
   ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
   ASSERT_EQ(command("Order", order_of("other", "c-2", bystander)), 201);

@@ -42,6 +42,10 @@ const erasure::Contents& Assessment::contents_of(const Event& event, bool is_arc
   const auto [entry, is_new] = evidence_.contents.try_emplace(event.id);
   if (!is_new) return entry->second;
   entry->second = evidence_.values.read(event.type, event.payload);
+  if (const auto erased = evidence_.erased.find(event.id); erased != evidence_.erased.end())
+    for (const auto& value : erased->second)
+      if (std::ranges::count(entry->second.values, value.place, &erasure::PersonalValue::place) == 0)
+        entry->second.values.push_back(value);
   const auto decided = evidence_.decisions.places_in(event, is_archived);  // by a command that was interrupted
   for (auto& value : entry->second.values)
     if (decided.contains(value.place)) value.references = evidence_.people;
@@ -147,7 +151,8 @@ std::set<std::string> Assessment::followers() {
     const auto history = shared_.find(event.aggregate);
     if (history == shared_.end()) continue;
     for (std::size_t i = 0; const auto& value : event.contents.values)
-      if (verdicts_.at(event.id)[i++] != Verdict::keep && searched.emplace(event.aggregate, value.content).second)
+      if (verdicts_.at(event.id)[i++] != Verdict::keep && value.is_distinctive() &&
+          searched.emplace(event.aggregate, value.content).second)
         ids.merge(history->second.copies_of(value.content));
   }
   return ids;

@@ -16,6 +16,8 @@ struct Evidence {
   erasure::References people;  ///< everybody who is erased with this command
   /// By event id, as first read. A later pass thus recognizes a new copy of a value that is erased by then.
   std::map<std::string, erasure::Contents> contents{};
+  /// By event id, the values that an interrupted command has erased.
+  std::map<std::string, std::vector<erasure::PersonalValue>> erased{};
   UnassignedSagas of_expired_commands{};
 
   [[nodiscard]] std::set<std::string> fields() const;

@@ -3,6 +3,7 @@
 #include "operations/erasure/row_erasure.hpp"
 #include "operations/lifecycle/archived_traces.hpp"
 #include "operations/lifecycle/person_search.hpp"
+#include "operations/lifecycle/saved_evidence.hpp"
 #include "operations/recover/catch_up.hpp"
 #include "operations/recover/removal_lock.hpp"
 #include "operations/recover/running_steps.hpp"
@@ -41,6 +42,7 @@ class EraseCommand {
       for (auto& person : people_) person.consider(event);
     });
     for (const auto& [name, database] : deployment_.databases) decisions_.read(*database.store, evidence_.people);
+    load_evidence(evidence_);
     // A step may record a value once more, so rounds follow until one changes no event. The first round proves
     // nothing, because an interrupted command may have erased the events a moment ago.
     for (int round = 1;; ++round) {
@@ -54,6 +56,7 @@ class EraseCommand {
       if (round == max_rounds) throw Error(Disposition::retry, "new values keep being recorded; repeat this command");
       await_running_steps();
     }
+    if (apply) delete_evidence(evidence_);
     for (const auto& [name, counts] : counts_) deployment_.print(name + ": " + erasure::counts_text(counts));
     if (const auto events = recover::erase_in_streams(deployment_, decisions_))
       deployment_.print("stream: events: " + std::to_string(events));
@@ -222,7 +225,7 @@ class EraseCommand {
         if (is_decided_now(person, id) && (allowed || !person.assessment().is_known(id))) ids.insert(id);
       for (const auto& entry : deployment_.databases) {
         const auto transaction = entry.second.store->begin();
-        erasure::require_owner(*transaction, entry.first);
+        if (allowed) save_evidence(*transaction, entry.second, evidence_, person);
         erasure::in_pieces(ids, sagas_per_transaction, [&](const Texts& piece) {
           decisions_.audit(*transaction, entry.first, passes_.at(&person), piece, hand_);
         });

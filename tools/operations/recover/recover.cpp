@@ -58,6 +58,18 @@ struct DatabaseFindings {
   bool rows_intact = true;  ///< no export is missing, and nothing erased or expired is back
 };
 
+/// An interrupted erasure, or a backup from the middle of one, still has the values. Only the owner can see that.
+bool has_finished_erasures(const Deployment& deployment, const Database& database) {
+  auto& store = *database.store;
+  if (query(store, "SELECT 1 WHERE has_table_privilege(to_regclass('quadrille.erasure_evidence'), 'SELECT')").empty())
+    return true;
+  const auto people = query(store, "SELECT DISTINCT reference FROM quadrille.erasure_evidence");
+  for (const auto& person : people)
+    deployment.print(database.participant.name + ": an erasure is unfinished; repeat `quadrille erase --reference " +
+                     person[0] + "`");
+  return people.empty();
+}
+
 DatabaseFindings check_databases(const Deployment& deployment, erasure::Decisions& erasures) {
   const auto& options = deployment.options;
   // Every database has all erasures, so one restore loses none.
@@ -150,6 +162,7 @@ bool run(const contract::Model& model, const Options& options, std::ostream& out
     deployment.print("Checking the streams and consumers");
     bool intact = check_streams(deployment, !lost_commits && !open_review) && !lost_commits && rows_intact;
     intact &= keep_erased_in_streams(deployment, erasures, intact && !open_review);
+    for (const auto& [name, database] : deployment.databases) intact &= has_finished_erasures(deployment, database);
     for (const auto& [name, database] : deployment.databases)
       if (options.apply)
         recovery::BrokerClaim(name, *database.store, deployment.admin, deployment.topology).renew([] { return true; });
