@@ -3,6 +3,7 @@
 #include "cli/called_environment.hpp"
 #include "cli/command_help.hpp"
 #include "cli/completion.hpp"
+#include "cli/project_option.hpp"
 #include "cli/unknown_command.hpp"
 #include "core/version.hpp"
 #include "runtime/config/common_options.hpp"
@@ -47,6 +48,7 @@ int run_command_line(const std::string& description, const std::vector<CommandGr
                      "  source <(quadrille completion)")
       ->group("Help")
       ->callback([&app] { std::cout << bash_completion(app); });
+  add_project_options(app);
   format_command_help(app);
   app.formatter(std::make_shared<SummaryFormatter>());  // set last, so that the commands do not inherit it
   runtime::prepare_environment(app);

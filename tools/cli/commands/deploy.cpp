@@ -4,7 +4,6 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/layout_arguments.hpp"
 #include "cli/commands/nats_arguments.hpp"
-#include "cli/commands/production.hpp"
 #include "contract/external.hpp"
 #include "contract/topology.hpp"
 #include "jetstream/jetstream_broker.hpp"
@@ -131,11 +130,9 @@ void add_deploy(CLI::App& app, int& exit_code) {
   add_layout_options(*command, options->layout, "as deployed, initially ");
   command->get_option("--partitions")
       ->description("Number of partitions; default: as deployed, initially 1 with --project and otherwise 16");
-  const auto* project = add_project_login(*command, "deployer");
-  command->callback([options, project, &exit_code] {
-    if (options->contracts.empty() && project->empty()) throw CLI::RequiredError("--project or contracts");
-    if (options->contracts.empty()) options->contracts = {Production(project->as<std::string>()).root() / "contracts"};
-    options->is_project = !project->empty();
+  command->callback([options, command, &exit_code] {
+    if (options->contracts.empty()) throw CLI::RequiredError("--project or contracts");
+    options->is_project = command->count("--project") > 0;
     exit_code = run(*options);
   });
 }

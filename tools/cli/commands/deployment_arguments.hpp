@@ -14,6 +14,7 @@ struct DeploymentArguments {
   std::vector<std::filesystem::path> import_roots;
   NatsArguments nats;
   recover::Options options;
+  const CLI::App* parsed = nullptr;  ///< the command of add_to()
 
   /// Returns the option --apply, which `applies` describes.
   CLI::Option* add_to(CLI::App& command, const std::string& applies);

@@ -1,6 +1,5 @@
 #include "cli/commands/nats_arguments.hpp"
 
-#include "cli/commands/production.hpp"
 #include "cli/commands/project_defaults.hpp"
 #include "jetstream/tool_settings.hpp"
 
@@ -20,7 +19,6 @@ CLI::Option* NatsArguments::add_to(CLI::App& command) {
       .add_option("--as", as,
                   "NATS user whose inbox (_INBOX_<user>) receives replies; default: the user in the URL, or operator")
       ->envname("QUADRILLE_NATS_USER");
-  add_project_login(command, "operator");
   url_options.push_back(where);
   return where;
 }

@@ -9,8 +9,6 @@
 #include "runtime/config/settings_file.hpp"
 #include "support/temporary/output_file.hpp"
 
-#include <CLI/CLI.hpp>
-
 #include <algorithm>
 #include <iomanip>
 #include <iostream>
@@ -157,26 +155,6 @@ void Production::write(const contract::Model& model, const Layout& layout, const
       accounts = runtime::fill_placeholder(std::move(accounts), login + variable, login + in_double_quotes(password));
   }
   write_for_owner(folder_ / "nats-accounts.conf", accounts);
-}
-
-CLI::Option* add_project_login(CLI::App& command, const std::string& user) {
-  const auto apply = [&command, user](const std::string& project) {
-    const auto is_flag = [&](const CLI::Option* option) {
-      return std::ranges::count(command.parse_order(), option) > 0;
-    };
-    const auto* as = command.get_option_no_throw("--as");
-    for (const auto& [name, value] : Production(project).settings_of(is_flag(as) ? as->as<std::string>() : user)) {
-      auto* option = command.get_option_no_throw("--" + name);
-      const bool is_for_nats = name.starts_with("nats-") || name.starts_with("tls-") || name == "replicas";
-      if (option == nullptr || !is_for_nats || is_flag(option)) continue;
-      option->clear();
-      option->add_result(value)->run_callback();
-    }
-  };
-  return command
-      .add_option_function<std::string>("--project", apply,
-                                        "Project whose production/" + user + ".conf has the NATS server and login")
-      ->check(CLI::ExistingDirectory);
 }
 
 }  // namespace quadrille::tool

@@ -7,11 +7,6 @@
 #include <map>
 #include <string>
 
-namespace CLI {
-class App;
-class Option;
-}  // namespace CLI
-
 namespace quadrille::tool {
 
 /// The servers that new settings files name.
@@ -45,9 +40,5 @@ class Production {
   std::filesystem::path folder_;
   std::string name_;
 };
-
-/// Adds --project, which fills the command's NATS options from the settings file of `user`, or of the user that --as
-/// names. Flags take precedence. The environment does not, because it may belong to `quadrille dev`.
-CLI::Option* add_project_login(CLI::App& command, const std::string& user);
 
 }  // namespace quadrille::tool
