@@ -21,10 +21,10 @@ bool has_received_within(int socket, std::chrono::milliseconds time) {
 
 }  // namespace
 
-Connection::Connection(const std::string& conninfo, std::chrono::milliseconds silence) : pqxx::connection(conninfo) {
+Connection::Connection(const std::string& conninfo, std::chrono::milliseconds silence) : connection_(conninfo) {
   // libpq may close its own descriptor at any time.
-  watch_ = std::jthread([conninfo, silence, process = backendpid(),
-                         socket = ::fcntl(sock(), F_DUPFD_CLOEXEC, 0)](const std::stop_token& stopping) {
+  watch_ = std::jthread([conninfo, silence, process = connection_.backendpid(),
+                         socket = ::fcntl(connection_.sock(), F_DUPFD_CLOEXEC, 0)](const std::stop_token& stopping) {
     const postgres::AnswerDeadline deadline(conninfo, silence);
     std::mutex mutex;
     std::condition_variable_any timer;

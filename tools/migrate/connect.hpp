@@ -10,11 +10,16 @@ namespace quadrille::migrate {
 
 /// libpqxx waits without a deadline, so a thread shuts this connection down once it has been silent for a while and
 /// the server is not working for it. Do not leave it idle for that long.
-class Connection final : public pqxx::connection {
+class Connection {
  public:
   Connection(const std::string& conninfo, std::chrono::milliseconds silence);
 
+  /// libpqxx 8 does not let a class derive from its connection.
+  operator pqxx::connection&() { return connection_; }
+  pqxx::connection* operator->() { return &connection_; }
+
  private:
+  pqxx::connection connection_;
   std::jthread watch_;
 };
 

@@ -167,7 +167,7 @@ std::vector<std::string> apply(const std::string& database_url, const std::vecto
     work.exec(transaction_setup);
     work.exec(migration_lock);
     // Without a pooler the lock can also outlast a COMMIT inside a migration file.
-    if (work.exec("SELECT pg_backend_pid()")[0][0].as<int>() == connection.backendpid())
+    if (work.exec("SELECT pg_backend_pid()")[0][0].as<int>() == connection->backendpid())
       work.exec(session_migration_lock);
     auto applied = recorded(work);  // each time, because another run may have held the lock in between
     if (framework_only)

@@ -24,7 +24,7 @@ Connection connect_or_create(const std::string& url, const std::string& administ
     try {
       work.exec(statement);
     } catch (const pqxx::insufficient_privilege&) {
-      ask_administrator(statement + " OWNER " + work.quote_name(connection.username()));
+      ask_administrator(statement + " OWNER " + work.quote_name(connection->username()));
     }
   }
   return connect(url);
@@ -61,7 +61,7 @@ Provisioned provision(const std::string& service_url, const std::string& adminis
   if (role.empty() || service["dbname"].empty())
     throw Error(Disposition::stop, "the service's database-url must name its user and its dbname");
   auto connection = connect_or_create(url, administrator);
-  if (role == connection.username()) return {url, ""};
+  if (role == connection->username()) return {url, ""};
   pqxx::work work(connection);
   work.exec(transaction_setup);
   work.exec(migration_lock);
