@@ -31,12 +31,15 @@ bool has_input(PGconn* connection, std::chrono::milliseconds timeout) {
 }  // namespace
 
 AnswerDeadline::AnswerDeadline(const PostgresSettings& settings)
-    : AnswerDeadline(connection_string(settings), settings.silence_timeout) {}
+    : conninfo_([settings] { return connection_string(settings); }), silence_(settings.silence_timeout) {}
 
 bool AnswerDeadline::read(PGconn* connection) const {
   for (int round = 0; !has_input(connection, silence_); ++round) {
+    constexpr int max_trusted_rounds = 20;
+    const auto activity = activity_of(PQbackendPID(connection));
+    if (activity == Activity::working || (activity == Activity::refused && round < max_trusted_rounds)) continue;
     // The answer may be on its way by now.
-    if (is_at_work(PQbackendPID(connection), round) || has_input(connection, std::chrono::seconds(1))) continue;
+    if (has_input(connection, std::chrono::seconds(1))) continue;
     shutdown(PQsocket(connection), SHUT_RDWR);
     throw Error(Disposition::retry,
                 "PostgreSQL has not answered for " + duration_text(silence_) + "; closing the connection");
@@ -44,22 +47,32 @@ bool AnswerDeadline::read(PGconn* connection) const {
   return PQconsumeInput(connection) == 1;
 }
 
-bool AnswerDeadline::is_at_work(int process, int round, std::chrono::milliseconds grace) const try {
-  if (conninfo_.empty()) return false;
-  const auto probe = open_connection(conninfo_);
-  // A pooler invents the process ids, so any transaction of this role that is old enough counts there.
-  const auto question =
-      "SELECT FROM pg_catalog.pg_stat_activity WHERE datname = current_database() AND usename = session_user AND "
-      "(state = 'active' AND wait_event_type IS DISTINCT FROM 'Client' OR state_change > now() - interval '" +
-      std::to_string(grace.count()) + " ms') AND CASE pg_backend_pid() WHEN " +
-      std::to_string(PQbackendPID(probe.get())) + " THEN pid = " + std::to_string(process) +
-      " ELSE xact_start < now() - interval '" + std::to_string(silence_.count() / 2) + " ms' END";
-  return !Rows(AnswerDeadline("", std::chrono::seconds(5)).execute(probe.get(), question)).empty();
-} catch (const Error& error) {
-  constexpr int max_trusted_rounds = 20;
-  const std::string_view text = error.what();
-  const bool is_full = text.find("too many") != std::string_view::npos || text.find("slots") != std::string_view::npos;
-  return round < max_trusted_rounds && (is_full || error.disposition() == Disposition::stop);
+AnswerDeadline::Activity AnswerDeadline::activity_of(int process, std::chrono::milliseconds grace) const {
+  ConnectionHandle probe;
+  try {
+    const auto conninfo = conninfo_();
+    if (conninfo.empty()) return Activity::unreachable;
+    probe = open_connection(conninfo);
+    // A default role cannot see the sessions of its login. Without track_activities, the state is 'disabled'.
+    // A pooler invents the process ids, so any transaction of this role that is old enough counts there.
+    const auto question =
+        "SET LOCAL ROLE NONE; "
+        "SELECT FROM pg_catalog.pg_stat_activity WHERE datname = current_database() AND usename = session_user AND "
+        "(state IN ('active', 'disabled') AND wait_event_type IS DISTINCT FROM 'Client' OR state_change > now() - "
+        "interval '" +
+        std::to_string(grace.count()) + " ms') AND CASE pg_backend_pid() WHEN " +
+        std::to_string(PQbackendPID(probe.get())) + " THEN pid = " + std::to_string(process) +
+        " ELSE state = 'disabled' AND pid <> pg_backend_pid() OR xact_start < now() - interval '" +
+        std::to_string(silence_.count() / 2) + " ms' END";
+    const Rows rows(AnswerDeadline("", std::chrono::seconds(5)).execute(probe.get(), question));
+    if (!rows.succeeded()) return Activity::unanswered;
+    return rows.empty() ? Activity::idle : Activity::working;
+  } catch (const Error& error) {
+    if (probe) return Activity::unanswered;
+    for (const auto* when_full : {"too many", "slots", "no more connections"})
+      if (std::string_view(error.what()).find(when_full) != std::string_view::npos) return Activity::refused;
+    return error.disposition() == Disposition::stop ? Activity::refused : Activity::unreachable;
+  }
 }
 
 PGresult* AnswerDeadline::next_result(PGconn* connection) const {

@@ -3,6 +3,8 @@
 #include "postgres/postgres_store.hpp"
 
 #include <chrono>
+#include <cstdint>
+#include <functional>
 #include <string>
 
 struct pg_conn;
@@ -15,7 +17,7 @@ class AnswerDeadline {
  public:
   explicit AnswerDeadline(const PostgresSettings& settings);
   explicit AnswerDeadline(std::string conninfo, std::chrono::milliseconds silence = PostgresSettings().silence_timeout)
-      : conninfo_(std::move(conninfo)), silence_(silence) {}
+      : conninfo_([text = std::move(conninfo)] { return text; }), silence_(silence) {}
 
   /// Reads more input. Throws Error(retry) if none arrives, unless a new connection finds the server still at work.
   /// Returns false if the connection is lost.
@@ -27,12 +29,18 @@ class AnswerDeadline {
   /// PQexec() within the deadline.
   [[nodiscard]] pg_result* execute(pg_conn* connection, const std::string& statements) const;
 
-  /// Whether a new connection finds this server process at work, or idle for less than `grace`. `round` counts the
-  /// questions of one wait: a server that refuses the new connection is alive, and is trusted for some rounds.
-  [[nodiscard]] bool is_at_work(int process, int round, std::chrono::milliseconds grace = {}) const;
+  enum class Activity : std::uint8_t {
+    working,
+    idle,
+    refused,     ///< the server is alive, but admits no further login
+    unanswered,  ///< the login has worked, but not the question, as at a pooler without a free connection
+    unreachable,
+  };
+  /// What a new connection finds out about this server process. Idle for less than `grace` counts as working.
+  [[nodiscard]] Activity activity_of(int process, std::chrono::milliseconds grace = {}) const;
 
  private:
-  std::string conninfo_;  ///< empty: the server is not asked
+  std::function<std::string()> conninfo_;  ///< an empty text: the server is not asked
   std::chrono::milliseconds silence_;
 };
 

@@ -29,10 +29,16 @@ Connection::Connection(const std::string& conninfo, std::chrono::milliseconds si
     std::mutex mutex;
     std::condition_variable_any timer;
     std::unique_lock lock(mutex);
-    for (int round = 0; !timer.wait_for(lock, stopping, silence, [&] { return stopping.stop_requested(); });) {
-      if (has_received_within(socket, silence))
-        round = 0;
-      else if (!deadline.is_at_work(process, round++, silence) && !has_received_within(socket, silence))
+    using Activity = postgres::AnswerDeadline::Activity;
+    while (!timer.wait_for(lock, stopping, silence, [&] { return stopping.stop_requested(); })) {
+      if (has_received_within(socket, silence)) continue;
+      // Hours of work may be lost, so neither doubt nor a single failed login is a reason.
+      auto activity = deadline.activity_of(process, silence);
+      if (activity == Activity::unreachable) {
+        std::this_thread::sleep_for(std::chrono::seconds(2));
+        activity = deadline.activity_of(process, silence);
+      }
+      if ((activity == Activity::idle || activity == Activity::unreachable) && !has_received_within(socket, silence))
         ::shutdown(socket, SHUT_RDWR);
     }
     ::close(socket);

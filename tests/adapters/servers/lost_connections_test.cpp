@@ -38,6 +38,19 @@ TEST(SilentDatabase, EndsAMigration) {
   EXPECT_ANY_THROW(work.exec("SELECT 1"));
 }
 
+TEST(SilentDatabase, LetsAMigrationWorkWhoseActivityIsHidden) {
+  const support::TemporaryDatabase database;
+  sql(database.owner_url(), "CREATE ROLE rotating LOGIN PASSWORD 'secret' IN ROLE tester");
+  for (const std::string hiding :
+       {"ALTER ROLE rotating SET role = tester", "ALTER ROLE rotating SET track_activities = off",
+        "REVOKE SELECT ON pg_stat_activity FROM PUBLIC"}) {
+    sql(database.owner_url(), hiding);
+    migrate::Connection connection(database.owner_url() + " user=rotating password=secret", 1s);
+    pqxx::nontransaction work(connection);
+    EXPECT_NO_THROW(work.exec("SELECT pg_sleep(2.5)")) << hiding;
+  }
+}
+
 TEST(RefusedLogin, IsFatalOnlyAtTheStart) {
   const support::TemporaryDatabase database;
   const auto owner = database.owner_url();
