@@ -67,7 +67,8 @@ endif()
 
 include(QuadrilleDependencies)
 quadrille_find_dependencies(BUILD)
-if(QUADRILLE_JEMALLOC)
+include_directories(SYSTEM ${BOOST_HEADERS})
+if(QUADRILLE_JEMALLOC AND TARGET PkgConfig::quadrille_jemalloc)
   # conda-forge's jemalloc replaces free() but not aligned_alloc(), so it crashes on memory that Boost.Asio has allocated.
   pkg_get_variable(folder jemalloc libdir)
   execute_process(COMMAND ${CMAKE_NM} -D --defined-only ${folder}/libjemalloc.so OUTPUT_VARIABLE symbols ERROR_QUIET)
