@@ -2,7 +2,7 @@
 
 say() { printf '%s\n' "$*" >&2; }
 
-# What the programs are built with, by Debian package; compose/Dockerfile installs these.
+# What the programs are built with, by Debian package; tools/setup/image installs these.
 build_packages=(
   g++ cmake ninja-build pkg-config patch ca-certificates
   protobuf-compiler libprotobuf-dev libprotoc-dev
@@ -20,7 +20,7 @@ packages=(
 )
 
 # What `tools/test --all` needs besides.
-test_packages=("${packages[@]}" chromium librsvg2-bin gdb openssl prometheus man-db mandoc doxygen plantuml systemd pgbouncer nginx-light clang-tidy-19 shellcheck)
+test_packages=("${packages[@]}" chromium librsvg2-bin gdb openssl prometheus man-db mandoc doxygen plantuml systemd pgbouncer nginx-light clang-tidy-19 shellcheck git jq)
 
 # The real readers of some formats come from npm; wherever node is from, it is good enough.
 lint_packages=("${packages[@]}" clang-format-19 clang-tidy-19 shellcheck)
@@ -51,6 +51,11 @@ let_go() {
   held_off=()
 }
 
+apt_get() {
+  as_root env DEBIAN_FRONTEND=noninteractive apt-get -q "$@" >"$setup_log" 2>&1 </dev/null ||
+    { tail -n 15 "$setup_log" >&2; say "apt-get failed (above). Fix it and run this again."; return 2; }
+}
+
 # Debian starts a server when its package is installed, and whenever the machine starts; PostgreSQL gets a database cluster.
 install_quietly() {
   local server new_servers status=0
@@ -58,16 +63,12 @@ install_quietly() {
   new_servers=$(missing_packages nats-server prometheus pgbouncer nginx-common)
   hold_off /usr/sbin/policy-rc.d '#!/bin/sh' 'exit 101'
   hold_off /etc/postgresql-common/createcluster.conf 'create_main_cluster = false'
-  {
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get update -q &&
-      as_root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends \
-        -o Dpkg::Options::=--force-confold -o DPkg::Lock::Timeout=600 "$@"
-  } >"$setup_log" 2>&1 </dev/null || status=$?
+  apt_get install -y --no-install-recommends -o Dpkg::Options::=--force-confold -o DPkg::Lock::Timeout=600 "$@" || status=$?
   let_go
   for server in $new_servers; do
     [ -n "$(missing_packages "$server")" ] || as_root systemctl disable "${server%-common}" >/dev/null 2>&1 || true
   done
-  [ "$status" -eq 0 ] || { tail -n 15 "$setup_log" >&2; say "apt-get failed (above). Fix it and run this again."; return 2; }
+  return "$status"
 }
 
 # alone COMMAND ...: after any other script that installs or builds in this tree; they would break each other's build.
@@ -81,21 +82,28 @@ alone() {
 
 . "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 . "$(dirname "${BASH_SOURCE[0]}")/progress.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/versions.sh"
 
 # conda-forge's compiler cannot use Debian's libraries.
-uses_debian_packages() { [ "$(sed -n 's/^ID=//p' /etc/os-release 2>/dev/null)" = debian ] && [[ ${CXX:-} != *conda* ]]; }
+uses_debian_packages() { is_like_debian /etc/os-release && [[ ${CXX:-} != *conda* ]]; }
 
 # install_missing PACKAGE ...: where it cannot install, it goes on if the programs are there, and otherwise lists what is missing.
 install_missing() {
-  local missing=()
+  local missing=() unsuitable
   if uses_debian_packages; then
     mapfile -t missing < <(missing_packages "$@")
-    [ "${#missing[@]}" -gt 0 ] || return 0
-    if as_root true 2>/dev/null; then
-      say "Installing ${#missing[@]} Debian packages: ${missing[*]}"
-      alone install_quietly "${missing[@]}"
-      return
+    if [ "${#missing[@]}" -gt 0 ] && as_root true 2>/dev/null; then
+      alone apt_get update || return
+      mapfile -t missing < <(suitable_packages "${missing[@]}")
+      if [ "${#missing[@]}" -gt 0 ]; then
+        say "Installing ${#missing[@]} packages: ${missing[*]}"
+        alone install_quietly "${missing[@]}" || return
+      fi
+      missing=()
     fi
+    unsuitable=$(describe_unsuitable_packages "$@")
+    [ -n "$unsuitable${missing[*]}" ] || return 0
+    [ -z "$unsuitable" ] || say "$unsuitable"  # a newer copy may be installed elsewhere
   fi
   local programs libraries
   programs=$(missing_programs "$@")
