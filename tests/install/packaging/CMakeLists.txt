@@ -14,3 +14,8 @@ endforeach()
 set_tests_properties(QuickStart.RunsChangesRepairsAndExtendsTheExample DebuggingGuide.FindsPinsAndFixesAPlantedBug ${guides}
   PROPERTIES LABELS integration TIMEOUT 1800 COST 200 PROCESSORS 3
   ENVIRONMENT "${project_toolchain};QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
+
+add_test(NAME Dependencies.AreFoundAsStaticPackages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/static_packages)
+add_test(NAME Dependencies.NewestReleasesCompileTheAdapters COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/newest_libraries)
+set_tests_properties(Dependencies.AreFoundAsStaticPackages Dependencies.NewestReleasesCompileTheAdapters
+  PROPERTIES LABELS integration TIMEOUT 1800 COST 200 PROCESSORS 3 SKIP_RETURN_CODE 77)

@@ -60,7 +60,39 @@ TEST(SetUp, ListsMissingProgramsAndLibrariesWhereItCannotInstall) {
                                       "PKG_CONFIG_PATH= PKG_CONFIG=/bin/false install_missing cmake graphviz");
   EXPECT_EQ(answer.exit_code, 2);
   EXPECT_THAT(answer.output, testing::HasSubstr("Missing programs: no-dot, no-neato\n"));
-  EXPECT_THAT(answer.output, testing::ContainsRegex("Missing libraries: .*libpq, uuid"));
+  EXPECT_THAT(answer.output, testing::ContainsRegex("Missing libraries: .*uuid"));
+}
+
+TEST(SetUp, UsesAptOnUbuntuAndItsRelatives) {
+  const auto answer = with_set_up(R"sh(
+    for line in ID=debian ID=ubuntu 'ID_LIKE="ubuntu debian"' ID=fedora; do is_like_debian <(echo "$line"); printf $?; done)sh");
+  EXPECT_EQ(answer.output, "0001");
+}
+
+TEST(SetUp, InstallsTheSuitablePackagesAndNamesTheOthers) {
+  // apt and dpkg read a private repository and an empty list of installed packages.
+  const auto answer = with_set_up(R"sh(
+    exec 2>&1; cd "$workspace"; mkdir -p etc/apt/{apt.conf,preferences}.d var/lib/{apt/lists/partial,dpkg} var/cache/apt
+    touch var/lib/dpkg/status
+    printf 'Package: %s\nVersion: %s\nArchitecture: all\nFilename: none\n\n' g++ 4:11.2.0-1ubuntu1 cmake 3.28.3-1 curl 7.81 >Packages
+    echo "deb [trusted=yes] file:$PWD ./" >etc/apt/sources.list
+    echo "Dir \"$PWD\"; Dir::State::status \"$PWD/var/lib/dpkg/status\";" >apt.conf
+    export APT_CONFIG=$PWD/apt.conf DPKG_ADMINDIR=$PWD/var/lib/dpkg CXX=
+    as_root() { "$@"; }; install_quietly() { :; }; missing_libraries() { echo libnats; }
+    install_missing g++ cmake curl libnats-dev)sh");
+  EXPECT_EQ(answer.exit_code, 2);
+  EXPECT_THAT(answer.output, testing::HasSubstr("Installing 2 packages: cmake curl\n"));
+  EXPECT_THAT(answer.output, testing::HasSubstr("g++ 11.2.0-1ubuntu1 is too old; Quadrille needs 12 or later.\n"
+                                                "libnats-dev is not in apt's package lists.\n"));
+}
+
+TEST(SetUp, GitHubWorkflowIsValidAndRunsCi) {
+  const auto actionlint = root() / "build/conda/bin/actionlint";
+  if (!exists(actionlint)) GTEST_SKIP() << "tools/test --all needs micromamba to install actionlint";
+  const auto workflow = root() / ".github/workflows/ci.yml";
+  const auto answer = run({actionlint, workflow});
+  EXPECT_EQ(answer.exit_code, 0) << answer.output;
+  EXPECT_THAT(content(workflow), testing::HasSubstr("- run: .ci/run\n"));
 }
 
 TEST(Demo, RefusesAnArgumentBeforeItInstallsOrBuilds) {

@@ -3,9 +3,11 @@
 
 # shellcheck source=tools/setup/lib/nats.sh
 . "$(dirname "${BASH_SOURCE[0]}")/nats.sh"
+# shellcheck source=tools/setup/lib/conda.sh
+. "$(dirname "${BASH_SOURCE[0]}")/conda.sh"
 
 install_for_all_tests() {
-  install_missing "${test_packages[@]:?}" && alone provide_cluster_nats &&
+  install_missing "${test_packages[@]:?}" && alone provide_cluster_nats && alone provide_conda_environment &&
     tools/setup/install-node-packages tests/support/validators tests/system/interop tests/system/debugging/collector \
       services/javascript
 }
