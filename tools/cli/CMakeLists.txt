@@ -26,12 +26,7 @@ quadrille_program(quadrille
        quadrille::export quadrille::manual quadrille::migrate quadrille::postgres quadrille::recover quadrille::republish quadrille::saga
        quadrille::lifecycle)
 
-# Packages that are built here can be installed in containers of the same release.
-cmake_host_system_information(RESULT built_on QUERY DISTRIB_INFO)
-if(NOT built_on_ID STREQUAL debian OR NOT built_on_VERSION_ID)
-  set(built_on_VERSION_ID 12)
-endif()
-target_compile_definitions(quadrille PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" QUADRILLE_DEBIAN="${built_on_VERSION_ID}")
+target_compile_definitions(quadrille PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
 
 add_custom_command(OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/quadrille.bash
   COMMAND quadrille completion > ${CMAKE_CURRENT_BINARY_DIR}/quadrille.bash

@@ -1,5 +1,6 @@
 #include "scaffold/examples.hpp"
 
+#include "scaffold/containers.hpp"
 #include "scaffold/short_project.hpp"
 #include "scaffold/story.hpp"
 #include "support/data/data_folder.hpp"
@@ -49,16 +50,12 @@ void copy_purchase(Edits& edits, const Project& project) {
     else
       edits.create(renamed(path.string()), renamed(originals.text(path)));
   }
-  for (const auto* participant : example_participants) project.add_containers(edits, participant);
+  for (const auto* participant : example_participants) add_containers(edits, project, participant);
 }
 
 void add_card_containers(Edits& edits, const Project& project) {
-  const fs::path file = "compose/compose.yaml";
-  project.add_containers(edits, "order");
-  project.add_containers(edits, "shipping");
-  edits.insert_before(file, "volumes: {", R"(  payment:
-    <<: *service
-    command: [")" + project.name() + R"(", "--config", "production/payment.conf"]
+  for (const auto* participant : example_participants) add_containers(edits, project, participant);
+  edits.replace(compose_file, "payment.conf\"]\n    ports: [\"127.0.0.1::8080\"]\n\n", R"(payment.conf"]
     environment: {<<: *environment, QUADRILLE_BANK_URL: "http://127.0.0.1:9000"}
     network_mode: service:bank
 
@@ -75,7 +72,7 @@ void add_card_containers(Edits& edits, const Project& project) {
     ports: ["127.0.0.1::8080"]
 
 )");
-  edits.replace(file, "volumes: {", "volumes: {bank: {}, ");
+  edits.insert_after_last(compose_file, "volumes: {", "  bank: {},\n");
 }
 
 void copy_card(Edits& edits, const Project& project) {

@@ -1,14 +1,14 @@
 #include "scaffold/project.hpp"
 
+#include "scaffold/containers.hpp"
+#include "scaffold/origin.hpp"
 #include "scaffold/short_contract.hpp"
 #include "scaffold/short_project.hpp"
 #include "scaffold/story.hpp"
+#include "scaffold/template_files.hpp"
 #include "scaffold/words.hpp"
-#include "support/data/data_folder.hpp"
 
 #include <algorithm>
-#include <fstream>
-#include <iterator>
 #include <regex>
 #include <set>
 #include <stdexcept>
@@ -17,39 +17,6 @@ namespace quadrille::scaffold {
 namespace {
 
 namespace fs = std::filesystem;
-
-/// @name@ by what it stands for.
-std::string filled(std::string text, const std::map<std::string, std::string>& words) {
-  for (const auto& [name, value] : words) {
-    const auto mark = "@" + name + "@";
-    for (auto at = text.find(mark); at != std::string::npos; at = text.find(mark, at + value.size()))
-      text.replace(at, mark.size(), value);
-  }
-  return text;
-}
-
-/// A participant in the project's Compose file.
-constexpr const char* in_containers = R"(  @participant@:
-    <<: *service
-    command: ["@program@", "--config", "production/@participant@.conf"]
-    ports: ["127.0.0.1::8080"]
-
-)";
-
-/// The same for a file from an earlier release, which has a migration container for each database.
-constexpr const char* in_legacy_containers = R"(  @participant@-database:
-    <<: *database
-    environment: {<<: *environment, QUADRILLE_DATABASE_URL: dbname=@participant@}
-    command: ["sh", "-c", "createdb @participant@; exec quadrille migrate --participant @participant@"]
-  @participant@:
-    <<: *program
-    command: ["@program@"]
-    environment: {<<: *environment, QUADRILLE_PARTICIPANT: @participant@, QUADRILLE_DATABASE_URL: dbname=@participant@}
-    depends_on:
-      @participant@-database: {condition: service_completed_successfully}
-    ports: ["127.0.0.1::8080"]
-
-)";
 
 std::vector<std::string> folders_in(const fs::path& folder) {
   std::vector<std::string> names;
@@ -87,9 +54,12 @@ Project Project::make(const fs::path& folder, const std::string& name, Form form
     throw std::runtime_error(project.root_.string() + " already exists; choose another name");
   Edits edits(project.root_);
   words["project"] = name;
+  words["dashed_project"] = dashed(name);
+  words["git_url"] = origin().git_url;
+  words["git_commit"] = origin().git_commit;
   words["program"] = form == Form::short_form ? name : "%i";  // in the systemd unit
-  project.fill(edits, "project", words);
-  project.fill(edits, form == Form::short_form ? "short" : "long", words);
+  create_from_templates(edits, "project", words);
+  create_from_templates(edits, form == Form::short_form ? "short" : "long", words);
   static_cast<void>(edits.write());
   if (form == Form::long_form) fs::create_directories(project.root_ / "contracts" / name);
   return project;
@@ -107,15 +77,6 @@ std::map<std::string, fs::path> Project::local_providers() const {
     if (const auto name = entry.path().stem().string(); entry.path().extension() == ".cpp")
       programs[name] = root_ / "build" / "bin" / ("local-" + name);
   return programs;
-}
-
-void Project::add_containers(Edits& edits, const std::string& participant) const {
-  const fs::path containers = "compose/compose.yaml";
-  const auto program = form_ == Form::short_form ? name_ : participant;
-  if (!edits.exists(containers)) return;
-  const bool is_legacy = edits.text(containers).find("&database") != std::string::npos;
-  const auto* service = is_legacy ? in_legacy_containers : in_containers;
-  edits.insert_before(containers, "volumes: {", filled(service, {{"participant", participant}, {"program", program}}));
 }
 
 fs::path Project::steps_file(const std::string& participant) const {
@@ -153,17 +114,17 @@ void Project::add_participant(Edits& edits, const std::string& participant) cons
   if (form_ == Form::short_form)
     short_project::add_participant(edits, *this, participant);
   else
-    fill(edits, "participant",
-         {{"project", name_}, {"participant", participant}, {"Participant", camel_case(participant)}});
+    create_from_templates(edits, "participant",
+                          {{"project", name_}, {"participant", participant}, {"Participant", camel_case(participant)}});
   if (form_ == Form::long_form &&
       add_to_story(edits, long_story_file,
                    "system.add<" + participant + "::" + camel_case(participant) + "Service>();", false))
     edits.insert_sorted(long_story_file, "#include \"",
                         "#include \"" + participant + "/" + participant + "_service.hpp\"");
-  add_containers(edits, participant);
+  add_containers(edits, *this, participant);
 }
 
-void Project::add_empty_files(Edits& edits) const { fill(edits, "empty", {{"project", name_}}); }
+void Project::add_empty_files(Edits& edits) const { create_from_templates(edits, "empty", {{"project", name_}}); }
 
 std::string Project::default_key(const std::string& owner) const {
   Edits files(root_);
@@ -177,16 +138,6 @@ std::string Project::default_key(const std::string& owner) const {
       keys.insert(found->str(1));
   }
   return keys.size() == 1 ? *keys.begin() : name_ + "_id";
-}
-
-void Project::fill(Edits& edits, const std::string& part, const std::map<std::string, std::string>& words) const {
-  const auto templates = data::folder("templates") / part;
-  for (const auto& entry : fs::recursive_directory_iterator(templates)) {
-    if (!entry.is_regular_file()) continue;
-    std::ifstream file(entry.path(), std::ios::binary);
-    const std::string text{std::istreambuf_iterator<char>(file), {}};
-    edits.create(filled(fs::relative(entry.path(), templates).string(), words), filled(text, words));
-  }
 }
 
 }  // namespace quadrille::scaffold

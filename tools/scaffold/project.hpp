@@ -18,7 +18,7 @@ class Project {
   /// The project that `folder` is in or below. Throws std::runtime_error where there is none.
   [[nodiscard]] static Project find(const std::filesystem::path& folder);
   /// Makes the files of a new one in `folder`/`name`, without a participant. `words` stand for the other @marks@ in its
-  /// templates: `request`, `version`, and the `debian` that packages of this version are built on.
+  /// templates: `request` and `version`.
   static Project make(const std::filesystem::path& folder, const std::string& name, Form form,
                       std::map<std::string, std::string> words);
 
@@ -41,15 +41,12 @@ class Project {
   void add_participant(Edits& edits, const std::string& participant) const;
   /// Gives a new project of the short form its files, without a participant.
   void add_empty_files(Edits& edits) const;
-  /// Adds a participant to the Compose file, if the project has one.
-  void add_containers(Edits& edits, const std::string& participant) const;
   /// The saga's key in the short form. In the long form, the key that all existing events share, or else PROJECT_id.
   [[nodiscard]] std::string default_key(const std::string& owner) const;
 
  private:
   Project(std::filesystem::path root, std::string name, Form form)
       : root_(std::move(root)), name_(std::move(name)), form_(form) {}
-  void fill(Edits& edits, const std::string& part, const std::map<std::string, std::string>& words) const;
 
   std::filesystem::path root_;
   std::string name_;

@@ -5,7 +5,6 @@
 #include "support/validators.hpp"
 
 #include <gmock/gmock.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <fstream>
@@ -25,7 +24,7 @@ class DeploymentGuide : public ::testing::Test {
     copy_file(binaries() / "purchase", project_ / "build/bin/webshop");
     for (const auto& block : blocks())
       if (block.is("production")) page_.push_back(block);
-    ASSERT_EQ(page_.size(), 8U);
+    ASSERT_EQ(page_.size(), 10U);
   }
 
   /// Starts PostgreSQL without any of Quadrille's roles, and configures NATS.
@@ -52,7 +51,8 @@ class DeploymentGuide : public ::testing::Test {
         << " }\ninclude nats-accounts.conf\n";
   }
 
-  /// The commands of the page's steps with these numbers. Number 7 places the order, and 8 prepares for JavaScript.
+  /// The commands of the page's steps with these numbers. Number 7 places the order, 8 prepares for JavaScript,
+  /// and 9 and 10 deploy to Kubernetes.
   [[nodiscard]] std::string steps(std::initializer_list<std::size_t> numbers) const {
     std::string script;
     for (const auto number : numbers) {
@@ -69,7 +69,7 @@ class DeploymentGuide : public ::testing::Test {
                                                     {"NATS_PORT", nats_port_},
                                                     {"PGPASSWORD", "secret"},
                                                     {"PATH", binaries().string() + ":" + std::getenv("PATH")}});
-    for (int i = 0; i < 4; ++i) environment["PORTS"] += std::to_string(embedded::free_port()) + " ";
+    for (int i = 0; i < 7; ++i) environment["PORTS"] += std::to_string(embedded::free_port()) + " ";
     if (postgres_) {
       environment["SUPERUSER"] = postgres_->conninfo("postgres");
       script = std::regex_replace(script, std::regex("[a-z.]+:5432"), "127.0.0.1:" + std::to_string(postgres_->port()));
@@ -99,6 +99,7 @@ TEST_F(DeploymentGuide, CompletesAnOrderAfterEightCommands) {
     # The program is built already, so only the install rules are needed.
     sed -i '/find_package\|add_subdirectory\|local_providers/d; s/LANGUAGES CXX/LANGUAGES NONE/' CMakeLists.txt
     cmake -B build -G Ninja --log-level=WARNING
+    DESTDIR=$WORK/without-secrets cmake --install build
     export QUADRILLE_NATS_URL=left-over://from-quadrille-dev
   )sh" + steps({1, 2, 3, 4, 5, 6, 7}) +
          R"sh(
@@ -173,26 +174,42 @@ TEST_F(DeploymentGuide, NeedsOnlyTheOwnerOfTheDatabases) {
 
 TEST_F(DeploymentGuide, ComposeCommandsCompleteAnOrderWithoutContainers) {
   prepare_servers();
-  const auto services = nlohmann::json::parse(yaml_to_json(project_ / "compose/compose.yaml"))["services"];
-  const auto command = [&](const std::string& name) {
-    std::string line;
-    for (const auto& word : services.at(name).at("command")) line += " '" + word.get<std::string>() + "'";
-    return line + "\n";
-  };
-  auto script =
-      R"sh(
-    psql -X "$SUPERUSER" -c "ALTER ROLE postgres PASSWORD 'secret'"
-    rm -r CMakeLists.txt services  # The image has no sources.
-    PATH=$PWD/build/bin:$PATH
-  )sh" +
-      command("write-settings") +
-      "start nats nats-server -c production/nats-accounts.conf -js -sd $WORK/nats -a 127.0.0.1 -p $NATS_PORT\n" +
-      command("prepare-servers");
-  for (const std::string name : {"order", "payment", "shipping", "tracker"}) {
-    EXPECT_THAT(services.at(name).dump(), ::testing::Not(::testing::HasSubstr("PASSWORD")));
-    script += "start_service " + name + " production/" + name + ".conf" + command(name);
-  }
-  follow(script + steps({7}) + "retry tracker_shows_the_order https://127.0.0.1:8080 --cacert production/tracker.pem");
+  follow("cat >compose.json <<'END'\n" + yaml_to_json(project_ / "compose/compose.yaml") + "END\n" + R"sh(
+    . $SOURCE/tests/install/docs/containers.sh
+    compose_up write-settings
+    before=$(cat $WORK/volumes/*/*)
+    compose_up write-settings
+    test "$before" = "$(cat $WORK/volumes/*/*)"
+    psql -X "$SUPERUSER" -c "ALTER ROLE postgres PASSWORD '$(<$WORK/volumes/postgres-settings/postgres-password)'"
+    start nats nats-server -c $WORK/volumes/nats-settings/nats-accounts.conf -js -sd $WORK/nats -a 127.0.0.1 -p $NATS_PORT
+    for name in prepare-servers order payment shipping tracker; do compose_up $name; done
+    for name in order payment shipping; do has_only_own_passwords $name $WORK/volumes/settings; done
+    cd $WORK/containers/tracker/srv/webshop
+    test "$(echo production/*.conf)" = production/tracker.conf
+  )sh" + steps({7}) +
+         "retry tracker_shows_the_order https://127.0.0.1:8080 --cacert production/tracker.pem");
+}
+
+TEST_F(DeploymentGuide, KubernetesAcceptsTheManifestsAndTheirCommandsCompleteAnOrder) {
+  if (!exists(root() / "build/conda")) GTEST_SKIP() << "tools/test --all needs micromamba to install Kubernetes";
+  prepare_servers();
+  follow(R"sh(
+    . $SOURCE/tests/install/docs/containers.sh
+    psql -X "$SUPERUSER" -c "CREATE ROLE admin LOGIN CREATEDB CREATEROLE PASSWORD 'secret'"
+  )sh" + steps({1, 2, 9}) +
+         "start_api_server\n" + steps({10, 7}) + R"sh(
+    retry tracker_shows_the_order https://127.0.0.1:8080 --cacert production/tracker.pem
+    for name in order payment shipping; do has_only_own_passwords $name production; done
+
+    # Kubernetes allows no underscore in a name.
+    quadrille new project card_shop --template card --folder .. && cd ../card_shop
+    quadrille new participant fraud_check
+    cp -r ../webshop/production . && cp production/{order,fraud_check}.conf
+    kubectl apply -k .
+    kubectl get {deployment,service}/card-shop-fraud-check
+    sed -i s/readinessProbe/readyProbe/ kubernetes/order.yaml
+    refuses 'unknown field' kubectl create --dry-run=server -f kubernetes/order.yaml
+    for folder in . $SOURCE; do $SOURCE/build/conda/bin/docker-compose -f $folder/compose/compose.yaml config -q; done)sh");
 }
 
 TEST_F(DeploymentGuide, SettingsNameMistakesAndGrowWithTheProject) {
@@ -215,7 +232,13 @@ TEST_F(DeploymentGuide, SettingsNameMistakesAndGrowWithTheProject) {
 
     printf 'x-database: &database {}\nvolumes: {}\n' >compose/compose.yaml
     quadrille new participant mail
-    grep mail-database compose/compose.yaml)sh");
+    grep mail-database compose/compose.yaml
+
+    rm -r kubernetes kustomization.yaml
+    printf 'x-service: &service {}\nvolumes: {settings: {}}\n' >compose/compose.yaml
+    quadrille new participant audit
+    grep production/audit.conf compose/compose.yaml
+    refuses '' grep audit-settings compose/compose.yaml)sh");
 }
 
 TEST_F(DeploymentGuide, UnitAndComposeFileAreValid) {

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Stand-ins for the machines of the deployment page. Their files are below $WORK/root, and their programs end with this shell.
-# $PORTS has four free ports, which replace the ports 8080 to 8083.
+# $PORTS has free ports. The first four replace the ports 8080 to 8083.
 # shellcheck source=tools/setup/lib/example.sh
 . "$SOURCE/tools/setup/lib/example.sh"
 read -ra ports <<<"${PORTS:?}"
@@ -16,11 +16,16 @@ finish() {
 trap 'finish $?' EXIT
 trap 'echo "failed: $BASH_COMMAND"' ERR
 
-# start NAME COMMAND...: runs a server or service until it is ready. It does not get the administrator's password.
-start() {
+# launch NAME COMMAND...: runs a server or service, which does not get the administrator's password.
+launch() {
   rm -f "$WORK/$1.log"
   setpriv --pdeathsig KILL env -u PGPASSWORD -u QUADRILLE_NATS_URL "${@:2}" >"$WORK/$1.log" 2>&1 &
   started[$1]=$!
+}
+
+# start NAME COMMAND...: also waits until it is ready.
+start() {
+  launch "$@"
   until grep -qsE '(Server|shipping) is ready|ready, http' "$WORK/$1.log"; do
     kill -0 $!
     sleep 0.1
@@ -34,10 +39,10 @@ stop() {
   unset "started[$1]"
 }
 
+port_in() { echo "${ports[$(grep -oP '^http = "127.0.0.1:808\K.' "$1" || echo 3)]}"; }
+
 # start_service NAME SETTINGS_FILE COMMAND...
-start_service() {
-  start "$1" "QUADRILLE_HTTP=127.0.0.1:${ports[$(grep -oP '^http = "127.0.0.1:808\K.' "$2" || echo 3)]}" "${@:3}"
-}
+start_service() { start "$1" "QUADRILLE_HTTP=127.0.0.1:$(port_in "$2")" "${@:3}"; }
 
 curl() { command curl -sS --noproxy '*' --connect-to ":8080::${ports[0]}" --connect-to ":8081::${ports[1]}" "$@"; }
 

@@ -240,8 +240,8 @@ TEST_F(Installed, BeginsAProjectWhoseTestsPassAndRefusesToGarbleOne) {
   EXPECT_THAT(made.output, testing::ContainsRegex("oven.Watch emits OvenLost +failure +no test"));
   EXPECT_THAT(shell("ar t build/services/liboven_steps.a").output, HasSubstr("domain.cpp.o"));
   EXPECT_EQ(shell("grep -rnE '@[A-Za-z_]+@|\\.invalid' --exclude-dir=build . || true").output, "") << "of a template";
-  const auto release = shell(". /etc/os-release && echo $VERSION_ID").output;
-  EXPECT_THAT(content(here_ / "compose" / "Dockerfile"), HasSubstr("FROM debian:" + release.substr(0, 2) + "-slim AS"));
+  const auto untested = shell("cmake -B build/image -G Ninja -DBUILD_TESTING=OFF -DCMAKE_DISABLE_FIND_PACKAGE_GTest=ON");
+  EXPECT_EQ(untested.exit_code, 0) << untested.output;
   const auto containers = here_ / "compose" / "compose.yaml";
   EXPECT_EQ(complaints("compose", {containers}), "");
   EXPECT_THAT(yaml_to_json(containers), HasSubstr("production/oven.conf"));

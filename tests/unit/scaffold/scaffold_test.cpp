@@ -14,7 +14,7 @@ using ::testing::HasSubstr;
 std::string declared(NewStep step) {
   const embedded::TemporaryFolder folder;
   const auto project = Project::make(folder.path(), "cinema", Form::long_form,
-                                     {{"participant", "desk"}, {"version", "1.0.0"}, {"debian", "13"}});
+                                     {{"participant", "desk"}, {"version", "1.0.0"}});
   Edits edits(project.root());
   project.add_participant(edits, "desk");
   static_cast<void>(edits.write());

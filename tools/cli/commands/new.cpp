@@ -69,7 +69,7 @@ void new_project(const ProjectOptions& options) {
   }
   auto project = scaffold::Project::make(
       options.folder, name, options.long_form ? scaffold::Form::long_form : scaffold::Form::short_form,
-      {{"request", request}, {"version", QUADRILLE_VERSION}, {"debian", QUADRILLE_DEBIAN}});
+      {{"request", request}, {"version", QUADRILLE_VERSION}});
   const auto where = project.root().lexically_normal().string();
   std::cout << where << "\n";
   scaffold::Edits edits(project.root());

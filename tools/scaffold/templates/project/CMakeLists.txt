@@ -5,9 +5,12 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
 find_package(quadrille @version@ REQUIRED)
-find_package(GTest REQUIRED)
-enable_testing()
-include(GoogleTest)
+option(BUILD_TESTING "Build the tests" ON)
+if(BUILD_TESTING)
+  find_package(GTest REQUIRED)
+  enable_testing()
+  include(GoogleTest)
+endif()
 
 add_subdirectory(contracts)
 add_subdirectory(services)
@@ -17,6 +20,6 @@ quadrille_local_providers(local_providers)
 install(DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} DESTINATION /opt/@project@ REGEX "(_test|-tests|/local-[^/]*)$" EXCLUDE
   PATTERN "*" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 install(DIRECTORY systemd/ DESTINATION /etc/systemd/system)
-install(DIRECTORY production/ DESTINATION /etc/@project@
+install(DIRECTORY production/ DESTINATION /etc/@project@ OPTIONAL
   DIRECTORY_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE FILE_PERMISSIONS OWNER_READ OWNER_WRITE
-  REGEX "/(deployer|operator|nats-accounts)[.]conf$" EXCLUDE)
+  REGEX "/(deployer|operator|nats-accounts)[.]conf$" EXCLUDE PATTERN administrator.env EXCLUDE)

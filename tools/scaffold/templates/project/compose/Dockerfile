@@ -1,24 +1,46 @@
-# Every participant in one image. `docker build -f compose/Dockerfile .` in the project's folder.
-# Debian is the release that the packages are built on.
-FROM debian:@debian@-slim AS build
-COPY compose/packages/ /packages/
-RUN apt-get update -q \
- && apt-get install -q -y --no-install-recommends /packages/*.deb g++ cmake ninja-build libgtest-dev libgmock-dev postgresql
-COPY . /source
-RUN cmake -S /source -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release \
- && ninja -C /build \
- && ctest --test-dir /build --output-on-failure
+# One image with every participant, the tracker and the tool. The host needs only a container engine:
+#
+#   docker build -f compose/Dockerfile -t @dashed_project@ .
+#
+# For a private or local Quadrille, add --build-context quadrille-source=FOLDER.
+FROM debian:13-slim AS clone
+RUN apt-get update -q && apt-get install -q -y --no-install-recommends ca-certificates git
+ARG QUADRILLE_URL="@git_url@"
+# A full commit hash or a tag. Change it to upgrade Quadrille.
+ARG QUADRILLE_COMMIT="@git_commit@"
+WORKDIR /quadrille
+RUN git init -q \
+ && git fetch --depth 1 "${QUADRILLE_URL:?set it in compose/Dockerfile to the git URL of Quadrille}" \
+      "${QUADRILLE_COMMIT:?set it in compose/Dockerfile to a commit of Quadrille}" \
+ && git checkout -q FETCH_HEAD
 
-FROM debian:@debian@-slim
-COPY compose/packages/ /packages/
-# The CLI package installs the libraries that participants link, except the allocator and libcurl, which comes with curl.
+FROM scratch AS quadrille-source
+COPY --from=clone /quadrille/ /
+
+# This stage does not depend on the project, so it stays cached.
+FROM debian:13-slim AS quadrille
+COPY --from=quadrille-source /tools/setup/ /quadrille/tools/setup/
+RUN /quadrille/tools/setup/image/install-packages
+COPY --from=quadrille-source / /quadrille/
+RUN --mount=type=cache,target=/root/.cache/ccache /quadrille/tools/setup/image/install-quadrille
+
+FROM quadrille AS build
+COPY . /source
+RUN cmake -S /source -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release -DBUILD_TESTING=OFF \
+ && ninja -C /build \
+ && /quadrille/tools/setup/image/collect /image /build/bin/* \
+ && chmod -R a+rX /source
+
+FROM debian:13-slim
+COPY --from=build /image/packages /tmp/packages
+# Compose uses curl and openssl. Add graphviz for diagrams in the tracker's console.
 RUN apt-get update -q \
- && apt-get install -q -y --no-install-recommends /packages/quadrille_*.deb ca-certificates curl libjemalloc2 openssl \
- && rm -rf /var/lib/apt/lists/* /packages \
- && useradd --system --uid 10001 --no-create-home --shell /usr/sbin/nologin service \
- && install -d -o 10001 -m 700 /srv/@project@/production
-COPY --from=build /build/bin/ /usr/bin/
+ && xargs -a /tmp/packages apt-get install -q -y --no-install-recommends ca-certificates curl openssl \
+ && apt-get clean && rm -rf /var/lib/apt/lists/* /tmp/packages \
+ && useradd --uid 10001 --no-create-home --shell /usr/sbin/nologin service
+COPY --from=build /image/files/ /usr/local/
 WORKDIR /srv/@project@
-COPY contracts/ contracts/
-COPY migrations/ migrations/
+COPY --from=build /source/contracts/ contracts/
+COPY --from=build /source/migrations/ migrations/
+COPY compose/write-settings.sh compose/
 USER 10001

@@ -9,7 +9,7 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
   quadrille_precompile_headers(@project@)
 endif()
 
-if(tests)
+if(BUILD_TESTING AND tests)
   add_executable(@project@_test ${tests} ${sources})
   target_link_libraries(@project@_test PRIVATE @project@_contracts quadrille::orchestrator quadrille::provider quadrille::testing_postgres
     GTest::gtest_main)

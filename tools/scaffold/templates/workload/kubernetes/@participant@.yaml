@@ -1,0 +1,46 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: "@dashed_participant@"
+spec:
+  replicas: 2
+  strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: 1}}
+  selector:
+    matchLabels: {app.kubernetes.io/name: "@dashed_participant@"}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: "@dashed_participant@"}
+    spec:
+      # Longer than the stop delay plus the stop timeout, which applies first to the steps and then to the outbox.
+      terminationGracePeriodSeconds: 60
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext: {runAsNonRoot: true, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
+      containers:
+        - name: participant
+          image: project-image
+          command: ["@program@", --config, production/@participant@.conf]
+          env:
+            - {name: QUADRILLE_HTTP, value: "0.0.0.0:8080"}
+            - {name: QUADRILLE_LOG_FORMAT, value: json}
+            # Requests are still served for this long after SIGTERM, while the Service stops sending them.
+            - {name: QUADRILLE_STOP_DELAY, value: 10s}
+          ports: [{name: http, containerPort: 8080}]
+          startupProbe: {httpGet: {path: /live, port: http}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 150}
+          readinessProbe: {httpGet: {path: /ready, port: http}, periodSeconds: 3, timeoutSeconds: 3, failureThreshold: 2}
+          livenessProbe: {httpGet: {path: /live, port: http}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+          resources: {requests: {cpu: 100m, memory: 128Mi}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts: [{name: settings, mountPath: /srv/@project@/production, readOnly: true}]
+      volumes:
+        - name: settings
+          secret: {secretName: "@dashed_participant@", defaultMode: 0440}
+---
+# The API has no authentication, so put a proxy in front of it before you expose it.
+apiVersion: v1
+kind: Service
+metadata:
+  name: "@dashed_participant@"
+spec:
+  selector: {app.kubernetes.io/name: "@dashed_participant@"}
+  ports: [{name: http, port: 80, targetPort: http}]
