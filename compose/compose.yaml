@@ -1,9 +1,9 @@
-# The reference shop as it could run: see compose/README.md for setup and test coverage.
-name: quadrille
+# The card example with its monitoring. See compose/README.md for setup and test coverage.
+name: quadrille-card
 
 x-program: &program
   image: quadrille:0.4.0
-  build: {context: .., dockerfile: compose/Dockerfile}
+  pull_policy: never
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -14,8 +14,8 @@ x-service: &service
   <<: *program
   depends_on:
     prepare: {condition: service_completed_successfully}
-  # Longer than stop_timeout: what is committed is published before the end.
-  stop_grace_period: 30s
+  # The stop timeout of 20 s applies first to the steps and then to the outbox.
+  stop_grace_period: 45s
   healthcheck: &ready
     test: ["CMD", "curl", "-fsS", "-o", "/dev/null", "http://127.0.0.1:8080/ready"]
     interval: 5s
@@ -56,8 +56,9 @@ services:
   # Derives the NATS accounts from the contracts in the image, and exits.
   permissions:
     <<: *program
+    build: {context: .., dockerfile: compose/Dockerfile}
     entrypoint: []
-    command: ["/usr/bin/quadrille", "export", "/usr/share/quadrille/contracts/shop", "--format", "nats-permissions",
+    command: ["quadrille", "export", "/srv/cardshop/contracts", "--format", "nats-permissions",
               "-o", "/etc/nats-permissions/permissions.conf"]
     restart: "no"
     volumes: ["permissions:/etc/nats-permissions"]
@@ -104,13 +105,13 @@ services:
     environment:
       POSTGRES_HOST: postgres:5432
       QUADRILLE_REPLICAS: "3"
-      CONTRACTS: /usr/share/quadrille/contracts/shop
+      CONTRACTS: /srv/cardshop/contracts
+      QUADRILLE_MIGRATIONS: /srv/cardshop/migrations
       SECRETS: /run/secrets
     secrets:
       - {source: prepare-environment, target: environment}
       - order-database-password
       - payment-database-password
-      - inventory-database-password
       - shipping-database-password
       - tracker-database-password
     depends_on:
@@ -121,30 +122,40 @@ services:
 
   order:
     <<: *service
-    command: ["/usr/bin/shop-order"]
+    command: ["cardshop", "--participant", "order"]
     environment: {<<: *service-environment, QUADRILLE_INSTANCE: order-1}
     secrets: [{source: order-environment, target: environment}]
     networks: [inside, edge]
     ports: ["127.0.0.1:8081:8080"]
   payment:
     <<: *service
-    command: ["/usr/bin/shop-payment"]
-    environment: {<<: *service-environment, QUADRILLE_INSTANCE: payment-1}
+    command: ["cardshop", "--participant", "payment"]
+    environment: {<<: *service-environment, QUADRILLE_INSTANCE: payment-1, QUADRILLE_BANK_URL: "http://127.0.0.1:9000"}
     secrets: [{source: payment-environment, target: environment}]
-  inventory:
-    <<: *service
-    command: ["/usr/bin/shop-inventory"]
-    environment: {<<: *service-environment, QUADRILLE_INSTANCE: inventory-1}
-    secrets: [{source: inventory-environment, target: environment}]
+    networks: []
+    network_mode: service:bank
+  # The local provider listens on loopback only, so payment shares its network.
+  bank:
+    <<: *program
+    entrypoint: []
+    command: ["local-bank"]
+    environment: {PORT: "9000"}
+    working_dir: /var/tmp
+    volumes: ["bank:/var/tmp"]
+    init: true
+    networks: {inside: {aliases: [payment]}}
+    healthcheck:
+      <<: *ready
+      test: ["CMD", "curl", "-fsS", "-o", "/dev/null", "http://127.0.0.1:9000/ledger"]
   shipping:
     <<: *service
-    command: ["/usr/bin/shop-shipping"]
+    command: ["cardshop", "--participant", "shipping"]
     environment: {<<: *service-environment, QUADRILLE_INSTANCE: shipping-1}
     secrets: [{source: shipping-environment, target: environment}]
 
   tracker:
     <<: *service
-    command: ["/usr/bin/quadrille-tracker"]
+    command: ["quadrille-tracker"]
     environment:
       QUADRILLE_HTTP: 0.0.0.0:8080
       QUADRILLE_HTTP_CERTIFICATE: /run/secrets/tracker-certificate
@@ -214,6 +225,7 @@ networks:
   edge: {}                  # what has a published port; compose publishes none on an internal network
 
 volumes:
+  bank: {}
   permissions: {}
   nats-1: {}
   nats-2: {}
@@ -230,7 +242,6 @@ secrets:
   prepare-environment: {file: secrets/made/prepare.environment}
   order-environment: {file: secrets/made/order.environment}
   payment-environment: {file: secrets/made/payment.environment}
-  inventory-environment: {file: secrets/made/inventory.environment}
   shipping-environment: {file: secrets/made/shipping.environment}
   tracker-environment: {file: secrets/made/tracker.environment}
   tracker-certificate: {file: secrets/made/tracker-certificate}
@@ -239,6 +250,5 @@ secrets:
   tracker-read-token: {file: secrets/made/tracker-read-token}
   order-database-password: {file: secrets/made/order-database-password}
   payment-database-password: {file: secrets/made/payment-database-password}
-  inventory-database-password: {file: secrets/made/inventory-database-password}
   shipping-database-password: {file: secrets/made/shipping-database-password}
   tracker-database-password: {file: secrets/made/tracker-database-password}

@@ -9,7 +9,7 @@ rule_files:
 scrape_configs:
   - job_name: quadrille
     static_configs:
-      - targets: ["order:8080", "payment:8080", "inventory:8080", "shipping:8080"]
+      - targets: ["order:8080", "payment:8080", "shipping:8080"]
   - job_name: tracker
     scheme: https
     tls_config: {ca_file: /run/secrets/tracker-certificate}

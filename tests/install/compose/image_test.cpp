@@ -1,71 +1,50 @@
-// What compose/Dockerfile installs, against what the programs are linked with here.
+// The parts of the images that can be checked without building one. tests/campaigns/images builds and runs them.
 #include "compose_tree.hpp"
-#include "support/places.hpp"
 
-#include <gtest/gtest.h>
-
-#include <regex>
-#include <set>
+#include <gmock/gmock.h>
 
 namespace quadrille {
 namespace {
 
-std::set<std::string> words(const std::string& text) {
-  std::istringstream input(text);
-  std::set<std::string> result;
-  for (std::string word; input >> word;)
-    if (word != "\\") result.insert(word);
-  return result;
-}
-
-/// The packages of the libraries that the programs name themselves; theirs come with them.
-std::set<std::string> packages_of(const std::vector<std::string>& programs) {
-  std::string files;
-  for (const auto& program : programs) files += " " + (binaries() / program).string();
-  // A file may be known by its path below / or below /usr, which are the same folder.
-  const auto answer = run({"/bin/sh", "-c",
-                           "objdump -p" + files +
-                               R"sh( | awk '/NEEDED/ && /\.so/ { print $2 }' | sort -u | while read -r library; do
-                 file=$(readlink -f "$(/sbin/ldconfig -p | awk -v l="$library" '$1 == l { print $NF; exit }')")
-                 printf '%s\n%s\n' "$file" "${file#/usr}"
-               done | sort -u | xargs dpkg -S 2>/dev/null | cut -d: -f1 | sort -u)sh"});
+/// Runs a script that must succeed in an empty folder, and returns its output.
+std::string in_empty_folder(const std::string& script) {
+  const embedded::TemporaryFolder folder;
+  const auto answer = run({"env", "-C", folder.path(), "bash", "-euo", "pipefail", "-c", script}, {{"BIN", binaries()}, {"SOURCE", root()}});
   EXPECT_EQ(answer.exit_code, 0) << answer.output;
-  return words(answer.output);
+  return answer.output;
 }
 
-TEST(Image, InstallsExactlyWhatItsProgramsAreLinkedWith) {
-  if (!content("/etc/debian_version").starts_with("12")) GTEST_SKIP() << "the image is Debian 12, this is not";
-#ifdef QUADRILLE_SANITIZED
-  GTEST_SKIP() << "the image has no sanitizer, and these programs no allocator of their own";
-#endif
-  std::set<std::string> linked{"ca-certificates", "curl", "graphviz"};
-  linked.merge(packages_of({"quadrille", "shop-order", "shop-payment", "shop-inventory", "shop-shipping"}));
-  for (const auto* base : {"libc6", "libgcc-s1"}) linked.erase(base);  // of every Debian
-  const auto file = content(compose("Dockerfile"));
-  std::smatch runtime;
-  ASSERT_TRUE(std::regex_search(file, runtime, std::regex("(ca-certificates curl[^&]*)&& rm -rf"))) << file;
-  EXPECT_EQ(words(runtime[1].str()), linked);
+TEST(Image, GetsItsProgramsAndOnlyThePackagesThatTheyLink) {
+  const auto output = in_empty_folder(R"sh(
+    mkdir -p bin share/quadrille/{contracts,migrations,rules,templates}
+    ln -s "$BIN"/quadrille{,-tracker} bin
+    PATH=$PWD/bin:$PATH "$SOURCE/tools/setup/image/collect" image "$BIN/card"
+    ls image/files/bin | xargs
+    cat image/packages)sh");
+  EXPECT_THAT(output, testing::StartsWith("card quadrille quadrille-tracker\n"));
+  EXPECT_THAT(output, testing::ContainsRegex("\nlibcurl.*\nlibnats.*\nlibpq5\nlibpqxx"));
+  EXPECT_THAT(output, testing::Not(testing::ContainsRegex("-dev|graphviz")));
 }
 
-TEST(Image, OfANewProjectHasEverythingThatParticipantsAreLinkedWith) {
-  const auto dockerfile = root() / "tools/scaffold/templates/project/compose/Dockerfile";
-  auto installed = words(content(dockerfile));
-  installed.merge(packages_of({"quadrille", "quadrille-tracker"}));  // of which the package quadrille is made
-  for (const auto& package : packages_of({"shop-order"})) EXPECT_TRUE(installed.contains(package)) << package;
+TEST(Image, OfANewProjectNamesTheOriginWithoutItsLogin) {
+  const auto output = in_empty_folder(R"sh(
+    git init -q
+    git -c user.name=a -c user.email=a@git.example -c commit.gpgsign=false commit -q --allow-empty -m first
+    printf '%s\n' 'cmake_minimum_required(VERSION 3.25)' 'include($ENV{SOURCE}/tools/setup/cmake/QuadrilleOrigin.cmake)' \
+      'quadrille_origin(${CMAKE_SOURCE_DIR})' 'message("${git_url} ${git_commit}")' >origin.cmake
+    for url in https://{,ada:se@cret@}git.example/a/q git@git.example:a/q ssh://git@git.example:22/a/q \
+               /home/ada/q 'https://git.example/q?token=secret'; do
+      git config remote.origin.url "$url"
+      cmake -P origin.cmake 2>&1
+    done | sed "s/$(git rev-parse HEAD)/COMMIT/" | uniq -c | xargs)sh");
+  EXPECT_EQ(output, "4 https://git.example/a/q COMMIT 2 COMMIT\n");
 }
 
-TEST(Image, IsBuiltWithThePackagesThatTheSetUpInstalls) {
-  EXPECT_NE(content(compose("Dockerfile")).find("install -q -y --no-install-recommends \"${build_packages[@]}\""),
-            std::string::npos);
-  const auto list = run({"/bin/bash", "-c", ". tools/setup/lib/setup.sh; echo \"${build_packages[@]}\""});
-  EXPECT_EQ(list.exit_code, 0);
-  EXPECT_TRUE(words(list.output).contains("libnats-dev")) << list.output;
-}
-
-TEST(Image, RunsAsAUserThatIsNobodyElse) {
-  const auto file = content(compose("Dockerfile"));
-  EXPECT_NE(file.find("\nUSER 10001\n"), std::string::npos);
-  EXPECT_NE(file.find("--uid 10001"), std::string::npos);
+TEST(Image, HasCertificatesAndAnUnprivilegedUser) {
+  for (const auto& file : {compose("Dockerfile"), root() / "tools/scaffold/templates/project/compose/Dockerfile"}) {
+    const auto text = content(file);
+    EXPECT_THAT(text.substr(text.rfind("\nFROM ")), testing::ContainsRegex("ca-certificates.*--uid 10001.*\nUSER 10001\n"));
+  }
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // The configuration of compose/ on real servers: three nats-servers and a PostgreSQL with exactly its files, its
-// prepare step, and the shop with the settings of its secrets.
+// prepare step, and the card example with the settings of its secrets.
 #include "compose_tree.hpp"
 #include "core/uuid.hpp"
 #include "jetstream/jetstream_broker.hpp"
@@ -54,7 +54,7 @@ class ComposeServers : public ::testing::Test {
   /// Runs the command of the service `permissions`, with local paths in place of the container's.
   void write_permissions() {
     const std::map<std::string, std::string> paths{
-        {"/usr/bin", binaries()}, {"/usr/share/quadrille", root()}, {"/etc", folder_.path()}};
+        {"quadrille", binaries() / "quadrille"}, {"/srv/cardshop/contracts", root() / "services/card"}, {"/etc", folder_.path()}};
     auto command = nlohmann::json::parse(yaml_to_json(compose("compose.yaml")))["services"]["permissions"]["command"]
                        .get<std::vector<std::string>>();
     for (auto& word : command)
@@ -134,16 +134,18 @@ class ComposeServers : public ::testing::Test {
                 {"SECRET_ENVIRONMENT", (secrets() / "prepare.environment").string()},
                 {"POSTGRES_HOST", loopback(postgres_port_)},
                 {"QUADRILLE_REPLICAS", "3"},
-                {"CONTRACTS", (root() / "contracts" / "shop").string()},
+                {"CONTRACTS", (root() / "services/card").string()},
+                {"QUADRILLE_MIGRATIONS", (root() / "services/card/migrations").string()},
                 {"SECRETS", secrets().string()}});
   }
   /// Where it serves.
   std::string start_service(const std::string& participant) {
     const auto http = loopback(embedded::free_port());
     servers_.emplace_back(
-        embedded::Command{.arguments = with_secret({(binaries() / ("shop-" + participant)).string()}),
+        embedded::Command{.arguments = with_secret({(binaries() / "card").string(), "--participant", participant}),
                           .environment = {{"SECRET_ENVIRONMENT", (secrets() / (participant + ".environment")).string()},
                                           {"QUADRILLE_HTTP", http},
+                                          {"QUADRILLE_BANK_URL", "http://" + loopback(bank_port_)},
                                           {"QUADRILLE_REPLICAS", "3"},
                                           {"QUADRILLE_LOG_FORMAT", "json"},
                                           {"QUADRILLE_INSTANCE", participant + "-1"}},
@@ -173,37 +175,36 @@ class ComposeServers : public ::testing::Test {
   embedded::TemporaryFolder folder_;
   std::vector<Ports> nodes_;
   int postgres_port_ = 0;
+  int bank_port_ = embedded::free_port();
   std::optional<embedded::PostgresServer> postgres_;
   std::list<embedded::ChildProcess> servers_;
 };
 
-TEST_F(ComposeServers, CarryTheShopOnceTheyArePrepared) {
+TEST_F(ComposeServers, CarryTheCardExampleOnceTheyArePrepared) {
   const auto prepared = prepare();
   ASSERT_EQ(prepared.exit_code, 0) << prepared.output;
   const auto again = prepare();
   EXPECT_EQ(again.exit_code, 0) << "it may run again: " << again.output;
+  servers_.emplace_back(embedded::Command{.arguments = {(binaries() / "local-bank").string()},
+                                          .environment = {{"PORT", std::to_string(bank_port_)}},
+                                          .output = folder_.path() / "bank.log",
+                                          .directory = folder_.path()});
   std::map<std::string, std::string> http;
-  for (const auto* participant : {"order", "payment", "inventory", "shipping"})
+  for (const auto* participant : {"order", "payment", "shipping"})
     http[participant] = start_service(participant);
   for (const auto& [participant, address] : http)
     EXPECT_TRUE(embedded::await([&] { return answers(address, "/ready", "ready"); }, std::chrono::seconds(60)))
         << embedded::tail(folder_.path() / (participant + ".log"));
-  for (const auto& [database, row] : {std::pair{"payment", "'account/ada'"}, std::pair{"inventory", "'item/clock'"}}) {
-    pqxx::connection connection("postgresql://postgres:" + secret("postgres-password") + "@" +
-                                loopback(postgres_port_) + "/" + database);
-    pqxx::nontransaction work(connection);
-    work.exec(std::string("INSERT INTO quadrille.quantities (resource, total) VALUES (") + row + ", 1000)");
-  }
   httplib::Client client("http://" + http.at("order"));
   client.set_read_timeout(60);
   const auto placed =
       client.Post("/orders", {{"Idempotency-Key", "1"}},
-                  R"({"order_id": "o-1", "customer_id": "ada", "item": "clock", "quantity": 1, "amount_cents": 250})",
+                  R"({"order_id": "o-1", "account": "ada", "cents": 250, "lines": [{"item": "book", "count": 1}]})",
                   "application/json");
   ASSERT_TRUE(placed);
   ASSERT_EQ(placed->status, 201) << placed->body;
   EXPECT_TRUE(
-      embedded::await([&] { return answers(http.at("order"), "/orders/o-1", "confirmed"); }, std::chrono::seconds(60)))
+      embedded::await([&] { return answers(http.at("order"), "/orders?account=ada", "shipped"); }, std::chrono::seconds(60)))
       << embedded::tail(folder_.path() / "payment.log");
   for (const auto& [participant, address] : http) {
     EXPECT_EQ(content(folder_.path() / (participant + ".log")).find(secret(participant + "-database-password")),
@@ -240,7 +241,7 @@ TEST_F(ComposeServers, LetNobodyDoMoreThanItsPart) {
     return answer;
   };
   EXPECT_EQ(publish("evt.1.order.order.OrderPlaced"), Published::stored);
-  EXPECT_EQ(publish("evt.1.payment.payment.PaymentCaptured"), Published::refused);
+  EXPECT_EQ(publish("evt.1.payment.payment.PaymentCharged"), Published::refused);
   EXPECT_THROW(as("order:wrong"), Error);
   EXPECT_THROW(as("route:" + secret("route-nats-password")), Error) << "that password is for the servers' routes";
 }
