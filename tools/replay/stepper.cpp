@@ -1,6 +1,7 @@
 #include "replay/stepper.hpp"
 
 #include "core/short_name.hpp"
+#include "replay/casefile/report_text.hpp"
 #include "replay/personal.hpp"
 #include "replay/step_text.hpp"
 #include "replay/timeline.hpp"
@@ -71,7 +72,7 @@ Stepper::Stepper(nlohmann::ordered_json saga, const std::vector<Event>& events,
   for (const auto& entry : as_json(timeline(events))) timeline_.emplace(plain_text(entry["id"]), entry);
   for (const auto& event : events) timeline_[event.id]["content"] = content_of(event, pool, personal);
   const auto text = [&](const char* name) { return saga.value(name, ""); };
-  heading_ = saga.value("title", saga_label(text("key"), text("saga_id")) + " ");
+  heading_ = saga.value("title", casefile::saga_name(text("key"), text("saga_id")) + " ");
   for (const auto& name : saga["sagas"]) heading_ += name.get<std::string>() + " ";
   heading_ += text("state");
   if (!text("trace_id").empty()) heading_ += ", trace " + text("trace_id");

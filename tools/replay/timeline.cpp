@@ -51,10 +51,6 @@ nlohmann::ordered_json json_of(const std::optional<std::chrono::microseconds>& s
 
 }  // namespace
 
-std::string saga_label(const std::string& key, const std::string& id) {
-  return key.empty() ? "saga " + id : key + " (saga " + id + ")";
-}
-
 std::string span_text(std::chrono::microseconds span) {
   std::array<char, 32> text{};
   const double micros = static_cast<double>(span.count());

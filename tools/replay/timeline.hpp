@@ -47,8 +47,6 @@ class Story {
 /// it, even when clocks disagree. What is there more than once is told once.
 [[nodiscard]] std::vector<Entry> timeline(std::vector<Event> events);
 
-/// `order-42 (saga ID)`
-[[nodiscard]] std::string saga_label(const std::string& key, const std::string& id);
 /// `+12.3 ms`, `+1.234 s`
 [[nodiscard]] std::string span_text(std::chrono::microseconds span);
 /// What was not as usual: `attempt 3, published twice`. Empty for most.

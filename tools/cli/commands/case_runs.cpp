@@ -249,8 +249,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   command->callback([options, &exit_code] {
-    if (options->files.empty()) static_cast<void>(find_source(options->source));
-    if (options->source.is_set() != options->files.empty())
+    if (options->files.empty() && !find_source(options->source))
       throw CLI::ValidationError("case what-if",
                                  "needs case files, or one of --nats-url, --database-url, --archive and --file");
     const auto programs = options->program.programs();
@@ -270,7 +269,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
     };
     std::uint64_t unread = 0;
     std::uint64_t done = 0;
-    if (options->source.is_set()) {
+    if (options->files.empty()) {
       std::optional<terminal::Progress> progress;
       unread = cases::collect_all(options->source, options->began, [&](const Case& one, std::uint64_t sagas) {
         if (!progress) progress.emplace("sagas", options->began.is_open() ? sagas : 0);

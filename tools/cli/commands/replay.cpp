@@ -18,6 +18,7 @@
 #include "jetstream/tool_settings.hpp"
 #include "replay/archive/archive.hpp"
 #include "replay/casefile/case_events.hpp"
+#include "replay/casefile/report_text.hpp"
 #include "replay/cases/collect.hpp"
 #include "replay/cases/descriptors.hpp"
 #include "replay/description.hpp"
@@ -107,10 +108,11 @@ nlohmann::ordered_json describe_steps(const ReplayOptions& options, casefile::v1
   const google::protobuf::DescriptorPool no_types;
   const auto& model = contracts ? contracts->reading().model : no_model;
   replay::DescriptionOptions shown{.personal = options.personal, .trace_url = options.trace_url};
-  if (!options.programs.participants.empty())
+  if (!options.programs.participants.empty()) {
     for (auto& query : replay::state_queries(one, model)) *one.mutable_header()->add_state_query() = std::move(query);
-  if (!options.programs.participants.empty())
-    for (const auto& program : options.programs.programs()) shown.reruns.push_back(cases::run(program, {one}).front());
+    for (auto& rerun : cases::rerun(options.programs.programs(), {one}))
+      for (auto& [program, report] : rerun.reports) shown.reruns.push_back(std::move(report));
+  }
   return replay::describe_saga(one, contracts ? contracts->pool() : no_types, model, shown);
 }
 
@@ -156,7 +158,7 @@ int tell_saga(const ReplayOptions& options, const std::string& saga, const std::
       return entry.event.saga_id == saga && !history::is_supervision(entry.event);
     });
     const auto key = first == entries.end() ? "" : first->event.stream.key;
-    std::cout << terminal::printable(replay::saga_label(key, saga)) << "\n" << replay::as_text(entries);
+    std::cout << terminal::printable(casefile::saga_name(key, saga)) << "\n" << replay::as_text(entries);
     if (contracts && !options.as_of.empty()) std::cout << standing(options, events, *contracts);
   }
   return 0;

@@ -11,8 +11,8 @@
 #include "jetstream/merged_reader.hpp"
 #include "jetstream/tool_settings.hpp"
 #include "local_servers/embedded/child_process.hpp"
+#include "replay/casefile/report_text.hpp"
 #include "replay/personal.hpp"
-#include "replay/timeline.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>
@@ -173,7 +173,7 @@ class MessagePrinter {
   [[nodiscard]] std::string key_text(const observe::Sample& sample, bool own) const {
     if (sample.key.empty() || sample.key == sample.correlation) return sample.correlation;
     if (sample.correlation.empty()) return sample.key;
-    return own && options_.correlate.empty() ? replay::saga_label(sample.key, sample.correlation)
+    return own && options_.correlate.empty() ? casefile::saga_name(sample.key, sample.correlation)
                                              : sample.key + " (" + sample.correlation + ")";
   }
 

@@ -6,6 +6,7 @@
 #include "replay/cases/frame_cache.hpp"
 
 #include <algorithm>
+#include <iostream>
 #include <map>
 #include <optional>
 #include <unordered_set>
@@ -76,6 +77,8 @@ std::uint64_t collect_all(traffic::Source source, const archive::Window& began,
     source.any_order = true;  // a case has its own
     archive::Writer writer(file, {});
     unread = traffic::read(source, [&](const Event& event) { writer.add(event); });
+    if (unread > 0)
+      std::cerr << "warning: skipped " << unread << " unreadable messages; `quadrille conform` gives the reason\n";
     writer.finish();
     source = {};
     source.archive = file.string();
