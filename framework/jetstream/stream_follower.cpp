@@ -264,8 +264,10 @@ std::vector<Delivery> StreamFollower::receive(std::size_t most, std::chrono::mil
 std::optional<Delivery> StreamFollower::receive_exact(std::chrono::milliseconds longest) {
   std::optional<Delivery> received;
   each(1, longest, [&](natsMsg* message, const AckSubject& place) {
-    received = Delivery{.message = from_nats(message), .sequence = place.sequence, .published_at = time_of(place)};
-    if (!may_have_lost_headers(message, received->message)) return;
+    bool doubtful = false;
+    received =
+        Delivery{.message = from_nats(message, doubtful), .sequence = place.sequence, .published_at = time_of(place)};
+    if (!doubtful) return;
     if (auto stored = fetch(place.sequence); stored && stored->sequence == place.sequence) received = std::move(stored);
   });
   return received;

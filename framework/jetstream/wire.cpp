@@ -51,13 +51,14 @@ Message from_nats(natsMsg* message) {
   return copy;
 }
 
-bool may_have_lost_headers(natsMsg* message, const Message& copy) {
-  if (const char* value = nullptr; copy.headers.empty())
-    return natsMsgHeader_Get(message, "Status", &value) != NATS_NOT_FOUND;
-  return std::ranges::any_of(copy.headers, [](const auto& header) {
-    const std::string_view value = header.second;
-    return value.empty() || value.substr(0, value.find(' ')).ends_with(':');
-  });
+Message from_nats(natsMsg* message, bool& doubtful) {
+  const char* ignored = nullptr;
+  const auto status = natsMsgHeader_Get(message, "Status", &ignored);  // only the first access reports a parse error
+  auto copy = from_nats(message);
+  doubtful = status != NATS_OK && status != NATS_NOT_FOUND;
+  for (const auto& [name, value] : copy.headers)
+    doubtful = doubtful || value.empty() || std::string_view(value).substr(0, value.find(' ')).ends_with(':');
+  return copy;
 }
 
 void event_from_nats(natsMsg* message, Event& event) {

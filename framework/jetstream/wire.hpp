@@ -9,8 +9,8 @@ namespace quadrille::jetstream {
 /// Copies everything out. nats.c reads headers lazily and not thread-safely: only on the thread that has the message.
 [[nodiscard]] Message from_nats(natsMsg* message);
 /// nats.c takes the line after an empty value for that value, and loses all headers if the last value is empty.
-/// True if that may have happened to `copy`, the result of from_nats().
-[[nodiscard]] bool may_have_lost_headers(natsMsg* message, const Message& copy);
+/// `doubtful` is set if that may have happened. No header of the message may have been read before.
+[[nodiscard]] Message from_nats(natsMsg* message, bool& doubtful);
 /// Without the detour by a Message. Throws as read_event does.
 void event_from_nats(natsMsg* message, Event& event);
 

@@ -65,7 +65,7 @@ nlohmann::ordered_json describe_stream(const std::vector<Event>& events,
                                        const std::function<nlohmann::ordered_json(const std::string&)>& describe) {
   constexpr std::size_t max_sagas = 200;
   std::set<std::string> sagas, notes;
-  std::multimap<std::uint64_t, nlohmann::ordered_json> steps;  // by version, because clocks can differ
+  std::multimap<std::uint64_t, nlohmann::ordered_json> steps;  // by version, because clocks may differ
   for (auto event = events.rbegin(); event != events.rend(); ++event) {
     if (!sagas.insert(event->saga_id).second || sagas.size() > max_sagas) continue;
     const auto saga = describe(event->saga_id);

@@ -107,6 +107,15 @@ TEST_F(MessageList, ForeignBytesStayText) {
   }
 }
 
+TEST_F(MessageList, MasksPersonalFields) {
+  const auto contracts = kitchen("tea", {{"sugar = 2", "sugar = 2 [(quadrille.v1.field).pii = DIRECT]"}});
+  stream_of("EVT", "evt.>");
+  ask({"evt.0", {{"ce-type", "tea.CupOrdered"}, {"ce-hops", "0"}}, "\x12\x02\x08M"});
+  expect_answer(replay({"--from=1h", "--contracts", contracts}), 0, {"(personal)"});
+  expect_answer(replay({"--from=1h", "--contracts", contracts, "--personal"}), 0, {R"("lumps":77)"});
+  expect_answer(replay({"--from=1h"}), 0, {"without their payloads", " -\n"});
+}
+
 TEST_F(MessageList, FollowsNewMessagesThroughARestart) {
   event("loans.x", "desk", "Old", "1");
   const embedded::ChildProcess follower(

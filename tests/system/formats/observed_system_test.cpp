@@ -93,6 +93,8 @@ TEST_F(ObservedSystem, NeedsOnlyPermissionsToReadAndNamesTheMissingOnes) {
   expect_answer(tool({"graph", url("reader:hidden@")}), 2, {"has no contracts and no streams"});
   build_shop();
   EXPECT_EQ(edges_of({url("reader:hidden@")}), shop_edges_);
+  for (int i = 0; i < 60; ++i) event("goods.counted", "stock", "Counted", "c");
+  EXPECT_EQ(occurrences(tool({"replay", "--nats-url", url("reader:hidden@")}).output, "Counted"), 60);
   const auto answer = tool({"check", url("lister:hidden@")});
   expect_answer(answer, 0, {"left out the messages of 3 streams", "$JS.API.STREAM.MSG.GET.*"});
   expect_answer(tool({"check", url("lister:hidden@"), "--strict"}), 1, {"3 parts of the input could not be checked"});

@@ -145,7 +145,7 @@ void Replay::looks_at_a_saga_with_the_contracts_that_run_there() {
                          "next");
   EXPECT_TRUE(has(steps.output, "2/2") && has(steps.output, "~ stage: authorized -> captured")) << steps.output;
   const auto list = run({"replay", "--key", "o-3", "--participant", "order", "--nats-url", recorded_->nats()});
-  EXPECT_TRUE(has(list.output, "o-3 (saga " + saga(3) + ")  {") && has(list.output, "(personal)")) << list.output;
+  EXPECT_TRUE(has(list.output, "o-3 (saga " + saga(3) + ")  {") && has(list.output, "amount_cents")) << list.output;
   EXPECT_EQ(std::ranges::count(list.output, '\n'), 3) << list.output;
 }
 
