@@ -75,7 +75,8 @@ TEST_F(MessageList, SelectsATimeRange) {
   expect_answer(replay({"--as-of", "5h"}), 1);
   expect_answer(replay({"--from", "10"}), 2, {"--from", "or an age"});
   expect_answer(replay({"--from", "1h", "--to", "2h"}), 2, {"later than --to"});
-  expect_answer(tool({"saga", "list", "--from", "soon"}), 2, {"or an age"});
+  expect_answer(tool({"saga", "list", "--from", "soon", "--tracker", replaced(url(), {{"nats:", "http:"}})}), 2,
+                {"or an age"});
 }
 
 TEST_F(MessageList, LeavesMessagesAndConsumersAsTheyWere) {
