@@ -38,7 +38,7 @@ Connection::Connection(const JetStreamSettings& settings, const std::string& rol
       collects_(!send_asap),
       login_hash_(login_hash(settings_)) {
   restoring_.start([this] { return restore(); }, Recurring::until_woken);
-  adopt(connect_with_retries([this] { return configured_logins(); }, shown_url_, settings.connect_timeout));
+  adopt(connect_with_retries([this] { return configured_logins(); }, settings_));
   if (!connected()) restoring_.wake();
 }
 
@@ -48,7 +48,7 @@ Connection::~Connection() {
   // The callbacks about it run later, on a thread of nats.c; "closed" is the last of them, and this object has to live
   // until then.
   std::unique_lock lock(mutex_);
-  closed_.wait_for(lock, std::chrono::seconds(10), [this] { return open_links_ == 0; });
+  closed_.wait_for(lock, std::chrono::seconds(10), [this] { return open_links_ <= 0; });
 }
 
 void Connection::close() {
@@ -81,7 +81,7 @@ Recurring::Pause Connection::restore() try {
   const bool replaces = hash != login_hash_ || natsConnection_IsClosed(get());
   if (!replaces && connected()) {
     attempts_ = 0;
-    last_failure_.clear();
+    logged_failures_.clear();
     return Recurring::until_woken;
   }
   // nats.c does not tell why its own attempts fail, so an occasional probe finds that out.
@@ -89,7 +89,7 @@ Recurring::Pause Connection::restore() try {
   if (++attempts_ % rounds_per_probe != 4 && !replaces) return between_rounds;
   ConnectionHandle handle;
   if (const auto status = try_to_connect(replaces ? configured_logins() : login_options(settings_), handle); status != NATS_OK)
-    throw Error(Disposition::retry, connect_failure(status));
+    throw Error(Disposition::retry, connect_failure(status, settings_));
   if (replaces) {
     adopt(std::move(handle));
     login_hash_ = hash;
@@ -97,8 +97,8 @@ Recurring::Pause Connection::restore() try {
   }
   return between_rounds;
 } catch (const std::exception& error) {
-  if (std::exchange(last_failure_, error.what()) != error.what())
-    settings_.warn("cannot reconnect to NATS at " + shown_url_ + ": " + last_failure_);
+  if (logged_failures_.insert(error.what()).second)
+    settings_.warn("cannot reconnect to NATS at " + shown_url_ + ": " + error.what());
   return Backoff{between_rounds, std::chrono::seconds(2)}.delay(std::max(attempts_, 1U));
 }
 

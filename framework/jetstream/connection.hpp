@@ -96,7 +96,7 @@ class Connection {
   // After the constructor, only restore() uses these.
   std::size_t login_hash_ = 0;
   std::uint32_t attempts_ = 0;
-  std::string last_failure_;
+  std::set<std::string> logged_failures_;  ///< of the current outage
   Recurring restoring_;
 };
 

@@ -1,8 +1,11 @@
 #include "jetstream/handshake.hpp"
 
 #include "core/backoff.hpp"
+#include "core/redact.hpp"
 #include "core/time_text.hpp"
 #include "jetstream/translate.hpp"
+
+#include <openssl/pem.h>
 
 #include <cstdint>
 #include <dlfcn.h>
@@ -43,6 +46,18 @@ std::string refusal_advice(natsStatus status) {
   }
 }
 
+/// With TLS 1.3, a server rejects a client certificate after the handshake, and nats.c sees only a broken connection.
+std::string certificate_advice(const std::string& file) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> input(BIO_new_file(file.c_str(), "r"), BIO_free);
+  const std::unique_ptr<X509, decltype(&X509_free)> certificate(
+      input ? PEM_read_bio_X509(input.get(), nullptr, nullptr, nullptr) : nullptr, X509_free);
+  if (certificate && X509_cmp_current_time(X509_get0_notAfter(certificate.get())) < 0)
+    return "; the client certificate " + file + " has expired: renew it";
+  if (certificate && X509_cmp_current_time(X509_get0_notBefore(certificate.get())) > 0)
+    return "; the client certificate " + file + " is not valid yet: check the clocks";
+  return "; check that the server trusts the issuer of the client certificate " + file;
+}
+
 }  // namespace
 
 natsStatus try_to_connect(const std::vector<Options>& logins, ConnectionHandle& connection) {
@@ -60,15 +75,17 @@ natsStatus try_to_connect(const std::vector<Options>& logins, ConnectionHandle& 
   return status;
 }
 
-std::string connect_failure(natsStatus status) {
-  const auto cause = failure_text(status);
-  const bool rejects_certificate = cause.find("alert") != std::string::npos;
-  return cause +
-         (rejects_certificate ? "; check the issuer and expiry date of --tls-certificate" : refusal_advice(status));
+std::string connect_failure(natsStatus status, const JetStreamSettings& settings) {
+  const bool was_cut = status == NATS_PROTOCOL_ERROR || status == NATS_IO_ERROR || status == NATS_CONNECTION_CLOSED ||
+                       status == NATS_SSL_ERROR;
+  return failure_text(status) + refusal_advice(status) +
+         (was_cut && !settings.tls_certificate.empty() ? certificate_advice(settings.tls_certificate) : "");
 }
 
-ConnectionHandle connect_with_retries(const std::function<std::vector<Options>()>& logins, const std::string& shown_url,
-                                      std::chrono::milliseconds timeout) {
+ConnectionHandle connect_with_retries(const std::function<std::vector<Options>()>& logins,
+                                      const JetStreamSettings& settings) {
+  const auto shown_url = without_password(settings.url);
+  const auto timeout = settings.connect_timeout;
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   const Backoff backoff{std::chrono::milliseconds(100), std::chrono::seconds(2)};
   int refusals = 0;
@@ -76,7 +93,7 @@ ConnectionHandle connect_with_retries(const std::function<std::vector<Options>()
     ConnectionHandle connection;
     const auto status = try_to_connect(logins(), connection);
     if (status == NATS_OK) return connection;
-    const auto why = connect_failure(status);
+    const auto why = connect_failure(status, settings);
     refusals = disposition_of(status) == Disposition::stop ? refusals + 1 : 0;
     if (refusals == max_refusals)
       throw Error(Disposition::stop, "NATS at " + shown_url + " (setting nats-url) refuses the connection: " + why,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "jetstream/handles.hpp"
+#include "jetstream/jetstream_broker.hpp"
 
 #include <chrono>
 #include <functional>
@@ -13,11 +14,11 @@ namespace quadrille::jetstream {
 [[nodiscard]] natsStatus try_to_connect(const std::vector<Options>& logins, ConnectionHandle& connection);
 
 /// The cause of the attempt that has just failed on this thread, with advice.
-[[nodiscard]] std::string connect_failure(natsStatus status);
+[[nodiscard]] std::string connect_failure(natsStatus status, const JetStreamSettings& settings);
 
-/// Connects, retrying for up to `timeout`. Throws Error(stop) that names `shown_url`: of class technical if no server
-/// responds, of class configuration if the login is refused repeatedly.
+/// Connects, retrying for up to the connect timeout. Throws Error(stop): of class configuration if the login is refused
+/// repeatedly, and otherwise of class technical.
 [[nodiscard]] ConnectionHandle connect_with_retries(const std::function<std::vector<Options>()>& logins,
-                                                    const std::string& shown_url, std::chrono::milliseconds timeout);
+                                                    const JetStreamSettings& settings);
 
 }  // namespace quadrille::jetstream

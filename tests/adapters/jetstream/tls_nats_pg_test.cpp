@@ -185,5 +185,32 @@ TEST_F(TlsToPostgres, LetsInWhoIsRightAndNobodyElse) {
   EXPECT_EQ(try_it(full(ours_, client_)), "");
 }
 
+TEST_F(TlsToNats, NamesTheCauseOfAFailedReconnectAndTakesARenewedCertificate) {
+  auto nats = server(right_);
+  const auto log = folder_.path() / "warnings";
+  const auto broker = jetstream::connect({.url = nats.url(), .client_name = "payment", .tls_ca = ours_.certificate, .tls_certificate = client_.certificate, .tls_key = client_.key,
+       .warn = [&log](const std::string& text) { std::ofstream(log, std::ios::app) << text + "\n"; }});
+  const auto serving = broker->serve("echo", "", [](const auto& text) { return std::string(text); });
+  const auto logs = [&](const std::string& text) {
+    return embedded::await([&] { return content(log).find(text) != std::string::npos; }, std::chrono::seconds(30));
+  };
+  nats.stop();
+  certificates_.authority("ours");
+  certificates_.signed_by("ours", "right", "IP:127.0.0.1,DNS:localhost");
+  nats.start();
+  EXPECT_TRUE(logs("issuer of the client certificate")) << content(log);
+  certificates_.signed_by("ours", "secured", "DNS:secured", 0);
+  EXPECT_TRUE(logs("secured.pem has expired")) << content(log);
+  certificates_.signed_by("ours", "secured", "DNS:secured");
+  const auto answers = [&] {
+    try {
+      return !broker->ask("echo", "hello", 1, std::chrono::seconds(1)).empty();
+    } catch (const Error&) {
+      return false;
+    }
+  };
+  EXPECT_TRUE(embedded::await(answers, std::chrono::seconds(30))) << content(log);
+}
+
 }  // namespace
 }  // namespace quadrille
