@@ -7,6 +7,10 @@ target_include_directories(buggy-card PRIVATE ${PROJECT_SOURCE_DIR}/services)
 add_dependencies(quick-tests card card_test local-bank quadrille-tracker)
 add_dependencies(system_test buggy-card card local-bank)
 
+quadrille_tests(card_deployment_tests IN system_test
+  SOURCES deployment_test.cpp
+  DEPS quadrille::embedded quadrille::postgres quadrille::test_support QuadrilleDep::httplib QuadrilleDep::pq nlohmann_json::nlohmann_json)
+
 add_test(NAME CardExample.PassesItsOwnTests COMMAND card_test WORKING_DIRECTORY ${card})
 add_test(NAME CardExample.IsShort COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/is_short)
 add_test(NAME CardExample.RunsAsAProjectAndLosesNoRefund COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/card_saga ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

@@ -11,6 +11,7 @@
 
 #include <gmock/gmock.h>
 
+#include <csignal>
 #include <fstream>
 
 namespace billed {
@@ -62,6 +63,32 @@ TEST_F(BilledProgram, AMissingMisspeltOrMisdirectedSettingStopsIt) {
   EXPECT_EQ(print_config("order", {"--fees", "5"}).exit_code, 2);
   EXPECT_EQ(print_config("order", {"--order.fee", "5"}).exit_code, 2);
   EXPECT_EQ(print_config("order", {"--config", file("own", "order.fee = 5\n")}).exit_code, 2);
+}
+
+TEST_F(BilledProgram, StopsInOrderBesideAThreadOfItsOwn) {
+  quadrille::dev::System::Options options;
+  options.folder = folder.path() / "system";
+  std::filesystem::create_directories(options.folder);
+  for (const auto* name : {"order", "payment", "shipping"}) options.services.push_back({name, "unused"});
+  quadrille::dev::System system(quadrille::support::on_shared_server(options));
+  std::vector<std::string> words{quadrille::binaries() / "billed", "--nats-url", system.nats().url(), "--bank-url",
+                                 "http://127.0.0.1:" + std::to_string(quadrille::embedded::free_port())};
+  for (const auto& service : options.services)
+    words.push_back("--" + service.participant + ".database-url=" + system.service_url(service.participant));
+  const auto log = folder.path() / "log";
+  quadrille::embedded::ChildProcess program({.arguments = words, .output = log});
+  const auto all_log = [&](const std::string& text) {
+    return std::ranges::all_of(options.services, [&](const auto& service) {
+      return quadrille::content(log).find(service.participant + ": " + text) != std::string::npos;
+    });
+  };
+  ASSERT_TRUE(quadrille::embedded::await([&] { return all_log("ready"); }, std::chrono::seconds(60)))
+      << quadrille::content(log);
+  // Linux offers a signal for the process to the thread whose id it is sent to.
+  for (const auto& thread : std::filesystem::directory_iterator("/proc/" + std::to_string(program.pid()) + "/task"))
+    if (const int id = std::stoi(thread.path().filename()); id != program.pid()) ::kill(id, SIGTERM);
+  EXPECT_EQ(program.wait(std::chrono::seconds(60)), 0);
+  EXPECT_TRUE(all_log("stopped")) << quadrille::content(log);
 }
 
 TEST(EmbeddedSettings, EachRuntimeConfiguresTheMembersOfItsParticipant) {

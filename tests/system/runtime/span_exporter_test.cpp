@@ -171,6 +171,27 @@ std::string gunzip(std::string packed, std::size_t limit) {
   return text;
 }
 
+TEST_F(SpanExport, UsesRenewedCertificatesAndHeaders) {
+  const embedded::TemporaryFolder folder;
+  support::Certificates certificates(folder.path());
+  const auto authority = certificates.authority("ca").certificate;
+  const auto server = certificates.signed_by("ca", "collector", "IP:127.0.0.1");
+  const auto client = certificates.authority("payment");
+  const MockCollector collector(
+      {}, std::make_unique<httplib::SSLServer>(server.certificate.c_str(), server.key.c_str(), authority.c_str()));
+  const auto headers = folder.path() / "headers";
+  std::ofstream(headers) << "X-Key: old\n";
+  auto settings = trace_settings({.otlp_endpoint = collector.url("https"), .otlp_headers_file = headers}, "payment",
+                                 [](const std::string& name) { return name == "OTEL_BSP_SCHEDULE_DELAY" ? "0" : ""; });
+  settings.tls = {.authorities = authority, .certificate = client.certificate, .key = client.key};
+  const auto exporter = make_span_exporter(settings, warn());
+  certificates.signed_by("ca", "payment", "IP:127.0.0.1");
+  std::ofstream(headers) << "X-Key: new\n";
+  exporter->add({span_named("first")});
+  ASSERT_TRUE(collector.await("first"));
+  EXPECT_EQ(collector.received().at(0).headers.find("x-key")->second, "new");
+}
+
 TEST_F(SpanExport, SendsHeadersAndGzipWithAClientCertificate) {
   const embedded::TemporaryFolder folder;
   support::Certificates certificates(folder.path());
