@@ -20,6 +20,6 @@ weigh(6 210 ChaosOnACluster)
 # Browsers.
 weigh(3 180 Console SagaDebugger OnCall Report ReverseProxy)
 # Systems under load.
-weigh(2 170 ".*KillNine" Kills Twins GracefulStop RealEffects RealDesigns FaultPoints Incident DeploymentGuide)
+weigh(2 170 ".*KillNine" Kills Twins GracefulStop RealEffects RealDesigns FaultPoints Incident DeploymentGuide CardDeployment)
 # These take long, and would otherwise run alone at the end.
 weigh(1 160 ClockSetBack Explorer)
