@@ -38,6 +38,8 @@ class UnreadInput : public ObservedSystem {
 };
 
 TEST_F(UnreadInput, IsCountedAndFailsIfItIsEverythingOrTheCommandIsStrict) {
+  expect_answer(tool({"archive", "create", at("a.qarc"), "--contracts", contracts_, "--nats-url", url()}), 0,
+                {"no event was read"});
   auto broken = order("1");
   broken.headers.erase("ce-sagaid");
   ask(broken);
@@ -67,7 +69,8 @@ TEST_F(UnreadInput, CoverageNeedsARecordOfTheseContracts) {
 }
 
 TEST_F(UnreadInput, PermissionsDoNotPassWithoutAServer) {
-  expect_answer(tool({"check", contracts_, "--as", "kitchen"}), 2, {"add --server"});
+  expect_answer(tool({"check", contracts_, "--as", "kitchen"}), 0, {"add --server"});
+  expect_answer(tool({"check", contracts_, "--as", "kitchen", "--strict"}), 2, {"add --server"});
 }
 
 }  // namespace

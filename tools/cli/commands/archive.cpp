@@ -77,7 +77,7 @@ int create(const CreateOptions& options) {
   } else {
     std::cout << options.file.string() << ": " << as_text(written) << "\n";
   }
-  return count.suffices(options.strict) ? 0 : 2;
+  return count.is_copied(options.strict) ? 0 : 2;
 }
 
 void add_format(CLI::App& command, std::string& format) {
@@ -94,7 +94,7 @@ void add_create(CLI::App& archives, int& exit_code) {
       "  quadrille archive create november.qarc --nats-url nats://127.0.0.1:4222 --to 2026-12-01T00:00:00Z\n"
       "  quadrille archive create payment.qarc --database-url postgresql://... --contracts contracts\n\n"
       "Nothing is redacted, so protect the file like the system that it came from.\n\n"
-      "Exit code: 0 written, 2 the command failed or found no event.");
+      "Exit code: 0 written, 2 the command failed or could read no message.");
   command->add_option("output", options->file, "File to write")->required();
   add_source(*command, options->source);
   add_rate(*command, options->source.rate);

@@ -145,8 +145,11 @@ std::string report(const CheckOptions& options, const contract::Model& model, bo
 }
 
 int run(const CheckOptions& options) {
-  if (options.server.empty() && (!options.as.empty() || options.replicas > 0))
-    throw std::runtime_error("--as and --replicas are checked against a NATS server; add --server");
+  if (options.server.empty() && (!options.as.empty() || options.replicas > 0)) {
+    const std::string skipped = "--as and --replicas are checked against a NATS server; add --server";
+    if (options.strict) throw std::runtime_error(skipped);
+    std::cerr << "warning: " << skipped << "\n";
+  }
   const auto input = options.contracts.load_asyncapi();
   // Without one of the documents, the findings about all its peers would be wrong.
   if (!input.damage.empty()) throw std::runtime_error(input.damage);

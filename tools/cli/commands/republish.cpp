@@ -104,7 +104,7 @@ int republish_events(const RepublishOptions& options, const republish::Pace& pac
   const auto start = std::chrono::steady_clock::now();
   const auto count = read_counted(options.source, [&](const Event& event) { republisher.add(event); });
   const auto published = republisher.finish();
-  const int exit_code = count.suffices(options.strict) ? 0 : 2;
+  const int exit_code = count.is_copied(options.strict) ? 0 : 2;
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
   if (options.format == "json") {
     std::cout << nlohmann::ordered_json{{"published", published},
@@ -138,7 +138,7 @@ void add_republish(CLI::App& app, int& exit_code) {
       "  quadrille republish --nats-url nats://prod:4222 --target nats://127.0.0.1:4333 --prefix copy --pace max\n\n"
       "--live publishes to the original subjects, so participants handle the events. You must confirm it by\n"
       "typing the server's address.\n\n"
-      "Exit code: 0 published, 2 the command failed or found no event.");
+      "Exit code: 0 published, 2 the command failed or could read no message.");
   add_source(*command, options->source);
   add_window(*command, options->source.window, "Only events recorded");
   command

@@ -30,6 +30,8 @@ struct ReadCount {
   std::uint64_t unreadable = 0;
 
   [[nodiscard]] bool suffices(bool strict) const { return events > 0 && !(strict && unreadable > 0); }
+  /// A copy gives no verdict, so that of a quiet period is complete too.
+  [[nodiscard]] bool is_copied(bool strict) const { return suffices(strict) || (!strict && unreadable == 0); }
 };
 /// Reads the source with a progress display. Warns on standard error of unreadable messages and of an empty source.
 [[nodiscard]] ReadCount read_counted(const traffic::Source& source, const std::function<void(const Event&)>& take);

@@ -7,6 +7,7 @@
 #include "replay/states.hpp"
 
 #include <algorithm>
+#include <iostream>
 
 namespace quadrille::cases {
 namespace {
@@ -43,7 +44,8 @@ std::vector<Event> SagaFinder::scan(const std::function<bool(const Event&)>& wan
     if (wanted(event)) events.push_back(event);
   };
   if (source_.file.empty() || std::filesystem::is_regular_file(source_.file)) {
-    traffic::read(source_, take);
+    if (const auto unread = traffic::read(source_, take); unread > 0)
+      std::cerr << "warning: skipped " << unread << " unreadable messages, which may belong to this saga\n";
     return events;
   }
   if (!std::exchange(pipe_read_, true)) traffic::read(source_, [&](const Event& event) { piped_.push_back(event); });
