@@ -38,10 +38,12 @@ class Reloaded {
   /// Reads the files. While they are unusable, as in the middle of a rotation, the previous value stays.
   [[nodiscard]] std::shared_ptr<Value> get() const {
     const std::scoped_lock lock(mutex_);
-    if (const auto hash = content_hash(files_); std::exchange(hash_, hash) != hash) try {
+    if (const auto hash = content_hash(files_); hash != hash_) try {
         value_ = std::make_shared<Value>(load_());
+        hash_ = hash;
       } catch (const std::exception& error) {
-        if (warn_) warn_(error.what() + std::string("; the previous content stays in use"));
+        if (warn_ && std::exchange(warned_hash_, hash) != hash)
+          warn_(error.what() + std::string("; the previous content stays in use"));
       }
     return value_;
   }
@@ -52,6 +54,7 @@ class Reloaded {
   const Warn warn_;
   mutable std::mutex mutex_;
   mutable std::size_t hash_ = content_hash(files_);
+  mutable std::size_t warned_hash_ = 0;
   mutable std::shared_ptr<Value> value_ = std::make_shared<Value>(load_());
 };
 
