@@ -174,6 +174,11 @@ std::string as_text(const v1::Report& report) {
   for (const auto& standing : report.standing())
     text += "  at the end    " + standing.stream() + "@" + std::to_string(standing.version()) + "  " +
             short_name(standing.last().type()) + " " + standing.last().json() + "\n";
+  return text + sums_text(report);
+}
+
+std::string sums_text(const v1::Report& report) {
+  std::string text;
   for (const auto& resource : report.resource())
     text += "  at the end    " + resource.name() + "  held " + std::to_string(resource.held()) + ", taken " +
             std::to_string(resource.taken()) + ", added " + std::to_string(resource.added()) + sum_caveat(report) + "\n";

@@ -23,6 +23,8 @@ namespace quadrille::casefile {
 
 /// For people: a line a run, and below it what differs.
 [[nodiscard]] std::string as_text(const v1::Report& report);
+/// Its lines on counted resources.
+[[nodiscard]] std::string sums_text(const v1::Report& report);
 
 /// One line of protobuf's JSON, without the line's end, and back. from_json throws std::runtime_error.
 [[nodiscard]] std::string to_json(const v1::Report& report);

@@ -42,7 +42,7 @@ class AsRecorded {
         bench_(part, participant),
         plan_(plan),
         queue_(plan.items.begin(), plan.items.end()),
-        keeps_events_(one.header().keeps_events()),
+        keeps_events_(one.header().keeps_events() || (one.header().for_test() && !one.header().takes_any_field())),
         carried_(one, report_) {}
 
   Report go() {

@@ -34,12 +34,17 @@ Watch watch_for(const runtime::Part& part, const Plan& plan, const PlannedRun& p
       if (item.run && item.run->record != nullptr && item.run->step->index == planned.step->index)
         for (const auto& effect : item.run->record->effect())
           if (effect.function() == "outside") watch.other_calls.push_back(&effect);
+  watch.had_event_to_undo = std::ranges::any_of(plan.items, [&](const Item& item) {
+    return item.run && item.run->step->declared->compensated_by == planned.step->declared->name &&
+           !item.recorded.empty();
+  });
   watch.said_no = std::ranges::any_of(recorded, [&](const Event& event) { return is_failure(part, event); });
   watch.recorded = recorded_outcome(part, *planned.step, recorded);
   return watch;
 }
 
 void describe_effects(const Watch& watch, casefile::v1::Run& line) {
+  line.set_assumed(watch.assumed);
   line.set_stopped(watch.unanswerable);
   for (const auto& asked : watch.asked) line.add_asked(asked);
   for (const auto& text : watch.effects.unchecked()) line.add_unchecked(text);

@@ -115,9 +115,14 @@ class Fuzzer {
     const auto report = run(all);
     const auto stopped = [](const Report& one) { return std::ranges::any_of(one.run(), &casefile::v1::Run::stopped); };
     if (stopped(undisturbed_) || stopped(report)) return Finding::not_checked;
-    if (divergence(undisturbed_, report, options_.tolerated).empty()) return Finding::same;
+    const bool is_open = std::ranges::any_of(report.run(), [&](const casefile::v1::Run& run) {
+      return !run.assumed().empty() || (base_.empty() && !run.error().empty() && run.start() == run.EVENT);
+    });
+    if (divergence(undisturbed_, report, options_.tolerated).empty())
+      return is_open ? Finding::not_checked : Finding::same;
     if (!broken_rule(role_.part, report).empty()) return Finding::broken;
-    return is_legal(role_.part, undisturbed_, report, options_.tolerated) ? Finding::legal : Finding::diverged;
+    if (!is_legal(role_.part, undisturbed_, report, options_.tolerated)) return Finding::diverged;
+    return is_open ? Finding::not_checked : Finding::legal;
   }
 
   bool is_wanted(const std::vector<Disturbance>& all) { return judge(all) == worst_; }

@@ -7,6 +7,8 @@
 namespace quadrille::rerun {
 namespace {
 
+constexpr const char* missing_reference = "23503";  ///< the SQLSTATE foreign_key_violation
+
 [[noreturn]] void throw_recorded(const control::v1::Effect& effect) {
   using control::v1::Effect;
   auto text = to_text(effect.error());
@@ -62,6 +64,7 @@ const ReplayedStep::Effect* ReplayedStep::answer_call(const Effect& call, const 
 void ReplayedStep::run_changed_query(const Effect& query, const Effect* recorded, const Execute& execute) const {
   const auto rows = "the rows of `" + to_text(query.argument(0)) + "`";
   const auto* replaced = recorded != nullptr ? recorded : watch_.effects.counterpart(query);
+  if (recorded != nullptr && recorded->redacted_result()) watch_.stop(rows);
   if (!tables_.can_run() || tables_.is_unlike(replaced)) {
     watch_.effects.note_unchecked(
         tables_.has_scratch()
@@ -74,7 +77,9 @@ void ReplayedStep::run_changed_query(const Effect& query, const Effect* recorded
   }
   execute();
   if (!watch_.compares_effects) watch_.asked.push_back(rows + " (answered by the scratch database)");
-  if (replaced == nullptr) watch_.assume(rows, "those of the scratch database are used");
+  // An empty table agrees with every recorded query that has found nothing.
+  if (replaced == nullptr || (recorded == nullptr && query.row().empty()))
+    watch_.assume(rows, "the scratch database has answered, and it has only the rows of the migrations");
 }
 
 const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Effect* recorded,
@@ -86,8 +91,14 @@ const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Ef
       if (&earlier == recorded) break;
       if (std::ranges::count(watch_.effects.unused(), &earlier) > 0) tables_.note_changed(earlier);
     }
-  const bool stands = has_result(recorded) && !(is_query && tables_.names_changed_table(statement)) &&
+  // Through a view or a trigger, a changed write can also reach a query that does not name its table.
+  const bool may_be_stale = is_query && tables_.has_changes();
+  const bool is_asked_again =
+      may_be_stale && (tables_.names_changed_table(statement) || (tables_.can_run() && !tables_.is_unlike(recorded)));
+  const bool stands = has_result(recorded) && !is_asked_again &&
                       !(tables_.can_run() && is_schema_error(recorded->sqlstate()));  // a migration may repair it
+  if (stands && may_be_stale)
+    watch_.effects.note_unchecked("whether a changed write affects a later query on another table");
   if (!stands) tables_.note_changed(sql);
   try {
     if (!stands && is_query)
@@ -95,8 +106,9 @@ const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Ef
     else if (tables_.can_run() && (!stands || recorded->exception() == Effect::NONE))
       execute();
   } catch (const SqlError& error) {
-    if (!stands && error.sqlstate() == "23503") watch_.stop("a row that `" + to_text(statement) + "` refers to");
-    if (!stands || (!is_query && is_schema_error(error.sqlstate()))) throw;
+    if (!stands && error.sqlstate() == missing_reference)
+      watch_.stop("a row that `" + to_text(statement) + "` refers to");
+    if (!stands || (!is_query && error.sqlstate() != missing_reference)) throw;
     tables_.abandon();
   }
   return stands ? recorded : nullptr;

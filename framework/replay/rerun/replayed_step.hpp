@@ -12,7 +12,9 @@ class ReplayedStep final : public runtime::EffectStep {
   ReplayedStep(Step& inner, Watch& watch, OwnTables& tables) : EffectStep(inner), watch_(watch), tables_(tables) {}
 
   [[nodiscard]] std::chrono::system_clock::time_point now() const override;
-  [[nodiscard]] bool undoes_calls() override { return !watch_.has_diverged && watch_.effects.has_effects(); }
+  [[nodiscard]] bool undoes_calls() override {
+    return !(watch_.has_diverged && watch_.had_event_to_undo) && watch_.effects.has_effects();
+  }
   [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override;
 
  private:

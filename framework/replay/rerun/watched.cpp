@@ -124,6 +124,9 @@ void WatchedParticipant::watch(Watch& watch) {
 void WatchedParticipant::end_run(bool keeps) {
   if (!keeps) ledger_ = ledger_before_;
   tables_.end_step(keeps);
+  if (tables_.has_scratch() && !tables_.can_run() &&
+      std::ranges::count(watch_->performed, "sql", &control::v1::Effect::function) > 0)
+    watch_->effects.note_unchecked("SQL on the scratch database, which has refused or missed a statement of this saga");
   if (watch_->record == nullptr) return;
   const bool was_kept = watch_->record->error().empty();
   if (was_kept && watch_->unanswerable) tables_.abandon();  // the recorded result stands in, but its writes are missing

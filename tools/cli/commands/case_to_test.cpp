@@ -65,6 +65,10 @@ cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case
     for (const auto& missing : step.asked())
       std::cerr << terminal::printable("warning: the test may fail in " + step.step() + " until you add " + missing)
                 << "\n";
+  for (const auto& step : report.run())
+    for (const auto& reason : step.unchecked())
+      if (options.accepts)
+        std::cerr << terminal::printable("warning: not checked in " + step.step() + ": " + reason) << "\n";
   if (std::ranges::any_of(report.run(), [](const auto& step) { return !step.unlike_scratch().empty(); }))
     std::cerr << "warning: the migrations of " << program.participant
               << " lack rows that the saga saw; the test marks where to add them\n";

@@ -1,6 +1,7 @@
 #include "replay/cases/course.hpp"
 
 #include "core/timestamp.hpp"
+#include "replay/casefile/report_text.hpp"
 
 #include <algorithm>
 #include <map>
@@ -90,12 +91,13 @@ class Play {
         *next.saga.add_event() = event;
     for (const auto& player : players_) {
       const auto report = run(player, heard);
+      next.sums += casefile::sums_text(report);
       identities_.restart();
       std::map<std::string, std::string> ids;
       for (const auto& run : report.run()) {
         for (const auto& event : run.event()) *next.saga.add_event() = placed(event, run, ids);
-        if (run.stopped())
-          next.unchecked.push_back(player.participant + ": " + run.step() + " needs " + *run.asked().rbegin());
+        if (const auto needed = run.stopped() ? *run.asked().rbegin() : run.assumed(); !needed.empty())
+          next.unchecked.push_back(player.participant + ": " + run.step() + " needs " + needed);
         else if (!run.error().empty())
           next.waits.push_back(player.participant + ": " + run.step() + ": " + run.error());
       }

@@ -21,6 +21,7 @@ struct Course {
   casefile::v1::Case saga;
   std::vector<std::string> waits;  ///< steps that fail to the end, with their errors
   std::vector<std::string> unchecked{};  ///< steps that the recording cannot answer, with what they need
+  std::string sums{};                    ///< a line for each counted resource
 };
 
 /// Lets the saga take another course: each player runs its steps on what the others say, round after round, until

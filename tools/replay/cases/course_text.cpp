@@ -147,7 +147,7 @@ std::string as_text(const Case& recorded, const Course& unchanged, const Course&
   auto text = "the saga as a whole\n  recorded    " + teller.end(recorded) + "\n";
   if (const auto different = lines(unchanged); !different.empty())
     text += "  unchanged   " + teller.end(unchanged.saga) + ", by the current programs\n" + different;
-  text += "  varied      " + teller.end(course.saga) + "\n" + lines(course) + teller.verdict(course);
+  text += "  varied      " + teller.end(course.saga) + "\n" + lines(course) + course.sums + teller.verdict(course);
   return text;
 }
 

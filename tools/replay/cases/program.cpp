@@ -79,7 +79,10 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
   const auto file = folder.path() / "cases";
   const auto answer = folder.path() / "answer";
   std::ofstream output(file, std::ios::binary);
-  for (const auto& one : cases) casefile::write(one, output);
+  for (auto one : cases) {
+    one.mutable_header()->set_takes_any_field(true);
+    casefile::write(one, output);
+  }
   output.close();
   if (!output) throw std::runtime_error("cannot write " + file.string() + "; set TMPDIR to a folder with free space");
 

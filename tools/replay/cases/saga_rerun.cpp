@@ -37,7 +37,7 @@ std::map<std::string, std::string> doubtful_events(const SagaRerun& rerun) {
   for (const auto& [program, report] : rerun.reports) {
     if (!report.key().empty() && report.could_not().empty()) carriers.insert(report.participant());
     for (const auto& run : report.run())
-      if (run.stopped() || run.verdict() == casefile::v1::NEW_ERROR ||
+      if (run.stopped() || !run.assumed().empty() || run.verdict() == casefile::v1::NEW_ERROR ||
           (report.key().empty() && run.verdict() == casefile::v1::DIFFERENT))
         without_result.emplace(report.participant(), run.cause_id());
   }
@@ -46,13 +46,13 @@ std::map<std::string, std::string> doubtful_events(const SagaRerun& rerun) {
   for (const auto* events : {&rerun.saga.event(), &carried})
     for (const auto& event : *events) {
       const auto& cause = event.causation_id();
-      const auto what = "its trigger, which rests on the recorded " + short_name(event.type());
+      const auto what = "its trigger, which rests on " + short_name(event.type());
       if (doubts.contains(cause))
         doubts[event.id()] = doubts.at(cause);
       else if (without_result.contains({event.source(), cause}))
-        doubts[event.id()] = what + ", whose step gave no result to carry on";
+        doubts[event.id()] = what + " from a step without a checked result";
       else if (!carriers.contains(event.source()) && std::ranges::count(carried, cause, &RecordedEvent::id) > 0)
-        doubts[event.id()] = what + "; pass a current program of " + event.source() + " too";
+        doubts[event.id()] = what + " as recorded; pass a current program of " + event.source() + " too";
     }
   return doubts;
 }
