@@ -47,7 +47,7 @@ class CardDeployment : public ::testing::Test {
       append(user, "tls-certificate = " + file("client.pem") + "\ntls-key = " + file("client.key"));
     append("tracker", "http-certificate = " + file("server.pem") + "\nhttp-key = " + file("server.key"));
     append("payment", "bank-url = http://127.0.0.1:" + std::to_string(bank_port_));
-    nats_.emplace(embedded::NatsServer::Options{
+    nats_ = std::make_unique<embedded::NatsServer>(embedded::NatsServer::Options{
         .folder = path_ / "nats",
         .port = port,
         .extra_config =
@@ -148,7 +148,7 @@ class CardDeployment : public ::testing::Test {
                                       .environment = {{"PORT", std::to_string(bank_port_)}},
                                       .directory = path_}};
   embedded::PostgresServer postgres_{{.folder = path_ / "postgres"}};
-  std::optional<embedded::NatsServer> nats_;
+  std::unique_ptr<embedded::NatsServer> nats_;
   std::list<Instance> instances_;
 
  private:
