@@ -8,7 +8,7 @@ new_container() {
   home=$WORK/containers/$1/srv/webshop
   rm -rf "$WORK/containers/$1"
   mkdir -p "$home/handover"
-  cp -r compose contracts migrations "$home"
+  cp -r --parents compose/write-settings.sh contracts migrations "$home"
 }
 
 # has_only_own_passwords PARTICIPANT FOLDER_WITH_ALL_SETTINGS
@@ -91,7 +91,7 @@ run_job() {
   pod=$(kubectl get "$1" -o json | jq .spec.template)
   while read -r container; do
     prepare_container job "$pod" "$container"
-    "${command[@]}"
+    "${command[@]}" || exit
   done < <(jq -c '.spec | .initContainers[], .containers[]' <<<"$pod")
 }
 

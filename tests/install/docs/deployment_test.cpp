@@ -93,6 +93,7 @@ TEST_F(DeploymentGuide, CompletesAnOrderAfterEightCommands) {
   const auto commands = std::regex_replace(steps({1, 2, 3, 4, 5}) + page_[5].text, std::regex("\\\\\n"), "");
   EXPECT_LE(std::ranges::count(commands, '\n'), 8);
   EXPECT_EQ(commands.find_first_of(";&|"), std::string::npos);
+  EXPECT_THAT(steps({7}), ::testing::HasSubstr("Prefer: wait=")) << "a reader pastes the order's commands only once";
   prepare_servers();
   follow(R"sh(
     psql -X "$SUPERUSER" -c "CREATE ROLE admin LOGIN CREATEDB CREATEROLE PASSWORD 'secret'"
