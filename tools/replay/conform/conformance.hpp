@@ -62,6 +62,8 @@ class Conformance {
   /// `now`: for what is past its deadline. `with_keys`: findings name a saga by its business key first.
   [[nodiscard]] Report finish(TimePoint now, bool with_keys = false);
 
+  [[nodiscard]] const history::Instances& instances() const { return instances_; }
+
  private:
   /// The same fault in many instances is one finding with a number and an example.
   struct Tally {
