@@ -56,16 +56,25 @@ class CommandFormatter final : public CLI::Formatter {
     return option->get_description() + (notes.empty() ? "" : " (" + notes + ")");
   }
 
+#if CLI11_VERSION_MAJOR == 2 && CLI11_VERSION_MINOR < 5
+  std::string make_expanded(const CLI::App* app) const override {
+    return app->get_name().empty() ? make_section(app) : Formatter::make_expanded(app);
+  }
+#else
+  std::string make_expanded(const CLI::App* app, CLI::AppFormatMode mode) const override {
+    return app->get_name().empty() ? make_section(app) : Formatter::make_expanded(app, mode);
+  }
+#endif
+
+ private:
   /// A group of options is a section like the others.
-  std::string make_expanded(const CLI::App* group) const override {
-    if (!group->get_name().empty()) return Formatter::make_expanded(group);
+  std::string make_section(const CLI::App* group) const {
     const auto options = group->get_options(
         [group](const CLI::Option* option) { return !option->get_group().empty() && option != group->get_help_ptr(); });
     return make_group(group->get_group() + (group->get_require_option_max() == 1 ? " (one of these)" : ""), false,
                       options);
   }
 
- private:
   std::set<std::string> variables_;
 };
 
