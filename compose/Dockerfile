@@ -6,7 +6,8 @@ COPY . /quadrille/
 RUN --mount=type=cache,target=/root/.cache/ccache /quadrille/tools/setup/image/install-quadrille
 
 FROM quadrille AS build
-RUN quadrille new project --template card --folder /source \
+WORKDIR /source
+RUN quadrille new project --template card \
  && cmake -S /source/cardshop -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release -DBUILD_TESTING=OFF \
  && ninja -C /build \
  && /quadrille/tools/setup/image/collect /image /build/bin/*
