@@ -1,5 +1,6 @@
 #include "replay/step_values.hpp"
 
+#include "core/sql_statement.hpp"
 #include "core/utf8.hpp"
 
 #include <google/protobuf/text_format.h>
@@ -60,6 +61,9 @@ std::string result_text(const control::v1::Effect& effect) {
   if (function == "release" || function == "settle") return std::to_string(effect.number());
   if (function == "outside") return effect.answer().empty() ? "(empty)" : answer_text(effect.answer());
   if (function != "sql" && function != "calls") return {};
+  if (effect.function() == "sql" && effect.row().empty() && effect.argument_size() > 0 &&
+      !asks_for_rows(effect.argument(0)))
+    return "done";  // the number of changed rows is not recorded
   return std::to_string(effect.row_size()) + (effect.row_size() == 1 ? " row" : " rows");
 }
 

@@ -41,6 +41,7 @@ class AsRecorded {
         tables_(participant.tables()),
         bench_(part, participant),
         plan_(plan),
+        header_(one.header()),
         queue_(plan.items.begin(), plan.items.end()),
         keeps_events_(one.header().keeps_events() || (one.header().for_test() && !one.header().takes_any_field())),
         carried_(one, report_) {}
@@ -119,6 +120,11 @@ class AsRecorded {
     if (!events.empty()) expect_timers(run, events, did);
     forget_changed_timers(did, changes);
     append(std::move(events), item.at);
+    if (!run.skipped_attempt || changes) return;
+    run.record_index = *std::exchange(run.skipped_attempt, std::nullopt);
+    run.record = &header_.step_record(run.record_index);
+    run.recorded_error.clear();
+    queue_.push_front(std::move(item));
   }
 
   Did attempt(const PlannedRun& run, const std::vector<Event>& recorded, TimePoint at, bool only_if_silent) {
@@ -280,6 +286,7 @@ class AsRecorded {
   OwnTables& tables_;
   Bench bench_;
   const Plan& plan_;
+  const casefile::v1::Header& header_;
   std::list<Item> queue_;
   std::list<Run> lines_;
   std::map<std::string, std::uint64_t> versions_;  ///< number of recorded events so far, by key

@@ -116,7 +116,8 @@ class Fuzzer {
     const auto stopped = [](const Report& one) { return std::ranges::any_of(one.run(), &casefile::v1::Run::stopped); };
     if (stopped(undisturbed_) || stopped(report)) return Finding::not_checked;
     const bool is_open = std::ranges::any_of(report.run(), [&](const casefile::v1::Run& run) {
-      return !run.assumed().empty() || (base_.empty() && !run.error().empty() && run.start() == run.EVENT);
+      const bool gave_up = run.said().empty() && run.note().starts_with("had waited") && is_step_failure(run.note());
+      return !run.assumed().empty() || gave_up || (base_.empty() && !run.error().empty() && run.start() == run.EVENT);
     });
     if (divergence(undisturbed_, report, options_.tolerated).empty())
       return is_open ? Finding::not_checked : Finding::same;

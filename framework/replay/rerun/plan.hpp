@@ -27,6 +27,8 @@ struct PlannedRun {
   int record_index = 0;                             ///< of `record` in the case
   bool pending = false;                             ///< the participant has not attempted it yet
   bool is_new = false;                              ///< its trigger exists only in the rerun
+  /// The index of the last attempt's record, if `record` is of a failed attempt and another step has won since.
+  std::optional<int> skipped_attempt;
 };
 
 /// One transaction of the participant: a run with what it recorded, or events whose run the record does not explain.
@@ -44,6 +46,11 @@ struct Plan {
   bool ended = false;
   std::string could_not;  ///< why it cannot be run; empty when it can
 };
+
+/// Whether a step's error is more than a wait for another event.
+[[nodiscard]] inline bool is_step_failure(const std::string& error) {
+  return !error.empty() && error != "(redacted)" && error.find(NotYet("").what()) == std::string::npos;
+}
 
 [[nodiscard]] PlannedRun timer_run(const runtime::PlannedStep& step, const Event& armed_by);
 [[nodiscard]] Plan plan(const runtime::Part& part, const casefile::v1::Case& one);

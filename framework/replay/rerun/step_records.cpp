@@ -45,7 +45,13 @@ void add_eventless_run(const runtime::Part& part, const StepRecord& record, Plan
   }
 }
 
+/// The last attempt counts, unless it has done nothing because a timeout or another step ended the failures before it.
 void attach_record(const StepRecord& record, int index, PlannedRun& run) {
+  if (run.record != nullptr && is_step_failure(run.record->error()) && record.version() > run.record->version() &&
+      record.error().empty() && record.event_id().empty() && record.effect().empty()) {
+    run.skipped_attempt = index;
+    return;
+  }
   run.record_index = index;
   run.record = &record;
   run.recorded_error = record.error();
@@ -91,8 +97,7 @@ void attach_step_records(const runtime::Part& part, const casefile::v1::Case& on
     if (record.participant() != part.name() || record.step().empty()) continue;
     if (record.event_id().empty() && !is_planned(record, plan)) add_eventless_run(part, record, plan);
     for (auto& item : plan.items)
-      if (item.run && is_record_of(record, item, one.header().has_variation()))
-        attach_record(record, index, *item.run);  // the last attempt wins
+      if (item.run && is_record_of(record, item, one.header().has_variation())) attach_record(record, index, *item.run);
   }
   if (!one.header().step_record().empty()) mark_pending(plan);
 }

@@ -76,6 +76,7 @@ struct BuggyShipping : Shipping {
   ShipResult ship(const PaymentCharged& order, Step& step) override {
     generated_effects(step, 3, false);
     if (has_bug(step, "stuck")) throw quadrille::Error(quadrille::Disposition::park, "no carrier");
+    if (has_bug(step, "late")) throw std::runtime_error("the carrier is busy");
     const std::string comparison = has_bug(step, "query") ? ">" : ">=";
     if (step.query("SELECT 1 FROM carriers WHERE lines " + comparison + " $1", order.lines_size()).empty())
       return Step::refuse<ShipmentRefused>("no carrier");

@@ -211,9 +211,9 @@ void add_vary(CLI::App& cases, int& exit_code) {
     std::vector<Case> varied;
     for (const auto& one : all) varied.push_back(cases::vary(one, "", changes));
     note_changed_steps(programs, all);
+    std::cout << "each participant alone, on the recorded events of the others\n";
     exit_code = print_reruns(programs, varied, options->fuzz, {options->file}, false, false);
     if (options->fuzz.tries > 0) return;
-    std::cout << "Above, each participant runs alone, on the recorded events of the others.\n";
     if (!options->twice.empty()) std::cout << "The runs above bypass the inbox. In the whole saga, it drops the duplicate.\n";
     for (const auto& one : all) std::cout << terminal::printable_lines(course_of(one, programs, changes));
   });

@@ -144,10 +144,11 @@ std::string as_text(const Case& recorded, const Course& unchanged, const Course&
     for (const auto& step : one.unchecked) text += "    not checked " + step + "\n";
     return text;
   };
+  const auto end_of = [&](const Course& one) { return one.unchecked.empty() ? teller.end(one.saga) : "not known"; };
   auto text = "the saga as a whole\n  recorded    " + teller.end(recorded) + "\n";
   if (const auto different = lines(unchanged); !different.empty())
-    text += "  unchanged   " + teller.end(unchanged.saga) + ", by the current programs\n" + different;
-  text += "  varied      " + teller.end(course.saga) + "\n" + lines(course) + course.sums + teller.verdict(course);
+    text += "  unchanged   " + end_of(unchanged) + ", by the current programs\n" + different;
+  text += "  varied      " + end_of(course) + "\n" + lines(course) + course.sums + teller.verdict(course);
   return text;
 }
 

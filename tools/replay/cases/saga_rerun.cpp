@@ -63,7 +63,7 @@ void note_doubts(SagaRerun& rerun, bool has_settled) {
   const bool has_changes = header.carried_event_size() + header.dropped_event_size() > 0;
   for (auto& [program, report] : rerun.reports) {
     for (auto& run : *report.mutable_run()) {
-      if (run.step().empty() || run.dropped() || run.verdict() == casefile::v1::VARIED) continue;
+      if (run.step().empty() || run.verdict() == casefile::v1::VARIED) continue;
       if (doubts.contains(run.cause_id())) run.add_unchecked(doubts.at(run.cause_id()));
       if (!has_settled) run.add_unchecked("its trigger, because a step returns other events in every rerun");
       if (report.key().empty() && (has_changes || run.verdict() == casefile::v1::DIFFERENT))

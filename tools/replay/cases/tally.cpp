@@ -134,7 +134,7 @@ std::string Tally::as_text() const {
   }
   for (const auto& report : differing_) text += "\n" + casefile::as_text(report);
   if (differing_.size() < differ_)
-    text += "\nand " + std::to_string(differ_ - differing_.size()) + " more; --show N prints more\n";
+    text += "\nand " + std::to_string(differ_ - differing_.size()) + " more; --show N prints that many sagas in full\n";
   return text;
 }
 

@@ -68,6 +68,10 @@ class TestWriter {
 
   void add(const JointRuns& runs) {
     const auto& first = *runs.front();
+    if (failed_keys_.contains(first.key())) {
+      if (!first.step().empty()) body_ += "  // " + first.step() + " is left out, because it ran after that failure.\n";
+      return;
+    }
     if (first.verdict() == casefile::v1::NOT_RUN) {
       for (const auto& said : first.recorded()) body_ += "  scenario.given(" + message(said) + ");\n";
       return;
@@ -85,6 +89,7 @@ class TestWriter {
         continue;
       }
       unfinished |= !run->recorded_error().empty() || run->verdict() == casefile::v1::IN_FLIGHT;
+      if (!run->recorded_error().empty()) failed_keys_.insert(run->key());
       if (!run->recorded_error().empty())
         body_ += "  // " + run->step() +
                  " failed when it was recorded: " + contract::cpp_literal(run->recorded_error()) + "\n";
@@ -127,7 +132,8 @@ class TestWriter {
     if (!run.error().empty())
       throw std::runtime_error("--accept: step " + run.step() + " has no result: " + run.error() +
                                (run.unchecked().empty() ? "" : " (not checked: " + run.unchecked(0) + ")") +
-                               "; otherwise write the test without --accept, and correct its expectation in the file");
+                               "; choose another participant with --participant, or write the test without --accept "
+                               "and correct its expectation in the file");
   }
 
   void prepare(const Run& run, bool is_finished) {
@@ -195,6 +201,7 @@ class TestWriter {
   const TestNames& names_;
   const bool accepts_;
   const bool has_database_ = !names_.migrations.empty();
+  std::set<std::string> failed_keys_;
   std::set<std::string> headers_;
   std::string body_;
   int runs_ = 0;
