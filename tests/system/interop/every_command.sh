@@ -21,7 +21,7 @@ try_contract_commands() {
   calmly 'nothing to deploy' quadrille can-deploy contracts --deployed "$QUADRILLE_NATS_URL"
   calmly '"durable_name": "shipping' quadrille export contracts --format streams
   calmly OrderExpired quadrille export contracts --format asyncapi --of shipping
-  printf 'shipping\tShip\t\tpurchase.ParcelShipped\t1\n' >taken.tsv
+  printf 'payment\tCharge\t\tpurchase.PaymentCharged\t1\n' >taken.tsv
   calmly Refund quadrille coverage contracts --record taken.tsv
   prints . quadrille explain QDR119
   prints . quadrille completion
