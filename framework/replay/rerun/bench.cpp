@@ -115,8 +115,11 @@ void Bench::describe(casefile::v1::Report& report) {
     standing.set_version(history->second.back().version);
     *standing.mutable_last() = to_said(part_, history->second.back());
   }
-  for (const auto& [name, resource] : participant_.ledger())
+  for (auto [name, resource] : participant_.ledger()) {
+    // The runtime itself frees the holds of a step that refuses.
+    if (const auto quantity = transaction->quantities().find(name)) resource.set_held(quantity->held);
     if (resource.held() != 0 || resource.taken() != 0 || resource.added() != 0) *report.add_resource() = resource;
+  }
 }
 
 }  // namespace quadrille::rerun

@@ -24,14 +24,6 @@ constexpr const char* missing_reference = "23503";  ///< the SQLSTATE foreign_ke
 
 }  // namespace
 
-std::chrono::system_clock::time_point ReplayedStep::now() const {
-  const auto scheduled = EffectStep::now();
-  if (watch_.record == nullptr) return scheduled;
-  // A variation knows when the trigger was recorded, which is a moment off the time that the step saw.
-  const std::chrono::system_clock::time_point recorded(std::chrono::microseconds(watch_.record->time_us()));
-  return scheduled < recorded + std::chrono::seconds(1) ? recorded : scheduled;
-}
-
 const google::protobuf::Message* ReplayedStep::recorded_outcome() const {
   watch_.used_outcome = true;
   if (watch_.recorded && watch_.record != nullptr) watch_.effects.note_derived_answer();

@@ -11,7 +11,9 @@ class ReplayedStep final : public runtime::EffectStep {
  public:
   ReplayedStep(Step& inner, Watch& watch, OwnTables& tables) : EffectStep(inner), watch_(watch), tables_(tables) {}
 
-  [[nodiscard]] std::chrono::system_clock::time_point now() const override;
+  [[nodiscard]] std::chrono::system_clock::time_point now() const override {
+    return EffectStep::now() + watch_.time_offset;
+  }
   [[nodiscard]] bool undoes_calls() override {
     return !(watch_.has_diverged && watch_.had_event_to_undo) && watch_.effects.has_effects();
   }

@@ -46,6 +46,13 @@ void note_other_order(const Plan& plan, const Item* item, const std::set<const I
       tables.note_changed(*other.run->record);
 }
 
+TimePoint::duration time_offset(const PlannedRun& run, TimePoint now, TimePoint::duration& largest) {
+  const auto offset = TimePoint(std::chrono::microseconds(run.record != nullptr ? run.record->time_us() : 0)) - now;
+  if (offset < -std::chrono::seconds(1)) return run.start == casefile::v1::Run::TIMER ? largest : TimePoint::duration();
+  largest = std::max(largest, offset);
+  return offset;
+}
+
 std::string scope_only(const std::string& trace_context) {
   return Scope::of(trace_context).into("00-" + std::string(32, '1') + "-" + std::string(16, '1') + "-00");
 }

@@ -23,6 +23,10 @@ void correlate(const runtime::Part& part, const runtime::PlannedStep& step, Tran
 /// Marks the tables that `item` does not find as it did in the recording, because other runs are `done` before it.
 void note_other_order(const Plan& plan, const Item* item, const std::set<const Item*>& done, OwnTables& tables);
 
+/// What a run adds to the variation's clock to see its recorded time, unless it is over a second late. A timer without
+/// such a time adds the `largest` offset so far, so that it never seems early to the step that armed it.
+[[nodiscard]] TimePoint::duration time_offset(const PlannedRun& run, TimePoint now, TimePoint::duration& largest);
+
 /// A trace context with the same rounds and items, and without random ids.
 [[nodiscard]] std::string scope_only(const std::string& trace_context);
 

@@ -241,6 +241,8 @@ class Varied {
     note_other_order(plan_, source, done_, participant_.tables());
     auto& watch = call.watch = watch_for(part_, plan_, call.run, source != nullptr ? source->recorded : std::vector<Event>());
     watch.has_diverged = true;
+    // An orchestrator measures its timeouts across its runs, so they all need one clock.
+    if (!part_.orchestrates()) watch.time_offset = time_offset(call.run, now(), largest_offset_);
     participant_.watch(watch);
     WatchedParticipant::Outcome outcome;
     try {
@@ -373,6 +375,7 @@ class Varied {
   std::set<const Item*> stopped_;  ///< parked because the recording lacks an answer
   std::vector<Call> calls_;
   std::map<std::string, std::string> first_errors_;
+  TimePoint::duration largest_offset_{};
   int repetitions_ = 0;
   std::vector<std::string> last_types_;
   Report report_;

@@ -39,6 +39,7 @@ struct Watch {
   std::vector<control::v1::Effect> performed;           ///< with their results
   std::string assumed;                                  ///< the last answer that is only a guess
   bool had_event_to_undo = false;  ///< so the recorded effects are not those of an early compensation
+  TimePoint::duration time_offset{};  ///< of Step::now() from the clock of a variation
   bool stopped_at_new_query = false;
 
   /// Ends the step, which needs `what`. Its result no longer counts, even if it catches the exception.

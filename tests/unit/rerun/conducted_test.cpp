@@ -165,5 +165,21 @@ TEST_F(ConductedCase, TakesAnotherCourseWhereAReplyIsLost) {
   EXPECT_THAT(told(one, {{Change::Kind::twice, "StockReserved", {}}}), Not(HasSubstr("\n    ")));
 }
 
+TEST_F(ConductedCase, TimesOutInAVariationAlthoughItsStepsSawLaterTimes) {
+  put("shelf", "item/clock", 1);
+  auto one = recorded(begin());
+  orchestrated::checkout::CheckoutService checkout;
+  const auto report = rerun::Rerunner(checkout).run(one);
+  for (const auto& run : report.run()) {
+    auto& record = *one.mutable_header()->add_step_record();
+    record.set_participant("checkout");
+    record.set_step(run.step());
+    record.set_key(run.key());
+    record.set_cause_id(run.cause_id());
+    record.set_time_us((run.at().seconds() + 2) * 1'000'000);
+  }
+  EXPECT_THAT(told(one, {{Change::Kind::drop, "StockReserved", {}}}), HasSubstr("varied      CANCELLED"));
+}
+
 }  // namespace
 }  // namespace quadrille

@@ -205,7 +205,7 @@ TEST(Rerun, AnswersForTheOutsideFromWhatWasSaidAndCallsNobody) {
 }
 
 /// Asks the world.
-class Curious final : public shop::payment::v1::PaymentSteps<shop::payment::Payment> {
+class Curious : public shop::payment::v1::PaymentSteps<shop::payment::Payment> {
  public:
   shop::payment::v1::AuthorizeOutcome authorize(const shop::order::v1::OrderPlaced&, const shop::payment::Payment&,
                                                 Step& step) override {
@@ -236,6 +236,22 @@ TEST(Rerun, SaysWhatAStepAskedThatIsNotRecordedAndWhatItThrows) {
   EXPECT_EQ(runs["Capture"].verdict(), casefile::v1::NOT_RECORDED);
   EXPECT_EQ(runs["Void"].verdict(), casefile::v1::NEW_ERROR);
   EXPECT_EQ(runs["Void"].error(), "out of paper");
+}
+
+TEST(Rerun, ReportsNoHoldOfAStepThatRefuses) {
+  struct Refusing : Curious {
+    shop::payment::v1::AuthorizeOutcome authorize(const shop::order::v1::OrderPlaced&, const shop::payment::Payment&,
+                                                  Step& step) override {
+      EXPECT_TRUE(step.hold("box", 1));
+      shop::payment::v1::AuthorizeOutcome outcome;
+      outcome.mutable_declined();
+      return outcome;
+    }
+  } refusing;
+  shop::payment::PaymentService payment;
+  const auto report = Rerunner(refusing).run(cases_of(shop::record_shop(payment, 1)).front());
+  EXPECT_EQ(report.run(0).verdict(), casefile::v1::DIFFERENT);
+  EXPECT_EQ(report.resource_size(), 0) << casefile::as_text(report);
 }
 
 }  // namespace
