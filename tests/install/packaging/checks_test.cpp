@@ -70,6 +70,19 @@ TEST_F(SourceChecks, LintReportsOnlySelectedFilesOfAUnityBuild) {
   EXPECT_EQ(lint(write("unbuilt.cpp", "")).exit_code, 2);
 }
 
+TEST_F(SourceChecks, LintGivesAHeaderTheCommandOfTheTargetThatIncludesIt) {
+  std::string entries;
+  for (const std::string target : {"first", "second"}) {
+    write(target + "/shop/a.hpp", "#include \"" + target + ".hpp\"");
+    write(target + "/" + target + ".hpp", "");
+    entries += R"(,{"directory": "/", "command": "c++ -I)" + (folder_.path() / target).string() +
+               R"( -o a.o -c a", "file": ")" + write(target + ".cpp", "#include \"shop/a.hpp\"") + "\"}";
+  }
+  write("compile_commands.json", "[" + entries.substr(1) + "]");
+  const auto answer = lint(folder_.path() / "second/shop/a.hpp");
+  EXPECT_EQ(answer.exit_code, 0) << answer.output;
+}
+
 TEST_F(SourceChecks, LintRecognizesScriptsAndSkipsExemptFiles) {
   expect_finding(lint(write("script", "#!/bin/sh\ncat $1")), "SC2086");
   EXPECT_EQ(lint("tools/setup/lib/setup.sh").exit_code, 0);

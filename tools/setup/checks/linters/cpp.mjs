@@ -38,37 +38,22 @@ function readCommands(build) {
 }
 
 /**
- * Whether an include refers to a header. If several headers match the name, it must be the nearest to the includer.
- * @param {string} includer
- * @param {string} name
- * @param {string} header
- * @param {Iterable<string>} files
+ * Gives each header the command of a source that includes it, directly or through the fewest other headers. An include
+ * is looked up as the compiler does it, because headers of different targets may have the same name.
+ * @param {Map<string, CompileCommand>} commands Of the sources; the earlier ones are preferred.
+ * @returns {Map<string, CompileCommand>}
  */
-function refersTo(includer, name, header, files) {
-  if (!header.endsWith(`/${name}`)) return false;
-  /** @param {string} file */
-  const distance = file => path.relative(includer, file).split('/').length;
-  return ![...files].some(other => other !== header && other.endsWith(`/${name}`) && distance(other) <= distance(header));
-}
-
-/**
- * A header borrows the command of the first source that includes it, directly or through other headers.
- * @param {string} file
- * @param {Map<string, CompileCommand>} commands
- * @param {Map<string, string[]>} includes
- */
-function commandFor(file, commands, includes) {
-  const candidates = new Set([file]);
-  for (const candidate of candidates) {
-    const command = commands.get(candidate);
-    if (command) return command;
-    for (const [includer, names] of includes) {
-      const matches = names.some(name => candidate === path.resolve(includer, '..', name) ||
-                                         (name.includes('/') && refersTo(includer, name, candidate, includes.keys())));
-      if (matches) candidates.add(includer);
+function withHeaders(commands) {
+  const all = new Map(commands);
+  for (const [file, entry] of all) {
+    const flags = [...entry.command.matchAll(/ (?:-I|-isystem )(?:"([^"]+)"|(\S+))/g)];
+    const folders = [path.dirname(file), ...flags.map(flag => path.resolve(entry.directory, flag[1] ?? flag[2]))];
+    for (const name of includesOf(file)) {
+      const found = folders.map(folder => path.resolve(folder, name)).find(fs.existsSync);
+      if (found && !all.has(fs.realpathSync(found))) all.set(fs.realpathSync(found), entry);
     }
   }
-  throw new Error(`no target compiles or includes ${file}; add it to a target and build again`);
+  return all;
 }
 
 /**
@@ -133,19 +118,20 @@ async function lintGroup(group, build) {
 
 /**
  * @param {string[]} files The files to check.
- * @param {string[]} allFiles Every C++ file of the repository.
  * @param {string} build Absolute path of a build folder in which the generated headers exist.
  * @returns {Promise<boolean>} Whether all are clean.
  */
-export async function lintCpp(files, allFiles, build) {
+export async function lintCpp(files, build) {
   if (files.length === 0) return true;
-  const commands = readCommands(build);
+  const selected = new Set(files.map(name => path.resolve(name)));
+  const sources = [...readCommands(build)];
   // Selected files come first, so that a header joins a unit that is checked anyway.
-  const includes = new Map([...files, ...allFiles].map(file => [path.resolve(file), includesOf(file)]));
+  const commands = withHeaders(new Map([...sources.filter(([file]) => selected.has(file)), ...sources]));
   /** @type {Map<CompileCommand, string[]>} */
   const units = new Map();
-  for (const file of files.map(name => path.resolve(name))) {
-    const command = commandFor(file, commands, includes);
+  for (const file of selected) {
+    const command = commands.get(file);
+    if (!command) throw new Error(`no target compiles or includes ${file}; add it to a target and build again`);
     units.set(command, [...units.get(command) ?? [], file]);
   }
 

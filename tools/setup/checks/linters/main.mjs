@@ -52,7 +52,7 @@ async function main() {
   const results = [
     shell.length === 0 || await passes(['shellcheck', '--external-sources', ...shell]),
     await lintJavaScript(javascript),
-    await lintCpp(cpp, all.filter(isCpp), build),
+    await lintCpp(cpp, build),
   ];
   return results.every(Boolean) ? 0 : 1;
 }
