@@ -19,8 +19,8 @@ class JetStreamBroker final : public Broker {
       : warn_(settings.warn),
         relay_(settings, "relay", false),
         consume_(settings, "consume", true),
-        publisher_(relay_, settings.publish_timeout, settings.duplicate),
-        hurried_(consume_, settings.publish_timeout, settings.duplicate) {}
+        publisher_(relay_, sequences_, settings.publish_timeout, settings.duplicate),
+        hurried_(consume_, sequences_, settings.publish_timeout, settings.duplicate) {}
 
   void ensure(const Topology& wanted) override {
     auto completed = std::make_shared<Topology>(wanted);
@@ -37,6 +37,7 @@ class JetStreamBroker final : public Broker {
     return deployed_filter(consume_, topology()->stream, consumer);
   }
   [[nodiscard]] bool layout_changed() override { return connected() && layout_watch_.differs(consume_, *topology()); }
+  [[nodiscard]] SequenceWatch& sequences() { return sequences_; }
   [[nodiscard]] std::vector<Published> publish(std::span<const Message> messages) override {
     return messages.size() <= few ? hurried_.publish(messages) : publisher_.publish(messages);
   }
@@ -88,6 +89,7 @@ class JetStreamBroker final : public Broker {
   mutable std::mutex mutex_;
   std::shared_ptr<const Topology> current_ = std::make_shared<Topology>();
   LayoutWatch layout_watch_{false};
+  SequenceWatch sequences_;
   Connection relay_;
   Connection consume_;
   Publisher publisher_;
@@ -101,5 +103,7 @@ std::unique_ptr<Broker> connect(const JetStreamSettings& settings) {
 }
 
 Connection& connection_of(Broker& broker) { return dynamic_cast<JetStreamBroker&>(broker).requests(); }
+
+SequenceWatch& sequence_watch_of(Broker& broker) { return dynamic_cast<JetStreamBroker&>(broker).sequences(); }
 
 }  // namespace quadrille::jetstream

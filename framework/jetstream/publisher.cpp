@@ -16,8 +16,9 @@ std::string id_of(natsMsg* message) {
 
 }  // namespace
 
-Publisher::Publisher(Connection& connection, std::chrono::milliseconds timeout, std::function<void()> duplicate)
-    : connection_(connection), timeout_(timeout), duplicate_(std::move(duplicate)) {}
+Publisher::Publisher(Connection& connection, SequenceWatch& sequences, std::chrono::milliseconds timeout,
+                     std::function<void()> duplicate)
+    : connection_(connection), sequences_(sequences), timeout_(timeout), duplicate_(std::move(duplicate)) {}
 
 std::shared_ptr<jsCtx> Publisher::context() {
   const std::scoped_lock lock(context_mutex_);
@@ -46,14 +47,13 @@ Publisher::~Publisher() {
 }
 
 std::vector<Published> Publisher::publish(std::span<const Message> messages) {
-  std::vector<Published> answers(messages.size(), Published::unknown);
+  Batch batch{std::vector(messages.size(), Published::unknown), sequences_.ends()};
   const auto forget_batch = [&] {
-    std::erase_if(waiting_, [&](const auto& entry) { return entry.second.first == &answers; });
-    unanswered_.erase(&answers);
+    std::erase_if(waiting_, [&](const auto& entry) { return entry.second.first == &batch; });
   };
   try {
     for (std::size_t i = 0; i < messages.size(); ++i)
-      if (!send(answers, i, messages[i])) break;
+      if (!send(batch, i, messages[i])) break;
     connection_.push();
   } catch (...) {
     const std::scoped_lock lock(mutex_);
@@ -61,7 +61,7 @@ std::vector<Published> Publisher::publish(std::span<const Message> messages) {
     throw;
   }
   std::unique_lock lock(mutex_);
-  auto& unanswered = unanswered_[&answers];
+  auto& unanswered = batch.unanswered;
   // nats.c answers each with a time-out itself; the extra second covers its own scheduling.
   const auto end = std::chrono::steady_clock::now() + timeout_ + std::chrono::seconds(1);
   constexpr std::chrono::milliseconds until_refusal{50};
@@ -69,16 +69,16 @@ std::vector<Published> Publisher::publish(std::span<const Message> messages) {
          std::chrono::steady_clock::now() < end)
     // A forbidden message gets no answer, and must not hold up its batch until the timeout.
     unanswered -= std::erase_if(waiting_, [&](const auto& entry) {
-      const auto [batch, index] = entry.second;
-      if (batch != &answers || !connection_.is_refused(messages[index].subject)) return false;
-      answers[index] = Published::refused;
+      const auto [owner, index] = entry.second;
+      if (owner != &batch || !connection_.is_refused(messages[index].subject)) return false;
+      batch.answers[index] = Published::refused;
       return true;
     });
   forget_batch();
-  return answers;
+  return std::move(batch.answers);
 }
 
-bool Publisher::send(std::vector<Published>& answers, std::size_t index, const Message& message) {
+bool Publisher::send(Batch& batch, std::size_t index, const Message& message) {
   const auto current = context();
   connection_.forget_refusal(message.subject);  // the permission may have been granted since
   const auto subject = connection_.in_domain(message.subject);
@@ -86,8 +86,9 @@ bool Publisher::send(std::vector<Published>& answers, std::size_t index, const M
   const auto id = id_of(prepared.get());
   {
     const std::scoped_lock lock(mutex_);
-    waiting_.emplace(id, std::pair(&answers, index));
-    ++unanswered_[&answers];
+    waiting_.emplace(id, std::pair(&batch, index));
+    batch.sent.push_back(prepared.get());
+    ++batch.unanswered;
     being_written_.try_emplace(prepared.get());
   }
   jsPubOptions options;
@@ -110,15 +111,20 @@ std::string Publisher::why_not_stored(const std::string& id) {
   return reasons_.take(id).value_or("");
 }
 
-void Publisher::answered(const std::string& id, Published meaning, const char* reason) {
+void Publisher::answered(const std::string& id, Published meaning, const char* reason, const natsMsg* message,
+                         const jsPubAck* ack) {
   const std::scoped_lock lock(mutex_);
   const auto found = waiting_.find(id);
   if (found == waiting_.end()) return;  // of an earlier batch, given up meanwhile
   if (reason != nullptr) reasons_.put(id, reason);
   const auto [batch, index] = found->second;
-  (*batch)[index] = meaning;
+  batch->answers[index] = meaning;
+  // The late answer to an earlier attempt has the same id, but may be older than the batch.
+  if (meaning == Published::stored && message == batch->sent[index] && ack != nullptr && ack->Stream != nullptr &&
+      !ack->Duplicate)
+    sequences_.stored(ack->Stream, ack->Sequence, batch->ends);
   waiting_.erase(found);
-  if (--unanswered_[batch] == 0) all_answered_.notify_all();
+  if (--batch->unanswered == 0) all_answered_.notify_all();
 }
 
 void Publisher::on_answer(jsCtx*, natsMsg* message, jsPubAck* ack, jsPubAckErr* error, void* self) {
@@ -136,7 +142,7 @@ void Publisher::on_answer(jsCtx*, natsMsg* message, jsPubAck* ack, jsPubAckErr* 
     if (const auto found = us.being_written_.find(message); found != us.being_written_.end())
       found->second = std::move(owned);
   }
-  if (error == nullptr || error->ErrText == nullptr) return us.answered(id, meaning, nullptr);
+  if (error == nullptr || error->ErrText == nullptr) return us.answered(id, meaning, nullptr, message, ack);
   us.answered(id, meaning, (error->ErrText + limit_advice(error->ErrCode)).c_str());
 }
 

@@ -40,6 +40,7 @@ Guard::Guard(const runtime::Part& part, Store& store, Broker& broker, const runt
     }
   };
   if (const auto reason = renew_claim(check); !reason.empty()) throw Error(Disposition::stop, reason);
+  sequences_.start();
 }
 
 std::string Guard::renew_claim(const std::function<void()>& check) {
@@ -102,6 +103,7 @@ std::string Guard::run(runtime::Service& service, const std::stop_token& stoppin
   using std::chrono::steady_clock;
   const auto reconnects = admin_.reconnects();
   const bool leads = service.runs_relay();
+  if (sequences_.has_news()) next_round_ = changed_at_ = steady_clock::now();
   if (steady_clock::now() < next_round_ && reconnects == reconnects_ && leads == leads_) return "";
   if (std::exchange(reconnects_, reconnects) != reconnects) doubt_all();
   if (std::exchange(leads_, leads) != leads) changed_at_ = steady_clock::now();
@@ -117,7 +119,10 @@ std::string Guard::run(runtime::Service& service, const std::stop_token& stoppin
     service.health().report("retries", retries_.run(store_));
     service.health().report("snapshot", snapshot_.run(store_));
     if (tails_log_) service.health().report("slot", slot_.run(store_));
-    if (admin_.connected()) check_streams(service, stopping);
+    if (admin_.connected()) {
+      check_streams(service, stopping);
+      sequences_.run();
+    }
     service.health().report("stream", query_text(store_, "SELECT stream_alarm FROM quadrille.identity"));
     if (auto reason = admin_.connected() ? renew_claim() : ""; !reason.empty()) return reason;
   } catch (const std::exception& error) {

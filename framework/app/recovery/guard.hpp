@@ -3,6 +3,7 @@
 #include "app/recovery/broker_claim.hpp"
 #include "app/recovery/database_checks.hpp"
 #include "app/recovery/retry_check.hpp"
+#include "app/recovery/sequence_check.hpp"
 #include "app/recovery/stream_repair.hpp"
 #include "runtime/service/service.hpp"
 
@@ -41,6 +42,7 @@ class Guard {
   std::chrono::steady_clock::time_point next_claim_;
   std::chrono::steady_clock::time_point doubted_at_ = std::chrono::steady_clock::now();
   LostCommitCheck commits_;
+  SequenceCheck sequences_{context_};
   SlotCheck slot_;
   SnapshotCheck snapshot_;
   RetryCheck retries_;

@@ -120,7 +120,7 @@ void StreamRepair::repair(const Observation& seen, const Checkpoint& base, bool 
     if (lost && seen.stream.readable) static_cast<void>(context_.admin.messages(seen.stream.name, 1, 1));
     if (lost || skipped) rewind(seen, base.consumed);
   } catch (const jetstream::Forbidden&) {
-    raise_alarm("stream " + seen.stream.name + " has lost messages, and this NATS user may not rewind consumers");
+    report_loss(seen.stream.name);
   }
   republish_after(seen.stream, base.published, present, stopping);
 }
@@ -185,6 +185,10 @@ Checkpoint StreamRepair::checkpoint_of(const Observation& seen, const Checkpoint
     break;
   }
   return next;
+}
+
+void StreamRepair::report_loss(const std::string& stream) const {
+  raise_alarm("stream " + stream + " has lost messages, and this NATS user may not rewind consumers");
 }
 
 void StreamRepair::raise_alarm(const std::string& cause) const {

@@ -31,9 +31,11 @@ class StreamRepair {
   void doubt() { doubted_ = true; }
   /// Safe to repeat after it has thrown.
   void run(const Observation& seen, const std::stop_token& stopping);
+  [[nodiscard]] bool confirm_loss(const Observation& seen, const Checkpoint& checkpoint) const;
+  /// For a loss that this NATS user may not repair.
+  void report_loss(const std::string& stream) const;
 
  private:
-  [[nodiscard]] bool confirm_loss(const Observation& seen, const Checkpoint& checkpoint) const;
   [[nodiscard]] Checkpoint surviving_checkpoint(const jetstream::StreamState& stream) const;
   /// True if a consumer has skipped a message after this sequence. Collects the ids of the messages that it reads.
   [[nodiscard]] bool audit(const Observation& seen, std::uint64_t after, std::set<std::string>& ids,

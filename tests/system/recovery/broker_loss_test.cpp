@@ -30,6 +30,14 @@ class BrokerLoss : public RecoveryFixture {
     sell(5);
     halt("desk");
   }
+  void prepare_restricted() {
+    dev::System::Options options{.nats_config = tool({"export", contracts, "--format", "nats-permissions"}).output};
+    for (const auto* user : {"deployer", "desk", "till"}) options.nats_passwords[user] = "secret";
+    for (const std::string user : {"DEPLOYER", "OPERATOR", "TRACKER", "DESK", "TILL"})
+      options.nats_environment[user + "_PASSWORD"] = "secret";
+    prepare_with(options);
+    deploy();
+  }
   void grow_stream() {
     const jetstream::ServerApi api({.url = system_->nats_url("deployer"), .client_name = "deployer"});
     for (int i = 0; i < 100; ++i)
@@ -93,12 +101,7 @@ TEST_F(BrokerLoss, ReplacedStreamIsRefilledWithoutReplayingHistoryToALateSubscri
 }
 
 TEST_F(BrokerLoss, RestrictedParticipantsNameTheCommand) {
-  dev::System::Options options{.nats_config = tool({"export", contracts, "--format", "nats-permissions"}).output};
-  for (const auto* user : {"deployer", "desk", "till"}) options.nats_passwords[user] = "secret";
-  for (const std::string user : {"DEPLOYER", "OPERATOR", "TRACKER", "DESK", "TILL"})
-    options.nats_environment[user + "_PASSWORD"] = "secret";
-  prepare_with(options);
-  deploy();
+  prepare_restricted();
   support::copy_database(*system_, "till", "backup");
   sell_and_stop("EVT", "deployer");
   lose_tail();
@@ -113,6 +116,61 @@ TEST_F(BrokerLoss, RestrictedParticipantsNameTheCommand) {
   halt();
   support::copy_database(*system_, "backup", "till");
   EXPECT_THAT(refusal(), HasSubstr("older backup"));
+}
+
+class RestrictedBacklog : public BrokerLoss {
+ protected:
+  void SetUp() override {
+    prepare_restricted();
+    launch();
+    await_checkpoints();
+    halt("till");
+    send("Order", "a");
+    send("Withdraw", "a");
+    sell(0);
+    back_up("EVT", "deployer");
+    send("Order", "a");
+    await_checkpoints();
+    ASSERT_EQ(count("identity WHERE stream_alarm = ''", "desk"), 1) << "a restart of NATS is no loss";
+  }
+  /// Leaves NATS stopped and without desk's last event. The outbox of desk has more events on the same subject.
+  void lose_tail_behind_a_backlog() {
+    system_->nats().stop();
+    std::filesystem::remove_all(files_);
+    std::filesystem::copy(folder_.path() / "older", files_);
+    send("Withdraw", "a");
+    send("Order", "a");
+  }
+  void expect_report_and_repair() {
+    ASSERT_TRUE(reports("desk", "has lost messages"));
+    sell(0);
+    halt("desk");
+    recover(0, {"--apply"});
+    launch();
+    EXPECT_TRUE(in_time([&] { return history("a") == "Charged Refunded Charged Refunded Charged"; }));
+    EXPECT_EQ(count("identity WHERE stream_alarm = ''", "desk"), 1);
+  }
+};
+
+TEST_F(RestrictedBacklog, DoesNotHideALossFromARunningParticipant) {
+  // The lock holds the periodic check back until the relay has published.
+  pqxx::connection connection(system_->owner_url("desk"));
+  pqxx::work lock(connection);
+  lock.exec("LOCK quadrille.checkpoints");
+  lose_tail_behind_a_backlog();
+  system_->nats().start();
+  sell(0);
+  lock.commit();
+  expect_report_and_repair();
+}
+
+TEST_F(RestrictedBacklog, DoesNotHideALossFromAStartingParticipant) {
+  lose_tail_behind_a_backlog();
+  system_->process("desk").kill();
+  system_->nats().start();
+  grow_stream();
+  launch("desk");
+  expect_report_and_repair();
 }
 
 TEST_F(BrokerLoss, CommandRepairsADeletedStream) {
