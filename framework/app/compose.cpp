@@ -95,15 +95,19 @@ auto log_in(bool has_connected, const Connect& connect) {
   }
 }
 
+constexpr std::chrono::milliseconds between_ticks{100};
+
 /// A further signal does not shorten the delay, because a process group and its supervisor both send one.
 void serve_during_stop_delay(runtime::Service& service, std::chrono::milliseconds delay, const telemetry::Log& log,
-                             app::Host& host) {
+                             app::Host& host, const std::function<void()>& tick) try {
   service.drain();
   if (delay.count() == 0 || host.has_failed()) return;
   log.info("stopping in " + duration_text(delay) + "; /ready answers 503");
   const auto end = std::chrono::steady_clock::now() + delay;
-  while (!host.has_failed() && std::chrono::steady_clock::now() < end)
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  for (; !host.has_failed() && std::chrono::steady_clock::now() < end; std::this_thread::sleep_for(between_ticks))
+    tick();
+} catch (const Error& error) {
+  log.warn(std::string("stopping early: ") + error.what());  // instead of starting again
 }
 
 void serve_once(Participant& participant, const Edge& edge, const runtime::Settings& settings,
@@ -130,15 +134,16 @@ void serve_once(Participant& participant, const Edge& edge, const runtime::Setti
              (service.http_port() == 0 ? "" : "http on port " + std::to_string(service.http_port()) + ", ") +
              "metrics on port " + std::to_string(service.metrics_port()));
     failed_starts = 0;
-    for (unsigned round = 1; !host.await_stop(std::chrono::milliseconds(100)); ++round) {
-      if (round % 30 == 0 && broker->layout_changed()) {
-        watching.reset();
-        guard = std::make_unique<recovery::Guard>(part, *store, *broker, settings, log);
-        service.follow_layout(*broker);
-        watching = guard->watch(service, host);
-      }
-    }
-    serve_during_stop_delay(service, settings.stop_delay, log, host);
+    unsigned ticks = 0;
+    const auto follow_layout = [&] {
+      if (++ticks % 30 != 0 || !broker->layout_changed()) return;
+      watching.reset();
+      guard = std::make_unique<recovery::Guard>(part, *store, *broker, settings, log);
+      service.follow_layout(*broker);
+      watching = guard->watch(service, host);
+    };
+    while (!host.await_stop(between_ticks)) follow_layout();
+    serve_during_stop_delay(service, settings.stop_delay, log, host, follow_layout);
     log.info("stopping: finishing work in progress");
   }
   log.info("stopped");

@@ -98,6 +98,15 @@ TEST_F(Scaling, InstanceServesAndCallsThroughoutTheChange) {
   EXPECT_EQ(calls().size(), 1U);
 }
 
+TEST_F(Scaling, InstanceFollowsTheChangeDuringItsStopDelay) {
+  start({{"QUADRILLE_STOP_DELAY", "10m"}});
+  system_->process("till").signal(SIGTERM);
+  EXPECT_EQ(deploy("16", "1").exit_code, 0);
+  order(20);
+  EXPECT_TRUE(charged(20));
+  system_->process("till").kill();
+}
+
 TEST_F(Scaling, DivisionKeepsTheBacklogOfAStoppedParticipant) {
   start();
   warm_up();
