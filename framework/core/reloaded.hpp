@@ -18,7 +18,7 @@ namespace quadrille {
   constexpr std::size_t max_mib = 16;
   std::string all;
   for (const auto& file : files) try {
-      all += (std::filesystem::is_regular_file(file) ? read_file_bytes(file, max_mib) : "") + '\0';
+      all += (std::filesystem::is_regular_file(file) ? read_file_bytes(file, max_mib) : "(no file)") + '\0';
     } catch (const std::runtime_error& error) {
       all += error.what();
     }

@@ -1,9 +1,8 @@
 #include "tracker/run.hpp"
 
-#include "core/reloaded.hpp"
 #include "core/stop_signals.hpp"
 #include "quadrille/exit_code.hpp"
-#include "tracker/access/token.hpp"
+#include "tracker/access/token_files.hpp"
 #include "tracker/api/answering.hpp"
 #include "tracker/api/server.hpp"
 #include "tracker/projection/engine.hpp"
@@ -15,13 +14,6 @@
 namespace quadrille::tracker {
 namespace {
 
-Tokens read_tokens(const Settings& settings) {
-  Tokens tokens{read_token("token-file", settings.token_file), read_token("read-token-file", settings.read_token_file),
-                read_operators(settings.operators_file), settings.proxy_user_header};
-  Access(tokens, settings.http, settings.tls).check_start();
-  return tokens;
-}
-
 void serve(Settings settings, const telemetry::Log& log, const StopSignals& signals) {
   settings.engine.nats.warn = [&log](const std::string& text) { log.warn(text); };
   std::once_flag pooler_logged;
@@ -30,9 +22,10 @@ void serve(Settings settings, const telemetry::Log& log, const StopSignals& sign
   };
   settings.tls.warn = settings.engine.nats.warn;
   const SystemClock clock;
-  const Reloaded<Tokens> token_files({settings.token_file, settings.read_token_file, settings.operators_file},
-                                     [&settings] { return read_tokens(settings); }, settings.tls.warn);
+  const TokenFiles token_files({settings.token_file, settings.read_token_file, settings.operators_file,
+                                settings.proxy_user_header, settings.tls.warn});
   const auto tokens = [&token_files] { return token_files.get(); };
+  Access(settings.http, settings.tls, tokens).check_start();
   Engine engine(settings.engine, clock, log);
   View view(engine, settings.engine, clock);
   if (settings.acting) settings.acting->warn = settings.engine.nats.warn;

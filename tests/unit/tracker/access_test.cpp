@@ -4,6 +4,7 @@
 #include "local_servers/embedded/child_process.hpp"
 #include "quadrille/error.hpp"
 #include "tracker/access/token.hpp"
+#include "tracker/access/token_files.hpp"
 
 #include <gtest/gtest.h>
 
@@ -102,6 +103,34 @@ TEST(Access, LetsWhoMayOnlyReadDoNothingElse) {
   EXPECT_EQ(status(access.refused_without_token(asked, "An act")), 401);
   const auto nothing = request("/metrics", {{"host", "tracker.example"}, {"authorization", "Bearer "}});
   EXPECT_EQ(status(Access({secret, ""}, "0.0.0.0:8080", tls).refused(nothing)), 401) << "no token is no token";
+}
+
+TEST(Access, AcceptsNoRevokedTokenWhileAFileIsInvalid) {
+  const embedded::TemporaryFolder folder;
+  const auto write = [&](const char* name, const std::string& text) {
+    std::ofstream(folder.path() / name) << text;
+    return (folder.path() / name).string();
+  };
+  const auto token = [](char letter) { return std::string(32, letter); };
+  const TokenFiles files({write("act", token('a')), write("read", token('r')),
+                          write("operators", "ann act " + token('o')), "", [](const std::string&) {}});
+  const Access access("127.0.0.1:8080", {}, [&] { return files.get(); });
+  const auto accepted = [&] {
+    std::string letters;
+    for (const char letter : std::string("abor"))
+      if (!access.refused(request("/api/sagas", {{"authorization", "Bearer " + token(letter)}}))) letters += letter;
+    return letters;
+  };
+  EXPECT_EQ(accepted(), "aor");
+  write("operators", "# nobody");
+  EXPECT_EQ(accepted(), "ar");
+  std::filesystem::remove(folder.path() / "read");
+  write("act", token('b'));
+  EXPECT_EQ(accepted(), "br");
+  write("read", token('b'));
+  EXPECT_EQ(accepted(), "") << "readers could act";
+  write("read", "");
+  EXPECT_EQ(accepted(), "b");
 }
 
 }  // namespace

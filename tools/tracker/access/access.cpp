@@ -34,15 +34,18 @@ Access::Access(Tokens tokens, const std::string& address, const http::Tls& tls)
 Access::Access(const std::string& address, const http::Tls& tls, CurrentTokens tokens)
     : tokens_(std::move(tokens)), address_(address), loopback_(http::is_loopback(address)), tls_(tls.wanted()) {}
 
-void Access::check_start() const {
-  const auto tokens = tokens_();
-  if (!tokens->acting.empty() && tokens->acting == tokens->reading)
+void check_distinct(const Tokens& tokens) {
+  if (!tokens.acting.empty() && tokens.acting == tokens.reading)
     throw Error(Disposition::stop,
                 "settings token-file and read-token-file hold the same token: readers could run operator actions; "
                 "create a second token");
-  for (const auto& entry : tokens->operators)
-    if (!entry.token.empty() && (entry.token == tokens->acting || entry.token == tokens->reading))
+  for (const auto& entry : tokens.operators)
+    if (!entry.token.empty() && (entry.token == tokens.acting || entry.token == tokens.reading))
       throw Error(Disposition::stop, "setting operators-file: " + entry.name + " has a shared token; create a new one");
+}
+
+void Access::check_start() const {
+  check_distinct(*tokens_());
   if (loopback_ || (tls_ && has_tokens())) return;
   throw Error(Disposition::stop, "setting http: " + address_ + " can be reached from other machines; set " +
                                      (tls_ ? "" : "http-certificate and http-key") +

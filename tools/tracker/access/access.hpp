@@ -18,6 +18,9 @@ struct Tokens {
   std::string proxy_user_header = "X-Forwarded-User";
 };
 
+/// Throws Error(stop) if one token has two roles.
+void check_distinct(const Tokens& tokens);
+
 /// Returns the tokens that are valid now.
 using CurrentTokens = std::function<std::shared_ptr<const Tokens>()>;
 

@@ -197,6 +197,8 @@ void Server::route_health() {
               if (http_.is_draining()) return http::problem(503, "Not ready", "the tracker is stopping");
               const auto progress = engine_.progress();
               if (progress.broker && progress.database) return Response{.body = R"({"ready": "yes"})"};
+              if (!progress.database && progress.failure.empty())
+                return http::problem(503, "Not ready", "the tracker is connecting to its database and to NATS");
               if (progress.database && !progress.failure.empty())
                 return http::problem(503, "Not ready", progress.failure);
               return http::problem(
